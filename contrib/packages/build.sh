@@ -46,7 +46,8 @@ for arch in "$@"; do
 	(cd "$deb" && find etc -type f -printf '/%p\n' | sort >DEBIAN/conffiles)
 	(cd "$deb" && find usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
 	find "$deb" -newermt "@$SOURCE_DATE_EPOCH" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
-	dpkg-deb --root-owner-group -Z"${COMPRESSION:-xz}" --build "$deb" "$out/srr_${version}_$arch.deb" >/dev/null
+	# The default level of xz takes several times as long as the rest of the build.
+	dpkg-deb --root-owner-group -Z"${COMPRESSION:-xz}" -z1 --build "$deb" "$out/srr_${version}_$arch.deb" >/dev/null
 
 	# The rpm. RHEL and SUSE have another directory for zsh, and no ufw.
 	[ "${RPM:-yes}" != no ] || continue

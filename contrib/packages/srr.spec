@@ -3,6 +3,7 @@
 %global __os_install_post %{nil}
 %global _build_id_links none
 %global _buildhost reproducible
+%global _binary_payload w6.gzdio
 %global use_source_date_epoch_as_buildtime 1
 %global clamp_mtime_to_source_date_epoch 1
 

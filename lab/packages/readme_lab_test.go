@@ -95,6 +95,10 @@ func TestFirstService(t *testing.T) {
 			scripts := blocks(t, "README.md", heading, 2)
 			n := bootLAN(t)
 			n.found(scripts)
+			version := n.sh(n.nodes[0], "dpkg-query -W -f '${Version}' srr")
+			if got := n.sh(n.nodes[0], "srrd --version"); !strings.HasSuffix(got, " "+version) {
+				t.Errorf("the package has the version %s, and its srrd says %q", version, got)
+			}
 			n.switchOver()
 		})
 	}

@@ -6,6 +6,7 @@
 # It neither enables nor starts anything. The script reads DESTDIR, PREFIX and the other directories from the
 # environment, where make puts the variables of its command line.
 
+GO ?= go
 BUILD ?= build
 
 .PHONY: install install-files uninstall

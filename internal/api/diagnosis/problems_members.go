@@ -80,6 +80,9 @@ func (v *view) idleProblems(n *api.Node) []problem {
 		p.Advice = "there: add the services to the configuration and run srrctl reload-config, or srrctl activate SERVICE"
 	case n.Self && len(v.Services) == 0: // a service that no node has activated has its own notice
 		p.Severity, p.Text, p.Advice = api.Notice, "has no services, nor has any other node", "add a service to the configuration, then: srrctl reload-config"
+		if v.Shared != nil {
+			p.Advice = "define a service in a file, then: srrctl config apply FILE"
+		}
 	default:
 		return nil
 	}

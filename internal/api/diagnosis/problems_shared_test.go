@@ -30,3 +30,16 @@ func TestSharedProblems(t *testing.T) {
 		}
 	}
 }
+
+// TestFirstServiceOfASharedCluster: a reload would define the service on one server only.
+func TestFirstServiceOfASharedCluster(t *testing.T) {
+	s := &api.Snapshot{
+		RouterID: 1, Medium: api.Medium{State: api.MediumUp}, Gate: api.Gate{State: api.GateOpen},
+		Nodes:  []api.Node{{RouterID: 1, Name: "n1", Self: true, State: api.NodeUp, NoServices: true}},
+		Shared: &api.Shared{},
+	}
+	problems := diagnosis.Problems(s)
+	if len(problems) != 1 || !strings.Contains(problems[0].Advice, "srrctl config apply") {
+		t.Errorf("got %+v", problems)
+	}
+}

@@ -147,7 +147,7 @@ journey-postgres: journey-files
 journey-faults:
 	@$(MAKE) --no-print-directory journey-postgres JOURNEY=faults
 
-# That cluster on three guests goes through expiry, wrong clocks, and the CA procedures of docs/security.md.
+# That cluster on three guests goes through expiry, wrong clocks, and the CA procedures of docs/unshared.md.
 journey-certificates: journey-files
 	@$(LAB_SUDO) build/srr-lab journey-certificates
 

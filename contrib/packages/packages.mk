@@ -31,13 +31,11 @@ test-readme:
 SYSTEMS ?= bookworm trixie
 
 .PHONY: test-packages
-test-packages: build
+test-packages: build build/released-4c35378/build/srrd
 	@command -v dpkg-deb >/dev/null || { echo "the packages are built on Debian or Ubuntu, the rpm too (docs/install.md)" >&2; exit 1; }
 	@$(MAKE) --no-print-directory deps PACKAGES="rpm mmdebstrap"
 	@for n in 1 2; do VERSION=$$n.0 contrib/packages/build.sh build/packages-$$n amd64 >/dev/null || exit 1; done
 	@umask 077 && TZ=Asia/Tokyo VERSION=1.0 contrib/packages/build.sh build/packages-again amd64 >/dev/null
 	diff -r build/packages-1 build/packages-again
-	@[ -d build/released-4c35378 ] || { mkdir -p build/released-4c35378 && git archive 4c35378 | tar -x -C build/released-4c35378; }
-	@cd build/released-4c35378 && $(GO) build -trimpath -o build/ ./cmd/srrd ./cmd/srrctl
 	@for s in $(SYSTEMS); do $(SUDO) lab/packages/rootfs.sh $$s $(CURDIR)/build/system-$$s && \
 		$(GO) test -tags lab -count 1 -parallel 3 -timeout 30m -v -exec "$(SUDO)" ./lab/packages -suite $$s || exit 1; done

@@ -28,7 +28,7 @@ func TestPreflight(t *testing.T) {
 	if err := os.Remove(filepath.Join(b.dir, docker)); err != nil {
 		t.Fatal(err)
 	}
-	if err := agenttest.Preflight(t, b.Agent); !strings.Contains(fmt.Sprint(err), "no container engine is installed") {
+	if err := agenttest.Preflight(t, b.Agent); !strings.Contains(fmt.Sprint(err), "neither Podman nor Docker is installed") {
 		t.Errorf("the engine is removed: %v", err)
 	}
 }

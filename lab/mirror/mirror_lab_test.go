@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -222,12 +223,16 @@ func (b *bed) start() *program {
 	return p
 }
 
-// stop stops the disk by a command on a host, and waits until no instance is stopping.
+// stop stops the disk by a command on a host, and waits until the stop is verified.
 func (b *bed) stop(host string) {
 	b.Helper()
 	b.command(host, "stop", service)
-	b.Eventually("it has stopped", func() bool { return b.Holder(b.Ctx, service) == "" })
-	b.Must(b.Formed(b.Ctx))
+	b.Eventually("it has stopped", func() bool {
+		return !slices.ContainsFunc(b.Live(), func(host string) bool {
+			i := b.Instance(b.Ctx, host, service)
+			return i == nil || i.Occupies()
+		})
+	})
 }
 
 // compareReplicas stops the disk, and compares the replicas.

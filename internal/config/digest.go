@@ -119,7 +119,7 @@ func live(s *Service) []property {
 	return out
 }
 
-// checkText is the canonical text form of a health check.
+// checkText describes a health check for a reload.
 func checkText(c *CheckSpec) string {
 	text := string(c.Kind)
 	switch c.Kind {

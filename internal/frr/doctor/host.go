@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"time"
 
 	"srr/internal/frr/filter"
 )
@@ -126,9 +127,20 @@ func filtered(ruleset string) bool {
 	return policy && !opened
 }
 
+// unitTimeout bounds each query of systemd. Tests shorten it.
+var unitTimeout = 5 * time.Second
+
+// readUnits gives up after the first timeout, so that a hung systemd leaves time for the other checks.
 func readUnits(ctx context.Context, names []string, into map[string]string, unread map[string]error) {
 	for _, name := range names {
-		out, err := exec.CommandContext(ctx, "systemctl", "is-enabled", "--", name).Output()
+		query, cancel := context.WithTimeout(ctx, unitTimeout)
+		out, err := exec.CommandContext(query, "systemctl", "is-enabled", "--", name).Output()
+		late := query.Err()
+		cancel()
+		if err != nil && late != nil {
+			unread["systemctl is-enabled"] = fmt.Errorf("systemd does not respond: %w", late)
+			return
+		}
 		state := strings.TrimSpace(string(out))
 		if state == "" && err != nil {
 			unread["systemctl is-enabled "+name] = err

@@ -20,15 +20,9 @@ var watched = []string{"ospfd", "zebra", "bfdd"}
 // readScores finds the watched processes of this network namespace, and this one.
 func readScores(scores map[string]int, unread map[string]error) {
 	read := func(name, dir string) {
-		text, err := os.ReadFile(filepath.Join(dir, "oom_score_adj"))
-		if err == nil {
-			var v int
-			if v, err = strconv.Atoi(strings.TrimSpace(string(text))); err == nil {
-				scores[name] = max(v, scores[name])
-				return
-			}
+		if err := readScore(scores, name, dir); err != nil {
+			unread["oom_score_adj of "+name] = err
 		}
-		unread["oom_score_adj of "+name] = err
 	}
 	read("srrd", "/proc/self")
 	ns, err := os.Readlink("/proc/thread-self/ns/net")
@@ -46,6 +40,22 @@ func readScores(scores map[string]int, unread map[string]error) {
 			read(strings.TrimSpace(string(comm)), dir)
 		}
 	}
+}
+
+// readScore reads the score in a directory of /proc. Of several processes with one name, the highest score counts.
+func readScore(scores map[string]int, name, dir string) error {
+	text, err := os.ReadFile(filepath.Join(dir, "oom_score_adj"))
+	if err != nil {
+		return err
+	}
+	score, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	if err != nil {
+		return err
+	}
+	if highest, found := scores[name]; !found || score > highest {
+		scores[name] = score
+	}
+	return nil
 }
 
 func memoryChecks(f Facts, _ Expect) []Finding {

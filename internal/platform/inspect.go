@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"strings"
 	"time"
 	"unsafe"
 
@@ -61,6 +62,8 @@ func probeClone() Support {
 		return Present
 	case unix.ENOSYS, unix.E2BIG: // no clone3, or no field cgroup
 		return Absent
+	case unix.EPERM, unix.EACCES: // a seccomp filter: the kernel validates the arguments before it checks permissions
+		return Absent
 	}
 	return Undetermined
 }
@@ -95,7 +98,8 @@ func describeOSPFd(ctx context.Context, dir string) string {
 	return versionOf(ctx, ospfdPaths...)
 }
 
-// versionOf runs the first installed program with --version. It returns "" if that fails.
+// versionOf runs the first installed program with --version. It returns "" if that fails. It also runs during a
+// failover, so the program gets neither srrd's CPU priority nor its OOM score.
 func versionOf(ctx context.Context, programs ...string) string {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
@@ -103,13 +107,14 @@ func versionOf(ctx context.Context, programs ...string) string {
 		if safepath.Program(program) != nil {
 			continue
 		}
+		var out strings.Builder
 		cmd := exec.CommandContext(ctx, program, "--version")
-		cmd.WaitDelay = time.Second
-		out, err := cmd.Output()
-		if err != nil {
+		cmd.Env = []string{"LC_ALL=C"} // with srrd's NOTIFY_SOCKET, systemctl would report its exit status there
+		cmd.Stdout, cmd.WaitDelay = &out, time.Second
+		if cgroup.Start(cmd) != nil || cmd.Wait() != nil {
 			return ""
 		}
-		return string(out)
+		return out.String()
 	}
 	return ""
 }

@@ -135,7 +135,7 @@ var allowed = map[string][]string{
 	"daemon/notices":                 {"api", "config", "daemon/subsystem", "notify"},
 	"daemon/pki":                     {"api", "base/clock", "config", "daemon/subsystem", "discovery/direct", "identity…"},
 	"daemon/quorum":                  {"agent/systemd", "api", "api/diagnosis", "base…", "config", "daemon/subsystem", "enforcer", "frr/doctor", "identity", "journal", "lease/votes", "lease/witness"},
-	"daemon/services":                {"agent…", "api", "api/diagnosis", "base…", "checking…", "config", "daemon/status", "daemon/subsystem", "dnsupdate", "frr/doctor", "journal", "mirror/server", "notify", "notify/hooks", "routing…"},
+	"daemon/services":                {"agent…", "api", "api/diagnosis", "base…", "checking…", "config", "daemon/status", "daemon/subsystem", "dnsupdate", "frr/doctor", "journal", "mirror/server", "notify", "notify/hooks", "routing…", "platform"},
 	"daemon/storage":                 {"agent…", "api", "base…", "config", "config/document", "daemon/quorum", "daemon/status", "daemon/subsystem", "identity", "journal", "mirror/server"},
 	"daemon/webconsole":              {"api", "base…", "config", "console", "daemon/pki", "daemon/subsystem", "frr/doctor", "identity…", "web"},
 	"base/asynclog":                  {},

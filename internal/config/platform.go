@@ -1,19 +1,22 @@
 package config
 
-import (
-	"slices"
-
-	"srr/internal/platform"
-)
+import "srr/internal/platform"
 
 // PlatformNeeds returns what the configuration of a server requires of its host.
 func (c *Config) PlatformNeeds() platform.Needs {
-	enforcer := len(c.Quorum.Voters) > 0
-	processes := slices.ContainsFunc(c.Services, func(s Service) bool { return s.StartsProcesses() })
-	return platform.Needs{Processes: enforcer || processes, OSPF: !c.Direct, VTY: c.Routing.VTY}
+	all := platform.Needs{OSPF: !c.Direct, VTY: c.Routing.VTY}
+	for i := range c.Services {
+		one := c.Services[i].PlatformNeeds()
+		all.Processes = all.Processes || one.Processes
+		all.Helpers = all.Helpers || one.Helpers
+	}
+	return all
 }
 
-// StartsProcesses reports whether the service cannot work unless srrd starts processes in control groups.
-func (s *Service) StartsProcesses() bool {
-	return s.Agent.Traits().Groups || s.Agent.Mirror.Device != "" || s.Check.Kind == CheckCommand
+// PlatformNeeds returns what the service requires of its host.
+func (s *Service) PlatformNeeds() platform.Needs {
+	return platform.Needs{
+		Processes: s.Agent.Traits().Groups || s.Check.Kind == CheckCommand,
+		Helpers:   s.Strict || s.Agent.Mirror.Device != "",
+	}
 }

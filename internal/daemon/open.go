@@ -118,7 +118,7 @@ func (d *Daemon) openState(c *config.Config) (_ map[string]node.Saved, err error
 }
 
 // openSubsystems is the wiring. A new subsystem is one more line in the list at its end.
-func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes *process.Host, host platform.Findings) (err error) {
+func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes *process.Host, host platform.Facts) (err error) {
 	replaced, bus, peerPort, store := cmp.Or(d.opt.Platform, &Platform{}), &systemd.LazyBus{}, http.NewServeMux(), d.pki.Store()
 	d.pki.Register(peerPort)
 
@@ -144,8 +144,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	d.storage = storage.New(d.host, storage.Options{Identity: store, Quorum: d.quorum, Bus: bus.Optional()})
 	d.closers.add("mirrors", d.storage.Close)
 	d.services = services.New(d.host, services.Options{
-		Processes: processes, Systemd: bus, Mirrors: d.storage.Client(), Addresses: d.network, Leases: d.quorum,
-		KernelFault: host.Named(platform.Kernel).Err(platform.Unsupported),
+		Processes: processes, Systemd: bus, Mirrors: d.storage.Client(), Addresses: d.network, Leases: d.quorum, Platform: host,
 	})
 	d.closers.addContext("services", d.services.Close)
 	d.notices = notices.New(d.host)

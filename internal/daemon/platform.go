@@ -15,12 +15,13 @@ func (e *PlatformError) Error() string { return e.Err.Error() }
 func (e *PlatformError) Unwrap() error { return e.Err }
 
 // checkKernel judges the facts that decide whether a server starts.
-func checkKernel(ctx context.Context, inspect platform.Inspector, c *config.Config) (platform.Findings, error) {
-	found := inspect.Check(ctx, c.PlatformNeeds())
-	if err := found.Err(platform.Fatal); err != nil {
-		return nil, &PlatformError{err}
+func checkKernel(ctx context.Context, inspect platform.Inspector, c *config.Config) (platform.Facts, error) {
+	needs := c.PlatformNeeds()
+	facts := inspect.Facts(ctx, needs)
+	if err := platform.Judge(facts, needs).Err(platform.Fatal); err != nil {
+		return facts, &PlatformError{err}
 	}
-	return found, nil
+	return facts, nil
 }
 
 // logPlatform logs the faults of the host. It runs in the background, because it queries other programs.

@@ -10,7 +10,8 @@ import (
 
 // Needs are what a server requires of its host. A witness requires nothing, and is not checked.
 type Needs struct {
-	Processes bool   // srrd starts processes in control groups
+	Processes bool   // srrd starts the programs of services, each in a control group
+	Helpers   bool   // services depend on the enforcer or the mirror process
 	OSPF      bool   // ospfd is the medium
 	VTY       string // with OSPF, the directory of FRR's vty sockets; empty: the default
 }
@@ -52,10 +53,15 @@ const (
 // Inspector gathers the facts that are relevant to the needs. Inspect is that of this host.
 type Inspector func(context.Context, Needs) Facts
 
-// Check inspects the host and judges it. A nil Inspector finds nothing.
-func (inspect Inspector) Check(ctx context.Context, n Needs) Findings {
+// Facts inspects the host. A nil Inspector determines nothing.
+func (inspect Inspector) Facts(ctx context.Context, n Needs) Facts {
 	if inspect == nil {
-		return nil
+		return Facts{}
 	}
-	return Judge(inspect(ctx, n), n)
+	return inspect(ctx, n)
+}
+
+// Check inspects the host and judges it.
+func (inspect Inspector) Check(ctx context.Context, n Needs) Findings {
+	return Judge(inspect.Facts(ctx, n), n)
 }

@@ -14,6 +14,9 @@ func Judge(f Facts, n Needs) Findings {
 	return slices.DeleteFunc(all, func(one Finding) bool { return one == Finding{} })
 }
 
+// KernelFault returns why the kernel cannot meet the needs; nil if it can.
+func (f Facts) KernelFault(n Needs) error { return Findings{judgeKernel(f, n)}.Err(Broken) }
+
 // judgeKernel never finds a fatal fault: addresses and systemd units work without clone3.
 func judgeKernel(f Facts, n Needs) Finding {
 	r := Finding{Name: Kernel, Found: "Linux " + f.Kernel}
@@ -21,8 +24,12 @@ func judgeKernel(f Facts, n Needs) Finding {
 	switch {
 	case f.CloneIntoCgroup == Absent:
 		r.Level, r.Remedy = Unsupported, upgrade
-		r.Found += " cannot start a process in a control group (clone3), so srrd can start only addresses and systemd units that are not strict"
-		if n.Processes {
+		r.Found += " cannot start a process in a control group (clone3), so srrd cannot run programs"
+		scopes := f.Systemd == Present && f.Cgroups == Unified // systemd then moves the helpers into their control groups
+		if !scopes {
+			r.Found += ", strict services or mirrors"
+		}
+		if n.Processes || n.Helpers && !scopes {
 			r.Level = Broken
 		}
 		if !olderThan(f.Kernel, 5, 7) {

@@ -27,7 +27,7 @@ func (sv *Services) planPreflight() {
 	for i := range sv.host.Config().Services {
 		s := &sv.host.Config().Services[i]
 		var needs []agent.Need
-		if fault := sv.opt.KernelFault; fault != nil && s.StartsProcesses() {
+		if fault := sv.opt.Platform.KernelFault(s.PlatformNeeds()); fault != nil {
 			needs = append(needs, agent.NeedOf("kernel", "", func(context.Context) error { return fault }))
 		}
 		if s.Check.Kind == config.CheckCommand {

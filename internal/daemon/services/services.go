@@ -22,6 +22,7 @@ import (
 	"srr/internal/mirror/server"
 	"srr/internal/node"
 	"srr/internal/notify/hooks"
+	"srr/internal/platform"
 	"srr/internal/service"
 )
 
@@ -50,8 +51,7 @@ type Options struct {
 	Mirrors   *server.Client
 	Addresses Addresses
 	Leases    Leases
-	// KernelFault is why no process can be started in a control group; nil if one can.
-	KernelFault error
+	Platform  platform.Facts
 }
 
 // Services is the subsystem.

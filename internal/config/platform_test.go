@@ -1,0 +1,46 @@
+package config
+
+import (
+	"slices"
+	"testing"
+
+	"srr/internal/platform"
+	"srr/internal/platform/platformtest"
+)
+
+// TestServicesWithoutClone3: only the services that cannot work fail their preflight. With systemd's scopes, the enforcer
+// and the mirror process are started without clone3.
+func TestServicesWithoutClone3(t *testing.T) {
+	c := loadText(t, "every need", map[string]string{"srr.yaml": head + `quorum: {voters: {n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}}
+services:
+  checked: {addresses: [10.1.0.1], check: {command: [/bin/true]}}
+  disk: {mirror: {device: /dev/sdb, socket: /run/disk.sock}, exclusion: strict}
+  job: {run: [/bin/sleep, "9"]}
+  strict: {addresses: [10.1.0.2], exclusion: strict}
+  unit: {unit: web.service}
+  vip: {addresses: [10.1.0.3]}
+`})
+	for layout, want := range map[platform.Layout][]string{
+		platform.Unified: {"checked", "job"},
+		platform.Hybrid:  {"checked", "disk", "job", "strict"},
+	} {
+		host := platformtest.Ubuntu2004
+		host.Cgroups = layout
+		var failed []string
+		for i := range c.Services {
+			if s := &c.Services[i]; host.KernelFault(s.PlatformNeeds()) != nil {
+				failed = append(failed, s.Name)
+			}
+		}
+		if slices.Sort(failed); !slices.Equal(failed, want) {
+			t.Errorf("layout %d: %q fail, want %q", layout, failed, want)
+		}
+	}
+	if all := c.PlatformNeeds(); !all.Processes || !all.Helpers {
+		t.Errorf("the node needs only %+v", all)
+	}
+	c.Services = nil
+	if err := platformtest.Ubuntu2004.KernelFault(c.PlatformNeeds()); err != nil {
+		t.Errorf("with voters alone: %v", err)
+	}
+}

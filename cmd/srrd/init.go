@@ -24,8 +24,9 @@ ospfd, init offers to set up a LAN cluster. With --yes it accepts all defaults. 
 cluster has a CA (srrctl ca init, srrctl join), signed records are required.
 
 Before it changes anything, init refuses a host whose kernel, control groups, systemd or
-FRR do not meet the requirements. A service with --address, but without --command and
---kind, is only that address.
+FRR do not meet the requirements. If the configuration file exists, it refuses only what
+cannot work. A service with --address, but without --command and --kind, is only that
+address.
 
 With --peers the nodes communicate directly and need no ospfd. On the first node, init
 also creates the CA and the certificates, and prints a command to run on each other
@@ -44,7 +45,7 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.File = *path
-			if err := checkNewServer(cmd.Context(), frr.link != "", o.VTY); err != nil {
+			if err := checkServer(cmd.Context(), o, frr.link != ""); err != nil {
 				return err
 			}
 			if err := frr.runIfRequested(cmd.Context(), o, cmd.OutOrStdout()); err != nil || frr.only {
@@ -55,7 +56,7 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 				return err
 			}
 			env := wizard.Env{In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Hostname: host, PKI: identity.DefaultDir, ClusterAt: enrol.ClusterAt}
-			env.CheckOSPF = func() error { return checkNewServer(cmd.Context(), true, o.VTY) }
+			env.CheckOSPF = func() error { return checkServer(cmd.Context(), o, true) }
 			if env.Subnets, err = subnet.Read(); err != nil {
 				return err
 			}

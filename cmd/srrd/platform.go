@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"srr/internal/config"
+	"srr/internal/config/wizard"
 	"srr/internal/platform"
 )
 
@@ -17,10 +18,14 @@ var (
 	installedConfig = config.DefaultPath
 )
 
-// checkNewServer refuses a host on which no server should be set up.
-func checkNewServer(ctx context.Context, ospf bool, vty string) error {
-	found := inspect.Check(ctx, platform.Needs{Processes: true, OSPF: ospf, VTY: vty})
-	if err := found.Err(platform.Unsupported); err != nil {
+// checkServer refuses a host on which no server should be set up. A host that has a configuration is refused only for
+// what cannot work: init also enrolls an existing node again, and prints the tokens of new ones.
+func checkServer(ctx context.Context, o wizard.Options, ospf bool) error {
+	refused := platform.Unsupported
+	if _, err := os.Stat(o.File); err == nil {
+		refused = platform.Broken
+	}
+	if err := inspect.Check(ctx, platform.Needs{OSPF: ospf, VTY: o.VTY}).Err(refused); err != nil {
 		return fmt.Errorf("this host does not meet the requirements, and nothing was changed:\n%w", err)
 	}
 	return nil

@@ -81,6 +81,27 @@ func TestInitRefusesPlatform(t *testing.T) {
 	}
 }
 
+// TestInitOnExistingNode: a node that works on an unsupported host can still run init, unless that would break it.
+func TestInitOnExistingNode(t *testing.T) {
+	oldSystemd := platformtest.Debian12
+	oldSystemd.SystemdVersion = 239
+	for _, c := range []struct {
+		host    platform.Facts
+		refusal string
+	}{
+		{oldSystemd, ""},
+		{platformtest.Ubuntu2004, ""},
+		{platformtest.RHEL8, "only control groups v1"},
+		{platformtest.RHEL9, "without the OSPF API"},
+	} {
+		file := writeConfig(t, ospfServer)
+		output, err := runOn(c.host, file, "init", "--yes", "--force", "--cluster", "c", "--name", "n1", "--router-id", "10.0.0.1", "--vty", t.TempDir(), "--config", file)
+		if (err == nil) != (c.refusal == "") || !strings.Contains(output, c.refusal) {
+			t.Errorf("%s: %s", c.host.Kernel, output)
+		}
+	}
+}
+
 // TestCheckConfigPlatform: a fault of the host is an error only for the installed file, and only if that cannot work.
 func TestCheckConfigPlatform(t *testing.T) {
 	container, oldKernel := platformtest.RHEL8, platformtest.Ubuntu2004

@@ -83,7 +83,8 @@ In a shared cluster it also writes srr.yaml unless that exists, and enables and 
 srrd or srr-witness. The node then receives the services from the other servers.
 
 A host that does not meet the requirements of a server (kernel, control groups, systemd,
-and FRR in an OSPF cluster) is refused before the token is used. A witness has none.
+and FRR in an OSPF cluster) is refused before the token is used. A witness has none. A
+host that already has srr.yaml is refused only if srrd cannot run on it.
 
 Without TOKEN, or with -, the token is read from standard input. Prefer that, because a
 command line is visible to all users of the host and is saved in the shell history.`,
@@ -101,7 +102,7 @@ command line is visible to all users of the host and is saved in the shell histo
 			if err := checkMayJoin(a.pki); err != nil {
 				return err
 			}
-			e, err := a.enrolIfFit(cmd.Context(), t)
+			e, err := a.enrolIfFit(cmd.Context(), t, host.config)
 			if err != nil {
 				return err
 			}

@@ -4,19 +4,25 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
 	"srr/internal/identity"
 	"srr/internal/identity/enrol"
 	"srr/internal/platform"
 )
 
-// enrolIfFit uses a token, unless this host does not meet the requirements of the role that the token grants.
-func (a *app) enrolIfFit(ctx context.Context, t enrol.Token) (enrol.Enrolled, error) {
+// enrolIfFit uses a token, unless this host does not meet the requirements of the role that the token grants. A host
+// that has a main file may be a working node that needs new certificates, and is refused only if srrd cannot run.
+func (a *app) enrolIfFit(ctx context.Context, t enrol.Token, mainFile string) (enrol.Enrolled, error) {
+	refused := platform.Unsupported
+	if _, err := os.Stat(mainFile); err == nil {
+		refused = platform.Fatal
+	}
 	unfit := enrol.UnfitForServer
-	faults := a.Inspect.Check(ctx, platform.Needs{Processes: true}).Err(platform.Unsupported)
+	faults := a.Inspect.Check(ctx, platform.Needs{}).Err(refused)
 	if faults == nil {
 		unfit = enrol.UnfitForOSPF
-		faults = a.Inspect.Check(ctx, platform.Needs{OSPF: true}).Err(platform.Unsupported)
+		faults = a.Inspect.Check(ctx, platform.Needs{OSPF: true}).Err(refused)
 	}
 	if faults == nil {
 		unfit = enrol.UnfitForNothing

@@ -19,15 +19,18 @@ import (
 func TestJoinPlatform(t *testing.T) {
 	const server, witness = "n2 --router-id 10.0.0.2", "pi"
 	for name, c := range map[string]struct {
-		host          platform.Facts
-		ospf          bool
-		node, refusal string
+		host             platform.Facts
+		ospf, configured bool
+		node, refusal    string
 	}{
-		"server with control groups v1":  {platformtest.RHEL8, false, server, "grubby"},
-		"witness with control groups v1": {platformtest.RHEL8, true, witness, ""},
-		"OSPF without the API":           {platformtest.RHEL9, true, server, "without the OSPF API"},
-		"peers without the API":          {platformtest.RHEL9, false, server, ""},
-		"hybrid control groups":          {platformtest.SLES15SP5, true, server, ""},
+		"server with control groups v1":    {platformtest.RHEL8, false, false, server, "grubby"},
+		"witness with control groups v1":   {platformtest.RHEL8, true, false, witness, ""},
+		"OSPF without the API":             {platformtest.RHEL9, true, false, server, "without the OSPF API"},
+		"peers without the API":            {platformtest.RHEL9, false, false, server, ""},
+		"new server on an old kernel":      {platformtest.Ubuntu2004, false, false, server, "Linux 5.10"},
+		"existing server on an old kernel": {platformtest.Ubuntu2004, true, true, server, ""},
+		"existing server with groups v1":   {platformtest.RHEL8, false, true, server, "grubby"},
+		"hybrid control groups":            {platformtest.SLES15SP5, true, false, server, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			here, there := newFiles(t), newFiles(t)
@@ -40,8 +43,14 @@ func TestJoinPlatform(t *testing.T) {
 			defer s.Close()
 			there.stdin = here.do("token "+c.node+" --server "+s.Listener.Addr().String(), "")
 
+			mainFile := filepath.Join(t.TempDir(), "srr.yaml")
+			if c.configured {
+				if err := os.WriteFile(mainFile, []byte("cluster: shop\n"), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
 			there.host = c.host
-			there.do("join", c.refusal)
+			there.do("join --config "+mainFile, c.refusal)
 			if c.refusal == "" {
 				return
 			}
@@ -49,7 +58,7 @@ func TestJoinPlatform(t *testing.T) {
 				t.Error("the refused join wrote files")
 			}
 			there.host = platformtest.Debian12
-			there.do("join", "")
+			there.do("join --config "+mainFile, "")
 		})
 	}
 }

@@ -90,6 +90,28 @@ func TestHybridCgroups(t *testing.T) {
 	n.awaitOutput("advice   control-groups", srrctlPath, "doctor")
 }
 
+// TestHybridCgroupsHelpers: the enforcer, the mirror process and services that start concurrently are all outside the
+// device policy.
+func TestHybridCgroupsHelpers(t *testing.T) {
+	n := bootLayout(t, "hybrid")
+	services := "services:\n  disk: {mirror: {device: /run/disk.img, socket: /run/disk.sock}, exclusion: strict}\n"
+	groups := []string{"srr-fence", "srr-mirror"}
+	for i := range 12 {
+		services += fmt.Sprintf("  job%d: {run: [/bin/sleep, '1000']}\n", i)
+		groups = append(groups, fmt.Sprintf("srr/job%d/service", i))
+	}
+	n.installAlone(services)
+	n.run("truncate", "--size", "64M", "/run/disk.img")
+	n.write("/etc/srr/srr.yaml", "cluster: shop\nnode: {name: n1}\npeers: {n1: 192.0.2.1}\nquorum: {voters: {n1: 192.0.2.1, w1: 192.0.2.2, w2: 192.0.2.3}}\n")
+	n.run("systemctl", "start", "srrd")
+	for _, group := range groups {
+		const devicesOf = `read pid </sys/fs/cgroup/unified/"$0"/cgroup.procs && cat /proc/"$pid"/cgroup`
+		if out := n.awaitOutput(":devices:", "sh", "-c", devicesOf, group); !strings.Contains(out, ":devices:/system.slice\n") {
+			t.Errorf("%s is in:\n%s", group, out)
+		}
+	}
+}
+
 // TestLegacyCgroups: every command names the remedy, and systemd does not restart srrd.
 func TestLegacyCgroups(t *testing.T) {
 	n := bootLayout(t, "legacy")

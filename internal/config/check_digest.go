@@ -30,7 +30,7 @@ func checkDigest(s *Service) uint32 {
 func checkDigestText(c *CheckSpec) string {
 	switch h := c.HTTP; c.Kind {
 	case CheckHTTP:
-		body := optional(h.Body != "", fmt.Sprintf(" body %q", h.Body))
+		body := optional(h.Body != "", " body %q", h.Body)
 		return fmt.Sprintf("%s %s of %s status %d-%d%s tls %t insecure %t follow %t",
 			c.Kind, h.Path, cmp.Or(h.Host, "target"), h.StatusMin, h.StatusMax, body, h.TLS, h.SkipVerify, h.Follow)
 	case CheckDNS:

@@ -152,7 +152,7 @@ func (k *Cluster) Formed(ctx context.Context) error {
 }
 
 func (k *Cluster) expected() *statuscheck.Cluster {
-	c := &statuscheck.Cluster{Servers: k.Live(), Snapshot: k.Snapshot}
+	c := &statuscheck.Cluster{Servers: k.Live(), Anycast: map[string]int{}, Snapshot: k.Snapshot}
 	for _, host := range k.config.daemons() {
 		if k.lab.Off(host) {
 			c.Down = append(c.Down, host)
@@ -160,6 +160,9 @@ func (k *Cluster) expected() *statuscheck.Cluster {
 	}
 	for _, s := range k.config.Services {
 		c.Services = append(c.Services, s.Name)
+		if s.has("anycast") {
+			c.Anycast[s.Name] = s.offeredBy(c.Servers)
+		}
 	}
 	return c
 }

@@ -64,6 +64,16 @@ func (s *Service) has(key string) bool {
 	return slices.ContainsFunc(s.Settings, func(line string) bool { return strings.HasPrefix(line, key+":") })
 }
 
+// offeredBy counts the hosts that have the service.
+func (s *Service) offeredBy(hosts []string) (n int) {
+	for _, host := range hosts {
+		if _, here := s.On[host]; here {
+			n++
+		}
+	}
+	return n
+}
+
 // Preferences maps the hosts of a service or group to their preference, 0–65535.
 type Preferences map[string]int
 

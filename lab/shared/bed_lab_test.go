@@ -167,7 +167,7 @@ func (b *bed) awaitRunning(host, service string) {
 // awaitSettled waits until the three servers have settled, with these services running.
 func (b *bed) awaitSettled(services ...string) {
 	b.Helper()
-	c := statuscheck.Cluster{Servers: servers, Services: services, Snapshot: b.request}
+	c := statuscheck.Cluster{Servers: servers, Services: services, Voters: len(servers), Snapshot: b.request}
 	b.Retry("a settled cluster", func() error { return c.Settled(b.Ctx) })
 }
 

@@ -52,7 +52,7 @@ func TestSharedPartition(t *testing.T) {
 		b.awaitAccepted("carol", servers...)
 	}
 	revocationsHold()
-	diverged := statuscheck.Cluster{Servers: servers, Faulty: true, Snapshot: b.request}
+	diverged := statuscheck.Cluster{Servers: servers, Voters: len(servers), Faulty: true, Snapshot: b.request}
 	b.Retry("the end of the partition", func() error { return diverged.Settled(b.Ctx) })
 	b.ExpectSrrctl(n1, refused, "config resolve", "config", "apply", definitions(130), "--yes")
 	if got := preferences(); got != [2]int{110, 120} {

@@ -18,6 +18,8 @@ type Cluster struct {
 	Down    []string // servers and witnesses that are off or cut off
 	// Services must run. Others, such as a mirror that has not been created, only need to be offered.
 	Services []string
+	Anycast  map[string]int // for those that are anycast, the number of instances
+	Voters   int            // the size of the quorum; 0: any, or none
 	// Faulty: an injected fault persists. Instances may have failed, the shared history may have diverged, and services
 	// need not be on their preferred nodes or protected.
 	Faulty   bool
@@ -94,11 +96,14 @@ func (c *Cluster) membersUp(s *api.Snapshot) error {
 }
 
 func (c *Cluster) votersFormed(s *api.Snapshot) error {
-	if s.Quorum == nil {
+	if s.Quorum == nil && c.Voters == 0 {
 		return nil
 	}
-	if s.Quorum.Set == 0 {
+	if s.Quorum == nil || s.Quorum.Set == 0 {
 		return errors.New("the quorum has not formed")
+	}
+	if c.Voters != 0 && len(s.Quorum.Voters) != c.Voters {
+		return fmt.Errorf("the quorum has %d voters, want %d", len(s.Quorum.Voters), c.Voters)
 	}
 	voting := 0
 	for _, v := range s.Quorum.Voters {
@@ -174,13 +179,12 @@ func (c *Cluster) servicesPlaced(s *api.Snapshot) error {
 	return nil
 }
 
-// placed requires one started instance, on the node that ranks first. An anycast service must run wherever it is offered.
+// placed requires one started instance, on the node that ranks first, unless the service is anycast.
 func (c *Cluster) placed(s *api.Snapshot, svc *api.Service) error {
-	offered := c.instances(svc)
-	started := slices.DeleteFunc(slices.Clone(offered), func(i *api.Instance) bool { return i.State != service.Started.String() })
-	want := 1
-	if svc.Anycast != nil {
-		want = len(offered)
+	started := slices.DeleteFunc(c.instances(svc), func(i *api.Instance) bool { return i.State != service.Started.String() })
+	want, anycast := c.Anycast[svc.Name]
+	if !anycast {
+		want = 1
 	}
 	if len(started) != want {
 		return fmt.Errorf("runs on %d nodes, want %d", len(started), want)
@@ -190,7 +194,7 @@ func (c *Cluster) placed(s *api.Snapshot, svc *api.Service) error {
 			return errors.New("is not announced")
 		}
 	}
-	if c.Faulty || svc.Anycast != nil {
+	if c.Faulty || anycast {
 		return nil
 	}
 	// Only a node that has the service ranks it.
@@ -227,17 +231,19 @@ func (c *Cluster) viewsEqual(views []*api.Snapshot) error {
 	return nil
 }
 
-// summary lists what all servers must agree on.
+// summary lists what all servers must agree on. They may have last heard a node that is down at different times.
 func (c *Cluster) summary(s *api.Snapshot) string {
 	var b strings.Builder
 	for i := range s.Nodes {
-		if n := &s.Nodes[i]; c.live(n.Name) {
-			fmt.Fprintf(&b, "%s %v\n", n.Name, n.Flags)
+		if n := &s.Nodes[i]; !slices.Contains(c.Down, n.Name) {
+			fmt.Fprintf(&b, "%s %s %v\n", n.RouterID, n.State, n.Flags)
 		}
 	}
 	for i := range s.Services {
-		for _, inst := range c.instances(&s.Services[i]) {
-			fmt.Fprintf(&b, "%s on %s: %s, %s\n", s.Services[i].Name, inst.Node, inst.State, inst.Hold)
+		for _, inst := range s.Services[i].Instances {
+			if !slices.Contains(c.Down, inst.Node) {
+				fmt.Fprintf(&b, "%s on %s: %s, %s\n", s.Services[i].Name, inst.RouterID, inst.State, inst.Hold)
+			}
 		}
 	}
 	return b.String()

@@ -43,9 +43,10 @@ func TestSettled(t *testing.T) {
 	}
 	witnessSilent := func(s *api.Snapshot) { s.Quorum.Voters[2].Fault = "no response" }
 	for name, c := range map[string]struct {
-		edit func(*api.Snapshot) // the snapshot of n1
-		down []string
-		want string // part of the error; "": settled
+		edit    func(*api.Snapshot) // the snapshot of n1
+		down    []string
+		anycast map[string]int
+		want    string // part of the error; "": settled
 		// withFault: the error persists if the cluster is declared faulty.
 		withFault bool
 	}{
@@ -66,7 +67,9 @@ func TestSettled(t *testing.T) {
 		"mirror":        {edit: func(s *api.Snapshot) { s.Services[0].Mirror = &api.Mirror{Unheard: true} }, want: "the mirror web"},
 		"no service":    {edit: func(s *api.Snapshot) { s.Services = nil }, want: "web", withFault: true},
 		"twice":         {edit: standbyIs("active/started"), want: "runs on 2 nodes", withFault: true},
-		"anycast":       {edit: func(s *api.Snapshot) { s.Services[0].Anycast = &api.Anycast{} }, want: "runs on 1 nodes, want 2", withFault: true},
+		"two voters":    {edit: func(s *api.Snapshot) { s.Quorum.Voters = s.Quorum.Voters[:2] }, want: "2 voters, want 3", withFault: true},
+		"no voters":     {edit: func(s *api.Snapshot) { s.Quorum = nil }, want: "has not formed", withFault: true},
+		"anycast":       {edit: func(*api.Snapshot) {}, anycast: map[string]int{"web": 2}, want: "runs on 1 nodes, want 2", withFault: true},
 		"failback due":  {edit: func(s *api.Snapshot) { s.Units[0].Ranking = []routerid.ID{2, 1} }, want: "n2 ranks first"},
 		"not served":    {edit: func(s *api.Snapshot) { s.Services[0].Served.Answer = api.AnswerNo }, want: "is not served"},
 		"preflight due": {edit: unprotected(api.CausePending), want: "is not protected"},
@@ -89,7 +92,7 @@ func TestSettled(t *testing.T) {
 			c.edit(&edited)
 			views["n1"] = edited
 			cluster := Cluster{
-				Servers: []string{"n1", "n2"}, Down: c.down, Services: []string{"web"},
+				Servers: []string{"n1", "n2"}, Down: c.down, Services: []string{"web"}, Anycast: c.anycast, Voters: 3,
 				Snapshot: func(_ context.Context, server string) (api.Snapshot, error) { return views[server], nil },
 			}
 			err := cluster.Settled(t.Context())

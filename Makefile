@@ -55,6 +55,9 @@ test-all:
 	@failed=""; for suite in $(ALL_SUITES); do $(MAKE) --no-print-directory $$suite || failed="$$failed $$suite"; done; \
 	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
 
+# These are bound by the CPU, and memory is cheaper than garbage collection.
+lint unit race race-build sim: export GOGC = 400
+
 lint:
 	@fmt=$$($(GO) tool gofumpt -l $$(git ls-files '*.go')); [ -z "$$fmt" ] || { echo "not formatted:"; echo "$$fmt"; exit 1; }
 	$(GO) vet -tags lab,browser,crowd ./...
@@ -82,9 +85,9 @@ RACE_PACKAGES = $(shell $(GO) list ./internal/... ./lab/... | grep -vxE 'srr/int
 race:
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -p 4 -timeout 20m $(RACE_PACKAGES)
 
-# Compiles those tests into the build cache, on one core.
+# Compiles those tests into the build cache.
 race-build:
-	CGO_ENABLED=1 GOMAXPROCS=1 $(GO) list -race -test -deps -export $(RACE_PACKAGES) >/dev/null
+	CGO_ENABLED=1 $(GO) list -race -test -deps -export $(RACE_PACKAGES) >/dev/null
 
 # Real FRR, BIRD, services and control groups in network namespaces. The tests mostly wait for protocol timers, so
 # LANES packages run at a time, the longest first. LAB_RUN=REGEXP selects tests.
@@ -157,12 +160,12 @@ browser: lab-build
 	$(GO) test -tags lab,browser -count 1 -timeout 10m -exec "$(SUDO)" -run Browser ./lab/console
 
 # Simulated clusters by seed: the same seeds each time. sim-long is for the night;
-# the first seed is today's, so that each night runs others.
+# the first seed is today's, so that each night runs others. FROM=200 leaves out those of sim-short.
 SEEDS ?= 2000
 JOBS ?= $(shell nproc)
 sim: FROM ?= 0
 sim: lab-build
-	build/srrd sim --from $(FROM) --seeds $(SEEDS) --jobs $(JOBS)
+	build/srrd sim --from $(FROM) --seeds $$(($(SEEDS) - $(FROM))) --jobs $(JOBS)
 	GOMAXPROCS=$(JOBS) $(GO) test ./internal/discovery/peers -run 'TestSchedules|TestHealthyHolder' -seeds $(SEEDS) -timeout 0
 	GOMAXPROCS=$(JOBS) $(GO) test ./internal/lease/leasetest -seeds $(SEEDS) -stride 7 -timeout 0
 

@@ -1,6 +1,7 @@
 package packages
 
 import (
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -43,6 +44,9 @@ func runScriptOn(t *testing.T, systemd, script, argument, checkStatus string, fl
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho "+name+" \"$@\" >>calls\n"+body+"\n"), 0o700); err != nil {
 			t.Fatal(err)
 		}
+	}
+	if err := os.WriteFile(filepath.Join(dir, "calls"), nil, 0o600); err != nil {
+		t.Fatal(err)
 	}
 	cmd := exec.Command("/bin/sh", "-c", script, "post", argument)
 	cmd.Dir, cmd.Env = dir, []string{"PATH=" + dir + ":" + os.Getenv("PATH")}
@@ -125,5 +129,41 @@ func TestFRRIsOptional(t *testing.T) {
 		if line := regexp.MustCompile(`(?m)^(Recommends|Depends|Requires)\S*:.*frr`).FindString(read(t, file)); line != "" {
 			t.Errorf("%s: %s", file, line)
 		}
+	}
+}
+
+// TestRemovalKeepsFirewalldServicesInUse: removing a package must not leave a zone that names a missing service.
+func TestRemovalKeepsFirewalldServicesInUse(t *testing.T) {
+	_, rpm, _ := strings.Cut(read(t, "srr.spec"), "\n%preun\n")
+	rpm, _, _ = strings.Cut(rpm, "\n%")
+	deb := strings.ReplaceAll(read(t, "prerm"), "/run/systemd/system", ".")
+	for _, c := range []struct {
+		name, script, argument, file, uses, want string
+	}{
+		{"deb, zone", deb, "remove", "zones/work.xml", "srr", "srr.xml"},
+		{"deb, policy", deb, "remove", "policies/in.xml", "srr-console", "srr-console.xml"},
+		{"deb, unused", deb, "remove", "zones/work.xml", "ssh", ""},
+		{"deb, upgrade", deb, "upgrade", "zones/work.xml", "srr", ""},
+		{"rpm, zone", rpm, "0", "zones/work.xml", "srr", "srr.xml"},
+		{"rpm, policy", rpm, "0", "policies/in.xml", "srr-console", "srr-console.xml"},
+		{"rpm, unused", rpm, "0", "zones/work.xml", "ssh", ""},
+		{"rpm, upgrade", rpm, "1", "zones/work.xml", "srr", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			etc := t.TempDir()
+			if err := os.CopyFS(etc, fstest.MapFS{c.file: {Data: []byte(`<service name="` + c.uses + `"/>`)}}); err != nil {
+				t.Fatal(err)
+			}
+			shipped, err := filepath.Abs("../firewall/firewalld")
+			if err != nil {
+				t.Fatal(err)
+			}
+			script := strings.NewReplacer("/etc/firewalld", etc, "/usr/lib/firewalld/services", shipped).Replace(c.script)
+			runScript(t, script, c.argument, "0")
+			kept, _ := fs.Glob(os.DirFS(filepath.Join(etc, "services")), "*")
+			if got := strings.Join(kept, " "); got != c.want {
+				t.Errorf("kept %q, want %q", got, c.want)
+			}
+		})
 	}
 }

@@ -18,7 +18,7 @@ Packager: SRR
 # still get upgrades. The script that runs after installation does not restart srrd there.
 Requires: systemd
 Requires(post): coreutils, sed, systemd
-Requires(preun): systemd
+Requires(preun): coreutils, grep, systemd
 Requires(postun): systemd
 Suggests: frr >= 8.4
 Recommends: nftables
@@ -67,6 +67,14 @@ done
 %preun
 # Services go to other nodes before the program that knows how to stop them is gone.
 [ "$1" -gt 0 ] || systemctl disable --now srrd.service srr-witness.service >/dev/null 2>&1 || :
+# firewalld rejects its whole configuration if that names a missing service, so a definition in use stays.
+if [ "$1" = 0 ]; then
+	for service in srr srr-console; do
+		grep -rqs "<service name=.$service[\"']" /etc/firewalld/zones /etc/firewalld/policies || continue
+		kept=/etc/firewalld/services/$service.xml
+		[ -e $kept ] || install -D -m 0644 /usr/lib/firewalld/services/$service.xml $kept || :
+	done
+fi
 
 %postun
 systemctl daemon-reload >/dev/null 2>&1 || :

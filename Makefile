@@ -78,12 +78,14 @@ unit:
 	$(GO) test -p 6 -timeout 10m ./...
 
 # These packages and their slow tests run in one goroutine, so the race detector adds nothing to `make unit`.
-SEQUENTIAL := node|lease|lease/leasetest|cluster/history|discovery/opaque|discovery/peers|daemon/status
+SEQUENTIAL := node|mirror|lease|lease/leasetest|cluster/history|discovery/opaque|discovery/peers|daemon/status
+# Nor does it to these tests, which compare texts over simulated clusters, or parse thousands of certificates.
+SEQUENTIAL_TESTS := TestOneTruth|TestHintsCanBeTyped|TestAlertRules|TestLargeLists|TestManyMembers
 RACE_PACKAGES = $(shell $(GO) list ./internal/... ./lab/... | grep -vxE 'srr/internal/($(SEQUENTIAL))')
 
 # Tests start their own binary as a helper, which would sleep for a second before each exit.
 race:
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -p 4 -timeout 20m $(RACE_PACKAGES)
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -p 4 -timeout 20m -skip '^($(SEQUENTIAL_TESTS))$$' $(RACE_PACKAGES)
 
 # Compiles those tests into the build cache.
 race-build:

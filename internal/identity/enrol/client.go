@@ -38,6 +38,9 @@ const maxResponse = 256 << 10
 // timeout bounds one small request.
 const timeout = 30 * time.Second
 
+// connectTimeout bounds the TCP and TLS handshakes, so that a firewall that drops packets is reported soon.
+const connectTimeout = 15 * time.Second
+
 // joinTimeout bounds an enrollment.
 const joinTimeout = timeout + AdmitTimeout
 
@@ -52,18 +55,21 @@ func JoinUnless(ctx context.Context, t Token, unfit Unfit) (Enrolled, error) {
 	if err != nil {
 		return Enrolled{}, err
 	}
-	dialer := tls.Dialer{Config: identity.EnrolTLS(t.CA)}
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTimeout}, Config: identity.EnrolTLS(t.CA)}
 	conn, err := dialer.DialContext(ctx, "tcp", t.Server)
+	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" && ctx.Err() == nil {
+		return Enrolled{}, fmt.Errorf("enroll at %s: %w; check that srrd runs there and that no firewall blocks this port, and try the same token again", t.Server, err)
+	}
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
 		return Enrolled{}, fmt.Errorf("enroll at %s: %w; compare the clocks of both hosts (timedatectl), and try the same token again", t.Server, err)
 	}
 	if err != nil {
-		return Enrolled{}, fmt.Errorf("enrol at %s: %w", t.Server, err)
+		return Enrolled{}, fmt.Errorf("enroll at %s: %w", t.Server, err)
 	}
 	defer conn.Close()
 	e, err := enrolOver(ctx, conn.(*tls.Conn), t, keys, unfit)
 	if err != nil {
-		return Enrolled{}, fmt.Errorf("enrol at %s: %w", t.Server, err)
+		return Enrolled{}, fmt.Errorf("enroll at %s: %w", t.Server, err)
 	}
 	return e, nil
 }

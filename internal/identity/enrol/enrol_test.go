@@ -20,6 +20,7 @@ import (
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/identitytest"
+	"srr/internal/transport/porttest"
 )
 
 // caHost is the CA host.
@@ -296,6 +297,13 @@ func TestJoinEnds(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := Join(ctx, Token{Server: l.Addr().String()}); !errors.Is(err, context.Canceled) {
+		t.Errorf("%v", err)
+	}
+}
+
+func TestJoinNamesTheFirewall(t *testing.T) {
+	closed := porttest.Reserve(t)
+	if _, err := Join(t.Context(), Token{Server: closed.String()}); err == nil || !strings.Contains(err.Error(), "no firewall blocks this port") {
 		t.Errorf("%v", err)
 	}
 }

@@ -80,14 +80,18 @@ func (r *Result) Report(w io.Writer, dir string) {
 	}
 	fmt.Fprintf(w, `
 Next, as root, after you have reviewed the files and the list above:
-  1. Copy only srr.yaml from %[1]s to %[2]s of each node. It has no services, so keepalived is not disturbed.
+  1. Copy only srr.yaml from %[1]s to %[2]s of each node, and add the line "shared: true".
+     It has no services, so keepalived is not disturbed.
   2. On %[3]s:
-       srrd init --peers %[4]s
+       srrd init --yes --shared --peers %[4]s
        systemctl enable --now srrd
-     On each other node run the command that this prints, and start srrd. Check that all nodes are up:
+     On each other node run the srrctl join command that this prints. Check that all nodes are up:
        srrctl status
   3. On each node, the backups first and the master last, with its copy of %[1]s:
        srrd switch-over %[1]s
      This installs the other files, adopts the addresses in place, and stops keepalived.
-`, filepath.Join(dir, "NODE"), installed, r.Peers[0].Name, strings.Join(peers, ","))
+  4. On one node, share the services:
+       srrctl config import
+     Then delete %[5]s on each node, and run srrctl reload-config.
+`, filepath.Join(dir, "NODE"), installed, r.Peers[0].Name, strings.Join(peers, ","), filepath.Join(installed, servicesFile))
 }

@@ -11,15 +11,16 @@ type Family int
 
 // The families.
 const (
-	Other  Family = iota
-	Debian        // also Ubuntu
-	RedHat        // RHEL and its rebuilds
+	Other Family = iota
+	Debian
+	Ubuntu
+	RedHat // RHEL and its rebuilds
 	Fedora
 	SUSE
 )
 
 var families = map[string]Family{
-	"debian": Debian, "ubuntu": Debian, "rhel": RedHat, "centos": RedHat, "ol": RedHat, "fedora": Fedora,
+	"debian": Debian, "ubuntu": Ubuntu, "rhel": RedHat, "centos": RedHat, "ol": RedHat, "fedora": Fedora,
 	"suse": SUSE, "opensuse": SUSE, "sles": SUSE,
 }
 
@@ -50,13 +51,14 @@ func Parse(osRelease string) Family {
 
 // packageNames has the packages whose name differs between families, by their upstream name.
 var packageNames = map[string]map[Family]string{
-	"docker":           {Debian: "docker.io", RedHat: "docker-ce", Fedora: "moby-engine"},
-	"fence-agents":     {RedHat: "fence-agents-all", Fedora: "fence-agents-all"},
-	"kernel-modules":   {Debian: "linux-image-$(uname -r)", RedHat: "kernel-modules-$(uname -r)", Fedora: "kernel-modules-$(uname -r)", SUSE: "kernel-default"},
-	"pacemaker-agents": {Debian: "pacemaker-resource-agents", RedHat: "pacemaker", Fedora: "pacemaker", SUSE: "pacemaker", Other: "pacemaker"},
+	"docker":           {Debian: "docker.io", Ubuntu: "docker.io", RedHat: "docker-ce", Fedora: "moby-engine"},
+	"fence-agents":     {Ubuntu: "fence-agents-base or fence-agents-extra", RedHat: "fence-agents-all", Fedora: "fence-agents-all"},
+	"kernel-modules":   {Debian: "linux-image-$(uname -r)", Ubuntu: "linux-modules-$(uname -r)", RedHat: "kernel-modules-$(uname -r)", Fedora: "kernel-modules-$(uname -r)", SUSE: "kernel-default"},
+	"pacemaker-agents": {Debian: "pacemaker-resource-agents", Ubuntu: "pacemaker-resource-agents", RedHat: "pacemaker", Fedora: "pacemaker", SUSE: "pacemaker", Other: "pacemaker"},
+	"resource-agents":  {Ubuntu: "resource-agents-base or resource-agents-extra"},
 }
 
-var installers = map[Family]string{Debian: "apt-get", RedHat: "dnf", Fedora: "dnf", SUSE: "zypper"}
+var installers = map[Family]string{Debian: "apt-get", Ubuntu: "apt-get", RedHat: "dnf", Fedora: "dnf", SUSE: "zypper"}
 
 // Install tells how to install a package, which is given by its upstream name.
 func (f Family) Install(name string) string {
@@ -76,7 +78,7 @@ func (f Family) AddKernelParameter(parameter string) string {
 	switch f {
 	case RedHat, Fedora:
 		return "run grubby --update-kernel=ALL --args=" + parameter + ", and reboot"
-	case Debian:
+	case Debian, Ubuntu:
 		return "add " + parameter + edit + "update-grub, and reboot"
 	case SUSE:
 		return "add " + parameter + edit + "grub2-mkconfig -o /boot/grub2/grub.cfg, and reboot"
@@ -87,7 +89,7 @@ func (f Family) AddKernelParameter(parameter string) string {
 // SupportedRelease names the releases whose kernel and systemd are recent enough.
 func (f Family) SupportedRelease() string {
 	switch f {
-	case Debian:
+	case Debian, Ubuntu:
 		return "Debian 12, Ubuntu 22.04 or later"
 	case RedHat:
 		return "RHEL 9 or later, or a rebuild of it"
@@ -100,10 +102,12 @@ func (f Family) SupportedRelease() string {
 // InstallFRR tells where to get a recent FRR with the OSPF API.
 func (f Family) InstallFRR() string {
 	switch f {
-	case Debian:
+	case Debian, Ubuntu:
 		return "install frr from Debian 12, Ubuntu 24.04 or FRR's own repository (deb.frrouting.org) with apt-get"
-	case RedHat, Fedora:
+	case RedHat:
 		return "replace the distribution's frr with FRR's own rpm (rpm.frrouting.org) with dnf"
+	case Fedora:
+		return "rebuild the frr package without --disable-ospfapi, and install it with dnf"
 	case SUSE:
 		return "install the current frr with zypper"
 	}

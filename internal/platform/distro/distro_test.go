@@ -7,6 +7,7 @@ func TestInstall(t *testing.T) {
 	for _, c := range []struct{ osRelease, name, want string }{
 		{"ID=debian\n", "docker", "docker.io with apt-get"},
 		{"ID=ubuntu\nID_LIKE=debian\n", "nftables", "nftables with apt-get"},
+		{"ID=ubuntu\nID_LIKE=debian\n", "resource-agents", "resource-agents-base or resource-agents-extra with apt-get"},
 		{"ID=\"rhel\"\nID_LIKE=\"fedora\"\n", "docker", "docker-ce with dnf"},
 		{"ID=\"rocky\"\nID_LIKE=\"rhel centos fedora\"\n", "fence-agents", "fence-agents-all with dnf"},
 		{"VERSION_ID=41\nID=fedora\n", "docker", "moby-engine with dnf"},

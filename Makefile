@@ -100,8 +100,9 @@ LAB_TOOLS := ./lab ./lab/demo ./lab/play
 LAB_ELSEWHERE := $(LAB_TOOLS) $(addprefix ./lab/,agents containers disk disk/device faults guest packages)
 LAB_FILES = $(shell grep -rl '^//go:build lab' --include='*_test.go' ./internal ./lab)
 LAB_PACKAGES = $(LAB_LONGEST) $(filter-out $(LAB_LONGEST) $(LAB_ELSEWHERE),$(sort $(patsubst %/,%,$(dir $(LAB_FILES)))))
-# The tests in those files. The other tests of their packages belong to `make unit`.
-LAB_TESTS = ^($(shell grep -hoP '^func \KTest\w+' $(LAB_FILES) | sort -u | paste -sd '|'))$$
+# $(call tests-in,FILES) matches the tests of these files. The other tests of their packages belong to `make unit`.
+tests-in = ^($(shell grep -hoP '^func \KTest\w+' $(1) | sort -u | paste -sd '|'))$$
+LAB_TESTS = $(call tests-in,$(LAB_FILES))
 # These tests run afterwards, alone: they load all CPUs, or assert elapsed time.
 LAB_SERIAL := TestBusy
 LAB_SERIAL_PACKAGES := ./lab/networks
@@ -156,9 +157,10 @@ flood-short: lab-build
 
 # The console in a real browser, alone and on a cluster of the lab: two minutes.
 # Pictures of all pages are left in build/screenshots.
+BROWSER_FILES = $(shell grep -l '^//go:build browser' internal/web/*_test.go)
 browser: lab-build
 	@$(MAKE) --no-print-directory deps PACKAGES="$(PACKAGES) $(BROWSER_PACKAGES)"
-	$(GO) test -tags browser -count 1 -timeout 10m ./internal/web
+	$(GO) test -tags browser -count 1 -timeout 10m -run '$(call tests-in,$(BROWSER_FILES))' ./internal/web
 	$(GO) test -tags lab,browser -count 1 -timeout 10m -exec "$(SUDO)" -run Browser ./lab/console
 
 # Simulated clusters by seed: the same seeds each time. sim-long is for the night;

@@ -19,7 +19,7 @@ func TestImport(t *testing.T) {
 	for _, step := range []struct{ line, want string }{
 		{"import", "give one file for each node"},
 		{line, "add --peers n1=ADDRESS,n2=ADDRESS"},
-		{line + peers, "srrd init" + peers + "\n"},
+		{line + peers, "srrd init --yes --shared" + peers + "\n"},
 		{line + peers, "srr-import/n1/srr.yaml exists, so nothing was written"},
 		{line + peers + " --force --cluster shop", "srr-import/n2/conf.d/imported.yaml\n"},
 	} {

@@ -163,8 +163,8 @@ browser: lab-build
 	$(GO) test -tags browser -count 1 -timeout 10m -run '$(call tests-in,$(BROWSER_FILES))' ./internal/web
 	$(GO) test -tags lab,browser -count 1 -timeout 10m -exec "$(SUDO)" -run Browser ./lab/console
 
-# Simulated clusters by seed: the same seeds each time. sim-long is for the night;
-# the first seed is today's, so that each night runs others. FROM=200 leaves out those of sim-short.
+# Simulated clusters by seed: the same seeds each time, of which FROM=200 leaves out those of sim-short.
+# sim-long is for the night; its first seed is today's, so that each night runs others.
 SEEDS ?= 2000
 JOBS ?= $(shell nproc)
 sim: FROM ?= 0

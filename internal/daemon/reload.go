@@ -108,6 +108,7 @@ func (d *Daemon) activate(next *config.Config, left *pending) error {
 	}
 	commit()
 	d.reconfigure()
+	d.publish() // at once: the next command looks its service up in the snapshot
 	return nil
 }
 

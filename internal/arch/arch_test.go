@@ -14,7 +14,7 @@ import (
 // pure packages use no socket, file, clock, goroutine, log or randomness, and
 // import no packages of this module except pure ones.
 var pure = []string{
-	"base/timerheap", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
+	"base/timerheap", "tolerance", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
 	"ospf/packet", "ospf/lsdb", "ospf/spf", "watchdog", "watchdog/watchdogtest",
 }
 
@@ -36,10 +36,11 @@ var allowed = map[string][]string{
 	"transport/porttest":             {},
 	"transport/wiretest":             {},
 	"base/clock":                     {},
+	"base/memlock":                   {},
 	"base/tlsalert":                  {},
 	"base/subprocess":                {"base/cgroup"},
 	"base/atomicfile":                {},
-	"enforcer":                       {"base/cgroup", "agent/systemd", "base/subprocess", "routing/address", "base/clock", "watchdog/device"},
+	"enforcer":                       {"base/cgroup", "base/memlock", "agent/systemd", "base/subprocess", "routing/address", "base/clock", "watchdog/device"},
 	"watchdog/device":                {},
 	"identity":                       {"base/safepath", "base/atomicfile", "base/clock", "base/tlsalert"},
 	"identity/ca":                    {"base/atomicfile", "identity"},

@@ -32,6 +32,7 @@ func (l *loader) build(f *File, files []string, host string) *Config {
 		Access:         l.access(&f.Access),
 		Join:           Join{AloneAfter: f.Join.AloneAfter, StartWhenCutOff: f.Join.WhenCutOff == "start"},
 		Heartbeat:      f.Node.Heartbeat,
+		Tolerance:      f.Tolerance,
 		ParallelStarts: f.Node.ParallelStarts,
 		LeaveGrace:     f.Node.LeaveGrace,
 		DetachFor:      f.Node.DetachFor,

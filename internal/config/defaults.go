@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"srr/internal/agent/kinds"
+	"srr/internal/tolerance"
 )
 
 // All defaults are in this file.
@@ -61,7 +62,7 @@ func (m *MediumSection) setDefaults() {
 	m.Signatures = "off"
 }
 
-func (q *QuorumSection) setDefaults() { q.Lease = 10 * time.Second }
+func (q *QuorumSection) setDefaults() { q.Lease = tolerance.DefaultLease }
 
 func (g *GroupSection) setDefaults() { g.Preference = 100 }
 

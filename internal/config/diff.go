@@ -232,6 +232,7 @@ func nodeFixed(c *Config) []property {
 	return []property{
 		{"medium", map[bool]string{true: "peers", false: "ospfd"}[c.Direct]},
 		{"node.heartbeat", DurationText(c.Heartbeat)},
+		{"tolerance", DurationText(c.Tolerance)},
 		{"medium.ospf-api", formatAddress(c.Medium.OSPFAPI)},
 		{"medium.opaque-type", fmt.Sprint(c.Medium.OpaqueType)},
 		{"medium.api-filter", map[bool]string{true: "nftables", false: "none"}[c.Medium.Filter]},

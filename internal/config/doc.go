@@ -37,6 +37,7 @@ type Config struct {
 	// Direct means that nodes communicate with their peers without ospfd. Medium is unused then.
 	Direct    bool
 	Heartbeat time.Duration
+	Tolerance time.Duration // see package tolerance; fixed while srrd runs
 	Medium    Medium
 	Routing   Routing
 	Paths     Paths
@@ -112,7 +113,7 @@ type Join struct {
 // only bootstrap the first voter set; they do not change a later one.
 type Quorum struct {
 	Voters []Voter // sorted by name
-	Lease  time.Duration
+	Lease  time.Duration // effective: it allows for the tolerance
 }
 
 // Voter is a voting node and its listen address.

@@ -27,6 +27,8 @@ type File struct {
 	Peers map[string]*PeerAddress `yaml:"peers"`
 	// Whether this node takes part in a shared configuration, which `srrctl cluster enable` starts. **Root on any server of a shared cluster is root on all of them.** Needs `peers`, except on a witness. Once the cluster is shared, `peers` and `quorum.voters` in this file are only seeds, and a service, group or section that is defined locally overrides the shared one.
 	Shared bool `yaml:"shared"`
+	// The longest [stall](stalls.md) of hosts, disks or links that must have no consequence, such as `3s` on virtual machines. Every timer that stops or moves a service grows with it, and so does the failover time. Use the same value on every node. A change needs a restart of srrd, which leaves the services running.
+	Tolerance time.Duration `yaml:"tolerance" min:"0s" max:"2m"`
 	// Exchange cluster state through this host's ospfd. This is the default if there are no `peers`.
 	Medium *MediumSection `yaml:"medium"`
 	// How host routes are announced.
@@ -39,7 +41,7 @@ type File struct {
 	Console *ConsoleSection `yaml:"console"`
 	// Notifications by mail, webhook or command. Use the same settings on every node; only one node sends each notification.
 	Notify []*NotifySection `yaml:"notify"`
-	// The voters that grant leases to strict services (`exclusion: strict`). Use the same settings on every node. A node whose file has only `cluster`, `node.name`, this section and optionally `paths` and `shared` is a witness: it votes, and runs no services.
+	// The voters that grant leases to strict services (`exclusion: strict`). Use the same settings on every node. A node whose file has only `cluster`, `node.name`, this section and optionally `paths`, `shared` and `tolerance` is a witness: it votes, and runs no services.
 	Quorum *QuorumSection `yaml:"quorum"`
 	// Whether a [watchdog](watchdog.md) resets this node before a lease ends, unless its strict services have stopped. With `required`, a node without a working device starts no strict service. `observe` uses no device, and reports when it would have reset the node. Both need a `quorum.lease` of at least 3s.
 	Watchdog string `yaml:"watchdog" oneof:"off|observe|required"`
@@ -137,7 +139,7 @@ type ConsoleSection struct {
 type QuorumSection struct {
 	// The voters by node name, each with the address at which the others reach it, such as `{n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}`. There must be three, five or seven; a strict service needs a majority. The default port is 8444 (TCP); write `192.0.2.10:9000` for another. If all voters are `peers`, a list of their names is enough. Required, except on a server with `shared`.
 	Voters Voters `yaml:"voters"`
-	// Lease duration: how long a node may run a strict service after its last renewal by a majority. If the node loses power, the others wait this long before they take over.
+	// Lease duration: how long a node may run a strict service after its last renewal by a majority. If the node loses power, the others wait this long before they take over. With a `tolerance`, the lease is at least 10s plus twice the tolerance.
 	Lease time.Duration `yaml:"lease" min:"2s" max:"5m"`
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"srr/internal/base/routerid"
+	"srr/internal/tolerance"
 )
 
 // JoinFile returns the srr.yaml of a new member. It has the settings of c that must be equal on all nodes and are not
@@ -25,8 +26,11 @@ func JoinFile(c *Config, self Member, routerID routerid.ID, s *Shared) string {
 		}
 	}
 	fmt.Fprintf(&b, "# Services and members are shared: see srrctl config and srrctl node.\ncluster: %s\nshared: true\n", yamlText(c.Cluster))
+	if c.Tolerance != 0 {
+		fmt.Fprintf(&b, "tolerance: %s\n", c.Tolerance)
+	}
 	name := "name: " + yamlText(self.Name)
-	lease := optional(c.Quorum.Lease != 0 && c.Quorum.Lease != Fresh(&QuorumSection{}).Lease, "lease: %s", c.Quorum.Lease)
+	lease := optional(c.Quorum.Lease != 0 && c.Quorum.Lease != tolerance.Lease(c.Tolerance, tolerance.DefaultLease), "lease: %s", c.Quorum.Lease)
 	if self.Witness {
 		section("node", name)
 		section("quorum", "voters: "+seeds(seedVoters(self, s), VotesPort), lease)

@@ -10,6 +10,7 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/lease"
+	"srr/internal/tolerance"
 )
 
 // VotesPort is the default port of voters, next to the console's.
@@ -68,7 +69,7 @@ func (q *Quorum) Members() []lease.Member {
 func (l *loader) quorum(f *File, c *Config) {
 	q := f.Quorum
 	if q != nil {
-		c.Quorum = Quorum{Voters: l.voters(q, f), Lease: q.Lease}
+		c.Quorum = Quorum{Voters: l.voters(q, f), Lease: tolerance.Lease(f.Tolerance, q.Lease)}
 		malformed := slices.ContainsFunc(l.problems, func(p Problem) bool { return p.Position == l.where(q) })
 		if !f.Shared && !l.has(&q.Voters) && !malformed {
 			l.missing(l.where(q), "voters")

@@ -21,7 +21,7 @@ func (l *loader) watchdog(f *File, c *Config) {
 	case c.Watchdog == watchdog.Off:
 	case q == nil && !f.Shared:
 		l.warnAt(l.where(&f.Watchdog), "add quorum and a strict service, or remove the key", "the watchdog guards only strict services, and there is no quorum")
-	case q != nil && q.Lease < watchdog.MinLease:
+	case q != nil && c.Quorum.Lease < watchdog.MinLease:
 		l.failAt(l.where(&q.Lease, &f.Watchdog), "write at least "+watchdog.MinLease.String()+", or set watchdog: off",
 			"a lease of %s is too short for watchdog: %s", q.Lease, c.Watchdog)
 	}

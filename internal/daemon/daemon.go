@@ -112,7 +112,7 @@ func (d *Daemon) options() node.Options {
 		Seed: d.host.Seed, Software: d.opt.Software, Console: c.Console.Advertised, Services: subsystem.Specs(c.Config),
 		AloneAfter: c.Join.AloneAfter, StartCutOff: c.Join.StartWhenCutOff,
 		ParallelStarts: c.ParallelStarts, LeaveGrace: c.LeaveGrace, DetachFor: c.DetachFor,
-		Awaited: d.awaited(), Direct: c.Direct,
+		Awaited: d.awaited(), Direct: c.Direct, Tolerance: c.Tolerance,
 	}
 }
 

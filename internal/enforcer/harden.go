@@ -8,11 +8,12 @@ import (
 	"os/signal"
 	"runtime"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"srr/internal/base/memlock"
 )
 
 // maxRun is how long a thread may use the CPU without blocking. An enforcer that exceeds it is broken, and is killed
@@ -30,9 +31,7 @@ func harden(log *slog.Logger) {
 		do   func() error
 	}{
 		{"exemption from the OOM killer", func() error { return os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0) }},
-		// Lock only touched pages: Go reserves far more.
-		{"memory locking", func() error { return unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT) }},
-		{"preloading of the program", preload},
+		{"memory locking", memlock.Lock},
 		{"real-time CPU limit", func() error {
 			limit := uint64(maxRun.Microseconds())
 			return unix.Setrlimit(unix.RLIMIT_RTTIME, &unix.Rlimit{Cur: limit, Max: limit})
@@ -70,26 +69,4 @@ func prioritize() error {
 			return nil
 		}
 	}
-}
-
-// preload faults in the program, which then stays locked in memory: a hung disk would otherwise block the enforcer at
-// the first function that it has never called. srrd has most of the pages in memory anyway.
-func preload() error {
-	maps, err := os.ReadFile("/proc/self/maps")
-	if err != nil {
-		return err
-	}
-	for line := range strings.Lines(string(maps)) {
-		var from, to uintptr
-		var rights, offset, device string
-		var inode uint64
-		_, err := fmt.Sscanf(line, "%x-%x %s %s %s %d", &from, &to, &rights, &offset, &device, &inode)
-		if err != nil || inode == 0 || rights[0] != 'r' {
-			continue // not a readable file mapping
-		}
-		if _, _, errno := unix.Syscall(unix.SYS_MADVISE, from, to-from, unix.MADV_POPULATE_READ); errno != 0 {
-			return fmt.Errorf("read %x-%x: %w", from, to, errno)
-		}
-	}
-	return nil
 }

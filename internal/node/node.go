@@ -54,6 +54,8 @@ type Options struct {
 	Awaited map[string]bool
 	// DetachFor is for how long a detached daemon's addresses live on. Default 60 s.
 	DetachFor time.Duration
+	// Tolerance is the longest stall that must have no consequence. Reconfigure does not change it.
+	Tolerance time.Duration
 }
 
 // Found is the state in which a service was found at startup.

@@ -26,6 +26,8 @@ type Env struct {
 	Cluster string
 	Observe func(*Effect) // receives every effect
 	Quorum  *Quorum       // nil: nothing is strict
+	// Tolerance is the setting of all hosts.
+	Tolerance time.Duration
 	// NoReportsUntil postpones the reports that come due, so that all flooding can end.
 	NoReportsUntil time.Duration
 

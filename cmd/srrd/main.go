@@ -20,6 +20,7 @@ import (
 	"srr/internal/agent/ocf/crm"
 	"srr/internal/base/asynclog"
 	"srr/internal/base/cgroup"
+	"srr/internal/base/memlock"
 	"srr/internal/base/sighup"
 	"srr/internal/cli/manual"
 	"srr/internal/config"
@@ -203,6 +204,7 @@ func run(ctx context.Context, o daemon.Options) error {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	d, err := daemon.New(ctx, o)
+	go lockMemory(o.Log) // Reading the program from a cold disk must not delay the renewal of adopted addresses.
 	if only, ok := errors.AsType[*daemon.WitnessConfig](err); ok {
 		debug.SetGCPercent(25) // a witness has CPU time to spare, but may have little memory
 		go func() {
@@ -232,6 +234,12 @@ func run(ctx context.Context, o daemon.Options) error {
 	}()
 	defer runtime.KeepAlive(ballast) // not for a witness
 	return d.Run(ctx)
+}
+
+func lockMemory(log *slog.Logger) {
+	if err := memlock.Lock(); err != nil {
+		log.Warn("srrd is not locked in memory, so a stall of the system disk can stall it, too", "err", err)
+	}
 }
 
 func checkConfig(path *string) *cobra.Command {
@@ -271,7 +279,7 @@ func cleanUp() *cobra.Command {
 		Short: "Remove routes left behind by a crashed daemon",
 		Long: `cleanup removes the local routes of addresses that are no longer announced. Addresses
 that a crashed daemon still announces are left alone: the next daemon adopts them, or
-the kernel removes them when their lifetime of five seconds expires. cleanup needs no
+the kernel removes them when their lifetime expires. cleanup needs no
 configuration. The systemd unit runs it after srrd exits. If a configuration error
 caused the exit (EXIT_STATUS is 78), no daemon will follow, so cleanup waits for the
 addresses to expire.`,

@@ -47,6 +47,7 @@ const (
 	NoAnswer  Code = "no-answer"
 	Record    Code = "record"
 	Signature Code = "signature"
+	Tolerance Code = "tolerance"
 
 	FenceDevice   Code = "fence-device"
 	FencingFailed Code = "fencing-failed"

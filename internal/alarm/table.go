@@ -178,6 +178,12 @@ var Kinds = []Kind{
 		Do:     "Check `df -h /var/lib/srr` and the health of the disk. srrd resumes writing as soon as it can.",
 	},
 	{
+		Code: Tolerance, Severity: Warning, About: "ROUTER-ID",
+		Advice: "set the same tolerance on every node, and restart srrd there",
+		Means:  "Another node has a different `tolerance`, or a version without that setting. A [stall](stalls.md) that is longer than the shorter value can cause a failover.",
+		Do:     "Write the same `tolerance` into srr.yaml on every node, and run `systemctl restart srrd` on those that changed. The services keep running.",
+	},
+	{
 		Code: Record, Severity: Warning, About: "ROUTER-ID",
 		Advice: "srrctl lsdb --raw --advertiser ROUTER-ID",
 		Means:  "A record from another node cannot be decoded: it is corrupt, or comes from a newer version of srrd. The alarm clears 5 minutes after the last such record.",

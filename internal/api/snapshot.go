@@ -30,6 +30,9 @@ type Snapshot struct {
 	Quorum *Quorum `json:"quorum,omitempty"`
 	// Shared describes the shared configuration; missing if the node has none.
 	Shared *Shared `json:"shared,omitempty"`
+	// LongestStallSeconds is the longest delay of the responding daemon's once-a-second timer since it started. The stall
+	// that caused it may have been up to a second longer.
+	LongestStallSeconds float64 `json:"longest_stall_seconds,omitempty"`
 }
 
 // Medium is the state of the signalling medium at the responding node.

@@ -28,8 +28,8 @@ var layers = map[string]string{
 		adopt snapshot explain command output node input confirm
 		last_resort move
 		activate starting started stopping configure restore
-		rules anycast avoid peer_link rollout failback overlap handover ranking position config_mismatch view
-		duplicate medium peer_events notify publish
+		rules anycast avoid peer_link rollout failback overlap handover ranking position takeover config_mismatch view
+		stall duplicate medium peer_events notify publish
 		records evidence intent gate watchdog lease alias orphan superseded replica announce
 		instance standby alarms probe weight unit anycast_state calls check
 		saved flood members rejection schedule journal medium_texts`,

@@ -10,15 +10,9 @@ import (
 
 // All defaults are in this file.
 
-// AddressLifetime is the kernel lifetime of an announced address: the addresses of a dead daemon expire after it.
-const AddressLifetime = 5 * time.Second
-
 // leastDeadAfter is the minimum dead-after of a service with addresses: the last renewal may come up to a second after
 // the daemon's last sign of life.
-const leastDeadAfter = AddressLifetime + time.Second
-
-// defaultDeadAfter leaves room for the kernel's timer and for flooding.
-const defaultDeadAfter = AddressLifetime + 2*time.Second
+const leastDeadAfter = tolerance.MinAddressLifetime + time.Second
 
 // defaultDNSUpdateEvery is the publish-every of a service with dns-update.
 const defaultDNSUpdateEvery = 30 * time.Second
@@ -90,7 +84,7 @@ func (s *ServiceSection) setDefaults() {
 		Restarts:          RestartsSection{Max: 3, Within: 10 * time.Minute},
 		FailureTimeout:    10 * time.Minute,
 		FailureTimeoutMax: defaultFailureMax,
-		DeadAfter:         defaultDeadAfter,
+		DeadAfter:         tolerance.DefaultDeadAfter,
 		Activate:          "auto",
 		Exclusion:         "convergent",
 	}

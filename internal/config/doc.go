@@ -112,7 +112,7 @@ type Join struct {
 // Quorum configures the voters that grant leases on strict services, and the lease duration. The voters in the file
 // only bootstrap the first voter set; they do not change a later one.
 type Quorum struct {
-	Voters []Voter // sorted by name
+	Voters []Voter       // sorted by name
 	Lease  time.Duration // effective: it allows for the tolerance
 }
 

@@ -63,7 +63,7 @@ type NodeSection struct {
 	Name string `yaml:"name" is:"name"`
 	// Identity of the node: the router ID of its ospfd, unique in the network. Required, except for a witness (see `quorum`) and for `peers` that communicate directly.
 	RouterID RouterIDText `yaml:"router-id"`
-	// Interval between heartbeats to the `peers`. They take over when three heartbeats are missing and this node's kernel does not respond either.
+	// Interval between heartbeats to the `peers`. They take over when three heartbeats are missing and this node's kernel does not respond either, and `tolerance` has passed.
 	Heartbeat time.Duration `yaml:"heartbeat" min:"10ms" max:"10s"`
 	// Maximum number of services and groups that start at the same time. `priority` decides which ones wait.
 	ParallelStarts int `yaml:"parallel-starts" min:"1" max:"1000"`
@@ -215,7 +215,7 @@ type ServiceSection struct {
 	Overlap bool `yaml:"overlap"`
 	// With `overlap`: once the next node is ready, the addresses stay on this node until no TCP connection to them is open, but at most for this time (up to 1h). Connections that are still open then are reset. In a group, the longest time applies.
 	DrainFor time.Duration `yaml:"drain-for" min:"0s" max:"1h"`
-	// How long the other nodes wait before they take over if srrd on this node stops responding while the host is still reachable. With 0 they wait until an operator confirms that the service has stopped. Default: 7s, or 0 if release is verified; see [DNS failover](dns.md#when-the-service-fails-over) for an exception.
+	// How long the other nodes wait before they take over if srrd on this node stops responding while the host is still reachable. With 0 they wait until an operator confirms that the service has stopped. Default: 7s, or 0 if release is verified; see [DNS failover](dns.md#when-the-service-fails-over) for an exception. With a `tolerance`, a value other than 0 is at least 7s plus the tolerance.
 	DeadAfter time.Duration `yaml:"dead-after" min:"0s" max:"24h"`
 	// Whether srrd activates the service at startup: `auto` does, `manual` waits for srrctl activate, and `disabled` also requires srrctl enable first.
 	Activate string `yaml:"activate" oneof:"auto|manual|disabled"`

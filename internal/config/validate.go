@@ -9,6 +9,7 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/service"
+	"srr/internal/tolerance"
 )
 
 type addr = netip.Addr
@@ -88,9 +89,9 @@ func (v *validator) times(s *ServiceSection) {
 		v.failAt(v.where(&s.FailureTimeoutMax), "", "failure-timeout-max %s is less than failure-timeout %s",
 			s.FailureTimeoutMax, s.FailureTimeout)
 	}
-	if len(s.Addresses) > 0 && v.has(&s.DeadAfter) && s.DeadAfter != 0 && s.DeadAfter <= AddressLifetime {
+	if len(s.Addresses) > 0 && v.has(&s.DeadAfter) && s.DeadAfter != 0 && s.DeadAfter <= tolerance.MinAddressLifetime {
 		v.failAt(v.where(&s.DeadAfter), "at least 6s, or 0 to wait for an operator's confirmation",
-			"dead-after %s is too short: addresses remain for %s", s.DeadAfter, AddressLifetime)
+			"dead-after %s is too short: addresses remain for %s", s.DeadAfter, tolerance.MinAddressLifetime)
 	} else if len(s.Addresses) > 0 && s.DeadAfter != 0 && s.DeadAfter < leastDeadAfter {
 		v.warnAt(v.where(&s.DeadAfter), fmt.Sprintf("write %s", leastDeadAfter),
 			"addresses can remain for almost %s: dead-after %s is raised to that", leastDeadAfter, s.DeadAfter)

@@ -16,7 +16,7 @@ import (
 const maxParallelChecks = 8
 
 // startValidationTimeout bounds all host checks at daemon start: the addresses left by the previous daemon expire after
-// AddressLifetime, and the new one must also find their services by then.
+// five seconds, and the new one must also find their services by then.
 const startValidationTimeout = time.Second
 
 // validationGrace lets checks that have noticed the timeout report their own error.

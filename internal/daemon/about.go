@@ -12,6 +12,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/frr/doctor"
+	"srr/internal/tolerance"
 )
 
 // About implements apiserver.Host.
@@ -59,15 +60,16 @@ func ownTimers(c *config.Config) []api.Fact {
 		{Name: "alone after", Value: c.Join.AloneAfter.String() + " after startup, a node that sees no other node may start services"},
 		{Name: "leave grace", Value: c.LeaveGrace.String() + " between the withdrawal of a record and the deactivate action"},
 		{Name: "detach for", Value: c.DetachFor.String() + " is how long addresses remain after srrd detaches"},
-		{Name: "address lifetime", Value: config.AddressLifetime.String() + " is how long addresses remain if srrd does not renew them"},
+		{Name: "tolerance", Value: c.Tolerance.String() + " is the longest stall that must have no consequence"},
+		{Name: "address lifetime", Value: tolerance.AddressLifetime(c.Tolerance, 0, 0).String() + " is how long addresses remain at least if srrd does not renew them"},
 		{Name: "min arrival", Value: c.Routing.MinArrival.String() + " is the minimum LSA arrival interval assumed for every router"},
 	}
 	if c.Direct {
-		out[len(out)-1] = api.Fact{Name: "heartbeat", Value: c.Heartbeat.String() + "; a peer is lost after three"}
+		out[len(out)-1] = api.Fact{Name: "heartbeat", Value: c.Heartbeat.String() + "; a peer is lost after three, plus the tolerance"}
 	}
 	for i := range c.Services {
 		s := &c.Services[i]
-		value := "dead after " + s.DeadAfter.String() + " of silence"
+		value := "dead after " + tolerance.DeadAfter(c.Tolerance, s.DeadAfter).String() + " of silence"
 		if s.HasCheck {
 			value += ", checked every " + s.CheckInterval.String()
 		}

@@ -67,13 +67,14 @@ type Daemon struct {
 	reloading sync.Mutex
 
 	// The loop owns these.
-	core      *node.Node
-	applier   *apply.Applier
-	files     files
-	view      publisher
-	alarms    alarms
-	exit      exit
-	diskFault string // as last reported to the core
+	core         *node.Node
+	applier      *apply.Applier
+	files        files
+	view         publisher
+	alarms       alarms
+	exit         exit
+	diskFault    string        // as last reported to the core
+	longestStall time.Duration // see lateness
 }
 
 // parts are what New opens. They do not change afterwards.
@@ -112,7 +113,7 @@ func (d *Daemon) options() node.Options {
 		Seed: d.host.Seed, Software: d.opt.Software, Console: c.Console.Advertised, Services: subsystem.Specs(c.Config),
 		AloneAfter: c.Join.AloneAfter, StartCutOff: c.Join.StartWhenCutOff,
 		ParallelStarts: c.ParallelStarts, LeaveGrace: c.LeaveGrace, DetachFor: c.DetachFor,
-		Awaited: d.awaited(), Direct: c.Direct, Tolerance: c.Tolerance,
+		Awaited: d.awaited(), Direct: c.Direct, Tolerance: c.Tolerance, Lease: c.Quorum.Lease,
 	}
 }
 

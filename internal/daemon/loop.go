@@ -20,8 +20,8 @@ const (
 	// Applying an output is deferred by restTimes the cost of the previous one, and by restMax at most. See rest.
 	restTimes = 3
 	restMax   = 30 * time.Millisecond
-	// pauseLimit is how late a tick may be before the core is told that the process was paused.
-	pauseLimit = time.Second
+	// stallLimit is how late a tick may be before that counts as a stall.
+	stallLimit = time.Second
 	// diskHangAfter is how long a write may be pending without an alarm.
 	diskHangAfter = 5 * time.Second
 )
@@ -75,14 +75,7 @@ func (m *mailbox) drain(first node.Input) []node.Input {
 }
 
 // loop is the only goroutine that touches the core.
-func (d *Daemon) loop(ctx context.Context) (err error) {
-	var g *guard
-	if d.opt.Platform == nil {
-		if g, err = newGuard(); err != nil {
-			return err
-		}
-	}
-	defer g.disarm()
+func (d *Daemon) loop(ctx context.Context) error {
 	tick := clock.Next(subsystem.TickInterval)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -90,12 +83,18 @@ func (d *Daemon) loop(ctx context.Context) (err error) {
 	lastTick := bootTime()
 	onTick := func() {
 		tick = clock.Next(subsystem.TickInterval)
-		g.arm()
 		lastTick = d.tick(lastTick)
+	}
+	// The core must learn of a stall before it decides anything else, because its view is stale.
+	afterStall := func() {
+		if lateness(lastTick, bootTime()) > stallLimit {
+			onTick()
+		}
 	}
 	// No output is applied before rested. Deferred says that one is waiting for that.
 	rested, deferred := time.Duration(0), false
 	d.apply()
+	sdnotify.SetWatchdog(d.core.HangLimit())
 	sdnotify.Notify("READY=1")
 	for {
 		wait := d.untilDeadline()
@@ -105,13 +104,16 @@ func (d *Daemon) loop(ctx context.Context) (err error) {
 		timer.Reset(max(wait, rested-bootTime()))
 		select {
 		case in := <-d.inbox:
+			afterStall()
 			events := d.drain(in)
 			d.host.Step(events...)
 			d.network.Observe(events)
 			d.view.observe(events, bootTime())
 		case f := <-d.requests:
+			afterStall()
 			f()
 		case <-timer.C:
+			afterStall()
 			d.host.Step(node.Tick{})
 		case <-tick:
 			onTick()
@@ -121,10 +123,11 @@ func (d *Daemon) loop(ctx context.Context) (err error) {
 			done = nil
 			d.beginStop()
 		}
-		select { // The select above picks at random, so a busy loop could pass over a due tick until the guard fires.
+		select { // The select above picks at random, so a busy loop could pass over a due tick.
 		case <-tick:
 			onTick()
 		default:
+			afterStall()
 		}
 		began := bootTime()
 		if deferred = began < rested && !d.applier.Due(began); deferred {
@@ -162,10 +165,7 @@ func (d *Daemon) tick(last time.Duration) time.Duration {
 	} else {
 		sdnotify.Notify("WATCHDOG=1")
 	}
-	if late := now - last - subsystem.TickInterval; late > pauseLimit {
-		d.log.Warn("the process was paused", "took", late)
-		d.host.Step(node.Paused{For: late})
-	}
+	d.noteStall(lateness(last, now))
 	for _, s := range d.subsystems {
 		s.Tick(now)
 	}
@@ -175,10 +175,26 @@ func (d *Daemon) tick(last time.Duration) time.Duration {
 	return now
 }
 
+// lateness returns how far a tick is behind its schedule. A stall has lasted at least that long, and up to one
+// TickInterval longer.
+func lateness(lastTick, now time.Duration) time.Duration {
+	return now - lastTick - subsystem.TickInterval
+}
+
+// noteStall records the lateness of a tick, and reports a stall to the log and the core.
+func (d *Daemon) noteStall(late time.Duration) {
+	d.longestStall = max(d.longestStall, late)
+	if late <= stallLimit {
+		return
+	}
+	d.log.Warn("srrd or its host has stalled", "took", late.Round(time.Millisecond), "tolerance", d.config.Load().Tolerance)
+	d.host.Step(node.Paused{For: late})
+}
+
 // checkDisk reports the state of paths.state to the core. A hung disk reports nothing by itself.
 func (d *Daemon) checkDisk() {
 	s := d.store.Status()
-	if s.Err == nil && !s.PendingSince.IsZero() && time.Since(s.PendingSince) > diskHangAfter {
+	if s.Err == nil && !s.PendingSince.IsZero() && time.Since(s.PendingSince) > diskHangAfter+d.config.Load().Tolerance {
 		s.Err = fmt.Errorf("the disk has not responded since %s", s.PendingSince.Format(time.TimeOnly))
 	}
 	if text := subsystem.ErrorText(s.Err); text != d.diskFault {

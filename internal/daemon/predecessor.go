@@ -16,14 +16,13 @@ import (
 	"srr/internal/agent/process"
 	"srr/internal/api/apiserver"
 	"srr/internal/base/safepath"
-	"srr/internal/daemon/subsystem"
 )
 
 const (
 	// predecessorWait is how long a predecessor may take to exit after it was killed.
 	predecessorWait = 5 * time.Second
-	// frozenFor is how long it must be frozen before it is killed. Its own guard timer normally fires sooner.
-	frozenFor  = subsystem.HangTimeout + time.Second
+	// frozenFor is how long it must be frozen before it is killed.
+	frozenFor  = 4 * time.Second
 	frozenPoll = 50 * time.Millisecond
 )
 
@@ -120,8 +119,7 @@ func readPID(path string) (pid int, start uint64, err error) {
 	return pid, start, nil
 }
 
-// endFrozen kills a predecessor that stays frozen, unless its own guard timer does so first. A running one is left
-// alone.
+// endFrozen kills a predecessor that stays frozen. A running one is left alone.
 func endFrozen(ctx context.Context, pidFile string, log *slog.Logger) error {
 	pid, start, err := readPID(pidFile)
 	if err != nil {

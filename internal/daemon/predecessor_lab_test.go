@@ -10,7 +10,7 @@ import (
 	"srr/internal/daemon/subsystem"
 )
 
-// TestLabEndFrozen: a predecessor that stays stopped is killed, but later than its own guard timer would fire.
+// TestLabEndFrozen: a predecessor that stays stopped is killed, but not at once.
 func TestLabEndFrozen(t *testing.T) {
 	cmd, pidFile := predecessor(t)
 	stop(t, cmd)

@@ -8,6 +8,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/routerid"
+	"srr/internal/base/sdnotify"
 	"srr/internal/config"
 	"srr/internal/daemon/services"
 	"srr/internal/daemon/subsystem"
@@ -134,6 +135,7 @@ func (d *Daemon) prepare(next *config.Config) (commit func(), err error) {
 // reconfigure passes the configuration in force to the core.
 func (d *Daemon) reconfigure() {
 	d.core.Reconfigure(subsystem.Now(), d.options())
+	sdnotify.SetWatchdog(d.core.HangLimit())
 	d.notifyReconfigured()
 }
 

@@ -164,6 +164,7 @@ func (d *Daemon) complete(s api.Snapshot) api.Snapshot {
 		s.Quorum.Fencing = d.fencing.View()
 	}
 	s.Shared = d.shared.View()
+	s.LongestStallSeconds = d.longestStall.Round(time.Millisecond).Seconds()
 	s.Alarms = slices.Concat(s.Alarms, d.configAlarms(), d.syncAlarms())
 	return s
 }

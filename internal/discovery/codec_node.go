@@ -44,6 +44,9 @@ func (w *writer) node(n *Node) {
 		w.put(tagUnitIntent, appendUnitIntent(nil, &n.Intents[i]))
 	}
 	w.nodeEvidence(&n.Evidence)
+	if n.Tolerance != 0 {
+		w.put(tagTolerance, binary.BigEndian.AppendUint32(nil, milliseconds(n.Tolerance)))
+	}
 }
 
 // confirmation: node u32, boot ID 16 bytes, incarnation u64, the service's name.
@@ -74,6 +77,10 @@ func (d *decoder) nodeField(t tag, v []byte) (known bool, err error) {
 		n.Evidence.HostID, n.Evidence.Unfenceable = before.HostID, before.Unfenceable
 	case tagFencing:
 		err = n.Evidence.parseFencing(v)
+	case tagTolerance:
+		if err = size(v, 4); err == nil {
+			n.Tolerance = fromMilliseconds(v)
+		}
 	case tagNodeName:
 		n.Name = string(v)
 	case tagConsole:
@@ -156,6 +163,9 @@ func (n *Node) check() error {
 		return err
 	}
 	if err := checkConsole(n.Console); err != nil {
+		return err
+	}
+	if err := checkDuration("tolerance", n.Tolerance); err != nil {
 		return err
 	}
 	if len(n.Suspects) > maxSuspects || len(n.Confirmed) > maxConfirmed || len(n.Intents) > maxIntents {

@@ -2,6 +2,7 @@ package discovery
 
 import (
 	"context"
+	"time"
 
 	"srr/internal/base/routerid"
 )
@@ -38,6 +39,8 @@ type Seen struct{ Record Record }
 type Gone struct {
 	Key     Key
 	Version Version
+	// Silent is how long this node had been listening in vain for the author's srrd before the flush; 0: not known.
+	Silent time.Duration
 }
 
 // Reachable is a snapshot of all routers that the medium reaches, whether or not they run srrd, excluding this node.

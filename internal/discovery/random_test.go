@@ -79,6 +79,9 @@ func (m maker) node() *Node {
 	if m.IntN(2) == 0 {
 		n.Console = netip.AddrPortFrom(m.addr(), uint16(1+m.IntN(65535)))
 	}
+	if m.IntN(2) == 0 {
+		n.Tolerance = time.Duration(m.IntN(120_000)) * time.Millisecond
+	}
 	for range m.IntN(5) {
 		n.Suspects = append(n.Suspects, m.id())
 	}

@@ -89,6 +89,8 @@ type Node struct {
 	// Intents of units whose own instance is not active here. At most MaxIntents.
 	Intents  []UnitIntent
 	Evidence NodeEvidence
+	// Tolerance is the author's setting, in whole milliseconds.
+	Tolerance time.Duration
 }
 
 // AddToSet adds a service to the fingerprint of a set of services: the sum of the

@@ -39,7 +39,7 @@ func TestRoom(t *testing.T) {
 		inst.Instance.Confirmed = append(inst.Instance.Confirmed, Confirmation{Service: name, Node: 1})
 	}
 	node.Node = &Node{
-		Name: strings.Repeat("n", 64), Software: strings.Repeat("s", 32),
+		Name: strings.Repeat("n", 64), Software: strings.Repeat("s", 32), Tolerance: time.Minute,
 		Console: netip.AddrPortFrom(netip.AddrFrom16([16]byte{0x20, 1}), 7222),
 	}
 	for range MaxSuspects {

@@ -27,6 +27,7 @@ const (
 	tagInstanceSet  tag = 23
 	tagNodeEvidence tag = 24
 	tagFencing      tag = 25
+	tagTolerance    tag = 26
 
 	tagInstance   tag = 32 // everything of fixed size
 	tagService    tag = 33
@@ -57,6 +58,7 @@ var tagNames = map[tag]string{
 	tagAddress: "addresses", tagScopeLink: "scope's interface", tagFailure: "failure", tagIntent: "intent", tagUnknown: "unknown on", tagEpoch: "epoch",
 	tagAttributes:  "attributes",
 	tagAnycast:     "anycast",
+	tagTolerance:   "tolerance",
 	tagCertificate: "certificate",
 	tagSignature:   "signature",
 }

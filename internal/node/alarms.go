@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"srr/internal/alarm"
 	"srr/internal/base/routerid"
+	"srr/internal/discovery"
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -136,6 +138,9 @@ func (n *Node) ownAlarms() []Alarm {
 		if p.Shared() {
 			as = append(as, Alarm{Code: alarm.DuplicateID, Node: p.ID, Text: "two nodes use router ID " + p.ID.String() + ": both are ignored until one of the IDs is changed"})
 		}
+		if a, differs := n.toleranceAlarm(p.Record); differs {
+			as = append(as, a)
+		}
 	}
 	for about, c := range n.journal.rejections {
 		if c.raisesAlarm(about.code) {
@@ -177,4 +182,14 @@ func (n *Node) emitAlarmChanges(told *[]Alarm, now []Alarm) {
 		}
 	}
 	*told = append((*told)[:0], now...)
+}
+
+// toleranceAlarm reports whether a peer has another tolerance. The shorter one then decides what a stall costs.
+func (n *Node) toleranceAlarm(r *discovery.Record) (a Alarm, differs bool) {
+	own := n.opt.Tolerance.Truncate(time.Millisecond)
+	if r == nil || r.Node.Tolerance == own || !n.peers.Up(r.Author) {
+		return a, false
+	}
+	text := "tolerance is " + r.Node.Tolerance.String() + " on " + r.Node.Name + " and " + own.String() + " on " + n.opt.Name
+	return Alarm{Code: alarm.Tolerance, Node: r.Author, Text: text}, true
 }

@@ -58,7 +58,7 @@ func (a *announcer) whyUnable() string {
 	return ""
 }
 
-// startInProgress reports whether a start is in progress. A brief inability to announce does not abort it.
+// startInProgress reports whether a start is in progress.
 func (n *Node) startInProgress() bool {
 	return slices.ContainsFunc(n.order, func(i *instance) bool { return i.state == service.Starting && i.starting.called })
 }
@@ -70,14 +70,19 @@ type address struct {
 	// withheld are the addresses that another service announces, or that have not been checked for a conflict since
 	// they were added or last withheld.
 	withheld []netip.Addr
+	// lapsed is set if they were not announced at the end of the latest stall. It counts until the gate opens.
+	lapsed bool
 }
 
 // mayAnnounce reports whether the instance's addresses may be announced. A node withdraws when it is cut off, or when
 // other services already announce all of the addresses. The join gate must be open, except for services adopted at
 // startup or kept across a loss of the medium or of all neighbors. A restart in place leaves the addresses as they
-// are. The successor in an overlapping move waits for the holder.
+// are. The successor in an overlapping move waits for the holder, and an address that expired in a stall for the gate.
 func (n *Node) mayAnnounce(i *instance) bool {
 	if i.restart.due && !i.address.Announced || i.withdrawnAnycast() || i.unit.overlap.waits || n.offLAN(i.unit) {
+		return false
+	}
+	if n.gate.stalled && i.address.lapsed {
 		return false
 	}
 	if !n.medium.up {

@@ -26,7 +26,7 @@ func (n *Node) add(s service.Spec) *instance {
 	if u == nil {
 		saved, _ := n.store.get(unitKey(key))
 		u = &unit{
-			waiting: waiting{addedAt: n.now.Boot, answered: map[routerid.ID]uint64{}},
+			waiting: waiting{addedAt: n.now.Boot},
 			claim:   saved.Claim, intent: saved.Intent, spent: saved.Spent, uneven: saved.Uneven,
 		}
 		if u.claim == 0 {

@@ -237,7 +237,7 @@ func (n *Node) Claim(name string) uint64 {
 // reached on both for a moment.
 func (n *Node) Succeeded(name string) bool {
 	i := n.instances[name]
-	return i != nil && i.state == service.Stopping && i.reason == service.Outranked && i.spec.Release == service.ReleaseAddress && !i.unit.Strict
+	return i != nil && i.state == service.Stopping && forAnotherNode(i.reason) && i.spec.Release == service.ReleaseAddress && !i.unit.Strict
 }
 
 // Ranking is the order of candidates as of the last evaluation, best first;

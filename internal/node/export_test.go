@@ -11,7 +11,7 @@ import (
 func (n *Node) Remembers() int {
 	sum := len(n.journal.alarms) + n.peers.Size()
 	for _, u := range n.units {
-		sum += len(u.answered)
+		sum += len(u.contest.answered)
 	}
 	return sum
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"srr/internal/discovery"
-	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 
@@ -123,17 +122,4 @@ func (n *Node) needsTrial(i *instance) bool {
 		return !i.unit.view.holderUnreached()
 	}
 	return true
-}
-
-// byPreference reports whether this node outranks the holder only by preference or configuration, rather than by an
-// operator's command, a drain or a failure.
-func (n *Node) byPreference(u *unit) bool {
-	v := &u.view
-	for k := range v.order {
-		if v.order[k].Node == v.holder && v.self >= 0 {
-			_, rule := selection.Compare(&v.order[v.self], &v.order[k])
-			return rule >= selection.RuleConfig
-		}
-	}
-	return false
 }

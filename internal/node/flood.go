@@ -6,6 +6,7 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 	"srr/internal/service"
+	"srr/internal/tolerance"
 )
 
 // flood is the state of the records that this node publishes.
@@ -67,9 +68,10 @@ func (n *Node) uncarried(name string) bool {
 	return i == nil || !n.flooded(i)
 }
 
-func (i *instance) guarantee() time.Duration {
+// guarantee returns how long an instance may be held after this srrd has gone silent; 0: indefinitely.
+func (n *Node) guarantee(i *instance) time.Duration {
 	if i.state == service.FailedHeld && i.spec.Release != service.ReleaseAddress {
 		return 0
 	}
-	return i.spec.DeadAfter
+	return tolerance.DeadAfter(n.opt.Tolerance, i.spec.DeadAfter)
 }

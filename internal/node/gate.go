@@ -30,13 +30,16 @@ type gate struct {
 	// first is set from startup until the gate opens or the node is cut off. Adopted services stay announced
 	// meanwhile.
 	first bool
-	// goesOn is set if the loss of the last neighbor closed the gate and has not lasted for cutOffAfter. Running
-	// services stay announced meanwhile.
+	// goesOn is set if a stall closed the gate, or the loss of the last neighbor that has not lasted for cutOffAfter.
+	// Running services stay announced meanwhile.
 	goesOn bool
+	// stalled is set if this node has stalled since the gate was last open. The latest stall ended at resumedAt.
+	stalled   bool
+	resumedAt time.Duration
 }
 
 func (g *gate) close(why string, since time.Duration) {
-	*g = gate{since: since, why: why, cutOff: g.cutOff, first: g.first}
+	*g = gate{since: since, why: why, cutOff: g.cutOff, first: g.first, stalled: g.stalled, resumedAt: g.resumedAt}
 }
 
 func (n *Node) closeGate(why string) {
@@ -101,6 +104,7 @@ func (n *Node) checkGate() {
 	}
 	g.open, g.openedAt, n.stale = true, n.now.Boot, true
 	g.first, g.goesOn, g.cutOff = false, false, false
+	g.stalled = false
 	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: fmt.Sprintf("joined after %s: the state of the other nodes is known", (n.now.Boot - g.since).Round(time.Millisecond))})
 	n.markAll()
 }
@@ -109,7 +113,22 @@ func (n *Node) checkGate() {
 // closed and the router has refused announcements for shutOutAfter, and at once if zebra hides an address.
 func (n *Node) shutOut() bool {
 	g := &n.gate
-	return n.announcer.lost || n.medium.up && !g.open && !g.first && n.announcer.fault != "" && n.now.Boot >= max(g.since, n.announcer.since)+shutOutAfter
+	return n.announcer.lost || n.medium.up && !g.open && !g.first && n.announcer.fault != "" && n.now.Boot >= max(g.since, n.announcer.since)+n.shutOutAfter()
+}
+
+func (n *Node) shutOutAfter() time.Duration { return shutOutAfter + n.opt.Tolerance }
+
+// startsNothing reports whether the peers must not count on this node for a start. A stall or a brief inability to
+// announce does not abort a start in progress.
+func (n *Node) startsNothing() bool {
+	g := &n.gate
+	switch {
+	case g.open:
+		return n.announcer.fault != "" && !n.startInProgress()
+	case g.stalled && g.goesOn:
+		return !n.startInProgress()
+	}
+	return true
 }
 
 // gateClosedBecause returns why the gate stays closed, and when to check again.
@@ -123,10 +142,13 @@ func (n *Node) gateClosedBecause() (string, time.Duration) {
 		alone = max(g.since, fullSince) + n.opt.AloneAfter
 	}
 	if why := n.announcer.whyUnable(); why != "" {
-		return why, max(g.since, n.announcer.since) + shutOutAfter
+		return why, max(g.since, n.announcer.since) + n.shutOutAfter()
 	}
 	if who, until := n.peers.Expected(g.since); who != 0 {
 		return "no record received yet from srrd on " + who.String(), until
+	}
+	if heard := g.resumedAt + gateQuiet; g.stalled && n.now.Boot < heard {
+		return listening, heard
 	}
 	if n.now.Boot >= alone && (len(links.Full) > 0 || n.opt.StartCutOff) {
 		return "", never

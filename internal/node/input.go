@@ -71,12 +71,6 @@ type Ready struct {
 	Lost    bool // with Err: addresses that are already announced are unreachable, too
 }
 
-// selfDoubtFor is how long a node sets the SelfDoubt flag after a pause.
-const selfDoubtFor = 10 * time.Second
-
-// Paused reports that this process was not scheduled for the given time.
-type Paused struct{ For time.Duration }
-
 func (Medium) isInput()  {}
 func (Tick) isInput()    {}
 func (Done) isInput()    {}
@@ -85,7 +79,6 @@ func (Checked) isInput() {}
 func (Routed) isInput()  {}
 func (Idle) isInput()    {}
 func (Durable) isInput() {}
-func (Paused) isInput()  {}
 func (Ready) isInput()   {}
 
 func (n *Node) handleInput(in Input) {
@@ -109,8 +102,7 @@ func (n *Node) handleInput(in Input) {
 	case Durable:
 		n.stepDurable(in.Err)
 	case Paused:
-		n.condition.selfDoubtUntil, n.stale = n.now.Boot+selfDoubtFor, true
-		n.markReconciled()
+		n.stepPaused(in)
 	case Ready:
 		n.stepReady(in)
 	case Leased:

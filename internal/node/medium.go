@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 )
 
@@ -90,7 +89,7 @@ func (n *Node) mediumDown(e discovery.Down) {
 		i.partners = nil
 	}
 	for _, u := range n.units {
-		u.answered = map[routerid.ID]uint64{}
+		u.contest = contest{}
 	}
 	n.gate.close(n.opt.texts().lost, 0)
 	n.markAll()

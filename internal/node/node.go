@@ -56,6 +56,8 @@ type Options struct {
 	DetachFor time.Duration
 	// Tolerance is the longest stall that must have no consequence. Reconfigure does not change it.
 	Tolerance time.Duration
+	// Lease is the length of the leases of strict units.
+	Lease time.Duration
 }
 
 // Found is the state in which a service was found at startup.
@@ -130,7 +132,7 @@ func New(now Now, opt Options) *Node {
 	n := &Node{
 		opt: opt, now: now, stale: true,
 		peers:     membership.New(opt.RouterID, now.Boot, opt.membershipOptions()),
-		medium:    medium{awaitedUntil: now.Boot + firstMediumWait},
+		medium:    medium{awaitedUntil: now.Boot + firstMediumWait + opt.Tolerance},
 		gate:      gate{first: true},
 		instances: map[string]*instance{},
 		units:     map[service.Unit]*unit{},
@@ -278,6 +280,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 	opt.defaults()
 	n.opt.AloneAfter, n.opt.StartCutOff = opt.AloneAfter, opt.StartCutOff
 	n.opt.Awaited = opt.Awaited
+	n.opt.Lease = opt.Lease
 	n.opt.ParallelStarts, n.opt.LeaveGrace, n.opt.DetachFor = opt.ParallelStarts, opt.LeaveGrace, opt.DetachFor
 	n.peers.Options = opt.membershipOptions()
 	want := map[string]bool{}

@@ -50,6 +50,7 @@ type WantRoute struct {
 	Withheld  []netip.Addr // addresses that are never announced, regardless of Announce
 	// Inherited restricts Announce to the addresses that the previous daemon left, for their remaining lifetime.
 	Inherited bool
+	Lifetime  time.Duration // of an announcement that is not renewed
 	// Successor is the node that takes over in an overlapping move, or 0. Route.Awaited reports its missing route.
 	Successor routerid.ID
 }
@@ -104,6 +105,7 @@ type hostState struct {
 	own, announce, inherited, watch, check, drains bool
 	want                                           CheckWant
 	successor                                      routerid.ID
+	lifetime                                       time.Duration
 }
 
 // buildHostState updates Routes, Checks, Watch and Drains. The maps of an output are immutable, so they are rebuilt, but only
@@ -121,6 +123,7 @@ func (n *Node) buildHostState(o *Output) {
 		s.drains = s.announce && i.unit.overlap.awaitsIdle()
 		if s.announce {
 			s.successor = i.unit.overlap.to
+			s.lifetime = n.addressLifetime(i)
 		}
 		if s.check {
 			s.want = CheckWant{Now: i.checked.now, Every: i.check.every}
@@ -140,6 +143,7 @@ func (n *Node) buildHostState(o *Output) {
 		if s.own {
 			o.Routes[name] = WantRoute{
 				Addresses: i.spec.Addresses, Announce: s.announce, Withheld: i.address.withheld, Inherited: s.inherited, Successor: s.successor,
+				Lifetime: s.lifetime,
 			}
 		}
 		if s.drains {

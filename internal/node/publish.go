@@ -64,7 +64,7 @@ func (n *Node) nextPublish(i *instance) {
 	if !p.due || i.call.id != 0 || i.call.again != 0 || i.restart.due || !i.serving.ready || !i.spec.Resource() && !i.address.Announced {
 		return
 	}
-	if n.isolated(i.unit) && !i.spec.Resource() {
+	if n.isolated(i.unit) && !i.spec.Resource() || i.unit.view.undecided {
 		return
 	}
 	if n.now.Boot < p.at {
@@ -85,15 +85,6 @@ func (n *Node) publishSuspended(i *instance) bool {
 	paused := p.returned && n.now.Boot < n.condition.selfDoubtUntil // its view may be stale; a failover does not wait for that
 	mayHaveLost := paused || !n.medium.up || !n.gate.open || n.isolated(u) || u.view.outranks != 0 || u.Strict && !u.lease.Held
 	return mayHaveLost || i.restart.asked != 0 || p.periodic && n.maintenance()
-}
-
-// markReconciled schedules the units with periodic calls of `publish` for evaluation.
-func (n *Node) markReconciled() {
-	for _, i := range n.order {
-		if i.spec.PublishEvery != 0 {
-			n.mark(i.unit)
-		}
-	}
 }
 
 // published handles the result of `publish`.

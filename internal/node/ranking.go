@@ -45,6 +45,7 @@ func (n *Node) rankNodes(u *unit) {
 		n.noteUnknown(i)
 	}
 	selection.Rank(v.order)
+	n.noteContest(u)
 	n.findRank(u)
 }
 

@@ -138,9 +138,9 @@ func (i *instance) floodedHealth() service.Health {
 // unless the expiry of its addresses releases it.
 func (n *Node) deadAfter(i *instance) time.Duration {
 	if n.admin.flags.Has(discovery.Detached) {
-		return n.peers.Silence(i.guarantee())
+		return n.peers.Silence(n.guarantee(i))
 	}
-	return i.guarantee()
+	return n.guarantee(i)
 }
 
 func (n *Node) instanceFlags(i *instance) (f discovery.InstanceFlags) {
@@ -190,7 +190,7 @@ func (n *Node) baseFlags() discovery.NodeFlags {
 		}
 	}
 	set(n.cutOff(), discovery.CutOff)
-	set(!n.gate.open || n.announcer.fault != "" && !n.startInProgress(), discovery.JoinGate)
+	set(n.startsNothing(), discovery.JoinGate)
 	set(n.condition.selfDoubtUntil > n.now.Boot, discovery.SelfDoubt)
 	set(n.condition.notDurable != "", discovery.NotDurable)
 	set(n.admin.leaving || n.gate.refused, discovery.Drained)
@@ -220,6 +220,7 @@ func (n *Node) nodeBody(stay membership.Set) discovery.Node {
 	b.Instances, b.InstanceSet = stay.Count, stay.Sum
 	b.Suspects, b.Evidence = n.peers.Suspects, n.nodeEvidence()
 	b.Intents = n.uncarriedIntents()
+	b.Tolerance = n.opt.Tolerance.Truncate(time.Millisecond)
 	return b
 }
 

@@ -82,8 +82,8 @@ var startRules = []rule[*instance]{
 
 // stopRules say why a service does not go on starting or running here.
 var stopRules = []rule[*instance]{
-	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, ofUnit(becameStandby), outranked, returnsEarly, otherMemberFailed,
-	ineligibleToStart, unfitToStart, drainedAnycast, mustDrain, outrankedBeforeStart, memberGone, dependencyLost,
+	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, ofUnit(becameStandby), outranked, yieldsAfterStall,
+	returnsEarly, otherMemberFailed, ineligibleToStart, unfitToStart, drainedAnycast, mustDrain, outrankedBeforeStart, memberGone, dependencyLost,
 }
 
 // ofUnit applies a unit rule to the unit of an instance.
@@ -219,7 +219,7 @@ const displaceQuiet = 5 * time.Second
 
 func justReturned(n *Node, u *unit) objection {
 	if holder := u.view.holder; holder != 0 && n.byPreference(u) {
-		if q := n.returnedAt(holder) + displaceQuiet; q > n.now.Boot {
+		if q := max(n.returnedAt(holder), u.yieldedAt) + displaceQuiet; q > n.now.Boot {
 			return objection{detail: "this node has only just rejoined, and does not take over services yet", until: q}
 		}
 	}

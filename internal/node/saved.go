@@ -160,7 +160,7 @@ func (n *Node) saveNode() {
 func (n *Node) saveInstance(i *instance) {
 	n.store.save(instanceKey(i.spec.Name), Saved{
 		State: i.state, Boot: n.opt.Boot, Disabled: i.want.disabled,
-		Unit: i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: i.guarantee(), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
+		Unit: i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: n.guarantee(i), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
 		SavedFailure: SavedFailure{i.failure.Failure, n.wallOf(i.failure.at, i.failure.Count > 0), i.failure.heldOff},
 	})
 }

@@ -247,8 +247,15 @@ func (w *world) command(line string) {
 		fmt.Fprintf(w.out, "partners: %v\n", w.hosts[f[1]].core.Partners(f[2]))
 	case "registry": // the external registry that `publish` writes
 		fmt.Fprintf(w.out, "registry: %v\n", w.registry)
-	case "pause": // pause HOST: its srrd notices that it was not scheduled
-		w.hosts[f[1]].step(node.Paused{For: 2 * time.Second})
+	case "pause": // pause HOST [FOR]: its srrd notices that it has stalled, by default for 2 s
+		w.hosts[f[1]].step(node.Paused{For: duration(append(f, "2s")[2])})
+	case "tolerance": // tolerance DURATION [HOST…], before they boot
+		if w.tolerance == nil {
+			w.tolerance = map[string]time.Duration{}
+		}
+		for _, n := range w.which(f[2:]) {
+			w.tolerance[n] = duration(f[1])
+		}
 	case "overwrite": // overwrite SERVICE NAME: a third party writes the registry
 		w.registry[f[1]] = f[2]
 	case "stays": // stays HOST: why its units have not moved away

@@ -8,6 +8,7 @@ import (
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
 	"srr/internal/service"
+	"srr/internal/tolerance"
 )
 
 // Snapshot is an immutable copy of the node's state, for display.
@@ -79,6 +80,7 @@ func (n *Node) instanceViews() []InstanceView {
 	for _, i := range n.order {
 		name := i.spec.Name
 		spec := i.spec
+		spec.DeadAfter = tolerance.DeadAfter(n.opt.Tolerance, spec.DeadAfter)
 		v := InstanceView{
 			Spec: &spec, State: i.state, Since: i.wall, Reason: i.reason, Detail: i.detail,
 			Failure: i.failure.Failure, Claim: i.unit.claim, Epoch: i.lease.epoch, Health: i.floodedHealth(),

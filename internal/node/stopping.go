@@ -27,13 +27,16 @@ func (n *Node) stop(i *instance, reason service.Reason, detail string) {
 	i.stopping.verified = !ran
 	if linger > 0 {
 		i.stopping.at = n.now.Boot + linger
-	} else if reason == service.Outranked && i.spec.Release == service.ReleaseAddress && !i.spec.Resource() {
+	} else if forAnotherNode(reason) && i.spec.Release == service.ReleaseAddress && !i.spec.Resource() {
 		i.stopping.at = n.now.Boot + lingerFor
 		if i.unit.mayOverlap() && i.unit.view.betterServes() {
 			i.stopping.at = n.now.Boot + overlapLinger
 		}
 	}
 }
+
+// forAnotherNode reports whether a stop with this reason leaves the service to a node that starts or runs it.
+func forAnotherNode(r service.Reason) bool { return r == service.Outranked || r == service.TakenOver }
 
 // standbyRetry is how often `start` is retried on a standby without a check.
 const standbyRetry = 10 * time.Second

@@ -41,12 +41,14 @@ type unit struct {
 
 // waiting holds the timers and retry state of a unit.
 type waiting struct {
-	addedAt    time.Duration          // when the unit was configured on this node
-	onTrial    bool                   // a member is in a trial, for which all members own their addresses
-	answered   map[routerid.ID]uint64 // rival → incarnation whose claim was answered
-	aheadSince time.Duration          // since when this node has ranked above the holder; 0: it does not
+	addedAt    time.Duration // when the unit was configured on this node
+	onTrial    bool          // a member is in a trial, for which all members own their addresses
+	superseded uint64        // the newest claim of any node when this node last claimed the unit
+	yieldedAt  time.Duration // when this node last yielded after a stall
+	aheadSince time.Duration // since when this node has ranked above the holder; 0: it does not
 
 	heldSinceLinkFailure bool // see peer_link.go
+	contest              contest
 	drain                drain
 	lastTry              time.Duration // last resort
 	tries                int
@@ -83,27 +85,6 @@ func (n *Node) carrierOnly() bool {
 	return links.LANOnly && !n.opt.StartCutOff
 }
 
-// answerRival makes the winner of two started nodes renew its claim, once per incarnation of the rival, so that all
-// nodes see which one stays.
-func (n *Node) answerRival(u *unit) {
-	v := &u.view
-	if v.self < 0 || !holdsStarted(u) || v.outranks != 0 || v.awaited != 0 {
-		return
-	}
-	for i := range v.facts {
-		f := &v.facts[i]
-		p := n.peers.Node(f.Node)
-		if p == nil || !f.Reachable || p.Record == nil || !startedIn(f.Members) || u.sibling(f.Members) {
-			continue
-		}
-		if inc := p.Record.Version.Incarnation; u.answered[f.Node] < inc {
-			u.answered[f.Node] = inc
-			n.setClaim(u, v.maxClaim+1)
-			v.maxClaim++
-		}
-	}
-}
-
 // drawLot replaces this node's claim with a lot once another node has started the unit, so that it has no advantage
 // in the next failover. Claims of versions without lots are lower than all lots; in that case this node's rank rises,
 // and the peers must learn that first.
@@ -119,7 +100,11 @@ func (n *Node) drawLot(u *unit) {
 // claim takes the newest claim of the unit, unless this node holds it already. A node that may only be
 // isolated puts that off, so a holder that has served all the time keeps the unit when they meet again.
 func (n *Node) claim(u *unit) {
-	if !holdsAny(u) && (u.Strict || !n.carrierOnly()) {
+	if holdsAny(u) {
+		return
+	}
+	u.superseded = u.view.maxClaim
+	if u.Strict || !n.carrierOnly() {
 		n.setClaim(u, u.newestClaim())
 	}
 }

@@ -12,20 +12,21 @@ import (
 
 // view is the result of a unit's evaluation. The next evaluation reuses its memory.
 type view struct {
-	facts    []selection.Facts     // this node's first
-	members  []*discovery.Instance // of all facts
-	unit     selection.Unit
-	order    []selection.Candidate // best first
-	unknown  []discovery.Key       // holders that went silent; see noteUnknown
-	self     int                   // index of this node; -1: no candidate
-	outranks routerid.ID           // a better node that is starting or started; 0: none
-	awaited  routerid.ID           // a better node that has started it and does not serve yet; 0: none
-	blockers []blocker             // holds that block a start, at most one per node
-	holder   routerid.ID           // another node that holds it, reachable; 0: none
-	unclear  routerid.ID           // a possible holder whose identity is ambiguous; 0: none
-	anycast  bool                  // the unit is; outranks, awaited and holder then name no anycast instance
-	maxClaim uint64
-	rival    uint64 // newest claim of the others that have started it
+	facts     []selection.Facts     // this node's first
+	members   []*discovery.Instance // of all facts
+	unit      selection.Unit
+	order     []selection.Candidate // best first
+	unknown   []discovery.Key       // holders that went silent; see noteUnknown
+	self      int                   // index of this node; -1: no candidate
+	outranks  routerid.ID           // a better node that is starting or started; 0: none
+	awaited   routerid.ID           // a better node that has started it and does not serve yet; 0: none
+	undecided bool                  // awaited may still yield; see awaitsAnswer
+	blockers  []blocker             // holds that block a start, at most one per node
+	holder    routerid.ID           // another node that holds it, reachable; 0: none
+	unclear   routerid.ID           // a possible holder whose identity is ambiguous; 0: none
+	anycast   bool                  // the unit is; outranks, awaited and holder then name no anycast instance
+	maxClaim  uint64
+	rival     uint64 // newest claim of the others that have started it
 	// otherExclusion is a node that disagrees with this one on whether a service is strict, or 0.
 	otherExclusion   routerid.ID
 	otherExclusionOf string
@@ -168,4 +169,17 @@ func (v *view) anycastHolder() routerid.ID {
 		}
 	}
 	return 0
+}
+
+// byPreference reports whether this node outranks the holder only by preference or configuration, rather than by an
+// operator's command, a drain or a failure.
+func (n *Node) byPreference(u *unit) bool {
+	v := &u.view
+	for k := range v.order {
+		if v.order[k].Node == v.holder && v.self >= 0 {
+			_, rule := selection.Compare(&v.order[v.self], &v.order[k])
+			return rule >= selection.RuleConfig
+		}
+	}
+	return false
 }

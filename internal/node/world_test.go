@@ -39,8 +39,9 @@ type world struct {
 	checked bool
 	// exact makes a starting daemon reach only routers that its own has exchanged databases with, and miss records
 	// that were flooded only earlier.
-	exact    bool
-	parallel int // starts at once; 0: the default
+	exact     bool
+	tolerance map[string]time.Duration // by host
+	parallel  int                      // starts at once; 0: the default
 	// inOrder: of equal nodes the one with the highest router ID has drawn the highest lots.
 	inOrder bool
 	// upgrades: some daemons are of a version that draws no lots.
@@ -244,8 +245,8 @@ func (h *host) startDaemon() {
 func (h *host) options() node.Options {
 	return node.Options{
 		Cluster: "test", Name: h.name, RouterID: h.id, Boot: h.bootID(), Seed: uint64(h.id)*7919 + uint64(h.clone),
-		ParallelStarts: h.w.parallel,
-		Services:       slices.SortedFunc(maps.Values(h.w.specs[h.name]), func(a, b service.Spec) int { return strings.Compare(a.Name, b.Name) }),
+		ParallelStarts: h.w.parallel, Tolerance: h.w.tolerance[h.name],
+		Services: slices.SortedFunc(maps.Values(h.w.specs[h.name]), func(a, b service.Spec) int { return strings.Compare(a.Name, b.Name) }),
 	}
 }
 

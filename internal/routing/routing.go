@@ -23,6 +23,8 @@ type Want struct {
 	// Inherited: with Announce, an announcement left by the previous srrd stays until its lifetime ends. It is neither
 	// renewed nor restored.
 	Inherited bool
+	// Lifetime: with Announce, how long the announcement outlives its last renewal, in whole seconds; 0: the minimum.
+	Lifetime time.Duration
 	// Newest: with Announce, no other node has claimed the service since. Any other node that announces the address is
 	// about to withdraw it, and packets should come here already. It is false on both sides of a handover.
 	Newest bool

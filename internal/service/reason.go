@@ -49,6 +49,7 @@ const (
 	PeersLost        Reason = "cannot talk to its peers"
 	RanksFirst       Reason = "this node ranks first"
 	Outranked        Reason = "a better node is starting or runs it"
+	TakenOver        Reason = "another node took it over while this node was stalled"
 	HandsOver        Reason = "it serves on until a better node does"
 	DrainEnded       Reason = "its addresses may move"
 	PrimitiveOK      Reason = "the primitive succeeded"

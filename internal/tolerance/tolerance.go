@@ -15,3 +15,47 @@ func Lease(tolerance, configured time.Duration) time.Duration {
 	}
 	return max(configured, DefaultLease+2*tolerance)
 }
+
+const (
+	// MinAddressLifetime is how long an announced address outlives its last renewal without a tolerance.
+	MinAddressLifetime = 5 * time.Second
+	// DefaultDeadAfter is the default of dead-after.
+	DefaultDeadAfter = MinAddressLifetime + expiryMargin
+
+	// expiryMargin is the time between the expiry of an address and the takeover. It leaves room for the kernel's timer
+	// and for flooding.
+	expiryMargin = 2 * time.Second
+	// lifetimeLimit bounds the lifetime that a long dead-after or lease gives an address. An operator can end the wait
+	// early with confirm-stopped, and the address of the dead srrd must then be gone soon.
+	lifetimeLimit = time.Minute
+)
+
+// DeadAfter returns the effective dead-after of a service. Zero, which waits for an operator, stays zero.
+func DeadAfter(tolerance, configured time.Duration) time.Duration {
+	if tolerance == 0 || configured == 0 {
+		return configured
+	}
+	return max(configured, DefaultDeadAfter+wholeSeconds(tolerance))
+}
+
+// AddressLifetime returns how long the addresses of a service outlive their last renewal, in whole seconds. They last
+// for as long as the other nodes wait, and expire before any of those takes over. DeadAfter is the configured value,
+// and lease is the effective one for a strict service and otherwise 0.
+func AddressLifetime(tolerance, deadAfter, lease time.Duration) time.Duration {
+	awaited := max(deadAfter-expiryMargin, lease/2)
+	awaited = min(awaited, lifetimeLimit).Truncate(time.Second)
+	return max(awaited, MinAddressLifetime+wholeSeconds(tolerance))
+}
+
+// HangLimit returns how long srrd or a witness may be unresponsive before systemd restarts it. Systemd cannot tell a
+// deadlock from a pause of the whole host, so the time exceeds every stall that an address survives.
+func HangLimit(tolerance time.Duration) time.Duration { return lifetimeLimit + tolerance }
+
+// HangLimitWithOSPF is HangLimit for a node whose records ospfd floods. Its records outlive a hung srrd, so the other
+// nodes cannot notice the hang, and only the restart ends the outage.
+func HangLimitWithOSPF(longestLifetime time.Duration) time.Duration {
+	return longestLifetime + MinAddressLifetime
+}
+
+// wholeSeconds rounds up, because the kernel counts the lifetime of an address in seconds.
+func wholeSeconds(d time.Duration) time.Duration { return (d + time.Second - 1).Truncate(time.Second) }

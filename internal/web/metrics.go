@@ -60,6 +60,7 @@ func nodeMetrics(e *exposition, s *api.Snapshot) {
 	e.one("srr_medium_up", "gauge", "Whether this node receives the state of other nodes.", boolValue(s.Medium.State == api.MediumUp), "kind", s.Medium.Kind)
 	e.one("srr_full_neighbors", "gauge", "OSPF neighbors of this node that are Full.", float64(len(s.Medium.Neighbors)))
 	e.one("srr_gate_open", "gauge", "Whether this node may start services.", boolValue(s.Gate.State == api.GateOpen))
+	e.one("srr_longest_stall_seconds", "gauge", "Longest stall of srrd or its host since srrd started; it may have been up to a second longer.", s.LongestStallSeconds)
 	e.family("srr_node_up", "gauge", "Whether a node is reachable and its daemon responds, as seen from this node.")
 	for i := range s.Nodes {
 		n := &s.Nodes[i]

@@ -50,8 +50,7 @@ var cases = []testCase{
 	{"router-off", "the router that the client uses loses power", mainCluster, routerOff, routersOn},
 	{"ospfd-crash", "kill -9 of ospfd on its node", mainCluster, ospfdCrash, ospfdStart},
 	{"srrd-kill", "kill -9 of srrd, started again after 0.1 s", mainCluster, srrdKill, nil},
-	{"srrd-kill-no-restart", "kill -9 of srrd, not started again", mainCluster, srrdEnd(syscall.SIGKILL), srrdStart},
-	{"srrd-freeze", "srrd stops running, not started again", mainCluster, srrdEnd(syscall.SIGSTOP), srrdStart},
+	{"srrd-kill-no-restart", "kill -9 of srrd, not started again", mainCluster, srrdEnd, srrdStart},
 	{"power-off-100", "its node loses power, with 100 addresses", hundred, powerOffMany(100), powerOn},
 	{"power-off-1000", "its node loses power, with 1,000 addresses", thousand, powerOffMany(1000), powerOn},
 	{"srrd-kill-1000", "kill -9 of srrd, started again, on a node with 1,000 addresses", thousand, srrdKillMany, nil},
@@ -378,25 +377,23 @@ func srrdKillMany(ctx context.Context, e *env) (trial.Trial, error) {
 // unwatched is how long after its own start srrd treats a silent node as detached (docs/decisions/holds.md).
 const unwatched = 7 * time.Second
 
-// srrdEnd kills or freezes srrd, without a restart.
-func srrdEnd(sig syscall.Signal) func(ctx context.Context, e *env) (trial.Trial, error) {
-	return func(ctx context.Context, e *env) (trial.Trial, error) {
-		if err := poll.Sleep(ctx, unwatched); err != nil {
-			return trial.Trial{}, err
-		}
-		host, err := e.holder(ctx, "vip")
-		if err != nil {
-			return trial.Trial{}, err
-		}
-		if err := e.lab.Signal(host, "supervisor", syscall.SIGKILL); err != nil {
-			return trial.Trial{}, err
-		}
-		return trial.Trial{
-			ICMP:  []netip.Addr{vip},
-			Fault: func(context.Context) error { return e.lab.Signal(host, "srrd", sig) },
-			Done:  func(ctx context.Context) error { return e.cluster.WaitOn(ctx, "vip", other(host)) },
-		}, nil
+// srrdEnd kills srrd, without a restart.
+func srrdEnd(ctx context.Context, e *env) (trial.Trial, error) {
+	if err := poll.Sleep(ctx, unwatched); err != nil {
+		return trial.Trial{}, err
 	}
+	host, err := e.holder(ctx, "vip")
+	if err != nil {
+		return trial.Trial{}, err
+	}
+	if err := e.lab.Signal(host, "supervisor", syscall.SIGKILL); err != nil {
+		return trial.Trial{}, err
+	}
+	return trial.Trial{
+		ICMP:  []netip.Addr{vip},
+		Fault: func(context.Context) error { return e.lab.Signal(host, "srrd", syscall.SIGKILL) },
+		Done:  func(ctx context.Context) error { return e.cluster.WaitOn(ctx, "vip", other(host)) },
+	}, nil
 }
 
 func srrdStart(_ context.Context, e *env) error {

@@ -54,7 +54,6 @@ var described = []description{
 	{"srrd-kill", "kill -9 of srrd, restarted after 0.1 s"},
 	{"srrd-kill-1000", "the same on a node with 1,000 addresses"},
 	{"srrd-kill-no-restart", "kill -9 of srrd, not restarted"},
-	{"srrd-freeze", "srrd frozen, not restarted"},
 	{"link-down", "one of two links down"},
 	{"router-off", "power loss of the router in use"},
 	{"lan-planned-move", "LAN: planned move of a bare address"},

@@ -70,7 +70,7 @@ func TestJudge(t *testing.T) {
 		{"service-crash-http", "default", 60, ""},
 		{"srrd-kill", "bfd50", 2, "≤ 0 MISSED"},
 		{"srrd-kill-no-restart", "default", 8001, "≤ 8000 MISSED"},
-		{"srrd-freeze", "default", 11000, "≤ 11000"},
+		{"srrd-kill-no-restart", "default", 8000, "≤ 8000"},
 		{"power-off", "default", 40000, ""},
 	} {
 		e := Entry{Case: c.name, Timers: c.timers, MedianMS: c.median}

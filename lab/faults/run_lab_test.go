@@ -174,12 +174,12 @@ func fault(word string) *lab.Verb {
 	return &lab.Verbs[i]
 }
 
-// ends reports whether a fault may end srrd on the host that it names first. CPU starvation may trigger srrd's guard.
+// ends reports whether a fault may end srrd on the host that it names first.
 func ends(word string, args []string) bool {
 	switch word {
-	case "power-off", "starve":
+	case "power-off":
 		return true
-	case "kill", "abort", "stop":
+	case "kill", "abort":
 		return args[1] == "srrd"
 	}
 	return false

@@ -9,7 +9,7 @@ import (
 )
 
 // TestSlowDaemonReload: the postinst of any package may reload systemd. That sends signals for every unit, and here
-// blocks systemd for longer than srrd's guard and its watchdog. SRR's own postinst then restarts srrd, which here takes
+// blocks systemd for six seconds. SRR's own postinst then restarts srrd, which here takes
 // more than half a lease. A strict service keeps running.
 func TestSlowDaemonReload(t *testing.T) {
 	const units = 1000

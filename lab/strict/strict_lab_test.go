@@ -56,7 +56,7 @@ func TestHolderStops(t *testing.T) {
 		{"cut off", (*fixture).cut, (*fixture).join},
 		{"cut off, but heard", (*fixture).dropIngress, (*fixture).passIngress},
 		{"srrd killed, and not started again", (*fixture).killDaemon, (*fixture).startDaemon},
-		{"srrd frozen", (*fixture).freeze, (*fixture).thaw},
+		{"srrd frozen", (*fixture).hang, (*fixture).thaw},
 	} {
 		labtest.Run(f, c.name, func(f *fixture) {
 			f.Must(errors.Join(f.Lab.WaitReady(f.Ctx), f.Settled(f.Ctx)))
@@ -87,7 +87,16 @@ func (f *fixture) passIngress(host string) error { return f.Lab.Filter(host, "et
 func (f *fixture) freeze(host string) error      { return f.signal(host, syscall.SIGSTOP) }
 func (f *fixture) thaw(host string) error        { return f.signal(host, syscall.SIGCONT) }
 
-// signal waits for the next srrd if there is none just now: the kernel ends one that was frozen.
+// hang freezes srrd for a while, and then kills it as systemd's watchdog would.
+func (f *fixture) hang(host string) error {
+	if err := f.freeze(host); err != nil {
+		return err
+	}
+	time.Sleep(3 * time.Second)
+	return f.signal(host, syscall.SIGKILL)
+}
+
+// signal waits for the next srrd if there is none just now.
 func (f *fixture) signal(host string, sig syscall.Signal) error {
 	p := poll.Policy{Timeout: 30 * time.Second, Interval: 20 * time.Millisecond}
 	return p.Wait(f.Ctx, "srrd on "+host, func() error { return f.Lab.Signal(host, "srrd", sig) })

@@ -234,7 +234,7 @@ func (v *view) nodeProblems(n *api.Node) []problem {
 		{api.FlagCutOff, "cut off from all routers", advise("there: " + neighbors), api.Warning},
 		{api.FlagNoWatchdog, "has no working watchdog, and starts no strict service", advise("there: srrctl doctor"), api.Warning},
 		{api.FlagNotDurable, "cannot write its state to the disk", advise("there: df -h /var/lib/srr"), api.Warning},
-		{api.FlagSelfDoubt, "was recently paused or starved of CPU time", remedy{}, api.Warning},
+		{api.FlagSelfDoubt, "was recently paused or starved of CPU time", advise("if that is routine there, set tolerance (docs/stalls.md)"), api.Warning},
 		{api.FlagDetached, "detached: services run without a daemon", advise("there: systemctl start srrd"), detached},
 		{api.FlagMaintenance, "in maintenance: srrd starts and stops nothing there", there("End maintenance", api.Maintenance), api.Notice},
 		{api.FlagDrained, "drained", there("Undrain", api.Undrain), api.Notice},

@@ -2,10 +2,15 @@
 package sdnotify
 
 import (
+	"fmt"
 	"os"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
+
+// SetWatchdog replaces the unit's WatchdogSec.
+func SetWatchdog(limit time.Duration) { Notify(fmt.Sprintf("WATCHDOG_USEC=%d", limit.Microseconds())) }
 
 // Notify sends a state to systemd, if NOTIFY_SOCKET is set (sd_notify(3)). It never blocks: a hung systemd reads
 // nothing, and its full queue would otherwise stall the caller.

@@ -20,6 +20,7 @@ import (
 	"srr/internal/discovery/direct"
 	ospfmedium "srr/internal/discovery/ospf"
 	"srr/internal/frr/filter"
+	"srr/internal/frr/ospfapi"
 	"srr/internal/frr/vty"
 	"srr/internal/identity"
 	"srr/internal/node"
@@ -93,6 +94,7 @@ func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err
 	} else {
 		n.medium = ospfmedium.New(ospfmedium.Options{
 			Cluster: c.Cluster, RouterID: c.RouterID, Address: c.Medium.OSPFAPI, OpaqueType: c.Medium.OpaqueType, Signatures: n.signatures(c), Log: host.Log,
+			Timeout: ospfapi.DefaultTimeout + c.Tolerance,
 		})
 		n.ospf = frr.New(frr.Options{
 			RouterID: c.RouterID, VTY: n.vty, Addresses: n.driver, LSDB: n.lsdb.LSDB, Log: host.Log, Operator: operator{n},
@@ -100,7 +102,9 @@ func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err
 		n.announcer = n.ospf
 	}
 	n.hostRoutes = hostroute.New(n.announcer, n.vty, c.Routing.BGP, host.Log)
+	n.hostRoutes.Tolerate(c.Tolerance)
 	n.lan = lan.New(n.driver.Routes(n.hostRoutes))
+	n.lan.Tolerate(c.Tolerance)
 	n.announcer = n.lan
 	return n, nil
 }

@@ -20,7 +20,8 @@ func (n *Network) newPeers() *direct.Medium {
 	o := direct.Options{
 		Cluster: n.host.Config().Cluster, Heartbeat: n.host.Config().Heartbeat, Identity: n.opt.Identity, Fault: func(node, text string) { n.raise(alarm.PeerLink, node, text) }, Log: n.host.Log,
 		PKIHandler: n.opt.PeerHandler, Guests: func() bool { return n.host.Config().OptedIn || ca.Expects(authority, time.Now()) },
-		LAN: func() bool { return n.lan.Carrier() },
+		Tolerance: n.host.Config().Tolerance,
+		LAN:       func() bool { return n.lan.Carrier() },
 	}
 	o.Self, o.Others = splitPeers(n.host.Config().Config)
 	own := &subnet.Own{Addr: o.Self.Address.Addr()}

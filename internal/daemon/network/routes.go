@@ -128,7 +128,7 @@ func (n *Network) wants(o *node.Output) (ws []routing.Want) {
 			w := n.want(name, a)
 			if w.Announce = r.Announce && !slices.Contains(r.Withheld, a); w.Announce {
 				w.Inherited, w.Newest, w.Claim = r.Inherited, n.host.Core().NewestClaim(name), n.host.Core().Claim(name)
-				w.Successor = r.Successor
+				w.Successor, w.Lifetime = r.Successor, r.Lifetime
 			} else {
 				w.Succeeded = n.host.Core().Succeeded(name)
 			}

@@ -16,7 +16,7 @@ import (
 
 // shortestLease is twice the time in which a hung srrd is killed, is restarted and reaches the voters. Strict services
 // stop after half of the lease time without a renewal.
-const shortestLease = 2 * (subsystem.HangTimeout + 500*time.Millisecond)
+const shortestLease = 7 * time.Second
 
 // Diagnose implements subsystem.Subsystem. It compares the lease time with the speed of this host and its routers.
 func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {

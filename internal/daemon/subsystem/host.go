@@ -18,13 +18,8 @@ import (
 	"srr/internal/service"
 )
 
-const (
-	// TickInterval is the interval of Subsystem.Tick.
-	TickInterval = time.Second
-	// HangTimeout is how long the loop may block before the kernel kills srrd. It is less than the
-	// lifetime of addresses, so that the next srrd renews them in time.
-	HangTimeout = 3 * time.Second
-)
+// TickInterval is the interval of Subsystem.Tick.
+const TickInterval = time.Second
 
 // Host is all that a subsystem sees of the daemon.
 type Host struct {

@@ -52,7 +52,7 @@ func (m *Medium) watchAddress(ctx context.Context) error {
 			since = 0
 		case since == 0:
 			since = now
-		case now+time.Second/2 >= since+max(addressGrace, 2*m.Heartbeat):
+		case now+time.Second/2 >= since+max(addressGrace, 2*m.Heartbeat)+m.Tolerance:
 			return err
 		}
 	}

@@ -48,6 +48,7 @@ type Options struct {
 	Self      Peer
 	Others    []Peer // at the start; see SetOthers
 	Heartbeat time.Duration
+	Tolerance time.Duration
 	Identity  Identity
 	Network   Network // nil: the host's network
 	// Gateway opens a prober, which calls answered with the gateway's address, or with an invalid address if there is
@@ -100,7 +101,7 @@ func New(o Options) *Medium {
 		inbox: make(chan func(time.Duration), 256), wanted: make(chan []discovery.Record, 1),
 	}
 	m.list.Store(newPeerList(o.Self, o.Others, nil))
-	m.core = peers.New(peers.Options{Cluster: o.Cluster, Self: o.Self.ID, Others: m.list.Load().ids(), Heartbeat: o.Heartbeat})
+	m.core = peers.New(peers.Options{Cluster: o.Cluster, Self: o.Self.ID, Others: m.list.Load().ids(), Heartbeat: o.Heartbeat, Tolerance: o.Tolerance})
 	m.published.Store(&publication{m.core.Snapshot(), make(chan struct{})})
 	return m
 }

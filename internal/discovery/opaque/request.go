@@ -53,13 +53,14 @@ type Response struct {
 // pending is a request that ospfd has not answered.
 type pending struct {
 	Request
-	at     time.Time
-	record *discovery.Record // of Originate
+	at       time.Time
+	record   *discovery.Record // of Originate
+	giveUpAt time.Time         // the end of lastChance; zero: that has not begun
 }
 
 // request queues a request for the next Output.
 func (c *Core) request(r Request, record *discovery.Record, now time.Time) {
-	c.inFlight = append(c.inFlight, pending{r, now, record})
+	c.inFlight = append(c.inFlight, pending{Request: r, at: now, record: record})
 	c.out = append(c.out, r)
 }
 
@@ -91,10 +92,27 @@ func (c *Core) HandleResponse(now time.Time, a Response) {
 	}
 }
 
+// lastChance is the end of a request's timeout that begins only when this process sees the rest expire. The timeout
+// therefore cannot run out during a stall of the whole host, in which ospfd could not reply.
+func (c *Core) lastChance() time.Duration { return min(time.Second, c.o.Timeout/3) }
+
 // overdue tells a frozen ospfd from a quiet one.
 func (c *Core) overdue(now time.Time) error {
-	if len(c.inFlight) > 0 && now.Sub(c.inFlight[0].at) >= c.o.Timeout {
-		return fmt.Errorf("no reply from ospfd for %s", c.o.Timeout)
+	if len(c.inFlight) == 0 || now.Before(c.replyDue()) {
+		return nil
 	}
-	return nil
+	if p := &c.inFlight[0]; p.giveUpAt.IsZero() {
+		p.giveUpAt = now.Add(c.lastChance())
+		return nil
+	}
+	return fmt.Errorf("no reply from ospfd for %s", c.o.Timeout)
+}
+
+// replyDue returns when overdue must look at the oldest request again.
+func (c *Core) replyDue() time.Time {
+	p := &c.inFlight[0]
+	if p.giveUpAt.IsZero() {
+		return p.at.Add(c.o.Timeout - c.lastChance())
+	}
+	return p.giveUpAt
 }

@@ -146,7 +146,7 @@ func (c *Core) accept(now time.Time) {
 func (c *Core) Deadline(now time.Time) time.Time {
 	var d time.Time
 	if len(c.inFlight) > 0 {
-		d = c.inFlight[0].at.Add(c.o.Timeout)
+		d = c.replyDue()
 	}
 	switch {
 	case !c.up && !c.barrierDone:

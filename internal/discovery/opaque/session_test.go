@@ -144,8 +144,22 @@ func TestBarrierIsRepeated(t *testing.T) {
 	if err != nil || len(o.Requests) != 1 || o.Requests[0].Kind != RouterID {
 		t.Errorf("%v, %v", o.Requests, err)
 	}
-	if _, err = c.Step(at.Add(c.o.Timeout)); err == nil {
-		t.Error("a frozen ospfd is waited for")
+	for range 2 {
+		at = c.Deadline(at)
+		_, err = c.Step(at)
+	}
+	if waited := at.Sub(start) - barrierRetry; err == nil || waited != c.o.Timeout {
+		t.Errorf("after %s without a reply: %v", waited, err)
+	}
+}
+
+// A request does not time out during a stall of the host, in which ospfd could not reply.
+func TestRequestOutlastsStall(t *testing.T) {
+	c := opened(t)
+	for _, at := range []time.Duration{0, 20 * time.Second, 20*time.Second + 100*time.Millisecond} {
+		if _, err := c.Step(start.Add(at)); err != nil {
+			t.Fatalf("after %s: %v", at, err)
+		}
 	}
 }
 

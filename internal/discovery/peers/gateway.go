@@ -73,7 +73,7 @@ func (c *Core) lanServes() bool {
 // that peer, so a probe still unanswered is attributed to the same fault.
 func (c *Core) watchGateway(now time.Duration, alone bool) {
 	g := &c.gateway
-	if g.id != 0 && g.unansweredSince != 0 && (alone && now >= g.unansweredSince+c.opt.Heartbeat/2 || c.wakeAt(now, g.unansweredSince+gatewayTimeout)) {
+	if g.id != 0 && g.unansweredSince != 0 && (alone && now >= g.unansweredSince+c.opt.Heartbeat/2 || c.wakeAt(now, g.unansweredSince+gatewayTimeout+c.opt.Tolerance)) {
 		g.id = 0
 	}
 	along := g.unansweredSince == 0 && now >= g.probeAt-2*gatewayProbeSlack // a heartbeat has woken this node anyway

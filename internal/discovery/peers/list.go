@@ -53,7 +53,7 @@ func (c *Core) dropRemoved(now time.Duration) {
 	for _, p := range slices.Clone(c.peers) {
 		if c.up && p.removed && c.gone(now, p) {
 			c.disconnect(p)
-			c.forget(p)
+			c.forget(p, 0)
 			c.peers = slices.DeleteFunc(c.peers, func(o *peer) bool { return o == p })
 		}
 	}

@@ -56,6 +56,8 @@ type peer struct {
 	stream          stream
 	via             routerid.ID
 	retryAt         time.Duration
+	openedAt        time.Duration // when the stream opened
+	silentSince     time.Duration // since when this node has listened in vain for a heartbeat or an update
 	streamlessSince time.Duration // since when it is reachable without a stream
 	known           bool          // its records, or their absence, are known; only then is it reported reachable
 	hears           []routerid.ID
@@ -69,6 +71,15 @@ func (p *peer) connected() bool { return p.alive && p.stream == open && p.via ==
 
 // grace is both the time from the last heartbeat to a probe and the probe's timeout: three heartbeat intervals in all.
 func (p *peer) grace() time.Duration { return p.interval * 3 / 2 }
+
+// extraGrace is how much longer a host may be silent because of the tolerance. Very short heartbeat intervals are made
+// up to three times reprobeInterval, so that a host has time to respond after a stall.
+func (c *Core) extraGrace(p *peer) time.Duration {
+	if c.opt.Tolerance == 0 {
+		return 0
+	}
+	return c.opt.Tolerance + 3*max(reprobeInterval-p.interval, 0)
+}
 
 func (c *Core) peer(id routerid.ID) *peer {
 	if i := slices.IndexFunc(c.peers, func(p *peer) bool { return p.id == id }); i >= 0 {
@@ -87,9 +98,14 @@ func (c *Core) relayFor(of *peer) routerid.ID {
 	return 0
 }
 
-// HandleHeartbeat records a sign of life from a peer.
+// HandleHeartbeat records a sign of life from a peer's srrd.
 func (c *Core) HandleHeartbeat(now time.Duration, id routerid.ID) {
 	p := c.peer(id)
+	p.silentSince = now
+	p.hostResponded(now)
+}
+
+func (p *peer) hostResponded(now time.Duration) {
 	p.alive, p.heard, p.unansweredSince, p.denied = true, now, 0, 0
 	p.probeAt = now + p.grace()
 }
@@ -104,18 +120,27 @@ func (c *Core) HandleProbeResult(now time.Duration, id routerid.ID, listens bool
 		p.denied = now
 		return
 	}
-	c.HandleHeartbeat(now, id)
+	p.hostResponded(now)
 	if p.listens = listens; p.via != 0 {
 		c.disconnect(p)
 	}
 	if !listens && p.stream == closed {
-		c.silent(p)
+		c.silent(p, 0)
 	}
 }
 
 // HandleSubscriber notes that a node has subscribed to this one, and probes it at once unless a stream from it exists.
+// An old stream is reopened: the peer may have given up both connections during a stall that this node could not notice,
+// and its news would then arrive only after the idle timeout.
 func (c *Core) HandleSubscriber(now time.Duration, id routerid.ID) {
-	if p := c.peer(id); p != nil && p.stream == closed {
+	p := c.peer(id)
+	if p == nil {
+		return
+	}
+	if p.connected() && now >= p.openedAt+Patience {
+		c.disconnect(p)
+	}
+	if p.stream == closed {
 		p.probeAt, p.retryAt = now, 0
 	}
 }
@@ -135,6 +160,7 @@ func (c *Core) HandleUpdate(now time.Duration, id routerid.ID, u Update) error {
 	if p.stream == opening { // records missing from the first update were flushed meanwhile
 		u.Flushed = slices.Sorted(maps.Keys(p.records))
 		clear(p.holds)
+		p.openedAt = now
 	}
 	told := make(map[string]bool, len(u.Records))
 	slices.SortStableFunc(u.Records, nodeRecordFirst)
@@ -154,13 +180,15 @@ func (c *Core) HandleUpdate(now time.Duration, id routerid.ID, u Update) error {
 	}
 	for _, name := range u.Flushed {
 		if !told[name] {
-			c.flush(p, name)
+			c.flush(p, name, 0)
 			delete(p.holds, name)
 		}
 	}
 	p.trust, p.added = trust{}, false
-	if p.stream, p.known, p.hears = open, true, u.Hears; p.via == 0 {
-		c.HandleHeartbeat(now, id)
+	p.stream, p.known, p.hears = open, true, u.Hears
+	p.silentSince = now
+	if p.via == 0 {
+		p.hostResponded(now)
 	}
 	return nil
 }
@@ -186,7 +214,7 @@ func (c *Core) HandleStreamEnd(now time.Duration, id routerid.ID, refused bool) 
 	p.stream, p.via, p.listens = closed, 0, false
 	if refused {
 		p.retryAt = now + refusedFor
-		c.silent(p)
+		c.silent(p, 0)
 	}
 }
 
@@ -198,30 +226,32 @@ func (c *Core) disconnect(p *peer) {
 }
 
 // silent handles a peer whose host is up but whose srrd is silent. Its records are flushed, as ospfd flushes those of a
-// client that disconnects.
-func (c *Core) silent(p *peer) {
-	c.forget(p)
+// client that disconnects. silentFor is how long this node has waited for it.
+func (c *Core) silent(p *peer, silentFor time.Duration) {
+	c.forget(p, silentFor)
 	p.known = true
 }
 
-func (c *Core) forget(p *peer) {
+func (c *Core) forget(p *peer, silentFor time.Duration) {
 	for _, name := range slices.Sorted(maps.Keys(p.records)) {
-		c.flush(p, name)
+		c.flush(p, name, silentFor)
 	}
 }
 
-func (c *Core) flush(p *peer, name string) {
+func (c *Core) flush(p *peer, name string, silentFor time.Duration) {
 	if version, there := p.records[name]; there {
 		delete(p.records, name)
-		c.emit(discovery.Gone{Key: discovery.Key{Author: p.id, Service: name}, Version: version})
+		c.emit(discovery.Gone{Key: discovery.Key{Author: p.id, Service: name}, Version: version, Silent: silentFor})
 	}
 }
 
-// resetProbes is called after this process was paused. Responses may be queued, so no probe counts as unanswered.
-func (c *Core) resetProbes() {
+// resumed is called after this process has stalled. Responses may be queued, and the peers may have stalled too, so no
+// probe counts as unanswered and the waits for their streams start over.
+func (c *Core) resumed(now time.Duration) {
 	c.gateway.unansweredSince = 0
 	for _, p := range c.peers {
 		p.unansweredSince = 0
+		p.silentSince, p.streamlessSince = now, now
 	}
 }
 
@@ -240,7 +270,7 @@ func (c *Core) watch(now time.Duration) {
 // watchHost probes a host whose heartbeats are missing, and reports whether it was just declared dead. The kernel still
 // responds while srrd restarts or is starved of CPU.
 func (c *Core) watchHost(now time.Duration, p *peer) (lost bool) {
-	if lost = p.alive && p.unansweredSince != 0 && c.wakeAt(now, p.unansweredSince+p.grace()); lost {
+	if lost = p.alive && p.unansweredSince != 0 && c.wakeAt(now, p.unansweredSince+p.grace()+c.extraGrace(p)); lost {
 		p.alive, p.listens, p.unansweredSince = false, false, 0
 		c.disconnect(p)
 	}
@@ -252,6 +282,9 @@ func (c *Core) watchHost(now time.Duration, p *peer) (lost bool) {
 		p.probeAt = now + p.interval/2
 		if p.unansweredSince == 0 {
 			p.unansweredSince = now
+		}
+		if now > p.unansweredSince+p.grace() { // within the tolerance
+			p.probeAt = now + reprobeInterval/2
 		}
 		if p.unansweredSince != now || p.stream == open { // not on every probe of a host without srrd
 			c.gateway.probeAt = now
@@ -275,11 +308,14 @@ func (c *Core) watchStream(now time.Duration, p *peer) {
 		c.disconnect(p)
 		return
 	}
+	if !was {
+		p.silentSince = now
+	}
 	if !was || p.stream == open {
 		p.streamlessSince = now
 	}
-	if p.stream != open && c.wakeAt(now, p.streamlessSince+Patience) {
-		c.silent(p)
+	if p.stream != open && c.wakeAt(now, max(p.streamlessSince, p.silentSince+c.opt.Tolerance)+Patience) {
+		c.silent(p, now-p.silentSince)
 	}
 	if p.stream != closed || p.alive && !p.listens || !c.wakeAt(now, p.retryAt) {
 		return

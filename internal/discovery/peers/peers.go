@@ -23,6 +23,7 @@ type Options struct {
 	Self      routerid.ID
 	Others    []routerid.ID
 	Heartbeat time.Duration
+	Tolerance time.Duration // extends every wait for a peer or the gateway
 }
 
 // Action is an I/O operation that the caller must perform.
@@ -121,7 +122,7 @@ func (c *Core) ListenFailed(err error) {
 	c.flood()
 	for _, p := range c.peers {
 		c.disconnect(p)
-		c.forget(p)
+		c.forget(p, 0)
 		*p = peer{
 			id: p.id, interval: c.opt.Heartbeat, added: p.added, removed: p.removed, streamedAt: p.streamedAt,
 			records: p.records, holds: p.holds, highest: p.highest,
@@ -197,7 +198,7 @@ func (c *Core) Step(now time.Duration) (events []discovery.Event, actions []Acti
 	c.deadline = Never
 	if c.listening {
 		if stood {
-			c.resetProbes()
+			c.resumed(now)
 		}
 		c.dropRemoved(now)
 		c.watch(now)
@@ -247,7 +248,7 @@ func (c *Core) levels(now time.Duration) {
 		reach[Carrier], links.Full = discovery.Reach{State: discovery.ReachUp, Source: "carrier"}, []routerid.ID{Carrier}
 	}
 	if slices.Sort(links.Full); links.Full != nil && c.links.Full == nil || c.alone && !alone {
-		c.searchUntil = now + searchWindow
+		c.searchUntil = now + searchWindow + c.opt.Tolerance
 	}
 	if missing > 0 && !c.wakeAt(now, c.searchUntil) {
 		links.Exchanging += missing

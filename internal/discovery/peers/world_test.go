@@ -29,6 +29,7 @@ type world struct {
 	unplugged bool        // the interface that leads to the peers has none
 	rejected  routerid.ID // TLS fails between this host and all others
 	revoked   bool        // and they know that its certificate was revoked
+	tolerance time.Duration
 	later     map[time.Duration][]func()
 }
 
@@ -37,6 +38,8 @@ type host struct {
 	on        bool
 	core      *Core // nil: srrd does not run
 	due       bool
+	frozen    bool                 // srrd does not run, while its clock does
+	paused    bool                 // with frozen: neither does the kernel
 	unlisted  map[routerid.ID]bool // the hosts that are missing from its list of peers
 	blocked   map[routerid.ID]bool // the hosts that its packets do not reach
 	following map[routerid.ID]*subscription
@@ -51,7 +54,8 @@ type host struct {
 	reach   map[routerid.ID]discovery.Reach
 	links   discovery.Links
 	losses  map[routerid.ID][]time.Duration
-	alone   bool // it has lost the last peer, and was not cut off
+	silent  map[routerid.ID][]time.Duration // since when a peer was reported silent, for each flush of its record a
+	alone   bool                            // it has lost the last peer, and was not cut off
 }
 
 type subscription struct {
@@ -63,7 +67,11 @@ type subscription struct {
 }
 
 func newWorld(t *testing.T, seed uint64, hosts int) *world {
-	w := &world{t: t, random: rand.New(rand.NewPCG(seed, 20)), now: time.Hour, later: map[time.Duration][]func(){}}
+	return newTolerantWorld(t, seed, hosts, 0)
+}
+
+func newTolerantWorld(t *testing.T, seed uint64, hosts int, tolerance time.Duration) *world {
+	w := &world{t: t, tolerance: tolerance, random: rand.New(rand.NewPCG(seed, 20)), now: time.Hour, later: map[time.Duration][]func(){}}
 	for i := range hosts {
 		w.hosts = append(w.hosts, &host{id: routerid.ID(11 + i), on: true, blocked: map[routerid.ID]bool{}, unlisted: map[routerid.ID]bool{}})
 	}
@@ -94,10 +102,11 @@ func (w *world) list(h, other *host, listed bool) {
 }
 
 func (w *world) start(h *host) {
-	o := Options{Cluster: "main", Self: h.id, Others: w.others(h), Heartbeat: interval}
+	o := Options{Cluster: "main", Self: h.id, Others: w.others(h), Heartbeat: interval, Tolerance: w.tolerance}
 	*h = host{
 		id: h.id, on: true, core: New(o), due: true, blocked: h.blocked, unlisted: h.unlisted, version: h.version,
 		following: map[routerid.ID]*subscription{}, records: map[discovery.Key]discovery.Version{}, losses: map[routerid.ID][]time.Duration{},
+		silent: map[routerid.ID][]time.Duration{},
 	}
 	h.core.Listening(w.now)
 }
@@ -118,7 +127,9 @@ func (w *world) say(h *host, count int) {
 	h.due = true
 }
 
-func (w *world) passes(from, to *host) bool { return from.on && to.on && !from.blocked[to.id] }
+func (w *world) passes(from, to *host) bool {
+	return from.on && to.on && !from.paused && !to.paused && !from.blocked[to.id]
+}
 
 func (w *world) bothWays(a, b *host) bool { return w.passes(a, b) && w.passes(b, a) }
 
@@ -126,7 +137,7 @@ func (w *world) bothWays(a, b *host) bool { return w.passes(a, b) && w.passes(b,
 func (w *world) soon(h *host, most int, fact func(*Core)) {
 	at, core := w.now+time.Duration(1+w.random.IntN(most))*time.Millisecond, h.core
 	w.later[at] = append(w.later[at], func() {
-		if h.core == core {
+		if h.core == core && !h.frozen {
 			fact(core)
 			h.due = true
 		}
@@ -140,6 +151,9 @@ func (w *world) run(length time.Duration) {
 		}
 		delete(w.later, w.now)
 		for _, h := range w.hosts {
+			if h.frozen {
+				continue
+			}
 			for _, author := range w.hosts {
 				if s := h.following[author.id]; h.core != nil && s != nil {
 					w.carry(h, author, s)
@@ -154,10 +168,10 @@ func (w *world) run(length time.Duration) {
 
 // carry moves a stream on.
 func (w *world) carry(h, author *host, s *subscription) {
-	way := w.bothWays(h, author)
+	way := w.bothWays(h, author) && !author.frozen
 	if s.via != 0 {
 		via := w.host(s.via)
-		way = via.core != nil && w.bothWays(h, via) && w.bothWays(via, author)
+		way = via.core != nil && !via.frozen && !author.frozen && w.bothWays(h, via) && w.bothWays(via, author)
 	}
 	if way && author.core != nil && (h.id == w.rejected || author.id == w.rejected) {
 		delete(h.following, author.id)
@@ -175,7 +189,7 @@ func (w *world) carry(h, author *host, s *subscription) {
 		h.due = true
 		return
 	}
-	if s.sent != nil && s.via == 0 && author.core == s.author && w.now >= s.beatDue {
+	if s.sent != nil && s.via == 0 && author.core == s.author && !author.frozen && w.now >= s.beatDue {
 		if s.beatDue = w.now + interval; w.passes(author, h) && w.random.IntN(100) >= w.loss {
 			w.soon(h, 4, func(c *Core) {
 				if h.following[author.id] == s {
@@ -260,6 +274,9 @@ func (w *world) hear(h *host, e discovery.Event) {
 			w.t.Fatalf("%s: %v is gone, and was not there", h.id, e)
 		}
 		delete(h.records, e.Key)
+		if e.Key.Service == "a" {
+			h.silent[e.Key.Author] = append(h.silent[e.Key.Author], w.now-e.Silent)
+		}
 	case discovery.Links:
 		h.links = e
 	case discovery.Reachable:

@@ -140,15 +140,15 @@ func (v *View) applySettled(p *Node) {
 	}
 }
 
-// fallSilent restarts the dead_after timers when a node's last record is gone, because its srrd was alive until now
-// and may have renewed its addresses.
-func (v *View) fallSilent(p *Node) {
+// fallSilent restarts the dead_after timers when a node's last record is gone, because its srrd was alive until
+// silentFor ago and may have renewed its addresses.
+func (v *View) fallSilent(p *Node, silentFor time.Duration) {
 	if p.alive() {
 		return
 	}
 	for _, s := range p.instances {
 		if s.gone != nil {
-			s.gone.since = v.now
+			s.gone.since = v.now - silentFor
 		}
 	}
 	v.touchNode(p)

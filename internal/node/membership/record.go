@@ -179,7 +179,7 @@ func (v *View) Gone(e discovery.Gone) {
 		}
 	}
 	p.Record = nil
-	v.fallSilent(p)
+	v.fallSilent(p, e.Silent)
 	v.touchNode(p)
 	v.ChangedAt = v.now
 }
@@ -190,6 +190,6 @@ func (v *View) goneInstance(p *Node, e discovery.Gone) {
 	}
 	if r := p.Of(e.Key.Service).early; r != nil && !e.Version.Less(r.Version) {
 		v.dropEarly(p, e.Key.Service)
-		v.fallSilent(p)
+		v.fallSilent(p, e.Silent)
 	}
 }

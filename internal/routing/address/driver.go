@@ -1,7 +1,7 @@
 // Package address owns and announces service addresses by the kernel.
 //
 // Own is a local route (`ip route add local ADDR dev lo table local proto 222`) that no routing daemon sees. Announce
-// is the address on lo, with a lifetime of 5 s, which FRR redistributes; a LAN address is on that LAN's interface
+// is the address on lo, with a lifetime of 5 s or more, which FRR redistributes; a LAN address is on that LAN's interface
 // instead. Only addresses and routes with our mark (see Protocol) are touched. [Routes] adds the routes of services.
 //
 // For IPv6 the kernel delivers to an owned address, but lets a socket bind to it
@@ -41,6 +41,7 @@ type Driver struct {
 	lost      map[netip.Addr]loss          // addresses that vanished; reported until they are back
 	failed    map[netip.Addr]error         // of the last Set
 	renewed   time.Duration
+	shortest  time.Duration // of the lifetimes in want
 	deadline  time.Duration // when Set has something to do because a hold ends; 0: never
 	holds     chan time.Duration
 	down      time.Duration // when lo was found down; 0: it is up
@@ -66,7 +67,7 @@ func New(k Kernel, opt Options) *Driver {
 		opt.Now = clock.SinceBoot
 	}
 	return &Driver{
-		kernel: k, now: opt.Now, hold: hold{length: HoldFor(MinLSArrival)},
+		kernel: k, now: opt.Now, shortest: shortestLifetime(nil), hold: hold{length: HoldFor(MinLSArrival)},
 		seen:      Snapshot{Routes: map[netip.Addr]bool{}, Addresses: map[netip.Addr]Assigned{}},
 		announced: map[netip.Addr]bool{}, since: map[netip.Addr]time.Duration{}, inherited: map[netip.Addr]bool{}, lost: map[netip.Addr]loss{},
 		holds: make(chan time.Duration, 1),
@@ -137,6 +138,7 @@ func (d *Driver) Set(want []routing.Want) map[netip.Addr]routing.State {
 	if late {
 		clear(d.announced) // the remaining addresses are renewed as if adopted
 	}
+	d.shortest = shortestLifetime(d.want)
 	if err != nil {
 		d.withdrawBlind(now)
 		if d.deadline != 0 {
@@ -179,7 +181,7 @@ func (d *Driver) apply(ops []Op, now time.Duration) {
 	}
 }
 
-// placed fills in the Place of each operation.
+// placed fills in the Place and the lifetime of each operation.
 func (d *Driver) placed(ops []Op) []Op {
 	for i := range ops {
 		switch op := &ops[i]; op.Action {
@@ -187,6 +189,7 @@ func (d *Driver) placed(ops []Op) []Op {
 			*op = d.seen.Addresses[op.Addr].withdrawal(op.Addr)
 		case Announce:
 			op.Place = placeOf(d.want[op.Addr])
+			op.Life = max(op.Life, d.want[op.Addr].Lifetime)
 		}
 	}
 	return ops

@@ -498,3 +498,20 @@ func TestLateButThere(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestLifetime: each address has the lifetime that is wanted for it, and a renewal is late by the shortest one.
+func TestLifetime(t *testing.T) {
+	k, d := start()
+	wanted := announce(a1, a2)
+	wanted[0].Lifetime, wanted[1].Lifetime = 8*time.Second, 25*time.Second
+	d.Set(wanted)
+	k.advance(7 * time.Second)
+	if _, err := d.Renew(); err != nil {
+		t.Fatal(err)
+	}
+	want(t, "renewed", k.String(), "addr 10.71.100.1 8s\naddr 10.71.100.2 25s\nlocal 10.71.100.1\nlocal 10.71.100.2")
+	k.advance(8 * time.Second)
+	if _, err := d.Renew(); !errors.Is(err, address.ErrExpired) {
+		t.Errorf("a late renewal: %v", err)
+	}
+}

@@ -1,6 +1,7 @@
 package address_test
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -79,7 +80,7 @@ func (k *fakeKernel) Apply(ops []address.Op) []error {
 		case address.Own:
 			k.routes[op.Addr] = true
 		case address.Announce:
-			k.ours[op.Addr] = k.clock + 5*time.Second
+			k.ours[op.Addr] = k.clock + cmp.Or(op.Life, 5*time.Second)
 		}
 	}
 	return errs

@@ -55,6 +55,16 @@ func (d *Driver) CleanUp(keep []netip.Addr) error {
 	return errors.Join(append(errs, removeOrphans(d.kernel))...)
 }
 
+// Disown removes the local routes of addresses. An announced address works without one until it expires.
+func (d *Driver) Disown(addrs []netip.Addr) error {
+	var ops []Op
+	for _, a := range addrs {
+		ops = append(ops, Op{Action: Disown, Addr: a})
+	}
+	d.known = false
+	return errors.Join(d.kernel.Apply(ops)...)
+}
+
 // Close implements routing.Announcer. Remaining addresses expire unless the next srrd renews them; the local routes
 // stay.
 func (d *Driver) Close(leave time.Duration) error {

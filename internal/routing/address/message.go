@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"srr/internal/tolerance"
 )
 
 // Rtnetlink messages are written here and not by a library because a library
@@ -118,10 +120,7 @@ func appendAddress(b []byte, op Op) []byte {
 	if op.Action == Withdraw {
 		return b
 	}
-	seconds := uint32(lifetimeSeconds)
-	if op.Life > 0 {
-		seconds = uint32(op.Life / time.Second)
-	}
+	seconds := uint32(cmp.Or(op.Life, tolerance.MinAddressLifetime) / time.Second)
 	preferred, flags := seconds, uint32(addressFlags)
 	if op.Addr.Is6() {
 		preferred = 0 // or the host would open its own connections from it (RFC 6724, rule 3)

@@ -1,12 +1,16 @@
 package address
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
 	"time"
+
+	"srr/internal/routing"
+	"srr/internal/tolerance"
 )
 
 // Faults that a State's Err wraps from the first Set on after an address was found gone,
@@ -103,7 +107,17 @@ func (d *Driver) raise(now time.Duration) {
 
 // late reports that the announced addresses may have expired.
 func (d *Driver) late(now time.Duration) bool {
-	return len(d.announced) > 0 && now-d.renewed >= lifetimeSeconds*time.Second
+	return len(d.announced) > 0 && now-d.renewed >= d.shortest
+}
+
+// shortestLifetime returns the lifetime of the announcement that expires first.
+func shortestLifetime(want map[netip.Addr]routing.Want) (shortest time.Duration) {
+	for _, w := range want {
+		if w.Announce && (shortest == 0 || lifetimeOf(w) < shortest) {
+			shortest = lifetimeOf(w)
+		}
+	}
+	return cmp.Or(shortest, tolerance.MinAddressLifetime)
 }
 
 // refresh reads the kernel if it may have changed, and records vanished addresses and routes.

@@ -32,9 +32,10 @@ type Routes struct {
 // wantedRoute is a route with its last result.
 type wantedRoute struct {
 	routing.Route
-	index   int          // of the interface, if Dev does not name it
-	owners  []netip.Addr // the addresses whose states get its error
-	failure string       // that Set has last reported
+	life    time.Duration // that of its service's addresses
+	index   int           // of the interface, if Dev does not name it
+	owners  []netip.Addr  // the addresses whose states get its error
+	failure string        // that Set has last reported
 }
 
 // Routes returns next with the routes of services. It uses the driver's sockets, so next must end in this
@@ -51,7 +52,7 @@ func (d *Driver) Routes(next routing.Announcer) routing.Announcer {
 func (r *Routes) Set(want []routing.Want) map[netip.Addr]routing.State {
 	states := r.Announcer.Set(want)
 	r.wanted, r.begun = wantedRoutes(want, states), true
-	errs, _ := r.apply(lifetimeSeconds * time.Second) // Renew retries the removal of leftovers and reports its error
+	errs, _ := r.apply(0) // Renew retries the removal of leftovers and reports its error
 	for i, w := range r.wanted {
 		w.failure = fmt.Sprint(errs[i])
 		for _, a := range w.owners {
@@ -77,7 +78,7 @@ func wantedRoutes(want []routing.Want, states map[netip.Addr]routing.State) (all
 			continue
 		}
 		if w.LAN.Subnet.IsValid() {
-			all = append(all, &wantedRoute{Route: routing.Route{To: w.LAN.Subnet, Metric: subnetMetric}, index: w.LAN.Index, owners: []netip.Addr{w.Addr}})
+			all = append(all, &wantedRoute{Route: routing.Route{To: w.LAN.Subnet, Metric: subnetMetric}, life: lifetimeOf(w), index: w.LAN.Index, owners: []netip.Addr{w.Addr}})
 		}
 		if w.Routes != nil && !slices.ContainsFunc(services, func(s routing.Want) bool { return s.Routes == w.Routes }) {
 			services = append(services, w)
@@ -85,7 +86,7 @@ func wantedRoutes(want []routing.Want, states map[netip.Addr]routing.State) (all
 	}
 	for _, s := range services {
 		for _, r := range *s.Routes {
-			w := &wantedRoute{Route: r}
+			w := &wantedRoute{Route: r, life: lifetimeOf(s)}
 			if !incomplete[s.Routes] {
 				w.owners = []netip.Addr{s.Addr}
 			}
@@ -96,9 +97,9 @@ func wantedRoutes(want []routing.Want, states map[netip.Addr]routing.State) (all
 	return all
 }
 
-// apply removes unwanted routes and adds or renews the rest. It returns an error for each wanted route, and one for
-// failed removals.
-func (r *Routes) apply(life time.Duration) (errs []error, left error) {
+// apply removes unwanted routes and adds or renews the rest, with a lifetime of at least leave. It returns an error for
+// each wanted route, and one for failed removals.
+func (r *Routes) apply(leave time.Duration) (errs []error, left error) {
 	errs, routes := make([]error, len(r.wanted)), make([]route, len(r.wanted))
 	for i, w := range r.wanted {
 		routes[i], errs[i] = r.kernel.resolve(w.Route, w.index)
@@ -118,7 +119,7 @@ func (r *Routes) apply(life time.Duration) (errs []error, left error) {
 	}
 	for i, w := range r.wanted {
 		if errs[i] == nil {
-			errs[i] = r.add(routes[i], life)
+			errs[i] = r.add(routes[i], max(w.life, leave))
 		}
 		if errs[i] != nil {
 			errs[i] = fmt.Errorf("add the route %s: %w", w.Route, errs[i])
@@ -187,7 +188,7 @@ func (r *Routes) Renew() (news bool, err error) {
 	if !r.begun || errors.Is(err, ErrExpired) { // only a Set can determine which addresses are still announced
 		return news, err
 	}
-	errs, left := r.apply(lifetimeSeconds * time.Second)
+	errs, left := r.apply(0)
 	for i, w := range r.wanted {
 		news = news || w.failure != fmt.Sprint(errs[i])
 	}

@@ -72,6 +72,10 @@ func New(next routing.Announcer, v VTY, bgp bool, log *slog.Logger) *Announcer {
 	}
 }
 
+// Tolerate makes a fault of the daemon or its sessions cause a failover only after that much more time. It must be
+// called before Run.
+func (a *Announcer) Tolerate(stall time.Duration) { a.speaker.tolerance = stall }
+
 // Run implements routing.Announcer.
 func (a *Announcer) Run(ctx context.Context, changed func()) {
 	var next sync.WaitGroup

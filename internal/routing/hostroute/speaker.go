@@ -96,6 +96,8 @@ type speaker struct {
 	vty      VTY
 	protocol routing.Protocol
 	daemon   daemon
+	// tolerance is how much longer than lostAfter a fault must last to cause a failover.
+	tolerance time.Duration
 
 	mu           sync.Mutex // held for a round
 	used         bool       // there may be lines of ours
@@ -166,7 +168,7 @@ func (s *speaker) round(ctx context.Context, routes map[netip.Addr]route, now ti
 		if why != "" {
 			unable[a] = since(s.unable, a, now)
 		}
-		verdicts[a] = addrStatus{why, why != "" && now.Sub(unable[a]) >= lostAfter, why == "" && m.graceful(a)}
+		verdicts[a] = addrStatus{why, why != "" && now.Sub(unable[a]) >= lostAfter+s.tolerance, why == "" && m.graceful(a)}
 	}
 	s.unable = unable
 	return verdicts

@@ -14,6 +14,9 @@ import (
 // fail over: a bond takes less to change its port, and a DHCP client to set an address again.
 const lostAfter = time.Second
 
+// Tolerate extends lostAfter. It must be called before Run.
+func (a *Announcer) Tolerate(stall time.Duration) { a.tolerance = stall }
+
 // attachment is a subnet on an interface.
 type attachment struct {
 	name   string
@@ -37,7 +40,7 @@ func (a *Announcer) admit(w routing.Want, c *claim) (routing.Want, routing.State
 		err = a.prepare(w, l)
 	}
 	if stranded {
-		l, fault = a.host.links[c.link.name], a.unable(w, err, a.now() >= c.strandedAt+lostAfter)
+		l, fault = a.host.links[c.link.name], a.unable(w, err, a.now() >= c.strandedAt+lostAfter+a.tolerance)
 	} else if err != nil {
 		w.Announce, w.Inherited = false, false
 		return w, a.unable(w, err, true)
@@ -58,7 +61,7 @@ func (a *Announcer) carrierFault(w routing.Want, l link) routing.State {
 	if !down {
 		return routing.State{}
 	}
-	return a.unable(w, fmt.Errorf("%s has no carrier", l.name), a.now() >= since+lostAfter)
+	return a.unable(w, fmt.Errorf("%s has no carrier", l.name), a.now() >= since+lostAfter+a.tolerance)
 }
 
 // claim continues c, or begins a claim if there is none on that interface.

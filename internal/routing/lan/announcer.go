@@ -21,8 +21,9 @@ import (
 type Announcer struct {
 	routing.Announcer // puts addresses on their interfaces, and announces host routes
 
-	now  func() time.Duration
-	wake chan struct{} // Run has something to do sooner
+	now       func() time.Duration
+	wake      chan struct{} // Run has something to do sooner
+	tolerance time.Duration // see Tolerate
 
 	// Owned by the goroutine of Set.
 	want      []routing.Want           // of the last Set

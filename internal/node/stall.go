@@ -1,0 +1,68 @@
+package node
+
+import (
+	"time"
+
+	"srr/internal/tolerance"
+)
+
+// While this node stalls for longer than the tolerance, the others may take its services over. Afterwards it closes its
+// join gate and listens (docs/decisions/placement.md). Meanwhile it stops nothing, claims nothing, and renews only the
+// addresses that have not expired. takeover.go decides what happens to a service that another node has started.
+
+const (
+	// selfDoubtFor is how long a node sets the SelfDoubt flag after a stall.
+	selfDoubtFor = 10 * time.Second
+	// renewEvery is the interval at which the caller renews the addresses and looks for a stall.
+	renewEvery = time.Second
+)
+
+// Paused reports a stall of this process: the renewal of the addresses is late by the given time. It must precede all
+// other inputs after the stall.
+type Paused struct{ For time.Duration }
+
+func (Paused) isInput() {}
+
+func (n *Node) stepPaused(in Paused) {
+	if in.For <= n.opt.Tolerance {
+		return
+	}
+	n.condition.selfDoubtUntil = n.now.Boot + selfDoubtFor
+	n.stale = true
+	for _, i := range n.order {
+		expired := in.For+renewEvery >= n.addressLifetime(i)
+		i.address.lapsed = !i.unit.Anycast && (expired || !i.address.Announced)
+	}
+	if n.gate.open {
+		n.closeGate(listening)
+		n.gate.goesOn = true
+	}
+	n.gate.stalled = true
+	n.gate.resumedAt = n.now.Boot
+	n.markAll()
+}
+
+const listening = "it has stalled, and listens for what the other nodes have done meanwhile"
+
+// addressLifetime returns how long the addresses of an instance outlive their last renewal.
+func (n *Node) addressLifetime(i *instance) time.Duration {
+	switch {
+	case i.unit.Anycast: // the other instances should get its clients soon
+		return tolerance.AddressLifetime(n.opt.Tolerance, 0, 0)
+	case i.unit.Strict:
+		return tolerance.AddressLifetime(n.opt.Tolerance, 0, n.opt.Lease)
+	}
+	return tolerance.AddressLifetime(n.opt.Tolerance, i.spec.DeadAfter, 0)
+}
+
+// HangLimit returns how long srrd may be unresponsive before it should be restarted.
+func (n *Node) HangLimit() time.Duration {
+	if n.opt.Direct {
+		return tolerance.HangLimit(n.opt.Tolerance)
+	}
+	longest := tolerance.AddressLifetime(n.opt.Tolerance, 0, 0)
+	for _, i := range n.order {
+		longest = max(longest, n.addressLifetime(i))
+	}
+	return tolerance.HangLimitWithOSPF(longest)
+}

@@ -46,6 +46,7 @@ func newCluster(seed uint64) *cluster {
 	c := &cluster{reports: seed%reportingShare == 0}
 	r := script.Stream(seed, "cluster")
 	c.timers(r)
+	c.tolerate(script.Stream(seed, "tolerance"))
 	hosts, services := size(r)
 	c.network(r, hosts)
 	c.define(script.Stream(seed, "services"), services)
@@ -165,6 +166,18 @@ func (c *cluster) timers(r *rand.Rand) {
 	default:
 		c.say("timers hello=1s dead=4s bfd=350ms")
 	}
+}
+
+// tolerate gives a third of the clusters a tolerance. Most of them get OSPF timers that fit it.
+func (c *cluster) tolerate(r *rand.Rand) {
+	if r.IntN(3) > 0 {
+		return
+	}
+	seconds := pick(r, []int{2, 3, 8, 20})
+	if !c.slow && r.IntN(4) > 0 {
+		c.lines[0] = fmt.Sprintf("timers hello=1s dead=%ds", seconds+2)
+	}
+	c.say("tolerance %ds", seconds)
 }
 
 // network makes one to four sites. Each has a LAN with one or two routers, or

@@ -53,6 +53,7 @@ var kinds = []kind{
 	{"restart ospf", 4, (*faults).restartOSPF},
 	{"freeze ospf", 1, (*faults).freezeOSPF},
 	{"stand still", 2, (*faults).standStill},
+	{"stall", 3, (*faults).stall},
 	{"upgrade", 1, (*faults).upgrade},
 	{"crash loop", 1, (*faults).crashLoop},
 

@@ -45,6 +45,22 @@ func (f *faults) standStill() {
 	f.now("%s %s %s", pick(f.random, []string{"pause", "suspend"}), f.host(), f.aWhile().Round(time.Millisecond))
 }
 
+// stall stops any set of hosts and disks for the same time, as their hypervisor or their storage does.
+func (f *faults) stall() {
+	length := f.upTo(pick(f.random, []time.Duration{3 * time.Second, 10 * time.Second, 25 * time.Second})).Round(time.Millisecond)
+	how := pick(f.random, []string{"pause", "suspend"})
+	hosts, disks := f.random.IntN(3), f.random.IntN(3) // none, about half, or all
+	for _, h := range f.hosts {
+		if f.random.IntN(2) < hosts {
+			f.now("%s %s %s", how, h, length)
+		}
+		if f.random.IntN(2) < disks {
+			f.now("disk %s hangs", h)
+			f.later(length, "disk %s good", h)
+		}
+	}
+}
+
 func (f *faults) upgrade() {
 	for i, h := range f.hosts {
 		f.later(time.Duration(i)*5*time.Second, "upgrade %s", h)

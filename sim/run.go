@@ -98,8 +98,8 @@ func execute(p *Plan, w *script.World, watch *property.Watch, stop func() bool) 
 	return acts(w, watch, p.Core, stop)
 }
 
-// acts runs the scenarios that must work in a cluster at rest: failing checks of addresses, anti-affinity, planned moves,
-// failover from a dead node and its return, failover from a permanently silent srrd, the expiry of a failure's penalty,
+// acts runs the scenarios that must work in a cluster at rest: stalls below the tolerance, failing checks of addresses,
+// anti-affinity, planned moves, failover from a dead node and its return, failover from a permanently silent srrd, the expiry of a failure's penalty,
 // and a move beside a hung service. An operator resolves the nodes' warnings before each further failure, because only
 // an operator can confirm that a rebooted host holds nothing.
 func acts(w *script.World, watch *property.Watch, core []string, stop func() bool) error {
@@ -107,6 +107,8 @@ func acts(w *script.World, watch *property.Watch, core []string, stop func() boo
 		begin func() (check func())
 		takes time.Duration
 	}{
+		{watch.Stall, watch.StallWithin()},
+		{watch.Stall, watch.StallWithin()},
 		{watch.HealthyHolder, property.HealthyWithin},
 		{watch.HealthyHolder, property.HealthyWithin},
 		{watch.Recover, property.HealthyWithin},
@@ -115,7 +117,7 @@ func acts(w *script.World, watch *property.Watch, core []string, stop func() boo
 		{watch.Moves, property.MoveWithin},
 		{watch.Takeover, watch.TakeoverWithin()},
 		{watch.UsableAgain, watch.UsableWithin()},
-		{watch.Silence, property.SilenceWithin},
+		{watch.Silence, watch.SilenceWithin()},
 		{watch.FailureExpires, property.ExpiresWithin},
 		{watch.Hung, property.WithoutDelay},
 	} {

@@ -92,6 +92,9 @@ func (d *daemon) applyRoute(o *node.Output, s *service.Spec, round int) {
 	h := d.host
 	want, owned := o.Routes[s.Name]
 	r := h.routes[s.Name]
+	if round == 2 && want.Announce && !want.Inherited {
+		h.lifetimes[s.Name] = want.Lifetime
+	}
 	switch {
 	case round == 0 && r.announced && !want.Announce:
 		d.effect()
@@ -216,7 +219,7 @@ func (d *daemon) exit(stay time.Duration, how string) {
 		}
 		h.masked = true
 	}
-	h.expireAt(h.now() + stay)
+	h.expireAfter(h.now(), stay)
 	h.gone(d, how)
 	if stay > 0 {
 		h.comeBack(restartAfter)

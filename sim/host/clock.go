@@ -13,10 +13,10 @@ type clock struct {
 const million = 1_000_000
 
 // elapsed is how far the clock has gone since its last change.
-func (c *clock) elapsed(now time.Duration) time.Duration {
-	d := now - c.at
-	return d + d*time.Duration(c.ppm)/million
-}
+func (c *clock) elapsed(now time.Duration) time.Duration { return c.measures(now - c.at) }
+
+// measures converts a duration in true time to this clock.
+func (c *clock) measures(d time.Duration) time.Duration { return d + d*time.Duration(c.ppm)/million }
 
 // bootTime reads the boot-time clock.
 func (c *clock) bootTime(now time.Duration) time.Duration { return c.boot + c.elapsed(now) }

@@ -124,7 +124,7 @@ func (d *daemon) options() node.Options {
 		Cluster: h.env.Cluster, Name: h.Name, RouterID: h.ID, Boot: h.bootID(),
 		Seed: uint64(h.ID)*7919 + uint64(d.life)*104729, Software: "sim",
 		Services: slices.Clone(h.services), AloneAfter: h.config.AloneAfter, StartCutOff: h.config.StartCutOff,
-		Tolerance: h.env.Tolerance,
+		Tolerance: h.env.Tolerance, Lease: h.env.Lease(),
 	}
 }
 
@@ -146,7 +146,7 @@ func (d *daemon) alive() bool { return d.host.daemon == d }
 // after schedules do within this process. A frozen daemon runs it when it is thawed.
 func (d *daemon) after(t time.Duration, do func()) { d.host.afterIn(d, t, do) }
 
-// Freeze suspends the process, as SIGSTOP does, or resumes it. The kernel's timer kills it unless it resumes in time.
+// Freeze suspends the process, as SIGSTOP does, or resumes it. Systemd's watchdog kills it unless it resumes in time.
 func (h *Host) Freeze(frozen bool) {
 	d := h.daemon
 	if d == nil || d.frozen == frozen {
@@ -172,7 +172,7 @@ func (d *daemon) lastBeat(now time.Duration) time.Duration {
 	return d.beatBase + (now-d.beatBase)/heartbeat*heartbeat
 }
 
-// stall stops all renewals. The last heartbeat has armed the kernel's timer and renewed the addresses.
+// stall stops all renewals. The last heartbeat has reset systemd's watchdog and renewed the addresses.
 func (d *daemon) stall() {
 	if d.stalled {
 		return
@@ -180,12 +180,25 @@ func (d *daemon) stall() {
 	d.beatBase, d.stalled = d.lastBeat(d.host.now()), true
 	d.stalls++
 	stall := d.stalls
-	d.host.expireAt(d.beatBase + d.host.clock.lasts(addressLifetime))
-	d.after(d.beatBase+d.host.clock.lasts(guardAfter)-d.host.now(), func() {
+	d.host.expireAfter(d.beatBase, 0)
+	d.after(d.beatBase+d.watchdogAfter()-d.host.now(), func() {
 		if d.stalled && d.stalls == stall {
-			d.host.end("the kernel's timer ended it")
+			d.host.end(endedByWatchdog)
 		}
 	})
+}
+
+const (
+	endedByWatchdog = "systemd's watchdog ended it"
+	startTimeout    = 90 * time.Second // the unit's TimeoutStartSec
+)
+
+// watchdogAfter is the true time after the last heartbeat at which systemd's watchdog fires.
+func (d *daemon) watchdogAfter() time.Duration {
+	if d.core == nil { // it is still starting
+		return startTimeout
+	}
+	return d.host.clock.lasts(d.core.HangLimit())
 }
 
 // endStall is the first heartbeat after a stall.
@@ -202,8 +215,8 @@ func (d *daemon) beat(last time.Duration) {
 	d.beatBase = d.host.now()
 	d.host.renew()
 	d.routeAgain()
-	if late := d.host.now() - last - heartbeat; late > time.Second {
-		d.inbox = append(d.inbox, node.Paused{For: late})
+	if late := d.host.clock.measures(d.host.now()-last) - heartbeat; late > time.Second {
+		d.inbox = slices.Insert(d.inbox, 0, node.Input(node.Paused{For: late}))
 	}
 	d.turnSoon()
 }
@@ -236,9 +249,13 @@ func (d *daemon) resumed(since time.Duration, clocksStoodStill bool) {
 		d.beatBase = last + now - since
 		d.wakeAt = -1
 		d.turnSoon()
-	case now-last >= guardAfter:
-		d.host.end("the kernel's timer ended it")
-	case !d.stalled:
+	case d.stalled: // it is frozen, and its timers are set
+	case now-last >= d.watchdogAfter() && d.host.env.Random.IntN(2) == 0: // systemd and srrd wake up together
+		d.beatBase, d.stalled = last, true
+		d.host.expireAfter(last, 0)
+		d.host.end(endedByWatchdog)
+	default:
+		d.host.expireAfter(last, 0)
 		d.beat(last)
 	}
 }
@@ -392,7 +409,7 @@ func (h *Host) dropDaemon(how string) {
 		return
 	}
 	if !d.stalled {
-		h.expireAt(d.lastBeat(h.now()) + h.clock.lasts(addressLifetime))
+		h.expireAfter(d.lastBeat(h.now()), 0)
 	}
 	h.gone(d, how)
 }

@@ -58,6 +58,14 @@ func (e *Env) Decode(author routerid.ID, body []byte) (*discovery.Record, error)
 	return &d.record, d.err
 }
 
+// Lease returns the lease length; 0: no service is strict.
+func (e *Env) Lease() time.Duration {
+	if e.Quorum == nil {
+		return 0
+	}
+	return e.Quorum.Length
+}
+
 func (e *Env) between(low, high time.Duration) time.Duration {
 	return low + time.Duration(e.Random.Int64N(int64(high-low)+1))
 }
@@ -95,7 +103,8 @@ type Host struct {
 	staleLease time.Duration // see LeaseOutlivesPause
 	deferred   []func()      // events that came due during the pause
 
-	routes map[string]route
+	routes    map[string]route
+	lifetimes map[string]time.Duration // of the addresses of a service, as srrd last set it
 	// routeChanges counts the changes of routes.
 	routeChanges uint64
 	procs        map[string]bool
@@ -152,6 +161,12 @@ func (h *Host) spec(name string) *service.Spec { return h.specs[name] }
 
 // Runs reports whether any process of a service exists.
 func (h *Host) Runs(name string) bool { return h.on && h.procs[name] }
+
+// Sick reports whether a fault of a service is in effect on this machine: in a primitive, in its check, or with its
+// addresses.
+func (h *Host) Sick(name string) bool {
+	return h.refused[name] || h.HasFaultyPrimitive(name) || h.behaviour(name, service.Check) != Works
+}
 
 // On reports whether the machine has power.
 func (h *Host) On() bool { return h.on }
@@ -212,6 +227,7 @@ func (h *Host) PowerOn() {
 	h.clock.change(h.now())
 	h.clock.boot = h.env.between(5*time.Second, 20*time.Second)
 	h.routes, h.procs, h.enforced = map[string]route{}, map[string]bool{}, map[string]*enforcedUnit{}
+	h.lifetimes = map[string]time.Duration{}
 	h.bootWatchdog()
 	h.Router.Start()
 	h.StartDaemon()
@@ -242,7 +258,7 @@ func (h *Host) Pause(clocksToo bool) {
 	}
 }
 
-// Resume continues a paused machine. If its clocks kept running past the kernel's timer, its daemon is killed.
+// Resume continues a paused machine.
 func (h *Host) Resume() {
 	if !h.paused {
 		return

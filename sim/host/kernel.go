@@ -2,16 +2,14 @@ package host
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
-// Lifetimes of the kernel and of srrd, as internal/routing/address
-// and internal/daemon have them.
+// Timers of internal/daemon and internal/routing/address.
 const (
-	addressLifetime = 5 * time.Second
-	heartbeat       = time.Second
-	guardAfter      = 3 * time.Second
-	announceHold    = 1100 * time.Millisecond
+	heartbeat    = time.Second
+	announceHold = 1100 * time.Millisecond
 )
 
 // route is the kernel state of a service's addresses.
@@ -61,20 +59,28 @@ func (h *Host) tell(happened bool, kind Kind, service string) {
 	}
 }
 
-// expireAt makes the announced addresses expire unless they are renewed.
-func (h *Host) expireAt(at time.Duration) {
+// expireAfter makes the announced addresses expire unless they are renewed. Each lasts for its lifetime after the last
+// renewal, and at least for the given time.
+func (h *Host) expireAfter(renewed, atLeast time.Duration) {
+	var times []time.Duration
 	for _, s := range h.services {
-		if r := h.routes[s.Name]; r.announced && r.expires == 0 {
-			r.expires = at
-			h.routes[s.Name] = r
+		r := h.routes[s.Name]
+		if !r.announced || r.expires != 0 {
+			continue
+		}
+		r.expires = renewed + max(h.clock.lasts(h.lifetimes[s.Name]), atLeast)
+		h.routes[s.Name] = r
+		if !slices.Contains(times, r.expires) {
+			times = append(times, r.expires)
 		}
 	}
-	boot := h.boots
-	h.after(at-h.now(), func() {
-		if h.boots == boot {
+	for _, at := range times {
+		if at <= h.now() {
 			h.expire(at)
+		} else {
+			h.after(at-h.now(), func() { h.expire(at) })
 		}
-	})
+	}
 }
 
 func (h *Host) expire(due time.Duration) {

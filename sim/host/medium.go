@@ -36,7 +36,7 @@ func newMedium(d *daemon) *medium {
 	m.core = opaque.New(opaque.Options{
 		RouterID: d.host.ID, OpaqueType: opaqueType,
 		AllowLink: true, LinkAddrs: func(string) ([]uint32, error) { return d.host.Router.Addrs(), nil },
-		Timeout: dialTimeout, Audit: audit,
+		Timeout: dialTimeout + d.host.env.Tolerance, Audit: audit,
 		Codec: codec{d.host.env, d.newer}, Place: func() uint16 { return uint16(d.host.env.Random.Uint32()) },
 	}, &opaque.Signatures{})
 	return m
@@ -80,7 +80,7 @@ func (m *medium) dial() {
 	a := newAPI(m)
 	m.api = a
 	a.connect()
-	m.d.after(dialTimeout, func() {
+	m.d.after(dialTimeout+h.env.Tolerance, func() {
 		m.d.unfrozen(func() {
 			if m.api == a && !a.open {
 				m.lost(errors.New("i/o timeout"))

@@ -44,6 +44,7 @@ type Watch struct {
 	partners   *partners
 	registry   *registry
 	anycast    *anycastAtRest
+	stall      *toleratedStall
 	display    Display
 	verdicts   *verdicts // nil: there is no display
 	Violations []Violation
@@ -63,6 +64,9 @@ func (w *Watch) Begin(world *script.World) {
 	withdrawals := &withdrawal{truth: t, watch: w}
 	w.onStep(w.anycast.step)
 	w.onStep(withdrawals.step)
+	harm := newNoHarm(t)
+	w.onStep(harm.step)
+	w.stall = &toleratedStall{}
 	w.properties = []named{
 		{"truth", t}, // first, since the others query it
 		{"R1 adoption", &adoption{map[*host.Host]map[string]time.Duration{}}},
@@ -88,6 +92,8 @@ func (w *Watch) Begin(world *script.World) {
 		{"S26 anycast linger", &linger{t, map[process]time.Duration{}}},
 		{"S27 steady routes", &steady{truth: t, announced: map[process]int{}}},
 		{anycastAtRestName, w.anycast},
+		{"S30 no harm", harm},
+		{"S31 tolerated stall", w.stall},
 	}
 	if w.display != nil {
 		w.verdicts = newVerdicts(w, t)

@@ -11,7 +11,9 @@ import (
 
 // SilenceWithin bounds the failover from a permanently dead srrd: dead_after, during which its services count as held,
 // and a start.
-const SilenceWithin = 7*time.Second + 15*time.Second
+func (w *Watch) SilenceWithin() time.Duration {
+	return 7*time.Second + w.world.Tolerance() + 15*time.Second
+}
 
 // Silence is the other half of R2, and of S8: the services of a silent node are free after its dead_after. It kills
 // srrd on the busiest host of the core, without a restart. Call check after SilenceWithin.

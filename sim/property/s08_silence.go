@@ -44,7 +44,7 @@ func (p *silence) end(e *host.Effect) {
 		if x == nil || x.released || !e.Host.Runs(s.Name) && !e.Host.Announces(s.Name) {
 			continue
 		}
-		d := s.DeadAfter
+		d := p.world.DeadAfter(&s)
 		if e.Text == "detached" && d > 0 {
 			d = max(d, detachFor)
 		}

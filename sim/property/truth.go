@@ -96,7 +96,7 @@ func (t *truth) holds(h *host.Host, s *service.Spec) (since time.Duration, held 
 		state, _ := c.State(s.Name)
 		return x.began, state == service.Starting || state == service.Started
 	}
-	return x.began, !x.released && t.world.Queue.Now() < t.renewed[h]+script.Shortest(s.DeadAfter)
+	return x.began, !x.released && t.world.Queue.Now() < t.renewed[h]+script.Shortest(t.world.DeadAfter(s))
 }
 
 // quiet reports whether routing has converged: the network has been unchanged for the detection and flooding time, and

@@ -7,6 +7,7 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/lease"
+	"srr/internal/tolerance"
 	"srr/sim/host"
 	"srr/sim/network"
 )
@@ -43,6 +44,14 @@ func (w *World) setTimers(l Line) error {
 		}
 	}
 	return nil
+}
+
+func (w *World) setTolerance(l Line) (err error) {
+	if w.Net != nil {
+		return fmt.Errorf("the tolerance comes before routers and hosts")
+	}
+	w.env.Tolerance, err = duration(l.Words[1])
+	return err
 }
 
 // The router IDs: hosts from 10.0.0.1, routers from 10.0.255.1, in the order in
@@ -171,6 +180,7 @@ func (w *World) setQuorum(l Line) error {
 		}
 		q.Length = d
 	}
+	q.Length = tolerance.Lease(w.env.Tolerance, q.Length)
 	w.env.Quorum = q
 	return lease.Check(q.Voters)
 }

@@ -19,14 +19,15 @@ var commands map[string]command
 
 func init() { // avoids an initialization cycle: boot runs the pending commands
 	commands = map[string]command{
-		"timers":  {"timers hello=1s dead=4s [bfd=350ms] [retransmit=5s]", 1, (*World).setTimers},
-		"router":  {"router NAME…", 2, (*World).addRouters},
-		"host":    {"host NAME… [alone-after=60s] [drift=PPM] [wall=OFFSET] [reports=never|once]", 2, (*World).addHosts},
-		"lan":     {"lan NAME MEMBER…", 3, (*World).addLink},
-		"link":    {"link NAME A B", 4, (*World).addLink},
-		"service": {"service NAME [FLAG…] [OPTION=VALUE…]", 2, (*World).define},
-		"quorum":  {"quorum HOST HOST HOST… [lease=10s]", 4, (*World).setQuorum},
-		"boot":    {"boot", 1, (*World).bootAll},
+		"timers":    {"timers hello=1s dead=4s [bfd=350ms] [retransmit=5s]", 1, (*World).setTimers},
+		"tolerance": {"tolerance 3s", 2, (*World).setTolerance},
+		"router":    {"router NAME…", 2, (*World).addRouters},
+		"host":      {"host NAME… [alone-after=60s] [drift=PPM] [wall=OFFSET] [reports=never|once]", 2, (*World).addHosts},
+		"lan":       {"lan NAME MEMBER…", 3, (*World).addLink},
+		"link":      {"link NAME A B", 4, (*World).addLink},
+		"service":   {"service NAME [FLAG…] [OPTION=VALUE…]", 2, (*World).define},
+		"quorum":    {"quorum HOST HOST HOST… [lease=10s]", 4, (*World).setQuorum},
+		"boot":      {"boot", 1, (*World).bootAll},
 
 		"power-off":  {"power-off NODE", 2, onNode(func(w *World, n node) { n.power(false) })},
 		"power-on":   {"power-on NODE", 2, onNode(func(w *World, n node) { n.power(true) })},

@@ -9,7 +9,7 @@ func Understands(word string) bool {
 // Builds reports whether a command builds a world rather than injecting a fault.
 func Builds(word string) bool {
 	switch word {
-	case "timers", "router", "host", "lan", "link", "service", "boot":
+	case "timers", "tolerance", "router", "host", "lan", "link", "service", "boot":
 		return true
 	}
 	return false

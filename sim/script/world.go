@@ -11,6 +11,7 @@ import (
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
 	"srr/internal/service"
+	"srr/internal/tolerance"
 	"srr/sim/event"
 	"srr/sim/host"
 	"srr/sim/network"
@@ -92,11 +93,14 @@ func Stream(seed uint64, name string) *rand.Rand {
 func (w *World) Host(name string) *host.Host { return w.byName[name] }
 
 // Lease returns the lease length; 0: no service is strict.
-func (w *World) Lease() time.Duration {
-	if w.env.Quorum == nil {
-		return 0
-	}
-	return w.env.Quorum.Length
+func (w *World) Lease() time.Duration { return w.env.Lease() }
+
+// Tolerance returns the setting of all hosts.
+func (w *World) Tolerance() time.Duration { return w.env.Tolerance }
+
+// DeadAfter returns the effective dead-after of a service.
+func (w *World) DeadAfter(s *service.Spec) time.Duration {
+	return tolerance.DeadAfter(w.env.Tolerance, s.DeadAfter)
 }
 
 // Voters are the machines that vote.

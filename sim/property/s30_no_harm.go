@@ -1,0 +1,137 @@
+package property
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"srr/internal/node"
+	"srr/internal/service"
+	"srr/sim/host"
+	"srr/sim/network"
+	"srr/sim/script"
+)
+
+// noHarm is S30: srrd gives up a service that works only for a node that is better off, on an operator's command, or
+// because a lease ends. Every stop of a started service must have a reason that is listed here, and that reason must be
+// true in the simulated world.
+//
+// The exceptions are the cases in which the other nodes may take the service over, and this node cannot tell:
+//
+//   - its ospfd has failed, so that it neither hears them nor is heard;
+//   - srrd was not running for so long that the address expired, or it did not finish a start or a stop;
+//   - the service was running without a record of its start.
+type noHarm struct {
+	*truth
+	faulty  map[process]time.Duration    // when a fault of the service was last in effect
+	claimed map[process]time.Duration    // when the host last ceased to start or run it
+	ospfd   map[*host.Host]time.Duration // when ospfd was last killed, stopped or resumed
+}
+
+func newNoHarm(t *truth) *noHarm {
+	return &noHarm{truth: t, faulty: map[process]time.Duration{}, claimed: map[process]time.Duration{}, ospfd: map[*host.Host]time.Duration{}}
+}
+
+// causeWithin bounds how long a stop may follow its cause. srrd or its host may stall for minutes in between.
+const causeWithin = 6 * time.Minute
+
+// step notes the faults that are in effect before a command, which may repair them.
+func (p *noHarm) step(s script.Step) {
+	now := p.world.Queue.Now()
+	words := script.Parse(s.Text).Words
+	if len(words) < 2 || p.world.Host(words[1]) == nil {
+		return
+	}
+	h := p.world.Host(words[1])
+	for _, spec := range h.Services() {
+		if h.Sick(spec.Name) {
+			p.faulty[process{h, spec.Name}] = now
+		}
+	}
+	if !h.Router.Running() || len(words) > 2 && words[2] == "ospfd" || words[0] == "mend" {
+		p.ospfd[h] = now
+	}
+}
+
+func (p *noHarm) see(e *host.Effect) string {
+	if e.Kind == host.ProcessEnded && e.Host.Core() != nil {
+		if state, _ := e.Host.Core().State(e.Service); state == service.Started {
+			p.faulty[process{e.Host, e.Service}] = e.At // it died
+		}
+	}
+	if e.Kind == host.ProcessEnded || e.Kind == host.AddressWithdrawn || e.Kind == host.AddressDisowned {
+		p.claimed[process{e.Host, e.Service}] = e.At
+	}
+	if e.Kind != host.Said || e.Event.Kind != node.EventState {
+		return ""
+	}
+	if from := e.Event.From; from == service.Starting || from == service.Started {
+		p.claimed[process{e.Host, e.Event.Subject}] = e.At
+	}
+	s := e.Host.Spec(e.Event.Subject)
+	if s == nil || e.Event.To != service.Stopping || e.Event.From == service.Starting || p.justified(e.Host, s, e.Event.Reason) {
+		return ""
+	}
+	return fmt.Sprintf("%s gives up %s without cause: %s (%s)", e.Host.Name, s.Name, e.Event.Reason, e.Event.Detail)
+}
+
+func (p *noHarm) justified(h *host.Host, s *service.Spec, reason service.Reason) bool {
+	switch reason {
+	case service.ByOperator, service.IntentIsStop, service.DaemonStops, service.NotEligible, service.Drained:
+		return true // NotEligible is a drain with --stop, or the end of an anycast instance's drain
+	case service.LeaseEnds:
+		return p.world.Strict(s.Unit())
+	case service.Outranked, service.TakenOver:
+		return p.runsElsewhere(h, s)
+	case service.ProcessDied, service.CheckDown, service.CheckUnknownLong, service.PrimitiveFailed, service.DeadlinePassed, service.NotItsTurn:
+		return p.fails(h, s.Name)
+	case service.CriticalLost, service.DependencyLost:
+		return slices.ContainsFunc(p.world.Members(s.Unit()), func(m *service.Spec) bool {
+			state, _ := h.Core().State(m.Name)
+			return m.Name != s.Name && (state != service.Started || p.recently(p.claimed[process{h, m.Name}]))
+		})
+
+	// The exceptions.
+	case service.MediumLost:
+		return !h.Router.Running() || p.recently(p.ospfd[h])
+	case service.LeftOver, service.AddressRanOut, service.StrayFound:
+		return p.recently(p.began[h])
+	}
+	return false
+}
+
+func (p *noHarm) recently(at time.Duration) bool { return p.within(causeWithin, at) }
+
+func (p *noHarm) within(span, at time.Duration) bool { return at > 0 && p.world.Queue.Now() < at+span }
+
+// fails reports whether a service does not work on a host, or did not a moment ago.
+func (p *noHarm) fails(h *host.Host, name string) bool {
+	died := h.Spec(name).Primitives[service.Start] && !h.Runs(name)
+	return died || h.Sick(name) || p.recently(p.faulty[process{h, name}])
+}
+
+// runsElsewhere reports whether another host starts or runs a member of the unit, or did so recently that this one
+// cannot know better.
+func (p *noHarm) runsElsewhere(h *host.Host, s *service.Spec) bool {
+	news := p.world.Timers.Dead + 6*p.world.Timers.Retransmit
+	if p.stoodStill(h) || slices.ContainsFunc(p.world.Net.Links(), (*network.Link).Loses) {
+		news = causeWithin
+	}
+	for _, o := range p.world.Hosts {
+		for _, m := range p.world.Members(s.Unit()) {
+			if o != h && (claims(o, m.Name) || p.within(news, p.claimed[process{o, m.Name}])) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// claims reports whether a host starts or runs a service, with or without its srrd.
+func claims(h *host.Host, name string) bool {
+	if h.Core() == nil {
+		return h.Runs(name) || h.Announces(name)
+	}
+	state, _ := h.Core().State(name)
+	return state == service.Starting || state == service.Started
+}

@@ -35,13 +35,29 @@ func (n *Network) Diagnose(ctx context.Context, r *subsystem.Report) error {
 		}
 		r.Add(append(doctor.Check(r.Router, e).Findings, agreement)...)
 	}
-	r.Add(slices.Concat(missingFindings(s), onLAN, n.hostRoutes.Findings(ctx), bindFindings(c.Services), n.ecmpFindings(ctx, c, s))...)
+	if !c.Direct || hasHostRoutes(c) {
+		r.Add(doctor.CheckTolerance(ctx, n.vty, c.Tolerance)...)
+	}
+	hostRoutes := doctor.FitBFD(n.hostRoutes.Findings(ctx), c.Tolerance)
+	r.Add(slices.Concat(missingFindings(s), onLAN, hostRoutes, bindFindings(c.Services), n.ecmpFindings(ctx, c, s))...)
 	return nil
+}
+
+// hasHostRoutes reports whether a routing daemon announces an address of a service.
+func hasHostRoutes(c *config.Config) bool {
+	for i := range c.Services {
+		for _, a := range c.Services[i].Addresses {
+			if by := c.Address(&c.Services[i], a).By(); by == routing.OSPF || by == routing.OSPF6 || by == routing.BGP {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func expected(c *config.Config) doctor.Expect {
 	arrival := c.Routing.MinArrival
-	e := doctor.Expect{RouterID: c.RouterID, Scopes: scoped(c), MinArrival: arrival, Hold: address.HoldFor(arrival)}
+	e := doctor.Expect{RouterID: c.RouterID, Scopes: scoped(c), MinArrival: arrival, Hold: address.HoldFor(arrival), Tolerance: c.Tolerance}
 	for i := range c.Services {
 		s := &c.Services[i]
 		e.Services = append(e.Services, c.ByOSPFd(s)...)

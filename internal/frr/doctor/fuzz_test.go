@@ -10,7 +10,7 @@ import (
 
 // says answers one command with what is given, and all others as captured.
 type says struct {
-	captured
+	VTY
 	daemon, command, text string
 }
 
@@ -18,7 +18,7 @@ func (s says) Show(ctx context.Context, daemon, command string) ([]byte, error) 
 	if daemon == s.daemon && command == s.command {
 		return []byte(s.text), nil
 	}
-	return s.captured.Show(ctx, daemon, command)
+	return s.VTY.Show(ctx, daemon, command)
 }
 
 // FuzzFacts: whatever a routing daemon prints, the doctor parses it and produces a report.

@@ -20,7 +20,7 @@ func (f Facts) links() []string {
 	return names
 }
 
-func interfaceChecks(f Facts, _ Expect) []Finding {
+func interfaceChecks(f Facts, e Expect) []Finding {
 	names := f.links()
 	if len(names) == 0 {
 		return []Finding{{Name: "ospf-interfaces", Level: Fail, Is: "none", Want: "an interface towards a router", Lines: onInterface("IFNAME", "ip ospf area 0")}}
@@ -28,15 +28,10 @@ func interfaceChecks(f Facts, _ Expect) []Finding {
 	var all []Finding
 	for _, name := range names {
 		i := f.Interfaces[name]
-		detected := f.bfdOn(name)
 		all = append(
 			all,
 			grade(i.Up, Fail, Finding{Name: "interface-up", On: name, Is: i.State, Want: "up", Lines: []string{"# shell:", "ip link set " + name + " up"}}),
-			grade(i.DeadSecs <= 1 || detected, Warn, Finding{
-				Name: "hello-dead", On: name, Is: fmt.Sprintf("hello %d ms, dead %d s", i.HelloMS, i.DeadSecs), Want: "dead 1 s, the same on all routers of the link, or BFD",
-				Lines: onInterface(name, "ip ospf dead-interval minimal hello-multiplier 10"),
-				Gain:  "a failed node is detected after 1 s instead of 40 s",
-			}),
+			f.helloDead(name, e.Tolerance),
 			grade(i.Retransmit <= 1, Warn, Finding{
 				Name: "retransmit-interval", On: name, Is: fmt.Sprintf("%d s", i.Retransmit), Want: "1 s",
 				Lines: onInterface(name, "ip ospf retransmit-interval 1"), Gain: "a lost LSA is retransmitted after 1 s instead of 5 s",
@@ -62,6 +57,21 @@ func interfaceChecks(f Facts, _ Expect) []Finding {
 		}
 	}
 	return all
+}
+
+// helloDead recommends the shortest dead interval that the tolerance allows.
+func (f Facts) helloDead(name string, tolerance time.Duration) Finding {
+	i := f.Interfaces[name]
+	dead, lines := 1, onInterface(name, "ip ospf dead-interval minimal hello-multiplier 10")
+	if tolerance > 0 {
+		_, dead = OSPFIntervals(tolerance)
+		lines = ospfTimerLines(name, "ip ospf", tolerance)
+	}
+	return grade(i.DeadSecs <= dead || f.bfdOn(name), Warn, Finding{
+		Name: "hello-dead", On: name, Is: fmt.Sprintf("hello %d ms, dead %d s", i.HelloMS, i.DeadSecs),
+		Want: fmt.Sprintf("dead %d s, the same on all routers of the link, or BFD", dead), Lines: lines,
+		Gain: fmt.Sprintf("a failed node is detected after %d s instead of %d s", dead, i.DeadSecs),
+	})
 }
 
 // neighborChecks: RFC 2328 section 10.1 has the states, 10.6 the MTU check.
@@ -110,33 +120,40 @@ func (f Facts) bfdOn(name string) bool {
 // fastDetect is the slowest detection that causes no warning, in ms.
 const fastDetect = 150
 
-func bfdChecks(f Facts, _ Expect) []Finding {
+// tolerantSlack is by how much the detection may exceed a tolerance without a warning, in ms.
+const tolerantSlack = 1500
+
+func bfdChecks(f Facts, e Expect) []Finding {
 	var all []Finding
-	profile := []string{
-		"configure terminal", "bfd", "profile srr", "detect-multiplier 3", "receive-interval 50", "transmit-interval 50", "exit", "exit",
+	profile, limit := bfdProfile(e.Tolerance), fastDetect
+	if e.Tolerance > 0 {
+		limit = int(e.Tolerance.Milliseconds()) + tolerantSlack
 	}
 	for _, name := range f.links() {
 		on := f.bfdOn(name)
+		if !on && e.Tolerance > 0 {
+			continue // hellos are then nearly as fast as BFD may be
+		}
 		all = append(all, grade(on, Warn, Finding{
 			Name: "bfd", On: name, Is: onOff(on), Want: "on, here and on the router", Lines: append(slices.Clone(profile), "interface "+name, "ip ospf bfd", "ip ospf bfd profile srr", "end"),
 			Gain: "failover after a crash takes 130 ms (3 × 50 ms; 55 ms with 3 × 20 ms) instead of 1 s with fast hellos or 40 s without; bfdd=yes in /etc/frr/daemons",
 		}))
 		if on {
-			all = append(all, f.sessions(name, profile)...)
+			all = append(all, f.sessions(name, profile, limit)...)
 		}
 	}
 	return all
 }
 
-func (f Facts) sessions(link string, profile []string) []Finding {
+func (f Facts) sessions(link string, profile []string, limit int) []Finding {
 	var all []Finding
 	for _, s := range f.Sessions {
 		if s.Interface != "" && s.Interface != link {
 			continue
 		}
 		detect := s.DetectMS()
-		all = append(all, grade(detect > 0 && detect <= fastDetect, Warn, Finding{
-			Name: "bfd-session", On: s.Peer + " on " + link, Is: fmt.Sprintf("%s, detection time %d ms", s.Status, detect), Want: fmt.Sprintf("up, detection time at most %d ms", fastDetect),
+		all = append(all, grade(detect > 0 && detect <= limit, Warn, Finding{
+			Name: "bfd-session", On: s.Peer + " on " + link, Is: fmt.Sprintf("%s, detection time %d ms", s.Status, detect), Want: fmt.Sprintf("up, detection time at most %d ms", limit),
 			Lines: append(slices.Clone(profile), "interface "+link, "ip ospf bfd profile srr", "end"),
 			Gain:  "a crash is detected that much earlier; both ends must be configured",
 		}))

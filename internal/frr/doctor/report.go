@@ -59,6 +59,8 @@ type Expect struct {
 	MinArrival time.Duration
 	// Hold is for how long an address is not announced again because of it.
 	Hold time.Duration
+	// Tolerance is the longest stall that recommended timers must survive.
+	Tolerance time.Duration
 }
 
 // Check evaluates the facts. Pure.

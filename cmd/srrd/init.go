@@ -9,8 +9,12 @@ import (
 	"srr/internal/config/wizard"
 	"srr/internal/identity"
 	"srr/internal/identity/enrol"
+	"srr/internal/platform"
 	"srr/internal/routing/subnet"
 )
+
+// isVirtual is replaced by tests.
+var isVirtual = platform.Virtual
 
 func initialise(path *string) *cobra.Command {
 	var o wizard.Options
@@ -27,6 +31,11 @@ Before it changes anything, init refuses a host whose kernel, control groups, sy
 FRR do not meet the requirements. If the configuration file exists, it refuses only what
 cannot work. A service with --address, but without --command and --kind, is only that
 address.
+
+On a virtual machine, init proposes a tolerance of 3s, and --yes accepts it: a shorter
+stall, as in a snapshot, then stops and moves nothing, and a failover takes that much
+longer. --tolerance sets another value on any host, and --tolerance 0 declines. All
+nodes need the same value.
 
 With --peers the nodes communicate directly and need no ospfd. On the first node, init
 also creates the CA and the certificates, and prints a command to run on each other
@@ -56,6 +65,7 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 				return err
 			}
 			env := wizard.Env{In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Hostname: host, PKI: identity.DefaultDir, ClusterAt: enrol.ClusterAt}
+			env.Virtual = isVirtual()
 			env.CheckOSPF = func() error { return checkServer(cmd.Context(), o, true) }
 			if env.Subnets, err = subnet.Read(); err != nil {
 				return err
@@ -78,6 +88,7 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 	f.BoolVar(&o.Shared, "shared", false, "with --peers: found a cluster with shared configuration")
 	f.StringVar(&o.RouterIDs, "router-ids", "", "with --shared, beside OSPF: the router IDs of all peers: NAME=ID,NAME=ID,…")
 	f.StringVar(&o.Join, "join", "", "with --peers: the token that the first node printed for this node; - reads it from standard input")
+	f.StringVar(&o.Tolerance, "tolerance", "", "the longest stall that must have no consequence, such as 3s; 0 for none (default: 3s on a virtual machine)")
 	f.StringVar(&o.Service.Name, "service", "", "name of an initial service")
 	f.StringVar(&o.Service.Address, "address", "", "address of that service")
 	f.StringVar(&o.Service.Kind, "kind", "", "the service's agent: "+kinds.List("or", kinds.HasForm, "none"))

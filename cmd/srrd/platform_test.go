@@ -23,6 +23,7 @@ func init() {
 		inspect = platformtest.Host(platformtest.RHEL8)
 	}
 	inspectKernel = inspect
+	isVirtual = func() bool { return false }
 }
 
 // runOn runs a command of srrd on a host whose systemd units read the file installed.
@@ -98,6 +99,18 @@ func TestInitOnExistingNode(t *testing.T) {
 		output, err := runOn(c.host, file, "init", "--yes", "--force", "--cluster", "c", "--name", "n1", "--router-id", "10.0.0.1", "--vty", t.TempDir(), "--config", file)
 		if (err == nil) != (c.refusal == "") || !strings.Contains(output, c.refusal) {
 			t.Errorf("%s: %s", c.host.Kernel, output)
+		}
+	}
+}
+
+func TestInitOnVirtualMachine(t *testing.T) {
+	defer func(before func() bool) { isVirtual = before }(isVirtual)
+	isVirtual = func() bool { return true }
+	for flag, want := range map[string]bool{"--yes": true, "--tolerance=0": false} {
+		file := writeConfig(t, ospfServer)
+		output, err := runOn(platformtest.Debian12, file, "init", "--yes", "--force", flag, "--name", "n1", "--router-id", "10.0.0.1", "--vty", t.TempDir(), "--config", file)
+		if text, _ := os.ReadFile(file); err != nil || strings.Contains(string(text), "\ntolerance: 3s\n") != want {
+			t.Errorf("%s: %s\n%s", flag, output, text)
 		}
 	}
 }

@@ -88,7 +88,7 @@ func (l *loader) quorum(f *File, c *Config) {
 	case f.Node.Name == "":
 		l.failAt(at, "the router ID of ospfd, such as 10.0.0.1; a witness needs node.name instead", `"router-id" is missing`)
 	case !l.onlyWitnessKeys(f):
-		l.failAt(at, "the router ID of ospfd, such as 10.0.0.1; a witness needs none, but its file may have only cluster, node, quorum and paths", `"router-id" is missing`)
+		l.failAt(at, "the router ID of ospfd, such as 10.0.0.1; a witness needs none, but its file may have only cluster, node, quorum, paths, shared and tolerance", `"router-id" is missing`)
 	case !votes && !l.partial[&q.Voters]:
 		l.failAt(l.where(&q.Voters, q), "add "+c.Name+" with its address, or give the node the router-id of its ospfd",
 			"%s has no router-id, so it must be a witness, but it is not one of the voters", c.Name)

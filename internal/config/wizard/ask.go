@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/netip"
 	"strings"
+	"time"
 
 	"srr/internal/base/routerid"
 	"srr/internal/config"
@@ -24,6 +25,9 @@ type draft struct {
 	Peers     []config.Peer // nil: nodes communicate through ospfd
 	Shared    bool
 	routerIDs map[string]routerid.ID // of the peers of a shared cluster that also uses ospfd
+
+	Tolerance time.Duration
+	Virtual   bool // for a comment
 
 	Service, Address string
 	Kind             string // key of the agent kind, or "none"
@@ -48,7 +52,7 @@ func (d *draft) detectCA(env Env) (err error) {
 	}
 	switch {
 	case d.node.Kind == identity.KindWitness:
-		return fmt.Errorf("this host's certificates are those of %s of cluster %s, which runs no services: its file needs only cluster, node: {name: %s} and the quorum section of the other nodes", d.node, d.caCluster, d.node.Name)
+		return fmt.Errorf("this host's certificates are those of %s of cluster %s, which runs no services: its file needs only cluster, node: {name: %s} and the tolerance and quorum section of the other nodes", d.node, d.caCluster, d.node.Name)
 	case d.node.Name != "":
 		fmt.Fprintf(env.Out, "This host's certificates are those of node %s (%s) of cluster %s.\n", d.node.Name, d.node.RouterID, d.caCluster)
 	case d.caCluster != "":
@@ -101,7 +105,7 @@ func (d *draft) inspectRouter(env Env) {
 func orNone(items []string) string { return cmp.Or(strings.Join(items, ", "), "none") }
 
 // ask completes the draft.
-func (d *draft) ask(ctx context.Context, q *prompter, env Env) error {
+func (d *draft) ask(ctx context.Context, q *prompter, o Options, env Env) error {
 	all := []struct {
 		value          *string
 		text, proposal string
@@ -128,6 +132,9 @@ func (d *draft) ask(ctx context.Context, q *prompter, env Env) error {
 		return fmt.Errorf("directory of FRR's vty sockets: %w", err)
 	}
 	d.reportAPI(env)
+	if err := d.askTolerance(q, o, env); err != nil {
+		return err
+	}
 	if d.Service != "" || !q.yes {
 		return d.askService(q)
 	}

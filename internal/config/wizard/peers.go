@@ -109,6 +109,7 @@ func (d *draft) keep(ctx context.Context, c *config.Config, o Options, env Env) 
 		return nil, fmt.Errorf("%s belongs to node %s of cluster %s; correct --name and --cluster, or replace the file with --force", o.File, c.Name, c.Cluster)
 	}
 	fmt.Fprintf(env.Out, "kept %s\n", o.File)
+	reportKeptTolerance(c, o, env.Out)
 	if d.Service == "" {
 		return nil, nil
 	}
@@ -237,6 +238,9 @@ func (d *draft) invite(c *config.Config, tokens map[string]enrol.Token, out io.W
 		if d.Command != "" {
 			line = append(line, "--command", d.Command)
 		}
+	}
+	if c.Tolerance != 0 {
+		line = append(line, "--tolerance", config.DurationText(c.Tolerance))
 	}
 	for i := range line {
 		line[i] = sketch.ShellQuote(line[i])

@@ -17,9 +17,10 @@ var mainTemplate string
 // text renders the main file. All values have been validated, and are quoted where necessary.
 func (d *draft) text() ([]byte, error) {
 	t := template.Must(template.New("srr.yaml").Funcs(template.FuncMap{
-		"join":  func(items []string) string { return comment(strings.Join(items, ", ")) },
-		"text":  sketch.Name,
-		"quote": strconv.Quote,
+		"join":     func(items []string) string { return comment(strings.Join(items, ", ")) },
+		"text":     sketch.Name,
+		"quote":    strconv.Quote,
+		"duration": config.DurationText,
 	}).Parse(mainTemplate))
 	var b bytes.Buffer
 	if err := t.Execute(&b, d); err != nil {

@@ -36,6 +36,7 @@ type Options struct {
 	Join      string // with Peers: the token of a node that is not the first
 	Shared    bool   // with Peers: found a shared cluster
 	RouterIDs string // with Shared, beside OSPF: NAME=ID,… of all nodes
+	Tolerance string // a duration; 0: none
 	Service   FirstService
 }
 
@@ -52,6 +53,7 @@ type Env struct {
 	In       io.Reader
 	Out      io.Writer
 	Hostname string
+	Virtual  bool   // the host is a virtual machine
 	Router   Router // the routing daemon of this host; nil: none was found
 	Subnets  []subnet.Connected
 	PKI      string // directory of certificates that srrctl ca or srrctl join made; empty: none
@@ -79,6 +81,9 @@ func Run(ctx context.Context, o Options, env Env) error {
 	var err error
 	if o.File, err = filepath.Abs(cmp.Or(o.File, config.DefaultPath)); err != nil {
 		return err
+	}
+	if err := toleranceProblem(cmp.Or(o.Tolerance, "0")); err != nil {
+		return fmt.Errorf("--tolerance: %w", err)
 	}
 	if err := askPeers(&o, &env); err != nil {
 		return err
@@ -123,7 +128,7 @@ func (d *draft) compose(ctx context.Context, o Options, env Env) (*config.Config
 		return nil, nil, err
 	}
 	q := &prompter{in: bufio.NewReader(env.In), out: env.Out, yes: o.Yes}
-	if err := d.ask(ctx, q, env); err != nil {
+	if err := d.ask(ctx, q, o, env); err != nil {
 		return nil, nil, err
 	}
 	files, err := d.files(o.Force)
@@ -254,5 +259,8 @@ func (d *draft) next(out io.Writer) {
 	fmt.Fprintf(out, "  %s\n  systemctl enable --now srrd\n", config.HowToCheck(d.file))
 	if d.Peers == nil {
 		fmt.Fprintln(out, "  repeat this on the other nodes, each with its own router ID")
+		if d.Tolerance != 0 || d.Virtual {
+			fmt.Fprintf(out, "  and with --tolerance %s\n", config.DurationText(d.Tolerance))
+		}
 	}
 }

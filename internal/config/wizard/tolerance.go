@@ -1,0 +1,65 @@
+package wizard
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"srr/internal/config"
+	"srr/internal/frr/doctor"
+)
+
+// virtualTolerance is proposed on a virtual machine. It covers a routine snapshot or live migration.
+const virtualTolerance = "3s"
+
+// maxTolerance is the limit of the key.
+const maxTolerance = 2 * time.Minute
+
+func parseTolerance(text string) (time.Duration, error) {
+	t, err := time.ParseDuration(text)
+	if err != nil || t < 0 || t > maxTolerance || t%time.Millisecond != 0 {
+		return 0, fmt.Errorf("%q is not a duration of at most %s, such as 3s; 0 means none", config.Clip(text), config.DurationText(maxTolerance))
+	}
+	return t, nil
+}
+
+func toleranceProblem(text string) error {
+	_, err := parseTolerance(text)
+	return err
+}
+
+// askTolerance takes the flag, or proposes a tolerance on a virtual machine. A node that joins gets no proposal: it
+// must have the value of the first node.
+func (d *draft) askTolerance(q *prompter, o Options, env Env) (err error) {
+	d.Virtual = env.Virtual
+	answer := o.Tolerance
+	if answer == "" {
+		if !env.Virtual || o.Join != "" {
+			return nil
+		}
+		fmt.Fprintln(env.Out, "This host is a virtual machine, which snapshots and live migration pause. A stall that is\n"+
+			"shorter than the tolerance stops and moves nothing, but a failover takes that much longer.")
+	}
+	if err := q.ask(&answer, "Tolerance, 0 for none", virtualTolerance, toleranceProblem); err != nil {
+		return err
+	}
+	if d.Tolerance, err = parseTolerance(answer); err != nil || d.Tolerance == 0 {
+		return err
+	}
+	if o.Yes && o.Tolerance == "" {
+		fmt.Fprintf(env.Out, "Using a tolerance of %s. Every node needs the same value; --tolerance sets another, or 0 for none.\n", answer)
+	}
+	if d.OSPF() {
+		hello, dead := doctor.OSPFIntervals(d.Tolerance)
+		fmt.Fprintf(env.Out, "OSPF and BFD must tolerate such a stall too, for example with a hello interval of %d s and a dead\n"+
+			"interval of %d s. srrctl doctor checks their timers.\n", hello, dead)
+	}
+	return nil
+}
+
+// reportKeptTolerance warns if the flag, which Run has validated, contradicts a file that is kept.
+func reportKeptTolerance(c *config.Config, o Options, out io.Writer) {
+	if asked, err := parseTolerance(o.Tolerance); err == nil && asked != c.Tolerance {
+		fmt.Fprintf(out, "The file is kept, so --tolerance is ignored: set tolerance: %s in it, and restart srrd. Every node needs the same value.\n", o.Tolerance)
+	}
+}

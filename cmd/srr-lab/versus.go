@@ -16,7 +16,8 @@ func versusKeepalived() *cobra.Command {
 		Long: `versus-keepalived plays each scenario twice: on keepalived, and on what "srrd import" makes
 of the same keepalived.conf files. It prints the client's outages and the notifications of both.
 It fails if an outage of SRR is longer by more than one check interval, or if the notifications
-differ, unless the manual gives the reason. Without arguments it plays all scenarios.`,
+differ, unless the manual gives the reason. Scenarios that pause hosts check moves and restarts in
+place of the notifications. Without arguments it plays all scenarios.`,
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if err := absolute(&o.SRRD); err != nil {
 				return err

@@ -34,6 +34,8 @@ type Config struct {
 	Peers bool
 	// Heartbeat is that of peers, where there is no OSPF; 0: the default.
 	Heartbeat time.Duration
+	// Tolerance is that key on all nodes, the witness included; 0: none.
+	Tolerance time.Duration
 	// Fencing is that section, in YAML; empty: none.
 	Fencing string
 	// Notify are the entries of the section notify, in YAML, one per line.
@@ -89,6 +91,9 @@ func Equal(hosts ...string) Preferences {
 // render writes srr.yaml for one host.
 func (c *Config) render(n *lab.Node, state string, timers lab.Timers, peers []*lab.Node) string {
 	var b strings.Builder
+	if c.Tolerance != 0 {
+		fmt.Fprintf(&b, "tolerance: %s\n", c.Tolerance)
+	}
 	if n.Name == c.Witness {
 		fmt.Fprintf(&b, "cluster: lab\nnode: {name: %s}\nquorum: %s\npaths: {state: %s, run: /run/srr%s}\n", n.Name, c.Quorum, state, c.pki(n))
 		return b.String()

@@ -31,6 +31,7 @@ type bed struct {
 	daemon string
 	srrd   string // path of the program
 	dir    string // for configurations and logs; it outlives the lab
+	arp    int    // the socket of watchARP; 0: none
 }
 
 // building serializes lab.Up and Close: the last lab to go removes directories that a new one needs.
@@ -47,7 +48,7 @@ func (b *bed) close() error {
 	err := b.lab.SaveLogs(filepath.Join(b.dir, "log"))
 	building.Lock()
 	defer building.Unlock()
-	return errors.Join(err, b.lab.Close())
+	return errors.Join(err, b.closeARP(), b.lab.Close())
 }
 
 // privateFiles gives a host an /etc and a /var/lib of its own, so that both daemons run with their
@@ -112,6 +113,11 @@ func (b *bed) installImport(ctx context.Context) error {
 		if err := b.shell(ctx, host, install, filepath.Join(b.dir, "import", host), pki(host)); err != nil {
 			return err
 		}
+		if b.pause != nil && b.pause.tolerance != 0 {
+			if err := b.shell(ctx, host, `echo "tolerance: $1" >>/etc/srr/srr.yaml`, b.pause.tolerance.String()); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }
@@ -127,6 +133,7 @@ func (b *bed) shell(ctx context.Context, node, script string, args ...string) er
 //	switch COMMAND      run a program on the switch of LAN A
 //	boot HOST           power on and start the daemon, but not haproxy
 //	proxy HOST          start haproxy
+//	pause SECONDS HOST… stop all processes of the hosts and drop their frames for that long
 //	daemon-start HOST   also daemon-stop (SIGTERM) and daemon-reload (SIGHUP)
 func (b *bed) act(ctx context.Context, actions string) error {
 	for action := range strings.SplitSeq(actions, "; ") {
@@ -156,6 +163,8 @@ func (b *bed) actOnce(ctx context.Context, verb string, args []string) error {
 	case "proxy":
 		_, err := b.lab.Start(node, "haproxy", "haproxy", "-db", "-f", "/etc/keepalived/haproxy.cfg")
 		return err
+	case "pause":
+		return b.pauseHosts(ctx, args[0], args[1:])
 	case "daemon-start":
 		return b.startDaemon(node)
 	case "daemon-stop":

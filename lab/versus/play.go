@@ -29,7 +29,8 @@ const (
 type outcome struct {
 	outages  []time.Duration // for each step, of the client that fared worst
 	notified notifications
-	err      error // the scenario was not played to its end
+	effects  effects // in a scenario with a pause
+	err      error   // the scenario was not played to its end
 }
 
 // notifications has a sequence, such as "BACKUP(150) MASTER(150)", for each host and subject, such as
@@ -77,6 +78,9 @@ func (b *bed) play(ctx context.Context) (o outcome) {
 			o.notified.add(host, line)
 		}
 	}
+	if b.pause != nil && o.err == nil {
+		o.effects, o.err = b.pauseEffects(o.notified)
+	}
 	return o
 }
 
@@ -96,7 +100,8 @@ func (b *bed) measure(ctx context.Context) ([]time.Duration, error) {
 		}
 	}
 	bounds, err := b.playSteps(ctx, func(master string) bool {
-		return b.holds(master) && !slices.ContainsFunc(probers, func(p prober) bool { return !p.quiet(probeTimeout) })
+		held := master == anyHost || b.holds(master)
+		return held && !slices.ContainsFunc(probers, func(p prober) bool { return !p.quiet(probeTimeout) })
 	})
 	outages := make([]time.Duration, max(len(bounds)-1, 0))
 	for _, p := range probers {

@@ -31,10 +31,16 @@ func (r *result) failures() []string {
 		return out
 	}
 	allowed := r.tolerance() + r.except.longer
+	if r.pause != nil {
+		allowed += r.pause.tolerance // clients wait for a master whose pause is tolerated
+	}
 	for i := range r.steps {
 		if longer := r.srr.outages[i] - r.keepalived.outages[i]; longer > allowed {
 			out = append(out, fmt.Sprintf("the outage of step %d is %s s longer; %s s are allowed", i+1, seconds(longer), seconds(allowed)))
 		}
+	}
+	if r.pause != nil {
+		return append(out, r.pause.failures(&r.srr.effects)...)
 	}
 	for _, key := range r.subjects() {
 		got := r.srr.notified[key]
@@ -68,6 +74,9 @@ func (r *result) print(w io.Writer) {
 	}
 	for i, s := range r.steps[:min(len(r.keepalived.outages), len(r.srr.outages))] {
 		fmt.Fprintf(w, "  outage: keepalived %4s s, SRR %4s s   %s\n", seconds(r.keepalived.outages[i]), seconds(r.srr.outages[i]), cmp.Or(s.actions, "at rest"))
+	}
+	if r.pause != nil {
+		fmt.Fprintf(w, "  effects\n    keepalived  %s\n    SRR         %s\n", r.keepalived.effects.summary(), r.srr.effects.summary())
 	}
 	for _, key := range r.subjects() {
 		fmt.Fprintf(w, "  %s\n    keepalived  %s\n    SRR         %s\n", key, cmp.Or(r.keepalived.notified[key], "-"), cmp.Or(r.srr.notified[key], "-"))

@@ -23,6 +23,7 @@ type scenario struct {
 	clients    []client // default: cl, asking at the virtual IP
 	steps      []step
 	except     exception
+	pause      *pause // nil unless the scenario pauses hosts
 }
 
 // step is one or more actions (see bed.act), and the time in which their outage is measured.
@@ -36,6 +37,9 @@ type step struct {
 
 // unserved is the master of a step at whose end keepalived's clients get no response.
 const unserved = ""
+
+// anyHost is the master of a step after which the daemons may differ in their choice.
+const anyHost = "any host"
 
 // client is a node that sends HTTP requests to an IPv4 address, or echo requests to an IPv6 address.
 type client struct {

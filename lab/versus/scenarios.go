@@ -130,6 +130,15 @@ var scenarios = []scenario{
 		steps: []step{{"power-off n1", 5, "n2"}},
 	},
 
+	// Pauses, as in a snapshot or a live migration.
+	pauseScenario("pause-master-short", "the master is paused for 2 s", 2, "n1", pause{mayMove: true}),
+	pauseScenario("pause-master-tolerated", "the master is paused for 2 s", 2, "n1", pause{tolerance: 3 * time.Second}),
+	pauseScenario("pause-master-long", "the master is paused for 8 s", 8, "n1", pause{moves: 1, silent: true}),
+	pauseScenario("pause-standby-short", "the standby is paused for 2 s", 2, "n2", pause{}),
+	pauseScenario("pause-standby-long", "the standby is paused for 8 s", 8, "n2", pause{}),
+	pauseScenario("pause-all-short", "all hosts are paused for 2 s", 2, "n1 n2", pause{}),
+	pauseScenario("pause-all-long", "all hosts are paused for 8 s", 8, "n1 n2", pause{}),
+
 	// Notification scripts.
 	{
 		name: "notify-order", about: "the scripts look for the address on the interface",

@@ -18,8 +18,8 @@ func TestVersusKeepalived(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := Options{SRRD: filepath.Join(build, "srrd"), Logs: filepath.Join(build, "versus-logs"), Jobs: 3, Out: t.Output()}
-	if err := Run(t.Context(), o, "sick-node-returns", "rolling-restart", "sick-standby-not-promoted"); err != nil {
+	o := Options{SRRD: filepath.Join(build, "srrd"), Logs: filepath.Join(build, "versus-logs"), Jobs: 4, Out: t.Output()}
+	if err := Run(t.Context(), o, "sick-node-returns", "rolling-restart", "sick-standby-not-promoted", "pause-standby-long"); err != nil {
 		t.Fatal(err)
 	}
 }

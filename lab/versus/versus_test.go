@@ -62,3 +62,29 @@ func TestExceptionsAreInTheManual(t *testing.T) {
 		}
 	}
 }
+
+func TestPauseFailures(t *testing.T) {
+	const backup, master = "BACKUP(100)", " MASTER(100)"
+	taken := pause{moves: 1, silent: true}
+	for name, c := range map[string]struct {
+		pause    pause
+		n1, n2   string // notifications after those of the start
+		effects  effects
+		failures string
+	}{
+		"untouched":      {effects: effects{holders: []string{"n1"}, announcements: 2}},
+		"restarted":      {n1: " " + backup + master, effects: effects{holders: []string{"n1"}}, failures: "moves 0, restarts 1"},
+		"there and back": {n1: " " + backup + master, n2: master + " " + backup, effects: effects{holders: []string{"n1"}}, failures: "moves 2, restarts 0"},
+		"srrd has ended": {effects: effects{holders: []string{"n1"}, ended: []string{"n2"}}, failures: "ended on n2"},
+		"may move":       {pause: pause{mayMove: true}, n2: master, effects: effects{holders: []string{"n2"}}},
+		"taken":          {pause: taken, n2: master, effects: effects{holders: []string{"n2"}}},
+		"on both":        {pause: taken, n2: master, effects: effects{holders: []string{"n1", "n2"}}, failures: "address on [n1 n2]"},
+		"announced":      {pause: taken, n2: master, effects: effects{holders: []string{"n2"}, announcements: 1}, failures: "n1 sent 1 ARP"},
+	} {
+		c.effects.moves, c.effects.restarts = notifications{"n1 INSTANCE vip": backup + master + c.n1, "n2 INSTANCE vip": backup + c.n2}.transitions()
+		r := result{scenario: &scenario{pause: &c.pause}, srr: outcome{effects: c.effects}}
+		if got := strings.Join(r.failures(), "\n"); (got == "") != (c.failures == "") || !strings.Contains(got, c.failures) {
+			t.Errorf("%s: failures %q, want %q", name, got, c.failures)
+		}
+	}
+}

@@ -139,9 +139,11 @@ test-guests: lab-build guests
 # docs/postgresql.md on two Debian guests and a witness, while a client writes (docs/lab.md).
 # JOURNEY=short ends after the first power cut. JOURNEY=faults injects FAULTS random faults instead,
 # drawn by SEED. The system and the packages are built side by side.
+# BUSY_LOOPS=2 runs that many busy loops beside any journey with guests.
 JOURNEY ?= full
+JOURNEY_FLAGS = $(if $(BUSY_LOOPS),--busy-loops $(BUSY_LOOPS))
 journey-postgres: journey-files
-	@$(LAB_SUDO) build/srr-lab journey-postgres --form $(JOURNEY) $(if $(FAULTS),--faults $(FAULTS)) $(if $(SEED),--seed $(SEED))
+	@$(LAB_SUDO) build/srr-lab journey-postgres $(JOURNEY_FLAGS) --form $(JOURNEY) $(if $(FAULTS),--faults $(FAULTS)) $(if $(SEED),--seed $(SEED))
 
 # That variant as a suite of test-all.
 journey-faults:
@@ -149,7 +151,7 @@ journey-faults:
 
 # That cluster on three guests goes through expiry, wrong clocks, and the CA procedures of docs/unshared.md.
 journey-certificates: journey-files
-	@$(LAB_SUDO) build/srr-lab journey-certificates
+	@$(LAB_SUDO) build/srr-lab journey-certificates $(JOURNEY_FLAGS)
 
 # Replaces every host of a packaged cluster by docs/replace-node.md, while a client writes to a mirror.
 journey-day-two:
@@ -160,7 +162,7 @@ journey-day-two:
 # that the other journeys do not install its packages.
 journey-shared-disk:
 	@$(MAKE) --no-print-directory journey-files JOURNEY=full JOURNEY_SYSTEM="build/debian-shared-disk lvm2 resource-agents psmisc"
-	@$(LAB_SUDO) build/srr-lab journey-shared-disk
+	@$(LAB_SUDO) build/srr-lab journey-shared-disk $(JOURNEY_FLAGS)
 
 journey-files:
 	@$(MAKE) --no-print-directory deps PACKAGES="frr iproute2 e2fsprogs xz-utils mmdebstrap qemu-system-x86"

@@ -93,5 +93,6 @@ func withJourneyFlags(cmd *cobra.Command, o *journey.Options, page, system strin
 	f.StringVar(&o.System, "system", system, "directory of the guests' system")
 	f.StringVar(&o.Files, "files", "build/journey", "directory of the agent and the packages")
 	f.StringVar(&o.Logs, "logs", "build/journey-logs", "where the transcript and the guests' journals are kept")
+	f.IntVar(&o.BusyLoops, "busy-loops", 0, "number of busy loops that compete with the guests for CPU time")
 	return cmd
 }

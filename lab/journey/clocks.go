@@ -25,12 +25,16 @@ func Certificates(ctx context.Context, o Options, security string) (err error) {
 		return err
 	}
 	sections, err := unsharedSections(o.Page)
+	if err == nil {
+		err = setTolerance(sections, restartTolerance)
+	}
 	if err != nil {
 		return err
 	}
 	if p.site, err = newSite(ctx, o, topology("certificates", members, nil)); err != nil {
 		return err
 	}
+	p.tolerance = restartTolerance
 	c.site, c.restartDaemon = p.site, c.restartUnit
 	return p.conclude(ctx, func(ctx context.Context) error {
 		if err := p.follow(ctx, sections, p.hooks()); err != nil {

@@ -161,7 +161,7 @@ func (d *depot) found(ctx context.Context) error {
 		return func(ctx context.Context) error { return d.join(ctx, name, install+joinCommand) }
 	}
 	return inOrder(ctx, d.install("n1"), d.install("n2"), d.install("n3"),
-		d.on("n1", install+"srrd init --yes --shared --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2; systemctl enable --now srrd"), join("n2"),
+		d.on("n1", install+"srrd init --yes --shared --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2 --tolerance 0; systemctl enable --now srrd"), join("n2"),
 		d.on("n1", "srrctl node add n3=192.0.2.3 --yes"), join("n3"),
 		d.prints("n1", "srrctl quorum", "3 of 3 voters answer"),
 		d.apply("n1", "192.0.2.80"), d.on("n1", "srrctl mirror create disk --wait"),

@@ -30,11 +30,16 @@ const (
 	mirrorProcess = "p=$(pgrep -f '[m]irror-helper'); "
 	killMirror    = mirrorProcess + "kill -KILL $p"
 	killDaemon    = "systemctl kill --kill-whom=main --signal=KILL srrd"
-	stallMirror   = mirrorProcess + "kill -STOP $p; sleep 4; kill -CONT $p || true" // srrd may have replaced it
 	// ballast gives a resync work, and a later fstrim something to discard.
 	ballast = "for f in {" + ext4Mount + "," + xfsMount + "}/ballast; do " +
 		"head -c 24M <(yes $RANDOM) | dd of=$f bs=1M iflag=fullblock conv=fsync status=none; rm $f; done"
 )
+
+// stallMirror outlasts the tolerance. Meanwhile srrd may replace the process.
+var stallMirror = fmt.Sprintf("%skill -STOP $p; sleep %d; kill -CONT $p || true", mirrorProcess, toleranceSeconds+4)
+
+// toleranceSeconds extends the faults that are meant to have consequences.
+const toleranceSeconds = int(guestTolerance / time.Second)
 
 var faults = []fault{
 	{"power cut of the primary", powerCut(thePrimary)},
@@ -84,7 +89,7 @@ func powerCut(victim role, prepare ...func(*storm, context.Context) error) func(
 		if err := g.PowerOff(); err != nil {
 			return err
 		}
-		return g.PowerOn(ctx)
+		return s.powerOn(ctx, g.Name)
 	}
 }
 
@@ -144,18 +149,18 @@ func (s *storm) pause(least, most int) task {
 }
 
 func (s *storm) separateServers(ctx context.Context) error {
-	return s.partitioned(ctx, s.pause(3, 12), s.standby)
+	return s.partitioned(ctx, s.pause(3, 12+toleranceSeconds), s.standby)
 }
 
 // isolatePrimary outlasts the lease.
 func (s *storm) isolatePrimary(ctx context.Context) error {
-	return s.partitioned(ctx, s.pause(12, 20), s.standby, witness)
+	return s.partitioned(ctx, s.pause(12+2*toleranceSeconds, 20+2*toleranceSeconds), s.standby, witness)
 }
 
 // pauseStandby has no counterpart for the primary: a guest whose clock stands still cannot notice the end of its lease.
 func (s *storm) pauseStandby(ctx context.Context) error {
 	g := s.guests[s.standby]
-	return errors.Join(g.Pause(), s.pause(3, 8)(ctx), g.Continue())
+	return errors.Join(g.Pause(), s.pause(3, 8+toleranceSeconds)(ctx), g.Continue())
 }
 
 func (s *storm) move(ctx context.Context) error {

@@ -17,8 +17,8 @@ import (
 	"srr/lab/poll"
 )
 
-// phaseLimit is for a section with its hooks. The slowest takes under a minute on two idle cores.
-const phaseLimit = 6 * time.Minute
+// phaseLimit is for a section with its hooks. The slowest takes a few minutes beside busy loops.
+const phaseLimit = 12 * time.Minute
 
 // hook runs around a section: manual actions that the page asks of the reader, such as cutting the power, and checks.
 // Either function may be nil.
@@ -122,11 +122,10 @@ func (s *site) stepOn(ctx context.Context, name string, step manual.Step) (err e
 	case step.Text == "systemctl reboot\n" && s.guests[name] != nil:
 		// The shutdown may end the agent before it responds. If the command failed, the guest stays up.
 		_, failed := s.shell(ctx, name, step.Text)
-		if err = s.guests[name].AwaitReboot(ctx); err != nil {
-			err = errors.Join(err, failed)
+		if err = s.guests[name].AwaitReset(ctx); err != nil {
+			return errors.Join(err, failed)
 		}
-	case s.guests[name] != nil && s.guests[name].Emulated():
-		_, err = s.shell(ctx, name, s.withSlowTimers(step.Text))
+		err = s.powerOn(ctx, name)
 	default:
 		_, err = s.shell(ctx, name, step.Text)
 	}

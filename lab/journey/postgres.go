@@ -41,9 +41,13 @@ type postgres struct {
 // the last two are 0.
 func Postgres(ctx context.Context, o Options) (err error) {
 	p := new(postgres)
+	tolerance := restartTolerance
+	if o.Short {
+		tolerance = guestTolerance
+	}
 	sections, err := manual.Read(o.Page)
 	if err == nil {
-		err = unmatched(sections, p.hooks())
+		err = errors.Join(unmatched(sections, p.hooks()), setTolerance(sections, tolerance))
 	}
 	if err != nil {
 		return err
@@ -51,7 +55,7 @@ func Postgres(ctx context.Context, o Options) (err error) {
 	if p.site, err = newSite(ctx, o, topology("postgres", servers, witnesses)); err != nil {
 		return err
 	}
-	p.restartsPrimary = !o.Short
+	p.tolerance = tolerance
 	return p.conclude(ctx, func(ctx context.Context) error { return p.follow(ctx, sections, p.hooks()) })
 }
 
@@ -171,7 +175,7 @@ func (p *postgres) cutPower(ctx context.Context) error {
 // restorePower also checks that the boot did not start PostgreSQL. Without its data it would fail at
 // once, unseen by the observer.
 func (p *postgres) restorePower(ctx context.Context) error {
-	if err := p.guests["db1"].PowerOn(ctx); err != nil {
+	if err := p.powerOn(ctx, "db1"); err != nil {
 		return err
 	}
 	out, err := p.shell(ctx, "db1", "systemctl show --value -p InactiveExitTimestampMonotonic postgresql@15-main")

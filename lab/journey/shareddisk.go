@@ -13,8 +13,11 @@ import (
 	"srr/lab/poll"
 )
 
-// sharedLease is quorum.lease in docs/shared-disk.md.
-const sharedLease = 30 * time.Second
+// The settings of docs/shared-disk.md. The tolerance is the longest that does not extend the lease.
+const (
+	sharedLease     = 30 * time.Second
+	sharedTolerance = 10 * time.Second
+)
 
 var sharedServers = []string{"n1", "n2"}
 
@@ -167,7 +170,7 @@ func (d *sharedDisk) recovered(name, successor string, repairs ...task) task {
 			return err
 		}
 		fmt.Fprintf(d.Out, "        %s mounted %.1f s after the reset of %s\n", successor, d.shared.findings().gap.Seconds(), name)
-		if err := d.guests[name].PowerOn(ctx); err != nil {
+		if err := d.powerOn(ctx, name); err != nil {
 			return err
 		}
 		d.stopWriting[name] = d.appender.start(d.lifetime, name, d.hosts[name])

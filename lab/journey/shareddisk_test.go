@@ -7,11 +7,12 @@ import (
 	"testing"
 
 	"srr/internal/mirror/nbd"
+	"srr/internal/tolerance"
 	"srr/lab/guest"
 	"srr/lab/manual"
 )
 
-// TestSharedDiskGuide: the page has the sections and the lease that the journey expects.
+// TestSharedDiskGuide: the page has the sections, the lease and the tolerance that the journey expects.
 func TestSharedDiskGuide(t *testing.T) {
 	sections, err := manual.Read("../../docs/shared-disk.md")
 	if err != nil {
@@ -23,6 +24,15 @@ func TestSharedDiskGuide(t *testing.T) {
 	setsLease := func(s manual.Step) bool { return strings.Contains(s.Text, "lease: "+sharedLease.String()+"\n") }
 	if !slices.ContainsFunc(sections, func(s manual.Section) bool { return slices.ContainsFunc(s.Steps, setsLease) }) {
 		t.Errorf("no step sets a lease of %s", sharedLease)
+	}
+	setsTolerance := func(s manual.Step) bool {
+		return strings.Contains(s.Text, "--tolerance "+sharedTolerance.String()+"\n")
+	}
+	if !slices.ContainsFunc(sections, func(s manual.Section) bool { return slices.ContainsFunc(s.Steps, setsTolerance) }) {
+		t.Errorf("no step sets a tolerance of %s", sharedTolerance)
+	}
+	if lease := tolerance.Lease(sharedTolerance, sharedLease); lease != sharedLease {
+		t.Errorf("the tolerance extends the lease to %s", lease)
 	}
 }
 

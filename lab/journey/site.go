@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sync/errgroup"
@@ -30,7 +31,9 @@ type Options struct {
 	Logs   string // receives the transcript and the journals
 	Short  bool   // end after the first fault
 	Seed   uint64 // selects the random faults, and the writes that disks lose at a power cut
-	Out    io.Writer
+	// BusyLoops compete with the hosts for CPU time, from the end of the first boot.
+	BusyLoops int
+	Out       io.Writer
 }
 
 // The versions of the package: the one installed first, and the upgrade.
@@ -77,8 +80,8 @@ type site struct {
 	guests     map[string]*guest.Guest
 	containers map[string]container
 	transcript *os.File
-	// restartsPrimary is set if strict services must survive a restart of srrd, and the page sets no lease.
-	restartsPrimary bool
+	// tolerance is that of the cluster.
+	tolerance time.Duration
 	// responses are those that the client gets from its service.
 	responses statuscheck.Responses
 	// monitor is nil until the cluster is complete.
@@ -151,7 +154,10 @@ func (s *site) boot(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return s.deliver(ctx, firstVersion)
+	if err := s.deliver(ctx, firstVersion); err != nil {
+		return err
+	}
+	return s.startBusyLoops()
 }
 
 // bootContainer boots a machine, and moves the link of its node there.
@@ -212,18 +218,4 @@ func (s *site) close() (err error) {
 		err = errors.Join(err, c.Close())
 	}
 	return errors.Join(err, s.lab.Close(), s.transcript.Close())
-}
-
-// withSlowTimers adapts a script of a page to an emulated CPU, by editing the configuration before the first start of
-// srrd. Members that join inherit the settings. Such a CPU stalls for longer than three default heartbeats, for
-// example during mkfs, and may need longer to restart srrd than the default lease allows.
-func (s *site) withSlowTimers(script string) string {
-	const firstStart = "systemctl enable --now srrd\n"
-	edit := `sed -i -e 's/^node: {/&heartbeat: 2s, /' -e 's/^node:$/&\n  heartbeat: 2s/' /etc/srr/srr.yaml
-grep -q 'heartbeat: 2s' /etc/srr/srr.yaml
-`
-	if s.restartsPrimary {
-		edit += "echo 'quorum: {lease: 30s}' >>/etc/srr/srr.yaml\n"
-	}
-	return strings.Replace(script, firstStart, edit+firstStart, 1)
 }

@@ -18,8 +18,10 @@ var statusLimits = statuscheck.Limits{Detection: 20 * time.Second, Failover: 4 *
 // monitorStatus begins to compare the status of the servers with the responses of the client's service.
 func (s *site) monitorStatus(service string) task {
 	return func(ctx context.Context) error {
+		limits := statusLimits
+		limits.Detection += s.tolerance
 		s.monitor = statuscheck.New(statuscheck.Config{
-			Limits: statusLimits, Nodes: servers, Snapshot: s.snapshot, Interval: 2 * time.Second,
+			Limits: limits, Nodes: servers, Snapshot: s.snapshot, Interval: 2 * time.Second,
 			Outages: func() []statuscheck.Outage { return s.responses.Outages(service, time.Now()) },
 		})
 		s.monitor.Start(ctx)

@@ -48,12 +48,16 @@ func Faults(ctx context.Context, o Options, count int) error {
 	}
 	s := &storm{postgres: new(postgres), rand: rand.New(rand.NewPCG(o.Seed, 0))}
 	sections, err := stormSections(o.Page)
+	if err == nil {
+		err = setTolerance(sections, guestTolerance)
+	}
 	if err != nil {
 		return err
 	}
 	if s.site, err = newSite(ctx, o, topology("faults", servers, witnesses)); err != nil {
 		return err
 	}
+	s.tolerance = guestTolerance
 	s.disks, s.inspect = append(s.disks, xfsDiskSize), s.inspectReplicas
 	return s.conclude(ctx, func(ctx context.Context) error { return s.run(ctx, sections, schedule(s.rand, count)) })
 }

@@ -66,9 +66,10 @@ func (d *sharedDisk) refusals(name string) task {
 			d.on(name, "modprobe softdog nowayout=1"),
 			refused("$a watchdog-device: /dev/watchdog1", "nowayout set", "nowayout=0"),
 			d.on(name, "rmmod softdog"), // fails if the device was opened
-			// The chipset's iTCO cannot do 1 s, which its driver reveals only when the timeout is set.
+			// The chipset's iTCO cannot do 1 s, which its driver reveals only when the timeout is set. A tolerance
+			// would extend the lease, and with it that timeout.
 			d.on(name, `modprobe lpc_ich; modprobe iTCO_wdt; udevadm settle; cp /etc/srr/srr.yaml good.yaml
-sed -i 's/lease: .*/lease: 3s/; $a watchdog-device: /dev/watchdog1' /etc/srr/srr.yaml; systemctl start srrd`),
+sed -i '/^tolerance:/d; s/lease: .*/lease: 3s/; $a watchdog-device: /dev/watchdog1' /etc/srr/srr.yaml; systemctl start srrd`),
 			func(ctx context.Context) error {
 				return d.await(ctx, name, "srrctl status", "cannot use a timeout of 1s")
 			},

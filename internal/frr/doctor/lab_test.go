@@ -142,3 +142,31 @@ func capture(t *testing.T, n *frrpair.Node, dir string) {
 		}
 	}
 }
+
+// TestLabTolerance: FRR accepts the remedies, and they end the warnings.
+func TestLabTolerance(t *testing.T) {
+	const tolerance = 3 * time.Second
+	named := func(id string) frrpair.Conf {
+		c := conf(id, true)
+		c.BFDd, c.OSPFd = strings.Replace(c.BFDd, "profile b", "profile srr", 1), strings.Replace(c.OSPFd, "profile b", "profile srr", 1)
+		return c
+	}
+	n, router := frrpair.Pair(t, "sht", named("10.0.0.1"), named("10.0.0.2"))
+	var found []Finding
+	await := func(want string) {
+		frrpair.Eventually(t, 60*time.Second, "findings about OSPF and BFD: "+want, func() bool {
+			found = CheckTolerance(t.Context(), n.VTY, tolerance)
+			return len(found) == 2 && bad(Report{found}) == want
+		})
+	}
+	await("warn ospf-tolerance eth0; warn bfd-tolerance 10.71.1.2")
+	for i, daemon := range []string{vty.OSPFd, vty.BFDd} {
+		lines := found[i].Lines
+		for _, end := range []*frrpair.Node{n, router} {
+			if err := end.VTY.Configure(t.Context(), daemon, lines[1:len(lines)-1]...); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	await("")
+}

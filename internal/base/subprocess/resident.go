@@ -28,74 +28,138 @@ type Resident struct {
 	Log     *slog.Logger
 	// Enclose puts a process into a systemd scope; nil if process 1 is not systemd.
 	Enclose func(ctx context.Context, pid int, scope, description string) error
+	// NeedsScope makes the start wait for the scope, however long systemd takes: in srrd's cgroup no device can be
+	// opened. The helper must call AwaitRun. Other helpers run at once, and may get their scope later.
+	NeedsScope bool
 }
 
 const (
-	// startTime is how long a helper may take to become reachable on a busy host.
-	startTime = 10 * time.Second
-	// scopeTime is how long systemd may take to give it a control group.
-	scopeTime = 3 * time.Second
-	// readyFile is the descriptor that the helper inherits after standard input, output and error.
+	// startTicks is how many seconds a helper may take to become reachable on a busy host. They are counted one by
+	// one, so that a pause of the host costs only one.
+	startTicks = 10
+	// readyFile and runFile are the descriptors that the helper inherits after standard input, output and error.
 	readyFile = 3
+	runFile   = 4
 )
 
 // Start starts the helper, and returns when it has called Ready.
 func (r *Resident) Start(ctx context.Context) error {
-	ready, theirs, err := os.Pipe()
+	l, err := r.Launch(ctx)
 	if err != nil {
-		return fmt.Errorf("start the %s: %w", r.Name, err)
+		return err
 	}
-	defer ready.Close()
+	defer l.Close()
+	return l.Run(ctx)
+}
+
+// Launched is a helper that waits in AwaitRun.
+type Launched struct {
+	// Unenclosed is why it has no scope yet; nil: it has one, or a cgroup of its own.
+	Unenclosed error
+
+	name       string
+	process    *os.Process
+	ready, run *os.File
+	ended      chan error
+}
+
+// Launch is the first half of Start, which may wait for systemd. The caller closes the result.
+func (r *Resident) Launch(ctx context.Context) (*Launched, error) {
+	l, err := r.launch()
+	if err != nil {
+		return nil, fmt.Errorf("start the %s: %w", r.Name, err)
+	}
+	if r.Enclose != nil {
+		l.Unenclosed = r.awaitScope(ctx, l.process)
+	}
+	if ctx.Err() != nil {
+		l.Close()
+		return nil, ctx.Err()
+	}
+	return l, nil
+}
+
+func (r *Resident) launch() (*Launched, error) {
+	ready, theirReady, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer theirReady.Close()
+	theirRun, run, err := os.Pipe()
+	if err != nil {
+		ready.Close()
+		return nil, err
+	}
+	defer theirRun.Close()
+	l := &Launched{name: r.Name, ready: ready, run: run, ended: make(chan error, 1)}
 	cmd := withCleanEnv(exec.Command(program, r.Args...))
 	cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true}
-	cmd.ExtraFiles, cmd.Stderr = []*os.File{theirs}, os.Stderr
-	err = r.launch(ctx, cmd)
-	theirs.Close()
-	if err != nil {
-		return fmt.Errorf("start the %s: %w", r.Name, err)
+	cmd.ExtraFiles, cmd.Stderr = []*os.File{theirReady}, os.Stderr
+	if r.NeedsScope {
+		cmd.ExtraFiles = append(cmd.ExtraFiles, theirRun)
 	}
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
-	_ = ready.SetReadDeadline(time.Now().Add(startTime))
-	defer context.AfterFunc(ctx, func() { ready.Close() })()
-	_, err = ready.Read(make([]byte, 1))
+	if err := r.startProcess(cmd); err != nil {
+		l.Close()
+		return nil, err
+	}
+	l.process = cmd.Process
+	go func() { l.ended <- cmd.Wait() }()
+	return l, nil
+}
+
+// startProcess starts the process. Without systemd it gets a cgroup of its own at once, so that freezing srrd's cgroup
+// does not freeze it.
+func (r *Resident) startProcess(cmd *exec.Cmd) error {
+	if r.Enclose != nil {
+		return cgroup.Start(cmd)
+	}
+	mount, err := cgroup.Mount()
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(mount, r.Group+"-"+cmp.Or(r.Cgroup, r.Name))
+	if err := os.MkdirAll(path, 0o755); err != nil {
+		return err
+	}
+	dir, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return cgroup.StartIn(dir, cmd)
+}
+
+// Run lets the helper run, and returns when it has called Ready.
+func (l *Launched) Run(ctx context.Context) error {
+	_, _ = l.run.Write([]byte{0}) // it may not wait for that, or have exited
+	defer context.AfterFunc(ctx, func() { l.ready.Close() })()
+	err := os.ErrDeadlineExceeded
+	for tick := 0; tick < startTicks && errors.Is(err, os.ErrDeadlineExceeded); tick++ {
+		_ = l.ready.SetReadDeadline(time.Now().Add(time.Second))
+		_, err = l.ready.Read(make([]byte, 1))
+	}
 	if ctx.Err() != nil {
 		return ctx.Err() // it stays, for the next srrd
 	}
 	if err != nil { // without its socket it could not be found later
-		_ = cmd.Process.Kill()
-		return fmt.Errorf("start the %s: %w, and then %w", r.Name, err, <-ended)
+		_ = l.process.Kill()
+		return fmt.Errorf("start the %s: %w, and then %w", l.name, err, <-l.ended)
 	}
 	return nil
 }
 
-// launch starts the process in a cgroup of its own, so that freezing srrd's cgroup does not freeze it.
-func (r *Resident) launch(ctx context.Context, cmd *exec.Cmd) error {
-	suffix := cmp.Or(r.Cgroup, r.Name)
-	if r.Enclose == nil {
-		mount, err := cgroup.Mount()
-		if err != nil {
-			return err
-		}
-		path := filepath.Join(mount, r.Group+"-"+suffix)
-		if err := os.MkdirAll(path, 0o755); err != nil {
-			return err
-		}
-		dir, err := os.Open(path)
-		if err != nil {
-			return err
-		}
-		defer dir.Close()
-		return cgroup.StartIn(dir, cmd)
-	}
-	if err := cgroup.Start(cmd); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, scopeTime)
-	defer cancel()
-	scope := fmt.Sprintf("%s_%s-%d.scope", r.Group, suffix, cmd.Process.Pid) // two of them while one replaces the other
-	if err := r.Enclose(ctx, cmd.Process.Pid, scope, "SRR: "+r.Purpose); err != nil {
-		r.Log.Warn("a helper stays in srrd's control group, and would be frozen with it", "what", r.Name, "err", err)
+// Close ends a helper that still waits in AwaitRun.
+func (l *Launched) Close() {
+	l.ready.Close()
+	l.run.Close()
+}
+
+// AwaitRun returns when a helper with NeedsScope may run. After an error it has to exit.
+func AwaitRun() error {
+	run := os.NewFile(runFile, "run")
+	defer run.Close()
+	if _, err := run.Read(make([]byte, 1)); err != nil {
+		return fmt.Errorf("srrd has abandoned the start: %w", err)
 	}
 	return nil
 }

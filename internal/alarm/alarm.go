@@ -74,6 +74,7 @@ const (
 
 	ReplicasDiffer Code = "replicas-differ"
 	Growth         Code = "growth"
+	DiskStalled    Code = "disk-stalled"
 	SlowReplica    Code = "slow-replica"
 )
 

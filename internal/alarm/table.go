@@ -350,6 +350,12 @@ var Kinds = []Kind{
 		Do:     "Find out which replica is right, and run `srrctl mirror verify SERVICE --keep` with its node. See [the replicas differ](runbook.md#the-replicas-of-a-disk-differ).",
 	},
 	{
+		Code: DiskStalled, Severity: Critical, About: "SERVICE",
+		Advice: "check the storage below that device: dmesg",
+		Means:  "The device of the primary's replica has not responded for 10 s plus the `tolerance`, and no other node can take over: its replica is outdated or does not respond either, or the service is disabled there. Reads and writes wait, and do not fail as long as this node holds the lease.",
+		Do:     "Restore the path to the storage; the application then continues. If another up-to-date replica responds first, the service fails over. See [failing devices](disk.md#failing-devices).",
+	},
+	{
 		Code: SlowReplica, Severity: Warning, About: "SERVICE",
 		Advice: "check the device of that node, and the link to it",
 		Means:  "A replica keeps answering at least 0.4 s later than the fastest one, but within `mirror.timeout`. Every write waits for it.",
@@ -382,7 +388,7 @@ var Kinds = []Kind{
 	{
 		Code: MirrorHung, Severity: Warning,
 		Advice: "journalctl -t srrd",
-		Means:  "The mirror process sent no status for 8 s, and srrd killed and replaced it. Writes waited meanwhile, and a client of a `socket` lost its connection. The alarm ends after 15 minutes.",
+		Means:  "The mirror process sent no status for 8 s plus the `tolerance`, and srrd killed and replaced it. Writes waited meanwhile, and a client of a `socket` lost its connection. The alarm ends after 15 minutes.",
 		Do:     "Find out what stopped the process: a signal, a debugger, a frozen control group, or a device that hangs (`dmesg`). Check that clients of a `socket` have reconnected.",
 	},
 }

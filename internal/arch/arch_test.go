@@ -120,7 +120,7 @@ var allowed = map[string][]string{
 	"mirror/nbd/nbdtest":             {},
 	"mirror/disk":                    {"base/batchio"},
 	"mirror/blockdev":                {"base/subprocess", "mirror/nbd", "platform/distro"},
-	"mirror/server":                  {"base/batchio", "base/atomicfile", "base/subprocess", "identity", "mirror/blockdev", "mirror/disk", "mirror/nbd", "base/clock", "transport"},
+	"mirror/server":                  {"base/batchio", "base/atomicfile", "base/memlock", "base/subprocess", "identity", "mirror/blockdev", "mirror/disk", "mirror/nbd", "base/clock", "transport"},
 	"base/sdnotify":                  {},
 	"lease/witness":                  {"cluster", "api", "api/apiserver", "api/diagnosis", "identity/certsync", "config", "identity", "identity/enrol", "journal", "lease/votes", "base/sdnotify", "base/clock", "transport"},
 	"discovery/mediumtest":           {},

@@ -31,6 +31,7 @@ type peer struct {
 	full       bool   // it has connected with a stale generation
 	generation uint64 // reached by its header under this primary
 	lag        lag
+	suspicion  suspicion
 }
 
 func (h *Primary) addPeer(node string) *peer {

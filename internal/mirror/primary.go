@@ -39,7 +39,7 @@ type Primary struct {
 	now   time.Duration
 	until time.Duration // when all I/O must fail because the lease expires
 	wall  time.Time     // when now was 0
-	wake  time.Duration // when the budget allows the next piece; 0: no piece is waiting
+	wake  time.Duration // when the budget allows the next piece, or a probe has completed; 0: neither
 
 	record   Record  // the record that a majority of the voters has stored
 	proposed *Record // the record that is to replace it; nil: none
@@ -54,7 +54,8 @@ type Primary struct {
 	changed    bool   // the data have changed since the generation was last raised
 	advanced   bool   // the generation was raised under this primary
 
-	unreadable error // the last read error of the local replica that could not be repaired
+	slowReads  []*pending // reads of applications, oldest first; see ReadWaits
+	unreadable error      // the last read error of the local replica that could not be repaired
 	donors     donors
 	peersAlive bool // the local replica has failed, and the others have responded since
 
@@ -212,12 +213,7 @@ func (h *Primary) Tick(now time.Duration) {
 		h.end(ErrLease)
 		return
 	}
-	for _, p := range h.inFlight {
-		h.expire(p)
-	}
-	if h.ended != nil {
-		return
-	}
+	h.expire()
 	if h.wake = 0; now >= h.sweep.due {
 		h.sweep.due = now + sweepEvery
 		h.review()
@@ -248,7 +244,7 @@ func (h *Primary) Deadline() time.Duration {
 		return math.MaxInt64
 	}
 	next := min(h.until, h.sweep.due, cmp.Or(h.wake, h.until))
-	if len(h.inFlight) > 0 || h.changed && !h.advanced {
+	if len(h.inFlight)+len(h.slowReads) > 0 || h.changed && !h.advanced {
 		next = min(next, h.now+stallThreshold/2)
 	}
 	return next

@@ -7,8 +7,8 @@ import (
 )
 
 // Errors of the primary's local replica. An unreadable range is rewritten from another replica, which makes a drive
-// remap its bad sectors. If the local replica fails a write or hangs, the service fails over, provided that another
-// replica responds.
+// remap its bad sectors. If the local replica fails a write, the service fails over, provided that another replica
+// responds. For a replica that hangs, see timeout.go.
 
 // Repair begins to rewrite a range that an application could not read. It is ordered with overlapping writes.
 func (h *Primary) Repair(now time.Duration, request uint64, off, length int64) {

@@ -17,6 +17,7 @@ type ReplicaState struct {
 	Slow                      time.Duration // its lag behind the others, if applications keep waiting for it; else 0
 	Problem                   string        // why it is not up to date
 	Unreadable                string        // of the primary's local replica: the last read error that could not be repaired
+	Stalled                   bool          // of the primary's local replica: it has timed out, and requests keep waiting for it
 }
 
 // Replicas returns the state of each replica.
@@ -33,6 +34,10 @@ func (h *Primary) Replicas(now time.Duration) []ReplicaState {
 		}
 		if p == h.local && h.unreadable != nil {
 			s.Unreadable = h.unreadable.Error()
+		}
+		if p == h.local && !p.evicting {
+			w := h.waitFor(p)
+			s.Stalled = w.expired() && w.waited >= w.timeout+stallThreshold // a failover would have begun
 		}
 		if r := p.last; r != nil {
 			s.Joining, s.Done, s.Total, s.Sent, s.Missed = p.resync != nil, r.done, r.total, r.sent, r.missed

@@ -24,7 +24,7 @@ type Spec struct {
 	Socket string `yaml:"socket" is:"path"`
 	// When another node may take over from an unreachable primary. With lease, after the primary's lease has expired. With fast, earlier: no write is lost either, but the service may run twice until the lease expires.
 	Takeover string `yaml:"takeover" oneof:"lease|fast"`
-	// How long another replica may take to respond before writes continue without it and it needs a resync. The value on the primary applies.
+	// How long another replica may take to respond before writes continue without it and it needs a resync. With a `tolerance`, it is at least the tolerance plus 2s. The value on the primary applies.
 	Timeout time.Duration `yaml:"timeout" min:"500ms" max:"30s"`
 	// Time from the start of one verification of the replicas to the next: at least 1h, or 0s for none. The value on the primary applies.
 	VerifyEvery time.Duration `yaml:"verify-every" min:"0s" max:"3650d"`
@@ -76,7 +76,8 @@ func New(id string, mirrors *server.Client, s Spec) *Agent {
 
 // Call carries out a primitive. A stop is verified when no program can use the disk any more.
 func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
-	ctx, cancel := context.WithTimeoutCause(ctx, req.Timeout, fmt.Errorf("timed out after %v", req.Timeout))
+	timeout := req.Timeout + a.mirrors.Tolerance() // a stop that times out loses the writes that were not synced
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
 	defer cancel()
 	switch req.Primitive {
 	case service.Start:
@@ -94,7 +95,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 
 // Probe reports whether programs can use the disk.
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
-	ctx, cancel := context.WithTimeout(ctx, probeTime)
+	ctx, cancel := context.WithTimeout(ctx, probeTime+a.mirrors.Tolerance())
 	defer cancel()
 	if err := a.mirrors.Wait(ctx, a.id, func(*server.State) bool { return true }); err != nil {
 		return agent.Found{}, err

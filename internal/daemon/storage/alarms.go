@@ -71,6 +71,9 @@ func (st *Storage) checkMirror(service string) {
 		if text := s.Copies[i].Unreadable; text != "" {
 			raise(alarm.BadSector, text)
 		}
+		if s.Copies[i].Stalled {
+			raise(alarm.DiskStalled, "requests wait: the device "+s.Device+" does not respond, and no other node can take over")
+		}
 	}
 	data, _ := st.client.Record(st.id(service))
 	r, err := mirror.Parse(data)

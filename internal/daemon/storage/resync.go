@@ -21,7 +21,7 @@ import (
 const (
 	// resyncAfter is how long a disk must have run nowhere: an ordinary failover comes first.
 	resyncAfter = 2 * time.Second
-	// resyncStall is how long a resync may make no progress.
+	// resyncStall is how long a resync may make no progress. Like resyncEnd, it grows by the tolerance.
 	resyncStall = 20 * time.Second
 	// resyncEnd is how long the mirror process may take to end it cleanly.
 	resyncEnd = 6 * time.Second
@@ -83,7 +83,7 @@ func (rs *resyncs) step(now time.Duration, mirrored []string, amending bool) {
 			delete(rs.of, id)
 		case targets != nil && now >= r.due && !amending:
 			if loan := rs.manager.Borrow(now, id, rs.memberIDs(r.name)); loan != nil {
-				r.attempt = &resyncAttempt{loan: loan, copied: map[string]int64{}, deadline: now + resyncStall}
+				r.attempt = &resyncAttempt{loan: loan, copied: map[string]int64{}, deadline: now + resyncStall + rs.mirrors.Tolerance()}
 			}
 		}
 	}
@@ -108,7 +108,9 @@ func (rs *resyncs) advance(now time.Duration, id string, r *resync, state *serve
 	k, _ := rs.manager.Value(now, id)
 	lost := a.loan.Lost(now)
 	if !a.ending {
-		a.noteProgress(now, state)
+		if a.progressed(state) {
+			a.deadline = now + resyncStall + rs.mirrors.Tolerance()
+		}
 		switch epoch := a.loan.Epoch(now); {
 		case lost, a.loan.Recalled(), r.targets == nil && (k.Committed || epoch == 0):
 			a.ending = true
@@ -123,7 +125,7 @@ func (rs *resyncs) advance(now time.Duration, id string, r *resync, state *serve
 		if !a.ending {
 			return
 		}
-		a.deadline = now + resyncEnd
+		a.deadline = now + resyncEnd + rs.mirrors.Tolerance()
 		rs.mirrors.Resync(id, 0)
 	}
 	if lost || state.Resyncing == 0 || now >= a.deadline {
@@ -144,13 +146,14 @@ func (rs *resyncs) memberIDs(name string) (ids []string) {
 	return slices.Compact(ids)
 }
 
-// noteProgress does not count what a replica receives again after it was interrupted.
-func (a *resyncAttempt) noteProgress(now time.Duration, state *server.State) {
+// progressed does not count what a replica receives again after it was interrupted.
+func (a *resyncAttempt) progressed(state *server.State) (has bool) {
 	for i := range state.Copies {
 		if c := &state.Copies[i]; c.Done > a.copied[c.Node] {
-			a.copied[c.Node], a.deadline = c.Done, now+resyncStall
+			a.copied[c.Node], has = c.Done, true
 		}
 	}
+	return has
 }
 
 // resyncTargets lists the nodes whose replicas the node of the snapshot should resync now: they are

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"srr/internal/agent/systemd"
+	"srr/internal/api"
 	"srr/internal/base/subprocess"
 	"srr/internal/config"
 	"srr/internal/daemon/quorum"
@@ -51,7 +52,7 @@ func New(host subsystem.Host, opt Options) *Storage {
 	st := &Storage{host: host, identity: opt.Identity, quorum: opt.Quorum, polled: map[string]*polled{}, verified: map[string]mirror.Verify{}}
 	paths := host.Config().Paths
 	r := subprocess.Resident{
-		Name: "mirror", Purpose: "serves mirrored disks", Group: paths.Cgroup, Log: host.Log,
+		Name: "mirror", Purpose: "serves mirrored disks", Group: paths.Cgroup, Log: host.Log, NeedsScope: true,
 		Args: append([]string{server.Command, paths.Run, host.Software}, host.HelperFlags...),
 	}
 	if opt.Bus != nil {
@@ -59,7 +60,7 @@ func New(host subsystem.Host, opt Options) *Storage {
 	}
 	st.client = server.NewClient(server.ClientOptions{
 		Resident: r, Path: filepath.Join(paths.Run, server.Socket), Software: host.Software, Log: host.Log,
-		Trouble: st.processDown.Store, Changed: opt.Quorum.Wake,
+		Tolerance: host.Config().Tolerance, Trouble: st.processDown.Store, Changed: opt.Quorum.Wake,
 	})
 	return st
 }
@@ -93,9 +94,11 @@ func desired(c *config.Config) server.Desired {
 	for i := range c.Services {
 		s := &c.Services[i]
 		if m := s.Agent.Mirror; m.Device != "" {
+			settings := mirror.Settings{Timeout: m.Timeout, VerifyEvery: m.VerifyEvery, Tolerance: c.Tolerance}
+			settings.Timeout = settings.ReplicaTimeout() // the process of an older version ignores the tolerance
 			d.Mirrors = append(d.Mirrors, server.DesiredMirror{
 				Service: c.ServiceID(s.Name), Name: s.Name, Device: m.Device, State: c.Paths.State, Use: server.Use{Mount: m.Mount, Socket: m.Socket}, Peers: peers,
-				Settings: mirror.Settings{Timeout: m.Timeout, VerifyEvery: m.VerifyEvery},
+				Settings: settings,
 			})
 		}
 	}
@@ -105,7 +108,27 @@ func desired(c *config.Config) server.Desired {
 // Tick implements subsystem.Subsystem.
 func (st *Storage) Tick(time.Duration) {
 	st.checkMirrors()
+	if s := st.host.Snapshot(); s != nil {
+		for _, name := range mirroredBy(st.host.Config().Services) {
+			st.client.SetIneligible(st.id(name), ineligible(s, name))
+		}
+	}
 	st.client.SetCRLs(st.identity.UnsavedCRLs()) // those that could not be written, as on a full disk
+}
+
+// ineligible returns the nodes that do not offer a service. A drained node, or one in maintenance, still takes over as
+// a last resort.
+func ineligible(s *api.Snapshot, name string) (nodes []string) {
+	svc, err := s.FindService(name)
+	if err != nil {
+		return nil
+	}
+	for i := range svc.Instances {
+		if at := &svc.Instances[i]; !at.Offered() {
+			nodes = append(nodes, at.Node)
+		}
+	}
+	return nodes
 }
 
 // Close leaves the mirror process running: it exits by itself when no disk is in use.

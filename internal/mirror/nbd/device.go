@@ -150,23 +150,23 @@ func (d *Device) run(conn net.Conn) {
 
 // reconnect gives the kernel a socket to replace the lost one. It retries, as the kernel may not have noticed the loss.
 func (d *Device) reconnect() (net.Conn, error) {
-	const notice = 10 * time.Second
-	for begin := time.Now(); ; time.Sleep(10 * time.Millisecond) {
+	const attempts = 1000 // about 10 s, however long the host is paused
+	for left := attempts; ; time.Sleep(10 * time.Millisecond) {
 		ours, theirs, err := socketpair()
 		if err != nil {
 			return nil, err
 		}
 		d.timeout.applied = d.timeout.wanted(time.Now())
-		err = reconfigure(d.Index, d.name, seconds(d.timeout.applied), sockets(theirs.Fd()))
+		err = reconfigure(d.Index, d.name, append(d.timeout.attributes(), sockets(theirs.Fd()))...)
 		theirs.Close()
 		if err == nil && connected(ours) {
 			return ours, nil
 		}
 		ours.Close()
-		switch {
+		switch left--; {
 		case err != nil:
 			return nil, fmt.Errorf("serve /dev/nbd%d again: %w", d.Index, err)
-		case time.Since(begin) > notice:
+		case left == 0:
 			return nil, fmt.Errorf("another process serves /dev/nbd%d", d.Index)
 		}
 	}

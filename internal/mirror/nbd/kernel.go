@@ -43,6 +43,9 @@ const (
 	// deadConnTimeout is the number of seconds for which a device without a server holds requests before failing them:
 	// long enough for any restart.
 	deadConnTimeout = 600
+	// stalledConnTimeout replaces it while the disk is stalled: the kernel drops the connection then, and gets a new one
+	// only when the stall has ended. It is 20 days, which still fits into the jiffies of a 32-bit kernel.
+	stalledConnTimeout = 20 * 24 * 3600
 )
 
 // Load ensures that the kernel's nbd module is loaded and recent enough.

@@ -76,6 +76,7 @@ type timeout struct {
 	raised  time.Duration
 	until   time.Time     // when raised ends
 	applied time.Duration // the kernel's current value; 0: unknown
+	stalled bool          // the kernel has stalledConnTimeout
 }
 
 func (t *timeout) wanted(now time.Time) time.Duration {
@@ -90,22 +91,33 @@ func (t *timeout) expired(now time.Time) {
 	t.raised, t.until = min(2*t.wanted(now), maxTimeout), now.Add(backoffTime)
 }
 
+// attributes returns the applied values for the kernel.
+func (t *timeout) attributes() []*nl.RtAttr {
+	dead := uint64(deadConnTimeout)
+	if t.stalled {
+		dead = stalledConnTimeout
+	}
+	return []*nl.RtAttr{seconds(t.applied), number64(attributeDeadConnTimeout, dead)}
+}
+
 func seconds(timeout time.Duration) *nl.RtAttr {
 	return number64(attributeTimeout, uint64((timeout+time.Second-1)/time.Second))
 }
 
-// SetTimeout sets how long a reply may take before the kernel resends the request. Call it every few seconds: it also
+// SetTimeout sets how long a reply may take before the kernel resends the request. Call it every second: it also
 // lowers a timeout that was raised, and is free if nothing changes. An error is returned once.
-func (d *Device) SetTimeout(least time.Duration) error {
+//
+// With stalled, the requests that time out from now on wait for the disk without a limit.
+func (d *Device) SetTimeout(least time.Duration, stalled bool) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.timeout.least = least
 	wanted := d.timeout.wanted(time.Now())
-	if wanted == d.timeout.applied || d.detached {
+	if wanted == d.timeout.applied && stalled == d.timeout.stalled || d.detached {
 		return nil
 	}
-	d.timeout.applied = wanted
-	if err := reconfigure(d.Index, d.name, seconds(wanted)); err != nil {
+	d.timeout.applied, d.timeout.stalled = wanted, stalled
+	if err := reconfigure(d.Index, d.name, d.timeout.attributes()...); err != nil {
 		return fmt.Errorf("set the timeout of /dev/nbd%d: %w", d.Index, err)
 	}
 	return nil

@@ -32,12 +32,13 @@ type Client struct {
 
 // ClientOptions configures a Client.
 type ClientOptions struct {
-	Resident subprocess.Resident // the process; its Args are set
-	Path     string              // of its socket
-	Software string              // a process of another version or build is replaced
-	Log      *slog.Logger
-	Trouble  func(lasting bool) // as in subprocess.Supervise
-	Changed  func()             // called for each status; must not block
+	Resident  subprocess.Resident // the process; its Args are set
+	Path      string              // of its socket
+	Software  string              // a process of another version or build is replaced
+	Tolerance time.Duration       // see package tolerance
+	Log       *slog.Logger
+	Trouble   func(lasting bool) // as in subprocess.Supervise
+	Changed   func()             // called for each status; must not block
 }
 
 // NewClient returns a Client that does nothing before Run.
@@ -53,6 +54,7 @@ func (c *Client) Set(o Desired) {
 		for i := range o.Mirrors {
 			w := &o.Mirrors[i]
 			if was := now.of(w.Service); was != nil {
+				w.Settings.Ineligible = was.Settings.Ineligible
 				was.Name, was.Device, was.Use, was.Peers, was.Settings = w.Name, w.Device, w.Use, w.Peers, w.Settings
 				*w = *was
 			}
@@ -60,6 +62,18 @@ func (c *Client) Set(o Desired) {
 		o.Lists = now.Lists
 		*now = o
 	})
+}
+
+// Tolerance returns that of the options.
+func (c *Client) Tolerance() time.Duration { return c.o.Tolerance }
+
+// SetIneligible passes on mirror.Settings.Ineligible.
+func (c *Client) SetIneligible(service string, nodes []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if w := c.desired.of(service); w != nil && !slices.Equal(w.Settings.Ineligible, nodes) {
+		c.editLocked(func(o *Desired) { o.of(service).Settings.Ineligible = nodes })
+	}
 }
 
 // SetCRLs passes on the CRLs that the process cannot find in the file; nil: there are none.

@@ -2,7 +2,6 @@ package server
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -153,7 +152,7 @@ func (d *device) tune(s mirror.Settings) {
 	if d.resize.blocksKernel() {
 		return
 	}
-	if err := d.kernel.SetTimeout(cmp.Or(s.Timeout, mirror.DefaultTimeout) + voters); err != nil {
+	if err := d.kernel.SetTimeout(s.ReplicaTimeout()+voters, d.volume.waiting()); err != nil {
 		d.log.Warn("the kernel keeps its previous timeout for requests", "err", err)
 	}
 }

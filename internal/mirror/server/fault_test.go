@@ -214,6 +214,30 @@ func TestHungDevice(t *testing.T) {
 	c.eventually("the device has recovered", func() bool { return n.copy.stalled.Load() == 0 })
 }
 
+// TestStallOfAllDevices: a write outlasts all timeouts, and no replica is outdated.
+func TestStallOfAllDevices(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	f := c.nodes["n1"].hold(1)
+	defer f.Close()
+	written := make(chan error, 1)
+	func() {
+		for _, n := range c.nodes {
+			n.copy.mu.Lock()
+			defer n.copy.mu.Unlock()
+		}
+		go func() { written <- f.WriteAt(blockOf('A'), 0, true) }()
+		c.eventually("the stall is reported", func() bool {
+			_, copies := f.state()
+			return copies[0].Stalled || f.isOver()
+		})
+		if c.good() != 3 {
+			t.Errorf("%d replicas are good", c.good())
+		}
+	}()
+	c.check(<-written)
+}
+
 // TestStandbyErrorIsNamed: the primary shows the I/O error, and not only that the connection has ended.
 func TestStandbyErrorIsNamed(t *testing.T) {
 	c := newCluster(t)

@@ -100,7 +100,9 @@ func (l *link) run(ctx context.Context) {
 		l.mu.Lock()
 		l.lastErr = err
 		l.mu.Unlock()
-		if pause = min(2*pause, maxRetryDelay); !errors.Is(err, errDisconnected) || time.Since(began) > maxRetryDelay {
+		pause = min(2*pause, maxRetryDelay)
+		// An up-to-date replica would be evicted during a backoff.
+		if !errors.Is(err, errDisconnected) || time.Since(began) > maxRetryDelay || l.volume.isGood(l.node) {
 			pause = retryDelay
 		}
 		var newer *mirror.SupersededError

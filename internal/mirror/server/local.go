@@ -2,7 +2,6 @@ package server
 
 import (
 	"errors"
-	"fmt"
 	"net"
 	"time"
 
@@ -11,8 +10,8 @@ import (
 )
 
 // The primary's I/O to its local replica. A device can hang forever, and system calls to it cannot be interrupted. So
-// each runs in a goroutine with its own buffer, which the Volume can abandon: applications get errors, the disk is
-// released, and another node takes over.
+// each runs in a goroutine with its own buffer, which the Volume can abandon when another node takes over or the lease
+// ends: applications get errors, and the disk is released.
 
 // closeTime is how long Close waits for the device.
 const closeTime = time.Second
@@ -48,12 +47,14 @@ func (f *Volume) readOnce(p []byte, off int64) error {
 		result <- err
 	})
 	f.mu.Unlock()
-	slow := time.NewTicker(hangTime)
+	slow := time.NewTimer(mirror.SlowRead)
 	defer slow.Stop()
+	returned := func() {}
 	for {
 		select {
 		case err := <-result:
 			defer buffers.put(data)
+			returned()
 			if err = f.noteRead(off, int64(len(p)), salvages, err); err == nil {
 				copy(p, data)
 			}
@@ -61,11 +62,16 @@ func (f *Volume) readOnce(p []byte, off int64) error {
 		case <-f.failed:
 			return errEnded
 		case <-slow.C:
-			err := fmt.Errorf("a read from %s has not returned for %v", f.local.disk.Path(), hangTime)
-			f.log.Error("the device hangs", "err", err)
-			f.with(func(h *mirror.Primary, now time.Duration) { h.ReadFailed(now, err) })
+			returned = f.readWaits()
 		}
 	}
+}
+
+// readWaits starts the timeout of a slow read.
+func (f *Volume) readWaits() (returned func()) {
+	var end func()
+	f.with(func(h *mirror.Primary, now time.Duration) { end = h.ReadWaits(now) })
+	return func() { f.with(func(*mirror.Primary, time.Duration) { end() }) }
 }
 
 // noteRead records a completed read, and returns its result for the application.

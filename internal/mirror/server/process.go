@@ -51,6 +51,10 @@ func Run(dir, software string, log *slog.Logger) error {
 	signal.Ignore(syscall.SIGHUP, syscall.SIGINT, syscall.SIGPIPE) // they are meant for srrd
 	end := make(chan os.Signal, 1)                                 // the host shuts down: srrd stops the users of the disks
 	signal.Notify(end, syscall.SIGTERM)
+	if err := subprocess.AwaitRun(); err != nil {
+		log.Debug("the mirror process is not needed", "err", err)
+		return nil
+	}
 	harden(log)
 	go fitCores()
 	p := &process{software: subprocess.Build(software), log: log, clients: map[*channel]bool{}, units: map[string]*unit{}, statusChanged: make(chan struct{}, 1), disconnectedAt: time.Now()}

@@ -21,7 +21,7 @@ type fetch struct {
 	Donor       bool // the primary has outdated the replica, and may not have connected to it yet
 }
 
-// fetchTime is the timeout of a fetch from one replica.
+// fetchTime is the timeout of a fetch from one replica, besides the tolerance.
 const fetchTime = 2 * time.Second
 
 // repair rewrites a range of the local replica from another one. No other op writes to the range meanwhile.
@@ -108,7 +108,7 @@ func (f *Volume) fetch(node string, p []byte, off int64, donor bool) error {
 	if c == nil {
 		return errors.New("its replica was removed")
 	}
-	ctx, cancel := context.WithTimeout(f.ctx, fetchTime)
+	ctx, cancel := context.WithTimeout(f.ctx, fetchTime+f.settings().Tolerance)
 	defer cancel()
 	conn, err := transport.Dial(ctx, f.address(node), transport.NodeTLS(f.identity, node), Protocol)
 	if err != nil {

@@ -63,19 +63,38 @@ func (c *Client) outdated(why error) {
 
 // handOver is srrd's part of what handover.go describes.
 func (c *Client) handOver(ctx, connected context.Context) error {
-	// A process with a thread that hangs keeps all its devices, so its successor could serve none.
-	if service := c.awaitAll(connected, settleTime, func(_ *DesiredMirror, s *State) bool { return !s.Hangs }); service != "" {
-		return notYet{fmt.Errorf("the device of %s hangs", service)}
+	if err := c.awaitSettled(connected); err != nil {
+		return err
 	}
-	if service := c.awaitAll(connected, settleTime, settled); service != "" {
-		return notYet{fmt.Errorf("%s is starting or stopping, or its lease is not confirmed", service)}
+	successor, err := c.o.Resident.Launch(ctx) // before any write is paused: systemd may take long
+	if err != nil {
+		return err
+	}
+	defer successor.Close()
+	if successor.Unenclosed != nil {
+		return fmt.Errorf("its successor could not open devices: %w; it is tried again every minute", successor.Unenclosed)
+	}
+	if err := c.awaitSettled(connected); err != nil {
+		return err
 	}
 	c.suspendAll(true)
 	defer c.suspendAll(false)
-	if service := c.awaitAll(connected, suspendTime, func(_ *DesiredMirror, s *State) bool { return s.Suspended }); service != "" {
+	if service := c.awaitAll(connected, suspendTime+c.o.Tolerance, func(_ *DesiredMirror, s *State) bool { return s.Suspended }); service != "" {
 		return fmt.Errorf("the requests to %s do not complete; it is tried again every minute", service)
 	}
-	return c.o.Resident.Start(ctx)
+	return successor.Run(ctx)
+}
+
+// awaitSettled waits until all disks can be handed over.
+func (c *Client) awaitSettled(ctx context.Context) error {
+	// A process with a thread that hangs keeps all its devices, so its successor could serve none.
+	if service := c.awaitAll(ctx, settleTime, func(_ *DesiredMirror, s *State) bool { return !s.Hangs }); service != "" {
+		return notYet{fmt.Errorf("the device of %s hangs", service)}
+	}
+	if service := c.awaitAll(ctx, settleTime, settled); service != "" {
+		return notYet{fmt.Errorf("%s is starting or stopping, or its lease is not confirmed", service)}
+	}
+	return nil
 }
 
 // settled reports whether a disk is unused, or can end cleanly at once.

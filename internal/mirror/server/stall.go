@@ -8,16 +8,23 @@ import (
 	"srr/internal/mirror"
 )
 
-// hangTime is how long a call to a device may take before the device counts as hung.
+// hangTime is how long a call to a device may take before the device counts as hung, besides the tolerance.
 const hangTime = 10 * time.Second
 
 // stalls counts the calls that hang on a device. A node with such a device cannot become primary, and its mirror
 // process cannot be replaced.
-type stalls struct{ atomic.Int32 }
+type stalls struct {
+	atomic.Int32
+	tolerance atomic.Int64
+}
+
+func (s *stalls) tolerate(d time.Duration) { s.tolerance.Store(int64(d)) }
+
+func (s *stalls) limit() time.Duration { return hangTime + time.Duration(s.tolerance.Load()) }
 
 // watch counts a call from when it has taken too long until it has returned.
 func (s *stalls) watch() (returned func()) {
-	late := time.AfterFunc(hangTime, func() { s.Add(1) })
+	late := time.AfterFunc(s.limit(), func() { s.Add(1) })
 	return func() {
 		if !late.Stop() {
 			s.Add(-1)
@@ -48,10 +55,17 @@ func (c *Replica) openLocal(h mirror.Hello) (w mirror.Welcome, zeros mirror.Dirt
 		}
 		opened <- r
 	}()
-	select {
-	case r := <-opened:
-		return r.Welcome, r.zeros, r.err
-	case <-time.After(hangTime):
-		return w, nil, errHangs(c.disk.Path())
+	for range seconds(c.stalled.limit()) {
+		select {
+		case r := <-opened:
+			return r.Welcome, r.zeros, r.err
+		case <-time.After(time.Second):
+		}
 	}
+	return w, nil, errHangs(c.disk.Path())
+}
+
+// seconds rounds up. A timeout that is counted in ticks of a second loses only one of them to a pause of the host.
+func seconds(d time.Duration) int {
+	return int((d + time.Second - 1) / time.Second)
 }

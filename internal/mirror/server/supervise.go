@@ -37,10 +37,10 @@ func (c *Client) Run(ctx context.Context) {
 func (c *Client) runOnce(ctx context.Context) error {
 	for {
 		ch, err := dial(c.o.Path)
-		if err != nil {
-			if err = c.o.Resident.Start(ctx); err == nil {
-				ch, err = dial(c.o.Path)
-			}
+		if err == nil {
+			c.o.Resident.Adopt(ctx, ch.conn)
+		} else if err = c.o.Resident.Start(ctx); err == nil {
+			ch, err = dial(c.o.Path)
 		}
 		if err != nil {
 			return err
@@ -104,20 +104,20 @@ func (c *Client) sendDesired(ctx context.Context, ch *channel) error {
 }
 
 // The process sends a status at least every second. Its silence is counted in ticks that srrd has seen, not in elapsed
-// time, so that a pause of the whole host counts as one tick.
+// time, so that a pause of the whole host counts as one tick. Both limits grow by the tolerance.
 const (
 	hungTicks    = 8  // while it is stopped or blocked
 	starvedTicks = 60 // while it runs or waits for a CPU
 )
 
 // silence counts ticks without a status.
-type silence struct{ all, blocked int }
+type silence struct{ all, blocked, tolerated int }
 
 func (s *silence) tick(runnable bool) (hung bool) {
 	if s.all++; !runnable {
 		s.blocked++
 	}
-	return s.blocked >= hungTicks || s.all >= starvedTicks
+	return s.blocked >= hungTicks+s.tolerated || s.all >= starvedTicks+s.tolerated
 }
 
 // killIfHung kills a process that sends no status, which ends the connection.
@@ -126,12 +126,12 @@ func (c *Client) killIfHung(ctx context.Context, ch *channel, received <-chan st
 	if err != nil {
 		return // dial has checked it, so the connection is closed
 	}
-	for quiet := (silence{}); ; {
+	for quiet := (silence{tolerated: seconds(c.o.Tolerance)}); ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-received:
-			quiet = silence{}
+			quiet.all, quiet.blocked = 0, 0
 		case <-time.After(time.Second):
 			if !quiet.tick(runnable(peer.Pid)) {
 				continue

@@ -72,6 +72,10 @@ func (u *unit) apply(node string, id Identity, w *DesiredMirror) {
 	u.mu.Lock()
 	u.node, u.identity, u.desired, u.record = node, id, *w, cmp.Or(w.Data, u.record)
 	u.suspended = u.suspended && w.Suspend
+	u.stalled.tolerate(w.Settings.Tolerance)
+	if u.replica != nil {
+		u.replica.stalled.tolerate(w.Settings.Tolerance)
+	}
 	volume := u.volume
 	u.mu.Unlock()
 	if volume != nil {
@@ -192,7 +196,7 @@ func (u *unit) step() {
 			u.stuck = time.Time{}
 		case u.stuck.IsZero():
 			u.stuck = time.Now()
-		case time.Since(u.stuck) >= openTime:
+		case time.Since(u.stuck) >= openTime+w.Settings.Tolerance:
 			u.finish(w.Attempt, err)
 		}
 		if u.setProblem(err); err != nil {

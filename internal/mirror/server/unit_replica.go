@@ -97,6 +97,7 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 		u.log.Warn("the thin pool of the replica does not zero new chunks, so zeros can turn into old data after a resync; run lvchange --zero y on the pool", "device", w.Device)
 	}
 	c := NewReplica(d, bootID(), u.superseded)
+	c.stalled.tolerate(w.Settings.Tolerance)
 	if u.gone { // The device may have lost power, and with it unflushed writes.
 		c.loseCache()
 		u.gone = false

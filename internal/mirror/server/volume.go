@@ -385,6 +385,25 @@ func (f *Volume) configure(s mirror.Settings) {
 	f.with(func(h *mirror.Primary, _ time.Duration) { h.Configure(s) })
 }
 
+func (f *Volume) settings() mirror.Settings {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.primary.Settings()
+}
+
+// waiting is as in mirror.Primary.
+func (f *Volume) waiting() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.primary.Waiting()
+}
+
+// isGood reports whether the voters have the replica of a node as up to date.
+func (f *Volume) isGood(node string) bool {
+	r := f.record()
+	return r.Of(node) != nil && r.Of(node).Good
+}
+
 func (f *Volume) verifyState() mirror.VerifyState {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -409,13 +428,13 @@ func (f *Volume) state() (proposed string, copies []mirror.ReplicaState) {
 	return proposed, copies
 }
 
-// leaveTime limits a clean stop: a replica may stop responding just then.
+// leaveTime limits a clean stop, besides the tolerance: a replica may stop responding just then.
 const leaveTime = 5 * time.Second
 
 // leave stops the primary cleanly, once no application uses the disk. If that fails, the next primary has to resync the
 // other replicas.
 func (f *Volume) leave() {
 	f.with(func(h *mirror.Primary, now time.Duration) { h.Leave(now) })
-	defer time.AfterFunc(leaveTime, f.end).Stop()
+	defer time.AfterFunc(leaveTime+f.settings().Tolerance, f.end).Stop()
 	_ = f.await((*mirror.Primary).Left)
 }

@@ -43,6 +43,7 @@ func (w *world) planMirror() {
 		w.at(off+45*time.Second, h.powerOn)
 	}
 	w.planDeviceFaults()
+	w.planLongStalls()
 	w.planUpkeep()
 	w.at(w.mended, w.heal)
 	if w.random.IntN(4) == 0 {
@@ -112,18 +113,8 @@ func (w *world) breakDisk() {
 			}
 		}
 		w.at(w.now+w.between(0, time.Second), back)
-	case w.now >= h.asleep:
-		d := w.between(0, 3*length)
-		w.logf("%s: the machine stands still for %v", h.name, d)
-		h.asleep, h.frozen = w.now+d, w.now+d
-		if w.random.IntN(2) == 0 { // its clock does, too
-			boot := h.boots
-			w.at(w.now+d, func() {
-				if h.boots == boot {
-					h.boot += d
-				}
-			})
-		}
+	default:
+		h.pause(w.between(0, 3*length))
 	}
 }
 

@@ -35,8 +35,9 @@ type storage struct {
 	marked  mirror.DirtyBitmap
 	cache   [blocks]block
 	writes  int
-	flights int      // I/O operations in flight
-	idle    []func() // callbacks for when none is left
+	stalled time.Duration // the disk completes nothing until then
+	flights int           // I/O operations in flight
+	idle    []func()      // callbacks for when none is left
 }
 
 // block is the content of a block: the number of a write, and how many writes reached this disk before it.
@@ -117,8 +118,13 @@ func (s *storage) work(do func()) {
 		d = w.between(0, 4*time.Second) // it hangs for a while
 	}
 	s.flights++
-	w.at(w.now+d, func() {
+	var complete func()
+	complete = func() {
 		if !s.host.on || s.host.boots != boot {
+			return
+		}
+		if w.now < s.stalled {
+			w.at(s.stalled+w.between(0, 2*time.Millisecond), complete)
 			return
 		}
 		do()
@@ -129,7 +135,8 @@ func (s *storage) work(do func()) {
 				f()
 			}
 		}
-	})
+	}
+	w.at(w.now+d, complete)
 }
 
 // whenIdle calls f when no I/O is in flight.

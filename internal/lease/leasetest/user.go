@@ -1,6 +1,7 @@
 package leasetest
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -30,6 +31,8 @@ type user struct {
 	wakes   time.Duration
 	lines   map[string]*line
 	number  uint64
+	heard   map[string]time.Duration // when each replica last responded
+	yielded bool                     // the primary has proposed to outdate its own replica
 
 	program program
 }
@@ -48,7 +51,7 @@ func (s *storage) srrdStarts() {
 
 func (u *user) want(w lease.ClaimSpec) {
 	h := u.storage.host
-	w.Services, w.Length, w.Fast = []string{"disk"}, length, h.world.fast
+	w.Services, w.Length, w.Fast = []string{"disk"}, cmp.Or(h.world.stalls.lease, length), h.world.fast
 	u.claim = h.proposer.Claim(h.clock(), w)
 }
 
@@ -133,13 +136,14 @@ func (u *user) start(now time.Duration) {
 		if err == nil {
 			u.primary, err = mirror.NewPrimary(s.host.clock(), mirror.Options{
 				Node: s.host.name, Record: r, Geometry: s.head.Geometry, Bitmap: own.Bitmap, Zeros: s.holes(), Generation: own.Generation,
-				Budget: &s.budget, Until: u.claimEnd(), Wall: w.wall(),
+				Settings: mirror.Settings{Tolerance: w.stalls.tolerance}, Budget: &s.budget, Until: u.claimEnd(), Wall: w.wall(),
 			})
 		}
 		if u.refused = err != nil; u.refused {
 			w.logf("%s: %v", s.host.name, err)
 			return
 		}
+		u.heard, u.yielded = map[string]time.Duration{}, false
 		u.lines = map[string]*line{s.host.name: {from: s, to: s, hello: u.hello, life: s.life}}
 		u.act()
 	})
@@ -164,6 +168,7 @@ func (u *user) act() {
 	if h == nil {
 		return
 	}
+	u.checkTimeouts()
 	if h.Ready() && !u.program.ready {
 		u.serve()
 	}
@@ -222,6 +227,7 @@ func (u *user) send(l *line, op mirror.Op) {
 				if u.lines[node] == l {
 					u.step(h, func(now time.Duration) {
 						written(now)
+						u.heard[node] = now
 						h.Done(now, node, op.Number, err, sums...)
 					})
 				}

@@ -66,6 +66,7 @@ type world struct {
 	size                  int      // in blocks, with which it is created
 	badSectors, corrupted bool     // its replicas may differ
 	reached               reached
+	stalls                stalls        // of the mirrored disk
 	fencing               *fencingWorld // nil: no fence devices
 	found                 *Violation
 	mended                time.Duration // when the faults end

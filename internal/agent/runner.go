@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/service"
 )
 
@@ -185,7 +186,7 @@ func (r *Runner) call(ctx context.Context, req Request) service.Result {
 
 // killAll forcibly ends the remains of a service.
 func killAll(ctx context.Context, a Agent, limit time.Duration) service.Result {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := clock.WithTimeout(ctx, limit)
 	defer cancel()
 	if a.Kill(ctx) {
 		return service.Result{Verified: true}

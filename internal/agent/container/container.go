@@ -19,6 +19,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
+	"srr/internal/base/clock"
 	"srr/internal/service"
 )
 
@@ -90,7 +91,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	if req.Primitive == service.Stop {
 		return a.stop(ctx, req)
 	}
-	ctx, cancel := context.WithTimeout(ctx, req.Timeout)
+	ctx, cancel := clock.WithTimeout(ctx, req.Timeout)
 	defer cancel()
 	switch req.Primitive {
 	case service.Start:

@@ -36,7 +36,7 @@ func (a *Agent) stop(ctx context.Context, req agent.Request) service.Result {
 
 // removeUntil retries the removal until the deadline: the engine may be restarting.
 func (a *Agent) removeUntil(ctx context.Context, deadline time.Time) error {
-	ctx, cancel := context.WithDeadline(ctx, deadline.Add(removeTime))
+	ctx, cancel := clock.WithTimeout(ctx, time.Until(deadline)+removeTime)
 	defer cancel()
 	for {
 		err := a.remove(ctx, service.Stop, deadline)
@@ -92,7 +92,7 @@ func (a *Agent) keepOutput(ctx context.Context, f lookup, p service.Primitive) {
 	if f.own == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, logTime)
+	ctx, cancel := clock.WithTimeout(ctx, logTime)
 	defer cancel()
 	var out tail
 	if f.runTo(ctx, &out, &out, "logs", "--tail=200", f.own.ID) == nil {

@@ -70,7 +70,7 @@ func (a *Agent) check(ctx context.Context, limit time.Duration) service.Result {
 // checkHealth runs the health check while the engine has no result yet. Docker usually has its first after 30 s, too
 // late for a failover; Podman without systemd never has one.
 func (a *Agent) checkHealth(ctx context.Context, f lookup, limit time.Duration) service.Result {
-	queryCtx, cancel := context.WithTimeout(ctx, limit)
+	queryCtx, cancel := clock.WithTimeout(ctx, limit)
 	defer cancel()
 	var out tail
 	err := f.runTo(queryCtx, &out, &out, append([]string{"exec", f.own.ID}, f.own.healthCommand()...)...)

@@ -12,6 +12,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
+	"srr/internal/base/clock"
 	"srr/internal/base/safepath"
 	"srr/internal/service"
 )
@@ -87,7 +88,8 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	case service.Restart:
 		// A process that does not end by itself must leave time to start the next one.
 		if res = a.stop(ctx, deadline.Add(-req.Timeout/2)); res.Outcome == service.OK {
-			res = a.start(ctx, req, deadline)
+			left := max(time.Until(deadline), req.Timeout/2) // a stall may have outlasted the deadline
+			res = a.start(ctx, req, time.Now().Add(left))
 		}
 	case service.Reload:
 		res = a.reload()
@@ -171,7 +173,7 @@ func (a *Agent) start(ctx context.Context, req agent.Request, deadline time.Time
 		return process.CannotRun(err)
 	}
 	a.set(m)
-	wait, cancel := context.WithDeadline(ctx, deadline)
+	wait, cancel := clock.WithTimeout(ctx, time.Until(deadline))
 	defer cancel()
 	var addresses []netip.Addr
 	if req.Primitive == service.Start { // during a restart they stay announced, so finishing early helps no client
@@ -254,7 +256,7 @@ func (a *Agent) stop(ctx context.Context, deadline time.Time) service.Result {
 // endWithin stops the process, kills it after the deadline, and reports whether it exited by itself. It gives up when
 // ctx ends.
 func (a *Agent) endWithin(ctx context.Context, m *process.Main, deadline time.Time) bool {
-	soft, cancel := context.WithDeadline(ctx, deadline)
+	soft, cancel := clock.WithTimeout(ctx, time.Until(deadline))
 	defer cancel()
 	_ = m.Signal(a.opts.Stop)
 	_ = m.Signal(syscall.SIGCONT)
@@ -265,7 +267,7 @@ func (a *Agent) endWithin(ctx context.Context, m *process.Main, deadline time.Ti
 		return false
 	}
 	_ = m.Signal(syscall.SIGKILL)
-	last, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	last, cancel := clock.WithTimeout(context.Background(), a.KillGrace())
 	defer cancel()
 	_ = m.Wait(last)
 	return false

@@ -11,6 +11,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/base/cgroup"
+	"srr/internal/base/clock"
 	"srr/internal/service"
 )
 
@@ -65,7 +66,7 @@ func (s *Service) Settle(ctx context.Context, req agent.Request, res service.Res
 		return s.verify(ctx, req, res, deadline)
 	case req.Primitive == service.Deactivate:
 		if base := s.group("base"); base != nil {
-			end(ctx, base, deadline)
+			s.end(ctx, base, deadline)
 		}
 	}
 	return res
@@ -98,7 +99,7 @@ func (s *Service) verify(ctx context.Context, req agent.Request, res service.Res
 		return res // cancelled: the stop is no longer wanted
 	}
 	left := len(g.Processes())
-	empty := end(ctx, g, deadline)
+	empty := s.end(ctx, g, deadline)
 	resource := len(req.Env.Addresses) == 0
 	res.Verified = empty && (ok || !resource)
 	switch {
@@ -110,9 +111,9 @@ func (s *Service) verify(ctx context.Context, req agent.Request, res service.Res
 	return res
 }
 
-func end(ctx context.Context, g *cgroup.Group, deadline time.Time) bool {
+func (s *Service) end(ctx context.Context, g *cgroup.Group, deadline time.Time) bool {
 	grace := max(termGrace, time.Until(deadline))
-	ctx, cancel := context.WithTimeout(ctx, grace+killGrace)
+	ctx, cancel := clock.WithTimeout(ctx, grace+s.KillGrace())
 	defer cancel()
 	if !g.Terminate(ctx, grace) {
 		return false
@@ -179,7 +180,7 @@ func (s *Service) sweep(c *call, p service.Primitive) {
 		if keepsLeftovers(p) && !c.killed {
 			s.group("base").Adopt(c.group, cgroup.All)
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), killGrace)
+		ctx, cancel := clock.WithTimeout(context.Background(), killGrace)
 		defer cancel()
 		c.group.Kill(ctx)
 	}
@@ -236,12 +237,12 @@ func (c *call) start() error {
 
 // wait blocks until the process has ended; if it was killed, ended is false.
 func (c *call) wait(ctx context.Context, timeout time.Duration, noGrace bool) (res service.Result, ended bool) {
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
+	limit, cancel := clock.WithTimeout(context.Background(), timeout)
+	defer cancel()
 	select {
 	case <-c.ended:
 		return res, true
-	case <-timer.C:
+	case <-limit.Done():
 		c.kill()
 		return service.Result{Outcome: service.TimedOut, Text: OneLine(fmt.Sprintf("no answer within %v; %s", timeout, c.files.lastLine(nil)))}, false
 	case <-ctx.Done():

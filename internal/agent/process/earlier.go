@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/internal/base/cgroup"
+	"srr/internal/base/clock"
 	"srr/internal/service"
 )
 
@@ -49,7 +50,7 @@ func informational(primitive string) bool {
 }
 
 func (s *Service) endEarlier(ctx context.Context, grace time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, grace+killGrace)
+	ctx, cancel := clock.WithTimeout(ctx, grace+s.KillGrace())
 	defer cancel()
 	notes, err := filepath.Glob(filepath.Join(s.dir, "*"+recordSuffix))
 	for _, n := range notes {
@@ -76,7 +77,7 @@ func (s *Service) endEarlier(ctx context.Context, grace time.Duration) error {
 // endChecks kills the check and status calls of a dead srrd, whose results are no longer needed. There are none of our
 // own yet.
 func (s *Service) endChecks() {
-	ctx, cancel := context.WithTimeout(context.Background(), killGrace)
+	ctx, cancel := clock.WithTimeout(context.Background(), killGrace)
 	defer cancel()
 	calls, _ := s.callGroups()
 	for _, c := range calls {
@@ -169,7 +170,7 @@ func session(pid int) int {
 // endSession ends the leader of a session and its process group, which is all
 // that is known without cgroups.
 func endSession(ctx context.Context, pid int, start uint64, grace time.Duration) bool {
-	soft, cancel := context.WithTimeout(ctx, grace)
+	soft, cancel := clock.WithTimeout(ctx, grace)
 	defer cancel()
 	_ = syscall.Kill(-pid, syscall.SIGTERM)
 	_ = WaitExit(soft, pid, start)

@@ -25,6 +25,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/base/cgroup"
+	"srr/internal/base/clock"
 	"srr/internal/service"
 )
 
@@ -46,6 +47,8 @@ type Host struct {
 	Groups *cgroup.Root
 	// Path is the PATH of primitives; empty: DefaultPath.
 	Path string
+	// Tolerance is the longest stall that must have no consequence.
+	Tolerance time.Duration
 
 	calls atomic.Uint64 // numbers the calls: a service's checks use another Service than its agent, but the same cgroup
 
@@ -86,6 +89,10 @@ func New(host *Host, name, pidFile string) (*Service, error) {
 
 // Name is the service's name.
 func (s *Service) Name() string { return s.name }
+
+// KillGrace is how long a process may survive KILL before it counts as unkillable. One that waits for a stalled disk
+// exits only when the disk responds.
+func (s *Service) KillGrace() time.Duration { return killGrace + s.host.Tolerance }
 
 // Dir is the service's directory below Host.RunDir, for agent state that must survive a restart of the daemon.
 func (s *Service) Dir() string { return s.dir }
@@ -135,7 +142,7 @@ func (s *Service) Kill(ctx context.Context) bool {
 	if g == nil || s.endEarlier(ctx, 0) != nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, killGrace)
+	ctx, cancel := clock.WithTimeout(ctx, s.KillGrace())
 	defer cancel()
 	return g.Kill(ctx)
 }

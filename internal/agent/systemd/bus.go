@@ -8,11 +8,14 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
 	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
+
+	"srr/internal/base/clock"
 )
 
 // Sockets of systemd: its own, which only root may use and which needs no
@@ -41,6 +44,8 @@ type Dial func(changed func(unit string)) (*dbus.Conn, error)
 type Bus struct {
 	dial   Dial
 	cgroup string // where systemd's root cgroup is mounted
+
+	tolerance atomic.Int64 // a time.Duration; see LazyBus.Tolerate
 
 	dialSem chan struct{} // holds a token while no dial is in progress
 
@@ -121,6 +126,11 @@ func awaitRead(c *net.UnixConn, deadline time.Time) error {
 	return os.ErrDeadlineExceeded
 }
 
+// allow extends a timeout by the tolerance.
+func (b *Bus) allow(timeout time.Duration) time.Duration {
+	return timeout + time.Duration(b.tolerance.Load())
+}
+
 // Close ends the connection.
 func (b *Bus) Close() {
 	b.mu.Lock()
@@ -150,7 +160,8 @@ func (b *Bus) connection(ctx context.Context) (*sd.Conn, error) {
 // query sends an idempotent request. If the connection breaks before the response, it retries on a new one, for at most
 // reconnectTimeout. A response from systemd is never retried, even if it is an error.
 func (b *Bus) query(ctx context.Context, request func(*sd.Conn) error) error {
-	until := time.Now().Add(reconnectTimeout)
+	retries, cancel := clock.WithTimeout(ctx, b.allow(reconnectTimeout))
+	defer cancel()
 	for {
 		conn, err := b.connection(ctx)
 		if err == nil {
@@ -159,12 +170,7 @@ func (b *Bus) query(ctx context.Context, request func(*sd.Conn) error) error {
 			}
 			conn.Close() // a request that could not be written does not close it
 		}
-		if time.Now().After(until) {
-			return err
-		}
-		select {
-		case <-time.After(reconnectInterval):
-		case <-ctx.Done():
+		if retries.Err() != nil || !pause(retries, reconnectInterval) {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
+	"srr/internal/base/clock"
 	"srr/internal/service"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
@@ -102,7 +103,7 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 		return cannotRun(errors.New("cancelled"))
 	}
 	late := limit.Err() != nil
-	verifyCtx, cancel := context.WithTimeout(ctx, killGrace)
+	verifyCtx, cancel := clock.WithTimeout(ctx, a.bus.allow(killGrace))
 	defer cancel()
 	m, err := a.members(verifyCtx)
 	gone := err == nil && len(a.bus.running(m)) == 0
@@ -158,7 +159,7 @@ func (a *Agent) requestStop(ctx context.Context, m members) {
 // Kill ends all processes of all members by force, and stops them so that systemd
 // does not start them again.
 func (a *Agent) Kill(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, killGrace)
+	ctx, cancel := clock.WithTimeout(ctx, a.bus.allow(killGrace))
 	defer cancel()
 	for first := true; ; first = false {
 		m, err := a.members(ctx)

@@ -2,14 +2,27 @@ package systemd
 
 import (
 	"sync"
+	"time"
 
 	"srr/internal/base/cgroup"
 )
 
 // LazyBus is one connection to systemd, which is opened at its first use. The zero value is ready.
 type LazyBus struct {
-	mu  sync.Mutex
-	bus *Bus
+	mu        sync.Mutex
+	bus       *Bus
+	tolerance time.Duration
+}
+
+// Tolerate extends the timeouts of requests, kills and the creation of scopes by the longest stall that must have no
+// consequence.
+func (l *LazyBus) Tolerate(stall time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.tolerance = stall
+	if l.bus != nil {
+		l.bus.tolerance.Store(int64(stall))
+	}
 }
 
 // Connect returns the connection.
@@ -21,6 +34,7 @@ func (l *LazyBus) Connect() (*Bus, error) {
 		if err != nil {
 			return nil, err
 		}
+		bus.tolerance.Store(int64(l.tolerance))
 		l.bus = bus
 	}
 	return l.bus, nil

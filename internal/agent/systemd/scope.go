@@ -15,6 +15,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"srr/internal/base/cgroup"
+	"srr/internal/base/clock"
 )
 
 const (
@@ -73,7 +74,7 @@ func OpenScopes(bus *Bus, slice string) (*cgroup.Root, error) {
 	if !sliceName.MatchString(slice) {
 		return nil, fmt.Errorf("open scopes: %q is not a slice name", slice)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), dialTimeout)
+	ctx, cancel := clock.WithTimeout(context.Background(), dialTimeout)
 	defer cancel()
 	top, err := bus.controlGroup(ctx)
 	if err != nil {
@@ -122,7 +123,7 @@ func (s *scopes) Hold(service string) error {
 	if sc.holder.alive() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), holdTimeout)
+	ctx, cancel := clock.WithTimeout(context.Background(), s.bus.allow(holdTimeout))
 	defer cancel()
 	for wait := holdBackoff; ; wait = min(2*wait, maxHoldBackoff) {
 		h, err := s.hold(ctx, service)

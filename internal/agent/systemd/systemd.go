@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
+	"srr/internal/base/clock"
 	"srr/internal/service"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
@@ -110,7 +111,7 @@ func (a *Agent) call(ctx context.Context, req agent.Request) service.Result {
 		return cannotRun(errors.New("cancelled"))
 	}
 	if req.Primitive == service.Start || req.Primitive == service.Restart {
-		queryCtx, done := context.WithTimeout(ctx, req.Timeout)
+		queryCtx, done := clock.WithTimeout(ctx, req.Timeout)
 		defer done()
 		if _, err := a.report(queryCtx); err != nil {
 			return cannotRun(err)
@@ -150,7 +151,7 @@ const maxUnanswered = 30
 // runs, and tolerate a temporarily unresponsive systemd. A oneshot without a start timeout is bounded only by ours.
 func (a *Agent) within(ctx context.Context, req agent.Request) (context.Context, context.CancelFunc) {
 	if !req.OwnTimeout {
-		return context.WithTimeout(ctx, req.Timeout)
+		return clock.WithTimeout(ctx, req.Timeout)
 	}
 	limit, cancel := context.WithCancel(ctx)
 	go func() {
@@ -162,7 +163,7 @@ func (a *Agent) within(ctx context.Context, req agent.Request) (context.Context,
 			case <-limit.Done():
 				return
 			}
-			queryCtx, done := context.WithTimeout(limit, dialTimeout)
+			queryCtx, done := clock.WithTimeout(limit, dialTimeout)
 			m, err := a.members(queryCtx)
 			done()
 			switch {
@@ -253,7 +254,7 @@ func (a *Agent) Watch(ctx context.Context) string {
 	defer stop()
 	go a.follow(ctx)
 	for { // signals carry the real name of an alias
-		queryCtx, done := context.WithTimeout(ctx, dialTimeout)
+		queryCtx, done := clock.WithTimeout(ctx, dialTimeout)
 		s, err := a.bus.state(queryCtx, a.unit)
 		done()
 		if err == nil {
@@ -275,7 +276,7 @@ func (a *Agent) watch(ctx context.Context, unit string) string {
 	var fell, rose time.Time // when systemd began to restart the unit, and when it was up again
 	for {
 		var again <-chan time.Time
-		queryCtx, done := context.WithTimeout(ctx, dialTimeout)
+		queryCtx, done := clock.WithTimeout(ctx, dialTimeout)
 		s, err := a.bus.state(queryCtx, unit)
 		done()
 		now := time.Now()

@@ -12,6 +12,8 @@ import (
 type Result struct {
 	Health service.Health
 	Text   string // one line, at most 200 bytes
+	// TimedOut is set if the check has ended for lack of a response.
+	TimedOut bool
 }
 
 // Check probes a service once. It must return soon after ctx ends; a check that could not run at all returns

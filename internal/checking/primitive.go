@@ -47,7 +47,7 @@ func (c *Primitive) Check(ctx context.Context) Result {
 	case service.CannotRun:
 		return Unknownf("could not check: %s", res.Text)
 	case service.TimedOut:
-		return Downf("no answer in time")
+		return timedOutf("no answer in time")
 	}
 	return Downf("code %d: %s", res.Code, res.Text)
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/service"
 )
 
@@ -15,12 +16,7 @@ type Config struct {
 	Check    Check // a pointer; another pointer is another check
 	Interval time.Duration
 	Timeout  time.Duration // of one check
-	// Fall and Rise are how many results in a row make the service Down and
-	// Up; 0 is 1. An Unknown in between neither counts nor resets.
-	Fall, Rise int
-	// Leader: the check tests whether this node has been elected, so down means standby. An answer counts at once, and
-	// a timeout after Fall times.
-	Leader bool
+	service.Thresholds
 }
 
 // Report is the state of a service after one check.
@@ -31,15 +27,18 @@ type Report struct {
 	Health service.Health
 	Last   Result // of this check alone
 	Text   string // for the operator: Last.Text, with the count if it does not yet decide
-	At     time.Time
-	Took   time.Duration
+	// Slow and Tolerated are those of service.Verdict. A tolerated report is for display only.
+	Slow, Tolerated bool
+	At              time.Time
+	Took            time.Duration
 }
 
 // Scheduler runs the checks of all services, each on its own timer: a hung check delays no other, and at most one is in
 // flight per service.
 type Scheduler struct {
-	seed uint64
-	sink func(Report)
+	seed  uint64
+	sink  func(Report)
+	epoch time.Time // origin of the times that the counters get
 
 	mu     sync.Mutex
 	jobs   map[string]*job
@@ -58,14 +57,13 @@ type job struct {
 	dropped bool               // the result of the check in flight is to be ignored
 	again   bool               // run at once after the one in flight
 
-	verdict service.Health // Up or Down once enough results agreed
-	streak  int            // how many in a row contradict the verdict
+	counter service.Counter
 }
 
 // NewScheduler returns a scheduler. seed gives different daemons different phases. sink receives every report; it is
 // called from several goroutines, in order for each service, and must not call Close.
 func NewScheduler(seed uint64, sink func(Report)) *Scheduler {
-	return &Scheduler{seed: seed, sink: sink, jobs: make(map[string]*job)}
+	return &Scheduler{seed: seed, sink: sink, epoch: time.Now(), jobs: make(map[string]*job)}
 }
 
 // Set replaces the set of checked services; it is idempotent. A new service is checked at once, then at its phase in
@@ -189,26 +187,21 @@ func (s *Scheduler) run(j *job) {
 		s.mu.Unlock()
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), j.cfg.Timeout)
+	ctx, cancel := context.WithCancel(context.Background())
 	j.cancel, j.dropped, j.again = cancel, false, false
-	check := j.cfg.Check
+	check, timeout := j.cfg.Check, j.cfg.Timeout
 	s.wg.Add(1)
 	s.mu.Unlock()
 	defer s.wg.Done()
 
-	at := time.Now()
-	last := check.Check(ctx)
-	answered := ctx.Err() == nil
+	report := measure(ctx, check, timeout)
 	cancel()
 
 	s.mu.Lock()
-	if j.cfg.Leader && answered && last.Health == service.Down {
-		last.Health = service.Standby
-	}
 	dropped := j.dropped
-	report := Report{Service: j.name, Last: last, At: at, Took: time.Since(at)}
+	var retryAt time.Duration
 	if !dropped {
-		report.Health, report.Text = j.count(last)
+		retryAt = j.count(&report, report.At.Sub(s.epoch))
 	}
 	s.mu.Unlock()
 	if !dropped {
@@ -221,11 +214,45 @@ func (s *Scheduler) run(j *job) {
 	if s.jobs[j.name] != j {
 		return
 	}
-	if j.again {
-		j.timer.Reset(0)
-	} else {
-		j.timer.Reset(max(j.next(time.Now()), j.rest(report.Took)))
+	wait := max(j.next(time.Now()), j.rest(report.Took))
+	switch {
+	case j.again:
+		wait = 0
+	case retryAt != 0:
+		wait = min(wait, retryAt-time.Since(s.epoch))
 	}
+	j.timer.Reset(wait)
+}
+
+const (
+	// harmfulStall is the length of a stall that may have failed a check, however long its timeout: a command may have
+	// shorter ones of its own.
+	harmfulStall = 500 * time.Millisecond
+	// maxRepeats bounds the repetitions of a check on a host that stalls all the time.
+	maxRepeats = 3
+)
+
+// measure runs a check. A failure says nothing about the service if this process was stalled meanwhile, so the check is
+// then repeated.
+func measure(ctx context.Context, check Check, timeout time.Duration) Report {
+	for repeats := 0; ; repeats++ {
+		r, stalled := attempt(ctx, check, timeout)
+		if r.Last.Health == service.Up || stalled <= min(timeout/4, harmfulStall) || repeats == maxRepeats || ctx.Err() != nil {
+			return r
+		}
+	}
+}
+
+// attempt runs a check once, and also returns for how long this process was stalled meanwhile.
+func attempt(ctx context.Context, check Check, timeout time.Duration) (Report, time.Duration) {
+	stalls := clock.WatchStalls()
+	defer stalls.Stop()
+	at := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	last := check.Check(ctx)
+	last.TimedOut = last.Health != service.Up && (last.TimedOut || ctx.Err() != nil)
+	return Report{Last: last, At: at, Took: time.Since(at)}, stalls.Lost()
 }
 
 // rest returns the minimum pause after a check. With intervals below a second, as before the announcement, it leaves
@@ -237,29 +264,17 @@ func (j *job) rest(took time.Duration) time.Duration {
 	return min(restTimes*took, time.Second)
 }
 
-// count turns one result into a verdict.
-func (j *job) count(last Result) (service.Health, string) {
-	switch last.Health {
-	case service.Unknown:
-		return service.Unknown, last.Text
-	case j.verdict:
-		j.streak = 0
-		return j.verdict, last.Text
+// count completes a report with the verdict. It returns service.Verdict.RetryAt, on the clock of began.
+func (j *job) count(r *Report, began time.Duration) (retryAt time.Duration) {
+	v := j.counter.Count(j.cfg.Thresholds, service.Sample{Health: r.Last.Health, TimedOut: r.Last.TimedOut, Began: began, Ended: began + r.Took})
+	r.Service, r.Health, r.Last.Health, r.Slow, r.Tolerated = j.name, v.Health, v.Last, v.Slow, v.Tolerated
+	switch {
+	case v.Tolerated:
+		r.Text = "within the tolerance: " + r.Last.Text
+	case v.Progress != "":
+		r.Text = v.Progress + ": " + r.Last.Text
+	default:
+		r.Text = r.Last.Text
 	}
-	j.streak++
-	need := max(1, j.cfg.Rise)
-	switch last.Health {
-	case service.Down:
-		need = max(1, j.cfg.Fall)
-	case service.Standby:
-		need = 1
-	}
-	if j.streak >= need {
-		j.verdict, j.streak = last.Health, 0
-		if j.cfg.Leader && j.verdict == service.Down {
-			j.verdict = service.Standby
-		}
-		return j.verdict, last.Text
-	}
-	return j.verdict, fmt.Sprintf("%s %d of %d: %s", last.Health, j.streak, need, last.Text)
+	return v.RetryAt
 }

@@ -252,7 +252,7 @@ func TestLeader(t *testing.T) {
 		s := NewScheduler(1, out.take)
 		defer s.Close()
 		p := newProbe(service.Up)
-		s.Set(map[string]Config{"db": {Check: p, Interval: 24 * time.Hour, Timeout: time.Second, Fall: 2, Leader: true}})
+		s.Set(map[string]Config{"db": {Check: p, Interval: 24 * time.Hour, Timeout: time.Second, Thresholds: service.Thresholds{Fall: 2, Leader: true}}})
 		out.expect(t, "up|up")
 		again := func(h service.Health, takes time.Duration, want string) {
 			t.Helper()

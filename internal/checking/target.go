@@ -25,6 +25,13 @@ func Downf(format string, args ...any) Result {
 	return Result{Health: service.Down, Text: oneLine(fmt.Sprintf(format, args...))}
 }
 
+// timedOutf returns the Down result of a service that has not responded.
+func timedOutf(format string, args ...any) Result {
+	r := Downf(format, args...)
+	r.TimedOut = true
+	return r
+}
+
 // Unknownf returns the result of a check that could not be carried out.
 func Unknownf(format string, args ...any) Result {
 	return Result{Health: service.Unknown, Text: oneLine(fmt.Sprintf(format, args...))}
@@ -46,7 +53,7 @@ func FromError(ctx context.Context, err error) Result {
 	case errors.Is(ctx.Err(), context.Canceled):
 		return Unknownf("cancelled")
 	case ctx.Err() != nil:
-		return Downf("no answer in time: %v", err)
+		return timedOutf("no answer in time: %v", err)
 	case errors.As(err, &name):
 		return Unknownf("could not check: %v", err)
 	}
@@ -56,7 +63,7 @@ func FromError(ctx context.Context, err error) Result {
 		}
 	}
 	if errors.As(err, &timeout) && timeout.Timeout() {
-		return Downf("no answer in time: %v", err)
+		return timedOutf("no answer in time: %v", err)
 	}
 	return Downf("%v", err)
 }

@@ -71,11 +71,42 @@ func (n *Node) issueCall(i *instance, c Call) {
 	n.postpone(i)
 	n.calls.lastID++
 	c.ID, c.Service = n.calls.lastID, i.spec.Name
+	c.Timeout += n.allowance(c.Primitive)
 	if c.Primitive == service.Start {
 		n.calls.starts++
 	}
 	i.call.id = c.ID
 	n.calls.own()[c.Service] = c
+}
+
+// allowance returns the time that a primitive gets beyond its timeout, so that a tolerated stall cannot fail it. Agents
+// give half of a restart's time to the stop and half to the start, and the stall may hit either.
+func (n *Node) allowance(p service.Primitive) time.Duration {
+	if p == service.Restart {
+		return 2 * n.opt.Tolerance
+	}
+	return n.opt.Tolerance
+}
+
+// callDeadline returns when the outstanding primitive, with all its repetitions, has timed out.
+func (n *Node) callDeadline(i *instance) time.Duration {
+	return i.call.deadline + n.allowance(i.call.primitive)
+}
+
+// extendDeadlines keeps a stall of this process from counting against primitives and checks.
+func (n *Node) extendDeadlines(stall time.Duration) {
+	for _, i := range n.order {
+		for _, end := range []*time.Duration{&i.call.deadline, &i.check.startupDeadline} {
+			if *end != 0 {
+				*end += stall
+			}
+		}
+		for _, since := range []*time.Duration{&i.check.since, &i.check.unknownAt, &i.probe.unknownAt} {
+			if *since != 0 {
+				*since = min(*since+stall, n.now.Boot)
+			}
+		}
+	}
 }
 
 // cancel takes the outstanding call out of the output; the runner kills it.
@@ -112,8 +143,8 @@ func (n *Node) recallDue(i *instance) {
 
 // recallUntil repeats a primitive that returned "not finished", and reports whether its deadline has passed.
 func (n *Node) recallUntil(i *instance, p service.Primitive) (r service.Result, over bool) {
-	if n.now.Boot < i.call.deadline {
-		n.wakeAt(i.unit, i.call.deadline)
+	if end := n.callDeadline(i); n.now.Boot < end {
+		n.wakeAt(i.unit, end)
 		n.recallDue(i)
 		return r, false
 	}

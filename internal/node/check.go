@@ -22,6 +22,7 @@ type checking struct {
 	// is when that wait began.
 	every, since    time.Duration
 	startupDeadline time.Duration // down is tolerated until then; 0 after the first other result
+	slow            slowness
 }
 
 // checked is the health check state that outlives a stop.
@@ -43,7 +44,7 @@ func (n *Node) awaitCheck(i *instance, after service.Primitive) {
 		return
 	}
 	i.check.every, i.check.since = firstCheck, n.now.Boot
-	i.check.startupDeadline = n.now.Boot + i.gracePeriod(after)
+	i.check.startupDeadline = n.now.Boot + i.gracePeriod(after) + n.opt.Tolerance
 }
 
 // defaultRestartGrace is the grace period after a restart in place if the startup time is unknown, as for an adopted service.
@@ -79,4 +80,5 @@ func (n *Node) resetCheck(i *instance) {
 	i.serving.ready = i.serving.ready || i.state == service.Started
 	i.check.every, i.check.startupDeadline, i.check.health, i.check.unknownAt, i.checked.text = 0, 0, service.Unknown, 0, ""
 	i.check.fault, i.check.overruled, i.anycast.failing = "", false, false
+	i.check.slow = slowness{}
 }

@@ -35,8 +35,10 @@ type Checked struct {
 	Service string
 	Health  service.Health // after the rise and fall thresholds
 	Last    service.Health // of this check alone
-	Took    time.Duration
-	Text    string
+	// TimedOut is set if this check reports down for lack of a response, and Slow if the last `fall` checks all did.
+	TimedOut, Slow bool
+	Took           time.Duration
+	Text           string
 }
 
 // Routed reports the routing driver's current state for a service.
@@ -111,6 +113,7 @@ func (n *Node) handleInput(in Input) {
 	case Paused:
 		n.condition.selfDoubtUntil, n.stale = n.now.Boot+selfDoubtFor, true
 		n.markReconciled()
+		n.extendDeadlines(in.For)
 	case Ready:
 		n.stepReady(in)
 	case Leased:

@@ -15,8 +15,9 @@ const (
 )
 
 // lastResort retries the node with the oldest failure (lowest claim), with backoff, when every node that could run
-// the unit has failed or is in maintenance.
+// the unit has failed or is in maintenance. It also ends failures that turn out not to be specific to this node.
 func (n *Node) lastResort(u *unit) {
+	n.excuseTimeouts(u)
 	if !n.medium.up || !n.gate.open || n.peers.Alone() || n.needsWitness(u) || u.intent.Kind == discovery.IntentStopped || n.maintenance() ||
 		len(u.view.blockers) > 0 { // a possible holder has not failed, even if its srrd is silent
 		return

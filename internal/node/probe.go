@@ -92,7 +92,7 @@ func (n *Node) probed(i *instance, in Checked, servedElsewhere bool) {
 		if last != service.Up && (last != service.Unknown || i.state != service.Started) {
 			health = service.Down
 		}
-	case health == service.Standby, p.unknownAt != 0 && i.spec.UnknownTimeout != 0 && n.now.Boot >= p.unknownAt+i.spec.UnknownTimeout:
+	case health == service.Standby, p.unknownAt != 0 && i.spec.UnknownTimeout != 0 && n.now.Boot >= p.unknownAt+i.spec.UnknownTimeout+n.opt.Tolerance:
 		health = service.Down
 	}
 	if p.trial {

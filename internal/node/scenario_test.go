@@ -212,6 +212,12 @@ func (w *world) command(line string) {
 			break
 		}
 		w.hosts[f[1]].step(node.Checked{Service: f[2], Health: h, Text: "probe"})
+	case "timeout": // timeout HOST SERVICE [first]: `fall` checks have timed out, or only the first
+		in := node.Checked{Service: f[2], Health: service.Down, Last: service.Down, TimedOut: true, Slow: true, Text: "no answer in time"}
+		if len(f) > 3 {
+			in.Health, in.Slow = service.Unknown, false
+		}
+		w.hosts[f[1]].step(in)
 	case "rising": // rising HOST SERVICE: a check succeeds, but fewer than rise have
 		w.hosts[f[1]].step(node.Checked{Service: f[2], Health: service.Down, Last: service.Up, Text: "probe"})
 	case "weight": // weight HOST SERVICE OFFSET

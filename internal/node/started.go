@@ -74,6 +74,7 @@ func (n *Node) stepChecked(in Checked) {
 		return
 	}
 	i.checked.at, i.checked.text, i.anycast.lastUp = n.now.Wall, in.Text, in.Last == service.Up
+	n.noteSlowness(i, in)
 	if in.Health == service.Unknown && in.Last == service.Up {
 		in.Health = service.Up // rise applies only to recovery from down, and the service has not been down yet
 	}
@@ -98,7 +99,7 @@ func (n *Node) stepChecked(in Checked) {
 	case i.check.every != 0:
 		n.firstChecked(i, in)
 	case in.Health == service.Down:
-		n.handleFailure(i, service.FailCheck, service.CheckDown, in.Text)
+		n.handleFailure(i, i.checkFailure(), service.CheckDown, in.Text)
 		n.mark(i.unit)
 	case in.Last != service.Down:
 		i.check.startupDeadline = 0
@@ -106,7 +107,8 @@ func (n *Node) stepChecked(in Checked) {
 }
 
 // firstChecked handles a check result during startup. The address is announced only after a result other than down,
-// regardless of the fall threshold. An address that was announced before a restart in place stays announced.
+// regardless of the fall threshold, or if no other node would do better. An address that was announced before a restart
+// in place stays announced. Timeouts end the startup only after `fall` of them.
 func (n *Node) firstChecked(i *instance, in Checked) {
 	n.mark(i.unit)
 	if in.Health != service.Down && in.Last != service.Down {
@@ -114,12 +116,16 @@ func (n *Node) firstChecked(i *instance, in Checked) {
 		i.checked.startupTook = max(n.now.Boot-i.check.since, time.Millisecond)
 		return
 	}
-	if n.now.Boot < i.check.startupDeadline {
+	i.serving.ready = i.serving.ready || n.announcesUnchecked(i)
+	if n.now.Boot < i.check.startupDeadline || in.TimedOut && !in.Slow {
 		i.check.every = min(2*i.check.every, n.firstCheckMax())
+		if in.TimedOut && i.serving.ready { // no client waits for the result, and more checks would add to the load
+			i.check.every = max(i.check.every, i.spec.CheckInterval)
+		}
 		return
 	}
 	i.check.every = 0
-	n.handleFailure(i, service.FailCheck, service.CheckDown, in.Text)
+	n.handleFailure(i, i.checkFailure(), service.CheckDown, in.Text)
 	if i.state == service.Started && !i.restart.due {
 		i.serving.ready = true // it keeps serving
 	}
@@ -130,7 +136,7 @@ func (n *Node) checkUnknown(i *instance) {
 	if !i.spec.HasCheck || i.spec.Ranked || i.check.health != service.Unknown || i.check.unknownAt == 0 || i.spec.UnknownTimeout == 0 || i.restart.due {
 		return
 	}
-	end := i.check.unknownAt + i.spec.UnknownTimeout
+	end := i.check.unknownAt + i.spec.UnknownTimeout + n.opt.Tolerance
 	if n.now.Boot < end {
 		n.wakeAt(i.unit, end)
 		return
@@ -141,7 +147,7 @@ func (n *Node) checkUnknown(i *instance) {
 
 // handleFailure tries a restart in place before it fails the service over.
 func (n *Node) handleFailure(i *instance, code service.FailureCode, reason service.Reason, text string) {
-	checkFailed := code == service.FailCheck || code == service.FailCheckUnknown
+	checkFailed := code == service.FailCheck || code == service.FailCheckTimeout || code == service.FailCheckUnknown
 	if checkFailed && i.unit.Anycast { // see restartWithdrawn
 		i.anycast.failing = true
 		n.mark(i.unit)
@@ -174,9 +180,11 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 // restartInPlace schedules a restart, and reports whether one was left.
 func (n *Node) restartInPlace(i *instance, reason service.Reason, text string) bool {
 	k := len(i.restarts)
-	if k >= i.spec.Restarts || !canRestart(&i.spec) {
+	slow := reason == service.CheckDown && i.check.slow.timedOut
+	if k >= i.spec.Restarts || !canRestart(&i.spec) || slow && i.check.slow.restartIsFutile() {
 		return false
 	}
+	i.check.slow.restarted, i.check.slow.upSince = i.check.slow.restarted || slow, 0
 	i.restart.due, i.changed = true, true
 	i.restart.at = n.now.Boot + restartBackoff[min(k, len(restartBackoff)-1)]
 	i.restarts = append(i.restarts, n.now.Boot)
@@ -204,15 +212,19 @@ func (n *Node) restartWithdrawn(i *instance) {
 }
 
 // lastHolder reports whether no other node could run the service now. Nodes that lack this member, would have to
-// wait, or are in maintenance do not count; the next check reevaluates that. It is false for a promotable service,
-// since no other node becomes eligible for promotion until this one gives up.
+// wait, are in maintenance or were just as slow do not count; the next check reevaluates that. It is false for a
+// promotable service, since no other node becomes eligible for promotion until this one gives up.
 func (n *Node) lastHolder(i *instance) bool {
 	if i.spec.Promotable {
 		return false
 	}
 	v := &i.unit.view
 	for k := range v.order {
-		if c := &v.order[k]; c.Node != n.opt.RouterID && c.Eligible() && !c.Maintained && c.Node != v.awaited && v.usable(c.Node, i.spec.Name) && n.blockerFor(i.unit, c.Node) == nil {
+		c := &v.order[k]
+		if c.Node == n.opt.RouterID || i.asSlowOn(c.Node) {
+			continue
+		}
+		if c.Eligible() && !c.Maintained && c.Node != v.awaited && v.usable(c.Node, i.spec.Name) && n.blockerFor(i.unit, c.Node) == nil {
 			return false
 		}
 	}

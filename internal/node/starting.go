@@ -60,11 +60,11 @@ func (n *Node) awaitStart(i *instance) {
 	if i.spec.OwnTimeout[service.Start] {
 		return
 	}
-	if n.now.Boot >= i.call.deadline {
+	if n.now.Boot >= n.callDeadline(i) {
 		n.fail(i, service.FailStartTimeout, service.Result{Text: "start did not finish in time"}, service.DeadlinePassed)
 		return
 	}
-	n.wakeAt(i.unit, i.call.deadline)
+	n.wakeAt(i.unit, n.callDeadline(i))
 	if i.unit.startBlocked() == "" {
 		n.recallDue(i)
 	}

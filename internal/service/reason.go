@@ -18,13 +18,14 @@ const (
 	FailAddress                  // the address could not be owned or announced
 	FailStray                    // found running, and could not be stopped
 	FailRestart                  // primitive `restart` failed
+	FailCheckTimeout             // checks time out, also after a restart
 	numFailures
 )
 
 var failureNames = [numFailures]string{
 	"none", "activate failed", "medium refused", "start failed", "start timed out",
 	"stop failed", "stop not verified", "process died", "check down", "check unknown",
-	"address failed", "stray", "restart failed",
+	"address failed", "stray", "restart failed", "check timed out",
 }
 
 func (c FailureCode) String() string {
@@ -68,6 +69,7 @@ const (
 	SilenceOver      Reason = "a node that watched it all the time says that it does not run any more"
 	FailureExpired   Reason = "the failure timed out"
 	LastResort       Reason = "it failed on every node; where it failed first, it is tried again"
+	SlowEverywhere   Reason = "its check fails on the other nodes too, so this node is a standby again"
 	BelowMinimum     Reason = "too few other nodes serve it, so it is tried again"
 	StrayFound       Reason = "it ran although srrd had not started it"
 	LeftOver         Reason = "left over from before srrd was restarted"

@@ -29,6 +29,9 @@ type Probe struct {
 
 // Take records the result of a check.
 func (p *Probe) Take(r checking.Report) {
+	if r.Tolerated {
+		return
+	}
 	health := r.Health
 	if health == service.Unknown { // too few results for a verdict
 		if p.answered {

@@ -32,7 +32,8 @@ func (sv *Services) Check(o *node.Output) {
 		if c := sv.checkers.byName[name]; c != nil {
 			s := sv.host.Config().Service(name)
 			wanted[name] = checking.Config{
-				Check: c, Interval: checkEvery(s, w.Every), Timeout: s.Check.Timeout, Fall: s.Check.Fall, Rise: s.Check.Rise, Leader: s.Check.Leader,
+				Check: c, Interval: checkEvery(s, w.Every), Timeout: s.Check.Timeout,
+				Thresholds: service.Thresholds{Fall: s.Check.Fall, Rise: s.Check.Rise, Leader: s.Check.Leader, Tolerance: sv.tolerance},
 			}
 		}
 	}
@@ -203,5 +204,11 @@ func httpCheck(h *config.HTTPSpec, t netip.AddrPort) (checking.Check, error) {
 // handleCheckReport passes the result of a check to the loop.
 func (sv *Services) handleCheckReport(r checking.Report) {
 	sv.history.keep(r)
-	sv.host.Send(node.Checked{Service: r.Service, Health: r.Health, Last: r.Last.Health, Took: r.Took, Text: r.Text})
+	if r.Tolerated {
+		return
+	}
+	sv.host.Send(node.Checked{
+		Service: r.Service, Health: r.Health, Last: r.Last.Health, Took: r.Took, Text: r.Text,
+		TimedOut: r.Last.TimedOut && r.Last.Health == service.Down, Slow: r.Slow,
+	})
 }

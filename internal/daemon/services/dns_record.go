@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
+	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/dnsupdate"
 	"srr/internal/service"
@@ -39,7 +40,7 @@ func (sv *Services) addDNSRecords(services []config.Service, agents *agentSet) {
 
 // Call implements publisher. It logs only changes of the record; a failure becomes an alarm.
 func (r *dnsRecord) Call(ctx context.Context, req agent.Request) service.Result {
-	limited, cancel := context.WithTimeout(ctx, req.Timeout)
+	limited, cancel := clock.WithTimeout(ctx, req.Timeout)
 	defer cancel()
 	change, err := r.updater.Reconcile(limited)
 	if change != "" {

@@ -53,7 +53,7 @@ func (sv *Services) Status(ctx context.Context, name string) (api.Output, error)
 		c := sv.host.Config()
 		if s := c.Service(name); s != nil && s.Primitives[service.Status] {
 			own, req = sv.agents.Load().byName[name], agent.Request{
-				Service: name, Primitive: service.Status, Timeout: max(s.Timeout[service.Status], 10*time.Second),
+				Service: name, Primitive: service.Status, Timeout: max(s.Timeout[service.Status], 10*time.Second) + sv.tolerance,
 				Env: agent.Env{Addresses: s.Addresses, Node: c.Name, RouterID: c.RouterID.String(), Group: s.Group, Reason: "operator", Peers: sv.host.Core().Partners(name)},
 			}
 		}

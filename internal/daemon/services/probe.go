@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
+	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/node"
 	"srr/internal/service"
@@ -52,7 +53,7 @@ func (sv *Services) Probe(ctx context.Context, saved map[string]node.Saved, inco
 // probeOne probes the agent. For a started service without processes, such as a mount, it falls back to the check
 // action.
 func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, incomplete bool) agent.Found {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := clock.WithTimeout(ctx, probeTimeout+sv.tolerance)
 	defer cancel()
 	a := sv.agents.Load().byName[s.Name]
 	f, err := a.Probe(ctx)
@@ -64,7 +65,7 @@ func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, in
 		return f
 	}
 	req := sv.checkRequest(s)()
-	req.Timeout = probeTimeout
+	req.Timeout = probeTimeout + sv.tolerance
 	switch r := a.Call(ctx, req); {
 	case r.Outcome == service.OK:
 		return agent.Found{Running: true, Text: "its health check reports that it is running"}

@@ -56,8 +56,9 @@ type Options struct {
 
 // Services is the subsystem.
 type Services struct {
-	host subsystem.Host
-	opt  Options
+	host      subsystem.Host
+	opt       Options
+	tolerance time.Duration
 
 	// These are safe in any goroutine.
 	agents    atomic.Pointer[agentSet]
@@ -87,7 +88,9 @@ type applied struct {
 
 // New returns the subsystem, without any service until Prepare.
 func New(host subsystem.Host, opt Options) *Services {
-	sv := &Services{host: host, opt: opt, preflight: preflight.New(host.Log)}
+	sv := &Services{host: host, opt: opt, tolerance: host.Config().Tolerance, preflight: preflight.New(host.Log)}
+	opt.Processes.Tolerance = sv.tolerance
+	opt.Systemd.Tolerate(sv.tolerance)
 	sv.agents.Store(&agentSet{})
 	sv.runner = agent.NewRunner(func(name string) agent.Agent { return sv.agents.Load().called[name] }, sv.handleAgentEvent)
 	sv.checks = checking.NewScheduler(host.Seed, sv.handleCheckReport)

@@ -10,6 +10,7 @@ import (
 	"srr/internal/checking/weights"
 	"srr/internal/config"
 	"srr/internal/node"
+	"srr/internal/service"
 )
 
 // weightState runs the probes of all weights, regardless of the state of their services. The loop owns it.
@@ -33,7 +34,10 @@ func (sv *Services) configureWeights() {
 			}
 			p := w.probes[job]
 			w.byService[s.Name] = append(w.byService[s.Name], p)
-			jobs[job] = checking.Config{Check: p.Check, Interval: c.Interval, Timeout: c.Timeout, Fall: c.Fall, Rise: c.Rise}
+			jobs[job] = checking.Config{
+				Check: p.Check, Interval: c.Interval, Timeout: c.Timeout,
+				Thresholds: service.Thresholds{Fall: c.Fall, Rise: c.Rise, Tolerance: sv.tolerance},
+			}
 		}
 	}
 	w.scheduler.Set(jobs)

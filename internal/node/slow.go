@@ -1,0 +1,136 @@
+package node
+
+import (
+	"slices"
+	"time"
+
+	"srr/internal/base/routerid"
+	"srr/internal/discovery"
+	"srr/internal/service"
+)
+
+// A service whose check times out may hang, or may be overloaded and still serve its clients. One restart and one
+// attempt on each other node cure a hang. More would only add to an overload, so the service then stays where it is
+// (docs/decisions/placement.md).
+
+// slowness is what has been tried against the timeouts of a started service.
+type slowness struct {
+	timedOut  bool          // the last check has timed out
+	restarted bool          // timeouts have caused a restart in place
+	answered  bool          // a check has succeeded since the start
+	upSince   time.Duration // since when all checks have succeeded; 0: the last one has not
+	peers     []routerid.ID // the nodes that have given the service up because of timeouts
+}
+
+// curedAfter is the minimum time for which the checks must succeed before a restart counts as a cure. An overloaded
+// service also responds for a moment after a restart, which has dropped its clients.
+const curedAfter = time.Minute
+
+// noteSlowness records the result of a check.
+func (n *Node) noteSlowness(i *instance, in Checked) {
+	s := &i.check.slow
+	up := in.Last == service.Up || in.Last == service.Unknown && in.Health == service.Up
+	if s.upSince != 0 {
+		healthy, cured := n.now.Boot-s.upSince, max(curedAfter, 3*i.spec.CheckInterval)
+		if healthy >= cured {
+			s.restarted = false
+		}
+		if healthy >= max(cured, i.spec.RestartWindow) {
+			s.peers = nil
+		}
+	}
+	n.noteSince(&s.upSince, up)
+	first := !s.answered
+	s.timedOut, s.answered = in.TimedOut, s.answered || up
+	if up && !first { // the first result notes the nodes whose failure has caused the start
+		return
+	}
+	for _, f := range i.unit.view.facts {
+		if f.Node != n.opt.RouterID && gaveUp(i.recordOn(f.Node), service.FailCheckTimeout) && !slices.Contains(s.peers, f.Node) {
+			s.peers = append(s.peers, f.Node)
+		}
+	}
+}
+
+// recordOn returns a node's record of the service, or an empty one.
+func (i *instance) recordOn(node routerid.ID) *discovery.Instance {
+	for _, m := range i.unit.view.of(node).Members {
+		if m.Service == i.spec.Name {
+			return m
+		}
+	}
+	return &discovery.Instance{}
+}
+
+// gaveUp reports whether an instance is failed with this code, or is stopping for that reason.
+func gaveUp(m *discovery.Instance, code service.FailureCode) bool {
+	failed := m.State == service.FailedReleased || m.State == service.FailedHeld
+	return m.Failure.Code == code && (failed || m.State == service.Stopping && m.Failure.Claim == m.Claim)
+}
+
+// checkFailure returns the code for a check that reports down.
+func (i *instance) checkFailure() service.FailureCode {
+	if i.check.slow.timedOut {
+		return service.FailCheckTimeout
+	}
+	return service.FailCheck
+}
+
+// restartIsFutile reports whether timeouts have already given the service a fresh start: by a restart in place, or by
+// the failover to this node.
+func (s *slowness) restartIsFutile() bool {
+	return s.restarted || !s.answered && len(s.peers) > 0
+}
+
+// asSlowOn reports whether the check times out, and has done so on another node. An operator's `clear` there gives
+// that node another chance.
+func (i *instance) asSlowOn(node routerid.ID) bool {
+	s := &i.check.slow
+	return s.timedOut && slices.Contains(s.peers, node) && i.recordOn(node).Failure.Code == service.FailCheckTimeout
+}
+
+// announcesUnchecked reports whether the address is announced although no check has succeeded since the start, because
+// no other node would serve the clients better. A check that selects the leader must always succeed first.
+func (n *Node) announcesUnchecked(i *instance) bool {
+	if i.unit.Anycast || i.checksRole() || i.unit.overlap.from != 0 {
+		return false
+	}
+	if s := &i.check.slow; s.timedOut {
+		return len(s.peers) > 0 || n.lastHolder(i)
+	}
+	if n.now.Boot < i.check.since+i.spec.Timeout[service.Check] { // most services refuse connections while they start
+		return false
+	}
+	for _, f := range i.unit.view.facts {
+		if gaveUp(i.recordOn(f.Node), service.FailCheck) {
+			return n.lastHolder(i)
+		}
+	}
+	return false
+}
+
+// excuseTimeouts ends the failures that timeouts have caused here once the service does no better on the last node that
+// had not tried it. This node is then a standby again.
+func (n *Node) excuseTimeouts(u *unit) {
+	for _, i := range u.members {
+		if i.state == service.FailedReleased && i.failure.Code == service.FailCheckTimeout && !i.spec.Promotable && n.failsEverywhere(i) {
+			n.expire(i, service.SlowEverywhere)
+		}
+	}
+}
+
+// failsEverywhere reports whether the check is down on the node that now serves the clients, and has timed out on all
+// other eligible nodes.
+func (n *Node) failsEverywhere(i *instance) bool {
+	v := &i.unit.view
+	m := i.recordOn(v.holder)
+	if m.State != service.Started || m.Health != service.Down || !i.spec.Resource() && !m.Flags.Has(discovery.Announced) {
+		return false
+	}
+	for k := range v.order {
+		if c := &v.order[k]; c.Node != v.holder && c.Eligible() && i.recordOn(c.Node).Failure.Code != service.FailCheckTimeout {
+			return false
+		}
+	}
+	return true
+}

@@ -63,6 +63,7 @@ var kinds = []kind{
 	{"process dies", 4, (*faults).processDies},
 	{"bad primitive", 5, (*faults).badPrimitive},
 	{"bad check", 3, (*faults).badCheck},
+	{"slow service", 2, (*faults).slowService},
 	{"last holder", 1, (*faults).lastHolder},
 	{"bad address", 1, (*faults).badAddress},
 

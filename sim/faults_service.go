@@ -42,6 +42,22 @@ func (f *faults) badCheck() {
 	}
 }
 
+// slowService makes the check of a service time out on one host, or on all of them, as an overload does.
+func (f *faults) slowService() {
+	h, s := f.place()
+	if !s.check {
+		return
+	}
+	hosts, lasts := []string{h}, f.aWhile()
+	if f.random.IntN(3) > 0 {
+		hosts, lasts = s.hosts, lasts+2*time.Minute
+	}
+	for _, h := range hosts {
+		f.now("check %s %s hang", h, s.name)
+		f.later(lasts, "check %s %s up", h, s.name)
+	}
+}
+
 // lastHolder deactivates a unit on all hosts but one, and then fails a check on that host.
 func (f *faults) lastHolder() {
 	h, s := f.place()

@@ -100,7 +100,8 @@ func execute(p *Plan, w *script.World, watch *property.Watch, stop func() bool) 
 
 // acts runs the scenarios that must work in a cluster at rest: failing checks of addresses, anti-affinity, planned moves,
 // failover from a dead node and its return, failover from a permanently silent srrd, the expiry of a failure's penalty,
-// and a move beside a hung service. An operator resolves the nodes' warnings before each further failure, because only
+// a move beside a hung service, and an overload.
+// An operator resolves the nodes' warnings before each further failure, because only
 // an operator can confirm that a rebooted host holds nothing.
 func acts(w *script.World, watch *property.Watch, core []string, stop func() bool) error {
 	for _, act := range []struct {
@@ -118,6 +119,7 @@ func acts(w *script.World, watch *property.Watch, core []string, stop func() boo
 		{watch.Silence, property.SilenceWithin},
 		{watch.FailureExpires, property.ExpiresWithin},
 		{watch.Hung, property.WithoutDelay},
+		{watch.Overload, watch.OverloadFor()},
 	} {
 		if stop() {
 			return nil

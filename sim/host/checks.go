@@ -21,7 +21,14 @@ type job struct {
 	said    service.Health
 	hasSaid bool
 	flips   int
+	counter service.Counter // with fall and rise 1
 }
+
+// checkTimeout is the timeout of every check.
+const checkTimeout = 3 * time.Second
+
+// TimedOutText is the text of a check that has timed out.
+const TimedOutText = "no answer in time"
 
 func newChecks(d *daemon) *checks { return &checks{d: d, jobs: map[string]*job{}} }
 
@@ -76,18 +83,53 @@ func (c *checks) plan(s *service.Spec, j *job, after time.Duration) {
 	}
 	j.next = c.d.host.now() + after
 	c.d.after(after+took, func() {
-		if j.round == round {
-			c.report(s, j)
+		switch {
+		case j.round != round:
+		case c.d.host.timesOut(s):
+			c.await(s, j)
+		default:
+			c.report(s, j, service.Sample{Health: c.health(s, j)})
 		}
 	})
 }
 
-func (c *checks) report(s *service.Spec, j *job) {
+// await lets a check run into its timeout.
+func (c *checks) await(s *service.Spec, j *job) {
+	round, began := j.round, c.d.host.now()
+	c.d.after(checkTimeout, func() {
+		switch now := c.d.host.now(); {
+		case j.round != round:
+		case now-began > checkTimeout+time.Second: // srrd was stalled, and repeats the check
+			c.plan(s, j, 0)
+		default:
+			c.report(s, j, service.Sample{Health: service.Down, TimedOut: true, Began: began, Ended: now})
+		}
+	})
+}
+
+// timesOut reports whether a check gets no response. Without a process, the connection is refused instead.
+func (h *Host) timesOut(s *service.Spec) bool {
+	return h.behaviour(s.Name, service.Check) == Hangs && (h.procs[s.Name] || !s.Primitives[service.Start])
+}
+
+func (c *checks) report(s *service.Spec, j *job, sample service.Sample) {
 	j.next = 0
-	health := c.health(s, j)
+	v := j.counter.Count(service.Thresholds{Tolerance: c.d.host.CheckTolerance()}, sample)
+	if v.Tolerated {
+		wait := c.interval(s, j)
+		if v.RetryAt != 0 {
+			wait = min(wait, max(v.RetryAt-c.d.host.now(), 0))
+		}
+		c.plan(s, j, wait)
+		return
+	}
+	health, text := v.Health, "probe"
+	if sample.TimedOut {
+		text = TimedOutText
+	}
 	regular := j.want.Every > 0 || c.d.host.config.EveryCheck
 	if health != service.Up || !j.hasSaid || j.said != health || regular {
-		c.d.send(node.Checked{Service: s.Name, Health: health, Text: "probe"})
+		c.d.send(node.Checked{Service: s.Name, Health: health, TimedOut: sample.TimedOut, Slow: v.Slow, Text: text})
 		j.said, j.hasSaid = health, true
 	}
 	if b := c.d.host.behaviour(s.Name, service.Check); health != service.Up || b != Works || regular {
@@ -139,6 +181,9 @@ func (h *Host) Health(name string) service.Health {
 	}
 	return service.Up
 }
+
+// CheckTolerance is for how long checks must time out before that counts.
+func (h *Host) CheckTolerance() time.Duration { return h.env.Tolerance }
 
 // CheckFlaps reports whether the check of a service is up and down in turn.
 func (h *Host) CheckFlaps(name string) bool { return h.behaviour(name, service.Check) == Flaps }

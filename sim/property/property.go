@@ -87,6 +87,7 @@ func (w *Watch) Begin(world *script.World) {
 		{"S25 anycast withdrawal", withdrawals},
 		{"S26 anycast linger", &linger{t, map[process]time.Duration{}}},
 		{"S27 steady routes", &steady{truth: t, announced: map[process]int{}}},
+		{slowName, &slowRestarts{world: world, restarts: map[attempt]time.Duration{}}},
 		{anycastAtRestName, w.anycast},
 	}
 	if w.display != nil {

@@ -27,7 +27,7 @@ var layers = map[string]string{
 	"node": `
 		adopt snapshot explain command output node input confirm
 		last_resort move
-		activate starting started stopping configure restore
+		activate starting started slow stopping configure restore
 		rules anycast avoid peer_link rollout failback overlap handover ranking position config_mismatch view
 		duplicate medium peer_events notify publish
 		records evidence intent gate watchdog lease alias orphan superseded replica announce

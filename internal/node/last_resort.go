@@ -89,3 +89,29 @@ func failureClaim(f *selection.Facts) uint64 {
 	}
 	return claim
 }
+
+// excuseTimeouts ends the failures that timeouts have caused here once the service does no better on the last node that
+// had not tried it. This node is then a standby again.
+func (n *Node) excuseTimeouts(u *unit) {
+	for _, i := range u.members {
+		if i.state == service.FailedReleased && i.failure.Code == service.FailCheckTimeout && !i.spec.Promotable && n.failsEverywhere(i) {
+			n.expire(i, service.SlowEverywhere)
+		}
+	}
+}
+
+// failsEverywhere reports whether the check is down on the node that now serves the clients, and has timed out on all
+// other eligible nodes.
+func (n *Node) failsEverywhere(i *instance) bool {
+	v := &i.unit.view
+	m := i.recordOn(v.holder)
+	if m.State != service.Started || m.Health != service.Down || !i.spec.Resource() && !m.Flags.Has(discovery.Announced) {
+		return false
+	}
+	for k := range v.order {
+		if c := &v.order[k]; c.Node != v.holder && c.Eligible() && i.recordOn(c.Node).Failure.Code != service.FailCheckTimeout {
+			return false
+		}
+	}
+	return true
+}

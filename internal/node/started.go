@@ -131,6 +131,26 @@ func (n *Node) firstChecked(i *instance, in Checked) {
 	}
 }
 
+// announcesUnchecked reports whether the address is announced although no check has succeeded since the start, because
+// no other node would serve the clients better. A check that selects the leader must always succeed first.
+func (n *Node) announcesUnchecked(i *instance) bool {
+	if i.unit.Anycast || i.checksRole() || i.unit.overlap.from != 0 {
+		return false
+	}
+	if s := &i.check.slow; s.timedOut {
+		return len(s.peers) > 0 || n.lastHolder(i)
+	}
+	if n.now.Boot < i.check.since+i.spec.Timeout[service.Check] { // most services refuse connections while they start
+		return false
+	}
+	for _, f := range i.unit.view.facts {
+		if gaveUp(i.recordOn(f.Node), service.FailCheck) {
+			return n.lastHolder(i)
+		}
+	}
+	return false
+}
+
 // checkUnknown treats a check that has been unable to run for too long as down.
 func (n *Node) checkUnknown(i *instance) {
 	if !i.spec.HasCheck || i.spec.Ranked || i.check.health != service.Unknown || i.check.unknownAt == 0 || i.spec.UnknownTimeout == 0 || i.restart.due {

@@ -154,6 +154,10 @@ var mutants = []mutant{
 		"selection.Rank(v.order)", "selection.Rank(v.order[1:])"),
 	bug("let a check take the last holder away", "node/started.go",
 		"&& n.lastHolder(i):", "&& false:"),
+	bug("restart a slow service again and again", "node/started.go",
+		"slow && i.check.slow.restartIsFutile()", "false"),
+	bug("move a slow service back to a node that was as slow", "node/started.go",
+		" || i.asSlowOn(c.Node)", ""),
 	bug("touch what runs in maintenance", "node/rules.go",
 		"if n.maintenance() && !i.want.inactive && !n.admin.leaving &&", "if n == nil &&"),
 

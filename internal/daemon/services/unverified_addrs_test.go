@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"srr/internal/agent/process"
+	"srr/internal/agent/systemd"
 	"srr/internal/checking"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
@@ -35,7 +36,7 @@ func newServices(t *testing.T, services string) (*Services, *subsystemtest.Loop)
 	}
 	host, loop := subsystemtest.New(t, c)
 	loop.Node = nil
-	sv := New(host, Options{Processes: &process.Host{RunDir: t.TempDir()}, Addresses: leftAnnounced{}})
+	sv := New(host, Options{Systemd: &systemd.LazyBus{}, Processes: &process.Host{RunDir: t.TempDir()}, Addresses: leftAnnounced{}})
 	t.Cleanup(func() { sv.Release(false) })
 	return sv, loop
 }

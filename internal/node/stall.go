@@ -24,6 +24,7 @@ type Paused struct{ For time.Duration }
 func (Paused) isInput() {}
 
 func (n *Node) stepPaused(in Paused) {
+	n.extendDeadlines(in.For)
 	if in.For <= n.opt.Tolerance {
 		return
 	}

@@ -290,9 +290,9 @@ type CheckSection struct {
 	Required bool `yaml:"required"`
 	// Time from the end of one check to the start of the next.
 	Interval time.Duration `yaml:"interval" min:"100ms" max:"24h"`
-	// A check that takes longer than this counts as down.
+	// A check that takes longer than this counts as down. With a `tolerance`, it counts only once the timeouts have lasted that long. Timeouts cause at most one restart in place.
 	Timeout time.Duration `yaml:"timeout" min:"10ms" max:"1h"`
-	// Number of consecutive failed checks after which the service counts as down. After a start, the addresses are announced on the first successful check.
+	// Number of consecutive failed checks after which the service counts as down. After a start, the addresses are announced on the first successful check, or on the first timeout if no other node would do better.
 	Fall int `yaml:"fall" min:"1" max:"100"`
 	// Number of consecutive successful checks after which the service counts as up again. The default for an anycast service is 3.
 	Rise int `yaml:"rise" min:"1" max:"100"`

@@ -76,7 +76,7 @@ func (n *Node) advanceDeactivated(i *instance) {
 	case n.now.Boot < i.leaving.deactivateAt:
 		n.wakeAt(i.unit, i.leaving.deactivateAt)
 	case i.call.id != 0:
-	case i.call.again != 0 && n.now.Boot >= i.leaving.deactivateAt+i.spec.Timeout[service.Deactivate]:
+	case i.call.again != 0 && n.now.Boot >= i.leaving.deactivateAt+i.spec.Timeout[service.Deactivate]+n.allowance(service.Deactivate):
 		n.noteResult(i, service.Deactivate, service.Result{Outcome: service.TimedOut, Text: "it reported that it was still in progress"})
 		n.deactivated(i)
 	case i.call.again != 0:

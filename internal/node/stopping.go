@@ -151,12 +151,12 @@ func (n *Node) callStop(i *instance) {
 		}
 		return
 	}
-	if n.now.Boot >= i.call.deadline {
+	if n.now.Boot >= n.callDeadline(i) {
 		n.stopDone(i, service.Result{Outcome: service.TimedOut, Text: "stop timed out while still reporting that it was in progress"})
 		n.mark(i.unit)
 		return
 	}
-	n.wakeAt(i.unit, i.call.deadline)
+	n.wakeAt(i.unit, n.callDeadline(i))
 	n.recallDue(i)
 }
 
@@ -215,7 +215,7 @@ func (n *Node) advanceFailed(i *instance) {
 
 // failedByRankingCheck: the failure is from before a reload or an upgrade. Now only the present result counts.
 func (i *instance) failedByRankingCheck() bool {
-	return i.spec.Ranked && (i.failure.Code == service.FailCheck || i.failure.Code == service.FailCheckUnknown)
+	return i.spec.Ranked && (i.failure.Code == service.FailCheck || i.failure.Code == service.FailCheckUnknown || i.failure.Code == service.FailCheckTimeout)
 }
 
 // failureTimeout doubles with every failure since the last clear.

@@ -119,14 +119,6 @@ func (g *Guest) PowerOff() error {
 	return nil
 }
 
-// AwaitReboot waits until a guest that was told to reboot has shut down, and boots it.
-func (g *Guest) AwaitReboot(ctx context.Context) error {
-	if err := g.AwaitReset(ctx); err != nil {
-		return err
-	}
-	return g.PowerOn(ctx)
-}
-
 // AwaitReset waits until a guest is reset, by its kernel or its watchdog, and leaves it powered off.
 func (g *Guest) AwaitReset(ctx context.Context) error {
 	g.booted.Store(false)

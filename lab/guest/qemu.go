@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
-	"slices"
 	"strconv"
 	"time"
 )
@@ -33,9 +32,6 @@ type platform struct {
 	watchdog          bool
 	virtualTime       bool // see Options
 }
-
-// Emulated reports whether the CPU is emulated, and so many times slower than the host's.
-func (p platform) Emulated() bool { return slices.Equal(p.processor, emulated) }
 
 // bare is the emulator without devices. It exits when the guest reboots.
 func (p platform) bare() []string {

@@ -9,6 +9,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
+	"srr/internal/base/clock"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
 	"srr/internal/service"
@@ -76,9 +77,11 @@ func New(id string, mirrors *server.Client, s Spec) *Agent {
 
 // Call carries out a primitive. A stop is verified when no program can use the disk any more.
 func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
-	timeout := req.Timeout + a.mirrors.Tolerance() // a stop that times out loses the writes that were not synced
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
-	defer cancel()
+	limit, stop := clock.WithTimeout(ctx, req.Timeout)
+	defer stop()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	context.AfterFunc(limit, func() { cancel(fmt.Errorf("timed out after %v", req.Timeout)) })
 	switch req.Primitive {
 	case service.Start:
 		if err := a.mirrors.Serve(ctx, a.id, req.Env.Epoch); err != nil {
@@ -95,7 +98,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 
 // Probe reports whether programs can use the disk.
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
-	ctx, cancel := context.WithTimeout(ctx, probeTime+a.mirrors.Tolerance())
+	ctx, cancel := clock.WithTimeout(ctx, probeTime+a.mirrors.Tolerance())
 	defer cancel()
 	if err := a.mirrors.Wait(ctx, a.id, func(*server.State) bool { return true }); err != nil {
 		return agent.Found{}, err

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"srr/internal/base/clock"
 )
 
 // Signal sends a signal to every process in the cgroup and below it.
@@ -23,7 +25,7 @@ func (g *Group) Terminate(ctx context.Context, grace time.Duration) bool {
 	}
 	g.Signal(syscall.SIGTERM)
 	g.Signal(syscall.SIGCONT) // a stopped process acts on TERM only when it runs
-	soft, cancel := context.WithTimeout(ctx, grace)
+	soft, cancel := clock.WithTimeout(ctx, grace)
 	defer cancel()
 	if g.WaitEmpty(soft) == nil {
 		return true

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"srr/internal/base/clock"
 )
 
 // Checker checks one file before each use. The file may be on a hung disk, where a system call cannot be interrupted:
@@ -21,7 +23,7 @@ func NewChecker(check func(path string) error, path string) *Checker {
 
 // Check checks the file, and waits no longer than limit.
 func (c *Checker) Check(ctx context.Context, limit time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := clock.WithTimeout(ctx, limit)
 	defer cancel()
 	select {
 	case c.turn <- struct{}{}:

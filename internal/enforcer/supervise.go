@@ -35,8 +35,7 @@ func (c *Client) supervise(ctx context.Context, l *link) error {
 	go func() { ended <- c.receive(l, heard) }()
 	for has := uint64(0); ; {
 		o, changed := c.nextRequest(has)
-		_ = l.conn.SetWriteDeadline(time.Now().Add(responseTimeout)) // a long list fills the socket buffer of a frozen enforcer
-		if err := l.out.Encode(o); err != nil {
+		if err := l.send(o); err != nil {
 			return fmt.Errorf("communicate with the enforcer: %w", err)
 		}
 		if err := awaitResponse(heard, ended); err != nil {
@@ -110,16 +109,20 @@ func (c *Client) receive(l *link, heard chan<- struct{}) error {
 	}
 }
 
-// awaitResponse waits in two halves: if srrd itself was frozen, the first timeout expires before the response can be
-// read.
+// send has a timeout, because a long list fills the socket buffer of a frozen enforcer.
+func (l *link) send(o request) error {
+	return within(l.conn, responseTimeout, func() error { return l.out.Encode(o) })
+}
+
+// awaitResponse waits for responseTimeout, not counting stalls of the host; see elapses.
 func awaitResponse(heard <-chan struct{}, ended <-chan error) error {
-	for range 2 {
+	for range timeoutSteps {
 		select {
 		case <-heard:
 			return nil
 		case err := <-ended:
 			return err
-		case <-time.After(responseTimeout / 2):
+		case <-time.After(responseTimeout / timeoutSteps):
 		}
 	}
 	return errSilent
@@ -137,8 +140,7 @@ func (c *Client) connect(ctx context.Context, l *link) (*link, error) {
 	if l != nil && l.hello.Software != "" {
 		// On a busy host the new enforcer takes seconds to start. The old one follows our deadlines until then.
 		o, _ := c.nextRequest(0)
-		_ = l.conn.SetWriteDeadline(time.Now().Add(responseTimeout))
-		_ = l.out.Encode(o) // if that fails, it keeps the earlier deadlines
+		_ = l.send(o) // if that fails, it keeps the earlier deadlines
 	}
 	err := c.start(ctx)
 	switch {

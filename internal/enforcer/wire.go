@@ -78,14 +78,16 @@ func dial(path string, memory *os.File) (*link, error) {
 	if memory != nil {
 		rights = unix.UnixRights(int(memory.Fd()))
 	}
-	_ = c.SetDeadline(time.Now().Add(helloTimeout))
-	if _, _, err = l.conn.WriteMsgUnix([]byte{0}, rights, nil); err == nil {
-		err = l.in.Decode(&l.hello)
-	}
+	err = within(c, helloTimeout, func() error {
+		if _, _, err := l.conn.WriteMsgUnix([]byte{0}, rights, nil); err != nil {
+			return err
+		}
+		return l.in.Decode(&l.hello)
+	})
 	if err != nil {
 		return l, fmt.Errorf("the enforcer does not answer: %w", err)
 	}
-	return l, c.SetDeadline(time.Time{})
+	return l, nil
 }
 
 // receiveSharedDeadlines reads the first byte of a connection, and maps the shared deadlines if they are attached.

@@ -69,9 +69,11 @@ type Claim struct {
 	written   bool // a majority has accepted the proposal
 	releasing bool
 	overtakes bool          // spec.Stopped has the epochs of unreachable holders
+	yields    bool          // it sends nothing but its release; see Manager.Yield
 	until     time.Duration // end of the lease; 0: none yet
 
-	tally tally
+	tally    tally
+	renewals *tally // of Renew requests; nil: none was ever needed
 }
 
 // Claim starts to acquire a lease.
@@ -128,12 +130,16 @@ func (c *Claim) Wait(now time.Duration) (time.Duration, bool) {
 // fastRenewal is the renewal interval of a lease that may be overtaken.
 const fastRenewal = 300 * time.Millisecond
 
+// slowestRenewal limits the renewal interval of a long lease. The age of the last renewal shortens the stall that the
+// lease survives.
+const slowestRenewal = time.Second
+
 // renewInterval returns how often the lease is renewed.
 func (c *Claim) renewInterval() time.Duration {
 	if c.spec.Fast {
 		return min(c.spec.Length/10, fastRenewal)
 	}
-	return c.spec.Length / 10
+	return min(c.spec.Length/10, slowestRenewal)
 }
 
 // Overtake asks for a Fast lease before it expires, because its holder is unreachable. Voters that still hear from the
@@ -241,7 +247,11 @@ func (c *Claim) tick(now time.Duration) {
 	case c.phase == reading:
 		c.read(now)
 	case c.phase == writing && (c.taken || now < c.giveUp):
+		late := c.taken && !c.releasing && !c.tally.current(majority(c.proposer.set.Members))
 		c.broadcast(now, Write, c.proposal)
+		if late {
+			c.renew(now)
+		}
 		c.next = c.nextRenewal(now)
 	case c.phase == writing:
 		c.read(now)
@@ -256,7 +266,25 @@ func (c *Claim) expired(now time.Duration) bool { return c.until > 0 && !c.relea
 
 // broadcast sends the same request to all voters.
 func (c *Claim) broadcast(now time.Duration, k Kind, entries []Entry) {
-	round := c.tally.send(now)
+	c.sendRound(k, c.tally.send(now), entries)
+}
+
+// renewRound marks the round of a Renew, so that its response cannot pass for that of a Write.
+const renewRound = 1 << 63
+
+// renew asks for the lease alone, because the responses to Write may be waiting for the voters' disks.
+func (c *Claim) renew(now time.Duration) {
+	if c.renewals == nil {
+		c.renewals = &tally{}
+		c.renewals.clear(len(c.proposer.set.Members))
+	}
+	c.sendRound(Renew, renewRound|c.renewals.send(now), c.proposal)
+}
+
+func (c *Claim) sendRound(k Kind, round uint64, entries []Entry) {
+	if c.yields && !c.releasing {
+		return
+	}
 	for _, m := range c.proposer.set.Members {
 		c.proposer.send(m, Request{Kind: k, Claim: c.number, Round: round, Ballot: c.ballot, Entries: entries})
 	}
@@ -286,6 +314,9 @@ func (c *Claim) queryEntries() []Entry {
 func (c *Claim) begin(p phase) {
 	c.phase = p
 	c.tally.clear(len(c.proposer.set.Members))
+	if c.renewals != nil {
+		c.renewals.clear(len(c.proposer.set.Members))
+	}
 }
 
 func (c *Claim) read(now time.Duration) {

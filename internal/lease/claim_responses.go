@@ -7,6 +7,10 @@ import (
 
 // handleResponse processes the response of the voter with the given index in the set.
 func (c *Claim) handleResponse(now time.Duration, voter int, resp *Response) {
+	if resp.Round&renewRound != 0 {
+		c.handleRenewed(now, voter, resp)
+		return
+	}
 	if c.phase == over || !c.tally.counts(resp.Round) || !c.matches(resp.Entries) {
 		return
 	}
@@ -98,6 +102,10 @@ func (c *Claim) prepare(now time.Duration) {
 	c.ballot = c.promises.top(max(c.ballot.Counter, c.proposer.set.floor())).next(c.proposer.node)
 	c.newest = c.emptyEntries()
 	c.next = now + c.spec.Length/4
+	// A holder renews nothing meanwhile. If the requests are lost, it must try again before its services stop.
+	if last := c.Deadlines().Stop - 2*c.renewInterval(); c.taken && now+c.renewInterval() < last {
+		c.next = min(c.next, last)
+	}
 	c.broadcast(now, Prepare, c.queryEntries())
 }
 
@@ -187,6 +195,19 @@ func (c *Claim) handleAccepted(now time.Duration, voter int, resp *Response) {
 	case until > now: // otherwise all responses are too late, and the next round counts
 		c.taken, c.written, c.until = true, true, max(c.until, until)
 		c.postponeRenewal(sent)
+	}
+}
+
+// handleRenewed counts the voters that have extended the reservation. A refusal needs no reaction, since the voter
+// also responds to the Write.
+func (c *Claim) handleRenewed(now time.Duration, voter int, resp *Response) {
+	round, quorum := resp.Round&^renewRound, majority(c.proposer.set.Members)
+	if resp.Verdict != Yes || !c.Held(now) || c.renewals == nil || !c.renewals.counts(round) {
+		return
+	}
+	c.renewals.agree(voter, round)
+	if c.renewals.agreed() >= quorum {
+		c.until = max(c.until, c.renewals.since(quorum)+c.spec.Length)
 	}
 }
 

@@ -44,6 +44,7 @@ type device struct {
 	operation *FenceOperation // nil: none
 	last      FenceResult
 	retry     time.Duration // earliest start of the next automatic operation
+	due       time.Duration // when a lost node will have been silent for long enough; never: it is not waited for
 }
 
 // verificationKey names the voters' record for the device of a node. No service name contains a dot.

@@ -138,7 +138,7 @@ func (o *FenceOperation) timeoutError() error {
 		return ErrAgentTimeout
 	case o.step == checkingQuorum || o.step == observing:
 		return ErrFenceRefused
-	case o.step == awaitingSilence && o.manager.fencing.peers[o.device.Node] != PeerLost:
+	case o.step == awaitingSilence && !o.manager.fencing.peers[o.device.Node].Lost():
 		return ErrStillAlive
 	}
 	return ErrNoQuorum
@@ -271,7 +271,7 @@ func (o *FenceOperation) checkSilence(now, asked time.Duration) {
 		o.result.Err = ErrStillAlive
 		o.store(now, "")
 	case asked < o.proven+every*5/2:
-	case o.device.verification() == Verified, o.verifies && o.manager.fencing.peers[o.device.Node] == PeerLost:
+	case o.device.verification() == Verified, o.verifies && o.manager.fencing.peers[o.device.Node].Lost():
 		o.enter(now, endingLeases, now+confirmTimeout)
 	case !o.verifies: // the node may have been silent before, so the device may control another host
 		o.finish(now, nil)

@@ -15,11 +15,15 @@ type PeerState uint8
 
 // The peer states.
 const (
-	PeerUnknown    PeerState = iota
-	PeerPresent              // it is reachable, and its srrd is running
-	PeerRestarting           // it has announced a restart of srrd
-	PeerLost                 // it is unreachable, without such an announcement
+	PeerUnknown           PeerState = iota
+	PeerPresent                     // it is reachable, and its srrd is running
+	PeerRestarting                  // it has announced a restart of srrd
+	PeerLost                        // it is unreachable, without such an announcement
+	PeerLostInMaintenance           // as PeerLost, but it was in maintenance mode
 )
+
+// Lost reports whether the node is unreachable, and has announced no restart.
+func (s PeerState) Lost() bool { return s == PeerLost || s == PeerLostInMaintenance }
 
 // AgentAction is the action argument of a fence agent.
 type AgentAction string
@@ -101,7 +105,7 @@ func (m *Manager) SetFenceDevices(now time.Duration, devices []FenceDevice) {
 			continue
 		}
 		watch := m.proposer.Claim(now, ClaimSpec{Services: []string{verificationKey(c.Node)}, Length: m.length, Watch: true})
-		f.devices = append(f.devices, &device{FenceDevice: c, watch: watch})
+		f.devices = append(f.devices, &device{FenceDevice: c, watch: watch, due: never})
 	}
 	slices.SortFunc(f.devices, func(a, b *device) int { return strings.Compare(a.Node, b.Node) })
 }
@@ -159,11 +163,15 @@ func (m *Manager) Fence(now time.Duration, node string, timeout time.Duration) (
 // stepFencing starts, advances and abandons operations.
 func (m *Manager) stepFencing(now time.Duration) {
 	for _, d := range m.fencing.devices {
+		d.due = m.fenceAt(d)
 		switch o := d.operation; {
-		case o == nil && now >= d.retry && m.shouldFence(d):
+		case o == nil && now >= max(d.retry, d.due):
 			m.newOperation(d).enter(now, lockingOut, never)
-		case o != nil && !o.active() && !m.shouldFence(d):
+		case o != nil && !o.active() && now < d.due:
 			d.operation = nil
+		}
+		if now >= d.due {
+			d.due = never
 		}
 		if d.operation != nil {
 			d.operation.tick(now)
@@ -177,6 +185,23 @@ func (m *Manager) shouldFence(d *device) bool {
 	return m.fencing.peers[d.Node] == PeerLost && d.Node != m.proposer.node &&
 		slices.ContainsFunc(m.sorted, func(u *unitLease) bool { return u.waitsFor(d.Node) && u.want.Free && !u.want.Fast }) &&
 		d.verification() == Verified
+}
+
+// fenceAt returns from when a node is to be fenced, according to the last renewal that the voters have reported. The
+// voters check that too, but those of 1.0.0 lock a node out after a quarter of its lease.
+func (m *Manager) fenceAt(d *device) time.Duration {
+	if !m.shouldFence(d) {
+		return never
+	}
+	var at time.Duration
+	for _, u := range m.sorted {
+		if !u.waitsFor(d.Node) {
+			continue
+		}
+		renewed := u.last.Free - ReservedFor(u.last.holderLength)
+		at = max(at, renewed+fenceAfter(u.last.holderLength))
+	}
+	return at
 }
 
 func (u *unitLease) waitsFor(node string) bool { return u.wanted && u.last.Holder == node }
@@ -194,6 +219,7 @@ func (m *Manager) pollWaiting(now time.Duration, node string) {
 func (m *Manager) fencingDeadline() time.Duration {
 	next := never
 	for _, d := range m.fencing.devices {
+		next = min(next, d.due)
 		if o := d.operation; o != nil {
 			next = min(next, o.next, o.deadline)
 		}

@@ -13,12 +13,13 @@ type fenceCluster struct {
 	off      bool // as the device reports it
 	controls bool // the device is connected to n1
 	runs     int
+	lost     PeerState // of n1 while it is cut off
 }
 
 var bmc = FenceDevice{Node: "n1", Config: "fence_ipmilan ip=192.0.2.101", Host: "machine-1"}
 
 func newFenceCluster(t *testing.T) *fenceCluster {
-	b := &fenceCluster{testCluster: newTestCluster(t), controls: true}
+	b := &fenceCluster{testCluster: newTestCluster(t), controls: true, lost: PeerLost}
 	b.want("n1", true)
 	b.pass(time.Second)
 	b.want("n2", true)
@@ -34,7 +35,7 @@ func (b *fenceCluster) run(d time.Duration) {
 	m := b.nodes["n2"]
 	for end := b.now + d; b.now < end; b.pass(10 * time.Millisecond) {
 		if m.SetPeers(map[string]PeerState{"n1": PeerPresent}); b.cut["n1"] {
-			m.SetPeers(map[string]PeerState{"n1": PeerLost})
+			m.SetPeers(map[string]PeerState{"n1": b.lost})
 		}
 		for _, r := range m.AgentRuns() {
 			code := ExitSuccess
@@ -135,10 +136,11 @@ func TestAutomaticFencing(t *testing.T) {
 		want    bool
 		verdict Verdict // of pi
 	}{
-		"lost":       {peer: PeerLost, want: true},
-		"restarting": {peer: PeerRestarting},
-		"unknown":    {peer: PeerUnknown},
-		"old voter":  {peer: PeerLost, verdict: Refused},
+		"lost":        {peer: PeerLost, want: true},
+		"restarting":  {peer: PeerRestarting},
+		"maintenance": {peer: PeerLostInMaintenance},
+		"unknown":     {peer: PeerUnknown},
+		"old voter":   {peer: PeerLost, verdict: Refused},
 	} {
 		b := newFenceCluster(t)
 		b.verify()
@@ -150,7 +152,7 @@ func TestAutomaticFencing(t *testing.T) {
 				resp.Verdict = c.verdict
 			}
 		}
-		b.pass(4 * time.Second)
+		b.pass(6 * time.Second)
 		if runs := m.AgentRuns(); len(runs) > 0 != c.want {
 			t.Errorf("%s: %+v", name, runs)
 		}
@@ -171,8 +173,10 @@ func TestLockout(t *testing.T) {
 			t.Errorf("%s locks %s out after %v: %+v, want verdict %d", from, target, after, resp, want)
 		}
 	}
-	ask(time.Second, "n2", "n1", Wait)
-	ask(3*time.Second, "n2", "n1", Yes)
+	for after := time.Second; after <= 4*time.Second; after += time.Second {
+		ask(after, "n2", "n1", Wait)
+	}
+	ask(5500*time.Millisecond, "n2", "n1", Yes)
 	ask(6*time.Second, "n1", "n2", Wait)
 	entries := v.Entries()
 	v = NewVoter(b.now+6*time.Second, v.Head(), entries, nil)
@@ -192,7 +196,7 @@ func TestFastUnitIsNotFenced(t *testing.T) {
 		}
 	}
 	b.cut["n1"] = true
-	if b.run(5 * time.Second); b.runs > 0 {
+	if b.run(8 * time.Second); b.runs > 0 {
 		t.Errorf("%d runs of the agent", b.runs)
 	}
 }
@@ -224,7 +228,7 @@ func TestFencingTrafficIsBounded(t *testing.T) {
 	b.nodes["n1"].Set(b.now, b.wants["n1"])
 	b.pass(time.Second)
 	b.cut["n1"] = true
-	b.pass(3 * time.Second)
+	b.pass(6 * time.Second)
 	entries := 0
 	b.rewrite = func(to string, req *Request, resp *Response) {
 		if to == "pi" && req.Kind == Lockout {
@@ -235,5 +239,33 @@ func TestFencingTrafficIsBounded(t *testing.T) {
 	b.voters["n2"].lockouts["n1"] = lockout{owner: "another", until: b.now + 5*time.Second}
 	if b.run(2 * time.Second); entries == 0 || entries > 12_000 {
 		t.Errorf("a voter has sent %d entries in 2 s", entries)
+	}
+}
+
+// TestNoLockoutBeforeTheStop: voters of 1.0.0 would grant a lockout while the lease can still survive, so none is
+// requested.
+func TestNoLockoutBeforeTheStop(t *testing.T) {
+	b := newFenceCluster(t)
+	b.verify()
+	stop := b.status["n1"]["db"].Deadlines.Stop
+	var first time.Duration
+	b.rewrite = func(_ string, req *Request, _ *Response) {
+		if req.Kind == Lockout && first == 0 {
+			first = b.now
+		}
+	}
+	b.cut["n1"] = true
+	b.run(7 * time.Second)
+	if first < stop || first > stop+300*time.Millisecond || !b.off {
+		t.Errorf("the first Lockout came %v after the stop, and the node is off: %t", first-stop, b.off)
+	}
+}
+
+// TestManualFencingInMaintenance: the command works, and verifies the device.
+func TestManualFencingInMaintenance(t *testing.T) {
+	b := newFenceCluster(t)
+	b.lost = PeerLostInMaintenance
+	if r := b.fence(); r.Err != nil || !r.LeasesEnded || !r.Verified {
+		t.Errorf("%+v", r)
 	}
 }

@@ -19,6 +19,8 @@
 //
 // Consequences:
 //
+//   - A renewal waits for no write of another service. While a changed record of its own is being written, the holder
+//     also sends Renew. A reservation needs no durable record, because it survives a restart as the quiet period.
 //   - A ballot only orders proposers. The epoch rises when a service is acquired, and stays while it is held. If a
 //     voter has promised a higher ballot, the holder prepares again with a still higher one and keeps its epoch.
 //   - A restarted voter knows the length of the leases that may still run, but not their start. It promises no ballot

@@ -33,6 +33,8 @@ type Status struct {
 	// takeover. Both are zero if unknown.
 	Holder string
 	Free   time.Duration
+
+	holderLength time.Duration // of the lease of Holder
 }
 
 // same reports whether two statuses are equal apart from the deadlines.
@@ -61,6 +63,7 @@ type Manager struct {
 	watched       map[string]*Claim
 	loans         []*Loan
 	fencing       fencing
+	yielding      yielding
 	nextDeadline  time.Duration // the next deadline of any held lease
 	nextHeartbeat time.Duration
 	nextBootstrap time.Duration
@@ -170,6 +173,7 @@ func (m *Manager) Tick(now time.Duration) {
 	m.proposer.Tick(now)
 	m.maintainVoters(now)
 	m.stepFencing(now)
+	m.stepYielding(now)
 	m.step(now)
 }
 
@@ -185,6 +189,7 @@ func (m *Manager) step(now time.Duration) {
 		}
 		if u.claim != nil { // the claim may have been adopted, or predate a reload
 			u.claim.spec.Fast = u.want.Fast
+			u.claim.yields = m.Yields() && m.yielding.units[u.unit]
 		}
 		switch {
 		case u.claim == nil && u.wanted && u.added == nil && !u.want.NoReacquire:
@@ -308,12 +313,12 @@ func (u *unitLease) status(now time.Duration) (s Status) {
 	}
 	switch wait, known := c.Wait(now); {
 	case !known && u.last.Free > now: // a new Read is in flight
-		s.Holder, s.Free = u.last.Holder, u.last.Free
+		s.Holder, s.Free, s.holderLength = u.last.Holder, u.last.Free, u.last.holderLength
 	case known && wait > 0:
 		s.Free = now + wait
 		for _, e := range c.Entries() {
 			if e.Record.Holder != "" {
-				s.Holder = e.Record.Holder
+				s.Holder, s.holderLength = e.Record.Holder, e.Record.Length
 			}
 		}
 	}

@@ -17,6 +17,7 @@ type testCluster struct {
 	voters  map[string]*Voter
 	nodes   map[string]*Manager
 	cut     map[string]bool
+	stalled map[string]uint64 // by voter: its disk completes no write after this count
 	wants   map[string]map[string]Want
 	status  map[string]map[string]Status                  // by node and unit
 	corrupt func(*Response)                               // alters the responses of n1's voter; may be nil
@@ -25,7 +26,7 @@ type testCluster struct {
 
 func newTestCluster(t *testing.T) *testCluster {
 	b := &testCluster{
-		t: t, now: time.Hour, voters: map[string]*Voter{}, nodes: map[string]*Manager{}, cut: map[string]bool{},
+		t: t, now: time.Hour, voters: map[string]*Voter{}, nodes: map[string]*Manager{}, cut: map[string]bool{}, stalled: map[string]uint64{},
 		wants: map[string]map[string]Want{}, status: map[string]map[string]Status{},
 	}
 	var file []Member
@@ -54,6 +55,9 @@ func (b *testCluster) pass(d time.Duration) {
 				for _, l := range ls {
 					if !b.cut[node] && !b.cut[l.To.Node] || node == l.To.Node {
 						a, _ := b.voters[l.To.Node].Handle(b.now, node, &l.Request)
+						if durable, stalled := b.stalled[l.To.Node]; stalled && a.Saves > durable {
+							continue
+						}
 						if b.corrupt != nil && l.To.Node == "n1" {
 							b.corrupt(&a)
 						}

@@ -32,6 +32,9 @@ const (
 	Announce
 	// Fenced reports that a node was powered off after it had written the entries. Their reservations end.
 	Fenced
+	// Renew repeats a Write that the voter has accepted, but may not have stored yet. Its response does not wait for
+	// that, so it extends a held lease and commits nothing. Voters of 1.0.0 refuse it.
+	Renew
 )
 
 // Request is a message from a proposer to one voter. The kind determines which fields are used.
@@ -64,12 +67,12 @@ const (
 	Refused              // the request is invalid, or the voter is full
 )
 
-// Response is a voter's reply. It may be sent only when every Save that Voter.Handle has returned so far is durable.
+// Response is a voter's reply. It may be sent only when the Save with the write count Saves is durable.
 type Response struct {
 	Claim, Round uint64
 	Verdict      Verdict
 	StorageID    StorageID
-	Saves        uint64
+	Saves        uint64        // the last write on which the response depends, or a later one that is durable
 	Ballot       Ballot        // the highest ballot promised for the subject of the request
 	Wait         time.Duration // until a Prepare could succeed; after a Seal, as in Request
 	Entries      []Entry       // the voter's entries of the requested services

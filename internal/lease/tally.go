@@ -71,6 +71,12 @@ func (t *tally) since(majority int) time.Duration {
 	return t.nth(majority, func(v *vote) (time.Duration, bool) { return -v.sent, v.yes }) * -1
 }
 
+// current reports whether a majority has accepted the last round.
+func (t *tally) current(majority int) bool {
+	last := t.sent[t.round%rounds]
+	return t.count(func(v *vote) bool { return v.yes && v.sent == last }) >= majority
+}
+
 // free returns when a majority could promise a ballot; false: no majority has responded.
 func (t *tally) free(majority int) (time.Duration, bool) {
 	if t.count(func(v *vote) bool { return v.answered }) < majority {

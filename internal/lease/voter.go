@@ -24,8 +24,8 @@ type Head struct {
 	Longest time.Duration
 }
 
-// Save must be written atomically and be durable before this response or any later one is sent. Without a Head there is
-// nothing to write.
+// Save must be written atomically, and after all earlier ones. Head.Saves identifies it; see Response. Without a Head
+// there is nothing to write.
 type Save struct {
 	Head    *Head
 	Entries []Entry // each replaces the one of the same service
@@ -38,6 +38,9 @@ type Voter struct {
 	listed   []Member
 	outdated bool
 	known    Set // see ObserveSet
+	// barrier is the write count that every response waits for: the last write that has changed the set or raised
+	// Head.Longest, or a later one that is durable.
+	barrier uint64
 
 	// quiet is the end of the period in which the voter promises no ballot, because leases granted before its restart,
 	// or by the former voters, may still run.
@@ -54,12 +57,13 @@ type slot struct {
 	Entry
 	lastWrite time.Duration // the holder's last Write
 	until     time.Duration // when the reservation for the holder ends; not persisted
+	saved     uint64        // the write count of the last change of Entry
 }
 
 // NewVoter returns a voter with the given persistent state. The Head of a new voter has only a fresh StorageID. file
 // has the configured voters, for the bootstrap.
 func NewVoter(now time.Duration, h Head, entries []Entry, file []Member) *Voter {
-	v := &Voter{head: h, listed: file, lastRequest: map[string]time.Duration{}}
+	v := &Voter{head: h, barrier: h.Saves, listed: file, lastRequest: map[string]time.Duration{}}
 	v.reconnected, v.lockouts = map[string]time.Duration{}, map[string]lockout{}
 	v.begin(now, entries)
 	return v
@@ -126,8 +130,32 @@ func (v *Voter) Handle(now time.Duration, from string, req *Request) (Response, 
 	if forgot && s.Head == nil {
 		s = v.save()
 	}
-	resp.Saves = v.head.Saves
+	resp.Saves = v.dependsOn(req, &resp)
 	return resp, s
+}
+
+// Durable reports that the Save with a write count, and so every earlier one, is on the disk. All later responses carry
+// that count, so that every proposer can detect a restored backup.
+func (v *Voter) Durable(saves uint64) { v.barrier = max(v.barrier, saves) }
+
+// dependsOn returns the write count that must be durable before a response is sent. Services are independent, so a Read
+// or Write does not wait for the entries of others.
+func (v *Voter) dependsOn(req *Request, resp *Response) uint64 {
+	switch {
+	case resp.Verdict == Moved || resp.Verdict == WrongStorage:
+		return v.head.Saves
+	case req.Kind == Renew:
+		return v.barrier
+	case req.Kind != Read && req.Kind != Write:
+		return v.head.Saves
+	}
+	saves := v.barrier
+	for i := range req.Entries {
+		if s := v.services[req.Entries[i].Service]; s != nil {
+			saves = max(saves, s.saved)
+		}
+	}
+	return saves
 }
 
 func (v *Voter) dispatch(now time.Duration, from string, req *Request, resp *Response) Save {
@@ -156,6 +184,8 @@ func (v *Voter) dispatch(now time.Duration, from string, req *Request, resp *Res
 		return v.prepare(now, from, req, resp)
 	case Write:
 		return v.write(now, from, req.Entries, resp)
+	case Renew:
+		return v.renew(now, from, req.Entries, resp)
 	case Lockout, Announce, Fenced:
 		v.fence(now, from, req, resp)
 	default:
@@ -167,6 +197,9 @@ func (v *Voter) dispatch(now time.Duration, from string, req *Request, resp *Res
 // save counts the write, so that a restored backup can be detected.
 func (v *Voter) save(entries ...Entry) Save {
 	v.head.Saves++
+	for i := range entries {
+		v.slot(entries[i].Service).saved = v.head.Saves
+	}
 	h := v.head
 	return Save{&h, entries}
 }
@@ -254,7 +287,25 @@ func (v *Voter) write(now time.Duration, from string, entries []Entry, resp *Res
 	if changed == nil && v.head.Longest == longest {
 		return Save{}
 	}
-	return v.save(changed...)
+	save := v.save(changed...)
+	if v.head.Longest > longest { // after a restart, only Longest protects the reservation
+		v.barrier = v.head.Saves
+	}
+	return save
+}
+
+// renew extends the reservation of records that the voter has accepted before. The response has no entries, since those
+// may not be durable.
+func (v *Voter) renew(now time.Duration, from string, entries []Entry, resp *Response) Save {
+	for i := range entries {
+		if s := v.services[entries[i].Service]; s == nil || s.Record != entries[i].Record {
+			resp.Verdict = Refused
+			return Save{}
+		}
+	}
+	save := v.write(now, from, entries, resp)
+	resp.Entries = nil
+	return save
 }
 
 // hasRoom reports whether the entries fit within maxServices.

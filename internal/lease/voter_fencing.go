@@ -56,13 +56,17 @@ func (v *Voter) fence(now time.Duration, from string, req *Request, resp *Respon
 	}
 }
 
-// lockOut locks a node out if it has a reservation here, and has sent no request for a quarter of its lease. Only
-// the time in which the requester was in contact counts: otherwise the voter or the whole network may have been down.
+// fenceAfter is how long a holder must have been silent before it is fenced. By then it has begun to stop its services,
+// even if its clock is slow, so fencing ends no lease that would have survived.
+func fenceAfter(length time.Duration) time.Duration { return ReservedFor(length) / 2 }
+
+// lockOut locks a node out if it has a reservation here, and has sent no request for fenceAfter. Only the time in which
+// the requester was in contact counts: otherwise the voter or the whole network may have been down.
 func (v *Voter) lockOut(now time.Duration, from, target string, resp *Response) {
 	entries, end, length := v.reservations(now, target)
 	l := v.lockouts[target]
 	if now >= l.until {
-		if len(entries) == 0 || now < max(v.lastRequest[target], v.reconnected[from])+length/4 {
+		if len(entries) == 0 || now < max(v.lastRequest[target], v.reconnected[from])+fenceAfter(length) {
 			resp.Verdict = Wait
 			return
 		}

@@ -134,5 +134,7 @@ func (v *Voter) join(now time.Duration, req *Request, resp *Response) Save {
 		}
 	}
 	resp.Verdict, resp.Set = Yes, *next
-	return v.save(changed...)
+	save := v.save(changed...)
+	v.barrier = h.Saves
+	return save
 }

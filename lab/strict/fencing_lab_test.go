@@ -15,8 +15,8 @@ import (
 	"srr/lab/ledger"
 )
 
-// fencingLease leaves the real agent time on a busy machine.
-const fencingLease = 8 * time.Second
+// fencingLease leaves the real agent time on a busy machine: it runs in the second half of the lease.
+const fencingLease = 12 * time.Second
 
 // TestFencing runs the real fence_ipmilan against a simulated BMC. The steps build on each other.
 func TestFencing(t *testing.T) {
@@ -108,6 +108,9 @@ func (f *fixture) startsAfterProof(b *bmc) {
 	proof, err := time.ParseDuration(uptime + "s")
 	f.Must(err)
 	f.Logf("that is %v after the proof", started-proof)
+	if proof-cut < fencingLease*4/10 { // the last renewal may be a tenth old
+		f.Errorf("the holder was off after %v, which its lease would have survived", proof-cut)
+	}
 	if started < proof || started > proof+time.Second || started-cut >= earliestExpiry || !f.Lab.Off(first) {
 		f.Errorf("the proof came after %v, the start after %v, and the holder is off: %t", proof-cut, started-cut, f.Lab.Off(first))
 	}

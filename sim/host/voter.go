@@ -83,6 +83,7 @@ func (h *Host) askVoter(asking *daemon, envelope lease.Envelope) {
 			if d.leases != nil {
 				d.voter.ObserveSet(d.leases.manager.Voters())
 			}
+			d.voter.Durable(to.ballots.head.Saves)
 			a, save := d.voter.Handle(d.now().Boot, h.Name, &envelope.Request)
 			respond := func() {
 				to.deliver(h, func() {
@@ -97,7 +98,12 @@ func (h *Host) askVoter(asking *daemon, envelope lease.Envelope) {
 			if save.Head != nil {
 				d.unwritten = append(d.unwritten, save)
 			}
-			to.writeBallots(d, respond)
+			if a.Saves > to.ballots.head.Saves {
+				to.writeBallots(d, respond)
+				return
+			}
+			respond()
+			to.writeBallots(d, func() {}) // retries failed writes
 		})
 	})
 }

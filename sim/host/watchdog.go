@@ -43,7 +43,7 @@ func (h *Host) Resets() int {
 func (h *Host) LockOut(d time.Duration) { h.watchdog.lockedOut = h.now() + d }
 
 func (h *Host) rejected(r *lease.Request) bool {
-	return h.watchdog != nil && h.now() < h.watchdog.lockedOut && r.Kind == lease.Write
+	return h.watchdog != nil && h.now() < h.watchdog.lockedOut && (r.Kind == lease.Write || r.Kind == lease.Renew)
 }
 
 func (h *Host) bootWatchdog() {

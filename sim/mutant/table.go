@@ -39,6 +39,11 @@ func fencingBug(name string, edits ...edit) mutant {
 	return leaseBug("fencing: "+name, append(edits, edit{"leasetest/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = fenced"})...)
 }
 
+// stallBug is a mutant that makes a stall harmful. It is hunted with the leasetest schedules that have only stalls.
+func stallBug(name string, edits ...edit) mutant {
+	return leaseBug("stalls: "+name, append(edits, edit{"leasetest/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = stalling"})...)
+}
+
 // watchdogBug is a mutant of the watchdog's rules. It is hunted with the Batch of sim/resets.
 func watchdogBug(name, file, from, to string) mutant {
 	return mutant{name, []edit{{"watchdog/" + file, from, to}, {"../sim/mutant/hunt/main.go", `"srr/sim"`, `sim "srr/sim/resets"`}}}
@@ -70,7 +75,9 @@ var mutants = []mutant{
 	fencingBug("take the exit code as proof", edit{"fence_operation.go", "case o.step == confirmingOff && code == ExitOff:", "case o.step == confirmingOff && (code == ExitOff || code == ExitSuccess):"}),
 	fencingBug("ask for the status after a failed off", edit{"fence_operation.go", "o.step == poweringOff && code == ExitSuccess:", "o.step == poweringOff:"}),
 	fencingBug("let a proof end a later epoch", edit{"voter_fencing.go", " && s.Record.Ballot.Compare(e.Record.Ballot) <= 0", ""}),
-	fencingBug("lock out a node that renews", edit{"voter_fencing.go", " || now < max(v.lastRequest[target], v.reconnected[from])+length/4", " || length == 0"}),
+	fencingBug("lock out a node that renews", edit{"voter_fencing.go", " || now < max(v.lastRequest[target], v.reconnected[from])+fenceAfter(length)", " || length == 0"},
+		edit{"fencing.go", "renewed+fenceAfter(u.last.holderLength)", "renewed"}),
+	fencingBug("fence a holder that has not begun to stop", edit{"voter_fencing.go", "return ReservedFor(length) / 2", "return length / 4"}),
 	fencingBug("renew during a lockout", edit{"voter.go", `case r.Holder != "" && v.lockedOut(now, from) > 0:`, "case false:"}),
 	fencingBug("let a node that is locked out fence", edit{"voter_fencing.go", "case senderIsTarget || now < v.quiet:", "case senderIsTarget && now < v.quiet:"}),
 	fencingBug("use an unverified device", edit{"fencing.go", "d.verification() == Verified", "d.verification() != VerificationUnknown"}),
@@ -242,6 +249,13 @@ var mutants = []mutant{
 		"voter.go",
 		"if changed == nil && v.head.Longest == longest {", "if longest >= 0 {",
 	}),
+	leaseBug("commit a value by a renewal", edit{
+		"claim_responses.go",
+		"c.until = max(c.until, c.renewals.since(quorum)+c.spec.Length)", "c.written, c.until = true, max(c.until, c.renewals.since(quorum)+c.spec.Length)",
+	}),
+	stallBug("let a renewal wait for other writes", edit{"voter.go", "case req.Kind == Renew:\n\t\treturn v.barrier", "case req.Kind == Renew:\n\t\treturn v.head.Saves"}),
+	stallBug("yield although no voter can write", edit{"yield.go", "now+m.length/10, err == nil", "now+m.length/10, err == nil || done"}),
+	stallBug("renew a long lease rarely", edit{"claim.go", "min(c.spec.Length/10, slowestRenewal)", "c.spec.Length / 10"}),
 	leaseBug("take a voter that has lost its disk for the old one",
 		edit{"voter.go", "case v.outdated || req.StorageID != v.head.StorageID:", "case v.outdated:"},
 		edit{"proposer.go", "case resp.StorageID != m.StorageID:", "case m == nil:"},

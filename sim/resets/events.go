@@ -28,6 +28,7 @@ var events = []event{
 	}},
 	{"a partition", true, true, func(r *run, h *host.Host) { r.do("drop %s lan1", h.Name) }},
 	{"a lockout", true, true, func(r *run, h *host.Host) { h.LockOut(r.Lease()) }},
+	{"a stall below the tolerance", true, true, func(r *run, _ *host.Host) { r.stall() }},
 
 	{"a hang of the kernel", false, true, func(_ *run, h *host.Host) { h.Pause(false) }},
 	{"the death of srrd and the enforcer", false, true, func(r *run, h *host.Host) {
@@ -55,4 +56,30 @@ var events = []event{
 func (r *run) breakStop(h *host.Host) {
 	how := []host.Behaviour{host.Fails, host.Hangs, host.Unverified}
 	r.do("behave %s disk stop %s", h.Name, how[r.random.IntN(len(how))])
+}
+
+// stall stops any hosts, disks and links for up to the tolerance.
+func (r *run) stall() {
+	if r.tolerance == 0 {
+		return
+	}
+	d := min(r.upTo(2*r.tolerance), r.tolerance)
+	var ends []func()
+	for _, h := range r.Hosts {
+		switch r.random.IntN(5) {
+		case 0, 1:
+			h.Pause(r.random.IntN(2) == 0)
+			ends = append(ends, h.Resume)
+		case 2:
+			r.do("disk %s hangs", h.Name)
+			ends = append(ends, func() { r.do("disk %s good", h.Name) })
+		case 3:
+			r.do("drop %s lan1", h.Name)
+			ends = append(ends, func() { r.do("undrop %s lan1", h.Name) })
+		}
+	}
+	r.wait(d)
+	for _, end := range ends {
+		end()
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"srr/internal/tolerance"
 	"srr/internal/watchdog"
 	"srr/sim/host"
 	"srr/sim/script"
@@ -38,8 +39,9 @@ type run struct {
 	*script.World
 	random    *rand.Rand
 	trace     io.Writer
-	event     string // the current one
-	violation string // the first one
+	tolerance time.Duration // for which the lease allows; 0: none
+	event     string        // the current one
+	violation string        // the first one
 }
 
 // rounds is the number of events in a run.
@@ -62,7 +64,11 @@ func (r *run) build() {
 		r.do("host %s reports=once drift=%d", name, (r.random.IntN(3)-1)*script.MaxDrift)
 	}
 	r.do("lan lan1 r1 n1 n2 n3")
-	r.do("quorum n1 n2 n3 lease=%ds", 3+r.random.IntN(13))
+	lease := time.Duration(3+r.random.IntN(13)) * time.Second
+	if r.random.IntN(2) == 0 {
+		r.tolerance = time.Duration(1+r.random.IntN(10)) * time.Second
+	}
+	r.do("quorum n1 n2 n3 lease=%s", tolerance.Lease(r.tolerance, lease))
 	r.do("service disk resource strict")
 	r.do("service db strict")
 	r.do("boot")

@@ -20,10 +20,11 @@ const (
 // device is the loop's state of one fence device.
 type device struct {
 	config.FenceDevice
-	agent  *fenceagent.Agent // nil: it has not been loaded, or cannot be
-	peer   lease.PeerState
-	hostID uint64 // as the node last reported it; 0: unknown
-	status status
+	agent       *fenceagent.Agent // nil: it has not been loaded, or cannot be
+	peer        lease.PeerState
+	maintenance bool   // the node was in maintenance mode when it was last heard
+	hostID      uint64 // as the node last reported it; 0: unknown
+	status      status
 
 	withoutID    time.Time // since when the node has been up without a host ID; zero: it has one
 	unidentified bool      // that has lasted longer than a start takes

@@ -67,7 +67,7 @@ func (f *Fencing) Reconfigured() {
 		if old := f.device(configured.Node); old != nil && old.FenceDevice == configured {
 			d, old.due = old, 0
 		} else if old != nil {
-			d.peer, d.hostID, d.status = old.peer, old.hostID, old.status
+			d.peer, d.maintenance, d.hostID, d.status = old.peer, old.maintenance, old.hostID, old.status
 		}
 		next = append(next, d)
 	}
@@ -114,6 +114,12 @@ func (f *Fencing) Observe(s *api.Snapshot) {
 		if peer == lease.PeerPresent {
 			id = n.Evidence.HostID // also if it is 0: this may be another host
 			d.noteHostID(s.At, id)
+		}
+		if n != nil { // the flags of a node that is not heard may be missing
+			d.maintenance = n.Has(api.FlagMaintenance) || d.maintenance && peer != lease.PeerPresent
+		}
+		if peer == lease.PeerLost && d.maintenance {
+			peer = lease.PeerLostInMaintenance
 		}
 		if peer == lease.PeerPresent && d.peer != peer {
 			d.failure, d.due = "", 0

@@ -101,3 +101,26 @@ func TestWrongHostHasARemedy(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+// TestMaintenance: a node that is lost in maintenance mode is not fenced automatically, even if its flags are gone.
+func TestMaintenance(t *testing.T) {
+	f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
+	d := &device{agent: &fenceagent.Agent{}}
+	d.Node, f.devices = "n2", []*device{d}
+	for i, step := range []struct {
+		node api.Node
+		want lease.PeerState
+	}{
+		{api.Node{State: api.NodeUp, Flags: []string{api.FlagMaintenance}}, lease.PeerPresent},
+		{api.Node{State: api.NodeSilent}, lease.PeerUnknown},
+		{api.Node{State: api.NodeDown}, lease.PeerLostInMaintenance},
+		{api.Node{State: api.NodeUp}, lease.PeerPresent},
+		{api.Node{State: api.NodeDown}, lease.PeerLost},
+	} {
+		step.node.Name = "n2"
+		f.Observe(&api.Snapshot{Nodes: []api.Node{step.node}})
+		if got := f.runner.inputs.Load().peers["n2"]; got != step.want {
+			t.Errorf("step %d: state %d, want %d", i, got, step.want)
+		}
+	}
+}

@@ -14,9 +14,9 @@ import (
 	"srr/internal/frr/doctor"
 )
 
-// shortestLease is twice the time in which a hung srrd is killed, is restarted and reaches the voters. Strict services
-// stop after half of the lease time without a renewal.
-const shortestLease = 2 * (subsystem.HangTimeout + 500*time.Millisecond)
+// shortestLease lets strict services survive a stall of nearly 3 s. They stop after half of the lease time without a
+// renewal, and the last renewal may be a tenth old.
+const shortestLease = 7 * time.Second
 
 // Diagnose implements subsystem.Subsystem. It compares the lease time with the speed of this host and its routers.
 func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
@@ -49,7 +49,7 @@ func leaseFinding(length time.Duration, on string, within time.Duration) doctor.
 	switch {
 	case length < shortestLease:
 		f.Level, f.Want = doctor.Warn, fmt.Sprintf("quorum.lease of %s or more", shortestLease)
-		f.Gain = "strict services keep running while a hung srrd is replaced"
+		f.Gain = "strict services keep running through a brief stall of a host or the network"
 	case length/2 <= within:
 		f.Level, f.Is = doctor.Warn, fmt.Sprintf("%s; a dead router on %s is noticed after up to %s", length, on, within)
 		f.Want = fmt.Sprintf("BFD or a shorter dead interval on %s, or quorum.lease of more than %s", on, 2*within)

@@ -29,11 +29,11 @@ func awaitsVoters(s *status) bool {
 	return !s.hasQuorum || s.unenforced != "" || slices.ContainsFunc(s.voters, func(a lease.VoterStatus) bool { return !a.Responding })
 }
 
-// usableVoters returns the voters from which this node could get a lease. There are none while it has no quorum, which
-// includes having stopped its requests, or while it has no enforcer and so cannot use a lease.
+// usableVoters returns the voters from which this node could get a lease. There are none while it has no quorum, while
+// it yields because of its disk, or while it has no enforcer and so cannot use a lease.
 func usableVoters(s *status, now time.Duration) node.Voters {
 	v := node.Voters{Total: len(s.voters)}
-	if !s.hasQuorum || s.unenforced != "" {
+	if !s.hasQuorum || s.yields || s.unenforced != "" {
 		return v
 	}
 	for i := range s.voters {

@@ -29,9 +29,11 @@ type leases struct {
 	// These are safe in any goroutine.
 	host         subsystem.Host
 	length       time.Duration
+	tolerance    time.Duration
 	started      time.Duration
 	disk         func() journal.Status
-	occupied     sync.Map // has the units that must not start, because an orphan with the ID of a member may run
+	movable      atomic.Pointer[map[string]bool] // see movableUnits; nil: there is no snapshot yet
+	occupied     sync.Map                        // has the units that must not start, because an orphan with the ID of a member may run
 	client       *votes.Client
 	enforcer     Enforcer
 	enforcerDown atomic.Bool // it has not been running for a while
@@ -109,26 +111,14 @@ func (l *leases) run(ctx context.Context) {
 		case <-l.wake:
 		case <-timer.C:
 		}
-		now, wait := clock.SinceBoot(), l.length/20
-		hangs := l.diskHangs()
-		if !hangs {
-			l.renew(now)
-		}
+		now := clock.SinceBoot()
+		l.manager.Yield(l.unitsToYield())
+		l.renew(now)
 		l.driver.Report(now)
 		l.releaseToCore()
 		l.storeStatus(now)
-		if !hangs {
-			wait = max(l.manager.Deadline()-clock.SinceBoot(), 0)
-		}
-		timer.Reset(wait)
+		timer.Reset(max(l.manager.Deadline()-clock.SinceBoot(), 0))
 	}
-}
-
-// diskHangs reports whether the disk of paths.state is unresponsive. Then leases are not renewed, so that
-// another node can take over. A full disk does not count: it responds, and may be full on every node.
-func (l *leases) diskHangs() bool {
-	s := l.disk()
-	return s.Err == nil && !s.PendingSince.IsZero() && time.Since(s.PendingSince) > l.length/4
 }
 
 // renew sends the requests that are due.

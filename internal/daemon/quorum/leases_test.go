@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -13,7 +12,6 @@ import (
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem/subsystemtest"
 	"srr/internal/enforcer"
-	"srr/internal/journal"
 	"srr/internal/lease"
 	"srr/internal/lease/driver"
 )
@@ -78,24 +76,6 @@ func TestAnotherGroupInTheFile(t *testing.T) {
 	}
 	if s := e.units["group post"]; decodeEpochs(s.Text) != nil || s.At != at(-6) {
 		t.Errorf("the enforcer does not go on to end mail: %+v", s)
-	}
-}
-
-// TestDiskHangs: leases are given up only if the disk is unresponsive, not if writes fail.
-func TestDiskHangs(t *testing.T) {
-	for _, c := range []struct {
-		disk journal.Status
-		want bool
-	}{
-		{journal.Status{}, false},
-		{journal.Status{PendingSince: time.Now()}, false},
-		{journal.Status{PendingSince: time.Now().Add(-time.Minute)}, true},
-		{journal.Status{PendingSince: time.Now().Add(-time.Minute), Err: syscall.ENOSPC}, false},
-	} {
-		l := &leases{length: 10 * time.Second, disk: func() journal.Status { return c.disk }}
-		if l.diskHangs() != c.want {
-			t.Errorf("%+v: want %t", c.disk, c.want)
-		}
 	}
 }
 

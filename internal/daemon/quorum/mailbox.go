@@ -104,6 +104,7 @@ type status struct {
 	set               lease.Set
 	voters            []lease.VoterStatus
 	hasQuorum         bool
+	yields            bool   // the disk hangs, and the node leaves its leases to others
 	changing          bool   // a change of the voters is pending
 	awaits            string // what that change waits for
 	bootstrapConflict string // which configurations name different voters
@@ -120,7 +121,7 @@ func (l *leases) storeStatus(now time.Duration) {
 	}
 	l.statusAt = now
 	s := &status{
-		set: l.manager.Voters(), voters: l.manager.VoterStatuses(), hasQuorum: l.manager.HasQuorum(now),
+		set: l.manager.Voters(), voters: l.manager.VoterStatuses(), hasQuorum: l.manager.HasQuorum(now), yields: l.manager.Yields(),
 		units: l.manager.Statuses(), unenforced: l.armFault, bootstrapConflict: l.manager.BootstrapConflict(),
 	}
 	if l.enforcerDown.Load() {

@@ -10,16 +10,19 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/diagnosis"
 	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/lease"
 	"srr/internal/service"
 	"srr/sim/whatif"
 )
 
-// Observe notes the strict units of a new snapshot of the core, for View. It is called in the loop.
+// Observe notes the strict units of a new snapshot of the core, for View and for a hung disk. It is called in the loop.
 func (q *Quorum) Observe(s *api.Snapshot) {
-	if q.leases() != nil {
+	if l := q.leases(); l != nil {
 		q.strict = strictUnits(s)
+		movable := movableUnits(s, q.strict)
+		l.movable.Store(&movable)
 	}
 }
 
@@ -132,7 +135,8 @@ func voterDifferences(file []lease.Member, set *lease.Set, path string) (lines [
 
 // strictUnit is the lease of a unit according to the records of all nodes.
 type strictUnit struct {
-	key string // in the lease manager
+	key      string        // in the lease manager
+	eligible []routerid.ID // the nodes that may run it now
 	api.Lease
 }
 
@@ -147,7 +151,7 @@ func strictUnits(s *api.Snapshot) (out []strictUnit) {
 	for i := range s.Units {
 		u := s.Units[i].Key()
 		if l, strict := leaseView(s, s.Units[i].Word(), members[u]); strict {
-			out = append(out, strictUnit{u.String(), l})
+			out = append(out, strictUnit{key: u.String(), eligible: s.Units[i].Ranking[:s.Units[i].Eligible], Lease: l})
 		}
 	}
 	return out

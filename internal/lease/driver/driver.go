@@ -141,7 +141,8 @@ func (d *Driver) Report(now time.Duration) {
 	if granted { // One list for all: after the loss of a node there are hundreds.
 		d.Rearm()
 	}
-	if noQuorum := !d.manager.HasQuorum(now); noQuorum != d.noQuorum {
+	// A node that yields must not keep the others waiting either.
+	if noQuorum := !d.manager.HasQuorum(now) || d.manager.Yields(); noQuorum != d.noQuorum {
 		d.noQuorum = noQuorum
 		d.notify(node.Quorum{Lost: noQuorum})
 	}

@@ -24,6 +24,7 @@ const (
 
 // fencingWorld is the ground truth of the schedules with fencing.
 type fencingWorld struct {
+	length    time.Duration // of the lease that a srrd reads when it starts
 	devices   [5]behavior
 	attempts  []attempt
 	proven    [5]time.Duration // when a device last reported that the host was off
@@ -65,7 +66,7 @@ var fenceable = []int{0, 1, 3, 4}
 
 // commission sets up a healthy cluster, in which an operator fences each host once.
 func (w *world) commission() {
-	w.kind, w.calm, w.fencing = fenced, true, &fencingWorld{granted: map[string]grant{}}
+	w.kind, w.calm, w.fencing = fenced, true, &fencingWorld{length: length, granted: map[string]grant{}}
 	w.truth.units["one"] = &unit{services: []string{"one"}, hosts: []int{0, 1, 3}}
 	w.truth.units["pair"] = &unit{services: []string{"pair-a", "pair-b"}, hosts: []int{3, 4}}
 	for k, i := range fenceable {
@@ -109,7 +110,7 @@ func (w *world) planFencing() {
 func (w *world) isolateHolder() {
 	names := w.truth.names()
 	if h := w.fencing.granted[names[w.random.IntN(len(names))]].host; h != nil {
-		w.isolateFor(h, w.between(length/4, length))
+		w.isolateFor(h, w.between(length/2, 3*length/2))
 	}
 }
 
@@ -131,7 +132,7 @@ func (w *world) fenceManually(by, target *host) {
 // startFencer gives a new srrd its manager, which wants every unit that the host may run.
 func (h *host) startFencer() {
 	w, now := h.world, h.clock()
-	m := lease.NewManager(now, h.proposer, h.file, length)
+	m := lease.NewManager(now, h.proposer, h.file, w.fencing.length)
 	h.fencer, h.client = &fencer{h, m, map[string]*lease.FenceOperation{}}, m
 	if h.disk.head.Set.Version > 0 {
 		w.fencing.restarted = w.now
@@ -163,12 +164,13 @@ func (f *fencer) afterStep() {
 	h, w := f.host, f.host.world
 	peers := map[string]lease.PeerState{}
 	for _, o := range w.hosts {
-		if peers[o.name] = lease.PeerPresent; w.fencing.paranoid && !w.calm || o.voter == nil || o.cut[h.index] {
+		if peers[o.name] = lease.PeerPresent; w.fencing.paranoid && !w.calm || w.tolerance > 0 || o.voter == nil || o.cut[h.index] {
 			peers[o.name] = lease.PeerLost
 		}
 	}
 	f.manager.SetPeers(peers)
 	for _, c := range f.manager.Changes(h.clock()) {
+		w.checkUnharmed(h, &c)
 		if c.Status.Held {
 			f.held(c.Unit, &c.Status)
 		}
@@ -198,7 +200,7 @@ func (f *fencer) held(name string, s *lease.Status) {
 		}
 	}
 	u.runs[h.index], truth.granted[name] = r, next
-	truth.renewed[h.index] = max(truth.renewed[h.index], h.real(r.until-length))
+	truth.renewed[h.index] = max(truth.renewed[h.index], h.real(r.until-truth.length))
 	for _, a := range truth.attempts {
 		if a.target == h && w.now < a.to && a.set == h.proposer.Set().Version {
 			w.checkSilent(a)
@@ -206,9 +208,10 @@ func (f *fencer) held(name string, s *lease.Status) {
 	}
 }
 
-// checkSilent checks that the target of an attempt renews nothing. Lockouts do not survive the restart of a voter.
+// checkSilent checks that the target of an attempt has reached its Stop deadline, and renews nothing. Lockouts do not
+// survive the restart of a voter.
 func (w *world) checkSilent(a attempt) {
-	if f := w.fencing; f.renewed[a.target.index] > a.from-length/5 && f.restarted < a.from-length {
+	if f := w.fencing; f.renewed[a.target.index] > a.from-f.length/2 && f.restarted < a.from-length {
 		w.fail("fenced-while-renewing", "%s fences %s, which has renewed at %v", a.by.name, a.target.name, f.renewed[a.target.index])
 	}
 }
@@ -216,6 +219,9 @@ func (w *world) checkSilent(a attempt) {
 // checkAttempt checks an automatic "off".
 func (w *world) checkAttempt(a attempt) {
 	f := w.fencing
+	if w.tolerance > 0 {
+		w.fail("fenced-in-a-stall", "%s fences %s", a.by.name, a.target.name)
+	}
 	if f.devices[a.target.index] == wrongHost {
 		w.fail("unverified-device", "%s uses the device of %s, which controls another host", a.by.name, a.target.name)
 	}

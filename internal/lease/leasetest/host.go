@@ -18,13 +18,14 @@ type host struct {
 	drift   time.Duration // per thousand
 	cut     []bool        // by host: messages to it are dropped
 
-	on     bool
-	lost   bool          // it cannot be powered on
-	boot   time.Duration // when the host was switched on
-	boots  int           // number of boots
-	life   int           // generation of the srrd process
-	frozen time.Duration // srrd is frozen until then
-	asleep time.Duration // the whole machine is paused until then
+	on        bool
+	lost      bool          // it cannot be powered on
+	boot      time.Duration // when the host was switched on
+	boots     int           // number of boots
+	life      int           // generation of the srrd process
+	frozen    time.Duration // srrd is frozen until then
+	asleep    time.Duration // the whole machine is paused until then
+	diskStall time.Duration // the voter's disk completes no new write until then
 
 	disk       disk
 	old        disk // an earlier backup
@@ -113,7 +114,7 @@ func (h *host) flush() {
 	})
 }
 
-// handleRequest passes a request to the voter. The response is sent when all earlier saves are durable.
+// handleRequest passes a request to the voter. The response is sent when the save that it names is durable.
 func (h *host) handleRequest(from *host, b []byte) {
 	w, life := h.world, h.life
 	q, err := lease.DecodeRequest(b)
@@ -122,9 +123,10 @@ func (h *host) handleRequest(from *host, b []byte) {
 		return
 	}
 	h.voter.ObserveSet(h.proposer.Set())
+	h.voter.Durable(h.disk.head.Saves)
 	a, save := h.voter.Handle(h.clock(), from.name, &q)
 	asked := w.now
-	h.disk.busy = max(h.disk.busy, w.now)
+	h.disk.busy = max(h.disk.busy, w.now, h.diskStall)
 	if save.Head != nil {
 		h.disk.busy += w.between(0, 3*time.Millisecond)
 		if !w.calm && w.random.IntN(40) == 0 {
@@ -137,11 +139,15 @@ func (h *host) handleRequest(from *host, b []byte) {
 		})
 	}
 	encoded := a.Encode(nil)
-	w.at(h.disk.busy, func() {
+	durable := h.disk.busy
+	if a.Saves <= h.disk.head.Saves {
+		durable = w.now
+	}
+	w.at(durable, func() {
 		if h.life != life || !h.on {
 			return // the response is never sent
 		}
-		if a.Verdict == lease.Yes && (q.Kind == lease.Prepare || q.Kind == lease.Write) {
+		if a.Verdict == lease.Yes && (q.Kind == lease.Prepare || q.Kind == lease.Write || q.Kind == lease.Renew) {
 			w.truth.granted(h, from, &q, asked)
 		}
 		w.send(h, from, func() {

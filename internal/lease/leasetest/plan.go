@@ -47,7 +47,7 @@ func (w *world) any() *host { return w.hosts[w.random.IntN(len(w.hosts))] }
 func (w *world) fault() {
 	h, o := w.any(), w.any()
 	after := func(most time.Duration, mend func()) { w.at(min(w.now+w.between(0, most), w.mended), mend) }
-	switch w.random.IntN(9) {
+	switch w.random.IntN(10) {
 	case 0, 1:
 		h.powerOff()
 		if w.kind == changing && w.random.IntN(3) == 0 && w.mayLose(h) {
@@ -80,6 +80,12 @@ func (w *world) fault() {
 	case 8:
 		w.loss = w.random.IntN(40)
 		after(3*length, func() { w.loss = 0 })
+	case 9:
+		end := min(w.now+w.between(0, 2*length), w.mended)
+		for _, s := range []*host{h, o, w.any()} {
+			w.logf("%s: the disk stalls until %v", s.name, end)
+			s.diskStall = end
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 type truth struct {
 	units    map[string]*unit
 	promised map[seat]lease.Ballot
+	written  map[seat]time.Duration // when the voter handled the last Write or Renew that it has responded to
 }
 
 // seat is a service at a voter of one set. Promises of an earlier set do not carry over.
@@ -34,8 +35,11 @@ func (t *truth) granted(h, to *host, q *lease.Request, at time.Duration) {
 	}
 	for _, e := range q.Entries {
 		b, s := q.Ballot, seat{q.StorageID, q.Set, e.Service}
-		if q.Kind == lease.Write {
+		if q.Kind != lease.Prepare {
 			b = e.Record.Ballot
+		}
+		if q.Kind != lease.Prepare && at >= t.written[s] { // the response to a Renew may overtake that to a Write
+			t.written[s] = at
 			if delete(h.reserved, e.Service); e.Record.Holder != "" {
 				h.reserved[e.Service] = at + e.Record.Length*105/100/(1000+h.drift)*1000
 			}
@@ -43,7 +47,9 @@ func (t *truth) granted(h, to *host, q *lease.Request, at time.Duration) {
 		if last := t.promised[s]; b.Compare(last) < 0 {
 			h.world.fail("broken-promise", "the voter of %s takes %s from ballot %v, and had promised %v", h.name, e.Service, b, last)
 		}
-		t.promised[s] = b
+		if q.Kind != lease.Renew { // it must keep earlier promises, and makes none
+			t.promised[s] = b
+		}
 	}
 }
 

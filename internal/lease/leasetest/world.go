@@ -67,6 +67,7 @@ type world struct {
 	badSectors, corrupted bool     // its replicas may differ
 	reached               reached
 	fencing               *fencingWorld // nil: no fence devices
+	tolerance             time.Duration // 0 until the stalls begin
 	found                 *Violation
 	mended                time.Duration // when the faults end
 	ends                  time.Duration
@@ -86,7 +87,8 @@ const (
 	recovering             // a majority of the voters is lost, and comes back later
 	kinds
 
-	fenced // nodes have fence devices; TestFencingSchedules plays these
+	fenced   // nodes have fence devices; TestFencingSchedules plays these
+	stalling // only stalls that must have no consequence; TestStallSchedules plays these
 )
 
 // Run runs the schedule of a seed and returns the first violation, if any. It writes a trace to log, if that is not
@@ -101,6 +103,8 @@ func Run(seed uint64, log *strings.Builder) *Violation {
 		w.planRecovery()
 	case fenced:
 		w.planFencing()
+	case stalling:
+		w.planStalls()
 	default:
 		w.plan()
 	}
@@ -109,7 +113,7 @@ func Run(seed uint64, log *strings.Builder) *Violation {
 
 func newWorld(seed uint64, log *strings.Builder) *world {
 	w := &world{random: rand.New(rand.NewPCG(seed, 17)), log: log, mended: healed, ends: ends, longest: 2 * length}
-	w.truth = truth{units: map[string]*unit{}, promised: map[seat]lease.Ballot{}}
+	w.truth = truth{units: map[string]*unit{}, promised: map[seat]lease.Ballot{}, written: map[seat]time.Duration{}}
 	w.size, w.contents = blocks, newContents(blocks)
 	var file []lease.Member
 	for i := range 5 {

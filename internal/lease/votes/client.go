@@ -8,7 +8,6 @@ import (
 	"maps"
 	"net"
 	"net/netip"
-	"slices"
 	"sync"
 	"time"
 
@@ -122,28 +121,21 @@ func (c *Client) run(w endpoint, q *queue) {
 	}
 }
 
-// serveLocal passes all queued requests to the local voter before waiting for the disk, so that one write serves many.
+// serveLocal passes the queued requests to the local voter.
 func (c *Client) serveLocal(q *queue) {
-	var responses []lease.Response
-	var writes []<-chan struct{}
+	responses := newResponder(c.own, c.node, func(batch []lease.Response) { c.handle(c.ctx, c.node, batch) })
+	c.done.Go(func() { responses.run(c.ctx) })
 	for {
 		select {
 		case <-q.ready:
 		case <-c.ctx.Done():
 			return
 		}
-		responses, writes = responses[:0], writes[:0]
 		requests := q.take()
 		for i := range requests {
-			resp, durable := c.own.Handle(c.node, &requests[i])
-			responses, writes = append(responses, resp), append(writes, durable)
+			responses.handle(&requests[i])
 		}
-		for _, durable := range slices.Compact(writes) {
-			if !onDisk(c.ctx, durable) {
-				return
-			}
-		}
-		c.handle(c.ctx, c.node, responses)
+		responses.flush()
 	}
 }
 

@@ -1,11 +1,13 @@
 package votes
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -49,11 +51,28 @@ type DurableVoter struct {
 	clock func() time.Duration
 	log   *slog.Logger
 
-	mu      sync.Mutex
-	voter   *lease.Voter
-	durable <-chan struct{} // closed when all saves so far are durable
-	fault   string          // see SetWriteFault
+	mu     sync.Mutex
+	voter  *lease.Voter
+	writes []pendingWrite // the oldest first
+	fault  string         // see SetWriteFault
 }
+
+// pendingWrite is a batch of the store that is not known to be durable.
+type pendingWrite struct {
+	first, saves uint64 // the write counts of its first and last save
+	since        time.Duration
+	durable      <-chan struct{}
+}
+
+// hungAfter is how long a write may be pending before the voter reports a fault.
+const hungAfter = 5 * time.Second
+
+// noWait is the channel of a response that depends on no pending write.
+var noWait = func() <-chan struct{} {
+	c := make(chan struct{})
+	close(c)
+	return c
+}()
 
 // DurableVoterOptions configure a DurableVoter.
 type DurableVoterOptions struct {
@@ -79,7 +98,7 @@ func NewDurableVoter(o DurableVoterOptions) *DurableVoter {
 		return d
 	}
 	d.voter = lease.NewVoter(d.clock(), head, entries, d.file)
-	d.durable = d.store.Put(nil)
+	d.put(nil)
 	return d
 }
 
@@ -103,7 +122,8 @@ func (d *DurableVoter) reset(why error, old map[string]json.RawMessage) {
 	}
 	batch[prefix] = value(head.Encode(nil))
 	d.voter = lease.NewVoter(d.clock(), head, nil, d.file)
-	d.durable = d.store.Put(batch)
+	d.writes = nil // they count the writes of the former voter
+	d.put(batch)
 }
 
 // value wraps encoded bytes as JSON for the store.
@@ -180,21 +200,56 @@ func (d *DurableVoter) WriteFault() string {
 	return d.fault
 }
 
-// Handle processes a request. The response may be sent once the channel is closed: if the disk hangs, this voter is
-// silent, but the caller is not blocked.
+// Handle processes a request. The response may be sent once the channel is closed: if the disk hangs, this voter still
+// renews leases, and the caller is not blocked.
 func (d *DurableVoter) Handle(from string, req *lease.Request) (lease.Response, <-chan struct{}) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	resp, save := d.voter.Handle(d.clock(), from, req)
-	resp.ReportWriteFault(req, d.fault)
+	now := d.clock()
+	for len(d.writes) > 0 && isClosed(d.writes[0].durable) {
+		d.voter.Durable(d.writes[0].saves)
+		d.writes = d.writes[1:]
+	}
+	resp, save := d.voter.Handle(now, from, req)
+	resp.ReportWriteFault(req, cmp.Or(d.fault, d.hung(now)))
 	if save.Head != nil {
-		d.durable = d.store.Put(batch(&save))
+		d.put(batch(&save))
 	}
 	if d.voter.Outdated() {
 		head := d.voter.Head()
 		d.reset(errOutdated, batch(&lease.Save{Head: &head, Entries: d.voter.Entries()}))
+		return resp, d.writes[0].durable
 	}
-	return resp, d.durable
+	return resp, d.whenDurable(resp.Saves)
+}
+
+// put writes a batch that brings the store up to the voter's current write count.
+func (d *DurableVoter) put(batch map[string]json.RawMessage) {
+	saves := d.voter.Head().Saves
+	w := pendingWrite{first: saves, saves: saves, since: d.clock(), durable: d.store.Put(batch)}
+	if n := len(d.writes); n > 0 && d.writes[n-1].durable == w.durable { // the store has merged them
+		d.writes[n-1].saves = saves
+		return
+	}
+	d.writes = append(d.writes, w)
+}
+
+// whenDurable returns a channel that is closed when the save with a write count is durable.
+func (d *DurableVoter) whenDurable(saves uint64) <-chan struct{} {
+	for _, w := range slices.Backward(d.writes) {
+		if w.first <= saves {
+			return w.durable
+		}
+	}
+	return noWait
+}
+
+// hung describes a write that has been pending for too long; empty: there is none.
+func (d *DurableVoter) hung(now time.Duration) string {
+	if len(d.writes) == 0 || now < d.writes[0].since+hungAfter {
+		return ""
+	}
+	return "its disk has not completed a write within " + hungAfter.String()
 }
 
 func batch(s *lease.Save) map[string]json.RawMessage {

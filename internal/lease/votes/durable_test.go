@@ -90,19 +90,56 @@ func begin(t *testing.T, k *DurableVoter) {
 	}
 }
 
-// TestHangingDisk: no response is sent before all earlier promises are durable, not even one that needs no write.
+// TestHangingDisk: a response waits for the writes on which it depends, and for no others, also on one connection. It
+// reports no write count that a crash could take back.
 func TestHangingDisk(t *testing.T) {
 	s := newSlowStore()
 	k, _ := s.keeper(t, false)
 	begin(t, k)
-	_, durable := k.Handle("n2", &lease.Request{Kind: lease.Read, StorageID: k.voter.Head().StorageID, Set: 1})
-	select {
-	case <-durable:
-		t.Error("it answers")
-	default:
+	delivered := make(chan lease.Response, 8)
+	r := newResponder(k, "n1", func(batch []lease.Response) {
+		for _, resp := range batch {
+			delivered <- resp
+		}
+	})
+	send := func(claim uint64, kind lease.Kind, service string, revision uint64) {
+		record := lease.Record{Ballot: lease.Ballot{Counter: 1, Node: "n1"}, Revision: revision, Epoch: 1, Holder: "n1", Length: time.Minute}
+		r.handle(&lease.Request{Kind: kind, Claim: claim, StorageID: k.voter.Head().StorageID, Set: 1, Entries: []lease.Entry{{Service: service, Record: record}}})
+		r.flush()
+	}
+	send(1, lease.Write, "web", 1)
+	send(2, lease.Write, "db", 1)
+	if len(delivered) > 0 {
+		t.Fatalf("a response precedes its write: %+v", <-delivered)
+	}
+	go r.run(t.Context())
+	expect := func(claim, saves uint64) {
+		t.Helper()
+		if resp := <-delivered; resp.Claim != claim || resp.Verdict != lease.Yes || resp.Saves > saves {
+			t.Fatalf("%+v, want claim %d with at most %d saves", resp, claim, saves)
+		}
+	}
+	durable := k.voter.Head().Saves
+	close(s.durable)
+	expect(1, durable)
+	expect(2, durable)
+
+	s.durable = make(chan struct{})
+	send(3, lease.Write, "db", 2)
+	send(4, lease.Write, "web", 1)
+	send(5, lease.Renew, "db", 2)
+	if len(delivered) != 2 {
+		t.Fatalf("%d responses while the disk hangs, want 2", len(delivered))
+	}
+	expect(4, durable)
+	expect(5, durable)
+	k.clock = func() time.Duration { return time.Hour }
+	resp, wait := k.Handle("n1", &lease.Request{Kind: lease.Read, StorageID: k.voter.Head().StorageID, Set: 1})
+	if !isClosed(wait) || resp.WriteFault() == "" {
+		t.Errorf("the heartbeat does not report the hung disk: %+v", resp)
 	}
 	close(s.durable)
-	<-durable
+	expect(3, durable+1)
 }
 
 // TestPutBack: a voter that learns of a higher write count than its own becomes a new voter.

@@ -18,9 +18,6 @@ type Voter interface {
 	Handle(from string, req *lease.Request) (lease.Response, <-chan struct{})
 }
 
-// maxPending is how many responses of one connection may wait for the disk or for the peer.
-const maxPending = 1024
-
 // Server exposes the voter of this node to other nodes and witnesses.
 type Server struct {
 	*transport.Server
@@ -48,13 +45,13 @@ func (s *Server) serve(ctx context.Context, conn *transport.Conn) error {
 	s.register(node, conn)
 	defer s.unregister(node, conn)
 
-	responses := make(chan pending, maxPending)
+	responses := newResponder(s.voter, node, sender(conn))
 	reading, ended := context.WithCancel(ctx)
 	var writing sync.WaitGroup
-	writing.Go(func() { s.writeResponses(reading, conn, responses) })
+	writing.Go(func() { responses.run(reading) })
 	defer writing.Wait()
-	defer close(responses)
-	defer ended() // stop waiting for the disk
+	defer conn.Close() // ends a blocked write
+	defer ended()      // stop waiting for the disk
 	r := bufio.NewReaderSize(conn, bufferSize)
 	var req lease.Request
 	_ = conn.SetReadDeadline(time.Now().Add(idleTimeout))
@@ -73,8 +70,10 @@ func (s *Server) serve(ctx context.Context, conn *transport.Conn) error {
 			extended = time.Now()
 			_ = conn.SetReadDeadline(extended.Add(idleTimeout))
 		}
-		resp, durable := s.voter.Handle(node, &req)
-		responses <- pending{resp, durable, frameBuffered(r)}
+		responses.handle(&req)
+		if !frameBuffered(r) {
+			responses.flush()
+		}
 	}
 }
 
@@ -96,42 +95,20 @@ func (s *Server) unregister(node string, c net.Conn) {
 	}
 }
 
-// pending is a response that waits for the disk.
-type pending struct {
-	response lease.Response
-	durable  <-chan struct{}
-	more     bool // the next request is already buffered
-}
-
-// onDisk waits until a response may be sent, and reports false if the context ends first. The fast path, for renewals,
-// takes no lock.
-func onDisk(ctx context.Context, durable <-chan struct{}) bool {
-	select {
-	case <-durable:
-		return true
-	default:
-	}
-	select {
-	case <-durable:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-// writeResponses sends the responses in order, batched where possible.
-func (s *Server) writeResponses(ctx context.Context, conn net.Conn, responses <-chan pending) {
+// sender returns a function that sends a batch of responses, and is safe for concurrent use.
+func sender(conn net.Conn) func([]lease.Response) {
+	var mu sync.Mutex
 	w := bufio.NewWriterSize(conn, bufferSize)
-	for p := range responses {
-		if !onDisk(ctx, p.durable) {
-			continue
+	return func(responses []lease.Response) {
+		mu.Lock()
+		defer mu.Unlock()
+		for i := range responses {
+			if write(w, responses[i].Encode) != nil {
+				break // the writer keeps its first error
+			}
 		}
-		err := write(w, p.response.Encode)
-		if err == nil && !p.more && len(responses) == 0 {
-			err = w.Flush()
-		}
-		if err != nil {
-			conn.Close() // ends the reader, which closes the channel
+		if w.Flush() != nil {
+			conn.Close() // ends the reader
 		}
 	}
 }

@@ -177,11 +177,14 @@ func TestLockout(t *testing.T) {
 		ask(after, "n2", "n1", Wait)
 	}
 	ask(5500*time.Millisecond, "n2", "n1", Yes)
-	ask(6*time.Second, "n1", "n2", Wait)
+	v.services["web"].Record.Length = MinLength // so that n2 could be locked out before the lockout of n1 ends
+	ask(5600*time.Millisecond, "n1", "n2", Wait)
+	ask(7*time.Second, "n1", "n2", Wait)
 	entries := v.Entries()
-	v = NewVoter(b.now+6*time.Second, v.Head(), entries, nil)
-	v.Handle(b.now+6*time.Second, "n2", &Request{Kind: Write, StorageID: v.head.StorageID, Set: v.head.Set.Version, Entries: entries[len(entries)-1:]})
-	ask(9*time.Second, "n1", "n2", Wait)
+	v = NewVoter(b.now+7*time.Second, v.Head(), entries, nil)
+	v.Handle(b.now+7*time.Second, "n2", &Request{Kind: Write, StorageID: v.head.StorageID, Set: v.head.Set.Version, Entries: entries[len(entries)-1:]})
+	ask(7100*time.Millisecond, "n1", "n2", Wait)
+	ask(8500*time.Millisecond, "n1", "n2", Wait)
 }
 
 // TestFastUnitIsNotFenced: it is taken over sooner without fencing.

@@ -116,7 +116,9 @@ func (p *Proposer) HandleResponse(now time.Duration, from string, resp *Response
 		p.completeChange(now)
 		return
 	}
-	p.lastResponse[from] = now
+	if p.livenessOf(from).writeFault != StuckWrite {
+		p.lastResponse[from] = now
+	}
 	if n, ok := p.find(resp.Claim); ok {
 		p.claims[n].handleResponse(now, i, resp)
 	}
@@ -180,8 +182,8 @@ func (p *Proposer) restartRequests(now time.Duration) {
 	}
 }
 
-// HasQuorum reports whether a majority of the voters has responded since the given time. A node without a quorum must
-// not keep other nodes waiting.
+// HasQuorum reports whether a majority of the voters has responded since the given time, without a StuckWrite. A node
+// that cannot get a lease must not keep other nodes waiting.
 func (p *Proposer) HasQuorum(since time.Duration) bool {
 	n := 0
 	for _, m := range p.set.Members {

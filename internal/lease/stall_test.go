@@ -94,3 +94,18 @@ func TestLostPrepareOfHolder(t *testing.T) {
 		t.Errorf("the next attempt is %v after the stop", c.next-c.Deadlines().Stop)
 	}
 }
+
+// TestStuckVoters: they renew leases, but a node that needs them for a new one has no quorum.
+func TestStuckVoters(t *testing.T) {
+	b := newStallCluster(t)
+	b.rewrite = func(to string, req *Request, resp *Response) {
+		if to != "n2" {
+			resp.ReportWriteFault(req, StuckWrite)
+		}
+	}
+	b.pass(10 * time.Second)
+	b.expect("n1", "held 1")
+	if b.nodes["n2"].HasQuorum(b.now) {
+		t.Error("voters that cannot write count for the quorum")
+	}
+}

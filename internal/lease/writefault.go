@@ -15,6 +15,10 @@ const (
 	maxWriteFault = 200 // bytes
 )
 
+// StuckWrite is the fault of a voter that has been unable to store a vote for some seconds. Unlike a failed test write
+// it proves that the voter grants nothing, so the voter does not count for HasQuorum. The text is on the wire.
+const StuckWrite = "it cannot store its votes: its disk hangs or is full"
+
 // ReportWriteFault adds the voter's write error, if there is one and the request is a heartbeat.
 func (resp *Response) ReportWriteFault(req *Request, fault string) {
 	if fault != "" && req.Kind == Read && req.Claim == 0 && len(req.Entries) == 0 {

@@ -85,6 +85,9 @@ func (h *Host) askVoter(asking *daemon, envelope lease.Envelope) {
 			}
 			d.voter.Durable(to.ballots.head.Saves)
 			a, save := d.voter.Handle(d.now().Boot, h.Name, &envelope.Request)
+			if len(d.unwritten) > 0 && !to.Writes() {
+				a.ReportWriteFault(&envelope.Request, lease.StuckWrite)
+			}
 			respond := func() {
 				to.deliver(h, func() {
 					if h.daemon == asking {

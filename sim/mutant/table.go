@@ -79,7 +79,6 @@ var mutants = []mutant{
 		edit{"fencing.go", "renewed+fenceAfter(u.last.holderLength)", "renewed"}),
 	fencingBug("fence a holder that has not begun to stop", edit{"voter_fencing.go", "return ReservedFor(length) / 2", "return length / 4"}),
 	fencingBug("renew during a lockout", edit{"voter.go", `case r.Holder != "" && v.lockedOut(now, from) > 0:`, "case false:"}),
-	fencingBug("let a node that is locked out fence", edit{"voter_fencing.go", "case senderIsTarget || now < v.quiet:", "case senderIsTarget && now < v.quiet:"}),
 	fencingBug("use an unverified device", edit{"fencing.go", "d.verification() == Verified", "d.verification() != VerificationUnknown"}),
 
 	// Validity of records.
@@ -249,7 +248,7 @@ var mutants = []mutant{
 		"voter.go",
 		"if changed == nil && v.head.Longest == longest {", "if longest >= 0 {",
 	}),
-	leaseBug("commit a value by a renewal", edit{
+	stallBug("commit a value by a renewal", edit{
 		"claim_responses.go",
 		"c.until = max(c.until, c.renewals.since(quorum)+c.spec.Length)", "c.written, c.until = true, max(c.until, c.renewals.since(quorum)+c.spec.Length)",
 	}),

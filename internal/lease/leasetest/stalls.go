@@ -82,6 +82,11 @@ func (w *world) stallAllDisks(d time.Duration) {
 		h.diskStall = w.now + d
 		w.at(w.now+w.tolerance, func() { h.fencer.manager.Yield(units) })
 		w.at(w.now+d, func() { h.fencer.manager.Yield(nil) })
+		w.at(w.now+d-time.Second, func() {
+			if v, _ := h.fencer.manager.Value(h.clock(), "one"); v.Epoch != 0 && v.Committed {
+				w.fail("not-durable", "%s has committed a value that no disk has", h.name)
+			}
+		})
 	}
 	w.setValues()
 }

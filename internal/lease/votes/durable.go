@@ -64,8 +64,8 @@ type pendingWrite struct {
 	durable      <-chan struct{}
 }
 
-// hungAfter is how long a write may be pending before the voter reports a fault.
-const hungAfter = 5 * time.Second
+// stuckAfter is how long a write may be pending before the voter reports a fault.
+const stuckAfter = 5 * time.Second
 
 // noWait is the channel of a response that depends on no pending write.
 var noWait = func() <-chan struct{} {
@@ -211,7 +211,7 @@ func (d *DurableVoter) Handle(from string, req *lease.Request) (lease.Response, 
 		d.writes = d.writes[1:]
 	}
 	resp, save := d.voter.Handle(now, from, req)
-	resp.ReportWriteFault(req, cmp.Or(d.fault, d.hung(now)))
+	resp.ReportWriteFault(req, cmp.Or(d.stuck(now), d.fault))
 	if save.Head != nil {
 		d.put(batch(&save))
 	}
@@ -244,12 +244,12 @@ func (d *DurableVoter) whenDurable(saves uint64) <-chan struct{} {
 	return noWait
 }
 
-// hung describes a write that has been pending for too long; empty: there is none.
-func (d *DurableVoter) hung(now time.Duration) string {
-	if len(d.writes) == 0 || now < d.writes[0].since+hungAfter {
+// stuck describes a write that has been pending for too long; empty: there is none.
+func (d *DurableVoter) stuck(now time.Duration) string {
+	if len(d.writes) == 0 || now < d.writes[0].since+stuckAfter {
 		return ""
 	}
-	return "its disk has not completed a write within " + hungAfter.String()
+	return lease.StuckWrite
 }
 
 func batch(s *lease.Save) map[string]json.RawMessage {

@@ -135,7 +135,7 @@ func TestHangingDisk(t *testing.T) {
 	expect(5, durable)
 	k.clock = func() time.Duration { return time.Hour }
 	resp, wait := k.Handle("n1", &lease.Request{Kind: lease.Read, StorageID: k.voter.Head().StorageID, Set: 1})
-	if !isClosed(wait) || resp.WriteFault() == "" {
+	if !isClosed(wait) || resp.WriteFault() != lease.StuckWrite {
 		t.Errorf("the heartbeat does not report the hung disk: %+v", resp)
 	}
 	close(s.durable)

@@ -83,7 +83,11 @@ func (h *Host) askVoter(asking *daemon, envelope lease.Envelope) {
 			if d.leases != nil {
 				d.voter.ObserveSet(d.leases.manager.Voters())
 			}
+			d.voter.Durable(to.ballots.head.Saves)
 			a, save := d.voter.Handle(d.now().Boot, h.Name, &envelope.Request)
+			if len(d.unwritten) > 0 && !to.Writes() {
+				a.ReportWriteFault(&envelope.Request, lease.StuckWrite)
+			}
 			respond := func() {
 				to.deliver(h, func() {
 					if h.daemon == asking {
@@ -97,7 +101,12 @@ func (h *Host) askVoter(asking *daemon, envelope lease.Envelope) {
 			if save.Head != nil {
 				d.unwritten = append(d.unwritten, save)
 			}
-			to.writeBallots(d, respond)
+			if a.Saves > to.ballots.head.Saves {
+				to.writeBallots(d, respond)
+				return
+			}
+			respond()
+			to.writeBallots(d, func() {}) // retries failed writes
 		})
 	})
 }

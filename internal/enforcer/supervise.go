@@ -134,6 +134,9 @@ func (c *Client) connect(ctx context.Context, l *link) (*link, error) {
 	if l == nil {
 		l, _ = dial(c.path(), c.memory) // an error means that there is none, or that it hangs
 	}
+	if l != nil {
+		c.resident().Adopt(ctx, l.conn)
+	}
 	if l != nil && l.hello.Software == subprocess.Build(c.opt.Software) {
 		return l, nil
 	}
@@ -142,7 +145,7 @@ func (c *Client) connect(ctx context.Context, l *link) (*link, error) {
 		o, _ := c.nextRequest(0)
 		_ = l.send(o) // if that fails, it keeps the earlier deadlines
 	}
-	err := c.start(ctx)
+	err := c.resident().Start(ctx)
 	switch {
 	case err != nil && l != nil && l.hello.Software != "":
 		c.opt.Log.Warn("the enforcer of another version keeps running, because a new one could not be started", "err", err)
@@ -159,14 +162,14 @@ func (c *Client) connect(ctx context.Context, l *link) (*link, error) {
 	return l, err
 }
 
-// start starts an enforcer, and returns when it accepts connections.
-func (c *Client) start(ctx context.Context) error {
-	r := subprocess.Resident{
+// resident describes the enforcer's process.
+func (c *Client) resident() *subprocess.Resident {
+	r := &subprocess.Resident{
 		Name: "enforcer", Cgroup: "fence", Purpose: "ends strict services when srrd cannot", Group: c.opt.Group, Log: c.opt.Log,
 		Args: append([]string{Command, c.opt.Dir, subprocess.Build(c.opt.Software)}, c.opt.Flags...),
 	}
 	if c.opt.Bus != nil {
 		r.Enclose = c.opt.Bus.Enclose
 	}
-	return r.Start(ctx)
+	return r
 }

@@ -18,6 +18,7 @@ import (
 	"srr/internal/cluster"
 	"srr/internal/config"
 	"srr/internal/identity"
+	"srr/internal/tolerance"
 )
 
 // closeTimeout bounds how long shutdown waits for the disk.
@@ -71,6 +72,7 @@ func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
 		}
 	})
 	log.Info("this node is a witness: it votes on strict services", "node", c.Name)
+	sdnotify.SetWatchdog(tolerance.HangLimit(c.Tolerance))
 	sdnotify.Notify("READY=1")
 	for range clock.Every(ctx, time.Second) {
 		w.voter.Set() // blocks if the voter hangs, which trips the watchdog

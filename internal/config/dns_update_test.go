@@ -39,8 +39,8 @@ func TestDNSUpdatePerNode(t *testing.T) {
 // TestDNSUpdateDeadAfter: a service that moves by DNS fails over from a silent srrd, unless it must not run twice.
 func TestDNSUpdateDeadAfter(t *testing.T) {
 	for keys, want := range map[string]time.Duration{
-		"":                              defaultDeadAfter,
-		"unit: a.service,":              defaultDeadAfter,
+		"":                              7 * time.Second,
+		"unit: a.service,":              7 * time.Second,
 		"dead-after: 0,":                0,
 		"release: verified,":            0,
 		"exclusion: strict,":            0,

@@ -6,8 +6,6 @@ import (
 	"log/slog"
 	"testing"
 	"time"
-
-	"srr/internal/daemon/subsystem"
 )
 
 // TestLabEndFrozen: a predecessor that stays stopped is killed, but not at once.
@@ -18,7 +16,7 @@ func TestLabEndFrozen(t *testing.T) {
 	if err := endFrozen(t.Context(), pidFile, slog.New(slog.NewTextHandler(t.Output(), nil))); err != nil {
 		t.Fatal(err)
 	}
-	if took := time.Since(began); took < subsystem.HangTimeout {
+	if took := time.Since(began); took < 3*time.Second {
 		t.Errorf("after %v", took)
 	}
 	if err := cmd.Wait(); err == nil || err.Error() != "signal: killed" {

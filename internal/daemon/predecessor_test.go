@@ -17,7 +17,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/internal/agent/process"
-	"srr/internal/daemon/subsystem"
 )
 
 // TestOwnDirectories: srrd creates private directories, and refuses those in which another user could have put a
@@ -67,12 +66,12 @@ func TestFrozen(t *testing.T) {
 	}
 }
 
-// TestStaysFrozen: a process counts as frozen only after more than HangTimeout.
+// TestStaysFrozen: a process counts as frozen only after frozenFor.
 func TestStaysFrozen(t *testing.T) {
 	for _, c := range []struct {
 		lasts, took time.Duration
 		want        bool
-	}{{time.Hour, frozenFor, true}, {subsystem.HangTimeout, subsystem.HangTimeout, false}, {time.Millisecond, frozenPoll, false}} {
+	}{{time.Hour, frozenFor, true}, {3 * time.Second, 3 * time.Second, false}, {time.Millisecond, frozenPoll, false}} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			got := staysFrozen(t.Context(), func() bool { return time.Since(began) < c.lasts })

@@ -126,7 +126,8 @@ type Host struct {
 func New(env *Env, r *network.Router, c Config) *Host {
 	h := &Host{
 		Name: c.Name, ID: r.ID, Router: r, env: env, config: c,
-		refused: map[string]bool{}, emptied: map[string]int{}, behave: map[primitiveOf]Behaviour{}, disk: disk{values: map[string]json.RawMessage{}},
+		lifetimes: map[string]time.Duration{},
+		refused:   map[string]bool{}, emptied: map[string]int{}, behave: map[primitiveOf]Behaviour{}, disk: disk{values: map[string]json.RawMessage{}},
 	}
 	h.clock = clock{ppm: c.Drift, boot: time.Hour, wall: wallStart.Add(c.WallOffset)}
 	h.configure(c.Services)
@@ -227,7 +228,6 @@ func (h *Host) PowerOn() {
 	h.clock.change(h.now())
 	h.clock.boot = h.env.between(5*time.Second, 20*time.Second)
 	h.routes, h.procs, h.enforced = map[string]route{}, map[string]bool{}, map[string]*enforcedUnit{}
-	h.lifetimes = map[string]time.Duration{}
 	h.bootWatchdog()
 	h.Router.Start()
 	h.StartDaemon()

@@ -1,9 +1,12 @@
 package host
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
+
+	"srr/internal/tolerance"
 )
 
 // Timers of internal/daemon and internal/routing/address.
@@ -68,7 +71,8 @@ func (h *Host) expireAfter(renewed, atLeast time.Duration) {
 		if !r.announced || r.expires != 0 {
 			continue
 		}
-		r.expires = renewed + max(h.clock.lasts(h.lifetimes[s.Name]), atLeast)
+		lifetime := cmp.Or(h.lifetimes[s.Name], tolerance.MinAddressLifetime)
+		r.expires = renewed + max(h.clock.lasts(lifetime), atLeast)
 		h.routes[s.Name] = r
 		if !slices.Contains(times, r.expires) {
 			times = append(times, r.expires)

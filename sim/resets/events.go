@@ -60,10 +60,10 @@ func (r *run) breakStop(h *host.Host) {
 
 // stall stops any hosts, disks and links for up to the tolerance.
 func (r *run) stall() {
-	if r.tolerance == 0 {
+	if r.Tolerance() == 0 {
 		return
 	}
-	d := min(r.upTo(2*r.tolerance), r.tolerance)
+	d := min(r.upTo(2*r.Tolerance()), r.Tolerance())
 	var ends []func()
 	for _, h := range r.Hosts {
 		switch r.random.IntN(5) {

@@ -9,7 +9,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"srr/internal/tolerance"
 	"srr/internal/watchdog"
 	"srr/sim/host"
 	"srr/sim/script"
@@ -39,9 +38,8 @@ type run struct {
 	*script.World
 	random    *rand.Rand
 	trace     io.Writer
-	tolerance time.Duration // for which the lease allows; 0: none
-	event     string        // the current one
-	violation string        // the first one
+	event     string // the current one
+	violation string // the first one
 }
 
 // rounds is the number of events in a run.
@@ -59,16 +57,16 @@ func Run(seed uint64, trace io.Writer) (violation string) {
 }
 
 func (r *run) build() {
+	if r.random.IntN(2) == 0 {
+		r.do("tolerance %ds", 1+r.random.IntN(10))
+	}
 	r.do("router r1")
 	for _, name := range []string{"n1", "n2", "n3"} {
 		r.do("host %s reports=once drift=%d", name, (r.random.IntN(3)-1)*script.MaxDrift)
 	}
 	r.do("lan lan1 r1 n1 n2 n3")
 	lease := time.Duration(3+r.random.IntN(13)) * time.Second
-	if r.random.IntN(2) == 0 {
-		r.tolerance = time.Duration(1+r.random.IntN(10)) * time.Second
-	}
-	r.do("quorum n1 n2 n3 lease=%s", tolerance.Lease(r.tolerance, lease))
+	r.do("quorum n1 n2 n3 lease=%s", lease)
 	r.do("service disk resource strict")
 	r.do("service db strict")
 	r.do("boot")

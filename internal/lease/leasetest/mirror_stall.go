@@ -52,8 +52,8 @@ func (w *world) planLongStalls() {
 	}
 }
 
-// planStalls draws a schedule with no other faults than stalls. If they are harmless, they must have no consequence.
-func (w *world) planStalls(harmless bool) {
+// planMirrorStalls draws a schedule with no other faults than stalls. If they are harmless, they must have no consequence.
+func (w *world) planMirrorStalls(harmless bool) {
 	w.kind, w.calm, w.stalls.harmless = mirrored, true, harmless
 	longest := mirror.DefaultTimeout - 500*time.Millisecond
 	if w.random.IntN(4) > 0 {

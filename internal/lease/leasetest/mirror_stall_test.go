@@ -17,7 +17,7 @@ func TestMirrorStalls(t *testing.T) {
 	waits, failovers := 0, 0
 	for seed := first; seed < first+n; seed++ {
 		w := newWorld(seed, log)
-		w.planStalls(seed%2 == 0)
+		w.planMirrorStalls(seed%2 == 0)
 		if v := w.play(); v != nil {
 			t.Errorf("seed %d: %v", seed, v)
 		}

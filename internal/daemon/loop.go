@@ -81,8 +81,11 @@ func (d *Daemon) loop(ctx context.Context) error {
 	defer timer.Stop()
 	done := ctx.Done()
 	lastTick := bootTime()
+	deadlock, stopDetector := d.abortOnDeadlock(ctx)
+	defer stopDetector()
 	onTick := func() {
 		tick = clock.Next(subsystem.TickInterval)
+		deadlock.reset(d.core.DeadlockLimit())
 		lastTick = d.tick(lastTick)
 	}
 	// The core must learn of a stall before it decides anything else, because its view is stale.

@@ -56,14 +56,20 @@ func (n *Node) addressLifetime(i *instance) time.Duration {
 	return tolerance.AddressLifetime(n.opt.Tolerance, i.spec.DeadAfter, 0)
 }
 
-// HangLimit returns how long srrd may be unresponsive before it should be restarted.
+// HangLimit returns how long the whole process may be unresponsive before it should be restarted. With OSPF its records
+// outlive a hang, so the other nodes cannot notice one.
 func (n *Node) HangLimit() time.Duration {
 	if n.opt.Direct {
 		return tolerance.HangLimit(n.opt.Tolerance)
 	}
+	return n.DeadlockLimit()
+}
+
+// DeadlockLimit returns how long the core may be blocked, unnoticed by the other nodes, before srrd should be restarted.
+func (n *Node) DeadlockLimit() time.Duration {
 	longest := tolerance.AddressLifetime(n.opt.Tolerance, 0, 0)
 	for _, i := range n.order {
 		longest = max(longest, n.addressLifetime(i))
 	}
-	return tolerance.HangLimitWithOSPF(longest)
+	return tolerance.DeadlockLimit(longest)
 }

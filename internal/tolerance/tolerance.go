@@ -51,9 +51,8 @@ func AddressLifetime(tolerance, deadAfter, lease time.Duration) time.Duration {
 // deadlock from a pause of the whole host, so the time exceeds every stall that an address survives.
 func HangLimit(tolerance time.Duration) time.Duration { return lifetimeLimit + tolerance }
 
-// HangLimitWithOSPF is HangLimit for a node whose records ospfd floods. Its records outlive a hung srrd, so the other
-// nodes cannot notice the hang, and only the restart ends the outage.
-func HangLimitWithOSPF(longestLifetime time.Duration) time.Duration {
+// DeadlockLimit is HangLimit for a hang that the other nodes cannot notice, so that only the restart ends the outage.
+func DeadlockLimit(longestLifetime time.Duration) time.Duration {
 	return longestLifetime + MinAddressLifetime
 }
 

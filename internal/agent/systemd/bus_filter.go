@@ -31,7 +31,7 @@ var (
 //
 // systemd sends all signals to every client of its private socket: at a daemon-reload, several for each
 // unit of the host. The library decodes each in full, with dozens of system calls. On a slow host that
-// starves srrd's loop until the guard kills it, and a systemd that reloads restarts nothing.
+// starves srrd's loop until its addresses expire, and a systemd that reloads restarts nothing.
 type signalFilter struct {
 	net.Conn
 	// changed gets the name of a unit whose properties have changed. It must not wait.

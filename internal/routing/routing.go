@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/tolerance"
 )
 
 // Want is one address that this node may have to serve. An address that is not listed is neither owned nor announced.
@@ -163,3 +164,7 @@ type Announcer interface {
 	// that long, for the next srrd.
 	Close(leave time.Duration) error
 }
+
+// EffectiveLifetime returns the lifetime of an announced address. Unless it is renewed in that time, the kernel removes
+// it and the announcement with it.
+func (w Want) EffectiveLifetime() time.Duration { return max(w.Lifetime, tolerance.MinAddressLifetime) }

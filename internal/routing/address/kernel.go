@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"srr/internal/routing"
-	"srr/internal/tolerance"
 )
 
 // Protocol marks our kernel objects: the protocol of our local routes (rtnetlink(7), rtm_protocol) and, from Linux 5.18
@@ -18,10 +17,6 @@ const routeMetric = 222
 
 // subnetMetric is that of a route to the subnet of a service address. Every route of the host's own wins.
 const subnetMetric = 1 << 20
-
-// lifetimeOf returns the lifetime of an announced address. Unless it is renewed in that time, the kernel removes it and
-// the announcement with it.
-func lifetimeOf(w routing.Want) time.Duration { return max(w.Lifetime, tolerance.MinAddressLifetime) }
 
 // Kernel is the driver's interface to the operating system.
 type Kernel interface {

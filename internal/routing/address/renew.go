@@ -113,8 +113,8 @@ func (d *Driver) late(now time.Duration) bool {
 // shortestLifetime returns the lifetime of the announcement that expires first.
 func shortestLifetime(want map[netip.Addr]routing.Want) (shortest time.Duration) {
 	for _, w := range want {
-		if w.Announce && (shortest == 0 || lifetimeOf(w) < shortest) {
-			shortest = lifetimeOf(w)
+		if w.Announce && (shortest == 0 || w.EffectiveLifetime() < shortest) {
+			shortest = w.EffectiveLifetime()
 		}
 	}
 	return cmp.Or(shortest, tolerance.MinAddressLifetime)

@@ -78,7 +78,7 @@ func wantedRoutes(want []routing.Want, states map[netip.Addr]routing.State) (all
 			continue
 		}
 		if w.LAN.Subnet.IsValid() {
-			all = append(all, &wantedRoute{Route: routing.Route{To: w.LAN.Subnet, Metric: subnetMetric}, life: lifetimeOf(w), index: w.LAN.Index, owners: []netip.Addr{w.Addr}})
+			all = append(all, &wantedRoute{Route: routing.Route{To: w.LAN.Subnet, Metric: subnetMetric}, life: w.EffectiveLifetime(), index: w.LAN.Index, owners: []netip.Addr{w.Addr}})
 		}
 		if w.Routes != nil && !slices.ContainsFunc(services, func(s routing.Want) bool { return s.Routes == w.Routes }) {
 			services = append(services, w)
@@ -86,7 +86,7 @@ func wantedRoutes(want []routing.Want, states map[netip.Addr]routing.State) (all
 	}
 	for _, s := range services {
 		for _, r := range *s.Routes {
-			w := &wantedRoute{Route: r, life: lifetimeOf(s)}
+			w := &wantedRoute{Route: r, life: s.EffectiveLifetime()}
 			if !incomplete[s.Routes] {
 				w.owners = []netip.Addr{s.Addr}
 			}

@@ -152,12 +152,16 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	states := a.Announcer.Set(passed)
 	now := a.now()
 	a.begun = true
-	for addr, f := range faults {
-		s := states[addr]
+	for _, w := range want {
+		f, onLAN := faults[w.Addr]
+		if !onLAN {
+			continue
+		}
+		addr, s := w.Addr, states[w.Addr]
 		s.Err, s.Unable, s.Lost = errors.Join(s.Err, f.Err), f.Unable, f.Lost
 		if c := a.claims[addr]; c != nil {
 			if s.Announced {
-				c.taken(now)
+				c.taken(now, w.EffectiveLifetime())
 			} else if c.phase == announced { // it has expired or was removed, so another host may have it now
 				*c = claim{link: c.link, router: c.router}
 			}

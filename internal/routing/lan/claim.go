@@ -83,6 +83,7 @@ type claim struct {
 	suspects []mac         // the MAC addresses in the replies to the last probe
 	cached   int           // replies to control probes, less those to unicast probes
 	takenAt  time.Duration // when the kernel got the address
+	expires  time.Duration // when the kernel drops it, unless srrd has renewed it by then
 
 	strandedAt time.Duration // when the host lost its own address on the link; 0: it has not
 }
@@ -121,7 +122,9 @@ func (c *claim) step(now time.Duration) action {
 			c.next = now + repeats[min(c.sent, len(repeats)-1)]
 		}
 		c.sent++
-		return announce
+		if now < c.expires { // after a longer stall, another node may have the address
+			return announce
+		}
 	}
 	return nothing
 }
@@ -158,8 +161,9 @@ func (c *claim) frames(what action, a netip.Addr) (all []frame) {
 	return all
 }
 
-// taken notes that the address is configured in the kernel.
-func (c *claim) taken(now time.Duration) {
+// taken notes that the address is configured in the kernel, with the given lifetime.
+func (c *claim) taken(now, lifetime time.Duration) {
+	c.expires = now + lifetime
 	if c.phase != announced {
 		c.phase, c.sent, c.next, c.takenAt, c.suspects = announced, 0, now, now, nil
 	}

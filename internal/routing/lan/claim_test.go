@@ -34,7 +34,7 @@ func TestTakeOver(t *testing.T) {
 	if run(&c, &now, time.Hour+probeWait, nothing); c.phase != free {
 		t.Fatalf("nobody has answered, and the phase is %d", c.phase)
 	}
-	c.taken(now)
+	c.taken(now, 24*time.Hour)
 	began := now
 	got := run(&c, &now, 2*time.Hour, announce)
 	if len(got) != len(repeats)+1 || got[0] != began || c.next != never {
@@ -98,7 +98,7 @@ func (n network) play(t *testing.T, c *claim, length time.Duration) (took time.D
 			}
 		}
 		if c.phase == free {
-			c.taken(now)
+			c.taken(now, 24*time.Hour)
 			took = now - began
 		}
 		if err := c.conflict(now, vip); err != nil && !n.host && n.lose == 0 {
@@ -161,7 +161,7 @@ func TestRepliesToAThirdNode(t *testing.T) {
 func TestLateReply(t *testing.T) {
 	for _, host := range []bool{false, true} {
 		var c claim
-		c.taken(time.Hour)
+		c.taken(time.Hour, 24*time.Hour)
 		c.replied(time.Hour, stranger)
 		network{host: host}.play(t, &c, 3*time.Second)
 		if err := c.conflict(time.Hour+3*time.Second, vip); (err != nil) != host {
@@ -175,7 +175,7 @@ func TestLateReply(t *testing.T) {
 func TestDefends(t *testing.T) {
 	var c claim
 	now := time.Hour
-	c.taken(now)
+	c.taken(now, 24*time.Hour)
 	run(&c, &now, 2*time.Hour, announce)
 	sent := 0
 	for range 1000 {
@@ -225,9 +225,27 @@ func FuzzClaimed(f *testing.F) {
 // TestRefresh: an address on a created interface is announced well within any switch's aging time, for ever.
 func TestRefresh(t *testing.T) {
 	c, now := claim{refresh: true}, time.Hour
-	c.taken(now)
+	c.taken(now, 24*time.Hour)
 	run(&c, &now, 2*time.Hour, announce)
 	if got := run(&c, &now, 2*time.Hour+time.Minute, announce); len(got) != 3 {
 		t.Errorf("announcements in a minute, an hour after the takeover: %v", got)
+	}
+}
+
+// TestExpiredAddressIsNotDefended: after a stall, the announcement of the node that took over is waiting in the socket.
+func TestExpiredAddressIsNotDefended(t *testing.T) {
+	const lifetime = 5 * time.Second
+	c := claim{refresh: true}
+	now := time.Hour
+	c.taken(now, lifetime)
+	run(&c, &now, now+time.Second, announce)
+	now += lifetime
+	c.contested(now, stranger)
+	if got := run(&c, &now, now+time.Minute, announce); got != nil {
+		t.Errorf("announcements of an expired address at %v", got)
+	}
+	c.taken(now, time.Hour)
+	if run(&c, &now, now+time.Minute, announce) == nil {
+		t.Error("no announcement after the renewal")
 	}
 }

@@ -8,7 +8,7 @@ import (
 func TestReclaimDoesNotWaitForTheNextDefence(t *testing.T) {
 	var c claim
 	now := time.Hour
-	c.taken(now)
+	c.taken(now, 24*time.Hour)
 	c.step(now)
 	if c.reclaim(now) {
 		t.Error("nobody has contested it")

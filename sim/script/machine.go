@@ -25,6 +25,9 @@ func (w *World) pause(l Line) error {
 	w.Queue.After(d, func() {
 		w.disturbed = w.Queue.Now()
 		h.Resume()
+		if w.Resumed != nil {
+			w.Resumed()
+		}
 	})
 	return nil
 }

@@ -25,7 +25,9 @@ type World struct {
 	Broken  Assumptions // by the commands so far
 	Timers  network.Timers
 	Replies func(line, reply string) // of operators' commands; may be nil
-	Steps   func(Step)               // called before each step; may be nil
+	// Resumed is called at the end of a pause, which need not have any effect; it may be nil.
+	Resumed func()
+	Steps   func(Step) // called before each step; may be nil
 
 	env      *host.Env
 	random   *rand.Rand
@@ -97,6 +99,9 @@ func (w *World) Lease() time.Duration { return w.env.Lease() }
 
 // Tolerance returns the setting of all hosts.
 func (w *World) Tolerance() time.Duration { return w.env.Tolerance }
+
+// SetTolerance sets it. No host may exist yet.
+func (w *World) SetTolerance(d time.Duration) { w.env.Tolerance = d }
 
 // DeadAfter returns the effective dead-after of a service.
 func (w *World) DeadAfter(s *service.Spec) time.Duration {

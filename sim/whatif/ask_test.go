@@ -321,3 +321,15 @@ func TestNoTopology(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestToleratedStall: the simulated nodes have the tolerance of the real one, and the outage ends with the stall.
+func TestToleratedStall(t *testing.T) {
+	r := newReality(t, "tolerance 20s\ntimers hello=10s dead=40s\n"+three+"service web pref=n1:300\nboot")
+	a := r.ask("n2", "suspend n1 15s")
+	if len(a.Events) > 0 {
+		t.Errorf("a stall within the tolerance has effects: %+v", a.Events)
+	}
+	if len(a.Units) != 1 || a.Units[0].Lost() || a.Units[0].Gap != 15*time.Second {
+		t.Errorf("%+v, want an outage of 15s", a.Units)
+	}
+}

@@ -24,9 +24,10 @@ type reality struct {
 func newReality(t testing.TB, text string) *reality {
 	t.Helper()
 	r := &reality{TB: t, World: script.New(7, func(*host.Effect) {})}
-	if timers, rest, _ := strings.Cut(text, "\n"); strings.HasPrefix(timers, "timers") {
-		r.pass(0, timers)
-		text = rest
+	for strings.HasPrefix(text, "timers") || strings.HasPrefix(text, "tolerance") { // they precede the network
+		var line string
+		line, text, _ = strings.Cut(text, "\n")
+		r.pass(0, line)
 	}
 	r.Network().ElectBackups() // as real networks do
 	r.pass(0, text)
@@ -52,7 +53,7 @@ func (r *reality) snapshot(on string) *Snapshot {
 	h := r.Host(on)
 	p := &Snapshot{
 		Cluster: "sim", RouterID: h.ID, Name: on, At: h.Wall(), Database: h.Router.Database().Clone(),
-		DatabaseAt: r.Queue.Now(), Timers: r.Timers,
+		DatabaseAt: r.Queue.Now(), Timers: r.Timers, Tolerance: r.Tolerance(),
 	}
 	p.ReadCore(h.Core())
 	if r.Lease() > 0 {

@@ -171,5 +171,5 @@ func (w *world) still() time.Duration {
 			silence = max(silence, min(s.DeadAfter, time.Minute))
 		}
 	}
-	return w.Timers.Dead + max(silence, w.Lease()) + 10*time.Second
+	return w.Timers.Dead + max(silence, w.Lease()) + w.Tolerance() + 10*time.Second
 }

@@ -36,7 +36,8 @@ type Snapshot struct {
 	Took        map[Call]time.Duration // measured on the local node
 	AloneAfter  time.Duration
 	StartCutOff bool
-	Assumed     []string // assumptions made while taking the snapshot
+	Tolerance   time.Duration // of the local node; the others are assumed to have the same
+	Assumed     []string      // assumptions made while taking the snapshot
 }
 
 // Call names a primitive of a service.

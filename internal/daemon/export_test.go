@@ -24,3 +24,8 @@ func eventually(t testing.TB, what string, ok func() bool) {
 		t.Fatal(err)
 	}
 }
+
+// BlockLoop stalls the loop for the given time.
+func (d *Daemon) BlockLoop(ctx context.Context, length time.Duration) error {
+	return d.inLoop(ctx, func() { time.Sleep(length) })
+}

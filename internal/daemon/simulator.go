@@ -83,6 +83,7 @@ func (s *simulator) capture(ctx context.Context) (*whatif.Snapshot, error) {
 	if err := d.inLoop(ctx, func() {
 		p.Cluster, p.RouterID, p.Name = d.config.Load().Cluster, d.config.Load().RouterID, d.config.Load().Name
 		p.AloneAfter, p.StartCutOff = d.config.Load().Join.AloneAfter, d.config.Load().Join.StartWhenCutOff
+		p.Tolerance = d.config.Load().Tolerance
 		p.ReadCore(d.core)
 	}); err != nil {
 		return nil, err

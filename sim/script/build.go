@@ -46,11 +46,12 @@ func (w *World) setTimers(l Line) error {
 	return nil
 }
 
-func (w *World) setTolerance(l Line) (err error) {
-	if w.Net != nil {
-		return fmt.Errorf("the tolerance comes before routers and hosts")
+func (w *World) setTolerance(l Line) error {
+	if len(w.order) > 0 {
+		return fmt.Errorf("the tolerance comes before the hosts")
 	}
-	w.env.Tolerance, err = duration(l.Words[1])
+	d, err := duration(l.Words[1])
+	w.SetTolerance(d)
 	return err
 }
 

@@ -98,6 +98,9 @@ func (w *World) Lease() time.Duration { return w.env.Lease() }
 // Tolerance returns the setting of all hosts.
 func (w *World) Tolerance() time.Duration { return w.env.Tolerance }
 
+// SetTolerance changes the setting. It must be called before any host is defined.
+func (w *World) SetTolerance(d time.Duration) { w.env.Tolerance = d }
+
 // DeadAfter returns the effective dead-after of a service.
 func (w *World) DeadAfter(s *service.Spec) time.Duration {
 	return tolerance.DeadAfter(w.env.Tolerance, s.DeadAfter)

@@ -52,7 +52,7 @@ func (r *reality) snapshot(on string) *Snapshot {
 	h := r.Host(on)
 	p := &Snapshot{
 		Cluster: "sim", RouterID: h.ID, Name: on, At: h.Wall(), Database: h.Router.Database().Clone(),
-		DatabaseAt: r.Queue.Now(), Timers: r.Timers,
+		DatabaseAt: r.Queue.Now(), Timers: r.Timers, Tolerance: r.Tolerance(),
 	}
 	p.ReadCore(h.Core())
 	if r.Lease() > 0 {

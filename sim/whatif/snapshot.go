@@ -34,6 +34,7 @@ type Snapshot struct {
 
 	Timers      network.Timers
 	Took        map[Call]time.Duration // measured on the local node
+	Tolerance   time.Duration          // of the local node; assumed for all
 	AloneAfter  time.Duration
 	StartCutOff bool
 	Assumed     []string // assumptions made while taking the snapshot

@@ -36,6 +36,7 @@ func (m *Model) newWorld(only map[service.Unit]bool, small bool, stop func() boo
 	w.seen = newObserver(w)
 	w.World = script.New(m.seed, w.seen.see)
 	w.Timers = m.snapshot.Timers
+	w.SetTolerance(m.snapshot.Tolerance)
 	w.Replies = func(_, reply string) { w.seen.reply(reply) }
 	w.wire()
 	for _, x := range m.machines {

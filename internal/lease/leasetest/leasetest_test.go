@@ -31,7 +31,8 @@ func TestSchedules(t *testing.T) {
 // TestMirrorWorks checks the coverage of the schedules with a mirrored disk.
 func TestMirrorWorks(t *testing.T) {
 	counts := map[string]int{}
-	for seed := uint64(mirrored); seed < 40*uint64(kinds); seed += uint64(kinds) {
+	play := func(schedule int) {
+		seed := uint64(mirrored) + uint64(schedule)*uint64(kinds)
 		w := newWorld(seed, nil)
 		w.kind = mirrored
 		w.planMirror()
@@ -45,6 +46,13 @@ func TestMirrorWorks(t *testing.T) {
 		} {
 			counts[what] += n
 		}
+	}
+	for schedule := range 40 {
+		play(schedule)
+	}
+	// Only about one schedule in fifty sweeps during a resync. The search begins at one that is known to.
+	for schedule := 95; schedule < 400 && counts["sweeps during a resync"] == 0; schedule++ {
+		play(schedule)
 	}
 	t.Log(counts)
 	for what, n := range counts {

@@ -3,6 +3,7 @@ package node_test
 import (
 	"errors"
 	"math"
+	"strings"
 	"testing"
 	"time"
 
@@ -59,5 +60,21 @@ func TestHighestNumbers(t *testing.T) {
 				t.Errorf("%s: claim %d, want %d", name, r.Instance.Claim, c.claim)
 			}
 		}
+	}
+}
+
+// TestClaimAboveSilentHolder: a takeover gets a newer claim than the holder whose records have gone. Otherwise a holder
+// that had only stalled would win the service back.
+func TestClaimAboveSilentHolder(t *testing.T) {
+	w := newWorld(&strings.Builder{})
+	for _, line := range []string{"hosts n1 n2", "service web pref=n1:200", "boot", "run 10s", "do n1 move web n2", "run 10s"} {
+		w.command(line)
+	}
+	claim := func(host string) uint64 { return w.hosts[host].core.Claim("web") }
+	silent := claim("n2")
+	w.command("kill-srrd n2")
+	w.command("run 10s")
+	if state, _ := w.hosts["n1"].core.State("web"); state != service.Started || claim("n1") <= silent {
+		t.Errorf("n1 is %s with claim %d, and n2 had %d", state, claim("n1"), silent)
 	}
 }

@@ -39,6 +39,8 @@ func (n *Node) rankNodes(u *unit) {
 			v.rival = max(v.rival, b.Claim)
 		}
 	}
+	u.highestClaim = max(u.highestClaim, v.maxClaim)
+	v.maxClaim = u.highestClaim
 	n.noteDiffering(u)
 	n.noteConfigMismatch(u)
 	for _, i := range u.members {

@@ -41,11 +41,12 @@ type unit struct {
 
 // waiting holds the timers and retry state of a unit.
 type waiting struct {
-	addedAt    time.Duration // when the unit was configured on this node
-	onTrial    bool          // a member is in a trial, for which all members own their addresses
-	superseded uint64        // the newest claim of any node when this node last claimed the unit
-	yieldedAt  time.Duration // when this node last yielded after a stall
-	aheadSince time.Duration // since when this node has ranked above the holder; 0: it does not
+	addedAt      time.Duration // when the unit was configured on this node
+	onTrial      bool          // a member is in a trial, for which all members own their addresses
+	highestClaim uint64        // of any node so far, also of one whose records have gone since
+	superseded   uint64        // the newest claim of any node when this node last claimed the unit
+	yieldedAt    time.Duration // when this node last yielded after a stall
+	aheadSince   time.Duration // since when this node has ranked above the holder; 0: it does not
 
 	heldSinceLinkFailure bool // see peer_link.go
 	contest              contest

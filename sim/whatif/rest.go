@@ -168,7 +168,7 @@ func (w *world) still() time.Duration {
 	silence := time.Duration(0)
 	for h := range w.hosts {
 		for _, s := range h.Services() {
-			silence = max(silence, min(s.DeadAfter, time.Minute+w.Tolerance()))
+			silence = max(silence, min(s.DeadAfter, time.Minute))
 		}
 	}
 	return w.Timers.Dead + max(silence, w.Lease()) + w.Tolerance() + 10*time.Second

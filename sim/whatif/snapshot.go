@@ -34,7 +34,6 @@ type Snapshot struct {
 
 	Timers      network.Timers
 	Took        map[Call]time.Duration // measured on the local node
-	Tolerance   time.Duration          // of the local node; assumed for all
 	AloneAfter  time.Duration
 	StartCutOff bool
 	Tolerance   time.Duration // of the local node; the others are assumed to have the same

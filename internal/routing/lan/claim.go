@@ -17,6 +17,11 @@ const (
 	// defendInterval limits how often an address is defended, so that two conflicting hosts do not take it from each
 	// other continuously.
 	defendInterval = time.Second
+	// defendAfter delays the first defense, and an announcement that a stall has made overdue. The other host may be a
+	// node that took the address over during a stall of this one, which then yields within that time.
+	defendAfter = 500 * time.Millisecond
+	// overdueAfter is how late a timer must be to show a stall.
+	overdueAfter = 250 * time.Millisecond
 	// rivalFor is how long a conflict is reported after the other host's last packet.
 	rivalFor = 10 * time.Second
 	// lateFor is how long after a takeover a reply may still be one to the probe: a switch answers from its
@@ -94,6 +99,10 @@ const never = time.Duration(1<<63 - 1)
 // step advances the state machine.
 func (c *claim) step(now time.Duration) action {
 	if now < c.next {
+		return nothing
+	}
+	if c.phase == announced && c.sent > 0 && now > c.next+overdueAfter {
+		c.next = now + defendAfter
 		return nothing
 	}
 	c.next = never
@@ -210,11 +219,16 @@ func (c *claim) advertised(now time.Duration, by mac) {
 
 // contested handles a conflict with another host: an announced address is defended, any other claim backs off.
 func (c *claim) contested(now time.Duration, by mac) {
+	first := c.rivalAt == 0 || now >= c.rivalAt+rivalFor
 	c.rival, c.rivalAt = by, now
 	switch c.phase {
 	case waiting:
 	case announced:
+		defends := c.sent > 0
 		c.again(now)
+		if defends && first {
+			c.next = max(c.next, now+defendAfter)
+		}
 	default:
 		c.retry = min(max(2*c.retry, firstRetry), lastRetry)
 		c.phase, c.next = waiting, now+c.retry/2 // the next verification takes the other half

@@ -190,6 +190,26 @@ func TestDefends(t *testing.T) {
 	}
 }
 
+// TestQuietAfterStall: a node that resumes sends neither overdue announcements nor a defense against its successor before
+// it has had time to yield.
+func TestQuietAfterStall(t *testing.T) {
+	for _, queuedConflict := range []bool{false, true} {
+		var c claim
+		now := time.Hour
+		c.taken(now, 24*time.Hour)
+		run(&c, &now, now+3*time.Second, announce)
+		now += 3 * time.Second
+		resumed := now
+		if queuedConflict {
+			c.contested(now, stranger)
+			c.contested(now, stranger)
+		}
+		if got := run(&c, &now, now+time.Second, announce); len(got) == 0 || got[0] != resumed+defendAfter {
+			t.Errorf("conflict %t: resumed at %v, announcements at %v", queuedConflict, resumed, got)
+		}
+	}
+}
+
 func TestPackets(t *testing.T) {
 	for _, a := range []netip.Addr{vip, netip.MustParseAddr("2001:db8::80")} {
 		told, asked := announcement(stranger, a, true), request(stranger, netip.Addr{}, a)

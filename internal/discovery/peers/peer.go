@@ -105,7 +105,16 @@ func (c *Core) HandleHeartbeat(now time.Duration, id routerid.ID) {
 	p.hostResponded(now)
 }
 
+// hostStalled reports whether the host has left probes unanswered for a while. The silence of its srrd does not count
+// meanwhile: the heartbeat timeout decides about a host.
+func (p *peer) hostStalled(now time.Duration) bool {
+	return p.unansweredSince != 0 && now >= p.unansweredSince+KeepAlive
+}
+
 func (p *peer) hostResponded(now time.Duration) {
+	if p.hostStalled(now) {
+		p.silentSince, p.streamlessSince = now, now
+	}
 	p.alive, p.heard, p.unansweredSince, p.denied = true, now, 0, 0
 	p.probeAt = now + p.grace()
 }
@@ -308,10 +317,10 @@ func (c *Core) watchStream(now time.Duration, p *peer) {
 		c.disconnect(p)
 		return
 	}
-	if !was {
-		p.silentSince = now
+	if !was || p.hostStalled(now) {
+		p.silentSince, p.streamlessSince = now, now
 	}
-	if !was || p.stream == open {
+	if p.stream == open {
 		p.streamlessSince = now
 	}
 	if p.stream != open && c.wakeAt(now, max(p.streamlessSince, p.silentSince+c.opt.Tolerance)+Patience) {

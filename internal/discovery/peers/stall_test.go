@@ -84,3 +84,18 @@ func TestReopenForSubscriber(t *testing.T) {
 		t.Errorf("reopened %t, and again %t; lost %v", fresh != old, a.following[b.id] != fresh, a.losses)
 	}
 }
+
+// TestLongHeartbeat: a paused host keeps its records until its heartbeat timeout, however long that is.
+func TestLongHeartbeat(t *testing.T) {
+	w := newWorld(t, 1, 2)
+	a, b := w.hosts[0], w.hosts[1]
+	a.core.opt.Heartbeat, a.core.peer(b.id).interval = 10*time.Second, 10*time.Second
+	w.run(time.Second)
+	b.frozen, b.paused = true, true
+	w.run(15 * time.Second)
+	b.frozen, b.paused = false, false
+	w.run(10 * time.Second)
+	if len(a.losses)+len(a.silent) > 0 || !w.knows(a, b) {
+		t.Errorf("lost %v, and the records of %v", a.losses, a.silent)
+	}
+}

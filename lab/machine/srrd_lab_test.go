@@ -192,7 +192,7 @@ func TestSRRDUnderSystemd(t *testing.T) {
 	n.refusals()
 	n.run("systemctl", "start", "srrd") // returns when it is ready
 	n.Eventually("the services did not start", n.started)
-	for name, want := range map[string]string{"Type": "notify", "WatchdogUSec": "5s", "NRestarts": "0"} {
+	for name, want := range map[string]string{"Type": "notify", "WatchdogUSec": "10s", "NRestarts": "0"} {
 		if got := n.property("srrd", name); got != want {
 			t.Errorf("%s of srrd is %s, want %s", name, got, want)
 		}
@@ -212,6 +212,7 @@ func TestSRRDUnderSystemd(t *testing.T) {
 	n.inherited()
 	n.denied()
 	n.daemonDies()
+	n.daemonStalls()
 	n.detachInside()
 	n.servicesDie()
 	n.invalidConfig()
@@ -235,6 +236,9 @@ func TestWitness(t *testing.T) {
 	}
 	t.Logf("exposure %s", level)
 	before := n.property("srr-witness", "MainPID")
+	n.Eventually("it was not locked in memory", func() bool {
+		return strings.Fields(n.run("grep", "VmLck", "/proc/"+before+"/status"))[1] != "0"
+	})
 	n.run("systemctl", "restart", "srr-witness")
 	if now := n.property("srr-witness", "MainPID"); now == before || n.property("srr-witness", "ActiveState") != "active" {
 		t.Error("it was not restarted")
@@ -373,7 +377,6 @@ func (n *node) daemonDies() {
 		{"kill -9", []string{"systemctl", "kill", "-s", "KILL", "--kill-whom=main", "srrd"}},
 		{"detach", []string{"/opt/srr/bin/srrctl", "detach"}},
 		{"a restart", []string{"systemctl", "restart", "srrd"}},
-		{"a freeze", []string{"systemctl", "kill", "-s", "STOP", "--kill-whom=main", "srrd"}},
 		{"a new systemd", []string{"systemctl", "daemon-reexec"}},
 	} {
 		before := n.property("srrd", "MainPID")
@@ -389,6 +392,27 @@ func (n *node) daemonDies() {
 			n.Errorf("after %s the processes are %q, before they were %q", end.what, got, pids)
 		}
 	}
+}
+
+// daemonStalls: srrd outlives a stall in which its addresses expire, and restarts nothing. The watchdog ends one that
+// stays frozen.
+func (n *node) daemonStalls() {
+	n.Helper()
+	pids, srrd := n.pids(), n.property("srrd", "MainPID")
+	n.run("sh", "-c", "kill -STOP $0; sleep 6; kill -CONT $0", srrd)
+	n.Eventually("the stall was not logged", func() bool {
+		return strings.Contains(n.run("journalctl", "-u", "srrd", "-o", "cat"), `msg="srrd or its host has stalled" took=`)
+	})
+	n.Eventually("the services were not kept after a stall", n.started)
+	if now := n.property("srrd", "MainPID"); now != srrd || n.pids() != pids {
+		n.Errorf("after a stall srrd is %s with the processes %q, before it was %s with %q", now, n.pids(), srrd, pids)
+	}
+	n.run("kill", "-STOP", srrd)
+	n.Eventually("systemd did not replace a frozen srrd", func() bool {
+		now := n.property("srrd", "MainPID")
+		return now != srrd && now != "0" && n.property("srrd", "ActiveState") == "active"
+	})
+	n.Eventually("the services did not run after a hang", n.started)
 }
 
 // detachInside: an orderly exit of srrd does not abort an action that would survive its crash.

@@ -18,8 +18,16 @@ const (
 	VotersRestarted                // the voters responded, but are in their quiet period
 )
 
-// confirmTimeout bounds a StopConfirmation and an Amendment.
+// confirmTimeout is how long an operation waits for the voters, with a lease of up to 10 s.
 const confirmTimeout = 3 * time.Second
+
+// commandTimeout bounds a StopConfirmation and an Amendment. It grows by the stall that a longer lease allows for, but
+// stays below the time for which a client waits.
+func (m *Manager) commandTimeout() time.Duration {
+	const usualLease, limit = 10 * time.Second, 30 * time.Second
+	stall := max(m.length-usualLease, 0) / 2
+	return min(confirmTimeout+stall, limit)
+}
 
 // StopConfirmation ends the lease of a node early, after an operator has verified that the node has stopped the
 // service.
@@ -40,7 +48,7 @@ type StopConfirmation struct {
 // ConfirmStop reports to the voters that a node has stopped a service. If this node waits for the unit, its claim
 // proceeds at once. Otherwise this node acquires the lease and releases it.
 func (m *Manager) ConfirmStop(now time.Duration, service, node string) *StopConfirmation {
-	return &StopConfirmation{manager: m, service: service, node: node, giveUp: now + confirmTimeout}
+	return &StopConfirmation{manager: m, service: service, node: node, giveUp: now + m.commandTimeout()}
 }
 
 // claimant returns the unit that waits for the service or holds it.

@@ -95,7 +95,7 @@ type Amendment struct {
 	edit    func(Value) (string, error)
 	claim   *Claim
 	edited  bool
-	giveUp  time.Duration
+	began   time.Duration
 	err     error
 	done    bool
 }
@@ -112,7 +112,7 @@ func (m *Manager) Amend(now time.Duration, service string, edit func(Value) (str
 		return &Amendment{done: true, err: ErrHeld}
 	}
 	c := m.proposer.Claim(now, ClaimSpec{Services: []string{service}, Length: m.length})
-	return &Amendment{manager: m, service: service, edit: edit, claim: c, giveUp: now + confirmTimeout}
+	return &Amendment{manager: m, service: service, edit: edit, claim: c, began: now}
 }
 
 // Poll advances the amendment and reports whether it is done. Call it after each step of the Manager.
@@ -137,7 +137,7 @@ func (a *Amendment) Poll(now time.Duration) (done bool, err error) {
 		a.edited, a.err = true, err
 	case a.edited && c.Committed():
 		c.Release(now)
-	case now >= a.giveUp:
+	case now >= a.began+a.manager.commandTimeout(), known && wait > 0 && now >= a.began+confirmTimeout:
 		a.done, a.err = true, ErrNoQuorum
 		if known && wait > 0 {
 			a.err = ErrHeld

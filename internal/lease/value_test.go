@@ -55,3 +55,20 @@ func TestValue(t *testing.T) {
 		t.Errorf("without a majority: %v", err)
 	}
 }
+
+// TestAmendOutlastsStall: with a long lease, an amendment waits for voters that stall.
+func TestAmendOutlastsStall(t *testing.T) {
+	b := newTestCluster(t)
+	b.pass(time.Second)
+	b.nodes["n1"].length = 40 * time.Second
+	b.cut["n1"] = true
+	a := b.nodes["n1"].Amend(b.now, "disk", func(Value) (string, error) { return "created", nil })
+	for end := b.now + 10*time.Second; ; b.pass(5 * time.Millisecond) {
+		b.cut["n1"] = b.now < end
+		if done, err := a.Poll(b.now); done && err != nil {
+			t.Fatal(err)
+		} else if done {
+			return
+		}
+	}
+}

@@ -76,7 +76,8 @@ func yieldsAfterStall(n *Node, i *instance) objection {
 // takeover, and may yield.
 func (n *Node) awaitsAnswer(u *unit, better *selection.Candidate) bool {
 	end := u.contest.since + answerWithin
-	if u.contest.since == 0 || n.now.Boot >= end || better.Claim > u.superseded || !startedIn(u.view.of(better.Node).Members) {
+	renewed := better.Claim > u.superseded && better.Claim >= u.claim // superseded does not outlast a restart of srrd
+	if u.contest.since == 0 || n.now.Boot >= end || renewed || !startedIn(u.view.of(better.Node).Members) {
 		return false
 	}
 	n.wakeAt(u, end)

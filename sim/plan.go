@@ -79,6 +79,22 @@ func (p *Plan) breakStandby(c *cluster, r *rand.Rand) {
 	p.Faults = append(steps, p.Faults...)
 }
 
+// unknownChecks returns "HOST SERVICE" for each check that cannot run at the end of the faults.
+func (p *Plan) unknownChecks() (places []string) {
+	for _, s := range p.Faults {
+		words := strings.Fields(s.Text)
+		if words[0] != "check" {
+			continue
+		}
+		place := words[1] + " " + words[2]
+		places = slices.DeleteFunc(places, func(other string) bool { return other == place })
+		if words[3] == "unknown" {
+			places = append(places, place)
+		}
+	}
+	return places
+}
+
 // repair permanently heals the whole network and a core set of hosts. Hosts outside the core stay broken.
 func (p *Plan) repair(c *cluster, r *rand.Rand) {
 	core := slices.Clone(c.hosts)
@@ -102,6 +118,11 @@ func (p *Plan) repair(c *cluster, r *rand.Rand) {
 	}
 	for _, h := range core {
 		say("mend %s", h)
+	}
+	for _, place := range p.unknownChecks() { // their timeout would end only in the calm
+		if !slices.Contains(core, strings.Fields(place)[0]) {
+			say("check %s down", place)
+		}
 	}
 	if at += 40 * time.Second; c.slow {
 		at += time.Minute // until every host has been heard again

@@ -19,6 +19,7 @@ import (
 // The exceptions are the cases in which the other nodes may take the service over, and this node cannot tell:
 //
 //   - its ospfd has failed, so that it neither hears them nor is heard;
+//   - stale LSAs give the routers a path to a dead node, whose last records say that it runs the service;
 //   - srrd was not running for so long that the address expired, or it did not finish a start or a stop;
 //   - the service was running without a record of its start.
 type noHarm struct {
@@ -82,7 +83,7 @@ func (p *noHarm) justified(h *host.Host, s *service.Spec, reason service.Reason)
 	case service.LeaseEnds:
 		return p.world.Strict(s.Unit())
 	case service.Outranked, service.TakenOver:
-		return p.runsElsewhere(h, s)
+		return p.runsElsewhere(h, s) || p.seemsToRunElsewhere(h, s)
 	case service.ProcessDied, service.CheckDown, service.CheckUnknownLong, service.PrimitiveFailed, service.DeadlinePassed, service.NotItsTurn:
 		return p.fails(h, s.Name)
 	case service.CriticalLost, service.DependencyLost:
@@ -120,6 +121,23 @@ func (p *noHarm) runsElsewhere(h *host.Host, s *service.Spec) bool {
 	for _, o := range p.world.Hosts {
 		for _, m := range p.world.Members(s.Unit()) {
 			if o != h && (claims(o, m.Name) || p.within(news, p.claimed[process{o, m.Name}])) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// seemsToRunElsewhere reports whether a host has had a route to a dead node for a while, and a record of it that holds a
+// member of the unit.
+func (p *noHarm) seemsToRunElsewhere(h *host.Host, s *service.Spec) bool {
+	for _, o := range p.world.Hosts {
+		since, reached := h.Router.ReachedSince(o.ID)
+		if o.On() || !reached || p.within(time.Second, since) {
+			continue
+		}
+		for _, m := range p.world.Members(s.Unit()) {
+			if r, heard := p.world.Heard(h, o.ID, m.Name); heard && r.Record.Instance.Holds() {
 				return true
 			}
 		}

@@ -70,7 +70,7 @@ type address struct {
 	// withheld are the addresses that another service announces, or that have not been checked for a conflict since
 	// they were added or last withheld.
 	withheld []netip.Addr
-	// lapsed is set if they were not announced at the end of the latest stall. It counts until the gate opens.
+	// lapsed is set if they were not announced at the end of the latest stall, and have not returned since.
 	lapsed bool
 }
 

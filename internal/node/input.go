@@ -192,6 +192,9 @@ func (n *Node) stepRouted(in Routed) {
 		i.unit.rankMoved = n.now.Boot
 	}
 	i.address.Route, i.address.reported = in.Route, true
+	if in.Route.Announced && !n.gate.stalled {
+		i.address.lapsed = false
+	}
 	i.changed = true // the record carries the Announced flag
 	n.updateAlarms(i)
 	n.mark(i.unit)

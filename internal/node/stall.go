@@ -3,6 +3,7 @@ package node
 import (
 	"time"
 
+	"srr/internal/service"
 	"srr/internal/tolerance"
 )
 
@@ -44,6 +45,16 @@ func (n *Node) stepPaused(in Paused) {
 }
 
 const listening = "it has stalled, and listens for what the other nodes have done meanwhile"
+
+// Resuming reports whether the addresses of a running service expired in a recent stall and have not returned yet,
+// while no other node is known to hold it.
+func (n *Node) Resuming(name string) bool {
+	i := n.instances[name]
+	if i == nil || i.state != service.Started || !i.address.lapsed {
+		return false
+	}
+	return i.unit.view.holder == 0 && n.now.Boot < n.condition.selfDoubtUntil
+}
 
 // addressLifetime returns how long the addresses of an instance outlive their last renewal.
 func (n *Node) addressLifetime(i *instance) time.Duration {

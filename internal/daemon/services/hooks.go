@@ -75,7 +75,7 @@ func (sv *Services) hookEnv() []string {
 }
 
 func (sv *Services) hookFacts(s *hookedService, leaving bool) hooks.Facts {
-	f := hooks.Facts{Leaving: leaving}
+	f := hooks.Facts{Leaving: leaving, Resuming: sv.host.Core().Resuming(s.Name)}
 	f.State, _ = sv.host.Core().State(s.Name)
 	f.Serves = f.State == service.Started && sv.addressed(s)
 	if s.Anycast > 0 && f.State == service.Started { // a restart in place resets the health, but does not end the fault

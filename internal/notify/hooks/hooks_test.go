@@ -21,6 +21,7 @@ func TestStates(t *testing.T) {
 		probing   = Facts{State: service.Started}
 		serving   = Facts{State: service.Started, Serves: true}
 		stopping  = Facts{State: service.Stopping}
+		resuming  = Facts{State: service.Started, Resuming: true}
 	)
 	for name, c := range map[string]struct {
 		told  State
@@ -35,6 +36,8 @@ func TestStates(t *testing.T) {
 		"all checks fail":            {Master, []Facts{{State: service.Started, Serves: true, Unfit: true}}, "[]"},
 		"a recovery":                 {Fault, []Facts{unfit, serving}, "[backup master]"},
 		"a move":                     {Master, []Facts{serving, stopping, standby}, "[backup]"},
+		"a stall":                    {Master, []Facts{serving, resuming, serving}, "[]"},
+		"a stall with a takeover":    {Master, []Facts{serving, resuming, stopping, standby}, "[backup]"},
 		"the peers are lost":         {Master, []Facts{serving, injected}, "[backup]"},
 		"shutdown":                   {Master, []Facts{serving, stopping, {State: service.Stopped, Leaving: true}, inactive}, "[stop]"},
 		"restart of the master":      {Master, []Facts{{State: service.Started, Serves: true, Unchecked: true}}, "[]"},

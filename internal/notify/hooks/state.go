@@ -23,6 +23,8 @@ type Facts struct {
 	Serves bool
 	// Arriving: addresses of it or of its group are about to be added.
 	Arriving bool
+	// Resuming: its addresses expired in a stall, and return unless another node has taken over.
+	Resuming bool
 	// Unfit: this node cannot take the service or its group.
 	Unfit bool
 	// Unchecked: a check that could make it unfit has not answered since srrd started.
@@ -68,7 +70,7 @@ func (t *Tracker) next(f Facts) State {
 		return Stop
 	case f.Unfit:
 		return Fault
-	case t.Last != Master && f.Unchecked:
+	case t.Last != Master && f.Unchecked, t.Last == Master && f.Resuming:
 		return t.Last
 	}
 	return Backup

@@ -31,7 +31,7 @@ var layers = map[string]string{
 		rules anycast avoid peer_link rollout failback overlap handover ranking position takeover config_mismatch view
 		stall duplicate medium peer_events notify publish
 		records evidence intent gate watchdog lease alias orphan superseded replica announce
-		instance standby alarms probe weight unit anycast_state calls check
+		instance standby alarms rank_check weight unit anycast_state calls check
 		saved flood members rejection schedule journal medium_texts`,
 }
 

@@ -74,7 +74,7 @@ func (n *Node) alarmsOf(i *instance) []Alarm {
 	add(alarm.Addresses, i.faults.otherAddresses)
 	add(alarm.Stray, i.faults.stray)
 	add(alarm.Clash, i.faults.clash)
-	add(alarm.Check, cmp.Or(i.probeFault(), i.check.fault))
+	add(alarm.Check, cmp.Or(i.rankCheckFault(), i.check.fault))
 	if i.check.overruled || i.unhealthy() && i.state == service.Started && !slices.ContainsFunc(i.unit.view.order, selection.Candidate.Serves) {
 		add(alarm.Last, "its health check fails, but no other node is eligible, so it keeps running here")
 	}

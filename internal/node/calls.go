@@ -101,7 +101,7 @@ func (n *Node) extendDeadlines(stall time.Duration) {
 				*end += stall
 			}
 		}
-		for _, since := range []*time.Duration{&i.check.since, &i.check.unknownAt, &i.probe.unknownAt} {
+		for _, since := range []*time.Duration{&i.check.since, &i.check.unknownAt, &i.rankCheck.unknownAt} {
 			if *since != 0 {
 				*since = min(*since+stall, n.now.Boot)
 			}

@@ -147,7 +147,7 @@ func (n *Node) changeLive(i *instance, s service.Spec) {
 		n.resetCheck(i)
 	}
 	if keep.StandbyCheck != s.StandbyCheck {
-		i.probe = probe{}
+		i.rankCheck = rankCheck{}
 		i.checked.now++
 	}
 }

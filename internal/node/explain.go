@@ -192,7 +192,7 @@ func (n *Node) PendingKeep(name string) int {
 // Health returns the health check result of a local instance.
 func (n *Node) Health(name string) service.Health {
 	if i := n.instances[name]; i != nil && i.spec.Ranked {
-		return i.probe.health
+		return i.rankCheck.health
 	} else if i != nil {
 		return i.check.health
 	}

@@ -8,7 +8,7 @@ import (
 	"srr/internal/service"
 )
 
-// The rules under which a node that ranks first still leaves a unit to its holder; see probe.go.
+// The rules under which a node that ranks first still leaves a unit to its holder; see rank_check.go.
 
 func objectIf(so bool, detail string) objection {
 	if so {
@@ -93,13 +93,13 @@ func notTried(n *Node, u *unit) objection {
 
 // advanceTrial begins a trial if the unit waits for one, or if an unhealthy standby needs one to detect its recovery.
 func (n *Node) advanceTrial(i *instance, awaited bool) {
-	p := &i.probe
+	p := &i.rankCheck
 	recovers := i.unhealthy() && i.spec.WithAddresses && n.gate.open && !n.maintenance()
 	switch due := p.triedAt + i.spec.CheckInterval; {
 	case i.triesAddresses() && i.unit.cannotOwn() != "":
 		i.checked.text = "its addresses cannot be set for the check: " + i.unit.cannotOwn()
 		p.trial, p.triedAt, p.passed = false, n.now.Boot, 0
-		n.setProbe(i, service.Down)
+		n.setRankCheck(i, service.Down)
 		n.mark(i.unit)
 	case p.trial || !recovers && !(awaited && n.needsTrial(i)):
 	case p.triedAt != 0 && (p.passed == 0 || i.unhealthy()) && n.now.Boot < due:
@@ -113,7 +113,7 @@ func (n *Node) advanceTrial(i *instance, awaited bool) {
 // needsTrial reports whether the instance must pass a trial before it claims. If the holder is down, the trial is
 // skipped unless this node's health is only presumed. Without a holder, only a required check needs one.
 func (n *Node) needsTrial(i *instance) bool {
-	switch p := &i.probe; {
+	switch p := &i.rankCheck; {
 	case !i.spec.Ranked || i.unhealthy() || p.passed > 0 && n.now.Boot < p.triedAt+trialValid:
 		return false
 	case i.unit.view.holder == 0:

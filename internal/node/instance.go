@@ -136,7 +136,7 @@ func (n *Node) set(i *instance, on service.Event, reason service.Reason, detail 
 	}
 	i.state, i.entry, i.phase = to, entry{n.now.Boot, n.now.Wall, reason, detail, n.flood.counter}, phase{}
 	i.call.deadline, i.call.again = 0, 0
-	i.resetProbe()
+	i.resetRankCheck()
 	i.changed, i.wasActive = true, i.wasActive || to.Active()
 	switch {
 	case to == service.Started:

@@ -129,7 +129,7 @@ func (i *instance) floodedHealth() service.Health {
 	case i.restart.died, i.anycast.failing:
 		return service.Down
 	case i.spec.Ranked:
-		return i.probe.health
+		return i.rankCheck.health
 	}
 	return i.check.health
 }

@@ -18,7 +18,7 @@ import (
 type readiness struct {
 	staleReplica string // why the local replica of a mirrored disk is out of date, or ""
 	standby      standby
-	probe        probe
+	rankCheck rankCheck
 	weight       weight
 	evidence     evidence
 	// attributes is the data that its agent shares with those of other nodes. The core only floods it.

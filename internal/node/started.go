@@ -66,7 +66,7 @@ func (n *Node) stepDied(in Died) {
 func (n *Node) stepChecked(in Checked) {
 	i := n.instances[in.Service]
 	if i != nil && i.spec.Ranked {
-		n.probed(i, in, i.unit.view.served())
+		n.rankChecked(i, in, i.unit.view.served())
 		n.updateAlarms(i)
 		return
 	}

@@ -15,8 +15,8 @@ import (
 // Before a standby displaces a holder it makes a trial, which is one fresh check. If the check needs the
 // service's addresses, the standby owns those of the whole unit for that moment, without announcing them.
 
-// probe is the state of a ranking check. Unlike that of other checks, it outlasts starts and stops.
-type probe struct {
+// rankCheck is the state of a ranking check. Unlike that of other checks, it outlasts starts and stops.
+type rankCheck struct {
 	health    service.Health // Unknown: no check has decided yet
 	unknownAt time.Duration  // since when checks cannot run; 0: they can
 	trial     bool           // a trial is in progress
@@ -28,9 +28,9 @@ type probe struct {
 // trialValid is how long a passed trial lets a standby claim.
 const trialValid = time.Second
 
-func (i *instance) unhealthy() bool { return i.spec.Ranked && i.probe.health == service.Down }
+func (i *instance) unhealthy() bool { return i.spec.Ranked && i.rankCheck.health == service.Down }
 
-func (i *instance) triesAddresses() bool { return i.probe.trial && i.spec.WithAddresses }
+func (i *instance) triesAddresses() bool { return i.rankCheck.trial && i.spec.WithAddresses }
 
 // awaitsOwnership reports whether a trial of the unit has to wait for the addresses of this member.
 func (i *instance) awaitsOwnership() bool {
@@ -55,7 +55,7 @@ func (i *instance) runsRanked() bool {
 		return false
 	case i.state == service.Started || !i.spec.WithAddresses:
 		return true
-	case i.probe.trial:
+	case i.rankCheck.trial:
 		return !slices.ContainsFunc(i.unit.members, (*instance).awaitsOwnership)
 	}
 	return i.spec.OnStandby && !i.unhealthy()
@@ -66,7 +66,7 @@ func (i *instance) unfit() string {
 	switch {
 	case i.spec.Weighted && !i.weight.known:
 		return "its weights have not been evaluated yet"
-	case i.spec.OnStandby && i.probe.health == service.Unknown:
+	case i.spec.OnStandby && i.rankCheck.health == service.Unknown:
 		return unanswered
 	case i.spec.Required && i.unhealthy():
 		return "its required health check reports down: " + i.checked.text
@@ -74,10 +74,10 @@ func (i *instance) unfit() string {
 	return ""
 }
 
-// probed handles the result of a ranking check. While another node serves the clients, a standby needs Rise
+// rankChecked handles the result of a ranking check. While another node serves the clients, a standby needs Rise
 // consecutive trials to recover.
-func (n *Node) probed(i *instance, in Checked, servedElsewhere bool) {
-	p, health := &i.probe, in.Health
+func (n *Node) rankChecked(i *instance, in Checked, servedElsewhere bool) {
+	p, health := &i.rankCheck, in.Health
 	if !i.runsRanked() || i.triesAddresses() && n.now.Boot-in.Took < p.trialAt { // the holder may have answered that one
 		return
 	}
@@ -103,37 +103,37 @@ func (n *Node) probed(i *instance, in Checked, servedElsewhere bool) {
 		n.mark(i.unit)
 	}
 	if health != service.Unknown {
-		n.setProbe(i, health)
+		n.setRankCheck(i, health)
 	}
 }
 
-func (n *Node) setProbe(i *instance, health service.Health) {
-	if i.probe.health == health {
+func (n *Node) setRankCheck(i *instance, health service.Health) {
+	if i.rankCheck.health == health {
 		return
 	}
-	if i.probe.health == service.Down || health == service.Down || i.state != service.Started && i.spec.OnStandby {
+	if i.rankCheck.health == service.Down || health == service.Down || i.state != service.Started && i.spec.OnStandby {
 		i.unit.rankMoved = n.now.Boot
 	}
-	if i.probe.health, i.changed = health, true; health == service.Down {
-		i.probe.passed = 0
+	if i.rankCheck.health, i.changed = health, true; health == service.Down {
+		i.rankCheck.passed = 0
 	}
 	n.mark(i.unit)
 }
 
-// resetProbe is called on each transition. A result obtained with the addresses is void once they are gone.
-func (i *instance) resetProbe() {
-	i.probe.trial, i.probe.triedAt, i.probe.passed = false, 0, 0
+// resetRankCheck is called on each transition. A result obtained with the addresses is void once they are gone.
+func (i *instance) resetRankCheck() {
+	i.rankCheck.trial, i.rankCheck.triedAt, i.rankCheck.passed = false, 0, 0
 	if !i.state.Active() || i.state == service.Stopped && !i.spec.OnStandby && !i.unhealthy() {
-		i.probe = probe{}
+		i.rankCheck = rankCheck{}
 	}
 }
 
-// probeFault is the text of the alarm about a ranking check.
-func (i *instance) probeFault() string {
+// rankCheckFault is the text of the alarm about a ranking check.
+func (i *instance) rankCheckFault() string {
 	switch {
 	case i.unhealthy():
 		return "check says down: " + i.checked.text
-	case i.spec.Ranked && i.probe.unknownAt != 0:
+	case i.spec.Ranked && i.rankCheck.unknownAt != 0:
 		return "check says unknown: " + i.checked.text
 	}
 	return ""

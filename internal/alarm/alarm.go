@@ -60,6 +60,7 @@ const (
 	Check      Code = "check"
 	Last       Code = "last"
 	Stray      Code = "stray"
+	Probe      Code = "probe"
 	Address    Code = "address"
 	Publish    Code = "publish"
 	Clash      Code = "clash"

@@ -136,6 +136,12 @@ var Kinds = []Kind{
 		Do:     "The usual cause is a systemd unit that is enabled at boot: run `systemctl disable UNIT`. If the service is no longer configured, either configure it again and run `srrctl reload-config`, or verify that it is not running and run `srrctl confirm-stopped ROUTER-ID SERVICE` with the router ID of this node.",
 	},
 	{
+		Code: Probe, Severity: Warning, About: "SERVICE",
+		Advice: "srrctl show SERVICE",
+		Means:  "The periodic probe of a standby failed or timed out, so srrd cannot tell whether the service runs here. Nothing is stopped.",
+		Do:     "The text gives the cause, such as an unresponsive systemd or a `monitor` action that hangs. The alarm ends with the next probe that succeeds.",
+	},
+	{
 		Code: Address, Severity: Warning, About: "SERVICE",
 		Advice: "srrctl show SERVICE",
 		Means:  "A service address could not be added or announced, another program removed it, another host responds for it on the LAN, or `lo` is down.",

@@ -36,6 +36,7 @@ const (
 	instanceSize = 44
 	bitCritical  = 1 << 0
 	bitColocated = 1 << 1
+	bitStray     = 1 << 2
 )
 
 func (w *writer) instance(i *Instance) {
@@ -67,6 +68,9 @@ func (w *writer) instance(i *Instance) {
 		w.confirmation(&c)
 	}
 	w.anycast(i.Anycast)
+	if i.Paused != 0 {
+		w.put(tagPaused, binary.BigEndian.AppendUint32(nil, uint32(i.Paused)))
+	}
 	w.instanceEvidence(&i.Evidence)
 }
 
@@ -77,6 +81,9 @@ func appendInstance(b []byte, i *Instance) []byte {
 	}
 	if i.Colocated {
 		bits |= bitColocated
+	}
+	if i.Stray {
+		bits |= bitStray
 	}
 	b = append(b, byte(i.State), byte(i.Health))
 	b = binary.BigEndian.AppendUint16(b, uint16(i.Flags))
@@ -124,6 +131,10 @@ func (d *decoder) instanceField(t tag, v []byte) (known bool, err error) {
 		i.Evidence, err = parseInstanceEvidence(v)
 	case tagAnycast:
 		i.Anycast, err = parseAnycast(v)
+	case tagPaused:
+		if err = size(v, 4); err == nil {
+			i.Paused = Pause(binary.BigEndian.Uint32(v))
+		}
 	case tagAttributes:
 		i.Attributes, err = nonEmpty(v)
 	case tagConfirmation:
@@ -151,6 +162,7 @@ func parseInstance(v []byte, i *Instance) error {
 	i.Preference = int(binary.BigEndian.Uint16(v[4:]))
 	i.Scope.Kind = service.ScopeKind(v[6])
 	i.Critical, i.Colocated = v[7]&bitCritical != 0, v[7]&bitColocated != 0
+	i.Stray = v[7]&bitStray != 0
 	i.Scope.Area = binary.BigEndian.Uint32(v[8:])
 	i.DeadAfter = fromMilliseconds(v[12:])
 	i.CheckInterval = fromMilliseconds(v[16:])

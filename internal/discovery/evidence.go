@@ -84,6 +84,8 @@ type InstanceEvidence struct {
 	Unfit bool
 	// Unpublished: the last periodic publish or DNS update has failed.
 	Unpublished bool
+	// ProbeFailed: the last probe could not tell whether the service runs on this standby.
+	ProbeFailed bool
 	CheckDigest uint32 // of the definition of the health check; 0: there is none
 }
 
@@ -122,6 +124,7 @@ const (
 	bitNeedsNeighbor      = 1 << 0
 	bitUnfit              = 1 << 1
 	bitUnpublished        = 1 << 2
+	bitProbeFailed        = 1 << 3
 )
 
 // room is the longest value that still fits into the record. Evidence is written last and is truncated or omitted, so
@@ -210,6 +213,9 @@ func (w *writer) instanceEvidence(e *InstanceEvidence) {
 	if e.Unpublished {
 		b[2] |= bitUnpublished
 	}
+	if e.ProbeFailed {
+		b[2] |= bitProbeFailed
+	}
 	b = binary.BigEndian.AppendUint32(b, e.CheckDigest)
 	w.put(tagEvidence, append(b, tidyText(e.Fault, room)...))
 }
@@ -221,6 +227,7 @@ func parseInstanceEvidence(v []byte) (InstanceEvidence, error) {
 	}
 	return InstanceEvidence{
 		Preflight: Preflight(v[0]), Check: CheckAge(v[1]), NeedsNeighbor: v[2]&bitNeedsNeighbor != 0, Unfit: v[2]&bitUnfit != 0,
-		Unpublished: v[2]&bitUnpublished != 0, CheckDigest: binary.BigEndian.Uint32(v[4:]), Fault: string(v[instanceEvidenceFixed:]),
+		Unpublished: v[2]&bitUnpublished != 0, ProbeFailed: v[2]&bitProbeFailed != 0,
+		CheckDigest: binary.BigEndian.Uint32(v[4:]), Fault: string(v[instanceEvidenceFixed:]),
 	}, nil
 }

@@ -122,6 +122,7 @@ const (
 	Duplicate                         // another node uses the author's router ID
 	NoQuorum                          // reaches no majority of the voters: starts nothing strict
 	NoWatchdog                        // with NoQuorum, which earlier versions rank by: the cause is a required watchdog, not the voters
+	Probing                           // has not yet made sure that the services new to it do not run here
 )
 
 // Has reports whether all flags of g are set.
@@ -221,17 +222,44 @@ type Instance struct {
 	Anycast    Anycast
 	// Colocated is set if the author has lowered Preference because it runs a service that this one avoids.
 	Colocated bool
+	// Stray is set while the service runs on the author although srrd has not started it.
+	Stray bool
+	// Paused is the register for an operator's stop of this member of a group.
+	Paused Pause
 }
 
-// Holds reports whether the instance blocks a start on every other node: its state is a held one, unless it is stopping
-// and has already released its addresses.
-func (i *Instance) Holds() bool {
-	return i.State.Held() && !(i.State == service.Stopping && i.Flags.Has(Released))
+// Pause counts the commands that have stopped and resumed one member of a group. The highest count wins.
+type Pause uint32
+
+// Stopped reports whether the last command was a stop.
+func (p Pause) Stopped() bool { return p%2 == 1 }
+
+// Holds reports whether the instance blocks a start on every other node: its state is a held one, unless it has released
+// its addresses for a stop.
+func (i *Instance) Holds() bool { return i.State.Held() && !i.Released() }
+
+// Released reports whether the instance is released by its addresses, although its stop is unfinished or has failed.
+func (i *Instance) Released() bool {
+	return i.Flags.Has(Released) && (i.State == service.Stopping || i.State == service.FailedHeld)
+}
+
+// Failed reports whether the instance has failed, or is stopping for that reason.
+func (i *Instance) Failed() bool {
+	if i.State == service.Stopping {
+		return i.Failure.Count > 0 && i.Failure.Claim == i.Claim
+	}
+	return i.State == service.FailedReleased || i.State == service.FailedHeld
 }
 
 // Usable reports whether the instance is active, has not failed, and is not leaving.
 func (i *Instance) Usable() bool {
-	return i.State.Active() && i.State != service.FailedReleased && i.State != service.FailedHeld && !i.Flags.Has(Leaving)
+	return i.State.Active() && !i.GivenUp() && !i.Flags.Has(Leaving)
+}
+
+// GivenUp reports whether another node should take over after a failure. A service that is released by its addresses
+// does not wait for the end of its stop, which may hang.
+func (i *Instance) GivenUp() bool {
+	return i.Failed() && (i.State != service.Stopping || i.Released())
 }
 
 // InstanceFlags are the flags of an instance record.
@@ -239,7 +267,7 @@ type InstanceFlags uint16
 
 // The flags.
 const (
-	Released    InstanceFlags = 1 << iota // stopping, but its addresses are gone already
+	Released    InstanceFlags = 1 << iota // stopping or not stoppable, but its addresses are gone already
 	Recovering                            // started, and restarting in place
 	HeldOff                               // its last failure timed out; displaces no running holder
 	Leaving                               // will be flushed on purpose: absence is released

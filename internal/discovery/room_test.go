@@ -24,7 +24,7 @@ func TestRoom(t *testing.T) {
 	inst.Instance = &Instance{
 		Service: name, Group: name, Scope: service.Scope{Kind: service.ScopeLink, Link: strings.Repeat("l", 15)},
 		State: service.FailedReleased, Failure: Failure{Code: 1, Exit: 1, Text: strings.Repeat("f", 120), Claim: 1, Count: 1},
-		Claim: 1, Epoch: 1, Intent: intent, CheckedAt: when,
+		Claim: 1, Epoch: 1, Intent: intent, CheckedAt: when, Paused: 1,
 	}
 	for range MaxDepends {
 		inst.Instance.DependsOn = append(inst.Instance.DependsOn, name)

@@ -42,6 +42,7 @@ const (
 	tagAttributes tag = 42
 	tagEvidence   tag = 43
 	tagAnycast    tag = 44
+	tagPaused     tag = 45
 
 	tagCertificate tag = 48
 
@@ -58,6 +59,7 @@ var tagNames = map[tag]string{
 	tagAddress: "addresses", tagScopeLink: "scope's interface", tagFailure: "failure", tagIntent: "intent", tagUnknown: "unknown on", tagEpoch: "epoch",
 	tagAttributes:  "attributes",
 	tagAnycast:     "anycast",
+	tagPaused:      "pause",
 	tagTolerance:   "tolerance",
 	tagCertificate: "certificate",
 	tagSignature:   "signature",

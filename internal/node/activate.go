@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"time"
 
 	"srr/internal/discovery"
@@ -26,6 +27,9 @@ func (n *Node) advanceInactive(i *instance) {
 	case service.Refused:
 		n.set(i, service.EvReactivate, service.ByOperator, "")
 	case service.Inactive:
+		if i.probe.due || i.mustStopStray() && slices.ContainsFunc(i.unit.members, n.awaitsProbe) {
+			return
+		}
 		if i.call.again != 0 {
 			if r, over := n.recallUntil(i, service.Activate); over {
 				n.activated(i, r)

@@ -54,7 +54,7 @@ func kindOf(text string) string {
 type faults struct {
 	reported       []Alarm // the alarms last reported for the instance
 	refusal        string  // why the medium rejects the record
-	stray          string  // set if it was running at startup although srrd had not started it
+	stray          string  // set while a stray is being stopped
 	clash          string  // names the service that already announces one of its addresses
 	differs        string  // names a node with a different configuration
 	otherAddresses string  // names a node where only the addresses differ
@@ -72,7 +72,8 @@ func (n *Node) alarmsOf(i *instance) []Alarm {
 	add(alarm.Refused, i.faults.refusal)
 	add(alarm.Differs, i.faults.differs)
 	add(alarm.Addresses, i.faults.otherAddresses)
-	add(alarm.Stray, i.faults.stray)
+	add(alarm.Stray, i.strayText())
+	add(alarm.Probe, i.probeFault())
 	add(alarm.Clash, i.faults.clash)
 	add(alarm.Check, cmp.Or(i.rankCheckFault(), i.check.fault))
 	if i.check.overruled || i.unhealthy() && i.state == service.Started && !slices.ContainsFunc(i.unit.view.order, selection.Candidate.Serves) {

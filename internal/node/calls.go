@@ -96,7 +96,7 @@ func (n *Node) callDeadline(i *instance) time.Duration {
 // extendDeadlines keeps a stall of this process from counting against primitives and checks.
 func (n *Node) extendDeadlines(stall time.Duration) {
 	for _, i := range n.order {
-		for _, end := range []*time.Duration{&i.call.deadline, &i.check.startupDeadline} {
+		for _, end := range []*time.Duration{&i.call.deadline, &i.check.startupDeadline, &i.restart.deadline} {
 			if *end != 0 {
 				*end += stall
 			}

@@ -30,7 +30,8 @@ const (
 	Move             Verb = "move"
 	Unmove           Verb = "unmove"
 	Stop             Verb = "stop"
-	Run              Verb = "run" // ends a stop
+	StopMember       Verb = "stop member" // stops the subject and its dependents, and leaves the rest of the group
+	Run              Verb = "run"         // ends a stop
 	ConfirmedStopped Verb = "confirm-stopped"
 
 	Drain          Verb = "drain"
@@ -73,7 +74,7 @@ func (n *Node) Command(now Now, c Command) (string, error) {
 
 func (n *Node) command(c Command) (string, error) {
 	switch c.Verb {
-	case Activate, Deactivate, Enable, Disable, Restart, Reload, Check, Clear:
+	case Activate, Deactivate, Enable, Disable, Restart, Reload, Check, Clear, StopMember:
 		i := n.instances[c.Subject]
 		if i == nil {
 			return "", fmt.Errorf("%w service %q: not configured on this node", ErrUnknown, c.Subject)
@@ -111,6 +112,8 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 		return name + " is enabled; it runs again after `srrctl activate " + name + "`", nil
 	case Clear:
 		return n.clearVerb(i)
+	case StopMember:
+		return n.stopMember(i, c)
 	}
 	if i.state != service.Started {
 		return "", refuse("%s does not run on this node, it is %s", name, i.state)
@@ -127,9 +130,11 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 			return "", refuse("%s has no restart action; stop and run it instead", name)
 		}
 		n.forgetRestarts(i)
-		i.restart.due, i.changed, i.restart.at, i.restart.asked = true, true, n.now.Boot+i.linger(), service.Restart
-		n.cancel(i)
-		n.emitCall(i, service.Restarting, c.Author)
+		n.scheduleRestart(i, n.now.Boot+i.linger(), c.Author)
+		i.restart.asked = service.Restart
+		if i.runningDependent() != nil {
+			return name + " is being restarted in place; the services that depend on it stop first, and start again afterwards", nil
+		}
 		return name + " is being restarted in place", nil
 	}
 	if !i.spec.Primitives[service.Reload] {
@@ -146,6 +151,9 @@ func (n *Node) activateVerb(i *instance) (string, error) {
 	case service.Disabled:
 		return "", refuse("%s is disabled; enable it first", i.spec.Name)
 	case service.Inactive, service.Refused:
+		if !i.want.active {
+			i.requireProbe()
+		}
 		i.want.active, i.want.inactive, i.reason = true, false, service.ByOperator
 		return i.spec.Name + " is being activated", nil
 	}
@@ -192,6 +200,7 @@ func (n *Node) clearVerb(i *instance) (string, error) {
 		return "", refuse("%s is being stopped because it failed; `srrctl clear %s` when it has stopped", i.spec.Name, i.spec.Name)
 	}
 	if i.failure.Code == service.FailActivate && (i.state == service.Inactive || i.state == service.Refused) {
+		i.requireProbe()
 		i.want.active, i.reason = true, service.ByOperator
 	}
 	i.failure, i.changed = failure{}, true

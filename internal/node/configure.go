@@ -20,6 +20,8 @@ func (n *Node) add(s service.Spec) *instance {
 	if s.Activation == service.ActivateDisabled || was && (saved.State == service.Disabled || saved.Disabled) {
 		i.state = service.Disabled
 	}
+	i.paused = saved.Paused
+	i.requireProbe()
 	i.want.active = s.Activation == service.ActivateAuto && i.state != service.Disabled
 	key := s.Unit()
 	u := n.units[key]

@@ -88,7 +88,7 @@ func (n *Node) explainMember(e *Explanation, i *instance) {
 		if holdsAny(i.unit) {
 			e.object(name+" is not claimed", allObjections(n, claimRules, i.unit))
 		}
-		e.object(name+" is not claimed", allObjections(n, []rule[*instance]{dependencyDown}, i))
+		e.object(name+" is not claimed", allObjections(n, []rule[*instance]{memberStopped, dependencyDown}, i))
 	case service.Starting, service.Started:
 		if n.exemptByMaintenance(i) {
 			e.object(name+" would be stopped without the maintenance", allObjections(n, stopRules, i))
@@ -108,18 +108,28 @@ func (n *Node) explainMember(e *Explanation, i *instance) {
 // waits describes the condition that an instance is waiting for.
 func (n *Node) waits(i *instance) string {
 	switch i.state {
+	case service.Inactive:
+		if i.want.active && n.awaitsProbe(i) {
+			return "its first probe"
+		}
 	case service.Injected:
 		if !n.medium.up {
 			return cmp.Or(n.medium.why(), "ospfd")
 		}
 		return n.opt.texts().flooding
 	case service.Stopped:
+		if by := i.pausedBy(); by != nil {
+			return "srrctl run " + by.spec.Name + ": an operator has stopped that member"
+		}
 		return cmp.Or(firstObjection(n, claimRules, i.unit).detail, dependencyDown(n, i).detail)
 	case service.Starting:
 		return n.startWaits(i)
 	case service.Started:
 		if i.restart.due && i.restart.died {
 			return "the end of the maintenance, then the restart in place"
+		}
+		if n.interruptsDependents(i) && i.runningDependent() != nil {
+			return i.runningDependent().spec.Name + " to stop, then the restart in place"
 		}
 		if i.restart.due {
 			return "the restart in place"

@@ -58,6 +58,9 @@ func failbackDelayed(n *Node, u *unit) objection {
 	if slices.ContainsFunc(u.view.of(u.view.holder).Members, func(m *discovery.Instance) bool { return m.Colocated }) {
 		since = min(since, n.returnedAt(u.view.holder)) // the holder's rank has dropped; this node may long have been ready
 	}
+	if delay == service.NeverFailBack && n.byPreference(u) {
+		return objection{detail: "it stays on its holder (failback-delay: never)"}
+	}
 	if end := since + delay; n.now.Boot < end && n.byPreference(u) {
 		return objection{detail: "it fails back when this node has been ready for " + delay.String() + " (failback-delay)", until: end}
 	}

@@ -97,6 +97,8 @@ func (n *Node) handleInput(in Input) {
 			n.noteCheck(i, in.Health)
 		}
 		n.stepChecked(in)
+	case Probed:
+		n.stepProbed(in)
 	case Routed:
 		n.stepRouted(in)
 	case Idle:

@@ -17,8 +17,9 @@ type instance struct {
 	entry
 	phase
 
-	want          activationRequests
-	wasActive     bool // since it was last configured, or since srrd started
+	want activationRequests
+	history
+	paused        discovery.Pause
 	failure       failure
 	restarts      []time.Duration // times of recent restarts in place
 	checked       checked
@@ -35,6 +36,13 @@ type instance struct {
 	faults     faults
 }
 
+// history is what has happened to an instance since it was last configured, or since srrd started.
+type history struct {
+	wasActive bool
+	placed    bool          // it has run on some node
+	startTook time.Duration // duration of the last `start` here; 0: unknown
+}
+
 // entry describes how the current state was entered.
 type entry struct {
 	since   time.Duration
@@ -47,8 +55,9 @@ type entry struct {
 // phase holds the data specific to one state. Every transition resets it.
 type phase struct {
 	starting struct {
-		owns   bool // the addresses should be owned
-		called bool // `start` was called
+		owns     bool // the addresses should be owned
+		called   bool // `start` was called
+		calledAt time.Duration
 	}
 	serving struct { // started
 		inherited bool          // its address is still the previous srrd's; see addressExpired
@@ -145,7 +154,9 @@ func (n *Node) set(i *instance, on service.Event, reason service.Reason, detail 
 	case to != service.Stopping:
 		i.restarts = nil
 	}
-	if !to.Held() {
+	if to.Held() {
+		i.probe = probe{}
+	} else {
 		i.faults.stray, i.lease.ranUnder, i.lease.inherited = "", 0, false
 	}
 	if to == service.Inactive {

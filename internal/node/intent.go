@@ -75,3 +75,25 @@ func describeIntent(in discovery.Intent) string {
 func (u *unit) moveOver() bool {
 	return u.intent.Kind == discovery.IntentPrefer && u.spent == u.intent.Version
 }
+
+// learnPause keeps the highest count of a member's register.
+func (n *Node) learnPause(theirs *discovery.Instance) {
+	if i := n.instances[theirs.Service]; i != nil && theirs.Paused > i.paused {
+		n.setPause(i, theirs.Paused, "")
+	}
+}
+
+func (n *Node) setPause(i *instance, p discovery.Pause, author string) {
+	detail := "run this member"
+	if p.Stopped() {
+		detail = "stop this member and its dependents"
+	}
+	if author != "" {
+		detail = author + ": " + detail
+	}
+	i.paused = p
+	i.changed = true
+	n.saveInstance(i)
+	n.event(Event{Kind: EventIntent, Subject: i.spec.Name, Detail: detail})
+	n.mark(i.unit)
+}

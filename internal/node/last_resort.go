@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"time"
 
 	"srr/internal/base/routerid"
@@ -74,10 +75,11 @@ func (n *Node) oldestFailure(u *unit) (who routerid.ID, all bool) {
 	return who, who != 0
 }
 
-// unavailable reports whether a node starts nothing for a reason other than its failure.
+// unavailable reports whether a node starts nothing for a reason other than its failure, such as an unfinished stop.
 func (v *view) unavailable(id routerid.ID) bool {
 	const rest = discovery.CutOff | discovery.JoinGate | discovery.Maintenance | discovery.DrainHard | discovery.NodeLeaving
-	return v.of(id).Flags&rest != 0
+	f := v.of(id)
+	return f.Flags&rest != 0 || slices.ContainsFunc(f.Members, (*discovery.Instance).Released)
 }
 
 func failureClaim(f *selection.Facts) uint64 {

@@ -38,13 +38,50 @@ func stateOf(i *instance) string {
 }
 
 func holdsAny(u *unit) bool {
-	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() })
+	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() && !i.released() })
+}
+
+func startsOrRuns(u *unit) bool {
+	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.state == service.Starting || i.state == service.Started })
+}
+
+// released reports whether the withdrawal of its addresses has released the service, although it may still run.
+func (i *instance) released() bool {
+	if i.state == service.FailedHeld {
+		return !i.spec.Resource() && !i.exclusive()
+	}
+	return i.stopping.released
+}
+
+// findDependency returns a direct or indirect dependency that matches, or nil.
+func (i *instance) findDependency(match func(*instance) bool) *instance {
+	if len(i.spec.DependsOn) == 0 || !slices.ContainsFunc(i.unit.members, match) {
+		return nil
+	}
+	needed := map[string]bool{i.spec.Name: true}
+	for _, m := range slices.Backward(i.unit.members) { // dependents first
+		if !needed[m.spec.Name] {
+			continue
+		}
+		if m != i && match(m) {
+			return m
+		}
+		for _, name := range m.spec.DependsOn {
+			needed[name] = true
+		}
+	}
+	return nil
+}
+
+// stopsAlone reports whether a member is stopping while the rest of its group is meant to stay.
+func (i *instance) stopsAlone() bool {
+	return i.state == service.Stopping && !i.stopping.failing && (i.reason == service.DependencyRestarts || i.reason == service.MemberStopped)
 }
 
 // stoppingCritical names a critical member that is stopping or has failed, which stops the whole unit here.
 func (n *Node) stoppingCritical(u *unit) string {
 	for _, i := range u.members {
-		if (i.spec.Critical || !u.Key.Group) && failedOrStopping(i.state) {
+		if (i.spec.Critical || !u.Key.Group) && failedOrStopping(i.state) && !i.stopsAlone() {
 			return i.spec.Name
 		}
 	}
@@ -143,7 +180,7 @@ func usedByUnstopped(i *instance) bool {
 // another's failure.
 func (u *unit) runs() bool {
 	for _, i := range u.members {
-		if u.essential(i) && i.state != service.Started {
+		if u.essential(i) && i.state != service.Started && i.pausedBy() == nil {
 			return false
 		}
 	}
@@ -157,3 +194,12 @@ func (u *unit) essential(i *instance) bool {
 
 // hasProcesses reports whether the service has an agent that starts something, rather than only addresses.
 func hasProcesses(s *service.Spec) bool { return s.Primitives[service.Start] }
+
+// pausedBy returns the member whose stop by an operator keeps this one from running: itself or a dependency. It returns
+// nil if there is none.
+func (i *instance) pausedBy() *instance {
+	if i.paused.Stopped() {
+		return i
+	}
+	return i.findDependency(func(d *instance) bool { return d.paused.Stopped() })
+}

@@ -76,6 +76,11 @@ func (n *Node) unitVerb(u *unit, c Command) (string, error) {
 		return "", refuse("the stop or move recorded for %s has reached the highest possible version number; to reset it, "+
 			"stop srrd and remove its state on every node that has it", u.Key)
 	}
+	if c.Verb == Run || c.Verb == Start && c.Until.IsZero() {
+		if names := n.resumeMembers(u, c); len(names) > 0 && u.intent.Kind != discovery.IntentStopped {
+			return fmt.Sprintf("%s: run %s again", u.Key, strings.Join(names, ", ")), nil
+		}
+	}
 	if c.Verb == Start && u.intent.Kind == discovery.IntentStopped && c.Until.IsZero() {
 		c.Verb = Run
 	}

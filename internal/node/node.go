@@ -112,6 +112,7 @@ type condition struct {
 	notDurable     string        // why the state file cannot be written, or ""
 	noQuorum       bool          // it reaches no majority of the voters
 	watchdogFault  string        // why its required watchdog does not work, or ""
+	probingPeer    routerid.ID   // a node whose probes new services wait for; 0: none
 	evidence       discovery.NodeEvidence
 }
 
@@ -192,6 +193,7 @@ func (n *Node) checkNode() {
 	n.checkGate()
 	n.checkDuplicate()
 	n.checkOrphans()
+	n.checkProbingPeers()
 	if c := &n.condition; c.selfDoubtUntil != 0 && c.selfDoubtUntil <= n.now.Boot {
 		c.selfDoubtUntil, n.stale = 0, true
 	}
@@ -237,9 +239,12 @@ func (n *Node) evaluate(u *unit) {
 	n.drawLot(u)
 	n.confirmExpiredHolds(u)
 	n.lastResort(u)
+	n.stopStrays(u)
 	for _, i := range u.members {
+		n.notePlaced(i)
 		n.stepAnycast(i)
 		n.advance(i)
+		n.planProbe(i)
 		n.updateAlarms(i)
 	}
 	u.onTrial = slices.ContainsFunc(u.members, (*instance).triesAddresses)
@@ -298,6 +303,9 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 			fresh.failure, fresh.staleReplica, fresh.attributes = i.failure, i.staleReplica, i.attributes
 			fresh.address.Unreached, fresh.weight = i.address.Unreached, i.weight
 			fresh.evidence.preflight, fresh.evidence.fault = i.evidence.preflight, i.evidence.fault
+			if s.Digest == i.spec.Digest {
+				fresh.probe = i.probe
+			}
 			fresh.faults.reported, fresh.faults.refusal = i.faults.reported, i.faults.refusal
 		default:
 			n.changeLive(i, s)

@@ -16,7 +16,7 @@ import (
 //  2. Routes: withdraw, disown, own, announce. Leases.
 //  3. Records.
 //  4. Calls: cancelled ones are killed, then new ones begin.
-//  5. Checks, Watch and Drains.
+//  5. Checks, Watch, Probes and Drains.
 //
 // The routing driver's results (Routed) return before anything is flooded, and gate the rest: `start` is requested
 // after the address is owned, an address is announced after the service has started and been checked, and the release
@@ -29,6 +29,8 @@ type Output struct {
 	Checks map[string]CheckWant
 	// Watch are the services whose process exits are to be reported with Died.
 	Watch map[string]bool
+	// Probes are the services that should not be running here. The caller reports what it finds with Probed.
+	Probes map[string]ProbeWant
 	// Drains are the addresses of units that move once they have no open connection, which is reported with Idle.
 	Drains map[service.Unit][]netip.Addr
 	// Leases are the strict units that need a lease. A unit is removed once it has verifiably stopped here. The map
@@ -38,8 +40,8 @@ type Output struct {
 	Exit bool
 	// Version changes whenever anything else may have.
 	Version uint64
-	// Shown is the version of Routes, Checks, Watch and Drains, and Called that of Calls. Most outputs differ only in
-	// a record.
+	// Shown is the version of Routes, Checks, Watch, Probes and Drains, and Called that of Calls. Most outputs differ
+	// only in a record.
 	Shown, Called uint64
 }
 
@@ -88,6 +90,7 @@ func (n *Node) Output() Output {
 		Calls:   n.calls.share(),
 		Checks:  n.output.Checks,
 		Watch:   n.output.Watch,
+		Probes:  n.output.Probes,
 		Drains:  n.output.Drains,
 		Exit:    n.admin.leaving && n.allGone(),
 		Shown:   n.output.Shown,
@@ -104,12 +107,13 @@ func (n *Node) Output() Output {
 type hostState struct {
 	own, announce, inherited, watch, check, drains bool
 	want                                           CheckWant
+	probe                                          ProbeWant
 	successor                                      routerid.ID
 	lifetime                                       time.Duration
 }
 
-// buildHostState updates Routes, Checks, Watch and Drains. The maps of an output are immutable, so they are rebuilt, but only
-// if an entry changed: most outputs differ only in a record.
+// buildHostState updates Routes, Checks, Watch, Probes and Drains. The maps of an output are immutable, so they are
+// rebuilt, but only if an entry changed: most outputs differ only in a record.
 func (n *Node) buildHostState(o *Output) {
 	changed := o.Routes == nil
 	for _, i := range n.order {
@@ -118,6 +122,7 @@ func (n *Node) buildHostState(o *Output) {
 		if i.spec.Ranked {
 			s.check = i.runsRanked()
 		}
+		s.probe = i.probe.want
 		s.own, s.announce = n.wantRoute(i)
 		s.inherited = s.announce && i.serving.inherited
 		s.drains = s.announce && i.unit.overlap.awaitsIdle()
@@ -138,6 +143,7 @@ func (n *Node) buildHostState(o *Output) {
 	o.Shown++
 	o.Routes, o.Checks, o.Watch = map[string]WantRoute{}, map[string]CheckWant{}, map[string]bool{}
 	o.Drains = map[service.Unit][]netip.Addr{}
+	o.Probes = map[string]ProbeWant{}
 	for _, i := range n.order {
 		name, s := i.spec.Name, &i.lastOutput
 		if s.own {
@@ -148,6 +154,9 @@ func (n *Node) buildHostState(o *Output) {
 		}
 		if s.drains {
 			o.Drains[i.unit.Key] = append(o.Drains[i.unit.Key], i.spec.Addresses...)
+		}
+		if s.probe.ID != 0 {
+			o.Probes[name] = s.probe
 		}
 		if s.watch {
 			o.Watch[name] = true

@@ -65,6 +65,9 @@ func (n *Node) collectPeerFacts(u *unit, p *membership.Node) {
 		if told && f.Reachable && n.strictDiffers(u, r.Instance) {
 			v.otherExclusion, v.otherExclusionOf = p.ID, name
 		}
+		if told && r.Instance.Paused != 0 {
+			n.learnPause(r.Instance)
+		}
 		h := n.peers.Hold(p, name)
 		switch {
 		case told && membership.UnitOf(r.Instance) == u.Key:

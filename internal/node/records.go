@@ -111,6 +111,8 @@ func (n *Node) instanceBody(i *instance) *discovery.Instance {
 		Unknown:   i.record.unknown,
 		Anycast:   i.floodedAnycast(),
 		Colocated: i.unit.antiAffinity.colocated != "",
+		Stray:     i.strayText() != "",
+		Paused:    i.paused,
 		Confirmed: n.peers.Confirmations(func(name string) bool { return name == s.Name }),
 	}
 	if i.state == service.Injected || i.state == service.Deactivated {
@@ -149,7 +151,7 @@ func (n *Node) instanceFlags(i *instance) (f discovery.InstanceFlags) {
 			f |= g
 		}
 	}
-	set(i.stopping.released, discovery.Released)
+	set(i.released(), discovery.Released)
 	set(i.restart.due, discovery.Recovering)
 	set(i.failure.heldOff, discovery.HeldOff)
 	set(i.state == service.Deactivated, discovery.Leaving)
@@ -174,6 +176,9 @@ func (n *Node) nodeFlags() discovery.NodeFlags {
 	f := n.baseFlags()
 	if n.settled() {
 		f |= discovery.Settled
+	}
+	if n.probing() {
+		f |= discovery.Probing
 	}
 	if n.admin.leaving && n.allGone() && !n.heldAny() && !n.orphansHeld() {
 		f |= discovery.NodeLeaving

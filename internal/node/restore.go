@@ -38,6 +38,7 @@ func (s Saved) bounded() Saved {
 func (n *Node) startUp(i *instance) {
 	saved, was := n.opt.Saved[instanceKey(i.spec.Name)]
 	found := n.opt.Found[i.spec.Name]
+	i.probe = probe{} // Found is its first probe
 	sameBoot := was && saved.Boot == n.opt.Boot
 	if was && saved.Failure.Count > 0 && (saved.Failure.Code != service.FailActivate || !i.want.active) { // a failed activation is retried
 		i.failure.Failure, i.failure.heldOff = saved.Failure, saved.HeldOff
@@ -58,11 +59,10 @@ func (n *Node) startUp(i *instance) {
 		if hasProcesses(&i.spec) && !found.Running {
 			i.restart.died, i.restart.fault = true, "it died; srrd takes no action in maintenance"
 		}
+	case found.Running && !(sameBoot && saved.State.Held()) && n.maintenance():
+		i.probe = probe{first: true, finding: Running, text: found.Text}
 	case found.Running && !(sameBoot && saved.State.Held()):
-		i.faults.stray = "it was running although srrd had not started it: " + found.Text
-		i.want.again = i.want.active
-		i.deactivate(service.StrayFound)
-		n.stopLeftover(i, service.StrayFound, found.Text)
+		n.stopStray(i, found.Text)
 	case sameBoot && saved.State.Held():
 		if n.opt.Awaited[i.spec.Name] && i.want.active { // it must stay inactive after the stop
 			i.want.again = true
@@ -82,16 +82,6 @@ func (n *Node) mayAdopt(i *instance, f Found) bool {
 		return false
 	}
 	return i.spec.Resource() || len(f.Announced) > 0 || i.unit.Anycast
-}
-
-// stopLeftover moves an instance that may be running directly to Stopping.
-func (n *Node) stopLeftover(i *instance, reason service.Reason, text string) {
-	if !i.want.active {
-		i.deactivate(reason)
-		i.want.disabled = i.state == service.Disabled
-	}
-	i.want.active = false
-	n.set(i, service.EvStray, reason, text)
 }
 
 // WasStarted reports whether the last process of this boot left a service started.

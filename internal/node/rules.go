@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -68,6 +69,7 @@ func decide[T any](n *Node, rules []rule[T], to T, u *unit) objection {
 var claimRules = []rule[*unit]{
 	nodeLeaves, stoppedByOperator, routerIDShared, joinGateClosed, notAnnounced, isCutOff, peerLinksFailed, memberFailed, memberMissing,
 	replicaOutOfDate, onStandby, memberUnfit, ifNew(withoutWatchdog), ineligible, alsoDrained, alsoWithoutMajority, notFirst, notNeeded,
+	strayHere, notProbed,
 	ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
 	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(rollingOut), ifNew(noHealthier), ifNew(failbackDelayed), ifNew(notTried),
@@ -83,8 +85,13 @@ var startRules = []rule[*instance]{
 // stopRules say why a service does not go on starting or running here.
 var stopRules = []rule[*instance]{
 	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, ofUnit(becameStandby), outranked, yieldsAfterStall,
-	returnsEarly, otherMemberFailed, ineligibleToStart, unfitToStart, drainedAnycast, mustDrain, outrankedBeforeStart, memberGone, dependencyLost,
+	returnsEarly, otherMemberFailed, ineligibleToStart, unfitToStart, drainedAnycast, mustDrain, outrankedBeforeStart, memberGone,
+	memberStopped, dependencyRestarts, dependencyLost,
 }
+
+// maintenanceStopRules are those that apply in maintenance: another node may hold the lease, and an operator may restart
+// a dependency.
+var maintenanceStopRules = []rule[*instance]{leaseEnds, dependencyRestarts}
 
 // ofUnit applies a unit rule to the unit of an instance.
 func ofUnit(r rule[*unit]) rule[*instance] {
@@ -170,7 +177,48 @@ const isDrained = "this node is drained"
 
 // notFirst does not object if this node ranks first but is ineligible; ineligible and ineligibleToStart do.
 func notFirst(_ *Node, u *unit) objection {
-	return objectIf(u.view.behind(), "another node ranks better")
+	return objectIf(u.view.behind() && !u.stays(), "another node ranks better")
+}
+
+// stays reports whether the unit runs here and no better node has claimed it, as during a failback delay. Its other
+// members then start here, too.
+func (u *unit) stays() bool { return u.view.outranks == 0 && u.view.awaited == 0 && holdsStarted(u) }
+
+func strayHere(_ *Node, u *unit) objection {
+	for _, i := range u.members {
+		if isStoppingStray(i) {
+			return objection{detail: i.spec.Name + " was running although srrd had not started it, and is being stopped"}
+		}
+	}
+	return objection{}
+}
+
+// notProbed delays the first start of a service until the nodes that have its definition have probed it.
+func notProbed(n *Node, u *unit) objection {
+	if !slices.ContainsFunc(u.members, (*instance).isNew) {
+		return objection{}
+	}
+	switch until := n.admin.rollout.until; {
+	case !holdsStarted(u) && slices.ContainsFunc(u.members, n.awaitsProbe):
+		return objection{detail: "this node has not probed it yet"}
+	case n.condition.probingPeer != 0:
+		return objection{detail: n.peers.NameOf(n.condition.probingPeer) + " is still probing whether new services already run there"}
+	case n.now.Boot < until && holdsStarted(u): // rollingOut covers new units
+		return objection{detail: "other servers are still applying a configuration change", until: until}
+	}
+	return objection{}
+}
+
+// isNew reports whether the service has processes, and is not known to have run on any node.
+func (i *instance) isNew() bool {
+	return !i.placed && hasProcesses(&i.spec) && (i.state == service.Stopped || i.probe.due) && i.pausedBy() == nil
+}
+
+func (n *Node) notePlaced(i *instance) {
+	if !i.placed {
+		u := i.unit
+		i.placed = i.state == service.Started || i.recordOn(u.view.holder).State == service.Started || n.peers.LostHolder(u.Unit)
+	}
 }
 
 func inMaintenance(n *Node, u *unit) objection {
@@ -261,6 +309,9 @@ func dependencyNotStarted(n *Node, i *instance) objection {
 		if dep == nil || dep.state != service.Started {
 			return objection{detail: "it depends on " + d + ", which is " + stateOf(dep)}
 		}
+		if dep.restart.due && dep.spec.Primitives[service.Restart] {
+			return objection{detail: "it depends on " + d + ", which is being restarted"}
+		}
 		if end := dep.since + addressWait; dep.spec.OnLAN && dep.serving.ready && !dep.address.Announced && n.now.Boot < end {
 			return objection{detail: "it depends on " + d + ", whose addresses are not on their interface yet", until: end}
 		}
@@ -350,7 +401,7 @@ func mustDrain(n *Node, i *instance) objection {
 }
 
 func outrankedBeforeStart(_ *Node, i *instance) objection {
-	if !i.starting.called && i.state == service.Starting && !i.unit.view.first() {
+	if !i.starting.called && i.state == service.Starting && !i.unit.view.first() && !i.unit.stays() {
 		return objection{reason: service.Outranked, detail: "another node ranks better"}
 	}
 	return objection{}
@@ -381,7 +432,7 @@ func dependencyLost(n *Node, i *instance) objection {
 // mustEnd says why an instance may not go on starting or running here.
 func (n *Node) mustEnd(i *instance) objection {
 	if n.exemptByMaintenance(i) {
-		return leaseEnds(n, i) // another node may hold the lease, regardless of maintenance
+		return firstObjection(n, maintenanceStopRules, i)
 	}
 	if !n.medium.up && !n.awaitsFirstMedium(i) && i.mayOutliveMedium() && i.serving.lostAt == 0 {
 		i.serving.lostAt = n.now.Boot
@@ -389,7 +440,7 @@ func (n *Node) mustEnd(i *instance) objection {
 	return decide(n, stopRules, i, i.unit)
 }
 
-// exemptByMaintenance reports whether maintenance exempts an instance from all stop rules except leaseEnds.
+// exemptByMaintenance reports whether maintenance exempts an instance from all but the maintenanceStopRules.
 func (n *Node) exemptByMaintenance(i *instance) bool {
 	if n.maintenance() && !i.want.inactive && !n.admin.leaving && (i.state == service.Started || i.starting.called) {
 		return !n.yieldsInMaintenance(i.unit)

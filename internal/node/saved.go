@@ -22,6 +22,7 @@ type Saved struct {
 	State    service.State    `json:"state,omitempty"`
 	Boot     discovery.BootID `json:"boot,omitzero"`      // in which State was entered
 	Disabled bool             `json:"disabled,omitempty"` // it will be disabled once it has stopped
+	Paused   discovery.Pause  `json:"paused,omitempty"`
 	SavedFailure
 	Release service.Release `json:"release,omitempty"`
 	Scope   service.Scope   `json:"scope,omitzero"`
@@ -159,7 +160,7 @@ func (n *Node) saveNode() {
 
 func (n *Node) saveInstance(i *instance) {
 	n.store.save(instanceKey(i.spec.Name), Saved{
-		State: i.state, Boot: n.opt.Boot, Disabled: i.want.disabled,
+		State: i.state, Boot: n.opt.Boot, Disabled: i.want.disabled, Paused: i.paused,
 		Unit: i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: n.guarantee(i), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
 		SavedFailure: SavedFailure{i.failure.Failure, n.wallOf(i.failure.at, i.failure.Count > 0), i.failure.heldOff},
 	})

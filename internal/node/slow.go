@@ -64,8 +64,7 @@ func (i *instance) recordOn(node routerid.ID) *discovery.Instance {
 
 // gaveUp reports whether an instance is failed with this code, or is stopping for that reason.
 func gaveUp(m *discovery.Instance, code service.FailureCode) bool {
-	failed := m.State == service.FailedReleased || m.State == service.FailedHeld
-	return m.Failure.Code == code && (failed || m.State == service.Stopping && m.Failure.Claim == m.Claim)
+	return m.Failure.Code == code && m.Failed()
 }
 
 // checkFailure returns the code for a check that reports down.

@@ -65,6 +65,8 @@ type InstanceView struct {
 	Restarts   int    // in place, within the window
 	Evidence   discovery.InstanceEvidence
 	Anycast    discovery.Anycast
+	Stray      bool
+	Paused     discovery.Pause
 }
 
 // Obstacles say what keeps an instance from its next step.
@@ -86,7 +88,7 @@ func (n *Node) instanceViews() []InstanceView {
 			Failure: i.failure.Failure, Claim: i.unit.claim, Epoch: i.lease.epoch, Health: i.floodedHealth(),
 			CheckText: i.checked.text, CheckedAt: i.checked.at, Route: i.address.Route,
 			Flags: n.instanceFlags(i), Obstacles: Obstacles{n.waits(i), i.staleReplica, n.whyNotDrained(i)}, Restarts: len(i.restarts), Preference: i.preference(),
-			Evidence: n.instanceEvidence(i), Anycast: i.floodedAnycast(),
+			Evidence: n.instanceEvidence(i), Anycast: i.floodedAnycast(), Stray: i.strayText() != "", Paused: i.paused,
 		}
 		if c, ok := n.calls.all[name]; ok {
 			v.Pending = c.Primitive.String()

@@ -18,7 +18,8 @@ import (
 type readiness struct {
 	staleReplica string // why the local replica of a mirrored disk is out of date, or ""
 	standby      standby
-	rankCheck rankCheck
+	rankCheck    rankCheck
+	probe        probe
 	weight       weight
 	evidence     evidence
 	// attributes is the data that its agent shares with those of other nodes. The core only floods it.

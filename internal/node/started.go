@@ -1,20 +1,10 @@
 package node
 
 import (
-	"slices"
 	"time"
 
 	"srr/internal/service"
 )
-
-// restart is the state of a restart in place, after a failure or on an operator's request.
-type restart struct {
-	due   bool              // a restart is pending or running
-	at    time.Duration     // not before
-	died  bool              // it needs recovery, which is deferred until the maintenance ends
-	fault string            // describes that deferred failure
-	asked service.Primitive // the primitive that an operator requested
-}
 
 func (n *Node) advanceStarted(i *instance) {
 	if o := n.mustEnd(i); o.applies() {
@@ -197,40 +187,6 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 	}
 }
 
-// restartInPlace schedules a restart, and reports whether one was left.
-func (n *Node) restartInPlace(i *instance, reason service.Reason, text string) bool {
-	k := len(i.restarts)
-	slow := reason == service.CheckDown && i.check.slow.timedOut
-	if k >= i.spec.Restarts || !canRestart(&i.spec) || slow && i.check.slow.restartIsFutile() {
-		return false
-	}
-	i.check.slow.restarted, i.check.slow.upSince = i.check.slow.restarted || slow, 0
-	i.restart.due, i.changed = true, true
-	i.restart.at = n.now.Boot + restartBackoff[min(k, len(restartBackoff)-1)]
-	i.restarts = append(i.restarts, n.now.Boot)
-	n.cancel(i)
-	n.emitCall(i, service.Restarting, string(reason)+": "+text)
-	n.mark(i.unit)
-	return true
-}
-
-// restartWithdrawn restarts an anycast instance whose check fails, once it has no clients left. Its check never stops
-// it, since it may be needed again at any time.
-func (n *Node) restartWithdrawn(i *instance) {
-	a := &i.anycast
-	if !a.failing || a.rising() || i.checked.at.IsZero() || a.withdrawnAt == 0 || i.restart.due || i.check.every != 0 || !hasProcesses(&i.spec) || n.maintenance() {
-		return
-	}
-	if at := a.withdrawnAt + anycastLinger; n.now.Boot < at {
-		n.wakeAt(i.unit, at)
-	} else if n.othersVerified(i, a.yield) >= i.spec.Anycast {
-		n.expireRestarts(i)
-		if n.restartInPlace(i, service.CheckDown, i.checked.text) {
-			i.restart.at = n.now.Boot // no backoff: a maintenance that began meanwhile would keep it withdrawn and unchecked
-		}
-	}
-}
-
 // lastHolder reports whether no other node could run the service now. Nodes that lack this member, would have to
 // wait, are in maintenance or were just as slow do not count; the next check reevaluates that. It is false for a
 // promotable service, since no other node becomes eligible for promotion until this one gives up.
@@ -251,28 +207,12 @@ func (n *Node) lastHolder(i *instance) bool {
 	return true
 }
 
-// restartBackoff is how long the k-th restart in place waits.
-var restartBackoff = []time.Duration{0, time.Second, 2 * time.Second, 4 * time.Second}
-
-// forgetRestarts drops the restarts outside the window, unless the service has not come up since: unsuccessful
-// restarts count however long they took.
-func (n *Node) forgetRestarts(i *instance) {
-	if i.check.startupDeadline == 0 {
-		n.expireRestarts(i)
-	}
-}
-
-func (n *Node) expireRestarts(i *instance) {
-	i.restarts = slices.DeleteFunc(i.restarts, func(t time.Duration) bool { return t+i.spec.RestartWindow < n.now.Boot })
-}
-
-// canRestart reports whether a restart in place is possible. An agent that starts processes needs `restart` for that.
-func canRestart(s *service.Spec) bool { return s.Primitives[service.Restart] || !hasProcesses(s) }
-
 // advanceRestart calls `restart` after its backoff. In maintenance it does so only on an operator's request. All
 // repetitions share one deadline, because process exits go unnoticed meanwhile.
 func (n *Node) advanceRestart(i *instance) {
 	switch {
+	case n.restartHangs(i):
+		n.fail(i, service.FailRestart, service.Result{Text: "the restart did not finish in time, and a standby is ready"}, service.DeadlinePassed)
 	case i.call.id != 0:
 	case i.call.again != 0:
 		if r, over := n.recallUntil(i, service.Restart); over {
@@ -280,11 +220,12 @@ func (n *Node) advanceRestart(i *instance) {
 		}
 	case n.now.Boot < i.restart.at:
 		n.wakeAt(i.unit, i.restart.at)
-	case n.maintenance() && i.restart.asked != service.Restart:
+	case !n.restartMayBegin(i):
 		if !i.restart.died {
 			i.restart.died, i.changed = true, true
 			i.restart.fault = "it is restarted when the maintenance ends"
 		}
+	case n.interruptsDependents(i) && i.runningDependent() != nil:
 	default:
 		i.restart.asked = 0
 		i.call.deadline = n.now.Boot + i.spec.Timeout[service.Restart]
@@ -292,6 +233,17 @@ func (n *Node) advanceRestart(i *instance) {
 			n.restarted(i, done)
 		}
 	}
+}
+
+// restartHangs reports whether a recovery has passed its deadline, and another node could serve the clients without
+// waiting for this one.
+func (n *Node) restartHangs(i *instance) bool {
+	u := i.unit
+	if i.restart.deadline == 0 || u.Anycast || n.maintenance() || !u.essential(i) {
+		return false
+	}
+	n.wakeAt(u, i.restart.deadline)
+	return n.now.Boot >= i.restart.deadline && u.releasedByAddress() && !n.lastHolder(i)
 }
 
 // restarted handles the result of `restart`.

@@ -42,6 +42,7 @@ func (n *Node) advanceStarting(i *instance) {
 		return
 	}
 	i.starting.called, i.lease.ranUnder = true, i.lease.epoch
+	i.starting.calledAt = n.now.Boot
 	i.call.deadline = n.now.Boot + i.spec.Timeout[service.Start]
 	if n.request(i, service.Start, service.RanksFirst) {
 		n.startDone(i, done)
@@ -102,7 +103,7 @@ func (n *Node) advanceStopped(i *instance) {
 
 func (n *Node) claimIfFirst(i *instance) {
 	o := decide(n, claimRules, i.unit, i.unit)
-	if o == (objection{}) && dependencyDown(n, i) == (objection{}) {
+	if o == (objection{}) && dependencyDown(n, i) == (objection{}) && i.pausedBy() == nil {
 		n.claim(i.unit)
 		n.set(i, service.EvRankFirst, service.RanksFirst, n.whyFirst(i.unit))
 		return
@@ -116,6 +117,7 @@ func (n *Node) startDone(i *instance, r service.Result) {
 	}
 	switch r.Outcome {
 	case service.OK:
+		i.startTook = n.now.Boot - i.starting.calledAt
 		n.set(i, service.EvStarted, service.PrimitiveOK, r.Text)
 		if i.unit.runs() {
 			i.unit.tries = 0

@@ -131,12 +131,7 @@ func (n *Node) stopMayBegin(i *instance) bool {
 	if !i.spec.Resource() && i.address.Announced {
 		return false
 	}
-	for _, d := range i.unit.members {
-		if d != i && dependsOn(d, i.spec.Name) && stillRuns(d) {
-			return false
-		}
-	}
-	return true
+	return i.runningDependent() == nil
 }
 
 func (n *Node) callStop(i *instance) {

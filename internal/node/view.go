@@ -138,7 +138,7 @@ func (v *view) blockerFor(node routerid.ID) (first *blocker) {
 // blockerFor is like view.blockerFor, but also counts services that could not be stopped on this node.
 func (n *Node) blockerFor(u *unit, node routerid.ID) *blocker {
 	for _, i := range u.members {
-		if i.state == service.FailedHeld && node != n.opt.RouterID {
+		if i.state == service.FailedHeld && !i.released() && node != n.opt.RouterID {
 			return &blocker{n.opt.RouterID, i.spec.Name, membership.Reported(n.opt.RouterID, i.state), 0}
 		}
 	}

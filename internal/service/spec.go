@@ -83,6 +83,8 @@ type Recovery struct {
 	// PublishEvery is the period at which `publish` repairs the external entry; 0: it is called only on events.
 	PublishEvery time.Duration
 	OnMediumLoss time.Duration // 0: stop at once; else keep running for so long
+	// FenceOnStopFailure lets a strict service that cannot be stopped cost its node a reset.
+	FenceOnStopFailure bool
 }
 
 // Distribution configures how a service is spread over the nodes.
@@ -105,6 +107,9 @@ type Handover struct {
 	// FailbackDelay is how long this node must have been ready before it displaces a holder by its preference.
 	FailbackDelay time.Duration
 }
+
+// NeverFailBack is the FailbackDelay of a service that stays on a healthy holder.
+const NeverFailBack = 100 * 365 * 24 * time.Hour
 
 // Resource reports whether the service has no address.
 func (s *Spec) Resource() bool { return len(s.Addresses) == 0 }

@@ -15,7 +15,7 @@ const (
 	EvRefused                     // the medium refuses the record
 	EvReactivate                  // activate again after a refusal
 	EvAdopt                       // found running at start-up, and ours
-	EvStray                       // found running or unfinished at start-up, and not to be adopted
+	EvStray                       // found running or unfinished, and not to be adopted
 	EvRankFirst                   // this node ranks first and every critical member can run here
 	EvAbort                       // before `start` was called
 	EvStarted                     // primitive `start` ok
@@ -69,6 +69,11 @@ var Table = []Transition{
 	{Inactive, EvAdopt, Started},
 	{Inactive, EvStray, Stopping},
 	{Disabled, EvStray, Stopping},
+	// Later probes find services that another program has started.
+	{Refused, EvStray, Stopping},
+	{Injected, EvStray, Stopping},
+	{Stopped, EvStray, Stopping},
+	{FailedReleased, EvStray, Stopping},
 
 	{Stopped, EvRankFirst, Starting},
 	{Stopped, EvFailed, FailedReleased}, // of an earlier run of the daemon, and not over

@@ -34,6 +34,7 @@ const (
 	incomplete
 	silent
 	untrusted
+	stray
 )
 
 var texts = [...]string{
@@ -77,6 +78,8 @@ func (h Hold) String() string {
 		return ""
 	case reportedHeld, handsOver:
 		return fmt.Sprintf("%s on %s", h.state, h.Node)
+	case stray:
+		return fmt.Sprintf("running on %s, where srrd has not started it", h.Node)
 	case noNodeRecord:
 		return fmt.Sprintf("unknown on %s: "+texts[h.why], h.Node, h.state)
 	}
@@ -91,7 +94,7 @@ func (h Hold) String() string {
 //	the node is unreachable                                free
 //	it is anycast on both nodes                            free
 //	its group is strict on both nodes, and no record       free: a start needs a lease, and the voters
-//	reports it held                                        know the leaseholder
+//	reports it held or a stray                             know the leaseholder
 //	duplicate router ID or recent reboot, and no           the identity is resolved; holds of the other
 //	confirmation of the stop                               boot: its dead-after, or if 0, a confirmation
 //	a record reports it held, but the node record is       the node record or a confirmation arrives
@@ -100,6 +103,7 @@ func (h Hold) String() string {
 //	                                                       starts meanwhile
 //	its record reports it held                             the record changes; after a failed stop: a
 //	                                                       confirmation
+//	its record reports a strict stray                      the record changes
 //	its record reports it not held, or the stop is         free
 //	confirmed
 //	no record, the last one reported it not held, and      free
@@ -152,7 +156,7 @@ func (v *View) leaseProtected(name string, s *Instance) bool {
 	case u == nil || !u.Strict:
 		return false
 	case s.Record != nil:
-		return !s.Record.Instance.Holds()
+		return !s.Record.Instance.Holds() && !s.Record.Instance.Stray
 	case s.early != nil && !s.early.Instance.Flags.Has(discovery.Strict):
 		return false
 	}
@@ -183,6 +187,8 @@ func (v *View) bothAnycast(name string, s *Instance) bool {
 func (v *View) holdReported(p *Node, r *discovery.Record) Hold {
 	b := r.Instance
 	switch {
+	case !b.Holds() && b.Stray && b.Flags.Has(discovery.Strict):
+		return Hold{p.ID, stray, b.State, Never}
 	case !b.Holds():
 		return Hold{}
 	case b.State == service.FailedHeld && v.IsConfirmed(p.ID, b.Service, r.Boot, r.Version.Incarnation):

@@ -237,7 +237,7 @@ func (p *Node) Failed(u service.Unit) bool {
 			continue
 		}
 		b := s.Record.Instance
-		if b.Critical && (b.State == service.FailedReleased || b.State == service.FailedHeld) && UnitOf(b) == u {
+		if b.Critical && b.GivenUp() && UnitOf(b) == u {
 			return true
 		}
 	}

@@ -66,18 +66,13 @@ func Evaluate(u *Unit, f *Facts) Candidate {
 }
 
 func holdOf(m *discovery.Instance) Hold {
-	switch m.State {
-	case service.Started, service.FailedHeld:
-		return HoldsUnit
-	case service.Stopping:
-		if m.Flags.Has(discovery.Released) {
-			return HoldsNothing
-		}
-		return HoldsUnit
-	case service.Starting:
+	switch {
+	case !m.Holds():
+		return HoldsNothing
+	case m.State == service.Starting:
 		return HoldsStarting
 	}
-	return HoldsNothing
+	return HoldsUnit
 }
 
 func holdsStarted(ms []*discovery.Instance) bool {
@@ -165,13 +160,13 @@ func (f *Facts) memberBar(u *Unit) Bar {
 		}
 		// Where the unit runs, a stopped member may only be waiting for its check, so its node decides.
 		standby = standby || m.Flags.Has(discovery.Standby) && !m.Flags.Has(discovery.Leaving) && (!runs || m.State.Held())
-		failed = failed || m.State == service.FailedReleased || m.State == service.FailedHeld
+		failed = failed || m.GivenUp()
 	}
 	for _, name := range u.Critical {
 		switch s := f.state(name); {
 		case !s.Active() && !runs:
 			return BarInactive
-		case s == service.FailedReleased || s == service.FailedHeld:
+		case s == service.FailedReleased:
 			return BarFailed
 		}
 	}
@@ -186,13 +181,16 @@ func (f *Facts) memberBar(u *Unit) Bar {
 	return BarInactive
 }
 
-// state returns the state of a member: Deactivated if it is leaving, and Inactive if it has no record.
+// state returns the state of a member: Deactivated if it is leaving, FailedReleased after any failure, and Inactive if
+// it has no record.
 func (f *Facts) state(name string) service.State {
 	for _, m := range f.Members {
 		switch {
 		case m.Service != name:
 		case m.Flags.Has(discovery.Leaving):
 			return service.Deactivated
+		case m.GivenUp():
+			return service.FailedReleased
 		default:
 			return m.State
 		}

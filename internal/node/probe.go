@@ -1,0 +1,145 @@
+package node
+
+import (
+	"slices"
+
+	"srr/internal/base/routerid"
+	"srr/internal/discovery"
+	"srr/internal/service"
+)
+
+// A probe looks for a stray: a service that runs although srrd has not started it. The first probe precedes the
+// activation, and a standby repeats it. What happens to a stray depends on when it is found:
+//
+//	                                 at the start of srrd   first probe   periodic probe
+//	strict                           stopped                stopped       stopped
+//	released by a verified stop      stopped                stopped       alarm
+//	released by its addresses        stopped                alarm         alarm
+//
+// In maintenance there is only the alarm. A failed probe counts as a stray if it precedes an activation of a service
+// that must not run twice; otherwise it raises an alarm and stops nothing.
+
+// ProbeWant asks for the probes of one service.
+type ProbeWant struct {
+	// ID changes whenever srrd may have started or stopped the service, which voids earlier probes.
+	ID uint64
+	// First asks for a probe as soon as the ID appears. Otherwise one is due within each interval.
+	First bool
+}
+
+// Finding is the result of a probe.
+type Finding uint8
+
+// The findings.
+const (
+	NotRunning Finding = iota
+	Running
+	ProbeFailed // it could not tell, or timed out
+)
+
+// Probed reports a probe that began while Output.Probes had this ID. The first result for an ID must be reported if it
+// was asked for with First, or is not NotRunning; later ones only if they differ from the previous one.
+type Probed struct {
+	Service string
+	ID      uint64
+	Finding Finding
+	Text    string
+}
+
+func (Probed) isInput() {}
+
+// probe is what is known about an instance that srrd does not run. A start or a stop resets it.
+type probe struct {
+	want    ProbeWant // zero: no probe is wanted
+	due     bool      // the first probe has not returned
+	first   bool      // the finding is that of the first probe
+	finding Finding
+	text    string
+}
+
+// requireProbe makes the activation wait for a probe.
+func (i *instance) requireProbe() {
+	i.probe.want = ProbeWant{}
+	i.probe.due = hasProcesses(&i.spec)
+}
+
+// awaitsProbe reports whether the first probe is in progress. A service whose files are missing cannot be probed yet.
+func (n *Node) awaitsProbe(i *instance) bool { return i.probe.due && !n.opt.Awaited[i.spec.Name] }
+
+// planProbe sets the probes that the instance needs in its present state.
+func (n *Node) planProbe(i *instance) {
+	p := &i.probe
+	first := n.awaitsProbe(i)
+	offered := i.state == service.Injected || i.state.Active() && !i.state.Held()
+	standby := offered && hasProcesses(&i.spec) && !startsOrRuns(i.unit)
+	switch {
+	case !first && !standby && p.finding != Running:
+		i.changed = i.changed || p.finding == ProbeFailed
+		*p = probe{due: p.due}
+	case p.want.ID == 0:
+		n.calls.lastID++
+		p.want = ProbeWant{ID: n.calls.lastID, First: first || p.finding == Running}
+	}
+}
+
+func (n *Node) stepProbed(in Probed) {
+	i := n.instances[in.Service]
+	if i == nil || in.ID == 0 || in.ID != i.probe.want.ID {
+		return
+	}
+	p := &i.probe
+	if p.due && in.Finding == ProbeFailed && i.exclusive() {
+		in.Finding = Running
+		in.Text = "probe failed: " + in.Text
+	}
+	p.first = p.due || p.first && p.finding == in.Finding
+	p.due = false
+	p.finding = in.Finding
+	p.text = in.Text
+	i.changed = true
+	n.mark(i.unit)
+}
+
+// exclusive reports whether the service must have stopped on one node before it starts on another.
+func (i *instance) exclusive() bool {
+	return i.unit.Strict || i.spec.Release == service.ReleaseVerified
+}
+
+// strayText describes the stray, or returns "" if the service is not known to be one.
+func (i *instance) strayText() string {
+	if i.probe.finding == Running {
+		return "it is running although srrd has not started it: " + i.probe.text
+	}
+	return i.faults.stray
+}
+
+// probeFault is the text of the alarm about a failed probe.
+func (i *instance) probeFault() string {
+	if i.probe.finding != ProbeFailed {
+		return ""
+	}
+	return "srrd cannot tell whether it runs on this standby: " + i.probe.text
+}
+
+// probing reports whether a service may run here that the records do not show yet.
+func (n *Node) probing() bool {
+	return slices.ContainsFunc(n.order, func(i *instance) bool {
+		unflooded := i.state == service.Stopping || i.state == service.Inactive && i.call.id != 0
+		return n.awaitsProbe(i) || unflooded && i.exclusive() && i.strayText() != ""
+	})
+}
+
+// checkProbingPeers notes a reachable node that reports discovery.Probing.
+func (n *Node) checkProbingPeers() {
+	var id routerid.ID
+	for _, p := range n.peers.Nodes() {
+		if p.Record != nil && p.Flags.Has(discovery.Probing) && n.peers.Up(p.ID) {
+			id = p.ID
+			break
+		}
+	}
+	if id != n.condition.probingPeer {
+		n.condition.probingPeer = id
+		n.markAll()
+	}
+}

@@ -1,0 +1,122 @@
+package node
+
+import (
+	"slices"
+	"time"
+
+	"srr/internal/service"
+)
+
+// A restart in place leaves the instance started, so the node keeps the unit, its lease and its addresses. Dependents
+// stop before it and start after it, through their usual states (see dependencyRestarts and dependencyNotStarted).
+
+// restart is the state of a restart in place, after a failure or on an operator's request.
+type restart struct {
+	due      bool              // a restart is pending or running
+	at       time.Duration     // not before
+	deadline time.Duration     // a ready standby takes over then; 0: never
+	died     bool              // it needs recovery, which is deferred until the maintenance ends
+	fault    string            // describes that deferred failure
+	asked    service.Primitive // the primitive that an operator requested
+}
+
+// restartInPlace schedules a restart, and reports whether one was left.
+func (n *Node) restartInPlace(i *instance, reason service.Reason, text string) bool {
+	k := len(i.restarts)
+	slow := reason == service.CheckDown && i.check.slow.timedOut
+	if k >= i.spec.Restarts || !canRestart(&i.spec) || slow && i.check.slow.restartIsFutile() {
+		return false
+	}
+	i.check.slow.restarted, i.check.slow.upSince = i.check.slow.restarted || slow, 0
+	n.scheduleRestart(i, n.now.Boot+restartBackoff[min(k, len(restartBackoff)-1)], string(reason)+": "+text)
+	i.restart.deadline = i.restart.at + restartWithin + 2*i.startTook + n.allowance(service.Restart)
+	i.restarts = append(i.restarts, n.now.Boot)
+	return true
+}
+
+// restartWithdrawn restarts an anycast instance whose check fails, once it has no clients left. Its check never stops
+// it, since it may be needed again at any time.
+func (n *Node) restartWithdrawn(i *instance) {
+	a := &i.anycast
+	if !a.failing || a.rising() || i.checked.at.IsZero() || a.withdrawnAt == 0 || i.restart.due || i.check.every != 0 || !hasProcesses(&i.spec) || n.maintenance() {
+		return
+	}
+	if at := a.withdrawnAt + anycastLinger; n.now.Boot < at {
+		n.wakeAt(i.unit, at)
+	} else if n.othersVerified(i, a.yield) >= i.spec.Anycast {
+		n.expireRestarts(i)
+		if n.restartInPlace(i, service.CheckDown, i.checked.text) {
+			i.restart.at = n.now.Boot // no backoff: a maintenance that began meanwhile would keep it withdrawn and unchecked
+		}
+	}
+}
+
+// restartBackoff is how long the k-th restart in place waits.
+var restartBackoff = []time.Duration{0, time.Second, 2 * time.Second, 4 * time.Second}
+
+// forgetRestarts drops the restarts outside the window, unless the service has not come up since: unsuccessful
+// restarts count however long they took.
+func (n *Node) forgetRestarts(i *instance) {
+	if i.check.startupDeadline == 0 {
+		n.expireRestarts(i)
+	}
+}
+
+func (n *Node) expireRestarts(i *instance) {
+	i.restarts = slices.DeleteFunc(i.restarts, func(t time.Duration) bool { return t+i.spec.RestartWindow < n.now.Boot })
+}
+
+// canRestart reports whether a restart in place is possible. An agent that starts processes needs `restart` for that.
+func canRestart(s *service.Spec) bool { return s.Primitives[service.Restart] || !hasProcesses(s) }
+
+// restartWithin is how long a recovery may take while a standby is ready, in addition to twice the duration of the
+// last start.
+const restartWithin = 5 * time.Second
+
+// scheduleRestart makes a restart pending.
+func (n *Node) scheduleRestart(i *instance, at time.Duration, why string) {
+	i.restart.due = true
+	i.restart.at = at
+	i.restart.deadline = 0
+	i.changed = true
+	n.cancel(i)
+	n.emitCall(i, service.Restarting, why)
+	n.mark(i.unit)
+}
+
+// restartMayBegin reports whether a restart is pending or running, and maintenance does not defer it.
+func (n *Node) restartMayBegin(i *instance) bool {
+	deferred := n.maintenance() && i.restart.asked != service.Restart && i.call.id == 0 && i.call.again == 0
+	return i.restart.due && !deferred
+}
+
+// interruptsDependents reports whether the members that depend on the instance must not run, because of its restart.
+func (n *Node) interruptsDependents(i *instance) bool {
+	return i.spec.Primitives[service.Restart] && n.restartMayBegin(i)
+}
+
+// dependencyRestarts stops a service before the restart of a direct or indirect dependency.
+func dependencyRestarts(n *Node, i *instance) objection {
+	if !stillRuns(i) {
+		return objection{}
+	}
+	if d := i.findDependency(n.interruptsDependents); d != nil {
+		return objection{reason: service.DependencyRestarts, detail: d.spec.Name}
+	}
+	return objection{}
+}
+
+// runningDependent returns a member that has to stop before the instance is restarted or stopped, or nil.
+func (i *instance) runningDependent() *instance {
+	for _, d := range i.unit.members {
+		if stillRuns(d) && d.findDependency(func(m *instance) bool { return m == i }) != nil {
+			return d
+		}
+	}
+	return nil
+}
+
+// releasedByAddress reports whether the withdrawal of its addresses frees the whole unit for another node.
+func (u *unit) releasedByAddress() bool {
+	return !slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() && (i.spec.Resource() || i.exclusive()) })
+}

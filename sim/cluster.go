@@ -31,6 +31,7 @@ type definition struct {
 	name     string
 	unit     string
 	hosts    []string
+	needs    string // its dependency, or ""
 	resource bool
 	check    bool
 	anycast  int // the minimum; 0: a singleton
@@ -125,7 +126,7 @@ func (c *cluster) strict(r *rand.Rand) {
 	if r.IntN(2) == 0 { // a service with its disk, which is strict only through its group
 		hosts, options := c.placement(r)
 		c.add(definition{name: "disk", unit: "vault", hosts: hosts, resource: true}, " resource critical group=vault", options)
-		c.add(definition{name: "db", unit: "vault", hosts: hosts}, " strict critical group=vault deps=disk", options)
+		c.add(definition{name: "db", unit: "vault", hosts: hosts, needs: "disk"}, " strict critical group=vault deps=disk", options)
 	}
 }
 
@@ -355,7 +356,8 @@ func (c *cluster) group(r *rand.Rand, n int) {
 			flags += " critical"
 		}
 		if i > 0 && r.IntN(3) > 0 {
-			deps = " deps=" + names[r.IntN(i)]
+			d.needs = names[r.IntN(i)]
+			deps = " deps=" + d.needs
 		}
 		flags += more(r, &d)
 		names = append(names, d.name)

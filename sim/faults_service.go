@@ -1,6 +1,9 @@
 package sim
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 func (f *faults) processDies() {
 	h, s := f.place()
@@ -15,7 +18,7 @@ func (f *faults) badPrimitive() {
 	case "start":
 		how = append(how, "dirty", "recalls")
 	case "stop":
-		how = append(how, "unverified", "lie")
+		how = append(how, "unverified", "block", "lie")
 	}
 	b := pick(f.random, how)
 	f.now("behave %s %s %s %s", h, s.name, p, b)
@@ -78,6 +81,75 @@ func (f *faults) badAddress() {
 	h, s := f.place()
 	f.now("address %s %s refused", h, s.name)
 	f.mostly(f.aWhile(), "address %s %s ok", h, s.name)
+}
+
+// outsideStart starts a service without srrd, sometimes while it is deactivated, as on a server that is about to join.
+func (f *faults) outsideStart() {
+	h, s := f.place()
+	if f.random.IntN(3) == 0 {
+		f.now("do %s deactivate %s", h, s.name)
+		f.later(20*time.Second, "stray %s %s", h, s.name)
+		f.later(21*time.Second, "do %s activate %s", h, s.name)
+	} else {
+		f.now("stray %s %s", h, s.name)
+	}
+	f.mostly(time.Minute+f.aWhile(), "stray %s %s ends", h, s.name)
+}
+
+func (f *faults) badProbe() {
+	h, s := f.place()
+	f.now("probe %s %s fail", h, s.name)
+	f.mostly(f.aWhile(), "probe %s %s ok", h, s.name)
+}
+
+// hungService blocks a service on a dead disk: its check times out, and its processes cannot be killed.
+func (f *faults) hungService() {
+	h, s := f.place()
+	if !s.check {
+		return
+	}
+	lasts := 30*time.Second + f.aWhile()
+	f.now("do %s move %s %s", h, s.unit, h)
+	f.later(10*time.Second, "check %s %s hang", h, s.name)
+	f.later(lasts, "check %s %s up", h, s.name)
+	for _, p := range []string{"stop", "restart"} {
+		f.later(10*time.Second, "behave %s %s %s block", h, s.name, p)
+		f.later(lasts, "behave %s %s %s ok", h, s.name, p)
+	}
+}
+
+// dependent draws a service that depends on another one.
+func (f *faults) dependent() (d definition, exists bool) {
+	all := slices.DeleteFunc(slices.Clone(f.services), func(d definition) bool { return d.needs == "" })
+	if len(all) == 0 {
+		return d, false
+	}
+	return pick(f.random, all), true
+}
+
+// failingDependency restarts a dependency wherever it runs, sometimes while its dependent is slow to stop.
+func (f *faults) failingDependency() {
+	d, exists := f.dependent()
+	if !exists {
+		return
+	}
+	how := pick(f.random, []string{"die %s %s", "do %s restart %s"})
+	slow := f.random.IntN(2) == 0
+	for _, h := range d.hosts {
+		if slow {
+			f.now("behave %s %s stop slow", h, d.name)
+			f.later(20*time.Second, "behave %s %s stop ok", h, d.name)
+		}
+		f.now(how, h, d.needs)
+	}
+}
+
+func (f *faults) stopMember() {
+	if d, exists := f.dependent(); exists {
+		name := pick(f.random, []string{d.name, d.needs})
+		f.now("do %s stop %s --member", pick(f.random, d.hosts), name)
+		f.mostly(f.aWhile(), "do %s run %s", pick(f.random, d.hosts), name)
+	}
 }
 
 func (f *faults) move() {

@@ -100,7 +100,7 @@ func execute(p *Plan, w *script.World, watch *property.Watch, stop func() bool) 
 
 // acts runs the scenarios that must work in a cluster at rest: stalls below the tolerance, failing checks of addresses,
 // anti-affinity, planned moves, failover from a dead node and its return, failover from a permanently silent srrd, the
-// expiry of a failure's penalty, a move beside a hung service, and an overload.
+// expiry of a failure's penalty, a move beside a hung service, an overload, and failover from a hung service.
 // An operator resolves the nodes' warnings before each further failure, because only
 // an operator can confirm that a rebooted host holds nothing.
 func acts(w *script.World, watch *property.Watch, core []string, stop func() bool) error {
@@ -122,6 +122,7 @@ func acts(w *script.World, watch *property.Watch, core []string, stop func() boo
 		{watch.FailureExpires, property.ExpiresWithin},
 		{watch.Hung, property.WithoutDelay},
 		{watch.Overload, watch.OverloadFor()},
+		{watch.HungService, watch.HungServiceWithin()},
 	} {
 		if stop() {
 			return nil

@@ -21,8 +21,8 @@ const (
 	Start          Verb = "start"           // [Unit] after a stop as Run, otherwise move to this node
 	Move           Verb = "move"            // [Unit, Node, Until]
 	Unmove         Verb = "unmove"          // [Unit] cancel the move
-	Stop           Verb = "stop"            // [Unit] everywhere, until run
-	Run            Verb = "run"             // [Unit] undo stop
+	Stop           Verb = "stop"            // [Unit, Member] everywhere, until run
+	Run            Verb = "run"             // [Unit] undo stop, also that of a member
 	Restart        Verb = "restart"         // [Service] in place
 	Reload         Verb = "reload"          // [Service] run its reload primitive
 	CheckNow       Verb = "check"           // [Service] now
@@ -48,6 +48,7 @@ type Request struct {
 	Until     time.Time `json:"until,omitzero"`   // expiry of move and start; zero: the default of 8 h
 	Reason    string    `json:"reason,omitempty"` // at most 64 bytes
 	StopRest  bool      `json:"stop_rest,omitempty"`
+	Member    bool      `json:"member,omitempty"` // stop: only the service named by Unit and its dependents
 	On        bool      `json:"on,omitempty"`
 	Pending   bool      `json:"pending,omitempty"`
 	Confirmed bool      `json:"confirmed,omitempty"`
@@ -64,8 +65,11 @@ type Command struct {
 	Until    time.Time    // in the future, whole seconds; zero: the default of 8 h
 	Reason   string       // at most 64 bytes, printable
 	StopRest bool         // drain: stop the services that no other node can run
-	On       bool         // maintenance
-	Pending  bool         // reload-config: defer changes that need an inactive service
+	// Named is the member of a group by whose name Unit was given, or "".
+	Named   string
+	Member  bool // stop: only Named and its dependents
+	On      bool // maintenance
+	Pending bool // reload-config: defer changes that need an inactive service
 	// Confirmed: the operator has acknowledged the risk. A command that lacks a required confirmation gets a Refusal
 	// with NeedsYes set.
 	Confirmed bool
@@ -124,6 +128,7 @@ func (r *Request) CommandLine() string {
 		{r.Verb == Maintenance && r.On, "on"},
 		{r.Verb == Maintenance && !r.On, "off"},
 		{r.StopRest, "--stop"},
+		{r.Member, "--member"},
 		{r.Pending, "--pending"},
 		{r.Confirmed, "--yes"},
 		{!r.Until.IsZero(), "--until " + r.Until.Format(time.RFC3339)},

@@ -68,13 +68,16 @@ the move fails, and 5 if --timeout expires; the move continues in that case.`,
 		short: "Stop a service or group in the whole cluster",
 		long: `Stops the service or group wherever it runs. No node starts it until "run", "start" or
 "move". Every node stores the stop, so it persists across restarts.
-` + unitWord,
-		example: `  srrctl stop web --reason "database upgrade"`,
+` + unitWord + `
+With --member, only that service and its dependents stop, until "run". The rest of the group
+keeps running and fails over without them, so a database can be maintained on its mounted disk.`,
+		example: `  srrctl stop web --reason "database upgrade"
+  srrctl stop db --member`,
 	},
 	{
 		verb: api.Run, use: "run SERVICE|GROUP", args: []string{"SERVICE|GROUP"},
 		short:   "Undo stop",
-		long:    "Lets the best node start the service or group again.\n" + unitWord,
+		long:    "Lets the best node start the service or group again. It also ends the \"stop --member\" of that\nservice, or with the name of a group, of all its members.\n" + unitWord,
 		example: "  srrctl run web",
 	},
 }

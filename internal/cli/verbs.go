@@ -54,6 +54,8 @@ func (a *app) command(v verb, complete cobra.CompletionFunc, fill func(r *api.Re
 	switch v.verb {
 	case api.Drain, api.Shutdown:
 		f.BoolVar(&o.request.StopRest, "stop", false, "stop the services that no other node can run")
+	case api.Stop:
+		f.BoolVar(&o.request.Member, "member", false, "stop only this member of a group and the members that depend on it")
 	case api.ReloadConfig:
 		f.BoolVar(&o.request.Pending, "pending", false, "defer changes that need an inactive service, instead of refusing them")
 	}

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -145,8 +146,11 @@ func (d *Daemon) detach(ctx context.Context, c api.Command, more func(next *conf
 // command passes an operator's command to the core. It runs in the loop.
 func (d *Daemon) command(c api.Command) (string, error) {
 	nc := node.Command{
-		Verb: nodeVerbs[c.Verb], Subject: c.Service, Unit: c.Unit, Node: c.Node, Until: c.Until,
+		Verb: nodeVerbs[c.Verb], Subject: cmp.Or(c.Service, c.Named), Unit: c.Unit, Node: c.Node, Until: c.Until,
 		Author: c.Author, Reason: c.Reason, Stop: c.StopRest,
+	}
+	if c.Member {
+		nc.Verb = node.StopMember
 	}
 	if c.Verb == api.Maintenance {
 		nc.Verb = node.MaintenanceOff

@@ -96,12 +96,12 @@ func (n *Node) callDeadline(i *instance) time.Duration {
 // extendDeadlines keeps a stall of this process from counting against primitives and checks.
 func (n *Node) extendDeadlines(stall time.Duration) {
 	for _, i := range n.order {
-		for _, end := range []*time.Duration{&i.call.deadline, &i.check.startupDeadline, &i.restart.deadline} {
+		for _, end := range []*time.Duration{&i.call.deadline, &i.check.startupDeadline} {
 			if *end != 0 {
 				*end += stall
 			}
 		}
-		for _, since := range []*time.Duration{&i.check.since, &i.check.unknownAt, &i.rankCheck.unknownAt} {
+		for _, since := range []*time.Duration{&i.restart.began, &i.check.since, &i.check.unknownAt, &i.rankCheck.unknownAt} {
 			if *since != 0 {
 				*since = min(*since+stall, n.now.Boot)
 			}

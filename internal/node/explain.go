@@ -59,7 +59,7 @@ func (n *Node) Explain(now Now, key service.Unit) (Explanation, bool) {
 		}
 		e.Candidates = append(e.Candidates, s)
 	}
-	if !holdsAny(u) {
+	if !mayRunAny(u) {
 		e.Here = firstObjection(n, claimRules, u).detail
 		e.object(key.String()+" is not claimed", allObjections(n, claimRules, u))
 	}
@@ -85,7 +85,7 @@ func (n *Node) explainMember(e *Explanation, i *instance) {
 	name := i.spec.Name
 	switch i.state {
 	case service.Injected, service.Stopped, service.FailedReleased, service.FailedHeld:
-		if holdsAny(i.unit) {
+		if mayRunAny(i.unit) {
 			e.object(name+" is not claimed", allObjections(n, claimRules, i.unit))
 		}
 		e.object(name+" is not claimed", allObjections(n, []rule[*instance]{memberStopped, dependencyDown}, i))
@@ -147,6 +147,9 @@ func (n *Node) waits(i *instance) string {
 	case service.Stopping:
 		if i.unit.Anycast && n.now.Boot < i.stopping.at {
 			return "routers to remove its route before it is stopped"
+		}
+		if i.stopping.called && !i.stopping.stopped {
+			return "its stop to finish"
 		}
 		if !i.stopping.stopped {
 			return "its dependents to stop before it is stopped"

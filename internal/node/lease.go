@@ -115,7 +115,7 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 		return nil // fast path for clusters without strict services
 	}
 	for key, u := range n.units {
-		if !u.Strict || !slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() }) {
+		if !u.Strict || !mayRunAny(u) {
 			continue
 		}
 		w := WantLease{Services: n.leasedAliases(u), Free: len(u.view.blockers) == 0}

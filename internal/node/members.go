@@ -37,6 +37,12 @@ func stateOf(i *instance) string {
 	return i.state.String()
 }
 
+// mayRunAny reports whether processes of the unit may exist here.
+func mayRunAny(u *unit) bool {
+	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() })
+}
+
+// holdsAny reports whether the other nodes have to wait for this one.
 func holdsAny(u *unit) bool {
 	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() && !i.released() })
 }

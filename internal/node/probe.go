@@ -88,6 +88,9 @@ func (n *Node) stepProbed(in Probed) {
 		return
 	}
 	p := &i.probe
+	if !p.due && p.finding == in.Finding && p.text == in.Text {
+		return
+	}
 	if p.due && in.Finding == ProbeFailed && i.exclusive() {
 		in.Finding = Running
 		in.Text = "probe failed: " + in.Text

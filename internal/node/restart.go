@@ -14,7 +14,8 @@ import (
 type restart struct {
 	due      bool              // a restart is pending or running
 	at       time.Duration     // not before
-	deadline time.Duration     // a ready standby takes over then; 0: never
+	began    time.Duration     // since when neither the backoff nor maintenance delays it
+	recovers bool              // it follows a failure
 	died     bool              // it needs recovery, which is deferred until the maintenance ends
 	fault    string            // describes that deferred failure
 	asked    service.Primitive // the primitive that an operator requested
@@ -29,7 +30,7 @@ func (n *Node) restartInPlace(i *instance, reason service.Reason, text string) b
 	}
 	i.check.slow.restarted, i.check.slow.upSince = i.check.slow.restarted || slow, 0
 	n.scheduleRestart(i, n.now.Boot+restartBackoff[min(k, len(restartBackoff)-1)], string(reason)+": "+text)
-	i.restart.deadline = i.restart.at + restartWithin + 2*i.startTook + n.allowance(service.Restart)
+	i.restart.recovers = true
 	i.restarts = append(i.restarts, n.now.Boot)
 	return true
 }
@@ -77,7 +78,8 @@ const restartWithin = 5 * time.Second
 func (n *Node) scheduleRestart(i *instance, at time.Duration, why string) {
 	i.restart.due = true
 	i.restart.at = at
-	i.restart.deadline = 0
+	i.restart.began = 0
+	i.restart.recovers = false
 	i.changed = true
 	n.cancel(i)
 	n.emitCall(i, service.Restarting, why)

@@ -514,6 +514,9 @@ func (n *Node) whyFirst(u *unit) string {
 	if u.Anycast {
 		return "anycast runs on every node"
 	}
+	if v.self > 0 && u.stays() {
+		return "the rest of its group runs here"
+	}
 	if len(v.order) < 2 || v.self != 0 {
 		return "the only candidate"
 	}

@@ -364,7 +364,10 @@ func (w *world) service(name string, opts []string) {
 		case "weighted":
 			s.Weighted = true
 		case "failback":
-			s.FailbackDelay = duration(v)
+			s.FailbackDelay = service.NeverFailBack
+			if v != "never" {
+				s.FailbackDelay = duration(v)
+			}
 		case "lan":
 			s.OnLAN = true
 		case "address-only":
@@ -474,6 +477,8 @@ func (w *world) do(on string, f []string) {
 		switch {
 		case a == "--stop":
 			c.Stop = true
+		case a == "--member":
+			c.Verb = node.StopMember
 		case strings.HasPrefix(a, "keep="):
 			c.Keep, _ = strconv.Atoi(a[5:])
 		case a == "on" || a == "off":

@@ -210,6 +210,7 @@ func (n *Node) lastHolder(i *instance) bool {
 // advanceRestart calls `restart` after its backoff. In maintenance it does so only on an operator's request. All
 // repetitions share one deadline, because process exits go unnoticed meanwhile.
 func (n *Node) advanceRestart(i *instance) {
+	n.noteSince(&i.restart.began, n.now.Boot >= i.restart.at && n.restartMayBegin(i))
 	switch {
 	case n.restartHangs(i):
 		n.fail(i, service.FailRestart, service.Result{Text: "the restart did not finish in time, and a standby is ready"}, service.DeadlinePassed)
@@ -239,11 +240,12 @@ func (n *Node) advanceRestart(i *instance) {
 // waiting for this one.
 func (n *Node) restartHangs(i *instance) bool {
 	u := i.unit
-	if i.restart.deadline == 0 || u.Anycast || n.maintenance() || !u.essential(i) {
+	if !i.restart.recovers || i.restart.began == 0 || u.Anycast || n.maintenance() || !u.essential(i) {
 		return false
 	}
-	n.wakeAt(u, i.restart.deadline)
-	return n.now.Boot >= i.restart.deadline && u.releasedByAddress() && !n.lastHolder(i)
+	end := i.restart.began + restartWithin + 2*i.startTook + n.allowance(service.Restart)
+	n.wakeAt(u, end)
+	return n.now.Boot >= end && u.releasedByAddress() && !n.lastHolder(i)
 }
 
 // restarted handles the result of `restart`.

@@ -113,6 +113,7 @@ type host struct {
 	health    map[string]service.Health // check results; default: up
 	wants     map[string]node.CheckWant
 	rounds    map[string]int         // of checks: an older one ends
+	probes    map[string]uint64      // the IDs that are being served
 	heard     map[discovery.Key]bool // the holds last reported to this daemon
 }
 
@@ -214,6 +215,7 @@ func (h *host) startDaemon() {
 	h.life++
 	h.calls, h.heard, h.known = map[string]uint64{}, map[discovery.Key]bool{}, map[string]node.Route{}
 	clear(h.wants)
+	h.probes = map[string]uint64{}
 	found := map[string]node.Found{}
 	for name := range h.w.specs[h.name] { // as the daemon's probe
 		f := node.Found{Running: h.procs[name], Text: "processes"}
@@ -546,6 +548,7 @@ func (h *host) apply() {
 		h.applyRecords(o)
 		h.applyCalls(o)
 		h.applyChecks(o)
+		h.applyProbes(o)
 		if o.Exit || h.detached() {
 			h.w.at(2*floodDelay, h, h.killDaemon)
 		}
@@ -828,5 +831,45 @@ func (h *host) checkAfter(name string, round int, d time.Duration) {
 		}
 		h.checkAfter(name, round, pause(h.wants[name]))
 		h.step(node.Checked{Service: name, Health: found, Last: found, Text: "probe"})
+	})
+}
+
+// probeEvery is the period of probes.
+const probeEvery = 30 * time.Second
+
+// applyProbes runs the probes that the core wants.
+func (h *host) applyProbes(o node.Output) {
+	maps.DeleteFunc(h.probes, func(name string, id uint64) bool { return o.Probes[name].ID != id })
+	for _, name := range slices.Sorted(maps.Keys(o.Probes)) {
+		want := o.Probes[name]
+		if h.probes[name] == want.ID {
+			continue
+		}
+		h.probes[name] = want.ID
+		switch {
+		case !want.First:
+			h.probeAfter(name, want.ID, probeEvery)
+		case h.behave[name+" probe"] == "slow":
+			h.probeAfter(name, want.ID, 3*time.Second)
+		default:
+			h.probeAfter(name, want.ID, 0)
+		}
+	}
+}
+
+func (h *host) probeAfter(name string, id uint64, d time.Duration) {
+	h.w.at(d, h, func() {
+		if h.probes[name] != id {
+			return
+		}
+		in := node.Probed{Service: name, ID: id}
+		switch {
+		case h.behave[name+" probe"] == "fail":
+			in.Finding, in.Text = node.ProbeFailed, "no response"
+		case h.procs[name]:
+			in.Finding, in.Text = node.Running, "processes"
+		}
+		h.probeAfter(name, id, probeEvery)
+		h.step(in)
 	})
 }

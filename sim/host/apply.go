@@ -153,6 +153,7 @@ func (w world) Check(o *node.Output) {
 	d.drain(o.Drains)
 	for i := range d.host.services {
 		s := &d.host.services[i]
+		d.probes.set(s.Name, o.Probes[s.Name])
 		if want, ok := o.Checks[s.Name]; ok {
 			d.checks.set(s, &want)
 		} else {

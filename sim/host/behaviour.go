@@ -21,6 +21,7 @@ const (
 	Recalls    Behaviour = "recall"     // asks to be called again a few times
 	RecallsOn  Behaviour = "recalls"    // asks to be called again for ever
 	Unverified Behaviour = "unverified" // stop: processes are left that cannot be killed
+	Blocks     Behaviour = "block"      // until its time-out, on processes that cannot be killed
 	Lies       Behaviour = "lie"        // stop: reports success although processes remain
 	CannotRun  Behaviour = "cannot"     // could not be executed
 )
@@ -33,7 +34,7 @@ const (
 
 var behaviours = map[Behaviour]bool{
 	Works: true, Slow: true, Fails: true, FailsDirty: true, Hangs: true, Recalls: true, RecallsOn: true,
-	Unverified: true, Lies: true, CannotRun: true, Down: true, Flaps: true,
+	Unverified: true, Blocks: true, Lies: true, CannotRun: true, Down: true, Flaps: true,
 }
 
 type primitiveOf struct {
@@ -88,7 +89,7 @@ func (h *Host) plan(c *node.Call) outcome {
 	}
 	a.result = service.Result{Outcome: service.OK, Verified: true}
 	if c.Kill && s.Resource() { // killing a mount finds no process, and leaves it mounted
-		a.left = h.procs[c.Service]
+		a.left = h.exists(c.Service)
 		return a
 	}
 	failed := service.Result{Outcome: service.Failure, Code: 1, Text: "does not work", Verified: true}
@@ -105,6 +106,9 @@ func (h *Host) plan(c *node.Call) outcome {
 		a.result = service.Result{Outcome: service.TimedOut, Text: "killed after its time-out", Verified: true}
 		a.left = !ends || ends && s.Resource()
 		a.result.Verified = !a.left
+	case Blocks:
+		a.took, a.left = c.Timeout, true
+		a.result = service.Result{Outcome: service.TimedOut, Text: "some processes remain and cannot be killed"}
 	case Recalls, RecallsOn:
 		a.result = service.Result{Outcome: service.NotFinished, Recall: h.env.between(100*time.Millisecond, 3*time.Second)}
 		a.left = true
@@ -120,7 +124,7 @@ func (h *Host) plan(c *node.Call) outcome {
 		a.left = true
 	case CannotRun:
 		a.result = service.Result{Outcome: service.CannotRun, Text: "no such file", Verified: true}
-		a.left = ends && h.procs[c.Service]
+		a.left = ends && h.exists(c.Service)
 		a.result.Verified = !a.left
 	}
 	return a

@@ -21,6 +21,7 @@ type daemon struct {
 	medium *medium
 	runner *runner
 	checks *checks
+	probes *probes
 	drains map[service.Unit][]netip.Addr // of the last output
 	voter  *lease.Voter                  // nil: it does not vote
 	// unwritten has the voter's saves that are not durable yet.
@@ -73,6 +74,7 @@ func (h *Host) StartDaemon() {
 		known: map[string]node.Route{}, withdrawn: map[string]time.Duration{}, wakeAt: -1,
 	}
 	d.medium, d.runner, d.checks = newMedium(d), newRunner(d), newChecks(d)
+	d.probes = &probes{d: d, jobs: map[string]*probeJob{}}
 	h.daemon = d
 	h.startVoter()
 	saved, err := node.Decode(h.disk.values)
@@ -88,7 +90,7 @@ func (h *Host) probe(saved map[string]node.Saved) map[string]node.Found {
 	found := map[string]node.Found{}
 	for i := range h.services {
 		s := &h.services[i]
-		f := node.Found{Running: h.procs[s.Name], Text: "processes"}
+		f := node.Found{Running: h.exists(s.Name), Text: "processes"}
 		if h.routes[s.Name].announced {
 			f.Announced = s.Addresses
 		}

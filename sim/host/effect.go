@@ -25,12 +25,13 @@ const (
 	DaemonEnded                  // it ended; Text says how
 	Said                         // the core emitted Event
 	Operator                     // an operator gave a command; Text is the reply
+	StrayBegan                   // another program has started the service
 	Broken                       // a panic of the code under test; Text is its value
 )
 
 var kindNames = [...]string{
 	"process began", "process ended", "owns", "disowns", "announces", "withdraws", "calls", "answered",
-	"srrd began", "srrd ended", "says", "operator", "broken",
+	"srrd began", "srrd ended", "says", "operator", "stray began", "broken",
 }
 
 func (k Kind) String() string { return kindNames[k] }

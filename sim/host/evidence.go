@@ -125,7 +125,7 @@ func (h *Host) HasHiddenFault(name string) bool {
 			return true
 		}
 	}
-	return h.refused[name] || h.daemon != nil && h.daemon.fuse > 0
+	return h.refused[name] || h.strays[name] || h.daemon != nil && h.daemon.fuse > 0
 }
 
 // StopReports lets the evidence of the running srrd go stale, while all else goes on.

@@ -108,6 +108,8 @@ type Host struct {
 	// routeChanges counts the changes of routes.
 	routeChanges uint64
 	procs        map[string]bool
+	strays       map[string]bool // processes that srrd has not started
+	unprobed     map[string]bool // services whose probes fail
 	refused      map[string]bool // services whose addresses the kernel rejects
 	emptied      map[string]int  // how often all processes of a service were ended
 	behave       map[primitiveOf]Behaviour
@@ -126,8 +128,8 @@ type Host struct {
 func New(env *Env, r *network.Router, c Config) *Host {
 	h := &Host{
 		Name: c.Name, ID: r.ID, Router: r, env: env, config: c,
-		lifetimes: map[string]time.Duration{},
-		refused:   map[string]bool{}, emptied: map[string]int{}, behave: map[primitiveOf]Behaviour{}, disk: disk{values: map[string]json.RawMessage{}},
+		lifetimes: map[string]time.Duration{}, strays: map[string]bool{}, unprobed: map[string]bool{},
+		refused: map[string]bool{}, emptied: map[string]int{}, behave: map[primitiveOf]Behaviour{}, disk: disk{values: map[string]json.RawMessage{}},
 	}
 	h.clock = clock{ppm: c.Drift, boot: time.Hour, wall: wallStart.Add(c.WallOffset)}
 	h.configure(c.Services)
@@ -243,6 +245,7 @@ func (h *Host) PowerOff() {
 		h.setRoute(s.Name, false, false)
 		h.setProcess(s.Name, false)
 	}
+	clear(h.strays)
 	h.on, h.paused, h.deferred = false, false, nil
 	h.boots++
 	h.disk.lose(true)
@@ -372,6 +375,10 @@ func (h *Host) Purge(name string) {
 // Mend repairs every fault on the machine that an operator could repair.
 func (h *Host) Mend() {
 	clear(h.behave)
+	for _, s := range h.services {
+		h.EndStray(s.Name)
+		h.FailProbes(s.Name, false)
+	}
 	if clear(h.refused); h.daemon != nil && h.on {
 		h.daemon.routesDueAtBeat()
 	}

@@ -129,6 +129,7 @@ func (r *runner) killed(name string) {
 // empty kills every process in the control group of a service, including a hung primitive of a srrd that has died.
 func (h *Host) empty(name string) {
 	h.emptied[name]++
+	h.EndStray(name)
 	h.setProcess(name, false)
 }
 
@@ -175,6 +176,7 @@ func (h *Host) setProcess(name string, exists bool) {
 	}
 	if exists {
 		h.procs[name] = true
+		delete(h.strays, name) // srrd has taken them over
 		h.emit(Effect{Kind: ProcessBegan, Service: name})
 	} else {
 		delete(h.procs, name)
@@ -183,4 +185,5 @@ func (h *Host) setProcess(name string, exists bool) {
 	if h.daemon != nil {
 		h.daemon.checks.changed(name)
 	}
+	h.probeResultChanged(name)
 }

@@ -95,6 +95,8 @@ func (w *Watch) Begin(world *script.World) {
 		{anycastAtRestName, w.anycast},
 		{"S30 no harm", harm},
 		{"S31 tolerated stall", w.stall},
+		{"S32 ordered restart", &orderedRestart{world, map[process]bool{}}},
+		{straysName, &strays{t, w, map[*host.Host]time.Duration{}}},
 	}
 	if w.display != nil {
 		w.verdicts = newVerdicts(w, t)

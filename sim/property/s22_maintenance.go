@@ -35,6 +35,9 @@ func (p *maintenance) see(e *host.Effect) string {
 	if c == nil || !c.Self().Flags.Has(discovery.Maintenance) {
 		return ""
 	}
+	if e.Event.Reason == service.DependencyRestarts { // only an operator begins a restart in maintenance
+		return ""
+	}
 	if e.Event.Reason == service.ByOperator || e.Event.Reason == service.LeaseEnds || e.Event.Reason == service.Outranked && p.broken(e.Host, e.Host.Spec(e.Event.Subject).Unit()) {
 		return ""
 	}

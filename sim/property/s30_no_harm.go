@@ -24,13 +24,18 @@ import (
 //   - the service was running without a record of its start.
 type noHarm struct {
 	*truth
-	faulty  map[process]time.Duration    // when a fault of the service was last in effect
-	claimed map[process]time.Duration    // when the host last ceased to start or run it
-	ospfd   map[*host.Host]time.Duration // when ospfd was last killed, stopped or resumed
+	faulty    map[process]time.Duration    // when a fault of the service was last in effect
+	claimed   map[process]time.Duration    // when the host last ceased to start or run it
+	restarted map[process]time.Duration    // when a restart in place was last scheduled
+	stray     map[process]time.Duration    // when it was last a stray, or its probe failed
+	ospfd     map[*host.Host]time.Duration // when ospfd was last killed, stopped or resumed
 }
 
 func newNoHarm(t *truth) *noHarm {
-	return &noHarm{truth: t, faulty: map[process]time.Duration{}, claimed: map[process]time.Duration{}, ospfd: map[*host.Host]time.Duration{}}
+	return &noHarm{
+		truth: t, faulty: map[process]time.Duration{}, claimed: map[process]time.Duration{}, restarted: map[process]time.Duration{},
+		stray: map[process]time.Duration{}, ospfd: map[*host.Host]time.Duration{},
+	}
 }
 
 // causeWithin bounds how long a stop may follow its cause. srrd or its host may stall for minutes in between.
@@ -48,6 +53,9 @@ func (p *noHarm) step(s script.Step) {
 		if h.Sick(spec.Name) {
 			p.faulty[process{h, spec.Name}] = now
 		}
+		if h.HasStray(spec.Name) || h.ProbesFail(spec.Name) {
+			p.stray[process{h, spec.Name}] = now
+		}
 	}
 	if !h.Router.Running() || len(words) > 2 && words[2] == "ospfd" || words[0] == "mend" {
 		p.ospfd[h] = now
@@ -62,6 +70,9 @@ func (p *noHarm) see(e *host.Effect) string {
 	}
 	if e.Kind == host.ProcessEnded || e.Kind == host.AddressWithdrawn || e.Kind == host.AddressDisowned {
 		p.claimed[process{e.Host, e.Service}] = e.At
+	}
+	if e.Kind == host.Said && e.Event.Reason == service.Restarting {
+		p.restarted[process{e.Host, e.Event.Subject}] = e.At
 	}
 	if e.Kind != host.Said || e.Event.Kind != node.EventState {
 		return ""
@@ -78,7 +89,7 @@ func (p *noHarm) see(e *host.Effect) string {
 
 func (p *noHarm) justified(h *host.Host, s *service.Spec, reason service.Reason) bool {
 	switch reason {
-	case service.ByOperator, service.IntentIsStop, service.DaemonStops, service.NotEligible, service.Drained:
+	case service.ByOperator, service.IntentIsStop, service.MemberStopped, service.DaemonStops, service.NotEligible, service.Drained:
 		return true // NotEligible is a drain with --stop, or the end of an anycast instance's drain
 	case service.LeaseEnds:
 		return p.world.Strict(s.Unit())
@@ -86,6 +97,8 @@ func (p *noHarm) justified(h *host.Host, s *service.Spec, reason service.Reason)
 		return p.runsElsewhere(h, s) || p.seemsToRunElsewhere(h, s)
 	case service.ProcessDied, service.CheckDown, service.CheckUnknownLong, service.PrimitiveFailed, service.DeadlinePassed, service.NotItsTurn:
 		return p.fails(h, s.Name)
+	case service.DependencyRestarts:
+		return slices.ContainsFunc(h.Services(), func(d service.Spec) bool { return needs(h, s, d.Name) && p.recently(p.restarted[process{h, d.Name}]) })
 	case service.CriticalLost, service.DependencyLost:
 		return slices.ContainsFunc(p.world.Members(s.Unit()), func(m *service.Spec) bool {
 			state, _ := h.Core().State(m.Name)
@@ -95,7 +108,9 @@ func (p *noHarm) justified(h *host.Host, s *service.Spec, reason service.Reason)
 	// The exceptions.
 	case service.MediumLost:
 		return !h.Router.Running() || p.recently(p.ospfd[h])
-	case service.LeftOver, service.AddressRanOut, service.StrayFound:
+	case service.StrayFound:
+		return p.recently(p.began[h]) || p.recently(p.stray[process{h, s.Name}]) || h.HasStray(s.Name) || h.ProbesFail(s.Name) || p.world.Lied(h, s.Name)
+	case service.LeftOver, service.AddressRanOut:
 		return p.recently(p.began[h])
 	}
 	return false

@@ -38,6 +38,28 @@ func (w *World) behaveCheck(l Line) error {
 	return w.behave(Line{Words: []string{"behave", l.Words[1], l.Words[2], "check", how}})
 }
 
+// stray starts a service without srrd, or ends such processes.
+func stray(_ *World, h *host.Host, l Line) error {
+	switch {
+	case len(l.Words) == 3:
+		h.StartOutside(l.Words[2])
+	case l.Words[3] == "ends":
+		h.EndStray(l.Words[2])
+	default:
+		return fmt.Errorf("usage: stray HOST SERVICE [ends]")
+	}
+	return nil
+}
+
+// probe makes the probes of a service fail on a machine.
+func probe(_ *World, h *host.Host, l Line) error {
+	if l.Words[3] != "fail" && l.Words[3] != "ok" {
+		return fmt.Errorf("usage: probe HOST SERVICE fail|ok")
+	}
+	h.FailProbes(l.Words[2], l.Words[3] == "fail")
+	return nil
+}
+
 // address lets the kernel of a machine refuse the addresses of a service.
 func address(_ *World, h *host.Host, l Line) error {
 	if l.Words[3] != "refused" && l.Words[3] != "ok" {

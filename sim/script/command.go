@@ -78,12 +78,14 @@ func init() { // avoids an initialization cycle: boot runs the pending commands
 		"check":     {"check HOST SERVICE HOW", 4, (*World).behaveCheck},
 		"address":   {"address HOST SERVICE refused|ok", 4, onHost(address)},
 		"die":       {"die HOST SERVICE", 3, onHost(func(_ *World, h *host.Host, l Line) error { h.Die(l.Words[2]); return nil })},
+		"stray":     {"stray HOST SERVICE [ends]", 3, onHost(stray)},
+		"probe":     {"probe HOST SERVICE fail|ok", 4, onHost(probe)},
 		"configure": {"configure HOST SERVICE pref=NUMBER|anycast=MIN", 3, (*World).configure},
 		"stale":     {"stale HOST", 2, onHost(func(_ *World, h *host.Host, _ Line) error { h.StopReports(); return nil })},
 		"exhaust":   {"exhaust NODE", 2, onNode(func(_ *World, n node) { n.router.Exhaust() })},
 		"mend":      {"mend NODE", 2, onNode((*World).mend)},
 		"attend":    {"attend HOST", 2, onHost((*World).attend)},
-		"do":        {"do HOST VERB [SUBJECT] [NODE] [--stop]", 3, (*World).operate},
+		"do":        {"do HOST VERB [SUBJECT] [NODE] [--stop|--member]", 3, (*World).operate},
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 	"srr/sim/host"
 )
 
-// operate reads `do HOST VERB [SUBJECT] [NODE] [--stop]`: an operator's command to the srrd of a host. A refusal is a
-// reply, not an error.
+// operate reads `do HOST VERB [SUBJECT] [NODE] [--stop|--member]`: an operator's command to the srrd of a host. A
+// refusal is a reply, not an error.
 func (w *World) operate(l Line) error {
 	h := w.byName[l.Words[1]]
 	if h == nil {
@@ -24,6 +24,8 @@ func (w *World) operate(l Line) error {
 		switch {
 		case word == "--stop":
 			c.Stop = true
+		case word == "--member":
+			c.Verb = core.StopMember
 		case word == "on" || word == "off":
 			c.Verb += core.Verb(" " + word)
 		case w.byName[word] != nil:

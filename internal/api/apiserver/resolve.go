@@ -18,6 +18,7 @@ const (
 	takesNode
 	takesUntil
 	takesStopRest
+	takesMember
 	takesOn
 	takesPending
 	takesYes
@@ -33,7 +34,7 @@ var verbs = map[api.Verb]takes{
 	api.Start:          takesUnit | takesUntil | onThisNode,
 	api.Move:           takesUnit | takesNode | takesUntil,
 	api.Unmove:         takesUnit,
-	api.Stop:           takesUnit | takesYes,
+	api.Stop:           takesUnit | takesMember | takesYes,
 	api.Run:            takesUnit,
 	api.Restart:        takesService | onThisNode,
 	api.Reload:         takesService | onThisNode,
@@ -68,7 +69,7 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 	}
 	c := api.Command{
 		Verb: r.Verb, Service: r.Service, Until: r.Until.Truncate(time.Second), Reason: r.Reason,
-		StopRest: r.StopRest, On: r.On, Pending: r.Pending, Confirmed: r.Confirmed,
+		StopRest: r.StopRest, Member: r.Member, On: r.On, Pending: r.Pending, Confirmed: r.Confirmed,
 		Author: author,
 	}
 	if r.Service != "" {
@@ -86,6 +87,10 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 			return api.Command{}, err
 		}
 		c.Unit = u
+		c.Named = namedMember(s, u, r.Unit)
+		if r.Member && c.Named == "" {
+			return api.Command{}, invalidf("--member needs the name of a service in a group, and %q is not one", r.Unit)
+		}
 		if member := anyMember(s, u); t&onThisNode != 0 && member != nil && !localUnit(s, u) {
 			return api.Command{}, notHere(s, r.Verb, member)
 		}
@@ -127,6 +132,7 @@ func checkForm(r *api.Request, t takes, now time.Time) error {
 		{"a node", r.Node != "", t&takesNode != 0, true},
 		{"a time", !r.Until.IsZero(), t&takesUntil != 0, false},
 		{"stop_rest", r.StopRest, t&takesStopRest != 0, false},
+		{"member", r.Member, t&takesMember != 0, false},
 		{"on", r.On, t&takesOn != 0, false},
 		{"pending", r.Pending, t&takesPending != 0, false},
 	}
@@ -145,6 +151,15 @@ func checkForm(r *api.Request, t takes, now time.Time) error {
 		return invalidf("the reason must be one printable line of at most %d bytes", api.MaxReason)
 	}
 	return nil
+}
+
+// namedMember returns the member of a group that a request names, or "" if it names the unit itself.
+func namedMember(s *api.Snapshot, u service.Unit, given string) string {
+	svc, err := s.FindService(strings.TrimPrefix(given, "service/"))
+	if err != nil || !u.Group || svc.Unit() != u {
+		return ""
+	}
+	return svc.Name
 }
 
 func anyMember(s *api.Snapshot, u service.Unit) *api.Service {

@@ -42,6 +42,9 @@ func (v *validator) checkAgentKeys(s *ServiceSection) {
 	if v.has(&s.Publish) {
 		v.program(&s.Publish, s.Publish)
 	}
+	if v.has(&s.Preflight) {
+		v.program(&s.Preflight, s.Preflight)
+	}
 	kind := append(given, &kinds.Kind{})[0]
 	v.ocf(s, kind)
 	hasPIDFile := func(k *kinds.Kind) bool { return k.Scripts || k.PIDFile }

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"srr/internal/base/routerid"
 	"srr/internal/discovery"
@@ -179,15 +180,16 @@ func (v *validator) service(name string) Service {
 			Recovery: service.Recovery{
 				Restarts: s.Restarts.Max, RestartWindow: s.Restarts.Within,
 				FailureTimeout: s.FailureTimeout, FailureMax: v.failureMax(s),
-				OnMediumLoss: s.OnMediumLoss.Keep,
+				OnMediumLoss: s.OnMediumLoss.Keep, FenceOnStopFailure: s.OnStopFailure == "fence",
 			},
 			Distribution: s.distribution(),
 			Strict:       s.isStrict(),
 		},
-		ID:      cmp.Or(s.ID, name),
-		Agent:   v.agent(name, s),
-		Publish: s.Publish,
-		Where:   v.where(s),
+		ID:        cmp.Or(s.ID, name),
+		Agent:     v.agent(name, s),
+		Publish:   s.Publish,
+		Preflight: s.Preflight,
+		Where:     v.where(s),
 	}
 	out.setAddresses(v.file.addressesOf(s))
 	if g := v.file.Groups[s.Group]; g != nil {
@@ -216,7 +218,7 @@ func (v *validator) service(name string) Service {
 	if !s.isAnycast() {
 		v.standby(s, &out)
 	}
-	out.FailbackDelay = s.FailbackDelay
+	out.FailbackDelay = time.Duration(s.FailbackDelay)
 	v.hooks(s, &out)
 	v.weights(s, &out)
 	v.routes(s, &out)

@@ -87,6 +87,7 @@ func (s *ServiceSection) setDefaults() {
 		DeadAfter:         tolerance.DefaultDeadAfter,
 		Activate:          "auto",
 		Exclusion:         "convergent",
+		OnStopFailure:     "block",
 	}
 	s.Keys = kinds.Defaults()
 }

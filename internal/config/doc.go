@@ -143,6 +143,8 @@ type Service struct {
 	Check CheckSpec
 	// Publish is the program of primitive publish, absolute, and its arguments.
 	Publish []string
+	// Preflight is the program that tests the application's configuration, absolute, and its arguments.
+	Preflight []string
 	// DNSUpdate is the record that primitive publish maintains instead; nil: none.
 	DNSUpdate *dnsupdate.Record
 	Hooks     []Hook

@@ -184,8 +184,8 @@ type ServiceSection struct {
 	Anycast AnycastValue `yaml:"anycast"`
 	// Probes that raise or lower this node's preference. In a group, the weights of all members are added.
 	Weights []*WeightSection `yaml:"weights"`
-	// How long this node must have been ready before its higher preference makes the service fail back from a healthy node. In a group, the longest delay applies.
-	FailbackDelay time.Duration `yaml:"failback-delay" min:"0s" max:"24h"`
+	// How long this node must have been ready before its higher preference makes the service fail back from a healthy node, at most 24h. With `never`, the service stays on a healthy node, and the preferences only decide where it starts and where it fails over to. In a group, the longest delay applies.
+	FailbackDelay FailbackDelay `yaml:"failback-delay"`
 	// Start order, as for groups. For a member of a group, the group's priority applies.
 	Priority int `yaml:"priority" min:"0" max:"65535"`
 	kinds.Keys
@@ -199,6 +199,8 @@ type ServiceSection struct {
 	Hooks []*HookSection `yaml:"hooks"`
 	// The service's health check. The default is the check action for make and exec, the monitor action for ocf, and for a container its own health check or else whether it is running.
 	Check CheckSection `yaml:"check"`
+	// Program, with arguments, that tests the application's own configuration, such as `[/usr/sbin/nginx, -t]`. It runs as root every 30 s while this node is a standby, and must exit with 0 within 10 s. A failure is [reported](protection.md#testing-the-applications-configuration), and does not prevent a start.
+	Preflight []string `yaml:"preflight"`
 	// How long each action may take before it is killed.
 	Timeouts TimeoutsSection `yaml:"timeouts"`
 	// Restarts on the same node before the service fails over. The first is immediate; the second waits 1 s, the third 2 s, and any further one 4 s.
@@ -209,6 +211,8 @@ type ServiceSection struct {
 	FailureTimeoutMax time.Duration `yaml:"failure-timeout-max" min:"1s" max:"168h"`
 	// What to do when this node loses the medium that connects it to the cluster: stop the service immediately, or keep it running for a time (`keep: 10s`) at the risk of a split brain.
 	OnMediumLoss MediumLoss `yaml:"on-medium-loss"`
+	// For a strict service that cannot be stopped: `block` starts it nowhere until an operator confirms the stop. With `fence`, the node is [fenced](fencing.md) or reset by its watchdog if a standby is ready; without either device, it blocks.
+	OnStopFailure string `yaml:"on-stop-failure" oneof:"block|fence"`
 	// When another node may start the service: after its address is withdrawn (`address`), or after its stop is verified (`verified`). Default: verified for a container that is not anycast, a resource and a service that depends on a resource; otherwise address.
 	Release string `yaml:"release" oneof:"address|verified"`
 	// Whether the service may run on two nodes during a planned move, so that no packet is lost: the next node starts and announces it before this node stops it. Only for host routes, and for all members of a group or none. Default: true for a service with addresses and without agent, group, publish or dns-update, unless another setting forbids it.
@@ -225,7 +229,7 @@ type ServiceSection struct {
 	Exclusion string `yaml:"exclusion" oneof:"convergent|strict"`
 	// The nodes that can run the service; the others ignore it. Default: all. All members of a group need the same nodes, and a shared mirror must list the nodes that have a replica. A change affects only the nodes that are added or removed.
 	Nodes []string `yaml:"nodes" is:"name"`
-	// Values for individual nodes, such as `{n2: {preference: 200, mirror: {device: /dev/sdb}}}`. Accepted are `activate`, `check`, `dead-after`, `dns-update`, `drain-for`, `failback-delay`, `failure-timeout`, `failure-timeout-max`, `hooks`, `on-medium-loss`, `overlap`, `parameters`, `preference`, `priority`, `publish`, `publish-every`, `restarts`, `routes`, `timeouts`, `weights`, the `device`, `timeout` and `verify-every` of `mirror`, and `addresses` that differ only in their interfaces. Sections and `parameters` are merged key by key; a list or a kind of check replaces the service's. Each value is reloaded as the key that it overrides.
+	// Values for individual nodes, such as `{n2: {preference: 200, mirror: {device: /dev/sdb}}}`. Accepted are `activate`, `check`, `dead-after`, `dns-update`, `drain-for`, `failback-delay`, `failure-timeout`, `failure-timeout-max`, `hooks`, `on-medium-loss`, `on-stop-failure`, `overlap`, `parameters`, `preference`, `preflight`, `priority`, `publish`, `publish-every`, `restarts`, `routes`, `timeouts`, `weights`, the `device`, `timeout` and `verify-every` of `mirror`, and `addresses` that differ only in their interfaces. Sections and `parameters` are merged key by key; a list or a kind of check replaces the service's. Each value is reloaded as the key that it overrides.
 	PerNode map[string]*ServiceOverride `yaml:"per-node"`
 	// The identity of the service, which keys its lease, epoch and mirror. Default: its name. When you rename a service, set this to the old name, as `srrctl config rename` does. It must differ from the names and IDs of all other services.
 	ID string `yaml:"id" is:"name"`

@@ -37,8 +37,8 @@ func (h Hook) String() string {
 	return quoted(h.Command) + " on " + list(h.On)
 }
 
-// hookChecks returns the host checks for the programs of hooks and weights. They only warn: a service runs without
-// them.
+// hookChecks returns the host checks for the programs of hooks, weights and preflight. They only warn: a service runs
+// without them.
 func (l *loader) hookChecks(f *File, prober Prober) (out []hostCheck) {
 	for name, s := range f.Services {
 		program := func(command *[]string) {
@@ -50,6 +50,7 @@ func (l *loader) hookChecks(f *File, prober Prober) (out []hostCheck) {
 				})
 			}
 		}
+		program(&s.Preflight)
 		for _, h := range s.Hooks {
 			program(&h.Command)
 		}

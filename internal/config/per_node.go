@@ -15,7 +15,7 @@ import (
 var (
 	serviceOverrides = []string{
 		"activate", "addresses", "check", "dead-after", "dns-update", "drain-for", "failback-delay", "failure-timeout", "failure-timeout-max",
-		"hooks", "mirror", "on-medium-loss", "overlap", "parameters", "preference", "priority", "publish", "publish-every",
+		"hooks", "mirror", "on-medium-loss", "on-stop-failure", "overlap", "parameters", "preference", "preflight", "priority", "publish", "publish-every",
 		"restarts", "routes", "timeouts", "weights",
 	}
 	mirrorOverrides = []string{"device", "timeout", "verify-every"}

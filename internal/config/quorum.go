@@ -157,6 +157,10 @@ func (v *validator) voterAddresses(owner map[addr]string, self routerid.ID) {
 
 // strict checks the requirements of a strict service, and rejects conflicting keys.
 func (v *validator) strict(s *ServiceSection) {
+	if s.OnStopFailure == "fence" && !v.leased(s) {
+		v.failAt(v.where(&s.OnStopFailure), "add exclusion: strict, or remove the key",
+			"on-stop-failure: fence needs a strict service: only a node that holds a lease can be fenced")
+	}
 	if !s.isStrict() {
 		return
 	}

@@ -43,7 +43,7 @@ func build() (*jsonschema.Schema, error) {
 // leaf maps the types that are written as text.
 func leaf(t reflect.Type) *jsonschema.Schema {
 	switch t {
-	case reflect.TypeFor[time.Duration]():
+	case reflect.TypeFor[time.Duration](), reflect.TypeFor[config.FailbackDelay]():
 		return &jsonschema.Schema{AnyOf: []*jsonschema.Schema{{Type: "string", Pattern: durationPattern}, {Const: 0}}}
 	case reflect.TypeFor[netip.Addr](), reflect.TypeFor[netip.AddrPort](), reflect.TypeFor[config.TCPTarget](), reflect.TypeFor[config.VoterAddress](),
 		reflect.TypeFor[config.PeerAddress](), reflect.TypeFor[config.ServiceAddress]():
@@ -63,16 +63,17 @@ func leaf(t reflect.Type) *jsonschema.Schema {
 
 // short is the schema of the short form of values that have two forms.
 var short = map[reflect.Type]*jsonschema.Schema{
-	reflect.TypeFor[config.MediumLoss]():   {Const: "stop"},
-	reflect.TypeFor[config.AnycastValue](): {Type: "boolean"},
-	reflect.TypeFor[config.ScopeValue]():   {Const: "as"},
-	reflect.TypeFor[config.HTTPCheck]():    {Type: "string", Format: "uri-reference"},
-	reflect.TypeFor[config.WebhookValue](): {Type: "string", Format: "uri"},
-	reflect.TypeFor[config.DNSCheck]():     {Type: "string"},
-	reflect.TypeFor[config.TCPTarget]():    {Type: "integer", Minimum: "1", Maximum: "65535"},
-	reflect.TypeFor[config.Voters]():       {Type: "array", Items: &jsonschema.Schema{Type: "string", Pattern: namePattern}},
-	reflect.TypeFor[config.AreaID]():       {Type: "string"},
-	reflect.TypeFor[config.StatusText]():   {Type: "integer", Minimum: "100", Maximum: "599"},
+	reflect.TypeFor[config.MediumLoss]():    {Const: "stop"},
+	reflect.TypeFor[config.FailbackDelay](): {Const: "never"},
+	reflect.TypeFor[config.AnycastValue]():  {Type: "boolean"},
+	reflect.TypeFor[config.ScopeValue]():    {Const: "as"},
+	reflect.TypeFor[config.HTTPCheck]():     {Type: "string", Format: "uri-reference"},
+	reflect.TypeFor[config.WebhookValue]():  {Type: "string", Format: "uri"},
+	reflect.TypeFor[config.DNSCheck]():      {Type: "string"},
+	reflect.TypeFor[config.TCPTarget]():     {Type: "integer", Minimum: "1", Maximum: "65535"},
+	reflect.TypeFor[config.Voters]():        {Type: "array", Items: &jsonschema.Schema{Type: "string", Pattern: namePattern}},
+	reflect.TypeFor[config.AreaID]():        {Type: "string"},
+	reflect.TypeFor[config.StatusText]():    {Type: "integer", Minimum: "100", Maximum: "599"},
 }
 
 // annotate adds the constraints and defaults from the struct tags and from value to the schema of type t.

@@ -69,10 +69,12 @@ type Event struct {
 	Text string
 }
 
-// Found is the state of a service as probed at daemon start.
+// Found is the result of a probe.
 type Found struct {
-	Running bool   // processes of the service live in its cgroup, or its unit is active
-	Text    string // details for the operator
+	Running bool // processes of the service live in its cgroup, or its unit is active
+	// Unusable means that the agent is not installed or configured. It cannot have started the service, nor examine it.
+	Unusable bool
+	Text     string // details for the operator
 }
 
 // Agent implements the primitives of one service.
@@ -81,13 +83,26 @@ type Agent interface {
 	// ctx: when ctx ends, the primitive's process group is killed and Call
 	// returns soon. A Stop verifies, see service.Result.
 	Call(ctx context.Context, req Request) service.Result
-	// Probe reports whether the service runs, without side effects.
+	// Probe reports whether the service runs, without side effects. An error means that it cannot tell. It may overlap
+	// with a call, and must not delay one once ctx has ended.
 	Probe(ctx context.Context) (Found, error)
 	// Kill forcibly ends the remains of the service, and reports whether nothing is left.
 	Kill(ctx context.Context) bool
 	// Watch blocks until the service's current main process or unit ends by itself, and returns the cause. It returns
 	// "" when ctx ends.
 	Watch(ctx context.Context) string
+}
+
+// SlowProber is an agent whose probe has a timeout of its own.
+type SlowProber interface {
+	ProbeTimeout() time.Duration
+}
+
+// Screener is an agent that can rule out a start at far lower cost than a probe, by one query for all its services.
+type Screener interface {
+	// Screen reports whether the service may have been started since Probe last found it stopped. Calls with the same
+	// round share their query.
+	Screen(ctx context.Context, round time.Time) (suspect bool, err error)
 }
 
 // Advice holds an agent's defaults for keys that the operator has not set; 0: no advice.

@@ -47,6 +47,8 @@ type Agent struct {
 	// gone means that the engine has confirmed the container's absence, and nothing was started since. Without it, one
 	// failed start on a node whose engine has died would block the service on all other nodes.
 	gone atomic.Bool
+	// starts counts the calls of start, which void the result of a probe that overlaps with them.
+	starts atomic.Uint64
 }
 
 // New returns the agent. It does not contact the engine.
@@ -108,6 +110,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 
 // start creates a container, after giving an old one the grace period to exit. Primitive start keeps a running one.
 func (a *Agent) start(ctx context.Context, req agent.Request, grace time.Duration) service.Result {
+	a.starts.Add(1)
 	f, err := a.find(ctx)
 	switch {
 	case err != nil:
@@ -224,11 +227,15 @@ func (a *Agent) started(ctx context.Context) service.Result {
 
 // Probe reports whether the container runs. It fails if the engine does not respond.
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
+	starts := a.starts.Load()
 	f, err := a.find(ctx)
 	if err != nil {
 		return agent.Found{}, err
 	}
 	a.gone.Store(f.own == nil)
+	if a.starts.Load() != starts {
+		a.gone.Store(false)
+	}
 	if running, text := a.Running(); running && !f.own.alive() {
 		return agent.Found{Running: true, Text: text}, nil
 	}

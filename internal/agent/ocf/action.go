@@ -104,6 +104,7 @@ func (a *Agent) runAction(ctx context.Context, action string, req agent.Request,
 	}
 	res.Raw = a.Service.Call(ctx, process.Command{
 		Argv: []string{a.path, action}, Dir: "/", Env: slices.Concat(a.environment(action, req), a.roles, more), RewriteStderr: a.reason,
+		NoGrace: action == "monitor" && req.Interval == 0,
 	}, req)
 	if o := res.Raw.Outcome; o == service.OK || o == service.Failure {
 		res.Code = Code(res.Raw.Code)

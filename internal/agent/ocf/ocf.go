@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 	"time"
 
 	"srr/internal/agent"
@@ -165,28 +166,34 @@ func (a *Agent) probe(ctx context.Context, req agent.Request) ActionResult {
 
 func (a *Agent) monitorTimeout() time.Duration { return Known(a.name).Timeout("monitor") }
 
-// probeNow runs a probe outside of any call.
+// probeNow runs a probe outside of any call. When ctx ends, the monitor is killed and the lock is released at once: a
+// monitor that is blocked on a dead disk must not delay a start.
 func (a *Agent) probeNow(ctx context.Context) ActionResult {
 	req := agent.Request{Service: a.Name(), Timeout: a.monitorTimeout()}
 	if err := a.lock(ctx, req); err != nil {
 		return ActionResult{Action: "monitor", Code: NoCode, Raw: process.CannotRun(err)}
 	}
-	defer a.unlock()
+	unlock := sync.OnceFunc(a.unlock)
+	defer unlock()
+	defer context.AfterFunc(ctx, unlock)()
 	return a.probe(ctx, req)
 }
 
-// Probe reports whether the service runs. A failed one needs a stop, so it counts as running; one that is not installed
-// or configured cannot have been started.
+// Probe reports whether the service runs. A monitor that fails proves nothing, unless the agent is not installed or
+// configured: it cannot have been started then.
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	if running, text := a.Running(); running {
 		return agent.Found{Running: true, Text: text}, nil
 	}
 	found := a.probeNow(ctx)
-	if found.Code == NoCode {
+	if c := found.Code; !c.running() && c != NotRunning && !c.hard() {
 		return agent.Found{}, errors.New(found.text())
 	}
-	return agent.Found{Running: found.Code != NotRunning && !found.Code.hard(), Text: found.text()}, nil
+	return agent.Found{Running: found.Code.running(), Unusable: found.Code.hard(), Text: found.text()}, nil
 }
+
+// ProbeTimeout implements agent.SlowProber.
+func (a *Agent) ProbeTimeout() time.Duration { return a.monitorTimeout() }
 
 // Kill ends the processes, and confirms with monitor that the service has stopped.
 func (a *Agent) Kill(ctx context.Context) bool {

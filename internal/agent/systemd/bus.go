@@ -42,6 +42,8 @@ type Dial func(changed func(unit string)) (*dbus.Conn, error)
 // Bus is the connection to systemd that all units share. It reconnects when the connection is lost, as when systemd is
 // updated.
 type Bus struct {
+	census census
+
 	dial   Dial
 	cgroup string // where systemd's root cgroup is mounted
 

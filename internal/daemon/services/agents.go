@@ -21,12 +21,13 @@ type agentSet struct {
 	called  map[string]agent.Agent // the same, as the runner calls them
 	specs   map[string]string      // the definition of each agent
 	records map[string]*dnsRecord  // of the services with dns-update
+	sharing [][]string             // the sets of services that name the same systemd unit
 }
 
 // prepareAgents creates the agents of all services without committing them. An agent with an unchanged definition is
 // reused, because it tracks the processes that it has started.
 func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
-	next := agentSet{byName: map[string]agent.Agent{}, specs: map[string]string{}}
+	next := agentSet{byName: map[string]agent.Agent{}, specs: map[string]string{}, sharing: sharingUnits(services)}
 	current, c := sv.agents.Load(), sv.host.Config()
 	var errs []error
 	for i := range services {

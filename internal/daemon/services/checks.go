@@ -21,8 +21,12 @@ import (
 	"srr/internal/service"
 )
 
-// Check watches the processes and runs the health checks that the core wants. It is called in the loop.
+// Check watches the processes, and runs the probes and health checks that the core wants. It is called in the loop.
 func (sv *Services) Check(o *node.Output) {
+	if o.Shown != sv.applied.shown {
+		sv.applied.shown = o.Shown
+		sv.probes.set(o.Probes, sv.startedByOthers(o.Probes))
+	}
 	if !maps.Equal(o.Watch, sv.applied.watch) {
 		sv.applied.watch = o.Watch
 		sv.runner.Watch(o.Watch)

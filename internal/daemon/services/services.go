@@ -1,5 +1,5 @@
 // Package services is the subsystem that runs this node's services: the actions of their agents, health checks,
-// preflights, weights and hooks.
+// probes, preflights, weights and hooks.
 package services
 
 import (
@@ -66,6 +66,7 @@ type Services struct {
 	checks    *checking.Scheduler
 	echo      checking.EchoSockets
 	preflight *preflight.Runner
+	probes    *probes
 	results   results
 	history   checkHistory
 	dns       dnsupdate.Client
@@ -84,6 +85,7 @@ type applied struct {
 	calls    map[string]agent.Request
 	watch    map[string]bool
 	checkNow map[string]uint64
+	shown    uint64 // node.Output.Shown
 }
 
 // New returns the subsystem, without any service until Prepare.
@@ -93,6 +95,7 @@ func New(host subsystem.Host, opt Options) *Services {
 	opt.Systemd.Tolerate(sv.tolerance)
 	sv.agents.Store(&agentSet{})
 	sv.runner = agent.NewRunner(func(name string) agent.Agent { return sv.agents.Load().called[name] }, sv.handleAgentEvent)
+	sv.probes = newProbes(func(name string) agent.Agent { return sv.agents.Load().byName[name] }, host.Send, sv.tolerance)
 	sv.checks = checking.NewScheduler(host.Seed, sv.handleCheckReport)
 	sv.weights.offsets = map[string]int{}
 	sv.weights.scheduler = checking.NewScheduler(host.Seed, func(r checking.Report) { host.Do(func() { sv.handleWeightReport(r) }) })
@@ -136,6 +139,7 @@ func (sv *Services) Reconfigured() {
 // Run implements subsystem.Subsystem.
 func (sv *Services) Run(ctx context.Context) {
 	go preflight.Report(ctx, sv.host.Send)
+	go sv.probes.run(ctx)
 	go sv.opt.Processes.TrimWhile(ctx)
 	for {
 		select {
@@ -168,6 +172,7 @@ const detachWait = 3 * time.Second
 
 // Release ends actions and checks. With detach, actions in progress are not killed.
 func (sv *Services) Release(detach bool) {
+	sv.probes.close()
 	if detach {
 		sv.cancelReconciliation()
 		sv.runner.Detach(detachWait)

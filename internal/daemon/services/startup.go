@@ -14,12 +14,9 @@ import (
 	"srr/internal/service"
 )
 
-// Bounds on the probes at startup. The addresses of the previous srrd live for five seconds, and their services should
-// be adopted before then.
-const (
-	probeAtOnce  = 32
-	probeTimeout = 3 * time.Second
-)
+// startupProbeTimeout bounds a probe at startup. The addresses of the previous srrd live for five seconds, and their
+// services should be adopted before then.
+const startupProbeTimeout = 3 * time.Second
 
 // Probe finds the services that run, and the addresses that are announced, when srrd starts. Incomplete names the
 // services whose unit or program is missing.
@@ -31,12 +28,10 @@ func (sv *Services) Probe(ctx context.Context, saved map[string]node.Saved, inco
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	found := map[string]node.Found{}
-	slots := make(chan struct{}, probeAtOnce)
 	for i := range sv.host.Config().Services {
 		s := &sv.host.Config().Services[i]
 		wg.Go(func() {
-			slots <- struct{}{}
-			defer func() { <-slots }()
+			defer sv.probes.urgent.take(ctx)()
 			f := sv.probeOne(ctx, s, node.WasStarted(saved, s.Name, sv.host.Boot), incomplete[s.Name])
 			nf := node.Found{Running: f.Running, Announced: common(s.Addresses, present), Text: f.Text}
 			if nf.Running || len(nf.Announced) > 0 {
@@ -53,10 +48,11 @@ func (sv *Services) Probe(ctx context.Context, saved map[string]node.Saved, inco
 // probeOne probes the agent. For a started service without processes, such as a mount, it falls back to the check
 // action.
 func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, incomplete bool) agent.Found {
-	ctx, cancel := clock.WithTimeout(ctx, probeTimeout+sv.tolerance)
+	limit := startupProbeTimeout + sv.tolerance
+	ctx, cancel := clock.WithTimeout(ctx, limit)
 	defer cancel()
 	a := sv.agents.Load().byName[s.Name]
-	f, err := a.Probe(ctx)
+	f, err := sv.probes.probe(ctx, s.Name, a, limit)
 	if err != nil {
 		sv.host.Log.Error("service could not be probed and is assumed to be running", "service", s.Name, "err", err)
 		return agent.Found{Running: true, Text: "probe failed: " + err.Error()}
@@ -65,7 +61,7 @@ func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, in
 		return f
 	}
 	req := sv.checkRequest(s)()
-	req.Timeout = probeTimeout + sv.tolerance
+	req.Timeout = limit
 	switch r := a.Call(ctx, req); {
 	case r.Outcome == service.OK:
 		return agent.Found{Running: true, Text: "its health check reports that it is running"}

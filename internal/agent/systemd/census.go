@@ -1,0 +1,87 @@
+package systemd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	sd "github.com/coreos/go-systemd/v22/dbus"
+)
+
+// census lists the units that are not inactive, by one request for all services. A standby's own units are not among
+// them, so its cost does not grow with their number.
+type census struct {
+	mu    sync.Mutex
+	round time.Time
+	err   error
+	// wholes has an entry for each listed unit: its names, and the units that it is a part of. They are read once.
+	wholes   map[string][]string
+	suspects map[string]bool // all values of wholes
+}
+
+// notInactive are the other values of ActiveState. A unit that has failed may have processes left.
+var notInactive = []string{"active", "activating", "deactivating", "reloading", "refreshing", "maintenance", "failed"}
+
+// Screen implements agent.Screener.
+func (a *Agent) Screen(ctx context.Context, round time.Time) (bool, error) {
+	suspects, err := a.bus.suspects(ctx, round)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return suspects[a.unit] || slices.ContainsFunc(a.known, func(unit string) bool { return suspects[unit] }), err
+}
+
+// suspects returns the units that are not inactive, or have such a part. The result is immutable.
+func (b *Bus) suspects(ctx context.Context, round time.Time) (map[string]bool, error) {
+	c := &b.census
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.round.Equal(round) {
+		c.round = round
+		c.err = b.query(ctx, func(conn *sd.Conn) error { return c.take(ctx, conn) })
+	}
+	if c.err != nil {
+		return nil, fmt.Errorf("query systemd: %w", c.err)
+	}
+	return c.suspects, nil
+}
+
+func (c *census) take(ctx context.Context, conn *sd.Conn) error {
+	// Devices are many, and are parts of nothing.
+	patterns := []string{"*.service", "*.socket", "*.mount", "*.target", "*.timer", "*.path", "*.swap", "*.slice", "*.scope"}
+	listed, err := conn.ListUnitsByPatternsContext(ctx, notInactive, patterns)
+	if err != nil {
+		return err
+	}
+	wholes := make(map[string][]string, len(listed))
+	suspects := make(map[string]bool, len(listed))
+	for _, unit := range listed {
+		names := c.wholes[unit.Name]
+		if names == nil {
+			if names, err = readWholes(ctx, conn, unit.Name); err != nil {
+				return err
+			}
+		}
+		wholes[unit.Name] = names
+		for _, name := range names {
+			suspects[name] = true
+		}
+	}
+	c.wholes, c.suspects = wholes, suspects
+	return nil
+}
+
+// readWholes returns the names of a unit, and the units with which it stops.
+func readWholes(ctx context.Context, conn *sd.Conn, unit string) ([]string, error) {
+	names := []string{unit}
+	p, err := conn.GetUnitPropertiesContext(ctx, unit)
+	if err != nil && !refused(err) { // refused: it has been unloaded meanwhile
+		return nil, err
+	}
+	for _, property := range []string{"Names", "PartOf", "BindsTo", "StopPropagatedFrom"} {
+		units, _ := p[property].([]string)
+		names = append(names, units...)
+	}
+	return names, nil
+}

@@ -18,6 +18,7 @@ const (
 	DuplicateID      Code = "duplicate-router-id" // also about another node
 	Unsettled        Code = "unsettled"
 	NotDurable       Code = "not-durable"
+	NotEnabled       Code = "not-enabled"
 	OSPFAPI          Code = "ospf-api"
 	Console          Code = "console"
 	Listen           Code = "listen"
@@ -61,6 +62,7 @@ const (
 	Last       Code = "last"
 	Stray      Code = "stray"
 	Probe      Code = "probe"
+	UnitAtBoot Code = "unit-at-boot"
 	Address    Code = "address"
 	Publish    Code = "publish"
 	Clash      Code = "clash"

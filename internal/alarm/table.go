@@ -132,14 +132,20 @@ var Kinds = []Kind{
 	{
 		Code: Stray, Severity: Warning, About: "SERVICE",
 		Advice: "srrctl show SERVICE",
-		Means:  "The service was already running when srrd started, and srrd had not started it. srrd stops it before managing it. If the service is no longer configured, srrd does not stop it; if it is also a resource, no other node starts it.",
-		Do:     "The usual cause is a systemd unit that is enabled at boot: run `systemctl disable UNIT`. If the service is no longer configured, either configure it again and run `srrctl reload-config`, or verify that it is not running and run `srrctl confirm-stopped ROUTER-ID SERVICE` with the router ID of this node.",
+		Means:  "The service runs on this node although srrd has not started it. srrd stops a strict service, which is a critical problem until then. It stops any other only [in some cases](services.md#probes-and-strays), and none in maintenance mode. It never stops a service that is no longer configured; if that is a resource, no other node starts it.",
+		Do:     "Stop the service on this node, such as with `systemctl disable --now UNIT`, and find out what has started it: the boot, a package upgrade, another unit or an operator. If it ran on two nodes at once, check its data. If the service is no longer configured, either configure it again and run `srrctl reload-config`, or verify that it is not running and run `srrctl confirm-stopped ROUTER-ID SERVICE` with the router ID of this node.",
 	},
 	{
 		Code: Probe, Severity: Warning, About: "SERVICE",
 		Advice: "srrctl show SERVICE",
 		Means:  "The periodic probe of a standby failed or timed out, so srrd cannot tell whether the service runs here. Nothing is stopped.",
 		Do:     "The text gives the cause, such as an unresponsive systemd or a `monitor` action that hangs. The alarm ends with the next probe that succeeds.",
+	},
+	{
+		Code: UnitAtBoot, Severity: Warning, About: "SERVICE",
+		Advice: "systemctl disable UNIT",
+		Means:  "The systemd unit of the service is started at boot, before srrd can decide where it runs. After a reboot of a standby, the service runs on two nodes until srrd stops it.",
+		Do:     "Run `systemctl disable UNIT`, which does not stop a running service. For a mount unit from `/etc/fstab`, add the option `noauto` and run `systemctl daemon-reload`. The alarm ends within 30 s.",
 	},
 	{
 		Code: Address, Severity: Warning, About: "SERVICE",
@@ -176,6 +182,12 @@ var Kinds = []Kind{
 		Advice: "srrctl reload-config, on each node whose file has changed",
 		Means:  "Another node has different addresses for the service. This is normal while a change is being reloaded on one node after another.",
 		Do:     "Make the configuration files match, and run `srrctl reload-config` on each node.",
+	},
+	{
+		Code: NotEnabled, Severity: Warning, About: "this node",
+		Advice: "systemctl enable srrd",
+		Means:  "srrd runs under systemd, but is not started at boot. After a reboot, this node would not rejoin the cluster.",
+		Do:     "Run `systemctl enable srrd`. The alarm ends within 30 s.",
 	},
 	{
 		Code: NotDurable, Severity: Warning,

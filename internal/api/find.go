@@ -112,6 +112,10 @@ func (i *Instance) Word() string {
 		return "unknown"
 	case !i.LastKnown.IsZero():
 		return "not heard"
+	case i.Has(FlagStray) && run == "stopped":
+		return FlagStray
+	case i.Has(FlagProbeFailed) && run == "stopped":
+		return FlagProbeFailed
 	case i.Runs() && i.Has(FlagDraining):
 		return FlagDraining
 	case i.Runs() && i.Has(FlagHandsOver):

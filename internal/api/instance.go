@@ -19,6 +19,9 @@ type Service struct {
 	// Runs is running, not running or not known. Why is the reason if the service is not known to be running.
 	Runs Runs `json:"runs,omitempty"`
 	Why  Why  `json:"why,omitempty"`
+	// StoppedMember is the member of the group whose stop by an operator keeps this service from running: the service
+	// itself, or one that it depends on.
+	StoppedMember string `json:"stopped_member,omitempty"`
 	// Served and Protected are missing in the responses of older versions.
 	Served    *Verdict `json:"served,omitempty"`
 	Protected *Verdict `json:"protected,omitempty"`

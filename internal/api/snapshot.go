@@ -181,6 +181,10 @@ const (
 	FlagDraining    = "draining"        // hands over when its open connections have closed
 	FlagPrepared    = "prepared"        // runs beside the instance that hands over, and is not announced yet
 	FlagAnycast     = "anycast"         // runs beside the anycast instances of other nodes
+	FlagStray       = "stray"           // runs although srrd has not started it
+	FlagProbeFailed = "probe failed"    // the standby cannot tell whether the service runs there
+	FlagFailing     = "failing"         // is stopping after a failure, and no longer blocks other nodes
+	FlagProbing     = "probing"         // the node has not yet made sure that the services new to it do not run there
 	FlagNoQuorum    = "no quorum"
 	FlagNoWatchdog  = "no watchdog" // the node requires a watchdog, and has none that works
 )

@@ -45,6 +45,7 @@ const (
 	CauseRestarting   Cause = "restarting"    // no other node is eligible because srrd is detached there for a restart
 	CauseDiffers      Cause = "differs"       // the standby has another definition
 	CausePreflight    Cause = "preflight"
+	CauseStray        Cause = "stray"     // it runs on another node although srrd has not started it
 	CauseQuorum       Cause = "quorum"    // the standby would have no majority of voters that can write
 	CauseFencing      Cause = "fencing"   // the standby cannot use the fence device of the active node
 	CauseIsolation    Cause = "isolation" // the standby would be cut off
@@ -52,12 +53,13 @@ const (
 
 // The causes of AnswerUnknown.
 const (
-	CauseNotSeen    Cause = "not-seen"    // the responding node cannot tell where the service runs
-	CausePending    Cause = "pending"     // the first check or preflight has not finished
-	CauseCheckError Cause = "check-error" // the health check cannot run
-	CauseStale      Cause = "stale"
-	CauseNotHeard   Cause = "not-heard"   // an expected node is not heard, and may be a standby
-	CauseOldVersion Cause = "old-version" // srrd on that node reports no evidence
+	CauseNotSeen     Cause = "not-seen"     // the responding node cannot tell where the service runs
+	CausePending     Cause = "pending"      // the first check or preflight, or a stop on the standby, has not finished
+	CauseCheckError  Cause = "check-error"  // the health check cannot run
+	CauseProbeFailed Cause = "probe-failed" // the standby cannot tell whether the service runs there
+	CauseStale       Cause = "stale"
+	CauseNotHeard    Cause = "not-heard"   // an expected node is not heard, and may be a standby
+	CauseOldVersion  Cause = "old-version" // srrd on that node reports no evidence
 )
 
 // The causes of AnswerNotApplicable.

@@ -144,8 +144,8 @@ func (m *move) failure() string {
 			if in.RouterID != m.was.node {
 				continue
 			}
-			switch in.State {
-			case service.FailedReleased.String(), service.FailedHeld.String(), service.Refused.String():
+			failed := []string{service.FailedReleased.String(), service.FailedHeld.String(), service.Refused.String()}
+			if slices.Contains(failed, in.State) || in.Has(api.FlagFailing) {
 				why := svc.Name + " failed on " + in.Title()
 				if f := in.Failure; f != nil {
 					why += ": " + f.Code

@@ -51,7 +51,9 @@ func stateClass(i *api.Instance) string {
 	switch {
 	case !i.LastKnown.IsZero():
 		return "off"
-	case i.Hold == api.Unknown:
+	case i.Has(api.FlagStray) && i.Has(api.FlagStrict):
+		return "bad"
+	case i.Hold == api.Unknown, i.Has(api.FlagStray), i.Has(api.FlagProbeFailed):
 		return "warn"
 	case i.Runs():
 		return "ok"
@@ -76,6 +78,7 @@ var flagTerms = map[string]string{
 	api.FlagDrainedHard: "stops services that cannot move", api.FlagLacking: "a critical group member is inactive",
 	api.FlagHeldOff: "in hold-off", api.FlagRecovering: "restarting", api.FlagHandsOver: "handing over",
 	api.FlagOutOfDate: "replica out of date", api.FlagDraining: "draining connections",
+	api.FlagStray: "not started by srrd", api.FlagFailing: "stopping after a failure",
 }
 
 func flagLabels(flags []string) (labels []string) {

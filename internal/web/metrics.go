@@ -213,10 +213,14 @@ func serviceMetrics(e *exposition, s *api.Snapshot) {
 		svc := &s.Services[i]
 		e.sample("srr_service_running", running(&w), "service", svc.Name, "group", svc.Group)
 	}
-	e.family("srr_service_stopped", "gauge", "Whether an operator stopped a service, or its group.")
+	e.family("srr_service_stopped", "gauge", "Whether an operator stopped a service, its group, or a member that it depends on.")
+	alone := map[string]bool{}
+	for i := range s.Services {
+		alone[s.Services[i].Name] = s.Services[i].StoppedMember != ""
+	}
 	for i := range s.Units {
 		for _, name := range s.Units[i].Members {
-			e.sample("srr_service_stopped", boolValue(s.Units[i].Stopped()), "service", name)
+			e.sample("srr_service_stopped", boolValue(s.Units[i].Stopped() || alone[name]), "service", name)
 		}
 	}
 	e.family("srr_unit_eligible", "gauge", "Nodes eligible to run a service or group; with 1, no failover is possible; NaN if not configured on this node.")

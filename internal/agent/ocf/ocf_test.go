@@ -144,13 +144,17 @@ func TestNoRestartAfterHardError(t *testing.T) {
 }
 
 func TestProbe(t *testing.T) {
-	for code, want := range map[Code]bool{Success: true, ErrGeneric: true, Degraded: true, NotRunning: false, ErrInstalled: false} {
+	for code, want := range map[Code]bool{Success: true, Degraded: true, NotRunning: false, ErrInstalled: false} {
 		a, called := answering(t, fmt.Sprintf("monitor=%d", code))
-		if found, err := a.Probe(t.Context()); err != nil || found.Running != want || called() != "monitor/0" {
+		if found, err := a.Probe(t.Context()); err != nil || found.Running != want || found.Unusable != code.hard() || called() != "monitor/0" {
 			t.Errorf("%s: %+v, %v", code, found, err)
 		}
 	}
-	a, _ := answering(t, "monitor=7")
+	a, _ := answering(t, "monitor=1")
+	if found, err := a.Probe(t.Context()); err == nil {
+		t.Errorf("a monitor that fails proves nothing: %+v", found)
+	}
+	a, _ = answering(t, "monitor=7")
 	must(t, os.Chmod(a.path, 0o777))
 	if found, err := a.Probe(t.Context()); err == nil {
 		t.Errorf("an agent that everybody may change was asked: %+v", found)

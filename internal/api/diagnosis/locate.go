@@ -162,7 +162,7 @@ func (v *view) locate(svc *api.Service) Where {
 	switch {
 	case len(svc.InTransition()) > 0:
 		return Where{Runs: api.NotRunning, Why: api.WhyChanging}
-	case u != nil && u.Stopped():
+	case v.stopped(svc):
 		return Where{Runs: api.NotRunning, Why: api.WhyStopped}
 	case len(offers) == 0:
 		return Where{Runs: api.NotRunning, Why: api.WhyNotOffered}
@@ -176,6 +176,12 @@ func (v *view) locate(svc *api.Service) Where {
 		return Where{Runs: api.NotRunning, Why: api.WhyIneligible}
 	}
 	return Where{Runs: api.NotRunning, Why: api.WhyNowhere}
+}
+
+// stopped reports whether an operator has stopped the service, its group or a dependency.
+func (v *view) stopped(svc *api.Service) bool {
+	u := v.units[svc.Unit()]
+	return svc.StoppedMember != "" || u != nil && u.Stopped()
 }
 
 func (v *view) inMinority() bool {
@@ -254,12 +260,17 @@ func (v *view) locateUnit(u *api.Unit) (all Where) {
 
 var runsOrder = map[api.Runs]int{api.Running: 0, api.NotKnown: 1, api.NotRunning: 2}
 
-// decidingMembers returns the critical members of a unit, or all members if none is critical.
+// decidingMembers returns the critical members of a unit, or all members if none is critical. Members that an
+// operator has stopped count only if there are no others.
 func (v *view) decidingMembers(u *api.Unit) (members []*api.Service, critical bool) {
-	var all, vital []*api.Service
+	var all, vital, stopped []*api.Service
 	for _, name := range u.Members {
 		svc := v.services[name]
 		if svc == nil {
+			continue
+		}
+		if svc.StoppedMember != "" {
+			stopped = append(stopped, svc)
 			continue
 		}
 		all = append(all, svc)
@@ -267,7 +278,10 @@ func (v *view) decidingMembers(u *api.Unit) (members []*api.Service, critical bo
 			vital = append(vital, svc)
 		}
 	}
-	if len(vital) == 0 {
+	switch {
+	case len(all) == 0:
+		return stopped, false
+	case len(vital) == 0:
 		return all, false
 	}
 	return vital, true

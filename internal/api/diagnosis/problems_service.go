@@ -24,7 +24,7 @@ func (v *view) serviceProblems(svc *api.Service) []problem {
 	case api.WhyJoining:
 		add(api.Notice, "not started yet: "+string(w.Why), time.Time{}, remedy{})
 	case api.WhyChanging:
-		if u := v.units[svc.Unit()]; u == nil || !u.Stopped() {
+		if !v.stopped(svc) {
 			between := svc.InTransition()
 			add(outage, "not running: "+describeTransitions(between), newest(between), cmp.Or(leaseRemedy(v.Snapshot, svc), explain))
 		}
@@ -35,6 +35,10 @@ func (v *view) serviceProblems(svc *api.Service) []problem {
 	case api.WhyNotHeard:
 		add(outage, "not known whether it runs: "+string(w.Why)+lastOn(&w), time.Time{}, remedy{})
 	}
+	if svc.StoppedMember == svc.Name {
+		run := api.RequestAction("Run", 0, api.Request{Verb: api.Run, Unit: svc.Name})
+		add(api.Notice, v.describeMemberStop(svc), time.Time{}, v.actionOnNodeFor(svc.Unit(), run))
+	}
 	if w.Copies() > 1 && w.Runs == api.Running {
 		add(api.Critical, "runs on "+titles(w.On, " and ")+" at once", newest(w.On), explain)
 	}
@@ -44,9 +48,24 @@ func (v *view) serviceProblems(svc *api.Service) []problem {
 	for i := range svc.Instances {
 		if inst := &svc.Instances[i]; v.reachable(inst) {
 			p = append(p, v.instanceProblems(svc, inst, w.Runs == api.Running)...)
+			p = append(p, v.probeProblems(svc, inst)...)
 		}
 	}
 	return append(mergeVerdictProblems(svc.Protected, p, v.verdictProblems(svc, p)), v.anycastProblems(svc, &w)...)
+}
+
+// describeMemberStop names the dependents of a member that an operator has stopped.
+func (v *view) describeMemberStop(svc *api.Service) string {
+	var with []string
+	for k := range v.Services {
+		if d := &v.Services[k]; d.StoppedMember == svc.Name && d.Name != svc.Name {
+			with = append(with, d.Name)
+		}
+	}
+	if len(with) == 0 {
+		return string(api.WhyStopped)
+	}
+	return string(api.WhyStopped) + ", together with " + strings.Join(with, ", ")
 }
 
 // mergeVerdictProblems appends the problems of the verdicts to found. If a standby's problem is the reason why the
@@ -56,7 +75,7 @@ func mergeVerdictProblems(protected *api.Verdict, found, verdicts []problem) []p
 	if told >= 0 && !protected.Green() {
 		same := func(p problem) bool { return p.cause == protected.Cause && p.node == protected.Node }
 		if k := slices.IndexFunc(found, same); k >= 0 {
-			found[k].Text, found[k].Protection = "not protected: "+found[k].Text, true
+			found[k].Text, found[k].Protection = unprotected(protected)+found[k].Text, true
 			verdicts = slices.Delete(verdicts, told, told+1)
 		}
 	}
@@ -129,6 +148,10 @@ func (v *view) instanceProblems(svc *api.Service, i *api.Instance, runs bool) []
 	}
 	started, anycast := i.Runs(), svc.Anycast != nil && i.Has(api.FlagAnycast)
 	switch {
+	case i.Has(api.FlagFailing) && runs:
+		add(api.Warning, "failed", on+": "+FailureText(i.Failure)+"; is still being stopped there", advise("there: srrctl show "+svc.Name))
+	case i.State == service.FailedHeld.String() && i.Has(api.FlagReleased):
+		add(api.Warning, "failed", on+": "+FailureText(i.Failure)+"; may still run there, without its addresses", confirm())
 	case anycast && i.State == service.FailedHeld.String():
 		add(api.Warning, "failed", on+": "+FailureText(i.Failure)+"; may still run there", confirm())
 	case i.State == service.FailedHeld.String():

@@ -33,10 +33,8 @@ func (v *view) verdictProblems(svc *api.Service, found []problem) (p []problem) 
 	served := len(p)
 	switch s := svc.Protected; {
 	case s.Green(), s.Cause == api.CauseNotRunning, s.Cause == api.CauseNotSeen, svc.Anycast != nil && svc.Anycast.Serving == 0:
-	case s.Answer == api.AnswerNo:
-		add(s.Severity(), "not protected: "+s.Reason)
 	default:
-		add(s.Severity(), "not known whether it is protected: "+s.Reason)
+		add(s.Severity(), unprotected(s)+s.Reason)
 	}
 	for k := range svc.Instances {
 		i := &svc.Instances[k]
@@ -55,6 +53,14 @@ func (v *view) verdictProblems(svc *api.Service, found []problem) (p []problem) 
 		p[k].Protection = true
 	}
 	return p
+}
+
+// unprotected introduces the reason of a protection verdict that is not green.
+func unprotected(v *api.Verdict) string {
+	if v.Answer == api.AnswerNo {
+		return "not protected: "
+	}
+	return "not known whether it is protected: "
 }
 
 func degrades(found []problem) bool {

@@ -9,7 +9,8 @@ import (
 // UnitVerbs returns the verbs that apply to a unit in its current state, in display order.
 func UnitVerbs(s *api.Snapshot, u *api.Unit) []api.Verb {
 	var v []api.Verb
-	if u.Stopped() {
+	stoppedMember := func(svc api.Service) bool { return svc.StoppedMember != "" && svc.Unit() == u.Key() }
+	if u.Stopped() || u.Group && slices.ContainsFunc(s.Services, stoppedMember) {
 		v = append(v, api.Run)
 	}
 	if len(u.Ranking) > 1 && s.AnycastOf(u) == nil {

@@ -193,6 +193,12 @@ func (b *lsdbCache) record(author routerid.ID, data []byte) (lines []string, fai
 		if i.Intent.Kind != discovery.IntentNone {
 			lines = append(lines, status.Intent(i.Intent))
 		}
+		if i.Stray {
+			lines = append(lines, "it runs although srrd has not started it")
+		}
+		if i.Paused != 0 {
+			lines = append(lines, fmt.Sprintf("member stopped: %t, counter %d", i.Paused.Stopped(), i.Paused))
+		}
 		if len(i.Unknown) > 0 {
 			lines = append(lines, fmt.Sprintf("unknown on %v", i.Unknown))
 		}

@@ -56,5 +56,5 @@ func (c *catalog) evaluateForeign() {
 // usable reports whether the instance is active, has not failed, and is not leaving.
 func usable(i *api.Instance) bool {
 	var b discovery.Instance
-	return b.State.UnmarshalText([]byte(i.State)) == nil && b.Usable() && i.Offered() && !i.Has(api.FlagLeaving)
+	return b.State.UnmarshalText([]byte(i.State)) == nil && b.Usable() && i.Offered() && !i.Has(api.FlagLeaving) && !i.Has(api.FlagFailing)
 }

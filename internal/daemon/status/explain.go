@@ -62,6 +62,8 @@ func verdict(s *api.Snapshot, e *node.Explanation) string {
 		return fmt.Sprintf("%s may run on %s: %s", e.Unit, w.Titles(), w.Why)
 	case w.Runs == api.NotKnown:
 		return fmt.Sprintf("%s may run elsewhere: %s", e.Unit, w.Why)
+	case w.Why == api.WhyStopped && !u.Stopped():
+		return nowhere + ": an operator has stopped its members"
 	case w.Why == api.WhyStopped:
 		return nowhere + ": " + u.Intent.Author + " stopped it"
 	case w.Why == api.WhyIneligible && s.Lacks(e.Unit) != "":

@@ -28,6 +28,7 @@ var nodeFlagNames = []struct {
 	{discovery.Duplicate, api.FlagDuplicate},
 	{discovery.NoQuorum, api.FlagNoQuorum},
 	{discovery.NoWatchdog, api.FlagNoWatchdog},
+	{discovery.Probing, api.FlagProbing},
 }
 
 // NodeFlags returns the names of a node's flags.
@@ -62,12 +63,22 @@ var instanceFlagNames = []struct {
 	{discovery.Prepared, api.FlagPrepared},
 }
 
-// flagsOf are the flags of an instance with that health. A check that ranks the node sets Unreached.
-func flagsOf(f discovery.InstanceFlags, health service.Health) []string {
-	if f.Has(discovery.Unreached) && health == service.Down {
-		return append(InstanceFlags(f&^discovery.Unreached), api.FlagUnhealthy)
+// flagsOf are the flags of an instance in the API. A check that ranks the node sets Unreached.
+func flagsOf(i *discovery.Instance) []string {
+	words := InstanceFlags(i.Flags)
+	if i.Flags.Has(discovery.Unreached) && i.Health == service.Down {
+		words = append(InstanceFlags(i.Flags&^discovery.Unreached), api.FlagUnhealthy)
 	}
-	return InstanceFlags(f)
+	if i.Stray {
+		words = append(words, api.FlagStray)
+	}
+	if i.Evidence.ProbeFailed {
+		words = append(words, api.FlagProbeFailed)
+	}
+	if i.State == service.Stopping && i.GivenUp() {
+		words = append(words, api.FlagFailing)
+	}
+	return words
 }
 
 // InstanceFlags returns the names of an instance's flags.

@@ -22,6 +22,7 @@ type catalog struct {
 	local   map[string]*node.InstanceView
 	byName  map[string]*api.Service
 	intents map[service.Unit]discovery.Intent // the newest of each unit that is not configured here
+	pauses  map[string]discovery.Pause        // of the members that have one
 	// critical are the members of each group that are critical on some node.
 	critical   map[service.Unit][]string
 	isCritical map[groupMember]bool
@@ -33,7 +34,7 @@ type groupMember struct{ group, name string }
 
 func newCatalog(src *Source, peers map[routerid.ID]*peer) *catalog {
 	c := &catalog{
-		src: src, peers: peers, intents: map[service.Unit]discovery.Intent{},
+		src: src, peers: peers, intents: map[service.Unit]discovery.Intent{}, pauses: map[string]discovery.Pause{},
 		critical: map[service.Unit][]string{}, isCritical: map[groupMember]bool{}, members: map[string][]*api.Service{},
 		local: make(map[string]*node.InstanceView, len(src.Core.Instances)), byName: make(map[string]*api.Service, len(src.Core.Instances)),
 	}
@@ -60,10 +61,12 @@ func newCatalog(src *Source, peers map[routerid.ID]*peer) *catalog {
 			}
 		}
 		s.Instances = append(s.Instances, c.localInstance(i))
+		c.learnPause(s.Name, i.Paused)
 	}
 	for _, id := range slices.Sorted(maps.Keys(peers)) {
 		c.addPeer(peers[id])
 	}
+	c.markStoppedMembers()
 	return c
 }
 
@@ -103,6 +106,7 @@ func (c *catalog) addPeer(h *peer) {
 		}
 		s := c.service(b.Service, b.Group, b.DependsOn, b.Addresses, b.Critical, b.Scope)
 		c.learn(s.Unit(), b.Intent)
+		c.learnPause(s.Name, b.Paused)
 		if doubted && !hasRecord(h.Instances, b.Service) {
 			v := h.unclear(unclear)
 			markAnycast(&v, b.Anycast)
@@ -152,7 +156,7 @@ func (h *peer) instance(r *discovery.Record) api.Instance {
 	b := r.Instance
 	v := api.Instance{
 		RouterID: h.ID, Node: h.name(), State: b.State.String(), Claim: b.Claim, Epoch: b.Epoch, Failure: failureView(b.Failure),
-		Flags: flagsOf(b.Flags, b.Health), Preference: b.Preference, Hold: api.Released,
+		Flags: flagsOf(b), Preference: b.Preference, Hold: api.Released,
 		Digest: hexDigest(b.Digest), DeadAfterSeconds: b.DeadAfter.Seconds(), Attributes: b.Attributes,
 		Evidence: b.Evidence, Preflight: preflightView(&b.Evidence),
 	}
@@ -179,15 +183,16 @@ func (h *peer) instance(r *discovery.Record) api.Instance {
 func died(s service.State, h service.Health) bool { return s == service.Started && h == service.Down }
 
 func (c *catalog) localInstance(i *node.InstanceView) api.Instance {
+	record := discovery.Instance{State: i.State, Health: i.Health, Flags: i.Flags, Claim: i.Claim, Failure: i.Failure, Stray: i.Stray, Evidence: i.Evidence}
 	v := api.Instance{
 		RouterID: c.src.RouterID, Node: c.src.Name, State: i.State.String(), Since: i.Since,
 		Reason: string(i.Reason), Detail: i.Detail, Claim: i.Claim, Epoch: i.Epoch, Failure: failureView(i.Failure),
-		Flags: flagsOf(i.Flags, i.Health), Preference: i.Preference, Hold: api.Released,
+		Flags: flagsOf(&record), Preference: i.Preference, Hold: api.Released,
 		Digest: hexDigest(i.Spec.Digest), DeadAfterSeconds: i.Spec.DeadAfter.Seconds(), Stays: i.Stays, Lacks: i.Lacks,
 		Evidence: i.Evidence, Preflight: preflightView(&i.Evidence),
 	}
 	markAnycast(&v, i.Anycast)
-	if i.State.Held() && !i.Flags.Has(discovery.Released) {
+	if record.Holds() {
 		v.Hold = api.Held
 	}
 	if i.Spec.HasCheck && (i.State == service.Started || i.Spec.Ranked && i.Health != service.Unknown) {

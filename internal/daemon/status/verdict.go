@@ -53,13 +53,19 @@ func (a *assessor) assess() {
 			*svc.Served, *svc.Protected = a.served(w.On[0]), a.protected(svc, w.On[0])
 			continue
 		}
-		*svc.Served = notRunning(&w, a.intent(svc.Unit()))
+		*svc.Served = notRunning(&w, a.stopped(svc))
 		*svc.Protected = *svc.Served
 	}
 	a.noteColocation()
 }
 
-func notRunning(w *diagnosis.Where, intent *api.Intent) api.Verdict {
+// stopped reports whether an operator has stopped the service, its group or a dependency.
+func (a *assessor) stopped(svc *api.Service) bool {
+	intent := a.intent(svc.Unit())
+	return svc.StoppedMember != "" || intent != nil && intent.Kind == api.IntentStopped
+}
+
+func notRunning(w *diagnosis.Where, stopped bool) api.Verdict {
 	v := api.Verdict{Answer: api.AnswerNo, Cause: api.CauseNotRunning, Reason: string(w.Why)}
 	switch {
 	case w.Runs == api.NotKnown:
@@ -69,7 +75,7 @@ func notRunning(w *diagnosis.Where, intent *api.Intent) api.Verdict {
 		}
 	case w.Why == api.WhyStopped, w.Why == api.WhyNotOffered:
 		v.Answer, v.Cause = api.AnswerNotApplicable, api.CauseStopped
-	case intent != nil && intent.Kind == api.IntentStopped: // it is still stopping
+	case stopped: // it is still stopping
 		v.Answer, v.Cause, v.Reason = api.AnswerNotApplicable, api.CauseStopped, string(api.WhyStopped)
 	}
 	return v
@@ -279,6 +285,8 @@ func (a *assessor) member(svc *api.Service, holder *api.Instance, id routerid.ID
 	i, running := svc.On(id), svc.On(holder.RouterID)
 	of := " of " + svc.Name + " on the standby " + name
 	switch {
+	case i != nil && i.Has(api.FlagStray):
+		return no(api.CauseStray, svc.Name+" runs on the standby "+name+" although srrd has not started it")
 	case i == nil || !usable(i):
 		return no(api.CauseNoStandby, svc.Name+" is not active, or has failed, on the standby "+name)
 	case replicaFault(svc, name) != "":
@@ -287,7 +295,7 @@ func (a *assessor) member(svc *api.Service, holder *api.Instance, id routerid.ID
 		return no(api.CauseDiffers, "the definition"+of+" differs from that on "+holder.Title())
 	}
 	for k := range svc.Instances {
-		if o := &svc.Instances[k]; o.LastKnown.IsZero() && (o.NeedsWord || o.State == service.FailedHeld.String()) {
+		if o := &svc.Instances[k]; o.LastKnown.IsZero() && blocksStart(o) {
 			return no(api.CauseNoStandby, svc.Name+" may still run on "+o.Title()+", which blocks a start on the standby "+name)
 		}
 	}
@@ -296,6 +304,10 @@ func (a *assessor) member(svc *api.Service, holder *api.Instance, id routerid.ID
 		return no(api.CausePreflight, "the preflight"+of+" fails: "+e.Fault)
 	case e.NeedsNeighbor && a.report(id).SoleNeighbor == holder.RouterID:
 		return no(api.CauseIsolation, holder.Title()+" is the only neighbor of the standby "+name+", which would be cut off without it")
+	case e.ProbeFailed:
+		return unknown(api.CauseProbeFailed, "the probe"+of+" fails, so it may be running there")
+	case i.State == service.Stopping.String():
+		return unknown(api.CausePending, "the stop"+of+" has not finished")
 	case e.Preflight == discovery.PreflightUnreported:
 		return unknown(api.CauseOldVersion, "srrd on the standby "+name+" is an older version without preflight checks")
 	case e.Preflight == discovery.PreflightPending:
@@ -308,6 +320,12 @@ func (a *assessor) member(svc *api.Service, holder *api.Instance, id routerid.ID
 		return unknown(api.CauseStale, "the health check"+of+" has no recent result")
 	}
 	return api.Verdict{Answer: api.AnswerYes}
+}
+
+// blocksStart reports whether an instance that srrd does not run keeps the other nodes from starting the service.
+func blocksStart(i *api.Instance) bool {
+	unstoppable := i.State == service.FailedHeld.String() && !i.Has(api.FlagReleased)
+	return i.NeedsWord || unstoppable || i.Has(api.FlagStray) && i.Has(api.FlagStrict)
 }
 
 func (a *assessor) report(id routerid.ID) *report {

@@ -14,7 +14,7 @@ func (n *Node) stopMember(i *instance, c Command) (string, error) {
 	switch {
 	case !i.unit.Key.Group:
 		return "", refuse("%s is not a member of a group; use `srrctl stop %[1]s`", name)
-	case !n.flooded(i):
+	case !n.flooded(i) && !i.want.active:
 		return "", refuse("%s is not active on this node; run the command on a node where it is active", name)
 	case i.paused >= math.MaxUint32-1:
 		return "", refuse("the stop recorded for %s has reached the highest possible version number; to reset it, "+

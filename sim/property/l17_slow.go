@@ -120,7 +120,7 @@ func sound(h *host.Host, name string) bool {
 	if h.Spec(name) == nil {
 		return true
 	}
-	if !h.Awake() || h.HasFaultyPrimitive(name) || isAnycast(h, name) {
+	if !h.Awake() || h.Sick(name) || isAnycast(h, name) {
 		return false
 	}
 	state, _ := h.Core().State(name)

@@ -33,6 +33,7 @@ type instance struct {
 	heldOff bool
 	claim   uint64
 	intent  discovery.Intent
+	paused  discovery.Pause
 	spent   bool
 	down    bool // its check fails, and only ranks the node or withdraws an anycast route
 	// colocated: anti-affinity has lowered spec.Preference.
@@ -45,7 +46,7 @@ func (p *Snapshot) self() *machine {
 	for k := range p.Own {
 		v := &p.Own[k]
 		i := instance{
-			spec: *v.Spec, state: v.State, failure: v.Failure, heldOff: yields(v.Flags), claim: v.Claim,
+			spec: *v.Spec, state: v.State, failure: v.Failure, heldOff: yields(v.Flags), claim: v.Claim, paused: v.Paused,
 			intent: p.Intents[v.Spec.Unit()], spent: v.Flags.Has(discovery.IntentSpent), down: (v.Spec.Ranked || v.Anycast.Min > 0) && v.Health == service.Down,
 		}
 		i.colocated = v.Preference == 0 && p.avoids(v.Spec.Unit())
@@ -103,7 +104,7 @@ func (p *Snapshot) peer(v *membership.NodeView, own func(string) *service.Spec) 
 		down := (spec.Ranked || spec.Anycast > 0) && b.Health == service.Down
 		m.instances = append(m.instances, instance{
 			spec: spec, state: b.State, failure: b.Failure, heldOff: yields(b.Flags) && !down, down: down,
-			claim: b.Claim, intent: b.Intent, spent: b.Flags.Has(discovery.IntentSpent), colocated: b.Colocated,
+			claim: b.Claim, intent: b.Intent, spent: b.Flags.Has(discovery.IntentSpent), colocated: b.Colocated, paused: b.Paused,
 		})
 	}
 	for name := range v.Unknown {
@@ -208,8 +209,8 @@ func (m *machine) saved(only map[service.Unit]bool, at time.Time, boot discovery
 			was.Spent = in.intent.Version
 		}
 		units[u] = was
-		if settled(in.state) && (in.state != service.Stopped || in.failure.Count > 0) {
-			s := node.Saved{State: in.state, Boot: boot, SavedFailure: node.SavedFailure{Failure: in.failure, HeldOff: in.heldOff}}
+		if settled(in.state) && (in.state != service.Stopped || in.failure.Count > 0 || in.paused != 0) {
+			s := node.Saved{State: in.state, Boot: boot, Paused: in.paused, SavedFailure: node.SavedFailure{Failure: in.failure, HeldOff: in.heldOff}}
 			if in.failure.Count > 0 {
 				s.FailedAt = at
 			}

@@ -103,6 +103,9 @@ func (c *converger) carryOver(ctx context.Context, before, after *config.Config,
 		if old.Name == next.Name {
 			continue
 		}
+		if svc, err := s.FindService(old.Name); err == nil && svc.StoppedMember == old.Name {
+			c.do(ctx, api.Command{Verb: api.Stop, Unit: next.Unit(), Named: next.Name, Member: true})
+		}
 		if c.deactivated[old.Name] {
 			c.deactivated[next.Name] = true
 		} else if svc, err := s.FindService(old.Name); err == nil && slices.ContainsFunc(svc.Instances, func(i api.Instance) bool {

@@ -40,7 +40,7 @@ var allowed = map[string][]string{
 	"base/tlsalert":                  {},
 	"base/subprocess":                {"base/cgroup"},
 	"base/atomicfile":                {},
-	"enforcer":                       {"base/cgroup", "base/memlock", "agent/systemd", "base/subprocess", "routing/address", "base/clock", "watchdog/device"},
+	"enforcer":                       {"base/cgroup", "base/memlock", "agent/process", "agent/systemd", "base/subprocess", "routing/address", "base/clock", "watchdog/device"},
 	"watchdog/device":                {},
 	"identity":                       {"base/safepath", "base/atomicfile", "base/clock", "base/tlsalert"},
 	"identity/ca":                    {"base/atomicfile", "identity"},

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/agent/process"
 	"srr/internal/agent/systemd"
 	"srr/internal/base/cgroup"
 	"srr/internal/routing/address"
@@ -99,7 +100,10 @@ func (g *guard) kill(now time.Duration) (again time.Duration) {
 	found := systemd.Groups(names)
 	var back []*guarded
 	for _, u := range due {
-		groups := slices.Clone(u.Groups)
+		var groups []string
+		for _, dir := range u.Groups {
+			groups = append(groups, g.targets(dir)...)
+		}
 		for _, name := range u.Systemd {
 			groups = append(groups, found[name]...)
 		}
@@ -115,6 +119,25 @@ func (g *guard) kill(now time.Duration) (again time.Duration) {
 		again = min(again, now+took+u.pause(now, took))
 	}
 	return again
+}
+
+// targets returns the control groups to kill for the group of a service. The calls that stop the service and verify
+// that are spared while a srrd is connected, which limits their duration. Otherwise no cleanup could finish.
+func (g *guard) targets(dir string) (dirs []string) {
+	group := cgroup.At(dir)
+	if group.Empty() {
+		return nil
+	}
+	children, err := group.Children()
+	if err != nil || len(g.sessions) == 0 || group.HasOwnProcesses() {
+		return []string{dir}
+	}
+	for _, c := range children {
+		if !process.IsCleanup(c) && filepath.Base(c.Dir()) != systemd.HolderGroup {
+			dirs = append(dirs, c.Dir())
+		}
+	}
+	return dirs
 }
 
 // unkillableRounds is the number of rounds after which processes are reported as unkillable.
@@ -170,7 +193,9 @@ func (u *guarded) clean() {
 	for _, dir := range u.Groups {
 		below, _ := cgroup.At(dir).Children()
 		for _, c := range below {
-			_ = c.Remove()
+			if !process.IsCleanup(c) { // srrd may be about to start a call in it
+				_ = c.Remove()
+			}
 		}
 	}
 }

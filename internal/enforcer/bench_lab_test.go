@@ -202,7 +202,11 @@ func (s *srrd) signal(sig syscall.Signal) {
 // service runs a program in the control group of a service.
 func (b *bench) service(name string, argv ...string) *cgroup.Group {
 	b.t.Helper()
-	g := b.root.Group(name, "service")
+	return b.runIn(b.root.Group(name, "service"), argv...)
+}
+
+func (b *bench) runIn(g *cgroup.Group, argv ...string) *cgroup.Group {
+	b.t.Helper()
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := g.Start(cmd); err != nil {
@@ -274,11 +278,11 @@ func (b *bench) enforcer() (pid int, guards []Unit) {
 		b.t.Fatal(err)
 	}
 	defer l.conn.Close()
-	return process(b.t, l), l.hello.Units
+	return peerPID(b.t, l), l.hello.Units
 }
 
-// process returns the PID of the peer.
-func process(t *testing.T, l *link) int {
+// peerPID returns the PID of the peer.
+func peerPID(t *testing.T, l *link) int {
 	t.Helper()
 	peer, err := subprocess.Peer(l.conn)
 	if err != nil {

@@ -8,6 +8,8 @@
 //	50 % of the lease   it withdraws the addresses and asks systemd to stop the units
 //	85 % of the lease   it kills the processes in the control groups until none is left
 //
+// The kill spares the calls with which srrd stops a service and verifies that (process.IsCleanup).
+//
 // It does not call primitives, so it cannot end a resource that only `stop` ends and no signal does: a mount, a
 // container run by another daemon, a volume group. Such a resource stays until srrd is back or the host goes down.
 // For those, and for its own failure, it feeds the watchdog device by the rules of package watchdog.

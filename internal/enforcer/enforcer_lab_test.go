@@ -133,7 +133,7 @@ func TestEnforcerIsKilled(t *testing.T) {
 			return false
 		}
 		defer l.conn.Close()
-		return process(t, l) != first && len(l.hello.Units) == 1
+		return peerPID(t, l) != first && len(l.hello.Units) == 1
 	})
 	t.Logf("there is one again after %v", took)
 	b.renews()
@@ -223,4 +223,26 @@ func TestGroupThatFillsAgain(t *testing.T) {
 	b.start("1", b.unit("web")).says("ready")
 	b.service("web", "sleep", "1000")
 	lives(b, web)
+}
+
+// TestCleanupIsSpared: after the kill deadline only stops and checks survive, and only as long as srrd does.
+func TestCleanupIsSpared(t *testing.T) {
+	b := newBench(t, 2*time.Second)
+	run := func(part string) *cgroup.Group { return b.runIn(b.root.Group("web", part), "sleep", "1000") }
+	web, early := run("service"), run("stop.1")
+	s := b.start("1", b.unit("web"))
+	s.says("ready")
+	s.signal(syscall.SIGSTOP)
+	eventually(t, "the service lives on", web.Empty)
+	spared := []*cgroup.Group{early, run("stop.2"), run("check.3")}
+	for _, part := range []string{"start.4", "restart.5", "base", "hooks", "stop"} {
+		eventually(t, part+" lives on", run(part).Empty)
+	}
+	for _, g := range spared {
+		if g.Empty() {
+			t.Errorf("%s was killed", filepath.Base(g.Dir()))
+		}
+	}
+	s.signal(syscall.SIGKILL)
+	eventually(t, "calls outlive srrd", b.root.Group("web").Empty)
 }

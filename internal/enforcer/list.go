@@ -20,7 +20,7 @@ type Unit struct {
 	// Addresses are withdrawn from lo, and the local routes that routing/address has made for them are removed.
 	Addresses []netip.Addr
 	// Groups are directories of control groups (cgroup.Group.Dir), and Systemd are names of systemd units. Neither need
-	// exist yet; each is killed with all its descendants.
+	// exist yet; each is killed with its descendants, except for srrd's cleanup calls.
 	Groups  []string
 	Systemd []string
 	// Text is opaque data of srrd, a few kB at most, which it reads back after a restart.

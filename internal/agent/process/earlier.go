@@ -93,6 +93,13 @@ type callGroup struct {
 	primitive string
 }
 
+// IsCleanup reports whether a cgroup below that of a service belongs to a call that needs no lease: a stop, or a check,
+// as which probes run too. The enforcer of another version may ask, so these names are a wire format.
+func IsCleanup(g *cgroup.Group) bool {
+	primitive, _, isCall := strings.Cut(filepath.Base(g.Dir()), ".")
+	return isCall && (primitive == service.Stop.String() || primitive == service.Check.String())
+}
+
 func (s *Service) callGroups() (calls []callGroup, err error) {
 	if s.host.Groups == nil {
 		return nil, nil

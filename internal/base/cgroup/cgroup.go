@@ -220,6 +220,12 @@ func (g *Group) Processes() []int {
 	return pids
 }
 
+// HasOwnProcesses reports whether a process is in the cgroup itself, rather than below it.
+func (g *Group) HasOwnProcesses() bool {
+	b, err := os.ReadFile(filepath.Join(g.dir, "cgroup.procs"))
+	return len(b) > 0 || err != nil && !gone(err)
+}
+
 // Contains reports whether the process is in the cgroup or below it.
 func (g *Group) Contains(pid int) bool {
 	for _, p := range g.Processes() {

@@ -183,6 +183,8 @@ const (
 	FlagAnycast     = "anycast"         // runs beside the anycast instances of other nodes
 	FlagNoQuorum    = "no quorum"
 	FlagNoWatchdog  = "no watchdog" // the node requires a watchdog, and has none that works
+	// FlagAwaitsFencing: the node cannot stop a service with on-stop-failure: fence.
+	FlagAwaitsFencing = "awaits fencing"
 )
 
 // Unit is the object of placement: a group, or an ungrouped service.

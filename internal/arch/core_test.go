@@ -26,7 +26,7 @@ var layers = map[string]string{
 		confirmation identity absence hold network address unit view`,
 	"node": `
 		adopt snapshot explain command output node input confirm
-		last_resort move
+		last_resort stop_failure move
 		activate starting started slow stopping configure restore stray
 		rules pause restart anycast avoid peer_link rollout failback overlap handover ranking position takeover config_mismatch view
 		stall duplicate medium peer_events notify publish

@@ -109,20 +109,21 @@ type NodeFlags uint16
 
 // The flags.
 const (
-	Drained     NodeFlags = 1 << iota // the node is to hand over its services
-	Maintenance                       // services that are reachable here are left untouched
-	CutOff                            // no Full neighbor: withdrawn, starts nothing
-	JoinGate                          // joined a moment ago, or its router would not announce: starts nothing yet
-	Settled                           // every instance that this daemon holds has a record by now
-	SelfDoubt                         // the process was paused or starved lately
-	NotDurable                        // the state file cannot be written
-	NodeLeaving                       // the daemon ends on purpose and holds nothing any more
-	Detached                          // the daemon ends on purpose and leaves its services running
-	DrainHard                         // drained, and services that cannot move are stopped
-	Duplicate                         // another node uses the author's router ID
-	NoQuorum                          // reaches no majority of the voters: starts nothing strict
-	NoWatchdog                        // with NoQuorum, which earlier versions rank by: the cause is a required watchdog, not the voters
-	Probing                           // has not yet made sure that the services new to it do not run here
+	Drained       NodeFlags = 1 << iota // the node is to hand over its services
+	Maintenance                         // services that are reachable here are left untouched
+	CutOff                              // no Full neighbor: withdrawn, starts nothing
+	JoinGate                            // joined a moment ago, or its router would not announce: starts nothing yet
+	Settled                             // every instance that this daemon holds has a record by now
+	SelfDoubt                           // the process was paused or starved lately
+	NotDurable                          // the state file cannot be written
+	NodeLeaving                         // the daemon ends on purpose and holds nothing any more
+	Detached                            // the daemon ends on purpose and leaves its services running
+	DrainHard                           // drained, and services that cannot move are stopped
+	Duplicate                           // another node uses the author's router ID
+	NoQuorum                            // reaches no majority of the voters: starts nothing strict
+	NoWatchdog                          // with NoQuorum, which earlier versions rank by: the cause is a required watchdog, not the voters
+	Probing                             // has not yet made sure that the services new to it do not run here
+	AwaitsFencing                       // cannot stop a strict service, and asks to be powered off
 )
 
 // Has reports whether all flags of g are set.

@@ -69,7 +69,7 @@ type Claim struct {
 	written   bool // a majority has accepted the proposal
 	releasing bool
 	overtakes bool          // spec.Stopped has the epochs of unreachable holders
-	yields    bool          // it sends nothing but its release; see Manager.Yield
+	yields    bool          // it sends nothing but its release; see Manager.Yield and Want.Abandoned
 	until     time.Duration // end of the lease; 0: none yet
 
 	tally    tally

@@ -14,6 +14,7 @@ type Want struct {
 	Free        bool
 	Fast        bool // as in ClaimSpec
 	NoReacquire bool // a lease that has ended is not acquired again
+	Abandoned   bool // the lease is neither renewed nor released, and so expires
 }
 
 // Held describes a lease under which a previous srrd process of this boot has left services running.
@@ -189,10 +190,10 @@ func (m *Manager) step(now time.Duration) {
 		}
 		if u.claim != nil { // the claim may have been adopted, or predate a reload
 			u.claim.spec.Fast = u.want.Fast
-			u.claim.yields = m.Yields() && m.yielding.units[u.unit]
+			u.claim.yields = u.want.Abandoned || m.Yields() && m.yielding.units[u.unit]
 		}
 		switch {
-		case u.claim == nil && u.wanted && u.added == nil && !u.want.NoReacquire:
+		case u.claim == nil && u.wanted && u.added == nil && !u.want.NoReacquire && !u.want.Abandoned:
 			m.acquire(now, u)
 		case u.claim != nil && now >= u.nextPoll:
 			if u.nextPoll = now + pollInterval; u.want.Fast && u.want.Free && !u.claim.Held(now) {

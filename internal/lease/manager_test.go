@@ -448,3 +448,16 @@ func TestPreemptedAfterRestart(t *testing.T) {
 	b.pass(time.Minute)
 	b.expect("n1", "held 1")
 }
+
+// TestAbandonedLeaseExpires: it is neither renewed nor released, so the next node waits for its end.
+func TestAbandonedLeaseExpires(t *testing.T) {
+	b := newTestCluster(t)
+	b.want("n1", true)
+	b.pass(time.Second)
+	b.want("n2", true)
+	b.nodes["n1"].Set(b.now, map[string]Want{"db": {Services: []string{"db", "disk"}, Abandoned: true}})
+	b.pass(b.status["n1"]["db"].Deadlines.End - b.now)
+	b.expect("n2", "waits for n1")
+	b.pass(time.Second)
+	b.expect("n2", "held 2")
+}

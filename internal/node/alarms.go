@@ -103,7 +103,15 @@ func (i *instance) failureText() string {
 	default:
 		return ""
 	}
-	return i.failure.Code.String() + ": " + i.failure.Text
+	return i.failure.Code.String() + ": " + i.failure.Text + i.fencingNote()
+}
+
+// fencingNote says what on-stop-failure: fence does about a failed stop, as the end of a sentence.
+func (i *instance) fencingNote() string {
+	if status := i.unit.fencing.status; status != "" && i.state == service.FailedHeld {
+		return "; " + status
+	}
+	return ""
 }
 
 // ownAlarms returns the sorted alarms about this node, its peers, and services that are not configured here. The next

@@ -206,6 +206,7 @@ func (n *Node) clearVerb(i *instance) (string, error) {
 	i.failure, i.changed = failure{}, true
 	i.restarts = nil
 	i.unit.tries = 0
+	n.setFenced(i.unit, fencedBoot{})
 	i.unit.rankMoved = n.now.Boot
 	i.restart.fault, i.check.overruled = "", false
 	n.saveInstance(i)

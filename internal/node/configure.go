@@ -28,7 +28,7 @@ func (n *Node) add(s service.Spec) *instance {
 	if u == nil {
 		saved, _ := n.store.get(unitKey(key))
 		u = &unit{
-			waiting: waiting{addedAt: n.now.Boot},
+			waiting: waiting{addedAt: n.now.Boot, fencing: stopFencing{last: fencedBoot{saved.Node, saved.Boot}}},
 			claim:   saved.Claim, intent: saved.Intent, spent: saved.Spent, uneven: saved.Uneven,
 		}
 		if u.claim == 0 {

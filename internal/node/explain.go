@@ -155,7 +155,7 @@ func (n *Node) waits(i *instance) string {
 	case service.FailedReleased:
 		return "its failure to time out, or srrctl clear " + i.spec.Name
 	case service.FailedHeld:
-		return "an operator to check for remaining processes: it could not be stopped"
+		return "an operator to check for remaining processes: it could not be stopped" + i.fencingNote()
 	}
 	return ""
 }

@@ -44,10 +44,12 @@ type WantLease struct {
 	// Kept is set if the unit cannot be started here. An expired lease is then not reacquired, which would only block
 	// the other nodes.
 	Kept bool
+	// Abandoned is set if the lease is to expire although the unit may still run, so that the watchdog resets this node.
+	Abandoned bool
 }
 
 func (w *WantLease) same(o *WantLease) bool {
-	return w.Free == o.Free && w.Kept == o.Kept && slices.Equal(w.Services, o.Services) && slices.Equal(w.Orphans, o.Orphans)
+	return w.Free == o.Free && w.Kept == o.Kept && w.Abandoned == o.Abandoned && slices.Equal(w.Services, o.Services) && slices.Equal(w.Orphans, o.Orphans)
 }
 
 // strict reports whether the unit runs only with a lease.
@@ -118,7 +120,7 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 		if !u.Strict || !slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() }) {
 			continue
 		}
-		w := WantLease{Services: n.leasedAliases(u), Free: len(u.view.blockers) == 0}
+		w := WantLease{Services: n.leasedAliases(u), Free: len(u.view.blockers) == 0, Abandoned: u.fencing.abandons}
 		for _, i := range u.members {
 			w.Services = append(w.Services, i.spec.Name)
 		}

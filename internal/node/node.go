@@ -108,12 +108,14 @@ type adminState struct {
 
 // condition holds the degraded states that this node reports to its peers.
 type condition struct {
-	selfDoubtUntil time.Duration // end of the SelfDoubt flag after a pause
-	notDurable     string        // why the state file cannot be written, or ""
-	noQuorum       bool          // it reaches no majority of the voters
-	watchdogFault  string        // why its required watchdog does not work, or ""
-	probingPeer    routerid.ID   // a node whose probes new services wait for; 0: none
-	evidence       discovery.NodeEvidence
+	selfDoubtUntil   time.Duration // end of the SelfDoubt flag after a pause
+	notDurable       string        // why the state file cannot be written, or ""
+	noQuorum         bool          // it reaches no majority of the voters
+	watchdogFault    string        // why its required watchdog does not work, or ""
+	watchdogRequired bool
+	fencingUnits     int         // for how many units this node asks to be fenced
+	probingPeer      routerid.ID // a node whose probes new services wait for; 0: none
+	evidence         discovery.NodeEvidence
 }
 
 func (o *Options) defaults() {
@@ -240,6 +242,7 @@ func (n *Node) evaluate(u *unit) {
 	n.confirmExpiredHolds(u)
 	n.lastResort(u)
 	n.stopStrays(u)
+	n.stepStopFailure(u)
 	for _, i := range u.members {
 		n.notePlaced(i)
 		n.stepAnycast(i)

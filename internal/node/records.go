@@ -200,6 +200,7 @@ func (n *Node) baseFlags() discovery.NodeFlags {
 	set(n.condition.notDurable != "", discovery.NotDurable)
 	set(n.admin.leaving || n.gate.refused, discovery.Drained)
 	set(n.duplicate.here, discovery.Duplicate)
+	set(n.condition.fencingUnits > 0, discovery.AwaitsFencing)
 	set(n.condition.noQuorum, discovery.NoQuorum)
 	set(!n.condition.noQuorum && n.condition.watchdogFault != "", discovery.NoQuorum|discovery.NoWatchdog)
 	return f

@@ -28,7 +28,7 @@ type Saved struct {
 	Scope   service.Scope   `json:"scope,omitzero"`
 	Digest  [8]byte         `json:"digest,omitzero"`
 
-	// key "unit/KIND/NAME"
+	// key "unit/KIND/NAME"; Node and Boot have last asked to be fenced for it
 	Claim  uint64                  `json:"claim,omitempty"`
 	Intent discovery.Intent        `json:"intent,omitzero"`
 	Spent  discovery.IntentVersion `json:"spent,omitzero"`
@@ -175,7 +175,7 @@ func (n *Node) wallOf(at time.Duration, set bool) time.Time {
 }
 
 func (n *Node) saveUnit(u *unit) {
-	n.store.save(unitKey(u.Key), Saved{Unit: u.Key, Claim: u.claim, Intent: u.intent, Spent: u.spent, Uneven: u.uneven})
+	n.store.save(unitKey(u.Key), Saved{Unit: u.Key, Claim: u.claim, Intent: u.intent, Spent: u.spent, Uneven: u.uneven, Node: u.fencing.last.node, Boot: u.fencing.last.boot})
 }
 
 func savedMember(m membership.Member) Saved {

@@ -51,6 +51,7 @@ type waiting struct {
 	heldSinceLinkFailure bool // see peer_link.go
 	contest              contest
 	drain                drain
+	fencing              stopFencing
 	lastTry              time.Duration // last resort
 	tries                int
 	recalled             bool // anycast: this node was already drained when it started the instance

@@ -3,14 +3,17 @@ package node
 // Watchdog reports whether this node requires a watchdog device, and has none that works. It then starts no strict
 // unit, and keeps those that run.
 type Watchdog struct {
-	Fault string // empty if the device works, or none is required
+	Required bool
+	Fault    string // empty if the device works, or none is required
 }
 
 func (Watchdog) isInput() {}
 
 func (n *Node) stepWatchdog(in Watchdog) {
+	n.condition.watchdogRequired = in.Required
 	if n.condition.watchdogFault != in.Fault {
 		n.condition.watchdogFault = in.Fault
 		n.rerankStrict()
 	}
+	n.markAll()
 }

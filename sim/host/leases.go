@@ -39,6 +39,7 @@ func (d *daemon) startLeases() {
 		units = append(units, h.services[i].Unit())
 	}
 	l.driver.Configure(units)
+	d.reportWatchdog()
 	l.turn()
 }
 

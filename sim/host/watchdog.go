@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"srr/internal/lease"
+	"srr/internal/node"
 	"srr/internal/watchdog"
 	"srr/internal/watchdog/watchdogtest"
 )
@@ -28,6 +29,15 @@ func (h *Host) RequireWatchdog(late time.Duration) {
 		h.bootWatchdog()
 	}
 	h.watchdog.late = late
+	if h.daemon != nil {
+		h.daemon.reportWatchdog()
+	}
+}
+
+func (d *daemon) reportWatchdog() {
+	if d.host.watchdog != nil {
+		d.send(node.Watchdog{Required: true})
+	}
 }
 
 // Resets returns how often the watchdog has reset the host.

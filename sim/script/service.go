@@ -109,6 +109,8 @@ func (d *definition) flag(flag string) error {
 		s.Release, s.DeadAfter = service.ReleaseVerified, 0
 	case "strict":
 		s.Strict, s.Release, s.DeadAfter = true, service.ReleaseVerified, 0
+	case "fence":
+		s.FenceOnStopFailure = true
 	case "overlap":
 		s.Overlap = true
 	case "critical":

@@ -36,6 +36,10 @@ type device struct {
 	fault      string // of the latest test
 	offWhileUp int    // tests since the last "on" that reported "off" while the node was up
 	failure    string // of the latest automatic operation, until the node is up again
+
+	requested    bool          // the node asks to be fenced
+	requestBusy  bool          // an operation for that is running
+	requestRetry time.Duration // earliest start of the next one
 }
 
 // contradicted reports whether the device says "off" for a running node. One such test is no evidence: the node may

@@ -102,6 +102,7 @@ func (f *Fencing) Tick(now time.Duration) {
 	if s := f.host.Snapshot(); s != nil {
 		f.Observe(s)
 	}
+	f.fenceIfRequested(now)
 	f.report()
 }
 
@@ -124,6 +125,11 @@ func (f *Fencing) Observe(s *api.Snapshot) {
 		if peer == lease.PeerPresent && d.peer != peer {
 			d.failure, d.due = "", 0
 		}
+		requested := peer == lease.PeerPresent && !d.maintenance && n.Has(api.FlagAwaitsFencing)
+		if d.requested && !requested && peer == lease.PeerPresent {
+			d.failure = ""
+		}
+		d.requested = requested
 		changed = changed || peer != d.peer || id != d.hostID
 		d.peer, d.hostID = peer, id
 	}

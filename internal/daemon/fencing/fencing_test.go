@@ -124,3 +124,24 @@ func TestMaintenance(t *testing.T) {
 		}
 	}
 }
+
+// TestRequester: a request is served only with a verified, working device, and only for one node at a time.
+func TestRequester(t *testing.T) {
+	for name, spoil := range map[string]func(d, other *device){
+		"":             func(_, _ *device) {},
+		"no request":   func(d, _ *device) { d.requested = false },
+		"unverified":   func(d, _ *device) { d.status.Verification = lease.VerificationUnknown },
+		"contradicted": func(d, _ *device) { d.offWhileUp = 2 },
+		"already off":  func(d, _ *device) { d.power = fenceagent.Off },
+		"just failed":  func(d, _ *device) { d.requestRetry = time.Hour },
+		"two requests": func(_, other *device) { other.requested = true },
+	} {
+		d, other := &device{requested: true}, &device{}
+		d.status.Verification = lease.Verified
+		spoil(d, other)
+		f := &Fencing{devices: []*device{d, other}}
+		if got := f.requester(time.Minute); (got == d) != (name == "") {
+			t.Errorf("%q: the device is used: %t", name, got == d)
+		}
+	}
+}

@@ -70,7 +70,7 @@ type Quorum struct {
 	reported node.Voters // to the core
 
 	watchdog      watchdogState
-	watchdogFault string // as reported to the core
+	watchdogInput node.Watchdog // as reported to the core
 }
 
 // New returns the subsystem. Open and Start follow.

@@ -63,9 +63,9 @@ func (q *Quorum) tickWatchdog(now time.Duration) {
 			q.raise(alarm.NoWatchdog, name, api.Alarm{Service: name, Text: "it is strict and holds storage that no signal releases, but no watchdog guards it on this node"})
 		}
 	}
-	if fault != q.watchdogFault {
-		q.watchdogFault = fault
-		q.host.Step(node.Watchdog{Fault: fault})
+	if in := (node.Watchdog{Required: configured.Mode == watchdog.Required, Fault: fault}); in != q.watchdogInput {
+		q.watchdogInput = in
+		q.host.Step(in)
 	}
 	switch {
 	case fault != "":

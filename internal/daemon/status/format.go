@@ -28,6 +28,7 @@ var nodeFlagNames = []struct {
 	{discovery.Duplicate, api.FlagDuplicate},
 	{discovery.NoQuorum, api.FlagNoQuorum},
 	{discovery.NoWatchdog, api.FlagNoWatchdog},
+	{discovery.AwaitsFencing, api.FlagAwaitsFencing},
 }
 
 // NodeFlags returns the names of a node's flags.

@@ -96,6 +96,10 @@ func (d *sharedDisk) travel(ctx context.Context, sections []manual.Section) erro
 			d.on("n1", "sed -i /^watchdog-device/d /etc/srr/srr.yaml; sync"), // for the next boot
 			d.resetBy("n1", d.on("n1", killSRR)), d.recovered("n1", "n2"),
 		}},
+		{"Fail the monitor of the mount", []task{d.failMonitor("n2", "n1")}},
+		{"Fail the unmount in a move", []task{
+			d.resetBy("n2", d.failUnmount("n2", "n1")), d.recovered("n2", "n1", d.clearFailedStop("n2")), d.moveTo("n2"),
+		}},
 		{"Check the file system", []task{d.check("n2")}},
 		{"Refuse unusable devices", []task{d.refusals("n1")}},
 		{"Restart and upgrade srrd, and kill the enforcer", []task{d.resume, d.replaceProcesses}},

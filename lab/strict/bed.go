@@ -55,7 +55,8 @@ type Options struct {
 	Lease time.Duration // 0: the default
 	// Settings are further keys of the strict service, in YAML, one per line.
 	Settings []string
-	Fencing  string // that section, in YAML; empty: none
+	Fencing  string            // that section, in YAML; empty: none
+	More     []cluster.Service // further services
 }
 
 // Start runs srrd on both servers and the witness, and waits until the services run on n1.
@@ -79,7 +80,7 @@ func Start(ctx context.Context, l *lab.Lab, o Options) (*Bed, error) {
 	}
 	b.Cluster, err = cluster.Start(l, cluster.Config{
 		Binary: o.SRRD, Restart: 100 * time.Millisecond, PKI: pki, Quorum: quorum + "}", Witness: witness, Fencing: o.Fencing,
-		Services: []cluster.Service{service(Strict, StrictAddr, append(o.Settings, "exclusion: strict")...), service(Convergent, ConvergentAddr)},
+		Services: append([]cluster.Service{service(Strict, StrictAddr, append(o.Settings, "exclusion: strict")...), service(Convergent, ConvergentAddr)}, o.More...),
 	})
 	if err != nil {
 		return nil, err

@@ -64,7 +64,7 @@ func (s *stopFailure) says(h *host.Host, text string) {
 			return
 		}
 	}
-	s.t.Errorf("no alarm of %s says %q: %v", h.Name, text, h.Core().Alarms())
+	s.t.Errorf("no alarm of %s says %q: %v\n%s", h.Name, text, h.Core().Alarms(), &s.log)
 }
 
 // TestStopFailureResetsOneNode: a stop that fails everywhere costs one reset, until an operator clears the failure.
@@ -91,9 +91,14 @@ func TestStopFailureDoesNotLoop(t *testing.T) {
 	s.breakDisk(s.holder, s.standby[0])
 	s.expect(1, true)
 	s.wait(15 * time.Minute) // the failure times out
-	s.do("do %s move disk %s", s.holder.Name, s.holder.Name)
-	s.expect(1, false)
-	s.breakDisk(s.holder, s.standby[0])
+	for _, verb := range []string{"deactivate", "activate"} {
+		for _, h := range s.standby {
+			s.do("do %s %s disk", h.Name, verb)
+		}
+		s.expect(1, false)
+	}
+	s.do("behave %s disk stop fail", s.holder.Name)
+	s.do("do %s drain", s.holder.Name)
 	s.expect(1, false)
 	s.says(s.holder, s.holder.Name+" has already asked to be fenced")
 }

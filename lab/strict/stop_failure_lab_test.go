@@ -54,4 +54,6 @@ func TestStopFailureIsFenced(t *testing.T) {
 		return f.Lab.Off(first)
 	})
 	f.Eventually("the standby takes over", func() bool { return active(second) })
+	f.ExpectSrrctl(second, 0, "is powered on", "fence", first, "--on")
+	f.AwaitSrrctl(first, "is to be fenced", "events")
 }

@@ -54,6 +54,6 @@ func TestStopFailureIsFenced(t *testing.T) {
 		return f.Lab.Off(first)
 	})
 	f.Eventually("the standby takes over", func() bool { return active(second) })
-	f.ExpectSrrctl(second, 0, "is powered on", "fence", first, "--on")
+	f.AwaitSrrctl(second, "is powered on", "fence", first, "--on") // it is refused until the operation has ended
 	f.AwaitSrrctl(first, "is to be fenced", "events")
 }

@@ -138,3 +138,46 @@ func TestStopFailureBlocks(t *testing.T) {
 		})
 	}
 }
+
+// TestUnstoppableStrayIsNotFenced: the service runs well elsewhere.
+func TestUnstoppableStrayIsNotFenced(t *testing.T) {
+	s := newStopFailure(t, true)
+	s.do("behave %s disk stop fail", s.standby[0].Name)
+	s.do("stray %s disk", s.standby[0].Name)
+	s.violation = "" // the stray is a second instance
+	s.wait(3 * time.Minute)
+	s.says(s.standby[0], "the service runs on "+s.holder.Name)
+	if s.resets() > 0 {
+		t.Error("a node was reset")
+	}
+}
+
+// TestStopFailureInGroup: a dependent that cannot be stopped costs a reset in a move, but not after an operator's stop.
+func TestStopFailureInGroup(t *testing.T) {
+	s := newStopFailure(t, true, "service vg resource strict critical group=store", "service fs resource strict critical fence group=store deps=vg")
+	s.do("do %s move fs %[1]s", s.holder.Name)
+	s.wait(time.Minute)
+	s.do("behave %s fs stop hang", s.holder.Name)
+	s.do("do %s stop fs --member", s.holder.Name)
+	s.expect(0, false)
+	s.says(s.holder, "an operator has stopped")
+	s.do("do %s run fs", s.holder.Name)
+	s.expect(1, true)
+	if !s.standby[0].Runs("fs") && !s.standby[1].Runs("fs") {
+		t.Errorf("the group has not failed over\n%s", &s.log)
+	}
+}
+
+// TestSimultaneousStopFailures: of two nodes that ask at the same time, one is reset.
+func TestSimultaneousStopFailures(t *testing.T) {
+	s := newStopFailure(t, true, "service other resource strict fence")
+	s.do("do %s move other %[1]s", s.standby[0].Name)
+	s.wait(time.Minute)
+	s.do("behave %s other stop fail", s.standby[0].Name)
+	s.do("do %s move other %s", s.standby[0].Name, s.standby[1].Name)
+	s.breakDisk(s.holder, s.standby[1])
+	s.wait(3 * time.Minute)
+	if s.violation != "" || s.resets() != 1 {
+		t.Errorf("%d resets, violation: %q\n%s", s.resets(), s.violation, &s.log)
+	}
+}

@@ -36,8 +36,8 @@ func (q *Quorum) Tick(now time.Duration) {
 	if lines := q.fileDifferences(&s.set); lines != nil {
 		q.raise(alarm.Voters, "", api.Alarm{Text: "quorum.voters differs from the current voters: " + lines[0]})
 	}
-	for _, unit := range s.units {
-		if unit.Ending {
+	for key, unit := range s.units {
+		if unit.Ending && !q.abandons(key) {
 			for id := range unit.Epochs {
 				name := serviceName(q.host.Config().Config, id)
 				q.raise(alarm.Lease, name, api.Alarm{Service: name, Text: "its lease is expiring: no majority of the voters has responded for half of the lease time"})
@@ -55,6 +55,16 @@ func (q *Quorum) Tick(now time.Duration) {
 	if v := q.ownVoter(); v != nil && (listed || indexOf(s.set.Members, c.Name) >= 0) { // This node reaches its own voter without the port, so nothing else shows this fault here.
 		q.raise(alarm.Listen, "votes", api.Alarm{Text: v.Binding().Fault})
 	}
+}
+
+// abandons reports whether the core lets the lease of a unit expire. Its own alarm then says why.
+func (q *Quorum) abandons(key string) bool {
+	for unit, w := range q.wanted {
+		if w.Abandoned && unit.String() == key {
+			return true
+		}
+	}
+	return false
 }
 
 // voterAlarm has no text if the voter is fine.

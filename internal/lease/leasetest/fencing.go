@@ -104,6 +104,23 @@ func (w *world) planFencing() {
 			w.fenceManually(w.any(), h)
 		}
 	})
+	sometimes(2, func() { w.abandonLeases(w.any()) })
+}
+
+// abandonLeases lets a host stop renewing for up to a lease, as after a failed stop.
+func (w *world) abandonLeases(h *host) {
+	w.logf("%s abandons its leases", h.name)
+	want := func(abandoned bool) {
+		wants := map[string]lease.Want{}
+		for name, u := range w.truth.units {
+			if u.wants(h) {
+				wants[name] = lease.Want{Services: u.services, Free: true, Abandoned: abandoned}
+			}
+		}
+		h.process(h.life, func() { h.fencer.manager.Set(h.clock(), wants) })
+	}
+	want(true)
+	w.at(w.now+w.between(0, length), func() { want(false) })
 }
 
 // isolateHolder cuts the holder of a unit off for long enough to be fenced.

@@ -31,9 +31,10 @@ while sleep 0.2; do
 done
 END
 chmod 755 /usr/local/bin/recorder`
+	// It is not critical, so that its removal leaves the group running.
 	defineRecorder = `cat >/root/recorder.yaml <<'END'
 services:
-  recorder: {group: store, nodes: [n1, n2], exclusion: strict, depends-on: [files], run: [/usr/local/bin/recorder]}
+  recorder: {group: store, nodes: [n1, n2], exclusion: strict, critical: false, depends-on: [files], run: [/usr/local/bin/recorder]}
 END
 srrctl config apply /root/recorder.yaml --yes`
 	// A bind mount of the root shows what is below the mount point.
@@ -53,9 +54,11 @@ func (d *sharedDisk) failMonitor(name, standby string) task {
 		before := d.shared.findings().mounts
 		err := inOrder(ctx,
 			d.on(name, installRecorder), d.on(standby, installRecorder), d.on(name, instrumentAgent),
-			d.on(name, defineRecorder), awaits("srrctl status", "3 protected"),
+			d.on(name, defineRecorder), awaits("test -s /run/acknowledged && echo recording", "recording"),
+			awaits("srrctl status", "3 protected"),
 			d.on(name, ": >/run/order; touch /run/fail-monitor"),
 			awaits("cat /run/order", "recorder start"),
+			awaits("cut -d- -f1 /run/acknowledged | uniq | wc -l", "2"), // the second process has written
 			d.on(name, `paste -sd, /run/order; test "$(paste -sd, /run/order)" = '`+order+`'`),
 			func(ctx context.Context) error { return d.writtenBy(ctx, name) },
 			d.on(name, "srrctl config remove recorder --yes"),

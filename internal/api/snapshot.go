@@ -187,6 +187,8 @@ const (
 	FlagProbing     = "probing"         // the node has not yet made sure that the services new to it do not run there
 	FlagNoQuorum    = "no quorum"
 	FlagNoWatchdog  = "no watchdog" // the node requires a watchdog, and has none that works
+	// FlagAwaitsFencing: the node cannot stop a service with on-stop-failure: fence.
+	FlagAwaitsFencing = "awaits fencing"
 )
 
 // Unit is the object of placement: a group, or an ungrouped service.

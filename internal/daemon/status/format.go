@@ -29,6 +29,7 @@ var nodeFlagNames = []struct {
 	{discovery.NoQuorum, api.FlagNoQuorum},
 	{discovery.NoWatchdog, api.FlagNoWatchdog},
 	{discovery.Probing, api.FlagProbing},
+	{discovery.AwaitsFencing, api.FlagAwaitsFencing},
 }
 
 // NodeFlags returns the names of a node's flags.

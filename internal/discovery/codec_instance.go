@@ -39,6 +39,9 @@ const (
 	bitStray     = 1 << 2
 )
 
+// pausedSize is the size of the TLV of Instance.Paused, with its header.
+const pausedSize = 8
+
 func (w *writer) instance(i *Instance) {
 	w.put(tagInstance, appendInstance(make([]byte, 0, instanceSize), i))
 	w.text(tagService, i.Service)
@@ -181,7 +184,11 @@ func parseAddress(v []byte) (netip.Addr, error) {
 }
 
 func (i Instance) tidy() Instance {
-	i.Failure.Text = tidyText(i.Failure.Text, maxFailure)
+	limit := maxFailure
+	if i.Paused != 0 && len(i.Attributes) > MaxAttributes-pausedSize { // the largest record has no other room for it
+		limit -= pausedSize
+	}
+	i.Failure.Text = tidyText(i.Failure.Text, limit)
 	i.Evidence.Fault = tidyText(i.Evidence.Fault, maxFault)
 	i.Intent = i.Intent.tidy()
 	return i

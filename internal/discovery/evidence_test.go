@@ -50,7 +50,7 @@ func TestEvidenceOfWrongLength(t *testing.T) {
 }
 
 func TestEvidenceIgnoresUnknownBits(t *testing.T) {
-	e, err := parseInstanceEvidence([]byte{2, 0, 0xf8, 0xff, 0, 0, 0, 7})
+	e, err := parseInstanceEvidence([]byte{2, 0, 0xf0, 0xff, 0, 0, 0, 7})
 	if want := (InstanceEvidence{Preflight: PreflightPassed, CheckDigest: 7}); e != want || err != nil {
 		t.Errorf("got %+v, %v", e, err)
 	}

@@ -114,11 +114,6 @@ func (n *Node) rankUnits() {
 	}
 }
 
-// idle reports whether the instance is inactive, and thus invisible to the peers.
-func idle(i *instance) bool {
-	return i.state == service.Inactive || i.state == service.Disabled || i.state == service.Refused
-}
-
 // changeLive applies the settings that may change while the service runs.
 func (n *Node) changeLive(i *instance, s service.Spec) {
 	if i.spec.Preference != s.Preference {

@@ -8,7 +8,8 @@ import (
 	"srr/internal/service"
 )
 
-// The core floods evidence for status displays (discovery.NodeEvidence), and decides nothing by it.
+// The core floods evidence for status displays (discovery.NodeEvidence). No placement depends on it; stop_failure.go
+// reads it to decide whether a reset would help.
 
 // Report confirms this node's evidence to the others. It is due at the start, and every
 // discovery.ReportEvery. Before the first one, records carry no evidence.
@@ -42,6 +43,7 @@ func (Voters) isInput()    {}
 type evidence struct {
 	preflight discovery.Preflight
 	fault     string
+	blocked   string        // a hold that needs an operator, and of which only this node may know
 	checkedAt time.Duration // time of the last health check result; 0: none yet
 	failing   bool          // that result was neither up nor standby
 	overdue   bool          // as of the last report
@@ -120,13 +122,18 @@ func (n *Node) instanceEvidence(i *instance) discovery.InstanceEvidence {
 	if n.condition.evidence.Report == 0 {
 		return discovery.InstanceEvidence{}
 	}
-	return discovery.InstanceEvidence{
+	e := discovery.InstanceEvidence{
 		Preflight: max(i.evidence.preflight, discovery.PreflightPending), Fault: i.evidence.fault, Check: i.checkAge(),
 		NeedsNeighbor: n.needsNeighbor(i.unit), CheckDigest: i.spec.CheckDigest,
 		Unpublished: i.spec.PublishEvery != 0 && i.serving.publish.fault != "",
 		ProbeFailed: i.probe.finding == ProbeFailed,
 		Unfit:       i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
 	}
+	if i.evidence.blocked != "" && i.state == service.Stopped {
+		e.Preflight = discovery.PreflightFailed
+		e.Fault = i.evidence.blocked
+	}
+	return e
 }
 
 // needsNeighbor reports whether isCutOff would object to the unit once the last neighbor is gone.

@@ -19,7 +19,6 @@ type instance struct {
 
 	want activationRequests
 	history
-	paused        discovery.Pause
 	failure       failure
 	restarts      []time.Duration // times of recent restarts in place
 	checked       checked

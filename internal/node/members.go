@@ -209,3 +209,15 @@ func (i *instance) pausedBy() *instance {
 	}
 	return i.findDependency(func(d *instance) bool { return d.paused.Stopped() })
 }
+
+func isStoppingStray(i *instance) bool { return i.state == service.Stopping && i.faults.stray != "" }
+
+// exclusive reports whether the service must have stopped on one node before it starts on another.
+func (i *instance) exclusive() bool {
+	return i.unit.Strict || i.spec.Release == service.ReleaseVerified
+}
+
+// idle reports whether the instance is inactive, and thus invisible to the peers.
+func idle(i *instance) bool {
+	return i.state == service.Inactive || i.state == service.Disabled || i.state == service.Refused
+}

@@ -103,11 +103,6 @@ func (n *Node) stepProbed(in Probed) {
 	n.mark(i.unit)
 }
 
-// exclusive reports whether the service must have stopped on one node before it starts on another.
-func (i *instance) exclusive() bool {
-	return i.unit.Strict || i.spec.Release == service.ReleaseVerified
-}
-
 // strayText describes the stray, or returns "" if the service is not known to be one.
 func (i *instance) strayText() string {
 	if i.probe.finding == Running {

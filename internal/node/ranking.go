@@ -45,6 +45,7 @@ func (n *Node) rankNodes(u *unit) {
 	n.noteConfigMismatch(u)
 	for _, i := range u.members {
 		n.noteUnknown(i)
+		n.noteUnclear(i)
 	}
 	selection.Rank(v.order)
 	n.noteContest(u)
@@ -124,6 +125,23 @@ func (n *Node) noteUnknown(i *instance) {
 	ids = ids[:min(len(ids), discovery.MaxUnknown)]
 	if !slices.Equal(ids, i.record.unknown) {
 		i.record.unknown, i.changed, n.stale = ids, true, true
+	}
+}
+
+// noteUnclear makes the evidence show a hold that stems from an ambiguous identity. Other nodes may not have seen it,
+// and would count on this one as a standby.
+func (n *Node) noteUnclear(i *instance) {
+	v := &i.unit.view
+	blocked := ""
+	for k := range v.blockers {
+		if b := &v.blockers[k]; b.node == v.unclear && !b.transient() {
+			blocked = b.String()
+		}
+	}
+	if blocked != i.evidence.blocked {
+		i.evidence.blocked = blocked
+		i.changed = true
+		n.stale = true
 	}
 }
 

@@ -19,10 +19,9 @@ type Saved struct {
 	SavedNode // key "node"
 
 	// key "instance/NAME", with Strict if its unit is
-	State    service.State    `json:"state,omitempty"`
-	Boot     discovery.BootID `json:"boot,omitzero"`      // in which State was entered
-	Disabled bool             `json:"disabled,omitempty"` // it will be disabled once it has stopped
-	Paused   discovery.Pause  `json:"paused,omitempty"`
+	State service.State    `json:"state,omitempty"`
+	Boot  discovery.BootID `json:"boot,omitzero"` // in which State was entered
+	SavedRequests
 	SavedFailure
 	Release service.Release `json:"release,omitempty"`
 	Scope   service.Scope   `json:"scope,omitzero"`
@@ -51,6 +50,12 @@ type Saved struct {
 type SavedNode struct {
 	Incarnation uint64              `json:"incarnation,omitempty"`
 	Flags       discovery.NodeFlags `json:"flags,omitempty"` // drained, maintenance
+}
+
+// SavedRequests are the operators' requests for an instance.
+type SavedRequests struct {
+	Disabled bool            `json:"disabled,omitempty"` // it will be disabled once it has stopped
+	Paused   discovery.Pause `json:"paused,omitempty"`
 }
 
 // SavedMode is how a service excludes the instances of other nodes.
@@ -160,7 +165,7 @@ func (n *Node) saveNode() {
 
 func (n *Node) saveInstance(i *instance) {
 	n.store.save(instanceKey(i.spec.Name), Saved{
-		State: i.state, Boot: n.opt.Boot, Disabled: i.want.disabled, Paused: i.paused,
+		State: i.state, Boot: n.opt.Boot, SavedRequests: SavedRequests{Disabled: i.want.disabled, Paused: i.paused},
 		Unit: i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: n.guarantee(i), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
 		SavedFailure: SavedFailure{i.failure.Failure, n.wallOf(i.failure.at, i.failure.Count > 0), i.failure.heldOff},
 	})

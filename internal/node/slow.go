@@ -52,16 +52,6 @@ func (n *Node) noteSlowness(i *instance, in Checked) {
 	}
 }
 
-// recordOn returns a node's record of the service, or an empty one.
-func (i *instance) recordOn(node routerid.ID) *discovery.Instance {
-	for _, m := range i.unit.view.of(node).Members {
-		if m.Service == i.spec.Name {
-			return m
-		}
-	}
-	return &discovery.Instance{}
-}
-
 // gaveUp reports whether an instance is failed with this code, or is stopping for that reason.
 func gaveUp(m *discovery.Instance, code service.FailureCode) bool {
 	return m.Failure.Code == code && m.Failed()

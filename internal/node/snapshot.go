@@ -65,15 +65,15 @@ type InstanceView struct {
 	Restarts   int    // in place, within the window
 	Evidence   discovery.InstanceEvidence
 	Anycast    discovery.Anycast
-	Stray      bool
-	Paused     discovery.Pause
 }
 
 // Obstacles say what keeps an instance from its next step.
 type Obstacles struct {
-	Waits string
-	Lacks string // why its replica of a mirrored disk is out of date
-	Stays string // why it has not left, if the node is drained
+	Waits  string
+	Lacks  string // why its replica of a mirrored disk is out of date
+	Stays  string // why it has not left, if the node is drained
+	Stray  bool   // it runs although srrd has not started it
+	Paused discovery.Pause
 }
 
 // instanceViews returns the local instances, dependencies first.
@@ -87,8 +87,9 @@ func (n *Node) instanceViews() []InstanceView {
 			Spec: &spec, State: i.state, Since: i.wall, Reason: i.reason, Detail: i.detail,
 			Failure: i.failure.Failure, Claim: i.unit.claim, Epoch: i.lease.epoch, Health: i.floodedHealth(),
 			CheckText: i.checked.text, CheckedAt: i.checked.at, Route: i.address.Route,
-			Flags: n.instanceFlags(i), Obstacles: Obstacles{n.waits(i), i.staleReplica, n.whyNotDrained(i)}, Restarts: len(i.restarts), Preference: i.preference(),
-			Evidence: n.instanceEvidence(i), Anycast: i.floodedAnycast(), Stray: i.strayText() != "", Paused: i.paused,
+			Flags: n.instanceFlags(i), Restarts: len(i.restarts), Preference: i.preference(),
+			Obstacles: Obstacles{Waits: n.waits(i), Lacks: i.staleReplica, Stays: n.whyNotDrained(i), Stray: i.strayText() != "", Paused: i.paused},
+			Evidence:  n.instanceEvidence(i), Anycast: i.floodedAnycast(),
 		}
 		if c, ok := n.calls.all[name]; ok {
 			v.Pending = c.Primitive.String()

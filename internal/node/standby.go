@@ -16,6 +16,7 @@ import (
 
 // readiness holds the conditions, other than failures, that can keep an instance from running here.
 type readiness struct {
+	paused       discovery.Pause
 	staleReplica string // why the local replica of a mirrored disk is out of date, or ""
 	standby      standby
 	rankCheck    rankCheck

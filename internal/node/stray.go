@@ -31,8 +31,6 @@ func (n *Node) stopStrays(u *unit) {
 	}
 }
 
-func isStoppingStray(i *instance) bool { return i.state == service.Stopping && i.faults.stray != "" }
-
 // stopStray stops a service that srrd has not started.
 func (n *Node) stopStray(i *instance, text string) {
 	i.faults.stray = "it was running although srrd had not started it: " + text

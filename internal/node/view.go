@@ -183,3 +183,13 @@ func (n *Node) byPreference(u *unit) bool {
 	}
 	return false
 }
+
+// recordOn returns a node's record of the service, or an empty one.
+func (i *instance) recordOn(node routerid.ID) *discovery.Instance {
+	for _, m := range i.unit.view.of(node).Members {
+		if m.Service == i.spec.Name {
+			return m
+		}
+	}
+	return &discovery.Instance{}
+}

@@ -160,7 +160,7 @@ var mutants = []mutant{
 		"selection.Rank(v.order)", "selection.Rank(v.order[1:])"),
 	bug("let a check take the last holder away", "node/started.go",
 		"&& n.lastHolder(i):", "&& false:"),
-	bug("restart a slow service again and again", "node/started.go",
+	bug("restart a slow service again and again", "node/restart.go",
 		"slow && i.check.slow.restartIsFutile()", "false"),
 	bug("move a slow service back to a node that was as slow", "node/started.go",
 		" || i.asSlowOn(c.Node)", ""),
@@ -171,7 +171,13 @@ var mutants = []mutant{
 	bug("start before the dependencies run", "node/rules.go",
 		"dep == nil || dep.state != service.Started {", "dep == nil {"),
 	bug("stop before the dependents have stopped", "node/stopping.go",
-		"if d != i && dependsOn(d, i.spec.Name) && stillRuns(d) {", "if d == nil {"),
+		"return i.runningDependent() == nil", "return true"),
+	bug("restart under a dependent", "node/restart.go",
+		"return i.spec.Primitives[service.Restart] && n.restartMayBegin(i)", "return false"),
+	bug("leave a strict stray running", "node/stray.go",
+		"(i.unit.Strict || p.first && i.exclusive())", "p.first && i.exclusive()"),
+	bug("wait for a restart that hangs", "node/started.go",
+		"return n.now.Boot >= end && u.releasedByAddress()", "return false && u.releasedByAddress()"),
 	{"start without the address", []edit{ // its driver says first that it cannot have it
 		{"node/starting.go", "if !r.Owned {", "if r.Err == \"?\" {"},
 		{"node/starting.go", "if r.Err != \"\" && !r.Owned {", "if r.Err == \"?\" {"},
@@ -209,7 +215,7 @@ var mutants = []mutant{
 	bug("start without a lease", "node/rules.go", "	withoutLease,\n}", "}"),
 	bug("go on when a lease cannot be renewed", "node/rules.go", "	leaseEnds, deactivated,", "	deactivated,"),
 	{"give a lease back before the stop was verified", []edit{
-		{"node/lease.go", "!u.Strict || !holdsAny(u)", "!u.Strict || !holdsAny(u) || u.members[0].state == service.Stopping"},
+		{"node/lease.go", "!u.Strict || !mayRunAny(u)", "!u.Strict || !mayRunAny(u) || u.members[0].state == service.Stopping"},
 	}},
 	leaseBug("count a lease from the answer", edit{
 		"claim_responses.go",

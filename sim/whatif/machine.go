@@ -210,7 +210,8 @@ func (m *machine) saved(only map[service.Unit]bool, at time.Time, boot discovery
 		}
 		units[u] = was
 		if settled(in.state) && (in.state != service.Stopped || in.failure.Count > 0 || in.paused != 0) {
-			s := node.Saved{State: in.state, Boot: boot, Paused: in.paused, SavedFailure: node.SavedFailure{Failure: in.failure, HeldOff: in.heldOff}}
+			s := node.Saved{State: in.state, Boot: boot, SavedFailure: node.SavedFailure{Failure: in.failure, HeldOff: in.heldOff}}
+			s.Paused = in.paused
 			if in.failure.Count > 0 {
 				s.FailedAt = at
 			}

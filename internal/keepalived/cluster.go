@@ -34,6 +34,7 @@ type unit struct {
 	services   []*service
 	preference map[*node]int
 	weights    map[*node][]track
+	nopreempt  map[*node]*Statement // the nodes that never take the unit from a healthy master
 }
 
 // maxAddresses is the limit for one service.

@@ -69,7 +69,7 @@ func (n *node) instance(block *Statement) error {
 		}
 	}
 	if i.nopreempt != nil && (i.master || i.priority == ownerPriority) {
-		n.add(Ignored, i.nopreempt.Place, "nopreempt has no effect with state MASTER or priority 255: to prevent failback, give all nodes the same preference")
+		n.add(Ignored, i.nopreempt.Place, "nopreempt has no effect with state MASTER or priority 255: to prevent failback, add failback-delay: never to the service")
 		i.nopreempt = nil
 	}
 	if i.delay > 0 && (i.master || i.priority == ownerPriority || n.strict) {

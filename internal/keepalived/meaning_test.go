@@ -46,7 +46,10 @@ func TestMeaning(t *testing.T) {
 			a: weighted + vip(track, "nopreempt", "priority 110"), b: weighted + vip(track, "nopreempt"), want: []string{"never moved the address", "!weights:"},
 		},
 		"nopreempt on the better node leaves a weight that is large enough": {
-			a: weighted + vip(track, "nopreempt", "priority 110"), b: weighted + vip(track), want: []string{"preference: 100", "weight: -20"},
+			a: weighted + vip(track, "nopreempt", "priority 110"), b: weighted + vip(track), want: []string{"preference: 110", "failback-delay: never", "weight: -20"},
+		},
+		"nopreempt next to a node that preempts": {
+			a: vip("nopreempt", "priority 90"), b: vip("priority 150"), want: []string{"preference: 90", "failback-delay: never"},
 		},
 		"and not one that is too small":   {a: weighted + vip(track, "nopreempt", "priority 150"), b: weighted + vip(track), want: []string{"!weights:"}},
 		"a weight counts once in a group": {a: weighted + group + vip(track) + second, want: []string{"weight: -20", "!different weights"}},

@@ -1,16 +1,13 @@
 package keepalived
 
-import (
-	"maps"
-	"slices"
-)
+import "slices"
 
-// prefer turns priorities into preferences. srrd has no nopreempt, but a service does not move between nodes of equal
-// preference. So all nodes get the same preference if none of them ever preempted, which includes the case that only
-// the higher of two nodes has nopreempt.
+// prefer turns priorities into preferences, and nopreempt into failback-delay: never. If no node ever preempted, all
+// get the same preference instead: the master may then have the lowest priority, and must keep the address during the
+// switch-over, when a standby has claimed it first.
 func (c *cluster) prefer(u *unit) {
 	u.preference, u.weights = map[*node]int{}, map[*node][]track{}
-	nopreempt := map[*node]*Statement{}
+	u.nopreempt = map[*node]*Statement{}
 	for _, n := range c.nodes {
 		for k, i := range u.instances(n) {
 			if k == 0 {
@@ -19,31 +16,25 @@ func (c *cluster) prefer(u *unit) {
 				c.add(Changed, i.Place, "a group has one preference: priority %d of its first member is used, not %d, which may prefer another node", u.preference[n], i.priority)
 			}
 			if i.nopreempt != nil { // A group of keepalived waits for its last member.
-				nopreempt[n] = i.nopreempt
+				u.nopreempt[n] = i.nopreempt
 			}
 		}
 		u.weights[n] = c.weighted(u.instances(n))
 	}
-	lowest, preempts := slices.Min(slices.Collect(maps.Values(u.preference))), len(nopreempt) == 0
-	for n, p := range u.preference {
-		preempts = preempts || nopreempt[n] == nil && p > lowest
-	}
-	for n, s := range nopreempt {
-		switch {
-		case !preempts:
-			c.add(Changed, s.Place, "nopreempt: all nodes get preference %d, so the service stays where it is, and may begin on or fail over to any of them", defaultPriority)
-		case u.preference[n] > lowest || len(u.weights[n]) > 0:
-			c.add(LeftOut, s.Place, "nopreempt: another node preempts, so the priorities are kept and this node preempts too; with equal preferences none does")
-		}
-	}
-	if preempts {
+	if len(u.nopreempt) == 0 || u.preempts() {
 		c.bounds(u)
 		return
 	}
-	c.weighWithoutPreemption(u, nopreempt)
+	for _, s := range u.nopreempt {
+		c.add(Changed, s.Place, "nopreempt: all nodes get preference %d, so the service stays where it is, and may begin on or fail over to any of them", defaultPriority)
+	}
 	for n := range u.preference {
+		for _, t := range u.weights[n] {
+			c.add(Ignored, t.Place, "%s: with nopreempt its weight never moved the address, and a failure still does not: to fail over by it, remove the weight and import again", t.key)
+		}
 		u.preference[n] = defaultPriority
 	}
+	u.weights, u.nopreempt = nil, nil
 }
 
 // weighted returns the tracks with a weight. The members of a sync group each have a priority, which the same
@@ -66,29 +57,18 @@ func (c *cluster) weighted(members []*instance) (all []track) {
 	return all
 }
 
-// weighWithoutPreemption keeps the weights only if a node without nopreempt could overtake another one, since between
-// equal preferences every weight moves the service.
-func (c *cluster) weighWithoutPreemption(u *unit, nopreempt map[*node]*Statement) {
-	overtakes := false
+// preempts reports whether a node without nopreempt can have a higher priority than another one.
+func (u *unit) preempts() bool {
 	for n := range u.preference {
 		for other := range u.preference {
 			_, most := u.priorities(n)
 			least, _ := u.priorities(other)
-			overtakes = overtakes || n != other && nopreempt[n] == nil && most > least
-		}
-	}
-	for n, tracks := range u.weights {
-		for _, t := range tracks {
-			if overtakes {
-				c.add(Changed, t.Place, "%s: with nopreempt on one node only, its weight moved the address one way; now it moves it to whichever node has the higher sum", t.key)
-			} else {
-				c.add(Ignored, t.Place, "%s: with nopreempt its weight never moved the address, and a failure still does not: to fail over by it, remove the weight and import again", t.key)
+			if n != other && u.nopreempt[n] == nil && most > least {
+				return true
 			}
 		}
-		if !overtakes {
-			delete(u.weights, n)
-		}
 	}
+	return false
 }
 
 // priorities returns the range of a node's priority under its weights. A tracked file can hold any number.

@@ -111,7 +111,9 @@ func (c *cluster) service(b *strings.Builder, out *Node, n *node, s *service) {
 			fmt.Fprintf(b, "    preference: %d\n", s.unit.preference[n])
 		}
 		if k == 0 {
-			if i.delay > 0 {
+			if s.unit.nopreempt[n] != nil {
+				b.WriteString("    failback-delay: never\n")
+			} else if i.delay > 0 {
 				fmt.Fprintf(b, "    failback-delay: %s\n", i.delay)
 			}
 			c.routes(b, i)

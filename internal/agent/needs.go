@@ -61,6 +61,20 @@ func (m Mounts) Hide(path string) bool {
 	return false
 }
 
+// NamedIn returns the first word of a command that is one of them, or a path below one; also in an option such as
+// --file=/srv/x. It returns "" if there is none.
+func (m Mounts) NamedIn(command []string) string {
+	for _, word := range command {
+		if _, value, found := strings.Cut(word, "="); found && !filepath.IsAbs(word) {
+			word = value
+		}
+		if m.Contain(filepath.Join(word, "file")) {
+			return word
+		}
+	}
+	return ""
+}
+
 // followFirstLink replaces the first symbolic link in an absolute path by its target, which need not exist.
 func followFirstLink(path string) string {
 	dir, elements := "/", strings.Split(path, "/")

@@ -47,6 +47,7 @@ func (v *validator) all(self routerid.ID) {
 	v.peerAddresses(owner)
 	v.memberAddresses()
 	v.dependencies()
+	v.storageUse()
 	v.antiAffinity()
 }
 

@@ -61,6 +61,19 @@ func (n Name) Storage() bool {
 	return slices.Contains(storage, strings.ToLower(kind))
 }
 
+// network lists, in lower case, the agents that only configure addresses, interfaces, routes or packet filters.
+var network = []string{
+	"ipaddr", "ipaddr2", "ipv6addr", "ipsrcaddr", "sendarp", "route", "portblock", "iface-bridge", "iface-macvlan", "iface-vlan",
+	"awseip", "awsvip", "aws-vpc-move-ip", "aws-vpc-route53", "azure-lb", "gcp-vpc-move-ip", "gcp-vpc-move-route", "gcp-vpc-move-vip",
+	"aliyun-vpc-move-ip", "openstack-floating-ip", "openstack-virtual-ip",
+}
+
+// Network reports whether the agent only configures the network.
+func (n Name) Network() bool {
+	_, kind := n.parts()
+	return slices.Contains(network, strings.ToLower(kind))
+}
+
 // packages maps providers to the upstream names of their packages.
 var packages = map[string]string{
 	"heartbeat": "resource-agents", "pacemaker": "pacemaker-agents", "linbit": "drbd-utils", "rabbitmq": "rabbitmq-server",

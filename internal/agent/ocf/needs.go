@@ -13,7 +13,7 @@ import (
 // standby, which lacks the mounted storage, and some create files or load modules in it.
 func (a *Agent) Needs() []agent.Need {
 	needs := []agent.Need{agent.NeedFile("program", a.path, safepath.Program)}
-	if kind := a.parameters["fstype"]; a.mounts() && !slices.Contains(untyped, kind) {
+	if kind := a.parameters["fstype"]; a.name.mounts() && !slices.Contains(untyped, kind) {
 		needs = append(needs, agent.NeedOf("file system type "+kind, "", func(ctx context.Context) error {
 			return filesystem.Host{}.Supported(ctx, kind)
 		}))
@@ -25,14 +25,17 @@ func (a *Agent) Needs() []agent.Need {
 var untyped = []string{"", "none", "auto", "bind"}
 
 // MountPoint implements agent.Mounter.
-func (a *Agent) MountPoint() string {
-	if !a.mounts() {
+func (a *Agent) MountPoint() string { return a.name.MountPoint(a.parameters) }
+
+// MountPoint is the directory that the agent mounts with these parameters, or "".
+func (n Name) MountPoint(p Parameters) string {
+	if !n.mounts() {
 		return ""
 	}
-	return a.parameters["directory"]
+	return p["directory"]
 }
 
-func (a *Agent) mounts() bool {
-	_, kind := a.name.parts()
+func (n Name) mounts() bool {
+	_, kind := n.parts()
 	return kind == "Filesystem"
 }

@@ -25,10 +25,10 @@ func (a *Agent) Needs() []agent.Need {
 }
 
 // MountPoint implements agent.Mounter.
-func (a *Agent) MountPoint() string { return mountPoint(a.unit) }
+func (a *Agent) MountPoint() string { return MountPoint(a.unit) }
 
-// mountPoint is the directory that the name of a mount unit encodes; empty for other units.
-func mountPoint(unit string) string {
+// MountPoint is the directory that the name of a mount unit encodes; empty for other units.
+func MountPoint(unit string) string {
 	name, ok := strings.CutSuffix(unit, ".mount")
 	if !ok {
 		return ""

@@ -109,7 +109,7 @@ func (d *definition) add(ctx context.Context, b *Bus, unit string, seen map[stri
 
 	pulls, parts := dependencies(p)
 	for _, pulled := range pulls {
-		if dir := mountPoint(pulled); dir != "" && !mounted(ctx, b, pulled) {
+		if dir := MountPoint(pulled); dir != "" && !mounted(ctx, b, pulled) {
 			d.mounts = append(d.mounts, dir)
 		}
 	}
@@ -144,7 +144,7 @@ func (d *definition) add(ctx context.Context, b *Bus, unit string, seen map[stri
 
 // groupMounts reports whether the unit stands for a mount that another member of the group makes.
 func (d *definition) groupMounts(unit string) bool {
-	return slices.ContainsFunc(d.group, func(dir string) bool { return filepath.Clean(dir) == mountPoint(unit) })
+	return slices.ContainsFunc(d.group, func(dir string) bool { return filepath.Clean(dir) == MountPoint(unit) })
 }
 
 func mounted(ctx context.Context, b *Bus, unit string) bool {

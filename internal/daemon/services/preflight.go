@@ -7,6 +7,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/preflight"
+	"srr/internal/agent/process"
 	"srr/internal/base/safepath"
 	"srr/internal/config"
 	"srr/internal/node"
@@ -36,6 +37,9 @@ func (sv *Services) planPreflight() {
 		if len(s.Publish) > 0 {
 			needs = append(needs, agent.NeedFile("program", s.Publish[0], safepath.Program))
 		}
+		if len(s.Preflight) > 0 {
+			needs = append(needs, sv.preflightCommand(s).Need())
+		}
 		if r := sv.agents.Load().records[s.Name]; r != nil {
 			needs = append(needs, agent.NeedOf("dns-update of "+s.Name, s.DNSUpdate.KeyFile, r.updater.Preflight))
 		}
@@ -47,6 +51,22 @@ func (sv *Services) planPreflight() {
 		services[i] = preflight.Service{Name: s.Name, Unit: s.Unit(), Agent: sv.agents.Load().byName[s.Name], Needs: needs}
 	}
 	sv.preflight.Set(preflight.Plan(services))
+}
+
+// preflightCommand returns the command of a service, which runs only while the service is enabled and not held here.
+func (sv *Services) preflightCommand(s *config.Service) *preflight.Command {
+	name := s.Name
+	return &preflight.Command{
+		Service: name, Argv: s.Preflight,
+		Env: append(process.BaseEnv(sv.opt.Processes.Path), "SRR_SERVICE="+name, "SRR_NODE="+sv.host.Config().Name),
+		Standby: func(ctx context.Context) (standby bool, err error) {
+			err = sv.host.InLoop(ctx, func() {
+				state, known := sv.host.Core().State(name)
+				standby = known && !state.Held() && state != service.Disabled
+			})
+			return standby, err
+		},
+	}
 }
 
 // FirstReport makes the first report, before any record is flooded.
@@ -61,10 +81,17 @@ func (sv *Services) reportPreflight() {
 	sv.host.Changed()
 }
 
-// preflightOn repeats the preflight of a service that is activated, or whose start or stop has failed.
+// preflightOn repeats the preflight of a service that is activated, or whose start or stop has failed. A preflight
+// command is also due when the node becomes a standby.
 func (sv *Services) preflightOn(e node.Event) {
-	if e.Kind == node.EventState && (e.To == service.Injected || e.To == service.FailedReleased || e.To == service.FailedHeld) {
+	switch {
+	case e.Kind != node.EventState:
+	case e.To == service.Injected, e.To == service.FailedReleased, e.To == service.FailedHeld:
 		sv.preflight.Repeat(e.Subject)
+	case e.To == service.Stopped && e.From == service.Stopping:
+		if s := sv.host.Config().Service(e.Subject); s != nil && len(s.Preflight) > 0 {
+			sv.preflight.Repeat(e.Subject)
+		}
 	}
 }
 

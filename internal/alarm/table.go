@@ -184,7 +184,7 @@ var Kinds = []Kind{
 		Do:     "Make the configuration files match, and run `srrctl reload-config` on each node.",
 	},
 	{
-		Code: NotEnabled, Severity: Warning, About: "this node",
+		Code: NotEnabled, Severity: Warning,
 		Advice: "systemctl enable srrd",
 		Means:  "srrd runs under systemd, but is not started at boot. After a reboot, this node would not rejoin the cluster.",
 		Do:     "Run `systemctl enable srrd`. The alarm ends within 30 s.",

@@ -25,10 +25,10 @@ func (n *Network) Diagnose(ctx context.Context, r *subsystem.Report) error {
 	c, s := n.host.Config().Config, n.host.Snapshot()
 	if c.Direct {
 		r.Add(peerFindings(s, c)...)
-		r.Add(doctor.CheckHost(ctx, expected(c))...)
+		r.Add(doctor.CheckHost(expected(c))...)
 	} else {
 		e := expected(c)
-		r.Router = doctor.Read(ctx, n.vty, e)
+		r.Router = doctor.Read(ctx, n.vty)
 		agreement, err := n.checkSPF(ctx)
 		if err != nil {
 			return err
@@ -61,9 +61,6 @@ func expected(c *config.Config) doctor.Expect {
 	for i := range c.Services {
 		s := &c.Services[i]
 		e.Services = append(e.Services, c.ByOSPFd(s)...)
-		if s.Agent.Unit != "" {
-			e.Units = append(e.Units, s.Agent.Unit)
-		}
 	}
 	return e
 }

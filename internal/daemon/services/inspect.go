@@ -77,8 +77,10 @@ func (sv *Services) Status(ctx context.Context, name string) (api.Output, error)
 // Durations returns how long the last successful call of each action took, for a what-if simulation.
 func (sv *Services) Durations() map[whatif.Call]time.Duration { return sv.results.took() }
 
-// Diagnose implements subsystem.Subsystem. It finds units that get less time than they declare to need.
+// Diagnose implements subsystem.Subsystem. It finds units that are started at boot, or get less time than they declare
+// to need.
 func (sv *Services) Diagnose(ctx context.Context, r *subsystem.Report) error {
+	r.Add(sv.bootFindings()...)
 	services := sv.host.Config().Services
 	for i := range services {
 		for _, short := range services[i].ShortTimeouts(ctx, Prober{}) {

@@ -78,6 +78,7 @@ type Services struct {
 	weights    weightState
 	hooks      hookState
 	timing     startTiming
+	boot       bootWatch
 }
 
 // applied is what the runner and the scheduler were given last.
@@ -97,6 +98,7 @@ func New(host subsystem.Host, opt Options) *Services {
 	sv.runner = agent.NewRunner(func(name string) agent.Agent { return sv.agents.Load().called[name] }, sv.handleAgentEvent)
 	sv.probes = newProbes(func(name string) agent.Agent { return sv.agents.Load().byName[name] }, host.Send, sv.tolerance)
 	sv.checks = checking.NewScheduler(host.Seed, sv.handleCheckReport)
+	sv.boot = bootWatch{root: "/", own: systemd.DaemonUnit(), changed: make(chan struct{}, 1)}
 	sv.weights.offsets = map[string]int{}
 	sv.weights.scheduler = checking.NewScheduler(host.Seed, func(r checking.Report) { host.Do(func() { sv.handleWeightReport(r) }) })
 	sv.hooks.verdicts = map[string]service.Health{}
@@ -134,12 +136,14 @@ func (sv *Services) Reconfigured() {
 	sv.reportPreflight()
 	sv.configureWeights()
 	sv.configureHooks()
+	sv.boot.reread()
 }
 
 // Run implements subsystem.Subsystem.
 func (sv *Services) Run(ctx context.Context) {
 	go preflight.Report(ctx, sv.host.Send)
 	go sv.probes.run(ctx)
+	go sv.watchBoot(ctx)
 	go sv.opt.Processes.TrimWhile(ctx)
 	for {
 		select {
@@ -155,7 +159,9 @@ func (sv *Services) Run(ctx context.Context) {
 func (sv *Services) Tick(time.Duration) { sv.checkUnverified() }
 
 // Alarms implements subsystem.Subsystem.
-func (sv *Services) Alarms() []subsystem.Alarm { return sv.unverified.alarms.List() }
+func (sv *Services) Alarms() []subsystem.Alarm {
+	return append(sv.unverified.alarms.List(), sv.boot.alarms.List()...)
+}
 
 // Observe takes the events of the core, after its output was applied. It is called in the loop.
 func (sv *Services) Observe(events []node.Event) {

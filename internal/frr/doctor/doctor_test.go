@@ -48,10 +48,10 @@ func (c captured) Show(_ context.Context, daemon, command string) ([]byte, error
 var wellHost = Host{
 	Listens: []netip.Addr{netip.IPv4Unspecified()}, Clients: 2, Filtered: true,
 	Scores: map[string]int{"srrd": -900, "ospfd": -900, "zebra": -500}, ARP: map[string]ARP{"eth0": {"1", "2"}, "eth9": {"0", "0"}},
-	RPFilter: map[string]string{"eth0": "2", "eth9": "1", "all": "0"}, Units: map[string]string{"nginx.service": "disabled"},
+	RPFilter: map[string]string{"eth0": "2", "eth9": "1", "all": "0"},
 }
 
-var expected = Expect{RouterID: 0x0a000001, Services: []netip.Addr{netip.MustParseAddr("10.71.100.1")}, Units: []string{"nginx.service"}, Scopes: []Scoped{{Name: "web", Scope: service.Scope{Kind: service.ScopeAS}, Address: true}}}
+var expected = Expect{RouterID: 0x0a000001, Services: []netip.Addr{netip.MustParseAddr("10.71.100.1")}, Scopes: []Scoped{{Name: "web", Scope: service.Scope{Kind: service.ScopeAS}, Address: true}}}
 
 func report(t *testing.T, dir string, host Host, e Expect, edit ...string) Report {
 	t.Helper()
@@ -125,7 +125,6 @@ func TestOneThingWrong(t *testing.T) {
 		},
 		{name: "out of memory", host: func(h *Host) { h.Scores = map[string]int{"srrd": 0, "ospfd": -900, "zebra": 0} }, want: "warn oom-score srrd; warn oom-score zebra"},
 		{name: "graceful restart", edit: []string{" timers throttle spf", " graceful-restart grace-period 120\n graceful-restart helper enable\n timers throttle spf"}, want: "warn graceful-restart"},
-		{name: "boot", host: func(h *Host) { h.Units = map[string]string{"nginx.service": "enabled"} }, want: "fail unit-at-boot nginx.service"},
 		{name: "in a subnet", e: func(e *Expect) { e.Services = []netip.Addr{netip.MustParseAddr("10.71.1.9")} }, want: "warn service-address 10.71.1.9"},
 		{name: "taken", edit: []string{"10.71.1.0/24", "10.71.100.1/32"}, want: "fail service-address 10.71.100.1"},
 		{name: "not JSON", edit: []string{`"neighbors":{`, `"neighbors":[`}, want: "unknown unread ospfd: show ip ospf neighbor json"},

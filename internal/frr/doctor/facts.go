@@ -91,9 +91,9 @@ type VTY interface {
 
 // Read asks the daemons and the host. It changes nothing. It reads the host in
 // the network namespace of the calling thread.
-func Read(ctx context.Context, v VTY, e Expect) Facts {
+func Read(ctx context.Context, v VTY) Facts {
 	f := readRouter(ctx, v)
-	f.Host = readHost(ctx, e, f.Unread)
+	f.Host = readHost(ctx, f.Unread)
 	return f
 }
 

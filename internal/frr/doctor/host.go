@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
-	"time"
 
 	"srr/internal/frr/filter"
 )
@@ -17,7 +16,7 @@ import (
 // apiPort is where ospfd listens with `-a` (OSPF API).
 const apiPort = 2607
 
-// Host holds the facts from the kernel and systemd.
+// Host holds the facts from the kernel.
 type Host struct {
 	Listens    []netip.Addr      // local addresses on which the API port is open
 	Clients    int               // connections to the API port
@@ -25,15 +24,14 @@ type Host struct {
 	OwnFilter  bool              // that rule is srrd's
 	RPFilter   map[string]string // by interface, the effective value: 0, 1 (strict), 2 (loose)
 	ARP        map[string]ARP    // by interface
-	Units      map[string]string // by name, as `systemctl is-enabled` calls it
 	Scores     map[string]int    // oom_score_adj of srrd and of the routing daemons that run
 	Forwarding string            // net.ipv4.ip_forward
 }
 
 const procNet = "/proc/thread-self/net/"
 
-func readHost(ctx context.Context, e Expect, unread map[string]error) Host {
-	h := Host{RPFilter: map[string]string{}, ARP: map[string]ARP{}, Units: map[string]string{}, Scores: map[string]int{}}
+func readHost(ctx context.Context, unread map[string]error) Host {
+	h := Host{RPFilter: map[string]string{}, ARP: map[string]ARP{}, Scores: map[string]int{}}
 	for _, file := range []string{"tcp", "tcp6"} {
 		text, err := os.ReadFile(procNet + file)
 		if err != nil {
@@ -52,7 +50,6 @@ func readHost(ctx context.Context, e Expect, unread map[string]error) Host {
 	readSysctl("rp_filter", h.RPFilter, unread)
 	readARP(h.ARP, unread)
 	readScores(h.Scores, unread)
-	readUnits(ctx, e.Units, h.Units, unread)
 	return h
 }
 
@@ -125,27 +122,4 @@ func filtered(ruleset string) bool {
 		}
 	}
 	return policy && !opened
-}
-
-// unitTimeout bounds each query of systemd. Tests shorten it.
-var unitTimeout = 5 * time.Second
-
-// readUnits gives up after the first timeout, so that a hung systemd leaves time for the other checks.
-func readUnits(ctx context.Context, names []string, into map[string]string, unread map[string]error) {
-	for _, name := range names {
-		query, cancel := context.WithTimeout(ctx, unitTimeout)
-		out, err := exec.CommandContext(query, "systemctl", "is-enabled", "--", name).Output()
-		late := query.Err()
-		cancel()
-		if err != nil && late != nil {
-			unread["systemctl is-enabled"] = fmt.Errorf("systemd does not respond: %w", late)
-			return
-		}
-		state := strings.TrimSpace(string(out))
-		if state == "" && err != nil {
-			unread["systemctl is-enabled "+name] = err
-			continue
-		}
-		into[name] = state // systemctl fails for a disabled unit, but prints the state
-	}
 }

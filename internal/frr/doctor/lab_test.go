@@ -51,7 +51,7 @@ func TestLabTuned(t *testing.T) {
 	enter(t, n)
 	e := Expect{RouterID: 0x0a000001, Services: []netip.Addr{netip.MustParseAddr("10.71.100.1")}}
 	frrpair.Eventually(t, 60*time.Second, "a Full neighbor and its BFD session", func() bool {
-		f := Read(t.Context(), n.VTY, e)
+		f := Read(t.Context(), n.VTY)
 		return len(f.Neighbors) == 1 && strings.HasPrefix(f.Neighbors[0].State, "Full") && len(f.Sessions) == 1 && f.Sessions[0].DetectMS() == 150
 	})
 	capture(t, n, "tuned")
@@ -60,14 +60,14 @@ func TestLabTuned(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	r := Check(Read(t.Context(), n.VTY, e), e)
+	r := Check(Read(t.Context(), n.VTY), e)
 	for _, f := range r.Findings {
 		if f.Level != OK && f.Name != "ospf-api-exposed" && f.Name != "oom-score" {
 			t.Errorf("%+v", f)
 		}
 	}
 	scored := map[string]bool{}
-	for _, f := range memoryChecks(Read(t.Context(), n.VTY, e), e) {
+	for _, f := range memoryChecks(Read(t.Context(), n.VTY), e) {
 		scored[f.On] = true
 	}
 	if len(scored) != 4 || !scored["ospfd"] || !scored["bfdd"] {
@@ -80,7 +80,7 @@ func TestLabDefault(t *testing.T) {
 	enter(t, n)
 	e := Expect{RouterID: 0x0a000009, Services: []netip.Addr{netip.MustParseAddr("10.71.1.77")}, MinArrival: time.Second}
 	capture(t, n, "default")
-	r := Check(Read(t.Context(), n.VTY, e), e)
+	r := Check(Read(t.Context(), n.VTY), e)
 	got := map[string]Finding{}
 	for _, f := range r.Findings {
 		got[f.Name] = f
@@ -113,7 +113,7 @@ func follow(t *testing.T, n *frrpair.Node, r Report) {
 			}
 		}
 	}
-	for _, f := range Check(Read(t.Context(), n.VTY, Expect{}), Expect{}).Findings {
+	for _, f := range Check(Read(t.Context(), n.VTY), Expect{}).Findings {
 		switch f.Name {
 		case "spf-throttle", "lsa-min-arrival", "lsa-throttle", "hello-dead", "retransmit-interval", "dr-priority", "zebra-work-queue":
 			if f.Level != OK {

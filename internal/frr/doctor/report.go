@@ -53,7 +53,6 @@ func (r Report) Worst() Level {
 type Expect struct {
 	RouterID routerid.ID  // zero: not configured
 	Services []netip.Addr // service addresses of this node
-	Units    []string     // systemd units that srrd starts, so that the boot must not
 	Scopes   []Scoped     // of the services
 	// MinArrival is the configured MinLSArrival of all routers of the domain.
 	MinArrival time.Duration
@@ -71,11 +70,11 @@ func Check(f Facts, e Expect) Report {
 			Name: "ospf-process", Level: Fail, Is: "ospfd does not answer or has no `router ospf`", Want: "a running OSPF process",
 			Lines: []string{"# shell:", "systemctl status frr", "vtysh -c 'show ip ospf'"},
 		})
-		r.Findings = slices.Concat(r.Findings, hostChecks(f, e), memoryChecks(f, e))
+		r.Findings = slices.Concat(r.Findings, rpFilter(f, e), memoryChecks(f, e))
 		return r
 	}
 	for _, check := range []func(Facts, Expect) []Finding{
-		processChecks, restartChecks, areaChecks, timerChecks, interfaceChecks, neighborChecks, bfdChecks, zebraChecks, apiChecks, hostChecks, arpChecks, memoryChecks, addressChecks, unreadChecks,
+		processChecks, restartChecks, areaChecks, timerChecks, interfaceChecks, neighborChecks, bfdChecks, zebraChecks, apiChecks, rpFilter, arpChecks, memoryChecks, addressChecks, unreadChecks,
 	} {
 		r.Findings = append(r.Findings, check(f, e)...)
 	}

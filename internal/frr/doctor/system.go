@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,34 +10,16 @@ import (
 )
 
 // CheckHost runs the checks that do not concern FRR, for a node without ospfd.
-func CheckHost(ctx context.Context, e Expect) []Finding {
-	f := Facts{Unread: map[string]error{}, Host: Host{Units: map[string]string{}, Scores: map[string]int{}}}
-	readUnits(ctx, e.Units, f.Host.Units, f.Unread)
+func CheckHost(e Expect) []Finding {
+	f := Facts{Unread: map[string]error{}, Host: Host{Scores: map[string]int{}}}
 	readScores(f.Host.Scores, f.Unread)
 	maps.DeleteFunc(f.Host.Scores, func(name string, _ int) bool { return slices.Contains(watched, name) })
-	return slices.Concat(hostChecks(f, e), memoryChecks(f, e), unreadChecks(f, e))
-}
-
-func hostChecks(f Facts, e Expect) []Finding {
-	all := rpFilter(f)
-	for _, name := range e.Units {
-		state, known := f.Host.Units[name]
-		if !known {
-			continue // in Unread
-		}
-		started := state == "enabled" || state == "enabled-runtime" || state == "alias"
-		all = append(all, grade(!started, Fail, Finding{
-			Name: "unit-at-boot", On: name, Is: state, Want: "disabled: srrd starts it",
-			Lines: []string{"# shell:", "systemctl disable " + name},
-			Gain:  "the service does not run on two nodes after a reboot",
-		}))
-	}
-	return all
+	return slices.Concat(memoryChecks(f, e), unreadChecks(f, e))
 }
 
 // rpFilter: a client's packet may come in on another interface than the one
 // that leads back to the client; strict checking (RFC 3704) drops it.
-func rpFilter(f Facts) []Finding {
+func rpFilter(f Facts, _ Expect) []Finding {
 	var all []Finding
 	for _, name := range slices.Sorted(maps.Keys(f.Host.RPFilter)) {
 		if _, ospf := f.Interfaces[name]; !ospf {

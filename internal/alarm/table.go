@@ -132,7 +132,7 @@ var Kinds = []Kind{
 	{
 		Code: Stray, Severity: Warning, About: "SERVICE",
 		Advice: "srrctl show SERVICE",
-		Means:  "The service runs on this node although srrd has not started it. srrd stops a strict service, which is a critical problem until then. It stops any other only [in some cases](services.md#probes-and-strays), and none in maintenance mode. It never stops a service that is no longer configured; if that is a resource, no other node starts it.",
+		Means:  "The service runs on this node although srrd has not started it. srrd stops a strict service, which is a critical problem until then. It stops any other only [in some cases](agents.md#probes-and-strays), and none in maintenance mode. It never stops a service that is no longer configured; if that is a resource, no other node starts it.",
 		Do:     "Stop the service on this node, such as with `systemctl disable --now UNIT`, and find out what has started it: the boot, a package upgrade, another unit or an operator. If it ran on two nodes at once, check its data. If the service is no longer configured, either configure it again and run `srrctl reload-config`, or verify that it is not running and run `srrctl confirm-stopped ROUTER-ID SERVICE` with the router ID of this node.",
 	},
 	{

@@ -49,4 +49,7 @@ func TestEvidenceFollowsReload(t *testing.T) {
 	}
 	d.services.RepeatPreflight("a")
 	await(discovery.PreflightFailed, "there is no ")
+
+	reload("addresses: [10.1.0.1], preflight: [/bin/sh, -c, 'echo $SRR_SERVICE is misconfigured; exit 1']")
+	await(discovery.PreflightFailed, "a is misconfigured")
 }

@@ -211,3 +211,24 @@ func TestPathsStayReadable(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// TestCancelledProbeFreesAgent: the start does not wait for the end of a monitor that a failover has cancelled.
+func TestCancelledProbeFreesAgent(t *testing.T) {
+	a := newAgent(t, `[ $1 = start ] || { trap '' TERM; touch "$HA_RSCTMP/hangs"; sleep 1000; }`, nil)
+	ctx, cancel := context.WithCancel(t.Context())
+	probed := make(chan error)
+	go func() {
+		_, err := a.Probe(ctx)
+		probed <- err
+	}()
+	for _, err := os.Stat(filepath.Join(StateDir, "hangs")); err != nil; _, err = os.Stat(filepath.Join(StateDir, "hangs")) {
+		time.Sleep(5 * time.Millisecond)
+	}
+	cancel()
+	if res := call(t, a, service.Start); res.Outcome != service.OK {
+		t.Errorf("start: %+v", res)
+	}
+	if err := <-probed; err == nil {
+		t.Error("the cancelled probe has a result")
+	}
+}

@@ -238,7 +238,7 @@ func (v *view) nodeProblems(n *api.Node) []problem {
 		{api.FlagDetached, "detached: services run without a daemon", advise("there: systemctl start srrd"), detached},
 		{api.FlagMaintenance, "in maintenance: srrd starts and stops nothing there", there("End maintenance", api.Maintenance), api.Notice},
 		{api.FlagDrained, "drained", there("Undrain", api.Undrain), api.Notice},
-		{api.FlagProbing, "is probing whether new services already run there; they start afterwards", remedy{}, api.Notice},
+		{api.FlagProbing, "new services wait until its probes have ended and its strays have stopped", remedy{}, api.Notice},
 		{api.FlagJoinGate, "joining, or cannot announce addresses: starts nothing yet", advise("there: srrctl status"), api.Notice},
 	} {
 		if !n.Has(f.flag) || n.Self && (f.flag == api.FlagCutOff || f.flag == api.FlagJoinGate) {

@@ -128,6 +128,8 @@ var verdictCases = []verdictCase{
 	{name: "required check", build: pair + " required-check", faults: "check n2 web down", protect: "no unhealthy n2"},
 	{name: "all checks fail", build: pair + " standby-check", faults: "check n2 web down;later;check n1 web down", served: "no unhealthy n1", protect: "no unhealthy n2"},
 	{name: "check cannot run", build: pair + " check", faults: "check n1 web unknown", on: "n1 n2", served: "unknown check-error n1", protect: "yes n2"},
+	{name: "stray", build: pair, faults: "stray n2 web", on: "n1 n2 n3", protect: "no stray n2"},
+	{name: "standby still stops", build: pair, faults: "behave n1 web stop hang;do n1 move web n2", wait: 10 * time.Second, on: "n1 n3", served: "yes n2", protect: "unknown pending n1"},
 	{name: "quorum", build: strict, on: "n1 n2 n3", protect: "yes n2"},
 	{name: "fence device of the holder", build: strict, edit: cannotFence("n1"), protect: "no fencing n2"},
 	{name: "fence device of another node", build: strict, edit: cannotFence("n3"), protect: "yes n2"},

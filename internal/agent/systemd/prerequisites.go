@@ -93,11 +93,7 @@ func (d *definition) watch(unit string, paths ...string) {
 
 // add reads a unit, and then the units without which its start fails or achieves nothing.
 func (d *definition) add(ctx context.Context, b *Bus, unit string, seen map[string]bool) error {
-	var p map[string]any
-	err := b.query(ctx, func(conn *sd.Conn) (err error) {
-		p, err = conn.GetAllPropertiesContext(ctx, unit)
-		return err
-	})
+	p, err := b.readDefinition(ctx, unit)
 	if err != nil {
 		return err
 	}
@@ -140,6 +136,24 @@ func (d *definition) add(ctx context.Context, b *Bus, unit string, seen map[stri
 		}
 	}
 	return nil
+}
+
+// readTurns limits the concurrent queries of definitions. systemd serves requests in order, also those whose caller has
+// given up: a thousand at once would delay probes and starts, and time out again and again.
+var readTurns = make(chan struct{}, 2)
+
+func (b *Bus) readDefinition(ctx context.Context, unit string) (p map[string]any, err error) {
+	select {
+	case readTurns <- struct{}{}:
+		defer func() { <-readTurns }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	err = b.query(ctx, func(conn *sd.Conn) (err error) {
+		p, err = conn.GetAllPropertiesContext(ctx, unit)
+		return err
+	})
+	return p, err
 }
 
 // groupMounts reports whether the unit stands for a mount that another member of the group makes.

@@ -233,7 +233,7 @@ func (s *probeSeries) finding(found agent.Found, err error) node.Probed {
 type slots chan struct{}
 
 // slotTime is how long a probe keeps its slot. One that takes longer is blocked, and must not delay the others.
-const slotTime = time.Second
+const slotTime = 5 * time.Second
 
 // take waits for a slot, or until ctx ends.
 func (s slots) take(ctx context.Context) (release func()) {

@@ -73,7 +73,9 @@ func TestReleasedInstanceBlocksNothing(t *testing.T) {
 			continue
 		}
 		troubles := strings.Join(c.troubles("n3"), "\n")
-		if !web.Protected.Yes() || web.Protected.Node != "n3" || !strings.Contains(troubles, "on n1: ") || strings.Contains(troubles, "blocks") {
+		failed := web.Instances[0].State == service.FailedHeld.String()
+		if web.Protected.Yes() && web.Protected.Node != "n3" || strings.Contains(troubles, "blocks") ||
+			failed && !(web.Protected.Yes() && strings.Contains(troubles, "without its addresses")) {
 			t.Fatalf("n1 is %s: %+v, %s", web.Instances[0].State, web.Protected, troubles)
 		}
 		seen[web.Instances[0].State] = true

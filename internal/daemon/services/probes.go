@@ -129,6 +129,8 @@ func (p *probes) screen(ctx context.Context, screened map[*probeSeries]agent.Scr
 	defer cancel()
 	for s, screener := range screened {
 		switch suspect, err := screener.Screen(ctx, round); {
+		case err != nil && ctx.Err() != nil:
+			p.report(s, agent.Found{}, fmt.Errorf("no response within %v", p.timeout+p.tolerance))
 		case err != nil:
 			p.report(s, agent.Found{}, err)
 		case suspect:

@@ -173,7 +173,7 @@ const restartGrace = 5 * time.Second
 // obstacle returns the reason why the move cannot complete without an operator, or "" while it still can.
 func (m *moveWait) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []member) string {
 	for _, x := range elsewhere {
-		if x.NeedsWord || x.State == service.FailedHeld.String() {
+		if x.NeedsWord || x.State == service.FailedHeld.String() && !x.Has(api.FlagReleased) {
 			return fmt.Sprintf("%s may still run on %s; see srrctl explain %s", x.name, x.Title(), m.word)
 		}
 	}

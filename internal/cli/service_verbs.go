@@ -78,7 +78,7 @@ var confirmStopped = verb{
 	verb: api.ConfirmStopped, use: "confirm-stopped NODE SERVICE [--yes]", args: []string{"NODE", "SERVICE"}, yes: true,
 	short: "Confirm that a service is not running on a node",
 	long: `Confirms manually that a service is not running on NODE. Use it when the service's state
-there is unknown or "failed held", which keeps all other nodes from starting it. Make
+there is unknown or "failed held", and keeps the other nodes from starting it. Make
 sure first, for example by powering the machine off. If the service is still running
 there, it will run twice (split brain): clients get responses from both, and a disk or
 database that both write to is corrupted.

@@ -91,7 +91,7 @@ func (n *Node) carrierOnly() bool {
 // in the next failover. Claims of versions without lots are lower than all lots; in that case this node's rank rises,
 // and the peers must learn that first.
 func (n *Node) drawLot(u *unit) {
-	if ran := u.claim > 0 && !selection.IsLot(u.claim); ran && u.view.rival > u.claim && !holdsAny(u) {
+	if ran := u.claim > 0 && !selection.IsLot(u.claim); ran && u.view.rival > u.claim && !mayRunAny(u) {
 		if u.claim < selection.FirstClaim {
 			u.rankMoved = n.now.Boot
 		}

@@ -112,5 +112,17 @@ func (p *anycastAtRest) couldAnnounce(h *host.Host, name string) bool {
 	if maintained(h) {
 		return state == service.Started && (h.Runs(name) || !s.Primitives[service.Start])
 	}
+	if state == service.Starting && p.awaitsSilentSingleton(h, name) {
+		return false
+	}
 	return state == service.Stopped || state == service.Starting || state == service.Started
+}
+
+// awaitsSilentSingleton reports whether a host waits for another one, whose srrd has died before a reload made the
+// service anycast there.
+func (p *anycastAtRest) awaitsSilentSingleton(h *host.Host, name string) bool {
+	return slices.ContainsFunc(p.world.Hosts, func(o *host.Host) bool {
+		peer := h.Core().Others().Node(o.ID)
+		return o.Core() == nil && p.world.Switched(o, name) > p.ended[o] && peer != nil && h.Core().Others().Hold(peer, name).Blocked()
+	})
 }

@@ -129,6 +129,8 @@ func (p *probes) screen(ctx context.Context, screened map[*probeSeries]agent.Scr
 	defer cancel()
 	for s, screener := range screened {
 		switch suspect, err := screener.Screen(ctx, round); {
+		case err != nil && ctx.Err() != nil:
+			p.report(s, agent.Found{}, fmt.Errorf("no response within %v", p.timeout+p.tolerance))
 		case err != nil:
 			p.report(s, agent.Found{}, err)
 		case suspect:
@@ -233,7 +235,7 @@ func (s *probeSeries) finding(found agent.Found, err error) node.Probed {
 type slots chan struct{}
 
 // slotTime is how long a probe keeps its slot. One that takes longer is blocked, and must not delay the others.
-const slotTime = time.Second
+const slotTime = 5 * time.Second
 
 // take waits for a slot, or until ctx ends.
 func (s slots) take(ctx context.Context) (release func()) {

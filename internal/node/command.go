@@ -129,6 +129,9 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 		if !i.spec.Primitives[service.Restart] {
 			return "", refuse("%s has no restart action; stop and run it instead", name)
 		}
+		if d := i.unstoppableDependent(); d != nil {
+			return "", refuse("%s depends on %s and could not be stopped; end its processes first", d.spec.Name, name)
+		}
 		n.forgetRestarts(i)
 		n.scheduleRestart(i, n.now.Boot+i.linger(), c.Author)
 		i.restart.asked = service.Restart

@@ -8,8 +8,8 @@ import (
 	"srr/internal/service"
 )
 
-// The core floods evidence for status displays (discovery.NodeEvidence). No placement depends on it; stop_failure.go
-// reads it to decide whether a reset would help.
+// The core floods evidence for status displays (discovery.NodeEvidence). No ranking depends on it; readyOn reads it to
+// decide whether a reset, or giving up a slow restart, would help.
 
 // Report confirms this node's evidence to the others. It is due at the start, and every
 // discovery.ReportEvery. Before the first one, records carry no evidence.

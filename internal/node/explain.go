@@ -88,7 +88,7 @@ func (n *Node) explainMember(e *Explanation, i *instance) {
 		if mayRunAny(i.unit) {
 			e.object(name+" is not claimed", allObjections(n, claimRules, i.unit))
 		}
-		e.object(name+" is not claimed", allObjections(n, []rule[*instance]{memberStopped, dependencyDown}, i))
+		e.object(name+" is not claimed", allObjections(n, memberRules, i))
 	case service.Starting, service.Started:
 		if n.exemptByMaintenance(i) {
 			e.object(name+" would be stopped without the maintenance", allObjections(n, stopRules, i))
@@ -121,7 +121,7 @@ func (n *Node) waits(i *instance) string {
 		if by := i.pausedBy(); by != nil {
 			return "srrctl run " + by.spec.Name + ": an operator has stopped that member"
 		}
-		return cmp.Or(firstObjection(n, claimRules, i.unit).detail, dependencyDown(n, i).detail)
+		return cmp.Or(firstObjection(n, claimRules, i.unit).detail, firstObjection(n, memberRules, i).detail)
 	case service.Starting:
 		return n.startWaits(i)
 	case service.Started:

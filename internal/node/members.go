@@ -81,7 +81,10 @@ func (i *instance) findDependency(match func(*instance) bool) *instance {
 
 // stopsAlone reports whether a member is stopping while the rest of its group is meant to stay.
 func (i *instance) stopsAlone() bool {
-	return i.state == service.Stopping && !i.stopping.failing && (i.reason == service.DependencyRestarts || i.reason == service.MemberStopped)
+	if i.state != service.Stopping || i.stopping.failing {
+		return false
+	}
+	return i.reason == service.DependencyRestarts || i.reason == service.MemberStopped || i.pausedBy() != nil
 }
 
 // stoppingCritical names a critical member that is stopping or has failed, which stops the whole unit here.
@@ -165,7 +168,7 @@ func (n *Node) allGone() bool {
 		switch i.state {
 		case service.Disabled, service.Inactive, service.Refused, service.FailedHeld:
 		case service.Stopping:
-			if !usedByUnstopped(i) {
+			if i.unstoppableDependent() == nil {
 				return false
 			}
 		default:
@@ -175,11 +178,14 @@ func (n *Node) allGone() bool {
 	return true
 }
 
-// usedByUnstopped reports whether a dependent that could not be stopped may still use the instance.
-func usedByUnstopped(i *instance) bool {
-	return slices.ContainsFunc(i.unit.members, func(d *instance) bool {
-		return dependsOn(d, i.spec.Name) && (d.state == service.FailedHeld || d.state == service.Stopping && usedByUnstopped(d))
-	})
+// unstoppableDependent returns a direct or indirect dependent that could not be stopped, or nil.
+func (i *instance) unstoppableDependent() *instance {
+	for _, d := range i.unit.members {
+		if d.state == service.FailedHeld && d.findDependency(func(m *instance) bool { return m == i }) != nil {
+			return d
+		}
+	}
+	return nil
 }
 
 // runs reports whether all essential members have started here. One member's success does not compensate for

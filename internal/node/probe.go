@@ -122,7 +122,8 @@ func (i *instance) probeFault() string {
 // probing reports whether a service may run here that the records do not show yet.
 func (n *Node) probing() bool {
 	return slices.ContainsFunc(n.order, func(i *instance) bool {
-		unflooded := i.state == service.Stopping || i.state == service.Inactive && i.call.id != 0
+		stopping := i.state == service.Stopping && i.unstoppableDependent() == nil // that wait has no end
+		unflooded := stopping || i.state == service.Inactive && i.call.id != 0
 		return n.awaitsProbe(i) || unflooded && i.exclusive() && i.strayText() != ""
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/discovery"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 
@@ -16,9 +18,13 @@ type restart struct {
 	at       time.Duration     // not before
 	began    time.Duration     // since when neither the backoff nor maintenance delays it
 	recovers bool              // it follows a failure
+	needed   bool              // the service has failed since it was last started, whoever asks for the restart
 	died     bool              // it needs recovery, which is deferred until the maintenance ends
 	fault    string            // describes that deferred failure
 	asked    service.Primitive // the primitive that an operator requested
+	// unadoptable is set while `restart` runs for a service with dependents. The call may outlive srrd, so the next
+	// srrd has to stop the service before it starts them.
+	unadoptable bool
 }
 
 // restartInPlace schedules a restart, and reports whether one was left.
@@ -31,6 +37,7 @@ func (n *Node) restartInPlace(i *instance, reason service.Reason, text string) b
 	i.check.slow.restarted, i.check.slow.upSince = i.check.slow.restarted || slow, 0
 	n.scheduleRestart(i, n.now.Boot+restartBackoff[min(k, len(restartBackoff)-1)], string(reason)+": "+text)
 	i.restart.recovers = true
+	i.restart.needed = true
 	i.restarts = append(i.restarts, n.now.Boot)
 	return true
 }
@@ -97,6 +104,44 @@ func (n *Node) interruptsDependents(i *instance) bool {
 	return i.spec.Primitives[service.Restart] && n.restartMayBegin(i)
 }
 
+// abandonBlockedRestart ends an operator's restart if a dependent could not be stopped, so that the others start again.
+// A recovery keeps waiting, because the service does not work.
+func (n *Node) abandonBlockedRestart(i *instance) {
+	d := i.unstoppableDependent()
+	if d == nil || i.restart.needed {
+		return
+	}
+	i.restart.due = false
+	i.restart.asked = 0
+	i.changed = true
+	n.emitCall(i, service.PrimitiveFailed, "restart abandoned: "+d.spec.Name+" depends on it and could not be stopped")
+	n.mark(i.unit)
+}
+
+// recoveryBlocked reports whether the unit lacks an essential member until a dependent can be stopped.
+func (u *unit) recoveryBlocked() bool {
+	return slices.ContainsFunc(u.members, func(i *instance) bool {
+		return i.restart.due && i.restart.needed && i.failureMovesUnit() && i.unstoppableDependent() != nil
+	})
+}
+
+// failureMovesUnit reports whether the unit leaves this node if the member fails.
+func (i *instance) failureMovesUnit() bool {
+	otherRuns := func(m *instance) bool { return m != i && m.state == service.Started }
+	return i.spec.Critical || i.unit.essential(i) && !slices.ContainsFunc(i.unit.members, otherRuns)
+}
+
+func (n *Node) setUnadoptable(i *instance, so bool) {
+	if i.restart.unadoptable != so {
+		i.restart.unadoptable = so
+		n.saveInstance(i)
+	}
+}
+
+func (i *instance) hasDependent() bool {
+	return slices.ContainsFunc(i.unit.members, func(d *instance) bool { return dependsOn(d, i.spec.Name) })
+}
+
 // dependencyRestarts stops a service before the restart of a direct or indirect dependency.
 func dependencyRestarts(n *Node, i *instance) objection {
 	if !stillRuns(i) {
@@ -121,4 +166,13 @@ func (i *instance) runningDependent() *instance {
 // releasedByAddress reports whether the withdrawal of its addresses frees the whole unit for another node.
 func (u *unit) releasedByAddress() bool {
 	return !slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() && (i.spec.Resource() || i.exclusive()) })
+}
+
+// readyOn reports whether another node could start the service once this one has given it up.
+func (i *instance) readyOn(c *selection.Candidate) bool {
+	v := &i.unit.view
+	failsPreflight := func(m *discovery.Instance) bool { return m.Evidence.Preflight >= discovery.PreflightFailed }
+	blocksStart := func(b blocker) bool { return b.node != c.Node || !b.transient() }
+	return c.Eligible() && !c.Maintained && v.usable(c.Node, i.spec.Name) &&
+		!slices.ContainsFunc(v.of(c.Node).Members, failsPreflight) && !slices.ContainsFunc(v.blockers, blocksStart)
 }

@@ -59,7 +59,7 @@ func (n *Node) startUp(i *instance) {
 		if hasProcesses(&i.spec) && !found.Running {
 			i.restart.died, i.restart.fault = true, "it died; srrd takes no action in maintenance"
 		}
-	case found.Running && !(sameBoot && saved.State.Held()) && n.maintenance():
+	case found.Running && !(sameBoot && saved.State.Held()) && (n.maintenance() || i.pausedBy() != nil): // see stopStrays
 		i.probe = probe{first: true, finding: Running, text: found.Text}
 	case found.Running && !(sameBoot && saved.State.Held()):
 		n.stopStray(i, found.Text)

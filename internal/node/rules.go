@@ -10,7 +10,7 @@ import (
 	"srr/internal/service"
 )
 
-// Three lists of rules say why this node does not claim a unit, does not yet start a claimed service, or stops one.
+// Lists of rules say why this node does not claim a unit or a member, does not yet start a claimed service, or stops one.
 // The first objection decides. Explain also evaluates the later rules, so each must be correct independently of the
 // earlier ones.
 
@@ -76,6 +76,9 @@ var claimRules = []rule[*unit]{
 	ifNew(leaseNotReturned),
 }
 
+// memberRules say why a member is not claimed with its unit.
+var memberRules = []rule[*instance]{memberStopped, memberNotProbed, dependencyDown}
+
 // startRules say why a service that this node has claimed is not started yet.
 var startRules = []rule[*instance]{
 	withoutMedium, notEchoed, heldElsewhere, ofUnit(exclusionDiffers), ofUnit(notFirst), dependencyNotStarted, ofUnit(networkChanges),
@@ -130,8 +133,9 @@ func joinGateClosed(n *Node, _ *unit) objection {
 
 func notAnnounced(n *Node, _ *unit) objection { return objection{detail: n.announcer.whyUnable()} }
 
+// isCutOff lets members rejoin a unit that still runs on the LAN, as after the restart of a dependency.
 func isCutOff(n *Node, u *unit) objection {
-	return objectIf(n.peers.Alone() || n.needsWitness(u), "this node is cut off")
+	return objectIf(n.peers.Alone() || n.offLAN(u) || n.needsWitness(u) && !holdsStarted(u), "this node is cut off")
 }
 
 func memberFailed(n *Node, u *unit) objection {
@@ -193,11 +197,24 @@ func strayHere(_ *Node, u *unit) objection {
 	return objection{}
 }
 
-// notProbed delays the first start of a service until the nodes that have its definition have probed it.
+// notProbed delays the first start of a unit until the nodes that have its definition have probed it.
 func notProbed(n *Node, u *unit) objection {
-	if !slices.ContainsFunc(u.members, (*instance).isNew) {
+	placed := func(i *instance) bool { return i.placed }
+	if slices.ContainsFunc(u.members, placed) || !slices.ContainsFunc(u.members, (*instance).isNew) {
 		return objection{}
 	}
+	return pendingProbes(n, u)
+}
+
+// memberNotProbed does the same for a new member. The other members do not wait for it.
+func memberNotProbed(n *Node, i *instance) objection {
+	if !i.isNew() {
+		return objection{}
+	}
+	return pendingProbes(n, i.unit)
+}
+
+func pendingProbes(n *Node, u *unit) objection {
 	switch until := n.admin.rollout.until; {
 	case !holdsStarted(u) && slices.ContainsFunc(u.members, n.awaitsProbe):
 		return objection{detail: "this node has not probed it yet"}
@@ -311,6 +328,9 @@ func dependencyNotStarted(n *Node, i *instance) objection {
 		}
 		if dep.restart.due && dep.spec.Primitives[service.Restart] {
 			return objection{detail: "it depends on " + d + ", which is being restarted"}
+		}
+		if dep.restart.died {
+			return objection{detail: "it depends on " + d + ", which has failed and is not recovered in maintenance"}
 		}
 		if end := dep.since + addressWait; dep.spec.OnLAN && dep.serving.ready && !dep.address.Announced && n.now.Boot < end {
 			return objection{detail: "it depends on " + d + ", whose addresses are not on their interface yet", until: end}

@@ -164,8 +164,12 @@ func (n *Node) saveNode() {
 }
 
 func (n *Node) saveInstance(i *instance) {
+	state := i.state
+	if i.restart.unadoptable {
+		state = service.Starting
+	}
 	n.store.save(instanceKey(i.spec.Name), Saved{
-		State: i.state, Boot: n.opt.Boot, SavedRequests: SavedRequests{Disabled: i.want.disabled, Paused: i.paused},
+		State: state, Boot: n.opt.Boot, SavedRequests: SavedRequests{Disabled: i.want.disabled, Paused: i.paused},
 		Unit: i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: n.guarantee(i), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
 		SavedFailure: SavedFailure{i.failure.Failure, n.wallOf(i.failure.at, i.failure.Count > 0), i.failure.heldOff},
 	})

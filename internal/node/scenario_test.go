@@ -229,6 +229,10 @@ func (w *world) command(line string) {
 		}
 	case "checked": // from now on checks run by themselves, and "check" says what they find
 		w.checked = true
+	case "preflight": // preflight HOST SERVICE passed|failed
+		result := map[string]discovery.Preflight{"passed": discovery.PreflightPassed, "failed": discovery.PreflightFailed}[f[3]]
+		w.hosts[f[1]].step(node.Report{})
+		w.hosts[f[1]].step(node.Preflight{Service: f[2], Result: result})
 	case "parallel": // parallel N: how many primitives start at once
 		w.parallel, _ = strconv.Atoi(f[1])
 	case "calls":
@@ -345,6 +349,8 @@ func (w *world) service(name string, opts []string) {
 			s.DeadAfter = duration(v)
 		case "strict":
 			s.Strict, s.Release, s.DeadAfter = true, service.ReleaseVerified, 0
+		case "fence":
+			s.FenceOnStopFailure = true
 		case "check":
 			s.HasCheck, s.CheckInterval = true, 10*time.Second
 		case "leader", "promotable":

@@ -1,8 +1,10 @@
 package node
 
 import (
+	"slices"
 	"time"
 
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 
@@ -227,8 +229,10 @@ func (n *Node) advanceRestart(i *instance) {
 			i.restart.fault = "it is restarted when the maintenance ends"
 		}
 	case n.interruptsDependents(i) && i.runningDependent() != nil:
+		n.abandonBlockedRestart(i)
 	default:
 		i.restart.asked = 0
+		n.setUnadoptable(i, i.spec.Primitives[service.Restart] && i.hasDependent())
 		i.call.deadline = n.now.Boot + i.spec.Timeout[service.Restart]
 		if n.request(i, service.Restart, service.Restarting) {
 			n.restarted(i, done)
@@ -245,13 +249,19 @@ func (n *Node) restartHangs(i *instance) bool {
 	}
 	end := i.restart.began + restartWithin + 2*i.startTook + n.allowance(service.Restart)
 	n.wakeAt(u, end)
-	return n.now.Boot >= end && u.releasedByAddress() && !n.lastHolder(i)
+	return n.now.Boot >= end && u.releasedByAddress() && i.failureMovesUnit() && n.hasReadyStandby(i)
+}
+
+func (n *Node) hasReadyStandby(i *instance) bool {
+	ready := func(c selection.Candidate) bool { return c.Node != n.opt.RouterID && i.readyOn(&c) }
+	return !n.lastHolder(i) && slices.ContainsFunc(i.unit.view.order, ready)
 }
 
 // restarted handles the result of `restart`.
 func (n *Node) restarted(i *instance, r service.Result) {
 	wasRecovering := i.restart.due
 	i.restart.due, i.changed = false, true
+	n.setUnadoptable(i, false)
 	if r.Outcome == service.Declined {
 		n.declined(i, r)
 		return
@@ -261,6 +271,7 @@ func (n *Node) restarted(i *instance, r service.Result) {
 		return
 	}
 	i.restart.died, i.restart.fault = false, ""
+	i.restart.needed = false
 	n.awaitCheck(i, service.Restart)
 	if i.unit.Anycast && i.check.every != 0 {
 		i.serving.ready = false

@@ -6,7 +6,6 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/discovery"
-	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 
@@ -117,7 +116,7 @@ func stillServed(n *Node, i *instance) objection {
 			return objection{detail: "the service runs on " + n.peers.NameOf(f.Node)}
 		}
 	}
-	return objectIf(holdsStarted(i.unit), "the rest of the group still runs here")
+	return objectIf(holdsStarted(i.unit) && !i.unit.recoveryBlocked(), "the rest of the group still runs here")
 }
 
 // fencedBefore keeps a fault that all nodes have from fencing one after the other. Of two nodes that ask at the same
@@ -165,14 +164,6 @@ func noSuccessor(n *Node, i *instance) objection {
 		}
 	}
 	return objection{detail: why}
-}
-
-func (i *instance) readyOn(c *selection.Candidate) bool {
-	v := &i.unit.view
-	failsPreflight := func(m *discovery.Instance) bool { return m.Evidence.Preflight >= discovery.PreflightFailed }
-	blocksStart := func(b blocker) bool { return b.node != c.Node || !b.transient() }
-	return c.Eligible() && !c.Maintained && v.usable(c.Node, i.spec.Name) &&
-		!slices.ContainsFunc(v.of(c.Node).Members, failsPreflight) && !slices.ContainsFunc(v.blockers, blocksStart)
 }
 
 // keepsQuorum reports whether a peer reaches a majority of the voters without this node.

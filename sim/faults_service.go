@@ -127,29 +127,42 @@ func (f *faults) dependent() (d definition, exists bool) {
 	return pick(f.random, all), true
 }
 
-// failingDependency restarts a dependency wherever it runs, sometimes while its dependent is slow to stop.
+// failingDependency restarts a dependency wherever it runs. Mostly the restart or the stop of a dependent misbehaves, and
+// sometimes srrd dies meanwhile.
 func (f *faults) failingDependency() {
 	d, exists := f.dependent()
 	if !exists {
 		return
 	}
 	how := pick(f.random, []string{"die %s %s", "do %s restart %s"})
-	slow := f.random.IntN(2) == 0
+	action := pick(f.random, []string{d.name + " stop", d.needs + " restart"})
+	behaviour := pick(f.random, []string{"ok", "slow", "slow", "fail", "block"})
 	for _, h := range d.hosts {
-		if slow {
-			f.now("behave %s %s stop slow", h, d.name)
-			f.later(20*time.Second, "behave %s %s stop ok", h, d.name)
-		}
+		f.now("behave %s %s %s", h, action, behaviour)
+		f.later(20*time.Second, "behave %s %s ok", h, action)
 		f.now(how, h, d.needs)
+	}
+	if f.random.IntN(4) == 0 {
+		f.later(f.upTo(2*time.Second), "kill %s srrd", pick(f.random, d.hosts))
 	}
 }
 
+// stopMember stops one member of a group. Sometimes the operator then starts it by hand, and moves the group.
 func (f *faults) stopMember() {
-	if d, exists := f.dependent(); exists {
-		name := pick(f.random, []string{d.name, d.needs})
-		f.now("do %s stop %s --member", pick(f.random, d.hosts), name)
-		f.mostly(f.aWhile(), "do %s run %s", pick(f.random, d.hosts), name)
+	d, exists := f.dependent()
+	if !exists {
+		return
 	}
+	name, h := pick(f.random, []string{d.name, d.needs}), pick(f.random, d.hosts)
+	lasts := f.aWhile()
+	f.now("do %s stop %s --member", h, name)
+	if f.random.IntN(2) == 0 {
+		lasts += 20 * time.Second
+		f.later(5*time.Second, "stray %s %s", h, name)
+		f.later(10*time.Second, "do %s move %s %s", h, d.unit, pick(f.random, d.hosts))
+		f.later(lasts, "stray %s %s ends", h, name)
+	}
+	f.mostly(lasts, "do %s run %s", pick(f.random, d.hosts), name)
 }
 
 func (f *faults) move() {

@@ -92,6 +92,7 @@ type Origin struct {
 type Verdict struct {
 	Errors   []string `json:"errors,omitempty"`   // any of them aborts the commit
 	Restarts []string `json:"restarts,omitempty"` // running services that the change stops or moves
+	Advice   []string `json:"advice,omitempty"`   // warnings that do not abort the commit
 }
 
 type reserveRequest struct {

@@ -42,6 +42,8 @@ type Problem struct {
 	Awaits netip.Addr
 	// Missing means that a file, unit or image is not on this host.
 	Missing bool
+	// Advisory means that the warning is about a choice that may be deliberate, so it refuses no change.
+	Advisory bool
 	// Recheck is set if the problem can end without a reload, as that of a missing item can.
 	Recheck *Recheck
 	// Document is the shared document that the problem lies in; "" for a local file.

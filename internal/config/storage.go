@@ -64,6 +64,7 @@ func (v *validator) startsAfterStorage(name string, storage []string) {
 		v.warnAt(v.where(&s.DependsOn, s), "add "+storage[0]+" to its depends-on: the members of a group have no other order",
 			"%s does not depend on %s, the storage of group %s: it may start before the storage is ready, and write below the mount point",
 			name, strings.Join(storage, " or "), s.Group)
+		v.warnings[len(v.warnings)-1].Advisory = true
 	}
 }
 

@@ -260,6 +260,9 @@ func TestPendingIsNotPassedBy(t *testing.T) {
 		now.Boot += 100e6
 		o := d.core.Output()
 		d.core.Step(now, node.Tick{})
+		for name, p := range o.Probes {
+			d.core.Step(now, node.Probed{Service: name, ID: p.ID})
+		}
 		for name, c := range o.Calls {
 			if c.Primitive == service.Activate && d.inForce() != "web /bin/false" {
 				t.Fatal("activated as it was")

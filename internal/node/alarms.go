@@ -55,6 +55,7 @@ type faults struct {
 	reported       []Alarm // the alarms last reported for the instance
 	refusal        string  // why the medium rejects the record
 	stray          string  // set while a stray is being stopped
+	unproven       bool    // that stop is only a precaution after a failed probe
 	clash          string  // names the service that already announces one of its addresses
 	differs        string  // names a node with a different configuration
 	otherAddresses string  // names a node where only the addresses differ

@@ -216,7 +216,11 @@ func (n *Node) clearVerb(i *instance) (string, error) {
 	if i.state == service.FailedReleased {
 		n.set(i, service.EvClear, service.Cleared, "")
 	}
-	return "the failure of " + i.spec.Name + " is cleared", nil
+	reply := "the failure of " + i.spec.Name + " is cleared"
+	if i.unit.fencing.last.node == n.opt.RouterID {
+		reply += "; a node that cannot stop a service may now be fenced, also one that is waiting"
+	}
+	return reply, nil
 }
 
 func (n *Node) nodeVerb(c Command) (string, error) {

@@ -126,7 +126,7 @@ func (n *Node) instanceEvidence(i *instance) discovery.InstanceEvidence {
 		Preflight: max(i.evidence.preflight, discovery.PreflightPending), Fault: i.evidence.fault, Check: i.checkAge(),
 		NeedsNeighbor: n.needsNeighbor(i.unit), CheckDigest: i.spec.CheckDigest,
 		Unpublished: i.spec.PublishEvery != 0 && i.serving.publish.fault != "",
-		ProbeFailed: i.probe.finding == ProbeFailed,
+		ProbeFailed: i.probeFault() != "",
 		Unfit:       i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
 	}
 	if i.evidence.blocked != "" && i.state == service.Stopped {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"srr/internal/discovery"
 	"srr/internal/node/membership"
@@ -26,7 +27,8 @@ type Explanation struct {
 	Objections []string
 	Members    []MemberView
 	// Avoids are the services whose nodes rank last for the unit.
-	Avoids []string
+	Avoids        []string
+	FailbackDelay time.Duration
 }
 
 // RankedCandidate is one node in the ranking.
@@ -52,6 +54,7 @@ func (n *Node) Explain(now Now, key service.Unit) (Explanation, bool) {
 	}
 	v := &u.view
 	e := Explanation{Unit: key, Intent: u.intent, MoveSpent: u.moveOver(), Blocked: u.startBlocked(), Avoids: u.avoided()}
+	e.FailbackDelay = u.failbackDelay()
 	for k := range v.order {
 		s := RankedCandidate{Candidate: v.order[k]}
 		if k > 0 {

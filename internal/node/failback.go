@@ -2,7 +2,6 @@ package node
 
 import (
 	"slices"
-	"time"
 
 	"srr/internal/discovery"
 	"srr/internal/service"
@@ -67,11 +66,18 @@ func failbackDelayed(n *Node, u *unit) objection {
 	return objection{}
 }
 
-func (u *unit) failbackDelay() (d time.Duration) {
-	for _, i := range u.members {
-		d = max(d, i.spec.FailbackDelay)
+// holderReturned withdraws a claim that was made while srrd on the holder was absent, if the failback is still delayed.
+// The holder waits for that; see awaitsWithdrawal.
+func holderReturned(n *Node, i *instance) objection {
+	u := i.unit
+	if i.state != service.Starting || slices.ContainsFunc(u.members, stillRuns) || !startedIn(u.view.of(u.view.holder).Members) {
+		return objection{}
 	}
-	return d
+	o := failbackDelayed(n, u)
+	if o.applies() {
+		o.reason = service.Outranked
+	}
+	return o
 }
 
 // returnsEarly: a node that was cut off has kept its services started, and would displace their holder as

@@ -156,7 +156,8 @@ func (n *Node) set(i *instance, on service.Event, reason service.Reason, detail 
 	if to.Held() {
 		i.probe = probe{}
 	} else {
-		i.faults.stray, i.lease.ranUnder, i.lease.inherited = "", 0, false
+		i.faults.stray, i.faults.unproven = "", false
+		i.lease.ranUnder, i.lease.inherited = 0, false
 	}
 	if to == service.Inactive {
 		i.faults.refusal = ""

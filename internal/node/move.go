@@ -110,6 +110,7 @@ func (n *Node) unitVerb(u *unit, c Command) (string, error) {
 		if when, err = n.movable(u, c.Node); err != nil {
 			return "", err
 		}
+		when += u.preflightWarning(c.Node)
 		in.Kind, in.Target = discovery.IntentPrefer, c.Node
 		in.Until = n.expiry(c.Until)
 	}
@@ -178,6 +179,16 @@ func (n *Node) movable(u *unit, id routerid.ID) (when string, err error) {
 		return "; it waits: " + b.String(), nil
 	}
 	return "", refuse("%s is not active on %s; `srrctl activate %s` there first", u.Key, id, u.missingOn(id))
+}
+
+// preflightWarning is the end of the reply to a move to a node whose preflight has failed.
+func (u *unit) preflightWarning(id routerid.ID) string {
+	for _, m := range u.view.of(id).Members {
+		if m.Evidence.Preflight == discovery.PreflightFailed && !m.State.Held() {
+			return "; warning: the preflight of " + m.Service + " has failed there, so its start may fail: " + m.Evidence.Fault
+		}
+	}
+	return ""
 }
 
 // failedOn names a service of the unit that is held off on a node.

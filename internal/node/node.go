@@ -63,6 +63,7 @@ type Options struct {
 // Found is the state in which a service was found at startup.
 type Found struct {
 	Running   bool         // its processes or systemd unit
+	Assumed   bool         // Running is assumed, because the probe has failed
 	Announced []netip.Addr // the addresses that are still announced
 	Text      string
 }

@@ -16,8 +16,9 @@ import (
 //	released by a verified stop      stopped                stopped       alarm
 //	released by its addresses        stopped                alarm         alarm
 //
-// In maintenance there is only the alarm. A failed probe counts as a stray if it precedes an activation of a service
-// that must not run twice; otherwise it raises an alarm and stops nothing.
+// In maintenance there is only the alarm. So it is on the node that runs the rest of the group, until a dependency stops. A
+// failed probe is followed by a stop if it precedes an activation of a service that must not run twice; otherwise it
+// raises an alarm and stops nothing.
 
 // ProbeWant asks for the probes of one service.
 type ProbeWant struct {
@@ -71,9 +72,9 @@ func (n *Node) planProbe(i *instance) {
 	p := &i.probe
 	first := n.awaitsProbe(i)
 	offered := i.state == service.Injected || i.state.Active() && !i.state.Held()
-	standby := offered && hasProcesses(&i.spec) && !startsOrRuns(i.unit)
+	standby := offered && hasProcesses(&i.spec)
 	switch {
-	case !first && !standby && p.finding != Running:
+	case !first && !standby && p.finding != Running && !i.mustStopStray():
 		i.changed = i.changed || p.finding == ProbeFailed
 		*p = probe{due: p.due}
 	case p.want.ID == 0:
@@ -91,10 +92,6 @@ func (n *Node) stepProbed(in Probed) {
 	if !p.due && p.finding == in.Finding && p.text == in.Text {
 		return
 	}
-	if p.due && in.Finding == ProbeFailed && i.exclusive() {
-		in.Finding = Running
-		in.Text = "probe failed: " + in.Text
-	}
 	p.first = p.due || p.first && p.finding == in.Finding
 	p.due = false
 	p.finding = in.Finding
@@ -108,15 +105,21 @@ func (i *instance) strayText() string {
 	if i.probe.finding == Running {
 		return "it is running although srrd has not started it: " + i.probe.text
 	}
+	if i.faults.unproven {
+		return ""
+	}
 	return i.faults.stray
 }
 
 // probeFault is the text of the alarm about a failed probe.
 func (i *instance) probeFault() string {
-	if i.probe.finding != ProbeFailed {
-		return ""
+	switch {
+	case i.probe.finding == ProbeFailed:
+		return "srrd cannot tell whether it runs on this standby: " + i.probe.text
+	case i.faults.unproven:
+		return i.faults.stray
 	}
-	return "srrd cannot tell whether it runs on this standby: " + i.probe.text
+	return ""
 }
 
 // probing reports whether a service may run here that the records do not show yet.
@@ -124,7 +127,7 @@ func (n *Node) probing() bool {
 	return slices.ContainsFunc(n.order, func(i *instance) bool {
 		stopping := i.state == service.Stopping && i.unstoppableDependent() == nil // that wait has no end
 		unflooded := stopping || i.state == service.Inactive && i.call.id != 0
-		return n.awaitsProbe(i) || unflooded && i.exclusive() && i.strayText() != ""
+		return n.awaitsProbe(i) || unflooded && i.exclusive() && (i.faults.stray != "" || i.probe.finding != NotRunning)
 	})
 }
 
@@ -141,4 +144,16 @@ func (n *Node) checkProbingPeers() {
 		n.condition.probingPeer = id
 		n.markAll()
 	}
+}
+
+// mustStopStray reports whether the finding of a probe calls for a stop; see the table in probe.go.
+func (i *instance) mustStopStray() bool {
+	p := &i.probe
+	switch {
+	case p.finding == NotRunning || i.state == service.Deactivated:
+		return false
+	case p.first:
+		return i.exclusive()
+	}
+	return p.finding == Running && i.unit.Strict
 }

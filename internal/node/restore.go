@@ -60,9 +60,9 @@ func (n *Node) startUp(i *instance) {
 			i.restart.died, i.restart.fault = true, "it died; srrd takes no action in maintenance"
 		}
 	case found.Running && !(sameBoot && saved.State.Held()) && (n.maintenance() || i.pausedBy() != nil): // see stopStrays
-		i.probe = probe{first: true, finding: Running, text: found.Text}
+		i.probe = probe{first: true, finding: found.finding(), text: found.Text}
 	case found.Running && !(sameBoot && saved.State.Held()):
-		n.stopStray(i, found.Text)
+		n.stopStray(i, found.finding(), found.Text)
 	case sameBoot && saved.State.Held():
 		if n.opt.Awaited[i.spec.Name] && i.want.active { // it must stay inactive after the stop
 			i.want.again = true
@@ -106,4 +106,11 @@ func (n *Node) adoptOrphan(i *instance) {
 	}
 	delete(n.orphans, i.spec.Name)
 	n.orphanChanged(a)
+}
+
+func (f *Found) finding() Finding {
+	if f.Assumed {
+		return ProbeFailed
+	}
+	return Running
 }

@@ -88,7 +88,7 @@ var startRules = []rule[*instance]{
 // stopRules say why a service does not go on starting or running here.
 var stopRules = []rule[*instance]{
 	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, ofUnit(becameStandby), outranked, yieldsAfterStall,
-	returnsEarly, otherMemberFailed, ineligibleToStart, unfitToStart, drainedAnycast, mustDrain, outrankedBeforeStart, memberGone,
+	holderReturned, returnsEarly, otherMemberFailed, ineligibleToStart, unfitToStart, drainedAnycast, mustDrain, outrankedBeforeStart, memberGone,
 	memberStopped, dependencyRestarts, dependencyLost,
 }
 
@@ -191,7 +191,7 @@ func (u *unit) stays() bool { return u.view.outranks == 0 && u.view.awaited == 0
 func strayHere(_ *Node, u *unit) objection {
 	for _, i := range u.members {
 		if isStoppingStray(i) {
-			return objection{detail: i.spec.Name + " was running although srrd had not started it, and is being stopped"}
+			return objection{detail: i.spec.Name + " may run although srrd has not started it, and is being stopped"}
 		}
 	}
 	return objection{}

@@ -212,7 +212,11 @@ func (n *Node) lastHolder(i *instance) bool {
 // advanceRestart calls `restart` after its backoff. In maintenance it does so only on an operator's request. All
 // repetitions share one deadline, because process exits go unnoticed meanwhile.
 func (n *Node) advanceRestart(i *instance) {
-	n.noteSince(&i.restart.began, n.now.Boot >= i.restart.at && n.restartMayBegin(i))
+	mayBegin := n.now.Boot >= i.restart.at && n.restartMayBegin(i)
+	if mayBegin && i.restart.began == 0 && n.interruptsDependents(i) {
+		n.stopUnmanagedMembers(i, false)
+	}
+	n.noteSince(&i.restart.began, mayBegin)
 	switch {
 	case n.restartHangs(i):
 		n.fail(i, service.FailRestart, service.Result{Text: "the restart did not finish in time, and a standby is ready"}, service.DeadlinePassed)

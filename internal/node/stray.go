@@ -6,13 +6,7 @@ import (
 	"srr/internal/service"
 )
 
-// mustStopStray reports whether the finding of a probe calls for a stop; see the table in probe.go.
-func (i *instance) mustStopStray() bool {
-	p := &i.probe
-	return p.finding == Running && i.state != service.Deactivated && (i.unit.Strict || p.first && i.exclusive())
-}
-
-// stopStrays stops the strays of a unit. The node that runs the unit leaves them alone, since it is about to start them.
+// stopStrays stops the strays of a unit. The node that runs the unit leaves them to stopUnmanagedMembers.
 func (n *Node) stopStrays(u *unit) {
 	if !slices.ContainsFunc(u.members, (*instance).mustStopStray) || n.maintenance() || startsOrRuns(u) {
 		return
@@ -24,24 +18,45 @@ func (n *Node) stopStrays(u *unit) {
 		offered := i.state == service.Injected || i.state.Active() && !i.state.Held()
 		switch {
 		case i.mustStopStray():
-			n.stopStray(i, i.probe.text)
+			n.stopStray(i, i.probe.finding, i.probe.text)
 		case offered && hasProcesses(&i.spec) && i.findDependency(isStoppingStray) != nil: // its own probe may be late
 			n.stopUnstarted(i, service.DependencyLost, "a dependency was running although srrd had not started it")
 		}
 	}
 }
 
-// stopStray stops a service that srrd has not started.
-func (n *Node) stopStray(i *instance, text string) {
+// stopStray stops a service that srrd has not started, or that a probe could not examine.
+func (n *Node) stopStray(i *instance, found Finding, text string) {
+	reason := service.StrayFound
 	i.faults.stray = "it was running although srrd had not started it: " + text
+	i.faults.unproven = found == ProbeFailed
+	if i.faults.unproven {
+		reason = service.ProbeUnclear
+		i.faults.stray = "it is stopped because srrd cannot tell whether it runs: " + text
+	}
 	if !idle(i) {
-		n.stopUnstarted(i, service.StrayFound, text)
+		n.stopUnstarted(i, reason, text)
 		return
 	}
 	n.cancel(i)
 	i.want.again = i.want.active // `activate` has not been called yet
-	i.deactivate(service.StrayFound)
-	n.stopLeftover(i, service.StrayFound, text)
+	i.deactivate(reason)
+	n.stopLeftover(i, reason, text)
+}
+
+// stopUnmanagedMembers stops the members that may have been started by hand, before a member that they depend on stops
+// or restarts, and before the group leaves. An operator who has stopped a member may do that at any time, so its last
+// probe proves nothing.
+func (n *Node) stopUnmanagedMembers(i *instance, groupLeaves bool) {
+	for _, m := range i.unit.members {
+		standby := m.state.Active() && !m.state.Held()
+		if !standby || !hasProcesses(&m.spec) || m.pausedBy() == nil && m.probe.finding != Running {
+			continue
+		}
+		if groupLeaves || m.findDependency(func(d *instance) bool { return d == i }) != nil {
+			n.stopUnstarted(m, service.DependencyLost, "it may have been started by hand")
+		}
+	}
 }
 
 // stopUnstarted calls `stop` on a standby. An earlier failure remains.

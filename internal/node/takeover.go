@@ -84,6 +84,21 @@ func (n *Node) awaitsAnswer(u *unit, better *selection.Candidate) bool {
 	return true
 }
 
+// awaitsWithdrawal reports whether a preferred node may have claimed the unit only because this srrd was absent. With a
+// failback delay, it withdraws that claim as soon as it sees that the unit still runs here.
+func (n *Node) awaitsWithdrawal(u *unit, better *selection.Candidate) bool {
+	v := &u.view
+	if u.failbackDelay() == 0 || v.self < 0 || !holdsStarted(u) || startedIn(v.of(better.Node).Members) {
+		return false
+	}
+	if _, rule := selection.Compare(better, &v.order[v.self]); rule < selection.RuleConfig {
+		return false
+	}
+	end := n.returnedAt(better.Node) + answerWithin
+	n.wakeAt(u, end)
+	return !n.gate.open || n.now.Boot < end
+}
+
 // answerRival decides a contest. The winner renews its claim, once per incarnation of the rival, so that all nodes see
 // which one stays.
 func (n *Node) answerRival(u *unit) {

@@ -128,3 +128,10 @@ func (n *Node) setClaim(u *unit, claim uint64) {
 		i.changed = true
 	}
 }
+
+func (u *unit) failbackDelay() (d time.Duration) {
+	for _, i := range u.members {
+		d = max(d, i.spec.FailbackDelay)
+	}
+	return d
+}

@@ -174,8 +174,8 @@ var mutants = []mutant{
 		"return i.runningDependent() == nil", "return true"),
 	bug("restart under a dependent", "node/restart.go",
 		"return i.spec.Primitives[service.Restart] && n.restartMayBegin(i)", "return false"),
-	bug("leave a strict stray running", "node/stray.go",
-		"(i.unit.Strict || p.first && i.exclusive())", "p.first && i.exclusive()"),
+	bug("leave a strict stray running", "node/probe.go",
+		"return p.finding == Running && i.unit.Strict", "return false"),
 	bug("wait for a restart that hangs", "node/started.go",
 		"return n.now.Boot >= end && u.releasedByAddress()", "return false && u.releasedByAddress()"),
 	{"start without the address", []edit{ // its driver says first that it cannot have it

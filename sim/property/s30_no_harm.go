@@ -108,7 +108,7 @@ func (p *noHarm) justified(h *host.Host, s *service.Spec, reason service.Reason)
 	// The exceptions.
 	case service.MediumLost:
 		return !h.Router.Running() || p.recently(p.ospfd[h])
-	case service.StrayFound:
+	case service.StrayFound, service.ProbeUnclear:
 		return p.recently(p.began[h]) || p.recently(p.stray[process{h, s.Name}]) || h.HasStray(s.Name) || h.ProbesFail(s.Name) || p.world.Lied(h, s.Name)
 	case service.LeftOver, service.AddressRanOut:
 		return p.recently(p.began[h])

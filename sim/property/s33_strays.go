@@ -51,10 +51,11 @@ func (p *strays) unnoticed(h *host.Host, name string, since time.Duration) strin
 	}
 	state, _ := h.Core().State(name)
 	members := p.world.Members(h.Spec(name).Unit())
-	if state != service.Stopped || p.changed[h] > since || slices.ContainsFunc(members, func(m *service.Spec) bool { return claims(h, m.Name) }) {
+	if state != service.Stopped || p.changed[h] > since {
 		return ""
 	}
-	if p.world.Strict(h.Spec(name).Unit()) && !maintained(h) {
+	holder := slices.ContainsFunc(members, func(m *service.Spec) bool { return claims(h, m.Name) })
+	if p.world.Strict(h.Spec(name).Unit()) && !maintained(h) && !holder {
 		return fmt.Sprintf("%s has not tried to stop the strict stray %s", h.Name, name)
 	}
 	if p.watch.verdicts == nil {

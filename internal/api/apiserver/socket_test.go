@@ -179,7 +179,7 @@ func TestCommands(t *testing.T) {
 	}
 	got := f.Commands()[0]
 	want := api.Command{
-		Verb: api.Move, Unit: service.Unit{Name: "shop", Group: true}, Node: apitest.N2,
+		Verb: api.Move, Unit: service.Unit{Name: "shop", Group: true}, Named: "web", Node: apitest.N2,
 		Until: until.Truncate(time.Second), Reason: "test", Author: "anna as root",
 	}
 	if os.Geteuid() != 0 {

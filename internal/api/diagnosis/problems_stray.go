@@ -12,6 +12,9 @@ func (v *view) probeProblems(svc *api.Service, i *api.Instance) []problem {
 	show := "srrctl show " + svc.Name
 	var p problem
 	switch {
+	case i.Has(api.FlagStray) && svc.StoppedMember != "" && v.runsGroup(svc, i):
+		p.Problem = api.Problem{Severity: api.Warning, Text: strayText, Advice: "stop it when the work is done, then: srrctl run " + svc.StoppedMember}
+		p.alarm.code = "stray"
 	case i.Has(api.FlagStray) && i.Has(api.FlagStrict):
 		p.Problem = api.Problem{Severity: api.Critical, Text: strayText, Advice: "there: " + show + "; find out what has started it, and check its data"}
 		p.alarm.code = "stray"
@@ -36,6 +39,17 @@ func (v *view) probeProblems(svc *api.Service, i *api.Instance) []problem {
 	}
 	p.Text = "on " + i.Title() + ": " + p.Text
 	return []problem{p}
+}
+
+// runsGroup reports whether another member of the service's group runs on the node of an instance.
+func (v *view) runsGroup(svc *api.Service, i *api.Instance) bool {
+	for k := range v.Services {
+		m := &v.Services[k]
+		if there := m.On(i.RouterID); m.Group == svc.Group && there != nil && there.Runs() {
+			return true
+		}
+	}
+	return false
 }
 
 const strayText = "it is running although srrd has not started it"

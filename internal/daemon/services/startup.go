@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/agent"
 	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/node"
@@ -32,8 +31,8 @@ func (sv *Services) Probe(ctx context.Context, saved map[string]node.Saved, inco
 		s := &sv.host.Config().Services[i]
 		wg.Go(func() {
 			defer sv.probes.urgent.take(ctx)()
-			f := sv.probeOne(ctx, s, node.WasStarted(saved, s.Name, sv.host.Boot), incomplete[s.Name])
-			nf := node.Found{Running: f.Running, Announced: common(s.Addresses, present), Text: f.Text}
+			nf := sv.probeOne(ctx, s, node.WasStarted(saved, s.Name, sv.host.Boot), incomplete[s.Name])
+			nf.Announced = common(s.Addresses, present)
 			if nf.Running || len(nf.Announced) > 0 {
 				mu.Lock()
 				defer mu.Unlock()
@@ -47,7 +46,7 @@ func (sv *Services) Probe(ctx context.Context, saved map[string]node.Saved, inco
 
 // probeOne probes the agent. For a started service without processes, such as a mount, it falls back to the check
 // action.
-func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, incomplete bool) agent.Found {
+func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, incomplete bool) node.Found {
 	limit := startupProbeTimeout + sv.tolerance
 	ctx, cancel := clock.WithTimeout(ctx, limit)
 	defer cancel()
@@ -55,20 +54,20 @@ func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, in
 	f, err := sv.probes.probe(ctx, s.Name, a, limit)
 	if err != nil {
 		sv.host.Log.Error("service could not be probed and is assumed to be running", "service", s.Name, "err", err)
-		return agent.Found{Running: true, Text: "probe failed: " + err.Error()}
+		return node.Found{Running: true, Assumed: true, Text: err.Error()}
 	}
 	if f.Running || !started || !s.Primitives[service.Check] {
-		return f
+		return node.Found{Running: f.Running, Text: f.Text}
 	}
 	req := sv.checkRequest(s)()
 	req.Timeout = limit
 	switch r := a.Call(ctx, req); {
 	case r.Outcome == service.OK:
-		return agent.Found{Running: true, Text: "its health check reports that it is running"}
+		return node.Found{Running: true, Text: "its health check reports that it is running"}
 	case r.Outcome == service.CannotRun && s.Agent.Traits().Scripts && incomplete: // nor could it be stopped
-		return agent.Found{Running: true, Text: "it is assumed to be running: " + r.Text}
+		return node.Found{Running: true, Text: "it is assumed to be running: " + r.Text}
 	}
-	return f
+	return node.Found{Running: f.Running, Text: f.Text}
 }
 
 func common(addrs, present []netip.Addr) []netip.Addr {

@@ -48,6 +48,11 @@ func (s *Shared) describe(result *api.SharedResult, r *cluster.Result) {
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(r.Verdicts)) {
+		for _, text := range r.Verdicts[node].Advice {
+			if !slices.Contains(result.Warnings, text) {
+				result.Warnings = append(result.Warnings, text)
+			}
+		}
 		for _, service := range r.Verdicts[node].Restarts {
 			result.Effects = append(result.Effects, fmt.Sprintf("%s is stopped on %s%s", service, node, cmp.Or(afterStop[service], restartByFailover)))
 		}

@@ -65,12 +65,14 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *cluster.V
 	if err != nil {
 		return verdict, err
 	}
-	// A new definition must be free of warnings, although srrd would start with it.
+	// A new definition must be free of all but advisory warnings, although srrd would start with it.
 	// A change of the members only removes fence devices from the settings, so their faults must not hold it up.
 	isNew := func(name string) bool {
 		return p.Documents[name] != "" && (name != document.Settings || p.Trust == nil)
 	}
 	problems := slices.DeleteFunc(slices.Concat(next.Unvalidated, next.Warnings), func(x config.Problem) bool { return !isNew(x.Document) })
+	verdict.Advice = problemTexts(slices.DeleteFunc(slices.Clone(problems), func(x config.Problem) bool { return !x.Advisory }))
+	problems = slices.DeleteFunc(problems, func(x config.Problem) bool { return x.Advisory })
 	for _, name := range slices.Sorted(maps.Keys(next.Shadowed)) {
 		if isNew(name) && !p.Overridden {
 			problems = append(problems, config.Problem{

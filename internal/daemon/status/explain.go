@@ -10,6 +10,7 @@ import (
 	"srr/internal/discovery"
 	"srr/internal/node"
 	"srr/internal/node/selection"
+	"srr/internal/service"
 )
 
 // Explain converts an explanation to its API form: where the unit is and why, why it is not on each other node, and
@@ -88,6 +89,8 @@ func placementReason(s *api.Snapshot, e *node.Explanation, on routerid.ID) strin
 		return ""
 	case k > 0 && handsOver(s, e, on):
 		return fmt.Sprintf(", and serves until %s has taken it over", s.NodeTitle(e.Candidates[0].Node))
+	case k > 0 && e.FailbackDelay == service.NeverFailBack && e.Candidates[k].Against >= selection.RuleConfig:
+		return fmt.Sprintf(", although %s ranks better: it does not fail back (failback-delay: never)", s.NodeTitle(e.Candidates[0].Node))
 	case k > 0:
 		return fmt.Sprintf(", although %s ranks better: that node has not taken it over yet", s.NodeTitle(e.Candidates[0].Node))
 	case len(e.Candidates) == 1:

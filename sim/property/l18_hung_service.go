@@ -20,7 +20,8 @@ func (w *Watch) HungServiceWithin() time.Duration {
 func (w *Watch) HungService() (check func()) {
 	c := w.calm
 	s := c.overloadable()
-	if s == nil || s.Release != service.ReleaseAddress || !s.Primitives[service.Start] {
+	agesOut := w.world.Queue.Now()+w.HungServiceWithin() >= time.Hour // these runs do not refresh LSAs
+	if s == nil || agesOut || s.Release != service.ReleaseAddress || !s.Primitives[service.Start] {
 		return func() {}
 	}
 	h := c.announcers(s)[0]

@@ -114,7 +114,10 @@ func (m *moveWait) observe(s *api.Snapshot) (over bool, err error) {
 	}
 	m.blindAt = time.Time{}
 	there, elsewhere := m.members(s)
-	if diagnosis.LocateUnit(s, u).Runs == api.Running && !slices.ContainsFunc(elsewhere, member.Occupies) && !slices.ContainsFunc(there, member.comingUp) {
+	if diagnosis.LocateUnit(s, u).Runs == api.Running && !slices.ContainsFunc(elsewhere, member.stopping) && !slices.ContainsFunc(there, member.comingUp) {
+		if k := slices.IndexFunc(elsewhere, member.leftBehind); k >= 0 {
+			return true, fmt.Errorf("%s has moved to %s, but %s may still run on %s", m.unit, m.title, elsewhere[k].name, elsewhere[k].Title())
+		}
 		if why := failure(there); why != "" {
 			return true, fmt.Errorf("%s has moved to %s, but %s", m.unit, m.title, why)
 		}
@@ -173,7 +176,7 @@ const restartGrace = 5 * time.Second
 // obstacle returns the reason why the move cannot complete without an operator, or "" while it still can.
 func (m *moveWait) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []member) string {
 	for _, x := range elsewhere {
-		if x.NeedsWord || x.State == service.FailedHeld.String() && !x.Has(api.FlagReleased) {
+		if x.NeedsWord || x.State == service.FailedHeld.String() && !x.leftBehind() {
 			return fmt.Sprintf("%s may still run on %s; see srrctl explain %s", x.name, x.Title(), m.word)
 		}
 	}
@@ -244,3 +247,11 @@ func failure(there []member) string {
 	}
 	return there[k].name + " failed there: " + joinFact(there[k].Failure.Code, there[k].Failure.Text)
 }
+
+// leftBehind reports whether the member could not be stopped, and is released by its addresses.
+func (x member) leftBehind() bool {
+	return x.State == service.FailedHeld.String() && x.Has(api.FlagReleased)
+}
+
+// stopping reports whether the move still has to wait for the member on its former node.
+func (x member) stopping() bool { return x.Occupies() && !x.leftBehind() }

@@ -37,7 +37,7 @@ func TestMoveEndsInACluster(t *testing.T) {
 		"the check fails":             {services: web + " check", before: "check n2 web down", want: "web failed there"},
 		"that of a resource fails":    {services: resource + " check", before: "check n2 web down", want: "web failed there"},
 		"a resource does not stop":    {services: resource, before: "behave n1 web stop unverified", want: "web may still run on n1"},
-		"a service does not stop":     {services: web, before: "behave n1 web stop unverified"},
+		"a service does not stop":     {services: web, before: "behave n1 web stop unverified", want: "has moved to n2, but web may still run on n1"},
 		"the target is drained":       {services: slow, after: "do n2 drain", want: "n2 is drained"},
 		"the target deactivates it":   {services: slow, after: "do n2 deactivate web", want: "not active there"},
 		"the target shuts down":       {services: slow, after: "do n2 shutdown", want: "has failed"},

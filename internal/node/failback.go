@@ -74,7 +74,7 @@ func holderReturned(n *Node, i *instance) objection {
 		return objection{}
 	}
 	o := failbackDelayed(n, u)
-	if o.applies() {
+	if o.detail != "" {
 		o.reason = service.Outranked
 	}
 	return o

@@ -169,7 +169,7 @@ func (x *typist) hints(text, on string, snaps map[string]api.Snapshot) {
 		var line string
 		line, text, _ = strings.Cut(rest, ";")
 		words := strings.Fields(line)
-		if slices.Contains([]string{"output", "doctor", "lsdb"}, words[0]) {
+		if slices.Contains([]string{"output", "doctor", "lsdb", "quorum"}, words[0]) {
 			continue // what they print is not here; TestGolden has their form
 		}
 		snap, there := snaps[on]

@@ -31,7 +31,7 @@ func (v *view) serviceProblems(svc *api.Service) []problem {
 	case api.WhyNowhere:
 		add(outage, string(w.Why), time.Time{}, explain)
 	case api.WhyNoQuorum:
-		add(outage, "not known whether it runs: "+string(w.Why)+lastOn(&w), time.Time{}, advise("srrctl quorum; srrctl status on another node"))
+		add(outage, "not known whether it runs: "+string(w.Why)+lastOn(&w), time.Time{}, advise("srrctl quorum; on another node: srrctl status"))
 	case api.WhyNotHeard:
 		add(outage, "not known whether it runs: "+string(w.Why)+lastOn(&w), time.Time{}, remedy{})
 	}

@@ -19,7 +19,7 @@ func objectIf(so bool, detail string) objection {
 // memberUnfit considers only members that have not started, since a holder keeps serving regardless of its check.
 func memberUnfit(_ *Node, u *unit) objection {
 	for _, i := range u.members {
-		if why := i.unfit(); why != "" && i.state.Active() && !i.state.Held() {
+		if why := i.unfit(); why != "" && i.onStandby() {
 			return objection{detail: i.spec.Name + ": " + why}
 		}
 	}

@@ -79,6 +79,14 @@ func (i *instance) findDependency(match func(*instance) bool) *instance {
 	return nil
 }
 
+// requires reports whether another instance is a direct or indirect dependency.
+func (i *instance) requires(dependency *instance) bool {
+	return i.findDependency(func(m *instance) bool { return m == dependency }) != nil
+}
+
+// onStandby reports whether the instance is active and not held.
+func (i *instance) onStandby() bool { return i.state.Active() && !i.state.Held() }
+
 // stopsAlone reports whether a member is stopping while the rest of its group is meant to stay.
 func (i *instance) stopsAlone() bool {
 	if i.state != service.Stopping || i.stopping.failing {
@@ -181,7 +189,7 @@ func (n *Node) allGone() bool {
 // unstoppableDependent returns a direct or indirect dependent that could not be stopped, or nil.
 func (i *instance) unstoppableDependent() *instance {
 	for _, d := range i.unit.members {
-		if d.state == service.FailedHeld && d.findDependency(func(m *instance) bool { return m == i }) != nil {
+		if d.state == service.FailedHeld && d.requires(i) {
 			return d
 		}
 	}

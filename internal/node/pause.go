@@ -25,7 +25,7 @@ func (n *Node) stopMember(i *instance, c Command) (string, error) {
 	}
 	var stopped []string
 	for _, m := range i.unit.members {
-		if m == i || m.findDependency(func(d *instance) bool { return d == i }) != nil {
+		if m == i || m.requires(i) {
 			stopped = append(stopped, m.spec.Name)
 		}
 	}
@@ -37,7 +37,7 @@ func (n *Node) stopMember(i *instance, c Command) (string, error) {
 func (n *Node) resumeMembers(u *unit, c Command) (names []string) {
 	subject := n.instances[c.Subject]
 	for _, i := range u.members {
-		wanted := subject == nil || subject == i || subject.findDependency(func(d *instance) bool { return d == i }) != nil
+		wanted := subject == nil || subject == i || subject.requires(i)
 		if wanted && i.paused.Stopped() && i.paused < math.MaxUint32 {
 			n.setPause(i, i.paused+1, c.Author)
 			names = append(names, i.spec.Name)

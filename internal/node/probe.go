@@ -67,12 +67,16 @@ func (i *instance) requireProbe() {
 // awaitsProbe reports whether the first probe is in progress. A service whose files are missing cannot be probed yet.
 func (n *Node) awaitsProbe(i *instance) bool { return i.probe.due && !n.opt.Awaited[i.spec.Name] }
 
+// isProbedPeriodically reports whether the instance is offered on this node, is not held, and can have processes.
+func (i *instance) isProbedPeriodically() bool {
+	return (i.state == service.Injected || i.onStandby()) && hasProcesses(&i.spec)
+}
+
 // planProbe sets the probes that the instance needs in its present state.
 func (n *Node) planProbe(i *instance) {
 	p := &i.probe
 	first := n.awaitsProbe(i)
-	offered := i.state == service.Injected || i.state.Active() && !i.state.Held()
-	standby := offered && hasProcesses(&i.spec)
+	standby := i.isProbedPeriodically()
 	switch {
 	case !first && !standby && p.finding != Running && !i.mustStopStray():
 		i.changed = i.changed || p.finding == ProbeFailed

@@ -156,7 +156,7 @@ func dependencyRestarts(n *Node, i *instance) objection {
 // runningDependent returns a member that has to stop before the instance is restarted or stopped, or nil.
 func (i *instance) runningDependent() *instance {
 	for _, d := range i.unit.members {
-		if stillRuns(d) && d.findDependency(func(m *instance) bool { return m == i }) != nil {
+		if stillRuns(d) && d.requires(i) {
 			return d
 		}
 	}

@@ -15,11 +15,10 @@ func (n *Node) stopStrays(u *unit) {
 		return
 	}
 	for _, i := range u.members {
-		offered := i.state == service.Injected || i.state.Active() && !i.state.Held()
 		switch {
 		case i.mustStopStray():
 			n.stopStray(i, i.probe.finding, i.probe.text)
-		case offered && hasProcesses(&i.spec) && i.findDependency(isStoppingStray) != nil: // its own probe may be late
+		case i.isProbedPeriodically() && i.findDependency(isStoppingStray) != nil: // its own probe may be late
 			n.stopUnstarted(i, service.DependencyLost, "a dependency was running although srrd had not started it")
 		}
 	}
@@ -49,11 +48,10 @@ func (n *Node) stopStray(i *instance, found Finding, text string) {
 // probe proves nothing.
 func (n *Node) stopUnmanagedMembers(i *instance, groupLeaves bool) {
 	for _, m := range i.unit.members {
-		standby := m.state.Active() && !m.state.Held()
-		if !standby || !hasProcesses(&m.spec) || m.pausedBy() == nil && m.probe.finding != Running {
+		if !m.onStandby() || !hasProcesses(&m.spec) || m.pausedBy() == nil && m.probe.finding != Running {
 			continue
 		}
-		if groupLeaves || m.findDependency(func(d *instance) bool { return d == i }) != nil {
+		if groupLeaves || m.requires(i) {
 			n.stopUnstarted(m, service.DependencyLost, "it may have been started by hand")
 		}
 	}

@@ -214,7 +214,15 @@ func (b *bed) start() *program {
 		out, _ := b.Srrctl(first, "explain", service)
 		return strings.Contains(out, "srrctl mirror create disk")
 	})
-	out := b.ExpectSrrctl(first, 0, "", "mirror", "create", service)
+	var out string
+	var code int
+	b.Eventually("the record of the second node has arrived", func() bool {
+		out, code = b.Srrctl(first, "mirror", "create", service)
+		return !strings.Contains(out, "needs a second node")
+	})
+	if code != 0 {
+		b.Fatalf("mirror create: exit %d: %s", code, out)
+	}
 	b.Logf("%sit runs after %v", out, b.Eventually("it runs", func() bool { return b.Holder(b.Ctx, service) == first }))
 	p := b.program()
 	p.write(200)

@@ -209,6 +209,7 @@ func (n *Node) clearVerb(i *instance) (string, error) {
 	i.failure, i.changed = failure{}, true
 	i.restarts = nil
 	i.unit.tries = 0
+	wasFenced := i.unit.fencing.last.node == n.opt.RouterID
 	n.setFenced(i.unit, fencedBoot{})
 	i.unit.rankMoved = n.now.Boot
 	i.restart.fault, i.check.overruled = "", false
@@ -217,7 +218,7 @@ func (n *Node) clearVerb(i *instance) (string, error) {
 		n.set(i, service.EvClear, service.Cleared, "")
 	}
 	reply := "the failure of " + i.spec.Name + " is cleared"
-	if i.unit.fencing.last.node == n.opt.RouterID {
+	if wasFenced {
 		reply += "; a node that cannot stop a service may now be fenced, also one that is waiting"
 	}
 	return reply, nil

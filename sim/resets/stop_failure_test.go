@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/node"
 	"srr/sim/host"
 	"srr/sim/script"
 )
@@ -81,7 +82,10 @@ func TestStopFailureResetsOneNode(t *testing.T) {
 	s.expect(1, false)
 	s.says(s.holder, first.Name+" has already asked to be fenced")
 
-	s.do("do %s clear disk", first.Name)
+	reply, err := first.Do(node.Command{Verb: node.Clear, Subject: "disk"})
+	if err != nil || !strings.Contains(reply, "may now be fenced") {
+		t.Errorf("clear does not warn of the next reset: %q, %v", reply, err)
+	}
 	s.expect(2, true)
 }
 

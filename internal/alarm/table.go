@@ -138,7 +138,7 @@ var Kinds = []Kind{
 	{
 		Code: Probe, Severity: Warning, About: "SERVICE",
 		Advice: "srrctl show SERVICE",
-		Means:  "The periodic probe of a standby failed or timed out, so srrd cannot tell whether the service runs here. Nothing is stopped.",
+		Means:  "A probe failed or timed out, so srrd cannot tell whether the service runs on this standby. After a periodic probe nothing is stopped; after the first probe, the service is stopped as a precaution.",
 		Do:     "The text gives the cause, such as an unresponsive systemd or a `monitor` action that hangs. The alarm ends with the next probe that succeeds.",
 	},
 	{

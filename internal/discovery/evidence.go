@@ -9,8 +9,8 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// Evidence is what a node has verified about itself, for status displays and on-stop-failure. No placement
-// depends on it.
+// Evidence is what a node has verified about itself, for status displays and for the failover of a hung service.
+// No ranking depends on it.
 //
 // It is level-triggered: instance records change only when a result does. The node record confirms all of them every
 // ReportEvery, so that a node with a thousand services floods one record a minute.

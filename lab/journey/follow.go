@@ -167,9 +167,16 @@ func (s *site) await(ctx context.Context, name, command, text string) error {
 	return s.awaitOutput(ctx, name, command, text, true)
 }
 
+// awaitOutput rests for as long as the last attempt took, which leaves a slow guest the CPU time for what is awaited.
 func (s *site) awaitOutput(ctx context.Context, name, command, text string, present bool) error {
+	var took time.Duration
 	return poll.Until(ctx, time.Second, func() error {
+		if err := poll.Sleep(ctx, took); err != nil {
+			return err
+		}
+		began := time.Now()
 		out, err := s.query(ctx, name, command+" || true")
+		took = time.Since(began)
 		switch {
 		case err != nil || strings.Contains(out, text) == present:
 			return err

@@ -35,9 +35,6 @@ func (d *Daemon) Run(ctx context.Context) error {
 	defer d.closers.close(d.log)
 	background, stopBackground := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopBackground()
-	// The last notices may take seconds. Services that a detach leaves running keep their leases meanwhile.
-	leasing, stopLeasing := context.WithCancel(context.WithoutCancel(ctx))
-	defer stopLeasing()
 
 	d.services.FirstReport()
 	d.publish()
@@ -47,7 +44,6 @@ func (d *Daemon) Run(ctx context.Context) error {
 	if d.opt.Platform == nil {
 		go d.awaitHostShutdown(background)
 	}
-	go d.quorum.RunLeases(leasing)
 	var waits []func()
 	for _, s := range d.subsystems {
 		waits = append(waits, start(background, s.Run, s.grace))

@@ -201,16 +201,28 @@ func (d *Daemon) openCore(ctx context.Context, c *config.Config, saved map[strin
 		return err
 	}
 	commit()
-	if err := d.quorum.Open(); err != nil {
+	if err := d.startLeases(ctx); err != nil {
 		return err
 	}
 	o := d.options()
 	o.Saved, o.Found = saved, d.services.Probe(ctx, saved, d.incomplete())
 	d.core = node.New(subsystem.Now(), o)
 	d.applier = apply.New(d.core, world{d})
-	if err := d.quorum.Start(quorum.Participants{d.storage.Participant(), d.fencing.Participant()}); err != nil {
+	d.notifyReconfigured()
+	return nil
+}
+
+// startLeases votes and renews leases until the daemon is closed. It precedes the probes of the services, which can
+// take longer than a lease has left, and outlasts the subsystems, whose last notices may take seconds after a detach.
+func (d *Daemon) startLeases(ctx context.Context) error {
+	if err := d.quorum.Open(quorum.Participants{d.storage.Participant(), d.fencing.Participant()}); err != nil {
 		return err
 	}
-	d.notifyReconfigured()
+	leasing, stop := context.WithCancel(context.WithoutCancel(ctx))
+	d.closers.add("leases", func() error {
+		stop()
+		return nil
+	})
+	go d.quorum.RunLeases(leasing)
 	return nil
 }

@@ -39,17 +39,30 @@ func (q *Quorum) abstains() string {
 	return ""
 }
 
-// Open connects to the enforcer, or restarts it with its stored list. It precedes the probes of the
-// services, which can take longer than a lease has left.
-func (q *Quorum) Open() error {
+// Open connects to the enforcer, or restarts it with its stored list, opens the voter, and adopts the leases of the
+// previous srrd. It does not need the core. The participant may be nil.
+func (q *Quorum) Open(p Participant) error {
+	q.participant = p
 	c := q.host.Config().Config
 	if len(c.Quorum.Voters) == 0 {
 		enforcer.Dismiss(c.Paths.Run, q.host.Log)
 		return nil
 	}
 	l, err := q.openLeases(c)
+	if err != nil {
+		return err
+	}
 	q.running.Store(l)
-	return err
+	if c.Votes() {
+		v, err := q.openVoter(c)
+		if err != nil {
+			return err
+		}
+		q.voter.Store(v)
+	}
+	q.startLeases(l, c)
+	q.Reconfigured() // The mirror process must learn of each renewal.
+	return nil
 }
 
 func (q *Quorum) openLeases(c *config.Config) (*leases, error) {
@@ -75,24 +88,6 @@ func (q *Quorum) openLeases(c *config.Config) (*leases, error) {
 // enforcerActed only logs: the agents report the end of the processes to the core.
 func (q *Quorum) enforcerActed(unit string, done enforcer.Step) {
 	q.host.Log.Warn("a lease was not renewed in time", "service", unit, "ended", done >= enforcer.Killed)
-}
-
-// Start opens the voter and adopts the leases of the previous srrd. The participant may be nil.
-func (q *Quorum) Start(p Participant) error {
-	q.participant = p
-	l, c := q.leases(), q.host.Config().Config
-	if l == nil {
-		return nil
-	}
-	if c.Votes() {
-		v, err := q.openVoter(c)
-		if err != nil {
-			return err
-		}
-		q.voter.Store(v)
-	}
-	q.startLeases(l, c)
-	return nil
 }
 
 // openVoter opens the voter of this node. With votes of a later format the node runs without it.

@@ -51,7 +51,7 @@ type Quorum struct {
 	host subsystem.Host
 	opt  Options
 
-	participant Participant   // may be nil; does not change after Start
+	participant Participant   // may be nil; does not change after Open
 	reloaded    chan struct{} // capacity 1; wakes RunLeases
 
 	// These are set once, at the start or after the reload that calls for them.
@@ -73,7 +73,7 @@ type Quorum struct {
 	watchdogInput node.Watchdog // as reported to the core
 }
 
-// New returns the subsystem. Open and Start follow.
+// New returns the subsystem. Open follows.
 func New(host subsystem.Host, opt Options) *Quorum {
 	return &Quorum{host: host, opt: opt, reloaded: make(chan struct{}, 1), members: map[string][]string{}}
 }

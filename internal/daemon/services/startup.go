@@ -64,6 +64,8 @@ func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, in
 	switch r := a.Call(ctx, req); {
 	case r.Outcome == service.OK:
 		return node.Found{Running: true, Text: "its health check reports that it is running"}
+	case r.Outcome == service.TimedOut, ctx.Err() != nil: // Its regular check decides.
+		return node.Found{Running: true, Assumed: true, Text: "it is assumed to be running: its health check timed out"}
 	case r.Outcome == service.CannotRun && s.Agent.Traits().Scripts && incomplete: // nor could it be stopped
 		return node.Found{Running: true, Text: "it is assumed to be running: " + r.Text}
 	}

@@ -24,7 +24,7 @@ type participant struct {
 	resyncs  resyncs
 }
 
-// Participant returns the argument for quorum.Quorum.Start.
+// Participant returns the argument for quorum.Quorum.Open.
 func (st *Storage) Participant() quorum.Participant {
 	return &participant{
 		host: st.host, client: st.client, reported: map[string]string{},

@@ -25,6 +25,8 @@ type Mirror struct {
 	// Unrecorded: the voters have no record of the mirror, but the responding node's device holds a replica.
 	Unrecorded bool         `json:"unrecorded,omitempty"`
 	Copies     []MirrorCopy `json:"copies"` // the replicas; empty without Unheard or Unrecorded: the mirror was never created
+	// Reconnects counts how often the kernel's device has lost its connection since the primary opened it. Only with Holder.
+	Reconnects uint64 `json:"reconnects,omitempty"`
 	// Verification is the running or the last verification; missing: there was none.
 	Verification *Verification `json:"verification,omitempty"`
 	// NextVerification is when the next verification is due, by the responding node's interval; missing: none is

@@ -112,6 +112,7 @@ func live(s *Service) []property {
 		{"routes", entries(s.Routes)},
 		{"mirror.timeout", DurationText(s.Agent.Mirror.Timeout)},
 		{"mirror.verify-every", DurationText(s.Agent.Mirror.VerifyEvery)},
+		{"mirror.mkfs-options", quoted(s.Agent.Mirror.MkfsOptions)},
 	}
 	for p := range service.NumPrimitives {
 		if p != service.Check {

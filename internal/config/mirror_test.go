@@ -83,3 +83,27 @@ func TestResyncRate(t *testing.T) {
 		}
 	}
 }
+
+// TestMountOptions: a change of the mount waits until the service is inactive, and one of mkfs does not.
+func TestMountOptions(t *testing.T) {
+	text := func(more string) string {
+		return head + "quorum: {voters: {n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3}}\nservices:\n  disk: {mirror: {device: /dev/a" + more + "}}\n"
+	}
+	inDir(t, text(", mount: /srv"))
+	old := mustLoad(t)
+	write(t, "srr.yaml", text(`, mount: /srv, mount-options: "noatime,nodev", mkfs-options: [-m, "0"]`))
+	live, blocked := Diff(old, mustLoad(t), Running{Inactive: func(string) bool { return false }})
+	if !strings.Contains(lines(live), "mirror.mkfs-options") || !strings.Contains(lines(blocked), "noatime,nodev") {
+		t.Errorf("live: %s; blocked: %s", lines(live), lines(blocked))
+	}
+	for more, want := range map[string]string{
+		", mount-options: noatime":                    "without mount",
+		`, mount: /srv, mount-options: "ro,offset=1"`: "the option offset",
+		", socket: /run/disk, mkfs-options: [-q]":     "behind a socket",
+	} {
+		write(t, "srr.yaml", text(more))
+		if _, err := Load("srr.yaml", nil); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", more, err)
+		}
+	}
+}

@@ -132,6 +132,12 @@ func mirrorMetrics(e *exposition, s *api.Snapshot) {
 	for _, d := range all {
 		e.sample("srr_mirror_copies_good", float64(d.Good()), "service", d.name)
 	}
+	e.family("srr_mirror_reconnects_total", "counter", "Reconnects of the kernel's device of a mirrored disk since it was opened; from the primary.")
+	for _, d := range all {
+		if d.Holder {
+			e.sample("srr_mirror_reconnects_total", float64(d.Reconnects), "service", d.name)
+		}
+	}
 	e.family("srr_mirror_left_bytes", "gauge", "Data that remains to be resynchronized to a replica.")
 	for _, d := range all {
 		for i := range d.Copies {

@@ -5,6 +5,8 @@ package mirrored
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"srr/internal/agent"
@@ -21,6 +23,10 @@ type Spec struct {
 	Device string `yaml:"device" need:"required" is:"path"`
 	// Directory at which the disk is mounted on the active node. Without it, the disk is the block device /dev/srr/NAME.
 	Mount string `yaml:"mount" is:"path"`
+	// Options of that mount, as for mount -o, such as noatime,nodev.
+	MountOptions string `yaml:"mount-options"`
+	// Further arguments of mkfs for `srrctl mirror create --ext4` or `--xfs`, such as [-m, "0"].
+	MkfsOptions []string `yaml:"mkfs-options"`
 	// Instead of mount: Unix socket at which the disk is served by NBD, for programs such as qemu.
 	Socket string `yaml:"socket" is:"path"`
 	// When another node may take over from an unreachable primary. With lease, after the primary's lease has expired. With fast, earlier: no write is lost either, but the service may run twice until the lease expires.
@@ -41,16 +47,33 @@ func (s Spec) String() string {
 	if at := s.Mount + s.Socket; at != "" {
 		text = "at " + at
 	}
+	if s.MountOptions != "" {
+		text += " with " + s.MountOptions
+	}
 	if s.Takeover == "fast" {
 		text += ", fast"
 	}
 	return text
 }
 
+// foreignMountOptions make mount(8) do something else than mount the device, or hide that it has failed.
+var foreignMountOptions = []string{"bind", "rbind", "move", "remount", "loop", "offset", "sizelimit", "nofail"}
+
 // Refuse returns why a well-formed Spec is invalid, and a hint.
 func (s Spec) Refuse() (what, hint string) {
 	if s.Mount != "" && s.Socket != "" {
 		return "both mount and socket are set", "remove one of them"
+	}
+	if s.MountOptions != "" && s.Mount == "" {
+		return "mount-options is set without mount", "add mount, or remove mount-options"
+	}
+	if s.MkfsOptions != nil && s.Socket != "" {
+		return "mkfs-options is set, but SRR makes no file system behind a socket", "remove mkfs-options"
+	}
+	for option := range strings.SplitSeq(s.MountOptions, ",") {
+		if name, _, _ := strings.Cut(option, "="); slices.Contains(foreignMountOptions, name) {
+			return fmt.Sprintf("with the option %s, mount may succeed without mounting the disk itself", name), "remove it from mount-options"
+		}
 	}
 	if s.VerifyEvery > 0 && s.VerifyEvery < time.Hour {
 		return fmt.Sprintf("verify-every is %v, so the replicas would be read all the time", s.VerifyEvery), "write 1h or more, such as 30d, or 0s for no verification"
@@ -116,10 +139,15 @@ const probeTime = 15 * time.Second
 func (a *Agent) Kill(ctx context.Context) bool { return a.mirrors.Release(ctx, a.id, true) == nil }
 
 // Watch returns when programs can no longer use the disk, even if one of them still prevents its release. While the
-// mirror process is replaced, their I/O only blocks.
+// mirror process is replaced, their I/O only blocks. It also returns when the local replica has failed and another node
+// would take over; the disk then works until it is stopped.
 func (a *Agent) Watch(ctx context.Context) string {
 	why := ""
 	if a.mirrors.Wait(ctx, a.id, func(s *server.State) bool {
+		if s.Move {
+			why = s.Problem
+			return true
+		}
 		why = s.Ended
 		return why != "" && s.Serving == 0 && !s.Busy
 	}) != nil {

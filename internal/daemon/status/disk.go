@@ -23,6 +23,7 @@ type Disk struct {
 	Problem string                // why the copy of this node cannot be used
 
 	VerifyEvery time.Duration
+	Reconnects  uint64 // of the kernel's device on this node
 }
 
 // Record is the record as View shows it, with what the primary has reported since.
@@ -70,7 +71,7 @@ func (d *Disk) View(node string) *api.Mirror {
 	if d == nil {
 		return nil
 	}
-	m := &api.Mirror{Holder: d.Copies != nil && d.Primary == "", ProgressFrom: d.Primary, Copies: []api.MirrorCopy{}}
+	m := &api.Mirror{Holder: d.Copies != nil && d.Primary == "", ProgressFrom: d.Primary, Reconnects: d.Reconnects, Copies: []api.MirrorCopy{}}
 	r, err := mirror.Parse(d.Data)
 	if m.SizeBytes = r.Size; err != nil {
 		m.Unrecorded = mirror.Unrecorded(d.Problem)

@@ -22,7 +22,7 @@ func (st *Storage) Disk(service string) *status.Disk {
 		return nil
 	}
 	state := st.client.State(st.id(service))
-	v := &status.Disk{Copies: state.Copies, Verify: state.Verify, Problem: state.Problem, VerifyEvery: s.Agent.Mirror.VerifyEvery}
+	v := &status.Disk{Copies: state.Copies, Verify: state.Verify, Problem: state.Problem, VerifyEvery: s.Agent.Mirror.VerifyEvery, Reconnects: state.Reconnects}
 	if p := st.polled[service]; p.current(clock.SinceBoot()) != nil && state.Copies == nil {
 		v.Primary, v.Copies, v.Verify = p.from, p.progress.Copies, p.progress.Verify
 	}

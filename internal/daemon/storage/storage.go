@@ -97,8 +97,8 @@ func desired(c *config.Config) server.Desired {
 			settings := mirror.Settings{Timeout: m.Timeout, VerifyEvery: m.VerifyEvery, Tolerance: c.Tolerance}
 			settings.Timeout = settings.ReplicaTimeout() // the process of an older version ignores the tolerance
 			d.Mirrors = append(d.Mirrors, server.DesiredMirror{
-				Service: c.ServiceID(s.Name), Name: s.Name, Device: m.Device, State: c.Paths.State, Use: server.Use{Mount: m.Mount, Socket: m.Socket}, Peers: peers,
-				Settings: settings,
+				Service: c.ServiceID(s.Name), Name: s.Name, Device: m.Device, State: c.Paths.State, Peers: peers, Settings: settings,
+				Use: server.Use{Mount: m.Mount, MountOptions: m.MountOptions, Socket: m.Socket}, Mkfs: m.MkfsOptions,
 			})
 		}
 	}
@@ -116,8 +116,8 @@ func (st *Storage) Tick(time.Duration) {
 	st.client.SetCRLs(st.identity.UnsavedCRLs()) // those that could not be written, as on a full disk
 }
 
-// ineligible returns the nodes that do not offer a service. A drained node, or one in maintenance, still takes over as
-// a last resort.
+// ineligible returns the nodes that do not offer a service, or whose srrd is not heard. A drained node, or one in
+// maintenance, still takes over as a last resort.
 func ineligible(s *api.Snapshot, name string) (nodes []string) {
 	svc, err := s.FindService(name)
 	if err != nil {
@@ -126,6 +126,11 @@ func ineligible(s *api.Snapshot, name string) (nodes []string) {
 	for i := range svc.Instances {
 		if at := &svc.Instances[i]; !at.Offered() {
 			nodes = append(nodes, at.Node)
+		}
+	}
+	for i := range s.Nodes {
+		if n := &s.Nodes[i]; n.State == api.NodeDown || n.State == api.NodeSilent {
+			nodes = append(nodes, n.Name)
 		}
 	}
 	return nodes

@@ -58,11 +58,11 @@ func mounted(t *testing.T) (d Device, image, dir string) {
 	command(t, "mkfs.ext4", "-q", image, "16M")
 	d = loop(t, image)
 	t.Cleanup(func() {
-		if err := errors.Join(UnmountLazily(d.MountPoints()), Unprotect(dir)); err != nil {
+		if err := errors.Join(d.Holders().Remove(), Unprotect(dir)); err != nil {
 			t.Error(err)
 		}
 	})
-	if err := errors.Join(Protect(dir), d.Mount(t.Context(), dir), Protect(dir)); err != nil {
+	if err := errors.Join(Protect(dir), d.Mount(t.Context(), dir, "noatime"), Protect(dir)); err != nil {
 		t.Fatal(err)
 	}
 	return d, image, dir
@@ -106,6 +106,13 @@ func wantOnImage(t *testing.T, image, text string) {
 	t.Helper()
 	if content, err := os.ReadFile(image); err != nil || !strings.Contains(string(content), text) {
 		t.Errorf("%q is not on the device: %v", text, err)
+	}
+}
+
+func TestMountOptions(t *testing.T) {
+	_, _, dir := mounted(t)
+	if options := command(t, "findmnt", "--noheadings", "--output", "OPTIONS", dir); !strings.Contains(options, "noatime") {
+		t.Errorf("it is mounted with %s", options)
 	}
 }
 

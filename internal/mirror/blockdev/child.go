@@ -14,13 +14,16 @@ import (
 )
 
 // mount names the file system type if it has prefetched a journal: probing another type would drop the cache.
-func (d Device) mount(dir string) error {
+func (d Device) mount(dir, options string) error {
 	f, err := os.Open(d.Path())
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	args := []string{d.Path(), dir}
+	if options != "" {
+		args = append([]string{"-o", options}, args...)
+	}
 	if j := dirtyJournal(f); j != nil {
 		j.read()
 		args = append([]string{"-t", "ext4"}, args...)
@@ -63,8 +66,8 @@ func unmount(dir string, flags int) error {
 	return err
 }
 
-// UnmountLazily runs in the calling process, which must no longer serve the device: even a lazy unmount writes.
-func UnmountLazily(dirs []string) error {
+// unmountLazily must not run in the process that serves the device: even a lazy unmount writes.
+func unmountLazily(dirs []string) error {
 	var errs []error
 	for _, dir := range dirs {
 		if err := unmount(dir, unix.MNT_DETACH); err != nil {

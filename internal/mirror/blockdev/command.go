@@ -8,8 +8,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
+	"strings"
 
 	"srr/internal/base/subprocess"
+	"srr/internal/mirror/nbd"
 )
 
 // Command is the hidden subcommand of srrd that starts the child process; Run implements it.
@@ -21,9 +24,22 @@ type Device string
 // Path returns the device node.
 func (d Device) Path() string { return "/dev/" + string(d) }
 
-// Mount mounts the file system on the device.
-func (d Device) Mount(ctx context.Context, dir string) error {
-	return subprocess.Child(ctx, Command, "mount", string(d), dir)
+func (d Device) nbdIndex() (int, error) {
+	index, err := strconv.Atoi(strings.TrimPrefix(string(d), "nbd"))
+	if err != nil {
+		return 0, fmt.Errorf("%s is no nbd device", d.Path())
+	}
+	return index, nil
+}
+
+// Mount mounts the file system on the device. The options are those of mount -o, and may be empty.
+func (d Device) Mount(ctx context.Context, dir, options string) error {
+	return subprocess.Child(ctx, Command, "mount", string(d), dir, options)
+}
+
+// LimitQueue is nbd.LimitQueue for a device that may be in use.
+func (d Device) LimitQueue(ctx context.Context) error {
+	return subprocess.Child(ctx, Command, "limit", string(d))
 }
 
 // Release syncs the device and unmounts it. It succeeds only if nothing uses the device any more, and
@@ -40,8 +56,14 @@ func (d Device) Evict(ctx context.Context) error {
 // Run is the child process.
 func Run(args []string) error {
 	switch {
-	case len(args) == 3 && args[0] == "mount":
-		return Device(args[1]).mount(args[2])
+	case len(args) == 4 && args[0] == "mount":
+		return Device(args[1]).mount(args[2], args[3])
+	case len(args) == 2 && args[0] == "limit":
+		index, err := Device(args[1]).nbdIndex()
+		if err != nil {
+			return err
+		}
+		return nbd.LimitQueue(index)
 	case len(args) == 3 && args[0] == "resize":
 		return Device(args[1]).resize(args[2])
 	case len(args) == 3 && args[0] == "grow":
@@ -50,7 +72,7 @@ func Run(args []string) error {
 		return Device(args[1]).release()
 	case len(args) == 2 && args[0] == "evict":
 		d := Device(args[1])
-		return errors.Join(d.sync(), UnmountLazily(d.MountPoints()))
+		return errors.Join(d.sync(), unmountLazily(d.MountPoints()))
 	}
 	return fmt.Errorf("%s: unknown arguments %q", Command, args)
 }

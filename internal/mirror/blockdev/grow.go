@@ -23,9 +23,9 @@ func (d Device) Resize(ctx context.Context, size int64) error {
 }
 
 func (d Device) resize(text string) error {
-	index, err := strconv.Atoi(strings.TrimPrefix(string(d), "nbd"))
+	index, err := d.nbdIndex()
 	if err != nil {
-		return fmt.Errorf("%s is no nbd device", d.Path())
+		return err
 	}
 	size, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {

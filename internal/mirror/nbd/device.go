@@ -27,6 +27,7 @@ type Device struct {
 	conn     net.Conn   // the server's end of that socket
 	detached bool
 	timeout  timeout
+	onDrop   func(Drop) // may be nil
 
 	ended chan struct{}
 	err   error // the cause, once ended is closed
@@ -122,6 +123,19 @@ func find(name string) (InUse, error) {
 	return InUse{}, fmt.Errorf("%w: %s", ErrUnattached, name)
 }
 
+// Drop is the loss of the kernel's connection, which is then replaced.
+type Drop struct {
+	Err      error
+	TimedOut bool // a request has exceeded the kernel's timeout
+}
+
+// OnDrop sets a function that is called before each reconnect. It must not use the Device.
+func (d *Device) OnDrop(f func(Drop)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.onDrop = f
+}
+
 // run serves the device until it is detached. The kernel drops a connection when a reply takes longer than its timeout,
 // and gets a new one when all requests of the old one have finished.
 func (d *Device) run(conn net.Conn) {
@@ -136,7 +150,10 @@ func (d *Device) run(conn net.Conn) {
 			d.mu.Unlock()
 			return
 		}
-		d.timeout.expired(time.Now())
+		timedOut := d.timeout.dropped(time.Now(), time.Duration(d.server.unanswered.Load()))
+		if d.onDrop != nil {
+			d.onDrop(Drop{err, timedOut})
+		}
 		conn, d.err = d.reconnect()
 		if d.err == nil {
 			d.conn = conn

@@ -23,12 +23,18 @@ const (
 	maxDiscard = 64 << 20
 )
 
-// LimitQueue limits the kernel's outstanding requests to /dev/nbdN. Requests that it holds back do not time out.
+// LimitQueue limits the kernel's outstanding requests to /dev/nbdN. Requests that it holds back do not time out. It
+// waits for those in flight, so the process that serves the device must not call it once that is in use.
+//
+// It also removes the I/O scheduler. When a signal interrupts the sending of a request, the driver requeues it and later
+// sends the rest. Under a scheduler the request has another tag by then, so Linux 6.12 rejects the reply, drops the
+// connection, and leaves all requests waiting for their timeout.
 func LimitQueue(index int) error { return limitQueue(fmt.Sprintf("/sys/block/nbd%d/queue", index)) }
 
 func limitQueue(dir string) error {
 	set := func(name string, n int) error { return os.WriteFile(dir+"/"+name, []byte(strconv.Itoa(n)), 0) }
-	err := errors.Join(set("max_sectors_kb", maxTransfer>>10), set("nr_requests", maxQueued/maxTransfer))
+	err := os.WriteFile(dir+"/scheduler", []byte("none"), 0) // first, since it resets nr_requests
+	err = errors.Join(err, set("max_sectors_kb", maxTransfer>>10), set("nr_requests", maxQueued/maxTransfer))
 	if most, _ := attribute(dir, "discard_max_hw_bytes"); most != "0" { // else it was attached without TRIM
 		err = errors.Join(err, set("discard_max_bytes", maxDiscard))
 	}
@@ -87,8 +93,14 @@ func (t *timeout) wanted(now time.Time) time.Duration {
 	return least
 }
 
-func (t *timeout) expired(now time.Time) {
+// dropped handles a lost connection, whose slowest unanswered request has taken that long here, and reports whether that
+// was a timeout. The kernel's timer starts earlier, so half of it counts.
+func (t *timeout) dropped(now time.Time, slowest time.Duration) bool {
+	if slowest < cmp.Or(t.applied, t.wanted(now))/2 {
+		return false
+	}
 	t.raised, t.until = min(2*t.wanted(now), maxTimeout), now.Add(backoffTime)
+	return true
 }
 
 // attributes returns the applied values for the kernel.

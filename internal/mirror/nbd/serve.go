@@ -13,6 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"srr/internal/base/batchio"
 )
@@ -36,6 +37,8 @@ type Server struct {
 
 	arriving atomic.Int32                 // listeners, and clients in their handshake
 	current  atomic.Pointer[transmission] // nil: there is none
+	// unanswered is how long the slowest request took whose reply the last client did not get, as a time.Duration.
+	unanswered atomic.Int64
 }
 
 // NewServer reserves the memory for all requests.
@@ -75,9 +78,10 @@ func (s *Server) release() { <-s.using }
 // transmit runs the transmission phase of the client that has the disk. unread holds bytes already received.
 func (s *Server) transmit(conn net.Conn, unread []byte) error {
 	t := &transmission{
-		disk: s.disk, memory: s.memory, conn: conn, socket: batchio.NewSocket(conn),
+		disk: s.disk, memory: s.memory, unanswered: &s.unanswered, conn: conn, socket: batchio.NewSocket(conn),
 		slots: make(chan struct{}, maxRunning), replies: make(chan *reply, maxRunning),
 	}
+	s.unanswered.Store(0)
 	s.current.Store(t)
 	defer s.current.Store(nil)
 	go batchio.Drain(t.replies, t.send)
@@ -122,7 +126,7 @@ func (t *transmission) dispatch(r *bufio.Reader) (partial []byte, err error) {
 		}
 		t.slots <- struct{}{}
 		t.running.Add(1)
-		go t.handle(&reply{request: q, data: data, errno: errno})
+		go t.handle(&reply{request: q, data: data, errno: errno, began: time.Now()})
 	}
 }
 
@@ -132,6 +136,8 @@ type transmission struct {
 	memory  *memory
 	slots   chan struct{}
 	running sync.WaitGroup
+
+	unanswered *atomic.Int64 // of the Server; only send raises it
 
 	suspension atomic.Pointer[suspension] // the last one requested
 
@@ -146,6 +152,7 @@ type reply struct {
 	request
 	data   []byte
 	errno  syscall.Errno
+	began  time.Time
 	header [replyLength]byte
 }
 
@@ -198,6 +205,9 @@ func (t *transmission) send(replies []*reply) {
 	}
 	if _, err := t.socket.WriteAll(t.sending); err != nil {
 		t.conn.Close() // a part of it may have been sent
+		for _, r := range replies {
+			t.unanswered.Store(max(t.unanswered.Load(), int64(time.Since(r.began))))
+		}
 	}
 	for _, r := range replies {
 		t.memory.free(r.data)

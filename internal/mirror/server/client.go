@@ -56,6 +56,7 @@ func (c *Client) Set(o Desired) {
 			if was := now.of(w.Service); was != nil {
 				w.Settings.Ineligible = was.Settings.Ineligible
 				was.Name, was.Device, was.Use, was.Peers, was.Settings = w.Name, w.Device, w.Use, w.Peers, w.Settings
+				was.Mkfs = w.Mkfs
 				*w = *was
 			}
 		}

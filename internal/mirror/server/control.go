@@ -50,14 +50,16 @@ type DesiredMirror struct {
 	Suspend  bool                      // hold requests for the next process
 	Resync   uint64                    // epoch of a lease under which outdated replicas are to be resynced, also without Serve; 0: none
 	Settings mirror.Settings
+	Mkfs     []string // options for the creation of the file system
 }
 
 func (w *DesiredMirror) name() string { return cmp.Or(w.Name, w.Service) }
 
 // Use is how applications access the disk. With neither field set, it is the block device /dev/srr/SERVICE.
 type Use struct {
-	Mount  string // directory
-	Socket string // for applications that speak NBD, such as qemu
+	Mount        string // directory
+	MountOptions string // as for mount -o
+	Socket       string // for applications that speak NBD, such as qemu
 }
 
 // Lease is this node's right to be the primary.
@@ -90,6 +92,12 @@ type State struct {
 	Copies  []mirror.ReplicaState
 	Verify  mirror.VerifyState // only with Copies
 	Growth  Growth             // only while Serving
+
+	// Diskless: the local replica has failed, and applications are served by the others. With Move, one of their nodes
+	// would take over.
+	Diskless, Move bool
+
+	Reconnects uint64 // of the kernel's device, since it was opened
 
 	Hangs     bool // requests to the device have not returned, so the process cannot end
 	Suspended bool // DesiredMirror.Suspend has taken effect

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -25,13 +26,16 @@ const Devices = "/dev/srr"
 // device is a frontend that serves a kernel block device, which may be mounted.
 type device struct {
 	name, mount string
+	options     string   // of the mount
+	mkfs        []string // options of mkfs
 	volume      *Volume
 	settings    mirror.Settings // at the time of opening
 	log         *slog.Logger
 	kernel      *nbd.Device
 	lost        atomic.Bool // the device is no longer served, though it was not detached
-	mounted     string      // mount without symbolic links, once the disk is mounted there
-	child       *child      // nil: none runs
+	reconnects  atomic.Uint64
+	mounted     string // mount without symbolic links, once the disk is mounted there
+	child       *child // nil: none runs
 	suspended   *suspensions
 	resize      *resize // the last one; nil: there was none
 }
@@ -65,19 +69,17 @@ func (d *device) open(file string) error {
 		return err
 	}
 	name := deviceName(d.name, d.volume.epoch())
-	if d.kernel, err = nbd.Reconnect(server, name, from.client); errors.Is(err, nbd.ErrUnattached) {
-		d.kernel, err = d.attach(server, name)
-	}
-	if err != nil {
+	if d.kernel, err = d.attach(server, name, from.client); err != nil {
 		return err
 	}
+	d.kernel.OnDrop(d.dropped)
 	go d.watch(d.kernel.Wait)
 	d.tune(d.settings)
 	if err := d.link(); err != nil {
 		return err
 	}
 	if file != "" {
-		if err := format(d.path(), file); err != nil {
+		if err := format(d.path(), file, d.mkfs); err != nil {
 			return err
 		}
 	}
@@ -101,7 +103,7 @@ func (d *device) mountOnce() error {
 	if err == nil && !mounted {
 		if err = empty(d.mount); err == nil {
 			protect(dir, d.log)
-			err = block.Mount(context.Background(), dir)
+			err = block.Mount(context.Background(), dir, d.options)
 		}
 	}
 	if err == nil {
@@ -134,15 +136,32 @@ func (d *device) suspend(ctx context.Context) (suspension, error) {
 	return suspension{client: session}, err
 }
 
-func (d *device) attach(server *nbd.Server, name string) (*nbd.Device, error) {
-	kernel, err := nbd.Attach(server, name)
-	if err != nil {
-		return nil, err
+// attach serves the device of the previous process, or else a new one.
+func (d *device) attach(server *nbd.Server, name string, session *nbd.Session) (*nbd.Device, error) {
+	report := func(err error) {
+		if err != nil {
+			d.log.Warn("the kernel's queue is not limited: signals may stall the disk, and large writes time out on links of less than 70 Mbit/s", "err", err)
+		}
 	}
-	if err := nbd.LimitQueue(kernel.Index); err != nil {
-		d.log.Warn("large writes will time out on replicas behind links of less than 70 Mbit/s", "err", err)
+	kernel, err := nbd.Reconnect(server, name, session)
+	switch {
+	case err == nil: // An older version has set other limits.
+		go func() { report(blockDevice(kernel.Index).LimitQueue(context.Background())) }()
+	case errors.Is(err, nbd.ErrUnattached):
+		if kernel, err = nbd.Attach(server, name); err == nil {
+			report(nbd.LimitQueue(kernel.Index))
+		}
 	}
-	return kernel, nil
+	return kernel, err
+}
+
+func (d *device) dropped(drop nbd.Drop) {
+	d.reconnects.Add(1)
+	if drop.TimedOut {
+		d.log.Warn("a request has exceeded the kernel's timeout; the device is reconnected, and the timeout doubled")
+		return
+	}
+	d.log.Warn("the kernel has dropped its connection to the disk; the device is reconnected, and dmesg has the cause", "err", drop.Err)
 }
 
 // tune sets the kernel's request timeout to the primary's timeout for a replica plus the time for the voters. A request
@@ -168,11 +187,12 @@ func (d *device) watch(wait func() error) {
 
 // format creates a file system. One may exist already, from an interrupted attempt or on a device that was to be
 // overwritten. Only mkfs.xfs needs a flag to overwrite it.
-func format(path, file string) error {
+func format(path, file string, options []string) error {
+	args := []string{"-t", file}
 	if file == "xfs" {
-		return run("mkfs", "-t", file, "-f", path)
+		args = append(args, "-f")
 	}
-	return run("mkfs", "-t", file, path)
+	return run("mkfs", slices.Concat(args, options, []string{path})...)
 }
 
 // link gives the device a stable name.
@@ -217,10 +237,10 @@ func (d *device) detach(force bool) error {
 	} else if err := d.await(block.Release, releasePoll); err != nil {
 		return err
 	}
-	dirs := block.MountPoints() // mounts that evict did not remove
+	holders := block.Holders()
 	ctx, cancel := context.WithTimeout(context.Background(), detachTime)
 	defer cancel()
-	return errors.Join(d.kernel.Detach(ctx), blockdev.UnmountLazily(dirs))
+	return errors.Join(d.kernel.Detach(ctx), holders.Remove())
 }
 
 // evict syncs as much as possible before a forced detach. A volume that has ended takes no writes.

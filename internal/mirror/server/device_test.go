@@ -13,12 +13,12 @@ import (
 // TestFormatAgain: the script refuses a device with a file system as mkfs.xfs 6.1 does, which few hosts have.
 func TestFormatAgain(t *testing.T) {
 	dir := t.TempDir()
-	script := "#!/bin/sh\n[ \"$3\" = -f ] || { echo 'Use the -f option to force overwrite.'; exit 1; }\n"
+	script := "#!/bin/sh\n[ \"$3\" = -f ] || { echo 'Use the -f option to force overwrite.'; exit 1; }\n[ \"$4/$5\" = '-L/my disk' ]\n"
 	if err := os.WriteFile(filepath.Join(dir, "mkfs"), []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir)
-	if err := format(filepath.Join(dir, "disk"), "xfs"); err != nil {
+	if err := format(filepath.Join(dir, "disk"), "xfs", []string{"-L", "my disk"}); err != nil {
 		t.Error(err)
 	}
 }

@@ -65,9 +65,9 @@ func abandon(service string, keep uint64) error {
 		if epoch == keep {
 			continue
 		}
-		dirs := blockDevice(d.Index).MountPoints() // while no other disk can have its number
+		holders := blockDevice(d.Index).Holders()
 		ctx, cancel := context.WithTimeout(context.Background(), detachTime)
-		errs = append(errs, nbd.Detach(ctx, d.Index), blockdev.UnmountLazily(dirs))
+		errs = append(errs, nbd.Detach(ctx, d.Index), holders.Remove())
 		cancel()
 	}
 	return errors.Join(errs...)

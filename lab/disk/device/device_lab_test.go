@@ -295,6 +295,12 @@ func TestSlow(t *testing.T) {
 		return done
 	}
 
+	var timeouts atomic.Int32
+	device.OnDrop(func(d nbd.Drop) {
+		if d.TimedOut {
+			timeouts.Add(1)
+		}
+	})
 	answered := write()
 	select {
 	case err := <-answered:
@@ -304,6 +310,9 @@ func TestSlow(t *testing.T) {
 	close(slow.open)
 	if err := <-answered; err != nil {
 		t.Errorf("a slow write: %v", err)
+	}
+	if timeouts.Load() == 0 {
+		t.Error("the reconnect is not reported as a timeout")
 	}
 
 	slow.fail.Store(true)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"unsafe"
@@ -47,7 +48,11 @@ func (m *mapped) ioctl(command uintptr, payload []byte) (device uint64, text str
 func newMapped(t *testing.T, name string, size uint64, kind, table string) *mapped {
 	m := &mapped{t: t, name: name}
 	device, _ := m.ioctl(unix.DM_DEV_CREATE, nil)
-	t.Cleanup(func() { m.ioctl(unix.DM_DEV_REMOVE, nil) })
+	t.Cleanup(func() {
+		if slices.Contains(mappedDevices(), name) {
+			m.ioctl(unix.DM_DEV_REMOVE, nil)
+		}
+	})
 	spec := unix.DmTargetSpec{Length: size / 512}
 	copy(spec.Target_type[:], kind)
 	m.ioctl(unix.DM_TABLE_LOAD, append(bytes.Clone((*[unix.SizeofDmTargetSpec]byte)(unsafe.Pointer(&spec))[:]), table...))

@@ -66,7 +66,7 @@ func (r *Record) Relabel(node string, h Head) (Head, bool) {
 	if own == nil || own.ID != adoptedID(r.Mirror, &h) {
 		return h, false
 	}
-	h.Mirror, h.ID, h.Epoch = r.Mirror, own.ID, 0
+	h.Mirror, h.ID, h.Epoch, h.Synced = r.Mirror, own.ID, 0, Position{}
 	return h, true
 }
 

@@ -55,6 +55,17 @@ func (b *backlog) addRegions(off, length int64) {
 	b.missed = min(b.missed+length, b.geometry.Size)
 }
 
+// take moves the content of another backlog into this one.
+func (b *backlog) take(from *backlog) {
+	for chunk := range from.blocks {
+		for _, r := range from.runs(chunk) {
+			b.add(r.Off, r.Length)
+		}
+	}
+	b.regions.Add(from.regions)
+	*from = newBacklog(b.geometry)
+}
+
 // copied removes the blocks of a range from the backlog.
 func (b *backlog) copied(off, length int64) {
 	chunks(off, length, func(chunk int64, mask uint64) {

@@ -2,6 +2,7 @@ package mirror_test
 
 import (
 	"encoding/binary"
+	"io"
 	"maps"
 	"slices"
 	"sort"
@@ -71,6 +72,8 @@ type replica struct {
 	connection int // 0: there is none
 	up         bool
 	delay      time.Duration
+	writeDelay time.Duration // of data, in addition
+	broken     bool          // writes fail
 	// The bytes that it has received and compared.
 	received, compared int64
 	ops                map[mirror.Kind]int
@@ -195,8 +198,16 @@ func (b *bed) send(node string, op mirror.Op) {
 		}
 		at = max(at, b.free) + b.roundTrip + r.delay
 	}
+	if op.Kind == mirror.Write || op.Kind == mirror.Resync {
+		at += r.writeDelay
+	}
 	b.at(at, func() {
 		if b.Primary != h || !r.up || r.connection != connection {
+			return
+		}
+		if r.broken && op.Kind == mirror.Write {
+			h.Done(b.now, node, op.Number, io.ErrShortWrite)
+			b.act()
 			return
 		}
 		sums := b.do(r, &op)

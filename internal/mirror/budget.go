@@ -13,8 +13,7 @@ const (
 	minPiece = 16 << 10
 	// MaxPiece is the most that an op carries or compares. Writes to its range wait for it.
 	MaxPiece = 1 << 20
-	// maxPieces limits the ops that a resync or a verification has in flight.
-	maxPieces = 32
+	// maxWindow limits the bytes in flight, however small the pieces are.
 	maxWindow = 8 << 20
 	// compareDiscount is how much less a compared byte counts than a copied one, which also crosses the link.
 	compareDiscount = 4
@@ -117,7 +116,7 @@ func (b *Budget) grant(now time.Duration, s *stream) (cost int64, until time.Dur
 	}
 	cost = max(cost-cost%BlockSize, minPiece)
 	switch {
-	case s.pieces >= maxPieces || s.pieces > 0 && s.cost+cost > share:
+	case s.pieces > 0 && s.cost+cost > share:
 		return 0, 0
 	case b.paid > now+burst:
 		return 0, b.paid - burst

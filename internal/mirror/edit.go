@@ -82,6 +82,9 @@ func (r *Record) Discard(node string) error {
 	if c == nil || !c.Aside {
 		return fmt.Errorf("the replica of %s is not set aside", node)
 	}
+	if r.good() == nil {
+		return fmt.Errorf("no replica is up to date, so that of %s may be the newest: accept one first, with srrctl mirror accept SERVICE NODE", node)
+	}
 	c.Aside = false
 	return nil
 }

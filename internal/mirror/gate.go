@@ -19,6 +19,8 @@ type Head struct {
 	Resyncing bool `json:",omitempty"`
 	// Blank: the replica was created as all zeros, and no primary has opened it since.
 	Blank bool `json:",omitempty"`
+	// Synced is the last op at which the replica was up to date; see rank.go. Zero: it is unknown.
+	Synced Position `json:",omitzero"`
 }
 
 // Hello is the first message of a primary on a connection to a replica. Its field names are a wire format.
@@ -46,6 +48,7 @@ type Gate struct {
 	number uint64
 	last   uint64 // as in Welcome
 	blank  bool   // as in Welcome
+	heir   bool   // as Welcome.Inherited
 	erred  Hello  // the last connection on which the device has failed to change data
 	failed bool   // a flush has failed on this connection, and the primary may never learn of it
 }
@@ -79,8 +82,13 @@ func (g *Gate) Open(h Hello) error {
 
 // Welcome returns the reply to the connection that Open admitted last, given the dirty bitmap.
 func (g *Gate) Welcome(m DirtyBitmap) Welcome {
-	return Welcome{Bitmap: m, CacheLost: g.CacheLost(), Extended: true, Generation: g.head.Generation, Last: g.last, Blank: g.blank}
+	return Welcome{
+		Bitmap: m, CacheLost: g.CacheLost(), Extended: true, Generation: g.head.Generation, Last: g.last, Blank: g.blank, Inherited: g.heir,
+	}
 }
+
+// Inherit records that the previous process had the device open until just now.
+func (g *Gate) Inherit() { g.heir = true }
 
 // Completed records a successful op. Call it before acknowledging the op.
 func (g *Gate) Completed(h Hello, op *Op) {
@@ -93,7 +101,7 @@ func (g *Gate) Completed(h Hello, op *Op) {
 // been reset. So the next resync compares what the replica has acknowledged, as after a crash.
 func (g *Gate) Failed(h Hello, op *Op) {
 	if op.Kind != Compare {
-		g.last, g.erred = 0, h
+		g.last, g.erred, g.heir = 0, h, false
 	}
 }
 
@@ -128,6 +136,9 @@ func (g *Gate) Advance(op *Op) {
 	}
 	if op.Generation > g.head.Generation || op.Generation == 0 {
 		g.head.Resyncing = op.Kind == Checkpoint
+	}
+	if at := (Position{g.head.Epoch, op.Number}); op.Kind != Checkpoint && at.compare(g.head.Synced) > 0 {
+		g.head.Synced = at
 	}
 	g.head.Generation, g.head.Format = max(g.head.Generation, op.Generation), max(g.head.Format, op.Format)
 }

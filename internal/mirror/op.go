@@ -49,7 +49,7 @@ type Sum [16]byte
 // pending is an op that not all replicas have completed.
 type pending struct {
 	Op
-	targets  replicaSet      // 0: all required replicas
+	targets  replicaSet      // 0: all that begin selects
 	resync   *resync         // the resync that it belongs to; it is obsolete when that ends
 	onDone   func()          // completion callback; nil for an application request
 	at       time.Duration   // when it was sent
@@ -77,7 +77,12 @@ func (p *pending) obsolete() bool { return p.resync != nil && p.resync.peer.resy
 // overlaps reports whether two ops conflict. Such ops must not be in flight together, since replicas could apply them
 // in different orders.
 func (p *pending) overlaps(o *pending) bool {
-	return p.Off < o.Off+o.Length && o.Off < p.Off+p.Length
+	return p.Off < o.Off+o.Length && o.Off < p.Off+p.Length && !p.bypasses(o) && !o.bypasses(p)
+}
+
+// bypasses reports whether a write need not wait for the piece of a resync, whose next pass repeats its range.
+func (p *pending) bypasses(o *pending) bool {
+	return p.writes() && o.resync != nil && !o.resync.synchronous
 }
 
 func overlapsAny(p *pending, others []*pending) bool {
@@ -97,9 +102,14 @@ func (h *Primary) enqueue(p *pending) {
 
 // begin sends an op to its targets.
 func (h *Primary) begin(p *pending) {
-	p.at, p.awaiting = h.now, h.required()
-	if p.targets != 0 {
-		p.awaiting &= p.targets
+	p.at = h.now
+	switch {
+	case p.targets != 0:
+		p.awaiting = h.active() & p.targets
+	case p.Kind == Advance: // the checkpoint of every resync
+		p.awaiting = h.active()
+	default:
+		p.awaiting = h.required()
 	}
 	switch {
 	case p.writes():
@@ -133,7 +143,7 @@ func (h *Primary) recordWrite(p *pending) {
 	h.mark(h.written, p)
 	for _, c := range h.peers {
 		if p.awaiting&c.bit() == 0 {
-			c.backlog.add(p.Off, p.Length)
+			c.miss(p.Off, p.Length)
 		}
 	}
 }
@@ -142,6 +152,9 @@ func (h *Primary) recordWrite(p *pending) {
 func (h *Primary) send(c *peer, p *pending) {
 	op := p.Op
 	switch {
+	case op.Kind == Resync && h.LocalFault() != nil:
+		p.awaiting, p.failed = p.awaiting&^c.bit(), h.LocalFault()
+		return
 	case op.Kind == Resync:
 		p.reading |= c.bit()
 	case op.Kind == Advance:
@@ -153,15 +166,18 @@ func (h *Primary) send(c *peer, p *pending) {
 		h.evict(c, errOldVersion)
 		return
 	}
+	if op.Kind == Advance || op.Kind == ResyncDone {
+		c.rank.sent = max(c.rank.sent, op.Number)
+	}
 	h.out.Sends = append(h.out.Sends, Send{c.node, op})
 }
 
 // settle completes the ops that every required replica has acknowledged, and begins the ops that waited for them.
 func (h *Primary) settle() {
 	for {
-		needed, ended := h.required(), h.ending[:0]
+		needed, ranked, ended := h.active(), h.outranked() == 0, h.ending[:0]
 		h.inFlight = slices.DeleteFunc(h.inFlight, func(p *pending) bool {
-			over := p.obsolete() || p.awaiting&needed == 0
+			over := p.obsolete() || p.awaiting&needed == 0 && (ranked || !p.writes())
 			if over {
 				ended = append(ended, p)
 			}

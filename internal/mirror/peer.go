@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"cmp"
+	"errors"
 	"time"
 )
 
@@ -30,8 +31,10 @@ type peer struct {
 	extended   bool   // as in Welcome
 	full       bool   // it has connected with a stale generation
 	generation uint64 // reached by its header under this primary
+	rank       rank
 	lag        lag
 	suspicion  suspicion
+	backoff    backoff
 }
 
 func (h *Primary) addPeer(node string) *peer {
@@ -58,15 +61,37 @@ func (h *Primary) peer(node string) *peer {
 	return nil
 }
 
-// required returns the replicas that must complete a write before it is acknowledged: each that could become the next
-// primary under the stored or the proposed record, and each in a resync.
+// counts reports whether the replica could become the next primary, under the stored or the proposed record.
+func (p *peer) counts() bool { return p.good || p.proposed }
+
+// required returns the replicas that must complete a write before it is acknowledged: each that counts, and each in
+// the synchronous phase of its resync.
 func (h *Primary) required() (all replicaSet) {
 	for _, p := range h.peers {
-		if p.good || p.proposed || p.resync != nil {
+		if p.counts() || p.resync != nil && p.resync.synchronous {
 			all |= p.bit()
 		}
 	}
 	return all
+}
+
+// active returns the replicas that are sent any op: the required ones, and each in a resync.
+func (h *Primary) active() (all replicaSet) {
+	for _, p := range h.peers {
+		if p.counts() || p.resync != nil {
+			all |= p.bit()
+		}
+	}
+	return all
+}
+
+// miss notes a write that the replica is not sent.
+func (p *peer) miss(off, length int64) {
+	if p.resync != nil {
+		p.resync.behind.add(off, length)
+		return
+	}
+	p.backlog.add(off, length)
 }
 
 // Welcome is a replica's reply to a primary that it admits.
@@ -78,6 +103,26 @@ type Welcome struct {
 	Generation uint64 // of its header
 	Last       uint64 // the highest op of this epoch that its process has completed
 	Blank      bool   // it was created as all zeros, and has never been written to
+	Inherited  bool   // its process took the device over from a running one, as in an upgrade
+}
+
+var (
+	errCacheLost = errors.New("the node lost power, and with it the writes that were not flushed")
+	errRestarted = errors.New("its mirror process was restarted, so the latest writes have to be compared")
+)
+
+// doubt returns why a replica that connects may lack writes that it has acknowledged, or nil. While no process had its
+// device open, that may have been restored from a snapshot so recent that it has the current generation.
+func (p *peer) doubt(w *Welcome) error {
+	switch {
+	case w.CacheLost:
+		return errCacheLost
+	case w.Last >= p.acked:
+		return nil
+	case p.counts() && (w.Inherited || !w.Extended): // An upgrade must not cost the redundancy.
+		return nil
+	}
+	return errRestarted
 }
 
 // Connected handles a replica's admission of this primary.
@@ -92,21 +137,23 @@ func (h *Primary) Connected(now time.Duration, node string, w Welcome) {
 		h.evict(p, errOldVersion)
 		return
 	}
-	counts := p.good || p.proposed
-	stale := h.checkGeneration(p, w.Generation)
+	stale, doubt := h.checkGeneration(p, w.Generation), p.doubt(&w)
 	if p.full = stale != nil; p.full {
 		p.cause = stale
 		h.donors.drop(node)
 	}
-	if counts && (w.CacheLost || stale != nil) {
-		p.evicting, p.cause = true, cmp.Or(stale, errCacheLost)
+	if doubt != nil { // The restart may have been its repair.
+		p.backoff = backoff{}
+	}
+	if why := cmp.Or(stale, doubt); why != nil && p.counts() {
+		p.evicting, p.cause = true, why
 		return
 	}
 	p.connected, p.extended = true, w.Extended
 	h.generation = max(h.generation, w.Generation)
 	h.peerDirty.Add(w.Bitmap)
 	switch {
-	case counts: // resend the ops lost with the previous connection
+	case p.counts(): // resend the ops lost with the previous connection
 		for _, o := range h.inFlight {
 			if o.awaiting&p.bit() != 0 && !p.evicting {
 				h.send(p, o)
@@ -114,19 +161,19 @@ func (h *Primary) Connected(now time.Duration, node string, w Welcome) {
 		}
 	case !p.excluded && h.phase == serving:
 		p.resyncPending = true
-		h.assess(p, &w)
+		h.assess(p, w.Bitmap, doubt != nil)
 	}
 }
 
 // assess adds to the backlog of a returning replica the regions that may differ besides the writes it has missed.
-func (h *Primary) assess(p *peer, w *Welcome) {
+func (h *Primary) assess(p *peer, dirty DirtyBitmap, doubtful bool) {
 	regions, all := p.backlog.regions, All(h.geometry.Regions())
 	if c := h.record.Of(p.node); p.full || c != nil && c.Full {
 		regions.Add(all)
 	}
-	if w.CacheLost || p.acked == 0 || w.Last < p.acked {
+	if doubtful || p.acked == 0 {
 		regions.Add(p.suspect)
-		regions.Add(w.Bitmap)
+		regions.Add(dirty)
 		regions.Intersect(all)
 		p.acked = 0
 	}
@@ -141,7 +188,7 @@ func (h *Primary) Disconnected(now time.Duration, node string) {
 		for _, o := range h.inFlight {
 			o.reading &^= p.bit()
 		}
-		if p.connected = false; !p.good && !p.proposed {
+		if p.connected = false; !p.counts() {
 			h.outdate(p)
 		}
 		h.step()
@@ -158,6 +205,9 @@ func (h *Primary) outdate(c *peer) {
 		if p.writes() {
 			c.backlog.add(p.Off, p.Length)
 		}
+	}
+	if c.resync != nil {
+		c.backlog.take(&c.resync.behind)
 	}
 	c.resyncPending, c.resync = false, nil
 	if !c.away {

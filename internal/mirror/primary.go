@@ -63,6 +63,7 @@ type Primary struct {
 	queue    []*pending // ops that wait for an overlapping op
 	last     uint64     // the last op number. A later process begins with a higher one
 	ending   []*pending // scratch space for settle
+	ranking  *pending   // the last op of raiseRanks
 
 	commits commits
 	zeroing zeroing
@@ -177,6 +178,9 @@ func (h *Primary) Done(now time.Duration, node string, number uint64, err error,
 		h.evict(c, fmt.Errorf("it has sent %d checksums for %d bytes", len(sums), p.Length))
 	default:
 		p.awaiting, p.first, c.acked = p.awaiting&^c.bit(), cmp.Or(p.first, now), max(c.acked, number)
+		if p.Kind == ResyncDone || p.advanced&c.bit() != 0 {
+			c.rank.reached = max(c.rank.reached, number)
+		}
 		if p.fromApplication() {
 			c.lag.observe(p.first, now)
 		} else if p.Kind == Compare {
@@ -229,7 +233,7 @@ func (h *Primary) Tick(now time.Duration) {
 func (h *Primary) review() {
 	for _, p := range h.peers {
 		if p.lag.age(); p.resync != nil {
-			p.resync.retryUnreadable()
+			h.retryUnreadable(p.resync)
 			p.resync.speed.sample(h.now, p.resync.done)
 		}
 	}
@@ -247,6 +251,11 @@ func (h *Primary) Deadline() time.Duration {
 	if len(h.inFlight)+len(h.slowReads) > 0 || h.changed && !h.advanced {
 		next = min(next, h.now+stallThreshold/2)
 	}
+	for _, p := range h.peers {
+		if p.resyncPending && p.backoff.until > h.now {
+			next = min(next, p.backoff.until)
+		}
+	}
 	return next
 }
 
@@ -257,6 +266,7 @@ func (h *Primary) step() {
 	}
 	h.settle()
 	h.zero()
+	h.raiseRanks()
 	h.resync()
 	h.scrub()
 	h.leave()
@@ -267,10 +277,10 @@ func (h *Primary) step() {
 // evict continues without a replica: at once if it is outdated, else when the voters have recorded it as outdated.
 func (h *Primary) evict(c *peer, why error) {
 	switch {
-	case c.evicting:
+	case c.evicting, c == h.local && !c.good:
 	case c == h.local:
 		h.localFailed(why)
-	case c.good || c.proposed:
+	case c.counts():
 		c.evicting, c.cause = true, why
 	default:
 		c.cause = why
@@ -306,7 +316,7 @@ func (h *Primary) propose() {
 		if c == nil || was == nil { // it is being removed, or added again after a removal
 			continue
 		}
-		if p.resyncPending && (!c.Mixed || c.New) && c.ID == was.ID { // It exists, so --overwrite has been used up.
+		if h.resyncDue(p) && (!c.Mixed || c.New) && c.ID == was.ID { // It exists, so --overwrite has been used up.
 			c.Mixed, c.New, c.Overwrite, changed = true, false, false, true
 		}
 		if p.resyncPending && p.full && !c.Full {
@@ -378,8 +388,7 @@ func (h *Primary) Recorded(now time.Duration) {
 			}
 			p.resync = nil
 		case was && p == h.local:
-			h.end(fmt.Errorf("the device of this node: %w", p.cause))
-			return
+			h.dropLocal()
 		case was, opened, old != nil && c.ID != old.ID: // a resync begins with a new connection
 			h.hangUp(p)
 		}
@@ -428,7 +437,7 @@ func (h *Primary) Leave(now time.Duration) {
 		h.phase = draining
 	}
 	for _, p := range h.peers {
-		if !p.proposed && !p.good {
+		if !p.counts() {
 			h.outdate(p)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 )
 
 // Errors of the primary's local replica. An unreadable range is rewritten from another replica, which makes a drive
-// remap its bad sectors. If the local replica fails a write, the service fails over, provided that another replica
-// responds. For a replica that hangs, see timeout.go.
+// remap its bad sectors. If the local replica fails a write, and another replica responds, the primary continues
+// without it until the service has moved. For a replica that hangs, see timeout.go.
 
 // Repair begins to rewrite a range that an application could not read. It is ordered with overlapping writes.
 func (h *Primary) Repair(now time.Duration, request uint64, off, length int64) {
@@ -36,22 +36,24 @@ func (h *Primary) repaired(p *pending, err error) {
 }
 
 // ResyncRead reports that the data of a Resync op were read from the local replica and sent bytes go out, or that the
-// read failed. The target's timeout starts now. A read for a closed connection must not be reported.
-func (h *Primary) ResyncRead(now time.Duration, node string, number uint64, sent int64, err error) {
+// read failed. The target's timeout starts now. A read for a closed connection must not be reported. The data must be
+// sent only if it returns true: otherwise the op has ended, and they could undo a later write.
+func (h *Primary) ResyncRead(now time.Duration, node string, number uint64, sent int64, err error) (send bool) {
 	h.clock(now)
+	defer h.step()
 	c := h.peer(node)
-	for _, p := range h.inFlight {
-		if p.Number != number || p.reading&c.bit() == 0 {
-			continue
-		}
-		if p.at, p.reading = now, p.reading&^c.bit(); err != nil {
-			p.awaiting, p.failed = p.awaiting&^c.bit(), err
-		}
-		if h.budget.send(now, sent-p.Length); p.resync != nil {
-			p.resync.sent += sent
-		}
+	i := slices.IndexFunc(h.inFlight, func(p *pending) bool { return p.Number == number })
+	if i < 0 || h.inFlight[i].reading&c.bit() == 0 {
+		return false
 	}
-	h.step()
+	p := h.inFlight[i]
+	if p.at, p.reading = now, p.reading&^c.bit(); err != nil {
+		p.awaiting, p.failed = p.awaiting&^c.bit(), err
+	}
+	if h.budget.send(now, sent-p.Length); p.resync != nil {
+		p.resync.sent += sent
+	}
+	return err == nil
 }
 
 // repairPiece repairs a piece that a resync could not read. The Repair outlives that resync, since no write may
@@ -74,15 +76,15 @@ func (r *resync) postpone(why error) {
 }
 
 // retryUnreadable begins another pass over the postponed pieces, which an application may have overwritten.
-func (r *resync) retryUnreadable() {
-	if !r.finishing && r.idle() && !r.more() {
+func (h *Primary) retryUnreadable(r *resync) {
+	if !r.finishing && r.passEnded() {
 		r.done = max(r.total-r.peer.backlog.bytes(), 0)
-		r.beginPass()
+		h.beginPass(r)
 	}
 }
 
-// ReadFailed handles a failed application read from the local replica that could not be repaired. The service fails
-// over if another replica is up to date. Otherwise it continues with the readable data.
+// ReadFailed handles a failed application read from the local replica that could not be repaired. The local replica
+// is evicted if another one is up to date. Otherwise the service continues with the readable data.
 func (h *Primary) ReadFailed(now time.Duration, err error) {
 	h.clock(now)
 	if h.ended == nil && h.hasGoodPeer() {
@@ -103,6 +105,32 @@ func (h *Primary) localFailed(why error) {
 	h.enqueue(probe)
 	probe.awaiting &^= h.local.bit()
 }
+
+// dropLocal continues without the local replica, which the voters have recorded as outdated. Only another primary
+// resyncs it. No op may keep waiting for a read of it, which may never return.
+func (h *Primary) dropLocal() {
+	h.local.connected, h.local.evicting = false, false
+	h.outdate(h.local)
+	for _, p := range h.inFlight {
+		if p.reading != 0 {
+			p.awaiting, p.reading, p.failed = p.awaiting&^p.reading, 0, h.local.cause
+		}
+	}
+}
+
+// LocalFault returns why the local replica must not be read any more, or nil. Applications then read from ReadSources.
+func (h *Primary) LocalFault() error {
+	if h.local.good && !h.local.evicting {
+		return nil
+	}
+	return h.local.cause
+}
+
+// ReadSources returns the other nodes that have every acknowledged write, and are connected.
+func (h *Primary) ReadSources() []string { return h.sources(nil) }
+
+// ShouldMove reports whether the local replica is outdated, and the node of an up-to-date one would take over.
+func (h *Primary) ShouldMove() bool { return !h.local.good && h.alternatives(h.local) != 0 }
 
 // hasGoodPeer reports whether another replica is up to date, so that the service can fail over.
 func (h *Primary) hasGoodPeer() bool {

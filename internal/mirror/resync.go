@@ -1,13 +1,10 @@
 package mirror
 
 import (
-	"errors"
 	"maps"
 	"slices"
 	"time"
 )
-
-var errCacheLost = errors.New("the node lost power, and with it the writes that were not flushed")
 
 // After minStreak bytes that have all differed, as on a new replica, only samples are compared, with up to
 // maxBlind bytes between them.
@@ -16,21 +13,28 @@ const (
 	maxBlind  = 16 << 20
 )
 
-// resync works off the backlog of a replica while application I/O continues. From its start, each new write also goes
-// to that replica. It ends with the connection, and the next resync continues with the remaining backlog.
+// A resync becomes synchronous when a pass has left at most nearEnd behind. It also does when the applications write
+// more than half as fast as it proceeds, since it would never finish otherwise: at the end of a pass, or beyond farBehind.
+const (
+	nearEnd   = 1 << 20
+	farBehind = 256 << 20
+)
+
+// resync works off the backlog of a replica in passes, while application I/O continues. At first it is asynchronous:
+// writes wait neither for the replica nor for the pieces in flight, and are left to the next pass. Once it is
+// synchronous, each new write also goes to the replica. It ends with the connection, and the next resync continues with
+// the remaining backlog.
 type resync struct {
 	streams
 	peer *peer
 
+	synchronous  bool // the replica is required
 	checkpointed bool // the replica's dirty bitmap has its backlog, so that a new primary can continue
 	finishing    bool // only the final flush is left
 	complete     bool // the replica is in sync, which the voters have yet to record
 
-	// One pass over the backlog: first its blocks, then its regions.
-	chunks []int64
-	region int
-	queue  []piece
-	left   map[int]int64 // of each region that has begun, the bytes that may still differ
+	pass
+	behind backlog // the writes that this pass may have missed
 
 	zeroStep      zeroStep
 	streak, blind int64 // bytes that have differed in a row, and that are copied before the next sample
@@ -39,6 +43,15 @@ type resync struct {
 	sent        int64
 	missed      int64
 	speed       speed
+}
+
+// pass goes over the backlog once: first its blocks, then its regions.
+type pass struct {
+	chunks   []int64
+	region   int
+	queue    []piece
+	left     map[int]int64 // of each region that has begun, the bytes that may still differ
+	resolved int64         // bytes
 }
 
 // piece is a range to be brought in sync.
@@ -51,13 +64,13 @@ type piece struct {
 
 // beginResync starts a resync, once the voters have recorded the replica as Mixed.
 func (h *Primary) beginResync(p *peer) {
-	r := &resync{streams: *newStreams(p.node), peer: p, total: p.backlog.bytes(), missed: p.backlog.missed}
+	r := &resync{streams: *newStreams(p.node), peer: p, behind: newBacklog(h.geometry), total: p.backlog.bytes(), missed: p.backlog.missed}
 	if was := p.last; was != nil && !was.complete {
 		r.done, r.total, r.sent = was.done, was.done+r.total, was.sent
 	}
 	r.speed.begin(h.now, r.done)
 	p.resyncPending, p.resync, p.last = false, r, r
-	r.beginPass()
+	h.beginPass(r)
 	dirty := p.backlog.bitmap()
 	h.peerDirty.Add(dirty)
 	if !p.extended {
@@ -68,8 +81,28 @@ func (h *Primary) beginResync(p *peer) {
 	h.enqueue(&pending{Op: op, targets: p.bit(), resync: r, onDone: func() { r.checkpointed, p.generation = true, op.Generation }})
 }
 
-func (r *resync) beginPass() {
-	r.chunks, r.region, r.left = slices.Sorted(maps.Keys(r.peer.backlog.blocks)), 0, map[int]int64{}
+func (h *Primary) beginPass(r *resync) {
+	b := &r.peer.backlog
+	before := b.bytes()
+	b.take(&r.behind)
+	r.total += b.bytes() - before
+	r.pass = pass{chunks: slices.Sorted(maps.Keys(b.blocks)), left: map[int]int64{}}
+	for _, p := range h.inFlight {
+		if p.writes() && !r.synchronous { // A piece may be read before this write has completed.
+			r.behind.add(p.Off, p.Length)
+		}
+	}
+}
+
+func (r *resync) passEnded() bool { return r.idle() && !r.more() }
+
+// needsWrites reports whether the resync has to become synchronous.
+func (r *resync) needsWrites() bool {
+	outrun := r.behind.missed > r.resolved/2
+	if r.passEnded() {
+		return outrun || r.behind.missed <= nearEnd
+	}
+	return outrun && r.behind.missed > farBehind
 }
 
 // more reports whether the pass has a further piece, which is then the first of the queue.
@@ -108,6 +141,7 @@ func (r *resync) take(length int64) piece {
 // resolve removes a piece that is now in sync from the backlog.
 func (r *resync) resolve(p piece) {
 	b := &r.peer.backlog
+	r.resolved += p.Length
 	if r.done = min(r.done+p.Length, r.total); p.blocks {
 		b.copied(p.Off, p.Length)
 		return
@@ -133,22 +167,38 @@ func (r *resync) resolve(p piece) {
 // new, with all bits set.
 func (p *peer) announced(c *Replica) bool { return c.Mixed && !c.New && (c.Full || !p.full) }
 
-// resync keeps the window of each resync full.
+// resyncDue reports whether a replica is connected for a resync, and nothing but the voters' record delays that.
+func (h *Primary) resyncDue(p *peer) bool {
+	return p.resyncPending && h.now >= p.backoff.until && h.LocalFault() == nil
+}
+
+// resync begins and continues the resyncs.
 func (h *Primary) resync() {
 	for _, p := range h.peers {
-		if p.resyncPending && p.announced(h.record.Of(p.node)) {
+		if h.resyncDue(p) && p.announced(h.record.Of(p.node)) {
 			h.beginResync(p)
 		}
-		r := p.resync
-		if r == nil || r.finishing || p.extended && !r.checkpointed {
-			continue
+		switch r := p.resync; {
+		case r == nil || p.counts():
+		case h.LocalFault() != nil: // it has no source
+			h.hangUp(p)
+		case !r.finishing && (r.checkpointed || !p.extended):
+			h.continueResync(r)
 		}
-		for r.more() && h.nextPiece(r) {
-		}
-		if r.idle() && !r.more() && p.backlog.empty() {
-			r.finishing = true
-			h.finish(r)
-		}
+	}
+}
+
+// continueResync keeps the window of a resync full.
+func (h *Primary) continueResync(r *resync) {
+	r.synchronous = r.synchronous || r.needsWrites()
+	if r.passEnded() && !r.behind.empty() {
+		h.beginPass(r)
+	}
+	for r.more() && h.nextPiece(r) {
+	}
+	if r.synchronous && r.passEnded() && r.peer.backlog.empty() {
+		r.finishing = true
+		h.finish(r)
 	}
 }
 

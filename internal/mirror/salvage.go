@@ -69,7 +69,7 @@ func (h *Primary) Salvaged(now time.Duration, donor string, off int64) {
 		if p == h.local || p.node == donor {
 			continue
 		}
-		if p.backlog.add(off, BlockSize); h.required()&p.bit() != 0 {
+		if p.backlog.add(off, BlockSize); h.active()&p.bit() != 0 {
 			h.evict(p, errSalvaged)
 		}
 	}

@@ -5,6 +5,8 @@ const (
 	maxRanges = 100
 	// maxRounds is how often a piece is repaired: first on the primary, and then from there on the others.
 	maxRounds = 2
+	// maxChecks limits the pieces that are in progress, or done and waiting for an earlier one.
+	maxChecks = 64
 )
 
 // scrub compares a range on all replicas while application I/O continues, and repairs the differences. A comparison is
@@ -76,7 +78,7 @@ func (h *Primary) scrub() {
 	}
 	h.collect(s)
 	h.beginRepairs(s)
-	for len(s.checks) < 2*maxPieces {
+	for len(s.checks) < maxChecks {
 		off, end := s.Next, min(s.To, h.geometry.Size)
 		if len(s.checks) > 0 {
 			off = s.checks[len(s.checks)-1].End()

@@ -32,10 +32,13 @@ func (h *Primary) Replicas(now time.Duration) []ReplicaState {
 		if p.cause != nil && !p.good {
 			s.Problem = p.cause.Error()
 		}
+		if p.cause != nil && !p.good && now < p.backoff.until {
+			s.Problem = p.backoff.explain(p.cause, h.wall)
+		}
 		if p == h.local && h.unreadable != nil {
 			s.Unreadable = h.unreadable.Error()
 		}
-		if p == h.local && !p.evicting {
+		if p == h.local && h.LocalFault() == nil {
 			w := h.waitFor(p)
 			s.Stalled = w.expired() && w.waited >= w.timeout+stallThreshold // a failover would have begun
 		}

@@ -37,7 +37,7 @@ func newDisk(t *testing.T) *disk {
 func (d *disk) write(regions ...int64) {
 	for _, r := range regions {
 		d.Write(d.now, uint64(r), r*region, mirror.BlockSize, false)
-		d.answer("n1", 1)
+		d.drain("n1")
 	}
 }
 

@@ -36,6 +36,7 @@ func (h *Primary) beginSweep() {
 		} else if p.checkpoints() {
 			h.sweep.flushed |= p.bit()
 			old.Remove(p.backlog.bitmap())
+			old.Remove(p.resync.behind.bitmap())
 		}
 	}
 	switch h.keepForAbsent(old); {

@@ -124,7 +124,7 @@ func (h *Primary) timeoutFor(c *peer, p *pending) time.Duration {
 func (h *Primary) expire() {
 	for _, c := range h.peers {
 		w := h.waitFor(c)
-		if !w.late() || c.evicting || h.required()&c.bit() == 0 {
+		if !w.late() || c.evicting || h.active()&c.bit() == 0 {
 			c.suspicion = suspicion{}
 			continue
 		}
@@ -139,6 +139,9 @@ func (h *Primary) expire() {
 		}
 		if w.op.Kind == Compare { // It may hang on a bad sector, which a write remaps.
 			c.backlog.add(w.op.Off, w.op.Length)
+		}
+		if h.required()&c.bit() != 0 {
+			c.backoff.timedOut(h.now, h.settings.ReplicaTimeout())
 		}
 		h.evict(c, why)
 	}

@@ -114,7 +114,7 @@ func quorumOf(v *visit) *quorumView {
 		out.Class, out.Word = "bad", "not formed"
 	case !q.Reached, q.Healthy() <= len(q.Voters)/2:
 		out.Class, out.Word = "bad", "lost"
-	case q.Healthy() < len(q.Voters):
+	case q.Healthy() < max(len(q.Voters), 3): // fewer than three survive no failure
 		out.Class, out.Word = "warn", "degraded"
 	}
 	for i := range q.Voters {

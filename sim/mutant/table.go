@@ -324,7 +324,7 @@ var mutants = []mutant{
 	}),
 	mirrorBug("go on without a copy before the voters know", edit{
 		"peer.go",
-		"if p.good || p.proposed || p.resync != nil {", "if !p.evicting && (p.good || p.proposed || p.resync != nil) {",
+		"if p.counts() || p.resync != nil {", "if !p.evicting && (p.counts() || p.resync != nil) {",
 	}),
 	mirrorBug("start from a copy that is out of date", edit{
 		"record.go",
@@ -359,15 +359,15 @@ var mutants = []mutant{
 	}),
 	mirrorBug("keep new writes from a copy that is made equal", edit{
 		"peer.go",
-		"if p.good || p.proposed || p.resync != nil {", "if p.good || p.proposed {",
+		"if p.counts() || p.resync != nil && p.resync.synchronous {", "if p.counts() {",
 	}),
 	mirrorBug("write and copy the same place at once", edit{
 		"op.go",
-		"return p.Off < o.Off+o.Length && o.Off < p.Off+p.Length", "return p.Off < o.Off+o.Length && o.Off < p.Off+p.Length && p.resync == nil && o.resync == nil",
+		"o.resync != nil && !o.resync.synchronous", "o.resync != nil",
 	}),
 	mirrorBug("write twice to the same place at once", edit{
 		"op.go",
-		"return p.Off < o.Off+o.Length && o.Off < p.Off+p.Length", "return p.Off < o.Off+o.Length && o.Off < p.Off+p.Length && (p.resync != nil || o.resync != nil)",
+		"&& !p.bypasses(o) &&", "&& (p.resync != nil || o.resync != nil) && !p.bypasses(o) &&",
 	}),
 	mirrorBug("trust a replica that was restored from a snapshot", edit{
 		"record.go",
@@ -384,11 +384,11 @@ var mutants = []mutant{
 
 	mirrorBug("record a copy as equal before it has flushed", edit{
 		"resync.go",
-		"\t\t\th.finish(r)", "\t\t\tr.complete = true",
+		"\t\th.finish(r)", "\t\tr.complete = true",
 	}),
 	mirrorBug("resync only what the primary has marked", edit{
 		"peer.go",
-		"\t\tregions.Add(w.Bitmap)\n", "",
+		"\t\tregions.Add(dirty)\n", "",
 	}),
 	mirrorBug("resync only what the replica has marked", edit{
 		"peer.go",
@@ -396,7 +396,7 @@ var mutants = []mutant{
 	}),
 	mirrorBug("trust the backlog after a crash", edit{
 		"peer.go",
-		"if w.CacheLost || p.acked == 0 || w.Last < p.acked {", "if p.acked == 0 {",
+		"if doubtful || p.acked == 0 {", "if p.acked == 0 {",
 	}),
 	mirrorBug("forget the writes that a replica has not answered", edit{
 		"peer.go",
@@ -425,6 +425,22 @@ var mutants = []mutant{
 	mirrorBug("compare while a write is open", edit{
 		"op.go",
 		"return p.Length > 0 && slices", "return p.Length > 0 && p.Kind != Compare && slices",
+	}),
+	mirrorBug("trust a standby whose process was restarted", edit{
+		"peer.go",
+		"case p.counts() && (w.Inherited || !w.Extended):", "case p.counts():",
+	}),
+	mirrorBug("acknowledge a write while an outdated replica looks newer", edit{
+		"op.go",
+		" && (ranked || !p.writes())", " && (ranked || true)",
+	}),
+	mirrorBug("forget the writes that an interrupted resync has left behind", edit{
+		"peer.go",
+		"\t\tc.backlog.take(&c.resync.behind)\n", "",
+	}),
+	mirrorBug("forget the writes in flight at the start of a pass", edit{
+		"resync.go",
+		"if p.writes() && !r.synchronous {", "if p.writes() && false {",
 	}),
 	mirrorBug("leave a grown range unequal", edit{
 		"primary.go",

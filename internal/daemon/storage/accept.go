@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,7 +77,7 @@ func (s survey) lines(r *mirror.Record, chosen string) (lines []string) {
 		case h.Resyncing: // A resync takes current generations, which say nothing about its data.
 		case has && own.Resyncing:
 			line += "; no interrupted resync, unlike that of " + chosen
-		case has && cmp.Or(compareKnown(h.Generation, own.Generation), compareEpochs(&h, &own)) > 0:
+		case has && h.Newer(&own):
 			line += "; NEWER than that of " + chosen
 		}
 		if h.Resyncing {
@@ -100,22 +99,6 @@ func (s survey) lines(r *mirror.Record, chosen string) (lines []string) {
 	}
 	slices.Sort(lines)
 	return lines
-}
-
-// compareKnown compares generations, of which 0 is unknown.
-func compareKnown(a, b uint64) int {
-	if a == 0 || b == 0 {
-		return 0
-	}
-	return cmp.Compare(a, b)
-}
-
-// compareEpochs: epochs start again with each adoption, so only those of one mirror are comparable.
-func compareEpochs(a, b *mirror.Head) int {
-	if a.Mirror != b.Mirror {
-		return 0
-	}
-	return cmp.Compare(a.Epoch, b.Epoch)
 }
 
 // accept returns the record with which the disk continues from the replica of one node.

@@ -9,10 +9,10 @@ import (
 	"srr/internal/mirror"
 )
 
-// planDeviceFaults draws bad sectors, and a device that is restored from a snapshot.
+// planDeviceFaults draws bad sectors, a device that fails all writes for a while, or one that is restored from a snapshot.
 func (w *world) planDeviceFaults() {
 	s := w.hosts[w.random.IntN(2)].replica
-	switch w.random.IntN(3) {
+	switch w.random.IntN(4) {
 	case 0:
 		w.badSectors = true
 		for range 20 {
@@ -22,7 +22,84 @@ func (w *world) planDeviceFaults() {
 		w.at(w.mended, func() { clear(s.bad[:]) })
 	case 1:
 		w.at(w.between(0, w.mended/2), s.snapshot)
+	case 2:
+		w.writeErrors = true
+		for range 8 {
+			w.at(w.between(length, w.mended), w.breakDevice)
+		}
 	}
+	w.at(w.mended+w.between(5*length, 8*length), w.restoreQuickly)
+}
+
+// breakDevice makes writes to a device fail, mostly to that of the primary.
+func (w *world) breakDevice() {
+	s := w.hosts[w.random.IntN(2)].replica
+	if u := w.primary(); u != nil && w.random.IntN(4) > 0 {
+		s = u.storage
+	}
+	s.broken = min(w.now+w.between(0, 2*length), w.mended)
+	w.logf("the device of %s fails all writes for %v", s.host.name, s.broken-w.now)
+}
+
+// restoreQuickly restores a standby's device without a reboot, to a snapshot that probably has the current generation.
+// Only a primary that outlives this can detect it, so it happens after all other faults.
+func (w *world) restoreQuickly() {
+	u := w.primary()
+	if u == nil || w.first || w.fast || w.seldom {
+		return
+	}
+	s := w.hosts[(u.storage.host.index+1)%2].replica
+	if r := u.primary.Record(); r.Of(s.host.name) == nil || !r.Of(s.host.name).Good {
+		return
+	}
+	head, marks, data := s.head, s.marks.Clone(), s.cache
+	w.at(w.now+w.between(0, length/4), func() {
+		if w.primary() != u || u.program.stops || s.flights > 0 {
+			return
+		}
+		w.logf("the device of %s is restored to generation %d, without a reboot", s.host.name, head.Generation)
+		w.reached.quickRestores++
+		s.kill()
+		s.head, s.marks, s.data, s.cache = head, marks, data, data
+		s.begin()
+	})
+}
+
+// checkReads checks that a primary without its own replica would read every acknowledged write from the others.
+func (u *user) checkReads() {
+	w := u.storage.host.world
+	c := &w.contents
+	if u.primary.LocalFault() == nil || u.primary.Ended() != nil || u.hello.Epoch != c.epoch {
+		return
+	}
+	data, source := u.fetch(u.primary.ReadSources(), 0, int(u.hello.Size/mirror.BlockSize), false)
+	for b, got := range data {
+		w.reached.remoteReads++
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(c.possible[b])), func(id int) bool { return id >= c.last[b] && c.explains(id, got) }) {
+			w.fail("stale-read", "%s reads %d in block %d from %s; acknowledged was %d", u.storage.host.name, got, b, source, c.last[b])
+		}
+	}
+}
+
+// checkRanks checks at the acknowledgement of a write that no header of an outdated replica without it looks as new as
+// that of an up-to-date one.
+func (u *user) checkRanks(id uint64, block int) {
+	w, r := u.storage.host.world, u.primary.Record()
+	for _, old := range r.Copies {
+		o := w.replica(old.Node)
+		if w.first || old.Good || o.head.Resyncing || o.cache[block].id >= int(id) || u.resyncs(old.Node) {
+			continue
+		}
+		for _, good := range r.Copies {
+			if g := w.replica(good.Node); good.Good && g.head.Generation >= good.Generation && !g.head.Newer(&o.head) {
+				w.fail("rank", "%s lacks write %d, and has the header %+v; %s has %+v", old.Node, id, o.head, good.Node, g.head)
+			}
+		}
+	}
+}
+
+func (u *user) resyncs(node string) bool {
+	return slices.ContainsFunc(u.primary.Replicas(u.storage.host.clock()), func(c mirror.ReplicaState) bool { return c.Node == node && c.Joining })
 }
 
 // snapshot saves the device's current content, and restores it later.

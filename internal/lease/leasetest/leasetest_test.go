@@ -43,6 +43,7 @@ func TestMirrorWorks(t *testing.T) {
 		for what, n := range map[string]int{
 			"primaries": c.takes, "flushes": c.flushes, "salvaged blocks": c.salvages, "zeroed ranges": r.zeros, "comparisons": r.compares,
 			"sweeps during a resync": r.checkpointClears, "growths": r.growths, "verifications": r.verifications, "corruptions": r.corruptions,
+			"quick restores": r.quickRestores, "blocks read from a standby": r.remoteReads,
 		} {
 			counts[what] += n
 		}

@@ -138,9 +138,12 @@ func (w *world) stallStorage(d time.Duration) {
 }
 
 // checkTimeouts checks after each step of a primary that it fails no request for a timeout, except in a failover to a
-// replica that has just responded. Its own replica has no other fatal fault in these schedules.
+// replica that has just responded. It cannot tell timeouts from write errors.
 func (u *user) checkTimeouts() {
 	h, self, w := u.primary, u.storage.host, u.storage.host.world
+	if w.writeErrors {
+		return
+	}
 	r := h.Record()
 	if h.Proposed() != nil {
 		r = *h.Proposed()

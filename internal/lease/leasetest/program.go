@@ -79,9 +79,11 @@ func (u *user) serve() {
 // write is one iteration of the program's loop.
 func (u *user) write(h *mirror.Primary) {
 	w := u.storage.host.world
-	switch p := &u.program; {
-	case u.primary != h:
+	if u.primary != h {
 		return
+	}
+	u.checkReads()
+	switch p := &u.program; {
 	case w.now > w.ends-4*length:
 		return // the replicas must converge now
 	case p.stops:
@@ -92,6 +94,8 @@ func (u *user) write(h *mirror.Primary) {
 	case h.Record().Size > u.hello.Size: // The next primary has the new size.
 		p.stops = true
 		w.reached.growths++
+	case h.ShouldMove() && w.random.IntN(10) == 0: // The group takes a while to stop.
+		p.stops = true
 	case !w.calm && (w.random.IntN(150) == 0 || u.program.fails):
 		p.stops = true
 	default:
@@ -188,6 +192,9 @@ func (u *user) answered(a mirror.Response) {
 			}
 		}
 	case r.from < r.to:
+		if !r.zero {
+			u.checkRanks(a.Request, r.from)
+		}
 		for b := r.from; b < r.to; b++ {
 			if c.last[b] = max(c.last[b], int(a.Request)); r.durable {
 				c.forget(b, int(a.Request))

@@ -36,6 +36,7 @@ type storage struct {
 	cache   [blocks]block
 	writes  int
 	stalled time.Duration // the disk completes nothing until then
+	broken  time.Duration // writes fail until then, and may have taken effect
 	flights int           // I/O operations in flight
 	idle    []func()      // callbacks for when none is left
 }
@@ -236,6 +237,10 @@ func (s *storage) do(hello mirror.Hello, op mirror.Op, data []int, done func(err
 		s.work(func() { // the dirty bitmap first
 			s.marks.Add(marks)
 			s.work(func() {
+				var err error
+				if w := s.host.world; w.now < s.broken {
+					err, data = errors.New("write error"), data[:w.random.IntN(len(data)+1)]
+				}
 				s.writes++
 				for i, id := range data {
 					b := block{id, s.writes}
@@ -245,7 +250,7 @@ func (s *storage) do(hello mirror.Hello, op mirror.Op, data []int, done func(err
 						s.data[int(op.Off/mirror.BlockSize)+i] = b
 					}
 				}
-				s.at(0, func() { answer(nil) })
+				s.at(0, func() { answer(err) })
 			})
 		})
 	}

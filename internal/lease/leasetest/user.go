@@ -213,8 +213,8 @@ func (u *user) send(l *line, op mirror.Op) {
 		u.unreadable(l, op)
 		return
 	}
-	if op.Kind == mirror.Resync {
-		h.ResyncRead(u.storage.host.clock(), node, op.Number, op.Length, nil)
+	if op.Kind == mirror.Resync && !h.ResyncRead(u.storage.host.clock(), node, op.Number, op.Length, nil) {
+		return
 	}
 	if op.Kind == mirror.Write || op.Kind == mirror.Zero {
 		for i := range data {
@@ -285,6 +285,9 @@ func (u *user) maintain(h *mirror.Primary) {
 	}
 	if !w.calm && w.random.IntN(40) == 0 {
 		u.reset(w.any().name)
+	}
+	if w.now >= w.mended || w.random.IntN(20) == 0 { // A back-off outlasts most schedules.
+		u.step(h, h.Readmit)
 	}
 	for _, node := range slices.Sorted(maps.Keys(u.lines)) { // the other end has booted, or its process was killed
 		if l := u.lines[node]; l.to.life != l.life {

@@ -65,6 +65,7 @@ type world struct {
 	first                 bool     // it is created with format 1
 	size                  int      // in blocks, with which it is created
 	badSectors, corrupted bool     // its replicas may differ
+	writeErrors           bool     // its devices may fail
 	reached               reached
 	stalls                stalls        // of the mirrored disk
 	fencing               *fencingWorld // nil: no fence devices

@@ -190,18 +190,20 @@ func TestNoFailoverToDeadReplica(t *testing.T) {
 	}
 }
 
-// TestHungDevice: applications get their errors and the disk is released, while the requests still hang.
+// TestHungDevice: the other replicas serve the applications, and the disk is released while the requests still hang.
 func TestHungDevice(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	n := c.nodes["n1"]
 	f := n.hold(1)
 	n.copy.mu.Lock() // no write passes
-	if err := f.WriteAt(blockOf('A'), 0, true); err == nil {
-		t.Error("the write is acknowledged")
+	c.check(f.WriteAt(blockOf('A'), 0, true))
+	c.expect("the disk", f, 0, 'A')
+	if s := (&unit{volume: f}).state(); !s.Move || !strings.Contains(s.Problem, "no answer") {
+		t.Errorf("srrd is told %+v", s)
 	}
-	f.Close()
-	if r := c.known(); r.MayStart("n1") == nil || r.MayStart("n2") != nil {
+	n.stopCleanly()
+	if r := c.known(); r.MayStart("n1") == nil || r.MayStart("n2") != nil || !r.Clean {
 		t.Errorf("the voters have %s", r.String())
 	}
 	if err := (&unit{replica: n.copy}).openReplica(&DesiredMirror{}); err == nil || !strings.Contains(err.Error(), "hangs") {
@@ -212,6 +214,24 @@ func TestHungDevice(t *testing.T) {
 	}
 	n.copy.mu.Unlock()
 	c.eventually("the device has recovered", func() bool { return n.copy.stalled.Load() == 0 })
+}
+
+// TestDeadDevice: a read finds that the primary's device is dead. Requests succeed, also after a standby has failed too.
+func TestDeadDevice(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	n := c.nodes["n1"]
+	f := n.hold(1)
+	defer f.Close()
+	c.check(f.WriteAt(blockOf('A'), 0, true))
+	c.check(n.disk.Close())
+	c.expect("the disk", f, 0, 'A')
+	c.check(f.WriteAt(blockOf('B'), 0, true))
+	c.nodes["n2"].stop()
+	c.expect("the disk", f, 0, 'B')
+	if r := c.known(); r.MayStart("n1") == nil || f.isOver() {
+		t.Errorf("the voters have %s; %v", r.String(), f.ended())
+	}
 }
 
 // TestStallOfAllDevices: a write outlasts all timeouts, and no replica is outdated.

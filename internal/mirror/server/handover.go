@@ -197,8 +197,12 @@ func (p *process) inherit(path string) error {
 		return fmt.Errorf("receive the clients of the previous mirror process: %w", err)
 	}
 	subprocess.KillPeer(old.conn, p.log)
+	p.inheritedAt = time.Now()
 	return nil
 }
+
+// justInherited reports whether the predecessor had the devices open until a moment ago.
+func (p *process) justInherited() bool { return time.Since(p.inheritedAt) < openTime }
 
 // serveSuccessor hands the clients over to a successor, which on success kills this process before the call returns.
 func (p *process) serveSuccessor(conn *net.UnixConn) {

@@ -82,35 +82,3 @@ func wait(requests []*ioRequest) (err error) {
 	}
 	return err
 }
-
-// ReadAt implements nbd.Disk. A range that the local replica cannot read is repaired from another replica.
-func (f *Volume) ReadAt(p []byte, off int64) (int, error) {
-	for done := 0; done < len(p); done += maxData {
-		part, at := p[done:min(len(p), done+maxData)], off+int64(done)
-		err := f.readLocal(part, at)
-		if err != nil && !errors.Is(err, errEnded) {
-			err = f.reread(part, at)
-		}
-		if err != nil {
-			return done, err
-		}
-	}
-	return len(p), nil
-}
-
-// reread repairs a range and reads it again. If that fails, the service fails over, and the range stays dirty, so that
-// the next resync of this replica rewrites it.
-func (f *Volume) reread(p []byte, off int64) error {
-	length := int64(len(p))
-	_ = wait([]*ioRequest{f.submit(nil, func(h *mirror.Primary, now time.Duration, id uint64) { h.Repair(now, id, off, length) })})
-	err := f.readLocal(p, off) // shows whether the repair succeeded
-	if err != nil && !errors.Is(err, errEnded) {
-		f.with(func(h *mirror.Primary, now time.Duration) {
-			if h.Ended() == nil {
-				f.io.Go(func() { _ = f.local.disk.Mark(off, length) }) // the device may be dead
-			}
-			h.ReadFailed(now, err)
-		})
-	}
-	return err
-}

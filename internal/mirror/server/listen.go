@@ -72,7 +72,10 @@ func (s *Listener) serve(_ context.Context, conn *transport.Conn) error {
 		return errors.Join(err, writeGreeting(conn, refusal))
 	}
 	s.log.Info("the replica of this node receives writes from the primary", "mirror", h.Mirror, "from", node, "epoch", h.Epoch)
-	if err := writeGreeting(conn, reply{Marks: encodeBitmap(w.Bitmap), Forgot: w.CacheLost, Generation: &w.Generation, Last: w.Last, Frees: c.disk.Frees()}); err != nil {
+	welcome := reply{
+		Marks: encodeBitmap(w.Bitmap), Forgot: w.CacheLost, Generation: &w.Generation, Last: w.Last, Inherited: w.Inherited, Frees: c.disk.Frees(),
+	}
+	if err := writeGreeting(conn, welcome); err != nil {
 		return err
 	}
 	return s.applyOps(conn, r, c, h)

@@ -11,13 +11,16 @@ import (
 
 // The primary's I/O to its local replica. A device can hang forever, and system calls to it cannot be interrupted. So
 // each runs in a goroutine with its own buffer, which the Volume can abandon when another node takes over or the lease
-// ends: applications get errors, and the disk is released.
+// ends, or the device is evicted.
 
 // closeTime is how long Close waits for the device.
 const closeTime = time.Second
 
 // errReplaced: a salvage began during a read, and may replace the data that were read.
 var errReplaced = errors.New("a block was salvaged meanwhile")
+
+// errAbandoned: the primary has ended, or continues without the local replica.
+var errAbandoned = errors.New("the local replica is not read any more")
 
 // readLocal reads at most maxData bytes.
 func (f *Volume) readLocal(p []byte, off int64) error {
@@ -33,14 +36,14 @@ func (f *Volume) readLocal(p []byte, off int64) error {
 func (f *Volume) readOnce(p []byte, off int64) error {
 	data, result := buffers.get(len(p)), make(chan error, 1)
 	f.mu.Lock()
-	for f.salvaging > 0 && !f.over {
+	for f.salvaging > 0 && f.abandoned.Err() == nil {
 		f.acted.Wait()
 	}
 	salvages := f.salvages
-	if f.over {
+	if f.abandoned.Err() != nil {
 		f.mu.Unlock()
 		buffers.put(data)
-		return errEnded
+		return errAbandoned
 	}
 	f.io.Go(func() {
 		_, err := f.local.disk.ReadAt(data, off)
@@ -59,8 +62,9 @@ func (f *Volume) readOnce(p []byte, off int64) error {
 				copy(p, data)
 			}
 			return err
-		case <-f.failed:
-			return errEnded
+		case <-f.abandoned.Done():
+			returned()
+			return errAbandoned
 		case <-slow.C:
 			returned = f.readWaits()
 		}
@@ -78,8 +82,8 @@ func (f *Volume) readWaits() (returned func()) {
 func (f *Volume) noteRead(off, length int64, salvages uint64, err error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.primary.Ended() != nil { // another primary may have written the range meanwhile
-		return errEnded
+	if f.primary.Ended() != nil || f.primary.LocalFault() != nil { // the range may have been written elsewhere meanwhile
+		return errAbandoned
 	}
 	if f.salvages != salvages {
 		return errReplaced
@@ -148,15 +152,16 @@ func (f *Volume) sendResync(l *link, over net.Conn, p outgoingOp) {
 	p.sent = func() { buffers.put(data) }
 	_, err := f.local.disk.ReadAt(data, p.op.Off)
 	_, sent := findZeros(data)
+	wanted := false
 	f.with(func(h *mirror.Primary, now time.Duration) {
 		if over == l.current() {
 			if !l.extended.Load() {
 				sent = len(data)
 			}
-			h.ResyncRead(now, l.node, p.op.Number, int64(sent), err)
+			wanted = h.ResyncRead(now, l.node, p.op.Number, int64(sent), err)
 		}
 	})
-	if err != nil {
+	if !wanted {
 		p.sent()
 		return
 	}

@@ -25,6 +25,8 @@ const Command = "mirror-helper"
 type process struct {
 	software string
 	log      *slog.Logger
+	// inheritedAt is when it replaced a running process; zero: it has not.
+	inheritedAt time.Time
 
 	suspended suspensions
 	budget    mirror.Budget

@@ -21,6 +21,9 @@ type fetch struct {
 	Donor       bool // the primary has outdated the replica, and may not have connected to it yet
 }
 
+// refusedFetch is an error that the other node has reported.
+type refusedFetch struct{ error }
+
 // fetchTime is the timeout of a fetch from one replica, besides the tolerance.
 const fetchTime = 2 * time.Second
 
@@ -123,7 +126,7 @@ func (f *Volume) fetch(node string, p []byte, off int64, donor bool) error {
 	case err != nil:
 		return err
 	case got.Error != "":
-		return errors.New(got.Error)
+		return refusedFetch{errors.New(got.Error)}
 	case len(got.Data) != len(p):
 		return fmt.Errorf("it sent %d bytes of %d", len(got.Data), len(p))
 	}

@@ -91,6 +91,9 @@ func (c *Client) awaitSettled(ctx context.Context) error {
 	if service := c.awaitAll(ctx, settleTime, func(_ *DesiredMirror, s *State) bool { return !s.Hangs }); service != "" {
 		return notYet{fmt.Errorf("the device of %s hangs", service)}
 	}
+	if service := c.awaitAll(ctx, settleTime, func(_ *DesiredMirror, s *State) bool { return !s.Diskless }); service != "" {
+		return notYet{fmt.Errorf("the device of %s has failed", service)}
+	}
 	if service := c.awaitAll(ctx, settleTime, settled); service != "" {
 		return notYet{fmt.Errorf("%s is starting or stopping, or its lease is not confirmed", service)}
 	}

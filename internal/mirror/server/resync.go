@@ -57,13 +57,13 @@ func (u *unit) keepsResyncing(f *Volume) bool {
 	u.mu.Lock()
 	w := u.desired
 	u.mu.Unlock()
-	return !w.Force && u.leftoverEpoch == 0 && u.resyncs(&w, f.epoch()) && f.ended() == nil && f.Flush() == nil
+	return !w.Force && u.leftoverEpoch == 0 && u.resyncs(&w, f.epoch()) && f.unfitSource() == nil && f.Flush() == nil
 }
 
 // endResync ends a resync that has failed or is no longer requested, and reports whether it did. As long as the lease
 // is held the stop is clean, so that the next primary outdates no replica.
 func (u *unit) endResync(f *Volume, w *DesiredMirror) bool {
-	switch err := f.ended(); {
+	switch err := f.unfitSource(); {
 	case err != nil:
 		u.failResync(f.epoch(), err)
 	case u.resyncs(w, f.epoch()):

@@ -204,9 +204,7 @@ func TestFollows(t *testing.T) {
 		c.scribble(f, want, random)
 		other.stop()
 		c.scribble(f, want, random)
-		if good := c.good(); good != 2 {
-			t.Errorf("%d copies are good without %s", good, other.name)
-		}
+		c.eventually("two replicas are up to date without "+other.name, func() bool { return c.good() == 2 })
 		other.start()
 		c.scribble(f, want, random)
 		c.eventually("all copies are good again", func() bool { return c.good() == 3 })

@@ -148,6 +148,9 @@ func (u *unit) state() State {
 		s.Growth = u.growth
 		s.Growth.Size = u.volume.Size()
 	}
+	if d, is := u.frontend.(*device); is {
+		s.Reconnects = d.reconnects.Load()
+	}
 	if s.Hangs && u.volume == nil { // step may be what hangs
 		s.Problem = errHangs(u.desired.Device).Error()
 	}
@@ -160,6 +163,9 @@ func (u *unit) state() State {
 		*epoch = volume.epoch()
 		s.Asked, s.Copies = volume.state()
 		s.Verify = volume.verifyState()
+		if move, err := volume.localFault(); err != nil {
+			s.Diskless, s.Move, s.Problem = true, move, err.Error()
+		}
 	}
 	return s
 }
@@ -219,7 +225,7 @@ func (u *unit) step() {
 			u.finish(w.Attempt, err) // at once: the release may wait for applications that only srrd can stop
 			u.leave(volume)
 			u.finish(w.Attempt, err)
-		} else if w.Suspend {
+		} else if w.Suspend && volume.unfitSource() == nil {
 			u.suspend(volume)
 		} else {
 			u.stepServing(volume, &w)
@@ -232,7 +238,9 @@ func (u *unit) stepServing(f *Volume, w *DesiredMirror) {
 	if d, is := u.frontend.(*device); is {
 		d.tune(w.Settings)
 	}
-	u.stepGrowth(f, w)
+	if f.unfitSource() == nil {
+		u.stepGrowth(f, w)
+	}
 }
 
 // removeLeftover removes the device of a killed process, unless it is still to be served under the same lease.
@@ -360,7 +368,9 @@ func (u *unit) leave(f *Volume) {
 		u.process.changed()
 		time.Sleep(retryDelay)
 	}
-	if !u.keepsResyncing(f) {
+	if u.keepsResyncing(f) {
+		f.with((*mirror.Primary).Readmit)
+	} else {
 		f.leave()
 		f.Close()
 		f = nil

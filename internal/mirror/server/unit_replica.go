@@ -102,6 +102,9 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 		c.loseCache()
 		u.gone = false
 	}
+	if u.process != nil && u.process.justInherited() {
+		c.gate.Inherit()
+	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.replica = c

@@ -29,9 +29,11 @@ type Volume struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	done   sync.WaitGroup
-	// io tracks the requests to the local device, which may hang; failed is closed when the primary has ended.
-	io     sync.WaitGroup
-	failed chan struct{}
+	// io tracks the requests to the local device, which may hang. abandoned is canceled when no application may wait
+	// for them any more: the primary has ended, or continues without that device.
+	io        sync.WaitGroup
+	abandoned context.Context
+	abandon   context.CancelFunc
 
 	reading, writing quota
 
@@ -84,9 +86,10 @@ func NewVolume(o VolumeOptions) (*Volume, error) {
 	f := &Volume{
 		local: o.Local, node: o.Node, identity: o.Identity, log: o.Log, changed: o.Changed,
 		number: uint64(now), // a later process begins with a higher one
-		links:  map[string]*link{}, peers: o.Peers, requests: map[uint64]*ioRequest{}, failed: make(chan struct{}),
+		links:  map[string]*link{}, peers: o.Peers, requests: map[uint64]*ioRequest{},
 	}
 	f.acted.L = &f.mu
+	f.abandoned, f.abandon = context.WithCancel(context.Background())
 	f.first = mirror.Hello{Mirror: head.Mirror, ID: head.ID, Epoch: o.Epoch, Number: f.number, Size: head.Size}
 	if o.Recorded && o.Local.disk.Fits(o.Record.Size) == nil { // otherwise the unit follows up
 		f.first.Size = max(head.Size, o.Record.Size)
@@ -164,13 +167,17 @@ func (f *Volume) applyEffects() {
 			delete(f.requests, a.Request)
 		}
 	}
+	if err := f.primary.LocalFault(); err != nil && f.abandoned.Err() == nil {
+		f.log.Error("the device of this node has failed; the other replicas serve the disk until it has moved", "err", err)
+		f.abandon()
+	}
 	proposed := ""
 	if r := f.primary.Proposed(); r != nil {
 		proposed = r.String()
 	}
 	if over := f.primary.Ended() != nil; proposed != f.notified || over != f.over {
-		if over && !f.over {
-			close(f.failed)
+		if over {
+			f.abandon()
 		}
 		f.notified, f.over = proposed, over
 		f.logGood()
@@ -339,6 +346,22 @@ func (f *Volume) ended() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.primary.Ended()
+}
+
+// localFault is as in mirror.Primary. With move, another node should take over.
+func (f *Volume) localFault() (move bool, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err := f.primary.LocalFault(); err != nil {
+		return f.primary.ShouldMove(), fmt.Errorf("the device of this node: %w", err)
+	}
+	return false, nil
+}
+
+// unfitSource returns why the volume cannot resync other replicas or be resumed by another one, or nil.
+func (f *Volume) unfitSource() error {
+	_, err := f.localFault()
+	return cmp.Or(f.ended(), err)
 }
 
 // ready waits until the voters have recorded this primary, or it has ended.

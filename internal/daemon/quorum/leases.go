@@ -112,6 +112,9 @@ func (l *leases) run(ctx context.Context) {
 		case <-timer.C:
 		}
 		now := clock.SinceBoot()
+		if l.wanted == nil && now > l.started+l.length { // A srrd that hangs in its startup must not prevent a failover.
+			continue
+		}
 		l.manager.Yield(l.unitsToYield())
 		l.renew(now)
 		l.driver.Report(now)

@@ -9,9 +9,10 @@ import (
 // therefore kept out for a while. It stays consistent meanwhile, since its resync has not begun.
 
 const (
-	// backoffTimeouts is the first back-off, in timeouts. So a replica costs the applications at most 5 % of their time.
+	// backoffTimeouts is the first back-off, in timeouts, and how long a replica must work afterwards to start afresh.
+	// So it costs the applications at most 5 % of their time.
 	backoffTimeouts = 20
-	// maxBackoff limits the doubling. It is also how long a replica must go without a timeout to start afresh.
+	// maxBackoff limits the doubling.
 	maxBackoff = 10 * time.Minute
 )
 
@@ -22,7 +23,7 @@ type backoff struct {
 }
 
 func (b *backoff) timedOut(now, timeout time.Duration) {
-	if now > b.until+maxBackoff {
+	if now > b.until+backoffTimeouts*timeout {
 		*b = backoff{}
 	}
 	if b.timeouts > 0 {

@@ -70,6 +70,7 @@ type replica struct {
 	marks      mirror.DirtyBitmap
 	gate       *mirror.Gate
 	connection int // 0: there is none
+	crashes    uint64
 	up         bool
 	delay      time.Duration
 	writeDelay time.Duration // of data, in addition
@@ -132,7 +133,9 @@ func (b *bed) open(node string) mirror.Welcome {
 		b.Fatal(err)
 	}
 	r.connection++
-	return r.gate.Welcome(r.marks.Clone())
+	w := r.gate.Welcome(r.marks.Clone())
+	w.Opened = r.crashes
+	return w
 }
 
 func (b *bed) connect(node string) {
@@ -147,6 +150,7 @@ func (b *bed) stall(node string, crash bool) {
 	r := b.replicas[node]
 	if r.up, r.connection = false, r.connection+1; crash {
 		r.gate = mirror.NewGate(r.gate.Head(), "later boot")
+		r.crashes++
 	}
 }
 

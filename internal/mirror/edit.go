@@ -97,6 +97,8 @@ func (r *Record) Remove(node string) error {
 		return fmt.Errorf("%s has no replica", node)
 	case c.Good && len(r.good()) == 1:
 		return fmt.Errorf("%s has the only up-to-date replica", node)
+	case len(r.Copies) == 1:
+		return fmt.Errorf("%s has the only replica", node)
 	}
 	r.Copies = slices.DeleteFunc(slices.Clone(r.Copies), func(c Replica) bool { return c.Node == node })
 	r.forgetDifferences()

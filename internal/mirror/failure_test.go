@@ -49,7 +49,7 @@ func TestFlappingStandby(t *testing.T) {
 		t.Errorf("it was absent for %d s, want %d; writes have waited for %v of %v", absences, want, stalled, b.now)
 	}
 	for what, before := range map[string]func(){
-		"a quiet time":       func() { b.run(11 * time.Minute); b.stall("n2", false) },
+		"a quiet time":       func() { b.run(45 * time.Second); b.stall("n2", false) },
 		"a reboot":           func() { b.stall("n2", true) },
 		"the service's stop": func() { b.stall("n2", false); b.at(b.now+3*time.Second, func() { b.Readmit(b.now); b.act() }) },
 	} {
@@ -114,6 +114,28 @@ func TestRestartedStandby(t *testing.T) {
 			t.Errorf("inherited %t: %s", inherited, b.record.String())
 		}
 		b.resynced("n2", time.Second)
+		b.write(0, block)
+		if r.gate.Welcome(nil).Inherited {
+			t.Error("the upgrade would excuse a later snapshot of the whole machine")
+		}
+	}
+}
+
+// TestPrimaryWithoutAnyReplica: it gives up its lease, which the standby may be waiting for.
+func TestPrimaryWithoutAnyReplica(t *testing.T) {
+	b := newNetwork(t).mirror(gib, "n1", "n2").hold(nil)
+	b.replicas["n1"].broken = true
+	b.write(0, block)
+	b.stall("n2", false)
+	b.Write(b.now, 100, 0, block, false)
+	b.act()
+	if b.run(time.Minute); b.Ended() != nil || !b.Replicas(b.now)[0].Stalled {
+		t.Errorf("while the standby is connected: %v, %+v", b.Ended(), b.Replicas(b.now))
+	}
+	b.Disconnected(b.now, "n2")
+	took := b.until(time.Minute, func() bool { return b.Ended() != nil })
+	if took < 10*time.Second || took > 11*time.Second || !b.good("n2") {
+		t.Errorf("it has ended after %v: %s", took, b.record.String())
 	}
 }
 
@@ -128,11 +150,8 @@ func TestPrimaryLosesItsDevice(t *testing.T) {
 	b.flush()
 	received := b.replicas["n2"].received
 	b.run(time.Minute)
-	if b.good("n1") || !b.ShouldMove() || !slices.Equal(b.ReadSources(), []string{"n3"}) || b.replicas["n2"].received != received {
+	if b.good("n1") || b.LocalFault() == nil || !slices.Equal(b.ReadSources(), []string{"n3"}) || b.replicas["n2"].received != received {
 		t.Errorf("it reads from %v: %+v", b.ReadSources(), b.Replicas(b.now))
-	}
-	if b.Configure(mirror.Settings{Ineligible: []string{"n3"}}); b.ShouldMove() {
-		t.Error("it gives up the service, although no node would take over")
 	}
 	b.Leave(b.now)
 	b.act()
@@ -159,6 +178,9 @@ func TestDiscardKeepsLastCandidate(t *testing.T) {
 	r.After(1)
 	if err := r.Discard("n1"); err == nil || !r.Of("n1").Aside {
 		t.Errorf("without an up-to-date replica: %v", err)
+	}
+	if one := (mirror.Record{Copies: r.Copies[:1]}); one.Remove("n1") == nil {
+		t.Error("the last replica was removed")
 	}
 	if err := r.Accept("n2", time.Unix(1, 0)); err != nil {
 		t.Fatal(err)

@@ -75,7 +75,7 @@ func (g *Gate) Open(h Hello) error {
 	g.number, g.failed = h.Number, false
 	g.blank, g.head.Blank = g.head.Blank, false
 	if h.Epoch > g.head.Epoch {
-		g.head.Epoch, g.head.Boot, g.last = h.Epoch, g.boot, 0
+		g.head.Epoch, g.head.Boot, g.last, g.heir = h.Epoch, g.boot, 0, false
 	}
 	return nil
 }
@@ -94,6 +94,7 @@ func (g *Gate) Inherit() { g.heir = true }
 func (g *Gate) Completed(h Hello, op *Op) {
 	if h.Epoch == g.head.Epoch && h != g.erred {
 		g.last = max(g.last, op.Number)
+		g.heir = g.heir && g.last == 0
 	}
 }
 
@@ -137,7 +138,7 @@ func (g *Gate) Advance(op *Op) {
 	if op.Generation > g.head.Generation || op.Generation == 0 {
 		g.head.Resyncing = op.Kind == Checkpoint
 	}
-	if at := (Position{g.head.Epoch, op.Number}); op.Kind != Checkpoint && at.compare(g.head.Synced) > 0 {
+	if at := (Position{g.head.Epoch, op.Number}); op.Kind != Checkpoint && op.Generation != 0 && at.compare(g.head.Synced) > 0 {
 		g.head.Synced = at
 	}
 	g.head.Generation, g.head.Format = max(g.head.Generation, op.Generation), max(g.head.Format, op.Format)

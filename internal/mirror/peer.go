@@ -29,6 +29,7 @@ type peer struct {
 	away    bool // suspect is complete: the replica has not been written to since
 
 	extended   bool   // as in Welcome
+	opened     uint64 // as in Welcome
 	full       bool   // it has connected with a stale generation
 	generation uint64 // reached by its header under this primary
 	rank       rank
@@ -103,7 +104,8 @@ type Welcome struct {
 	Generation uint64 // of its header
 	Last       uint64 // the highest op of this epoch that its process has completed
 	Blank      bool   // it was created as all zeros, and has never been written to
-	Inherited  bool   // its process took the device over from a running one, as in an upgrade
+	Inherited  bool   // its process took the device over from a running one, as in an upgrade, and has completed no op since
+	Opened     uint64 // identifies the opening of its device by its process
 }
 
 var (
@@ -142,8 +144,8 @@ func (h *Primary) Connected(now time.Duration, node string, w Welcome) {
 		p.cause = stale
 		h.donors.drop(node)
 	}
-	if doubt != nil { // The restart may have been its repair.
-		p.backoff = backoff{}
+	if w.Opened != p.opened { // The restart or the new device may have been its repair.
+		p.opened, p.backoff = w.Opened, backoff{}
 	}
 	if why := cmp.Or(stale, doubt); why != nil && p.counts() {
 		p.evicting, p.cause = true, why

@@ -54,10 +54,11 @@ type Primary struct {
 	changed    bool   // the data have changed since the generation was last raised
 	advanced   bool   // the generation was raised under this primary
 
-	slowReads  []*pending // reads of applications, oldest first; see ReadWaits
-	unreadable error      // the last read error of the local replica that could not be repaired
-	donors     donors
-	peersAlive bool // the local replica has failed, and the others have responded since
+	slowReads   []*pending // reads of applications, oldest first; see ReadWaits
+	unreadable  error      // the last read error of the local replica that could not be repaired
+	donors      donors
+	sourcesLost time.Duration // see expireSources; 0: they are not
+	peersAlive  bool          // the local replica has failed, and the others have responded since
 
 	inFlight []*pending // ops in flight
 	queue    []*pending // ops that wait for an overlapping op
@@ -218,6 +219,9 @@ func (h *Primary) Tick(now time.Duration) {
 		return
 	}
 	h.expire()
+	if h.expireSources(); h.ended != nil {
+		return
+	}
 	if h.wake = 0; now >= h.sweep.due {
 		h.sweep.due = now + sweepEvery
 		h.review()
@@ -248,7 +252,7 @@ func (h *Primary) Deadline() time.Duration {
 		return math.MaxInt64
 	}
 	next := min(h.until, h.sweep.due, cmp.Or(h.wake, h.until))
-	if len(h.inFlight)+len(h.slowReads) > 0 || h.changed && !h.advanced {
+	if len(h.inFlight)+len(h.slowReads) > 0 || h.changed && !h.advanced || !h.local.good {
 		next = min(next, h.now+stallThreshold/2)
 	}
 	for _, p := range h.peers {

@@ -106,9 +106,14 @@ func (h *Primary) localFailed(why error) {
 	probe.awaiting &^= h.local.bit()
 }
 
-// dropLocal continues without the local replica, which the voters have recorded as outdated. Only another primary
-// resyncs it. No op may keep waiting for a read of it, which may never return.
+// dropLocal continues without the local replica, which the voters have recorded as outdated, if another one serves
+// reads. Only another primary resyncs it.
+// No op may keep waiting for a read of it, which may never return.
 func (h *Primary) dropLocal() {
+	if !slices.ContainsFunc(h.peers, func(p *peer) bool { return p != h.local && p.good && p.extended }) {
+		h.end(fmt.Errorf("the device of this node: %w", h.local.cause))
+		return
+	}
 	h.local.connected, h.local.evicting = false, false
 	h.outdate(h.local)
 	for _, p := range h.inFlight {
@@ -126,11 +131,23 @@ func (h *Primary) LocalFault() error {
 	return h.local.cause
 }
 
-// ReadSources returns the other nodes that have every acknowledged write, and are connected.
-func (h *Primary) ReadSources() []string { return h.sources(nil) }
+// ReadSources returns the other nodes that have every acknowledged write, are connected, and serve reads.
+func (h *Primary) ReadSources() []string {
+	return slices.DeleteFunc(h.sources(nil), func(node string) bool { return !h.peer(node).extended })
+}
 
-// ShouldMove reports whether the local replica is outdated, and the node of an up-to-date one would take over.
-func (h *Primary) ShouldMove() bool { return !h.local.good && h.alternatives(h.local) != 0 }
+// expireSources ends a primary that has had neither its own replica nor a source for the local timeout. It serves nobody,
+// and the node of an up-to-date replica may be waiting for its lease.
+func (h *Primary) expireSources() {
+	switch {
+	case h.local.good || len(h.ReadSources()) > 0:
+		h.sourcesLost = 0
+	case h.sourcesLost == 0:
+		h.sourcesLost = h.now
+	case h.now >= h.sourcesLost+h.settings.localTimeout():
+		h.end(fmt.Errorf("the device of this node: %w; no up-to-date replica can be read instead", h.local.cause))
+	}
+}
 
 // hasGoodPeer reports whether another replica is up to date, so that the service can fail over.
 func (h *Primary) hasGoodPeer() bool {

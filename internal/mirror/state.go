@@ -38,10 +38,7 @@ func (h *Primary) Replicas(now time.Duration) []ReplicaState {
 		if p == h.local && h.unreadable != nil {
 			s.Unreadable = h.unreadable.Error()
 		}
-		if p == h.local && h.LocalFault() == nil {
-			w := h.waitFor(p)
-			s.Stalled = w.expired() && w.waited >= w.timeout+stallThreshold // a failover would have begun
-		}
+		s.Stalled = p == h.local && h.stalled()
 		if r := p.last; r != nil {
 			s.Joining, s.Done, s.Total, s.Sent, s.Missed = p.resync != nil, r.done, r.total, r.sent, r.missed
 			// Missed blocks may lie in regions that are compared, too, and after a crash some are compared again.
@@ -58,4 +55,17 @@ func (h *Primary) Replicas(now time.Duration) []ReplicaState {
 		states = append(states, s)
 	}
 	return states
+}
+
+// stalled reports whether requests keep waiting for the local replica or, without that, for the last up-to-date one.
+func (h *Primary) stalled() bool {
+	for _, p := range h.peers {
+		if !p.good || p.evicting || p != h.local && h.local.good {
+			continue
+		}
+		if w := h.waitFor(p); w.expired() && w.waited >= w.timeout+stallThreshold { // it would have been evicted
+			return true
+		}
+	}
+	return false
 }

@@ -60,6 +60,9 @@ func (h *Primary) clock(now time.Duration) {
 		for _, p := range h.slowReads {
 			p.at += pause
 		}
+		if h.sourcesLost != 0 {
+			h.sourcesLost += pause
+		}
 		for _, c := range h.peers {
 			if c.suspicion.since != 0 {
 				c.suspicion.since += pause

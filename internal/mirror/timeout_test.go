@@ -50,7 +50,7 @@ func (d *stallable) beginWrite() { d.Write(d.now, 1, 0, mirror.BlockSize, false)
 
 func (d *stallable) expect(n1, n2 bool) {
 	d.Helper()
-	if r := d.Record(); r.Of("n1").Good != n1 || r.Of("n2").Good != n2 || d.ShouldMove() == n1 || d.Ended() != nil {
+	if r := d.Record(); r.Of("n1").Good != n1 || r.Of("n2").Good != n2 || (d.LocalFault() == nil) != n1 || d.Ended() != nil {
 		d.Fatalf("at %v the voters have %s, and the primary has ended with %v", d.now, r.String(), d.Ended())
 	}
 }

@@ -144,7 +144,7 @@ func (a *Agent) Kill(ctx context.Context) bool { return a.mirrors.Release(ctx, a
 func (a *Agent) Watch(ctx context.Context) string {
 	why := ""
 	if a.mirrors.Wait(ctx, a.id, func(s *server.State) bool {
-		if s.Move {
+		if s.Diskless && a.mirrors.HasStandby(a.id) {
 			why = s.Problem
 			return true
 		}

@@ -7,12 +7,14 @@ import (
 	"context"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"srr/internal/agent/systemd"
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/base/subprocess"
 	"srr/internal/config"
 	"srr/internal/daemon/quorum"
@@ -111,13 +113,24 @@ func (st *Storage) Tick(time.Duration) {
 	if s := st.host.Snapshot(); s != nil {
 		for _, name := range mirroredBy(st.host.Config().Services) {
 			st.client.SetIneligible(st.id(name), ineligible(s, name))
+			st.client.SetStandby(st.id(name), hasStandby(s, name))
 		}
 	}
 	st.client.SetCRLs(st.identity.UnsavedCRLs()) // those that could not be written, as on a full disk
 }
 
-// ineligible returns the nodes that do not offer a service, or whose srrd is not heard. A drained node, or one in
-// maintenance, still takes over as a last resort.
+// hasStandby reports whether another node is eligible for the unit of a service.
+func hasStandby(s *api.Snapshot, name string) bool {
+	svc, err := s.FindService(name)
+	if err != nil {
+		return false
+	}
+	u := s.Unit(svc.Unit())
+	return u != nil && slices.ContainsFunc(u.Ranking[:min(u.Eligible, len(u.Ranking))], func(id routerid.ID) bool { return id != s.RouterID })
+}
+
+// ineligible returns the nodes that do not offer a service. A drained node, or one in maintenance, still takes over as
+// a last resort.
 func ineligible(s *api.Snapshot, name string) (nodes []string) {
 	svc, err := s.FindService(name)
 	if err != nil {
@@ -126,11 +139,6 @@ func ineligible(s *api.Snapshot, name string) (nodes []string) {
 	for i := range svc.Instances {
 		if at := &svc.Instances[i]; !at.Offered() {
 			nodes = append(nodes, at.Node)
-		}
-	}
-	for i := range s.Nodes {
-		if n := &s.Nodes[i]; n.State == api.NodeDown || n.State == api.NodeSilent {
-			nodes = append(nodes, n.Name)
 		}
 	}
 	return nodes

@@ -94,7 +94,7 @@ func (u *user) write(h *mirror.Primary) {
 	case h.Record().Size > u.hello.Size: // The next primary has the new size.
 		p.stops = true
 		w.reached.growths++
-	case h.ShouldMove() && w.random.IntN(10) == 0: // The group takes a while to stop.
+	case h.LocalFault() != nil && w.random.IntN(10) == 0: // The group takes a while to stop.
 		p.stops = true
 	case !w.calm && (w.random.IntN(150) == 0 || u.program.fails):
 		p.stops = true

@@ -37,8 +37,12 @@ func (d Device) Mount(ctx context.Context, dir, options string) error {
 	return subprocess.Child(ctx, Command, "mount", string(d), dir, options)
 }
 
-// LimitQueue is nbd.LimitQueue for a device that may be in use.
+// LimitQueue is nbd.LimitQueue for a device that may be in use. That blocks new requests until all earlier ones have
+// completed, so it is done only if the device still has a scheduler.
 func (d Device) LimitQueue(ctx context.Context) error {
+	if strings.Contains(d.attribute("queue/scheduler"), "[none]") {
+		return nil
+	}
 	return subprocess.Child(ctx, Command, "limit", string(d))
 }
 

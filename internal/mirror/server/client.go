@@ -24,6 +24,7 @@ type Client struct {
 	mu        sync.Mutex // guards the following
 	desired   Desired
 	states    map[string]State
+	standbys  map[string]bool // see SetStandby
 	process   ProcessState
 	hasStatus bool          // the process has sent its first status
 	changed   chan struct{} // closed when the desired state changes
@@ -43,7 +44,7 @@ type ClientOptions struct {
 
 // NewClient returns a Client that does nothing before Run.
 func NewClient(o ClientOptions) *Client {
-	c := &Client{o: o, states: map[string]State{}, changed: make(chan struct{}), progress: make(chan struct{})}
+	c := &Client{o: o, states: map[string]State{}, standbys: map[string]bool{}, changed: make(chan struct{}), progress: make(chan struct{})}
 	c.attempts.Store(uint64(time.Now().UnixNano()))
 	return c
 }
@@ -75,6 +76,20 @@ func (c *Client) SetIneligible(service string, nodes []string) {
 	if w := c.desired.of(service); w != nil && !slices.Equal(w.Settings.Ineligible, nodes) {
 		c.editLocked(func(o *Desired) { o.of(service).Settings.Ineligible = nodes })
 	}
+}
+
+// SetStandby records whether another node would start a service if this one stopped it.
+func (c *Client) SetStandby(service string, ready bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.standbys[service] = ready
+}
+
+// HasStandby returns the last value of SetStandby, or false.
+func (c *Client) HasStandby(service string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.standbys[service]
 }
 
 // SetCRLs passes on the CRLs that the process cannot find in the file; nil: there are none.

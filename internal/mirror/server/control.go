@@ -93,10 +93,7 @@ type State struct {
 	Verify  mirror.VerifyState // only with Copies
 	Growth  Growth             // only while Serving
 
-	// Diskless: the local replica has failed, and applications are served by the others. With Move, one of their nodes
-	// would take over.
-	Diskless, Move bool
-
+	Diskless   bool   // the local replica has failed, and applications are served by the others
 	Reconnects uint64 // of the kernel's device, since it was opened
 
 	Hangs     bool // requests to the device have not returned, so the process cannot end

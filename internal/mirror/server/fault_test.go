@@ -199,7 +199,7 @@ func TestHungDevice(t *testing.T) {
 	n.copy.mu.Lock() // no write passes
 	c.check(f.WriteAt(blockOf('A'), 0, true))
 	c.expect("the disk", f, 0, 'A')
-	if s := (&unit{volume: f}).state(); !s.Move || !strings.Contains(s.Problem, "no answer") {
+	if s := (&unit{volume: f}).state(); !s.Diskless || !strings.Contains(s.Problem, "no answer") {
 		t.Errorf("srrd is told %+v", s)
 	}
 	n.stopCleanly()

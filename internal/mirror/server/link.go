@@ -157,7 +157,7 @@ func (l *link) runConnection(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	welcome := mirror.Welcome{Bitmap: bitmap, CacheLost: w.Forgot, Extended: w.Generation != nil, Last: w.Last, Inherited: w.Inherited}
+	welcome := mirror.Welcome{Bitmap: bitmap, CacheLost: w.Forgot, Extended: w.Generation != nil, Last: w.Last, Inherited: w.Inherited, Opened: w.Opened}
 	if welcome.Extended {
 		if welcome.Generation = *w.Generation; welcome.Generation >= mirror.MaxGeneration/2 {
 			return errors.New("its header has a generation out of range: rebuild the replica")

@@ -144,13 +144,18 @@ func (f *Volume) doLocal(p outgoingOp) {
 	}
 }
 
+// maxResyncReads is far below the depth of the AIO queue, beyond which each read takes a thread.
+const maxResyncReads = 64
+
 // sendResync reads the data of a Resync op from the local replica, and sends them. Writes to the range are held back
 // only while the connection lasts; over a later connection the piece could undo a write.
 func (f *Volume) sendResync(l *link, over net.Conn, p outgoingOp) {
 	p.data = buffers.get(int(p.op.Length))
 	data := p.data
 	p.sent = func() { buffers.put(data) }
+	f.resyncing <- struct{}{}
 	_, err := f.local.disk.ReadAt(data, p.op.Off)
+	<-f.resyncing
 	_, sent := findZeros(data)
 	wanted := false
 	f.with(func(h *mirror.Primary, now time.Duration) {

@@ -2,6 +2,7 @@ package server
 
 import (
 	"errors"
+	"math/rand/v2"
 	"time"
 
 	"srr/internal/mirror"
@@ -47,16 +48,24 @@ func (f *Volume) reread(p []byte, off int64) error {
 	return err
 }
 
-// maxRefusals is how often all sources must have refused a read before it fails. A mirror process that is being
-// replaced refuses for a moment.
-const maxRefusals = 5
+const (
+	// maxRefusals is how often all sources must have refused a read before it fails. A mirror process that is being
+	// replaced refuses for a moment.
+	maxRefusals = 5
+	// maxFetches is few enough that each completes in time on a slow link, and that their handshakes displace no other.
+	maxFetches = 8
+	// maxFetchTime limits the doubling of their timeout.
+	maxFetchTime = 2 * time.Minute
+)
 
 // readRemote reads from the other replicas. Like a write, it waits while none responds.
 func (f *Volume) readRemote(p []byte, off int64) error {
-	f.reading.acquire(len(p))
-	defer f.reading.release(len(p))
+	f.fetching <- struct{}{}
+	defer func() { <-f.fetching }()
+	timeout := f.settings().ReplicaTimeout()
 	for round, refusals := 0, 0; ; round++ {
-		refused, err := f.fetchFromAny(p, off)
+		refused, err := f.fetchFromAny(p, off, timeout)
+		timeout = min(2*timeout, maxFetchTime)
 		switch {
 		case f.isOver(): // another primary may have written the range meanwhile
 			return errEnded
@@ -75,17 +84,18 @@ func (f *Volume) readRemote(p []byte, off int64) error {
 	}
 }
 
-// fetchFromAny tries each source once. refused: there are sources, and all have responded with an error.
-func (f *Volume) fetchFromAny(p []byte, off int64) (refused bool, err error) {
+// fetchFromAny tries each source once, in a random order. refused: there are sources, and all have responded with an error.
+func (f *Volume) fetchFromAny(p []byte, off int64, timeout time.Duration) (refused bool, err error) {
 	var sources []string
 	f.with(func(h *mirror.Primary, _ time.Duration) {
 		if h.Ended() == nil {
 			sources = h.ReadSources()
 		}
 	})
-	refused, err = sources != nil, errors.New("no up-to-date replica is connected")
+	rand.Shuffle(len(sources), func(i, k int) { sources[i], sources[k] = sources[k], sources[i] })
+	refused, err = len(sources) > 0, errors.New("no up-to-date replica is connected")
 	for _, node := range sources {
-		if err = f.fetch(node, p, off, false); err == nil {
+		if err = f.fetchWithin(timeout, node, p, off, false); err == nil {
 			return false, nil
 		}
 		refused = refused && errors.As(err, new(refusedFetch))

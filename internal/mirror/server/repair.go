@@ -106,12 +106,16 @@ func (f *Volume) donors(off int64) []string {
 
 // fetch reads from the replica of another node.
 func (f *Volume) fetch(node string, p []byte, off int64, donor bool) error {
+	return f.fetchWithin(fetchTime+f.settings().Tolerance, node, p, off, donor)
+}
+
+func (f *Volume) fetchWithin(timeout time.Duration, node string, p []byte, off int64, donor bool) error {
 	r := f.record()
 	c := r.Of(node)
 	if c == nil {
 		return errors.New("its replica was removed")
 	}
-	ctx, cancel := context.WithTimeout(f.ctx, fetchTime+f.settings().Tolerance)
+	ctx, cancel := context.WithTimeout(f.ctx, timeout)
 	defer cancel()
 	conn, err := transport.Dial(ctx, f.address(node), transport.NodeTLS(f.identity, node), Protocol)
 	if err != nil {

@@ -4,6 +4,7 @@ package server
 
 import (
 	"errors"
+	"math/rand/v2"
 	"sync"
 
 	"srr/internal/mirror"
@@ -12,7 +13,8 @@ import (
 
 // Replica is this node's replica of a mirror. One connection at a time writes to it.
 type Replica struct {
-	disk *disk.Disk
+	disk   *disk.Disk
+	opened uint64 // as in mirror.Welcome
 	// superseded is called with each newer epoch before its primary gets a reply. An older primary on this node must
 	// have ended by the time it returns.
 	superseded func(epoch uint64)
@@ -29,7 +31,7 @@ type Replica struct {
 
 // NewReplica serves a disk. boot is the host's boot ID.
 func NewReplica(d *disk.Disk, boot string, superseded func(epoch uint64)) *Replica {
-	c := &Replica{disk: d, superseded: superseded, gate: mirror.NewGate(d.Head(), boot), hangUp: func() {}}
+	c := &Replica{disk: d, opened: rand.Uint64(), superseded: superseded, gate: mirror.NewGate(d.Head(), boot), hangUp: func() {}}
 	c.idle.L = &c.mu
 	return c
 }

@@ -163,8 +163,8 @@ func (u *unit) state() State {
 		*epoch = volume.epoch()
 		s.Asked, s.Copies = volume.state()
 		s.Verify = volume.verifyState()
-		if move, err := volume.localFault(); err != nil {
-			s.Diskless, s.Move, s.Problem = true, move, err.Error()
+		if err := volume.localFault(); err != nil {
+			s.Diskless, s.Problem = true, err.Error()
 		}
 	}
 	return s

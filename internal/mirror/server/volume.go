@@ -36,6 +36,8 @@ type Volume struct {
 	abandon   context.CancelFunc
 
 	reading, writing quota
+	// fetching and resyncing limit the concurrent reads of other replicas, and of the local one for resyncs.
+	fetching, resyncing chan struct{}
 
 	mu       sync.Mutex // guards the following
 	primary  *mirror.Primary
@@ -89,6 +91,7 @@ func NewVolume(o VolumeOptions) (*Volume, error) {
 		links:  map[string]*link{}, peers: o.Peers, requests: map[uint64]*ioRequest{},
 	}
 	f.acted.L = &f.mu
+	f.fetching, f.resyncing = make(chan struct{}, maxFetches), make(chan struct{}, maxResyncReads)
 	f.abandoned, f.abandon = context.WithCancel(context.Background())
 	f.first = mirror.Hello{Mirror: head.Mirror, ID: head.ID, Epoch: o.Epoch, Number: f.number, Size: head.Size}
 	if o.Recorded && o.Local.disk.Fits(o.Record.Size) == nil { // otherwise the unit follows up
@@ -348,21 +351,18 @@ func (f *Volume) ended() error {
 	return f.primary.Ended()
 }
 
-// localFault is as in mirror.Primary. With move, another node should take over.
-func (f *Volume) localFault() (move bool, err error) {
+// localFault is as in mirror.Primary.
+func (f *Volume) localFault() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err := f.primary.LocalFault(); err != nil {
-		return f.primary.ShouldMove(), fmt.Errorf("the device of this node: %w", err)
+		return fmt.Errorf("the device of this node: %w", err)
 	}
-	return false, nil
+	return nil
 }
 
 // unfitSource returns why the volume cannot resync other replicas or be resumed by another one, or nil.
-func (f *Volume) unfitSource() error {
-	_, err := f.localFault()
-	return cmp.Or(f.ended(), err)
-}
+func (f *Volume) unfitSource() error { return cmp.Or(f.ended(), f.localFault()) }
 
 // ready waits until the voters have recorded this primary, or it has ended.
 func (f *Volume) ready() error { return f.await((*mirror.Primary).Ready) }

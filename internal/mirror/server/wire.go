@@ -52,6 +52,7 @@ type reply struct {
 	// Generation is that of the header. Only Extended versions send it.
 	Generation *uint64 `json:"generation,omitempty"`
 	Last       uint64  `json:"last,omitempty"`
+	Opened     uint64  `json:"opened,omitempty"`
 	Inherited  bool    `json:"inherited,omitempty"`
 	Frees      bool    `json:"frees,omitempty"` // as in disk.Disk
 	Data       []byte  `json:"data,omitempty"`  // the result of a fetch

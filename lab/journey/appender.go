@@ -31,11 +31,11 @@ func (a *appender) start(ctx context.Context, name string, h host) (stop func())
 	var running sync.WaitGroup
 	running.Go(func() {
 		for ctx.Err() == nil {
-			pause := 200 * time.Millisecond
+			pause, began := 200*time.Millisecond, time.Now()
 			if a.write(ctx, name, h) != nil {
 				pause = time.Second
 			}
-			_ = poll.Sleep(ctx, pause)
+			_ = poll.Sleep(ctx, max(pause, 2*time.Since(began))) // a slow guest keeps most of its CPU time for the agents
 		}
 	})
 	return func() { cancel(); running.Wait() }

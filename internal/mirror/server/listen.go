@@ -55,7 +55,7 @@ func (s *Listener) serve(_ context.Context, conn *transport.Conn) error {
 		return writeGreeting(conn, a)
 	}
 	if g.Fetch != nil {
-		return writeGreeting(conn, s.fetch(node, g.Fetch))
+		return s.serveFetches(conn, r, g.Fetch)
 	}
 	h := g.Hello
 	c, err := s.find(h.Mirror, node)

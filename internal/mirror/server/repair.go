@@ -1,31 +1,13 @@
 package server
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"time"
 
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
-	"srr/internal/transport"
 )
-
-// fetch asks a replica for a range that the primary cannot read. It comes instead of a hello, on a
-// connection of its own.
-type fetch struct {
-	Mirror, ID  string
-	Epoch       uint64 // of the primary
-	Generation  uint64 // that the replica has reached
-	Off, Length int64
-	Donor       bool // the primary has outdated the replica, and may not have connected to it yet
-}
-
-// refusedFetch is an error that the other node has reported.
-type refusedFetch struct{ error }
-
-// fetchTime is the timeout of a fetch from one replica, besides the tolerance.
-const fetchTime = 2 * time.Second
 
 // repair rewrites a range of the local replica from another one. No other op writes to the range meanwhile.
 func (f *Volume) repair(op *mirror.Op) error {
@@ -102,69 +84,4 @@ func (f *Volume) donors(off int64) []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.primary.Donors(off)
-}
-
-// fetch reads from the replica of another node.
-func (f *Volume) fetch(node string, p []byte, off int64, donor bool) error {
-	return f.fetchWithin(fetchTime+f.settings().Tolerance, node, p, off, donor)
-}
-
-func (f *Volume) fetchWithin(timeout time.Duration, node string, p []byte, off int64, donor bool) error {
-	r := f.record()
-	c := r.Of(node)
-	if c == nil {
-		return errors.New("its replica was removed")
-	}
-	ctx, cancel := context.WithTimeout(f.ctx, timeout)
-	defer cancel()
-	conn, err := transport.Dial(ctx, f.address(node), transport.NodeTLS(f.identity, node), Protocol)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	var got reply
-	if err = writeGreeting(conn, greeting{Fetch: &fetch{r.Mirror, c.ID, f.epoch(), c.Generation, off, int64(len(p)), donor}}); err == nil {
-		err = readGreeting(conn, &got)
-	}
-	switch {
-	case err != nil:
-		return err
-	case got.Error != "":
-		return refusedFetch{errors.New(got.Error)}
-	case len(got.Data) != len(p):
-		return fmt.Errorf("it sent %d bytes of %d", len(got.Data), len(p))
-	}
-	copy(p, got.Data)
-	return nil
-}
-
-// fetch serves a fetch of the primary.
-func (s *Listener) fetch(node string, q *fetch) reply {
-	c, err := s.find(q.Mirror, node)
-	if err != nil {
-		return reply{Error: err.Error()}
-	}
-	data, err := c.read(q)
-	if err != nil {
-		return reply{Error: err.Error()}
-	}
-	return reply{Data: data}
-}
-
-// read returns data only if the replica still has the identity and the state that the primary expects.
-func (c *Replica) read(q *fetch) ([]byte, error) {
-	if q.Length <= 0 || q.Length > maxData || q.Off < 0 || q.Off > c.disk.Head().Size-q.Length || (q.Off|q.Length)%mirror.BlockSize != 0 {
-		return nil, fmt.Errorf("a read of %d bytes at %d", q.Length, q.Off)
-	}
-	defer c.stalled.watch()()
-	data := disk.Aligned(int(q.Length))
-	if _, err := c.disk.ReadAt(data, q.Off); err != nil {
-		return nil, err
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.gate.Head().ID != q.ID || !c.gate.Supplies(q.Epoch, q.Generation, q.Donor) {
-		return nil, errors.New("the replica is not up to date")
-	}
-	return data, nil
 }

@@ -38,6 +38,7 @@ type Volume struct {
 	reading, writing quota
 	// fetching and resyncing limit the concurrent reads of other replicas, and of the local one for resyncs.
 	fetching, resyncing chan struct{}
+	idle                idleConns
 
 	mu       sync.Mutex // guards the following
 	primary  *mirror.Primary

@@ -63,7 +63,8 @@ type Launched struct {
 	ended      chan error
 }
 
-// Launch is the first half of Start, which may wait for systemd. The caller closes the result.
+// Launch is the first half of Start, which may wait for systemd. With NeedsScope it also waits until the program is
+// loaded, so that Run is quick. The caller closes the result.
 func (r *Resident) Launch(ctx context.Context) (*Launched, error) {
 	l, err := r.launch()
 	if err != nil {
@@ -72,9 +73,12 @@ func (r *Resident) Launch(ctx context.Context) (*Launched, error) {
 	if r.Enclose != nil {
 		l.Unenclosed = r.awaitScope(ctx, l.process)
 	}
-	if ctx.Err() != nil {
+	if err = ctx.Err(); err == nil && r.NeedsScope {
+		err = l.awaitReport(ctx)
+	}
+	if err != nil {
 		l.Close()
-		return nil, ctx.Err()
+		return nil, err
 	}
 	return l, nil
 }
@@ -132,6 +136,11 @@ func (r *Resident) startProcess(cmd *exec.Cmd) error {
 // Run lets the helper run, and returns when it has called Ready.
 func (l *Launched) Run(ctx context.Context) error {
 	_, _ = l.run.Write([]byte{0}) // it may not wait for that, or have exited
+	return l.awaitReport(ctx)
+}
+
+// awaitReport waits for the byte that the helper writes in AwaitRun, and again in Ready.
+func (l *Launched) awaitReport(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { l.ready.Close() })()
 	err := os.ErrDeadlineExceeded
 	for tick := 0; tick < startTicks && errors.Is(err, os.ErrDeadlineExceeded); tick++ {
@@ -156,6 +165,7 @@ func (l *Launched) Close() {
 
 // AwaitRun returns when a helper with NeedsScope may run. After an error it has to exit.
 func AwaitRun() error {
+	_, _ = unix.Write(readyFile, []byte{0}) // If srrd has gone, the read below fails too.
 	run := os.NewFile(runFile, "run")
 	defer run.Close()
 	if _, err := run.Read(make([]byte, 1)); err != nil {

@@ -28,7 +28,7 @@ func (w *world) planDeviceFaults() {
 			w.at(w.between(length, w.mended), w.breakDevice)
 		}
 	}
-	w.at(w.mended+w.between(5*length, 8*length), w.restoreQuickly)
+	w.at(w.ends-4*length-length/4, w.restoreQuickly) // before the last writes, which would hide it
 }
 
 // breakDevice makes writes to a device fail, mostly to that of the primary.
@@ -53,7 +53,7 @@ func (w *world) restoreQuickly() {
 		return
 	}
 	head, marks, data := s.head, s.marks.Clone(), s.cache
-	w.at(w.now+w.between(0, length/4), func() {
+	w.at(w.now+w.between(length/8, length/4), func() {
 		if w.primary() != u || u.program.stops || s.flights > 0 {
 			return
 		}

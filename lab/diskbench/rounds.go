@@ -88,7 +88,7 @@ func distant(inner round) round {
 
 // miss runs a job on SRR's small disk while the mirror process of the standby is stopped.
 func (b *bed) miss(ctx context.Context, job string) error {
-	p, err := b.mirrorProcess()
+	p, err := b.restartStandby(ctx)
 	if err != nil {
 		return err
 	}
@@ -99,6 +99,27 @@ func (b *bed) miss(ctx context.Context, job string) error {
 		err = b.await(ctx, small, api.CopyOutOfDate)
 	}
 	return errors.Join(err, p.Signal(syscall.SIGCONT))
+}
+
+// restartStandby replaces the standby's mirror process, so that the timeouts of earlier rounds cause no back-off.
+func (b *bed) restartStandby(ctx context.Context) (p lab.Process, err error) {
+	old, err := b.mirrorProcess()
+	if err != nil {
+		return p, err
+	}
+	replaced := func() (err error) {
+		if p, err = b.mirrorProcess(); err == nil && p.PID == old.PID {
+			err = errors.New("the old one still runs")
+		}
+		return err
+	}
+	err = inOrder(
+		func() error { return old.Signal(syscall.SIGKILL) },
+		func() error { return polling.Wait(ctx, "a new mirror process", replaced) },
+		func() error { time.Sleep(2 * time.Second); return nil }, // the primary reconnects, and compares the latest writes
+		func() error { return b.await(ctx, small, api.CopyGood) },
+	)
+	return p, err
 }
 
 func (b *bed) mirrorProcess() (lab.Process, error) {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
+	"srr/internal/base/listener"
 )
 
 // Identity is the subset of identity.Store that the transport uses. Only the store verifies certificates.
@@ -87,10 +88,9 @@ const acceptPause = 100 * time.Millisecond
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	var serving sync.WaitGroup
 	defer serving.Wait()
-	defer l.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { l.Close() })()
+	defer listener.CloseWith(ctx, l)()
 	for {
 		raw, err := l.Accept()
 		switch {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
+	"srr/internal/base/listener"
 	"srr/internal/discovery/peers"
 	"srr/internal/transport"
 )
@@ -21,7 +22,7 @@ const drainTimeout = 200 * time.Millisecond
 func (s *session) serve(l net.Listener) error {
 	lingering, end := context.WithCancel(context.WithoutCancel(s.ctx))
 	defer end()
-	defer context.AfterFunc(s.ctx, func() { l.Close() })()
+	defer listener.CloseWith(s.ctx, l)()
 	var publishing publishers
 	server := s.newServer()
 	for _, protocol := range []string{protocolRecords, protocolRelay} {

@@ -10,6 +10,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"srr/internal/base/listener"
 )
 
 const (
@@ -28,7 +30,7 @@ func (s *Server) Listen(ctx context.Context, l net.Listener, name string, log *s
 	defer clients.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { l.Close() })()
+	defer listener.CloseWith(ctx, l)()
 	places := make(chan struct{}, maxClients)
 	for {
 		places <- struct{}{}

@@ -34,9 +34,11 @@ type Resident struct {
 }
 
 const (
-	// startTicks is how many seconds a helper may take to become reachable on a busy host. They are counted one by
-	// one, so that a pause of the host costs only one.
-	startTicks = 10
+	// loadTicks is how many seconds a helper may take for its first report. It is generous, since another attempt on an
+	// overloaded host would be no faster. They are counted one by one, so that a pause of the host costs only one.
+	loadTicks = 60
+	// runTicks is the same for the second report of a helper with NeedsScope, for which applications may be waiting.
+	runTicks = 10
 	// readyFile and runFile are the descriptors that the helper inherits after standard input, output and error.
 	readyFile = 3
 	runFile   = 4
@@ -61,6 +63,7 @@ type Launched struct {
 	process    *os.Process
 	ready, run *os.File
 	ended      chan error
+	loaded     bool // it has reported once
 }
 
 // Launch is the first half of Start, which may wait for systemd. With NeedsScope it also waits until the program is
@@ -142,8 +145,12 @@ func (l *Launched) Run(ctx context.Context) error {
 // awaitReport waits for the byte that the helper writes in AwaitRun, and again in Ready.
 func (l *Launched) awaitReport(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { l.ready.Close() })()
+	ticks := loadTicks
+	if l.loaded {
+		ticks = runTicks
+	}
 	err := os.ErrDeadlineExceeded
-	for tick := 0; tick < startTicks && errors.Is(err, os.ErrDeadlineExceeded); tick++ {
+	for tick := 0; tick < ticks && errors.Is(err, os.ErrDeadlineExceeded); tick++ {
 		_ = l.ready.SetReadDeadline(time.Now().Add(time.Second))
 		_, err = l.ready.Read(make([]byte, 1))
 	}
@@ -154,6 +161,7 @@ func (l *Launched) awaitReport(ctx context.Context) error {
 		_ = l.process.Kill()
 		return fmt.Errorf("start the %s: %w, and then %w", l.name, err, <-l.ended)
 	}
+	l.loaded = true
 	return nil
 }
 

@@ -11,8 +11,11 @@ import (
 )
 
 // runResident is a helper that creates a file when it runs, and exits when that is removed.
-func runResident(gated bool, path string) {
-	if gated && AwaitRun() != nil || os.WriteFile(path, nil, 0o600) != nil {
+func runResident(kind, path string) {
+	if kind == "slow" {
+		time.Sleep((runTicks + 1) * time.Second)
+	}
+	if kind == "gated" && AwaitRun() != nil || os.WriteFile(path, nil, 0o600) != nil {
 		return
 	}
 	for Ready(slog.Default()); exists(path); {
@@ -75,6 +78,16 @@ func TestLateScope(t *testing.T) {
 	}
 	respond(t, results, errors.New("the connection to systemd was lost"))
 	respond(t, results, nil)
+}
+
+// TestSlowHelperIsNotKilled: on an overloaded host its successor would be no faster.
+func TestSlowHelperIsNotKilled(t *testing.T) {
+	t.Parallel()
+	r, _, _ := slowSystemd(t, "slow")
+	r.Enclose = func(context.Context, int, string, string) error { return nil }
+	if err := r.Start(t.Context()); err != nil {
+		t.Error(err)
+	}
 }
 
 // TestAbandonedHelperExits: the next srrd must not find a helper that never got its scope.

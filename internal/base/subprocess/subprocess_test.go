@@ -26,8 +26,8 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(0)
 	}
-	if len(os.Args) == 3 && (os.Args[1] == "resident" || os.Args[1] == "gated") {
-		runResident(os.Args[1] == "gated", os.Args[2])
+	if len(os.Args) == 3 && (os.Args[1] == "resident" || os.Args[1] == "gated" || os.Args[1] == "slow") {
+		runResident(os.Args[1], os.Args[2])
 		os.Exit(0)
 	}
 	os.Exit(m.Run())

@@ -23,7 +23,7 @@ import (
 const maxMetadata = 1 << 20
 
 // describeTime bounds the action meta-data; tests shorten it.
-var describeTime = 10 * time.Second
+var describeTime = 20 * time.Second
 
 // description caches one call of meta-data. It serves all services of the agent until its file changes.
 type description struct {

@@ -12,8 +12,9 @@ import (
 // Prober validates agents and files for config.Load.
 type Prober struct{}
 
-// validateTimeout bounds the validation of one agent.
-const validateTimeout = 10 * time.Second
+// validateTimeout bounds the validation of one agent. An overloaded host gets most of the 25 s in which a server of a
+// shared cluster must validate a change.
+const validateTimeout = 20 * time.Second
 
 // CheckAgent reports what would keep an agent from working.
 func (Prober) CheckAgent(ctx context.Context, s kinds.Spec) error {

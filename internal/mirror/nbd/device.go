@@ -36,19 +36,22 @@ type Device struct {
 // Attach creates a device for a disk, which must have none yet. The name identifies the disk's current content: once
 // another node has written to the disk it needs a new name, or Reconnect would find a device with stale cached data. A
 // mirror achieves that by including the primary's epoch.
-func Attach(s *Server, name string) (*Device, error) {
+//
+// least is the timeout, as for SetTimeout. The kernel also makes it the send timeout of each socket that it gets, and never
+// changes that.
+func Attach(s *Server, name string, least time.Duration) (*Device, error) {
 	if old, err := find(name); err == nil {
 		return nil, fmt.Errorf("the disk %s is already attached: /dev/nbd%d", name, old.Index)
 	} else if !errors.Is(err, ErrUnattached) {
 		return nil, err
 	}
-	d := &Device{server: s, name: name, ended: make(chan struct{})}
+	d := &Device{server: s, name: name, timeout: timeout{least: least}, ended: make(chan struct{})}
 	ours, theirs, err := socketpair()
 	if err != nil {
 		return nil, err
 	}
 	defer theirs.Close()
-	d.Index, err = connect(theirs.Fd(), s.disk, name)
+	d.Index, err = connect(theirs.Fd(), s.disk, name, d.timeout.wanted(time.Now()))
 	if err != nil {
 		ours.Close()
 		return nil, fmt.Errorf("attach the disk %s: %w", name, err)
@@ -63,7 +66,7 @@ func Attach(s *Server, name string) (*Device, error) {
 //
 // With the session of that process, from Suspend, the kernel keeps its connection and need not wait for
 // a timeout. Reconnect consumes it.
-func Reconnect(s *Server, name string, session *Session) (*Device, error) {
+func Reconnect(s *Server, name string, least time.Duration, session *Session) (*Device, error) {
 	if session != nil {
 		defer session.File.Close()
 	}
@@ -74,7 +77,7 @@ func Reconnect(s *Server, name string, session *Session) (*Device, error) {
 	if size := s.disk.Size(); old.Size > size { // a smaller one waits for Resize
 		return nil, fmt.Errorf("/dev/nbd%d has %d bytes, the disk %s has %d: detach it first", old.Index, old.Size, name, size)
 	}
-	d := &Device{Index: old.Index, server: s, name: name, ended: make(chan struct{})}
+	d := &Device{Index: old.Index, server: s, name: name, timeout: timeout{least: least}, ended: make(chan struct{})}
 	if session != nil {
 		d.conn, err = session.conn()
 	} else {

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
@@ -158,9 +159,9 @@ func backend(name string) *nl.RtAttr {
 }
 
 // connect makes the kernel use a socket for a device that was free, and returns its number.
-func connect(fd uintptr, d Disk, name string) (index int, err error) {
+func connect(fd uintptr, d Disk, name string, timeout time.Duration) (index int, err error) {
 	answer, err := execute(kernelConnect, number64(attributeSize, uint64(d.Size())), number64(attributeBlockSize, BlockSize),
-		number64(attributeTimeout, requestTimeout), number64(attributeDeadConnTimeout, deadConnTimeout),
+		seconds(timeout), number64(attributeDeadConnTimeout, deadConnTimeout),
 		number64(attributeServerFlags, uint64(transmissionFlags(d))), sockets(fd), backend(name))
 	if err != nil {
 		return 0, err

@@ -143,12 +143,12 @@ func (d *device) attach(server *nbd.Server, name string, session *nbd.Session) (
 			d.log.Warn("the kernel's queue is not limited: signals may stall the disk, and large writes time out on links of less than 70 Mbit/s", "err", err)
 		}
 	}
-	kernel, err := nbd.Reconnect(server, name, session)
+	kernel, err := nbd.Reconnect(server, name, kernelTimeout(d.settings), session)
 	switch {
 	case err == nil: // An older version has set other limits.
 		go func() { report(blockDevice(kernel.Index).LimitQueue(context.Background())) }()
 	case errors.Is(err, nbd.ErrUnattached):
-		if kernel, err = nbd.Attach(server, name); err == nil {
+		if kernel, err = nbd.Attach(server, name, kernelTimeout(d.settings)); err == nil {
 			report(nbd.LimitQueue(kernel.Index))
 		}
 	}
@@ -164,14 +164,19 @@ func (d *device) dropped(drop nbd.Drop) {
 	d.log.Warn("the kernel has dropped its connection to the disk; the device is reconnected, and dmesg has the cause", "err", drop.Err)
 }
 
-// tune sets the kernel's request timeout to the primary's timeout for a replica plus the time for the voters. A request
-// that times out is retried, so with a slow replica and a shorter timeout it would never complete.
-func (d *device) tune(s mirror.Settings) {
+// kernelTimeout is the primary's timeout for a replica plus the time for the voters. The kernel retries a request that
+// times out, so with a slow replica and a shorter timeout it would never complete.
+func kernelTimeout(s mirror.Settings) time.Duration {
 	const voters = 3 * time.Second
+	return s.ReplicaTimeout() + voters
+}
+
+// tune updates the kernel's request timeout.
+func (d *device) tune(s mirror.Settings) {
 	if d.resize.blocksKernel() {
 		return
 	}
-	if err := d.kernel.SetTimeout(s.ReplicaTimeout()+voters, d.volume.waiting()); err != nil {
+	if err := d.kernel.SetTimeout(kernelTimeout(s), d.volume.waiting()); err != nil {
 		d.log.Warn("the kernel keeps its previous timeout for requests", "err", err)
 	}
 }

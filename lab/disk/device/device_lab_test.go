@@ -63,6 +63,9 @@ func (p partition) WriteAt(b []byte, off int64, fua bool) error {
 	return err
 }
 
+// timeoutVariable passes the kernel's timeout to the server process.
+const timeoutVariable = "SRR_TEST_NBD_TIMEOUT"
+
 // serve is the server process, which the tests kill. It takes over the device of its predecessor.
 func serve(path, name string) error {
 	disk, err := open(path)
@@ -73,9 +76,10 @@ func serve(path, name string) error {
 	if err != nil {
 		return err
 	}
-	device, err := nbd.Reconnect(server, name, nil)
+	timeout, _ := time.ParseDuration(os.Getenv(timeoutVariable)) // 0 is the default
+	device, err := nbd.Reconnect(server, name, timeout, nil)
 	if errors.Is(err, nbd.ErrUnattached) {
-		device, err = nbd.Attach(server, name)
+		device, err = nbd.Attach(server, name, timeout)
 	}
 	if err != nil {
 		return err
@@ -278,11 +282,11 @@ func TestSlow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	device, err := nbd.Attach(server, "slow")
+	device, err := nbd.Attach(server, "slow", 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := nbd.Attach(server, "slow"); err == nil || !strings.Contains(err.Error(), "already attached") {
+	if _, err := nbd.Attach(server, "slow", 0); err == nil || !strings.Contains(err.Error(), "already attached") {
 		t.Errorf("attached twice: %v", err)
 	}
 	f, err := os.OpenFile(fmt.Sprintf("/dev/nbd%d", device.Index), os.O_RDWR|unix.O_DIRECT, 0)
@@ -340,6 +344,21 @@ func TestSlow(t *testing.T) {
 	}
 }
 
+// TestStalledServer: a stall below the timeout delays requests only for its length, also if it fills the socket.
+func TestStalledServer(t *testing.T) {
+	const stall, timeout = 8 * time.Second, time.Minute
+	t.Setenv(timeoutVariable, timeout.String())
+	server, device := start(t, disk)
+	labtest.Must(t, server.Process.Signal(syscall.SIGSTOP))
+	time.AfterFunc(stall, func() { _ = server.Process.Signal(syscall.SIGCONT) })
+	began := time.Now()
+	run(t, "dd", "if=/dev/zero", "of="+device, "bs=4M", "count=1", "conv=fsync")
+	if took := time.Since(began); took >= timeout {
+		t.Errorf("the write took %v: the kernel has dropped the connection", took)
+	}
+	detach(t, server)
+}
+
 // slowDisk is a disk on which every write takes longer than the kernel waits at first.
 type slowDisk struct{ partition }
 
@@ -358,7 +377,7 @@ func TestAlwaysSlow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	device, err := nbd.Attach(server, "sluggish")
+	device, err := nbd.Attach(server, "sluggish", 0)
 	if err != nil {
 		t.Fatal(err)
 	}

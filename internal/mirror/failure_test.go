@@ -121,7 +121,7 @@ func TestRestartedStandby(t *testing.T) {
 	}
 }
 
-// TestPrimaryWithoutAnyReplica: it gives up its lease, which the standby may be waiting for.
+// TestPrimaryWithoutAnyReplica: it gives up its lease only if a standby waits for that.
 func TestPrimaryWithoutAnyReplica(t *testing.T) {
 	b := newNetwork(t).mirror(gib, "n1", "n2").hold(nil)
 	b.replicas["n1"].broken = true
@@ -133,6 +133,10 @@ func TestPrimaryWithoutAnyReplica(t *testing.T) {
 		t.Errorf("while the standby is connected: %v, %+v", b.Ended(), b.Replicas(b.now))
 	}
 	b.Disconnected(b.now, "n2")
+	if b.run(time.Minute); b.Ended() != nil || !b.Replicas(b.now)[0].Stalled {
+		t.Errorf("while no node would take over: %v, %+v", b.Ended(), b.Replicas(b.now))
+	}
+	b.Configure(mirror.Settings{Successors: mirror.Successors{Standby: true}})
 	took := b.until(time.Minute, func() bool { return b.Ended() != nil })
 	if took < 10*time.Second || took > 11*time.Second || !b.good("n2") {
 		t.Errorf("it has ended after %v: %s", took, b.record.String())

@@ -306,7 +306,7 @@ func (h *Primary) propose() {
 		return
 	}
 	if h.local.evicting && !h.hasGoodPeer() { // the record stays unchanged: no other replica is better than this one
-		h.end(fmt.Errorf("the device of this node: %w", h.local.cause))
+		h.end(deviceFault(h.local.cause))
 		return
 	}
 	next, changed := h.record.clone(), len(h.edits) > 0
@@ -340,7 +340,7 @@ func (h *Primary) propose() {
 		}
 	}
 	if next.good() == nil { // the others failed after the local replica: all still have every write
-		h.end(fmt.Errorf("the device of this node: %w", h.local.cause))
+		h.end(deviceFault(h.local.cause))
 		return
 	}
 	if h.phase == flushed && !h.local.evicting {

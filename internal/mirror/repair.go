@@ -97,7 +97,7 @@ func (h *Primary) ReadFailed(now time.Duration, err error) {
 // is powered off cannot take over, and then the local one has to stay up to date in the record.
 func (h *Primary) localFailed(why error) {
 	if !h.hasGoodPeer() {
-		h.end(fmt.Errorf("the device of this node: %w", why))
+		h.end(deviceFault(why))
 		return
 	}
 	h.local.evicting, h.local.cause = true, why
@@ -111,7 +111,7 @@ func (h *Primary) localFailed(why error) {
 // No op may keep waiting for a read of it, which may never return.
 func (h *Primary) dropLocal() {
 	if !slices.ContainsFunc(h.peers, func(p *peer) bool { return p != h.local && p.good && p.extended }) {
-		h.end(fmt.Errorf("the device of this node: %w", h.local.cause))
+		h.end(deviceFault(h.local.cause))
 		return
 	}
 	h.local.connected, h.local.evicting = false, false
@@ -128,24 +128,26 @@ func (h *Primary) LocalFault() error {
 	if h.local.good && !h.local.evicting {
 		return nil
 	}
-	return h.local.cause
+	return deviceFault(h.local.cause)
 }
+
+func deviceFault(cause error) error { return fmt.Errorf("the device of this node: %w", cause) }
 
 // ReadSources returns the other nodes that have every acknowledged write, are connected, and serve reads.
 func (h *Primary) ReadSources() []string {
 	return slices.DeleteFunc(h.sources(nil), func(node string) bool { return !h.peer(node).extended })
 }
 
-// expireSources ends a primary that has had neither its own replica nor a source for the local timeout. It serves nobody,
-// and the node of an up-to-date replica may be waiting for its lease.
+// expireSources ends a primary that has had neither its own replica nor a source for the local timeout, while a standby
+// waits for its lease. Without a standby, requests wait.
 func (h *Primary) expireSources() {
 	switch {
-	case h.local.good || len(h.ReadSources()) > 0:
+	case h.local.good || len(h.ReadSources()) > 0 || !h.settings.Standby:
 		h.sourcesLost = 0
 	case h.sourcesLost == 0:
 		h.sourcesLost = h.now
 	case h.now >= h.sourcesLost+h.settings.localTimeout():
-		h.end(fmt.Errorf("the device of this node: %w; no up-to-date replica can be read instead", h.local.cause))
+		h.end(fmt.Errorf("%w; no up-to-date replica can be read instead", h.LocalFault()))
 	}
 }
 

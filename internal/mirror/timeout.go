@@ -28,8 +28,15 @@ type Settings struct {
 	Timeout     time.Duration // as configured; see ReplicaTimeout
 	VerifyEvery time.Duration // 0: never
 	Tolerance   time.Duration // see package tolerance
+	Successors
+}
+
+// Successors is what the daemon knows about a failover of the service.
+type Successors struct {
 	// Ineligible are the nodes that would not take over the service, so that a failover to their replicas is useless.
 	Ineligible []string
+	// Standby is true while another node would start the service if this one stopped it.
+	Standby bool
 }
 
 // ReplicaTimeout returns how long the replica of another node may take to respond. After the longest tolerated stall it

@@ -136,7 +136,7 @@ func TestStandbyFailsBeforeFailover(t *testing.T) {
 }
 
 func TestNoFailoverToIneligibleNode(t *testing.T) {
-	d := newStallable(t, mirror.Settings{Ineligible: []string{"n2"}})
+	d := newStallable(t, mirror.Settings{Successors: mirror.Successors{Ineligible: []string{"n2"}}})
 	d.stalled["n1"] = true
 	d.beginWrite()
 	d.run(time.Minute)

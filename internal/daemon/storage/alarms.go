@@ -72,7 +72,7 @@ func (st *Storage) checkMirror(service string) {
 			raise(alarm.BadSector, text)
 		}
 		if s.Copies[i].Stalled {
-			raise(alarm.DiskStalled, "requests wait: the device "+s.Device+" does not respond, and no other node can take over")
+			raise(alarm.DiskStalled, stallText(&s))
 		}
 	}
 	data, _ := st.client.Record(st.id(service))
@@ -120,4 +120,11 @@ func outdatedReplicas(s *server.State) string {
 		return ""
 	}
 	return fmt.Sprintf("%d of %d replicas are up to date; not on %s", len(s.Copies)-len(nodes), len(s.Copies), strings.Join(nodes, " and "))
+}
+
+func stallText(s *server.State) string {
+	if s.Diskless {
+		return "requests wait: the device " + s.Device + " has failed, and no other up-to-date replica responds"
+	}
+	return "requests wait: the device " + s.Device + " does not respond, and no other node can take over"
 }

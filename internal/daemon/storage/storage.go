@@ -112,8 +112,7 @@ func (st *Storage) Tick(time.Duration) {
 	st.checkMirrors()
 	if s := st.host.Snapshot(); s != nil {
 		for _, name := range mirroredBy(st.host.Config().Services) {
-			st.client.SetIneligible(st.id(name), ineligible(s, name))
-			st.client.SetStandby(st.id(name), hasStandby(s, name))
+			st.client.SetSuccessors(st.id(name), mirror.Successors{Ineligible: ineligible(s, name), Standby: hasStandby(s, name)})
 		}
 	}
 	st.client.SetCRLs(st.identity.UnsavedCRLs()) // those that could not be written, as on a full disk

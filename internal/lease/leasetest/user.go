@@ -136,7 +136,8 @@ func (u *user) start(now time.Duration) {
 		if err == nil {
 			u.primary, err = mirror.NewPrimary(s.host.clock(), mirror.Options{
 				Node: s.host.name, Record: r, Geometry: s.head.Geometry, Bitmap: own.Bitmap, Zeros: s.holes(), Generation: own.Generation,
-				Settings: mirror.Settings{Tolerance: w.stalls.tolerance}, Budget: &s.budget, Until: u.claimEnd(), Wall: w.wall(),
+				Settings: mirror.Settings{Tolerance: w.stalls.tolerance, Successors: mirror.Successors{Standby: true}},
+				Budget:   &s.budget, Until: u.claimEnd(), Wall: w.wall(),
 			})
 		}
 		if u.refused = err != nil; u.refused {

@@ -24,7 +24,6 @@ type Client struct {
 	mu        sync.Mutex // guards the following
 	desired   Desired
 	states    map[string]State
-	standbys  map[string]bool // see SetStandby
 	process   ProcessState
 	hasStatus bool          // the process has sent its first status
 	changed   chan struct{} // closed when the desired state changes
@@ -44,7 +43,7 @@ type ClientOptions struct {
 
 // NewClient returns a Client that does nothing before Run.
 func NewClient(o ClientOptions) *Client {
-	c := &Client{o: o, states: map[string]State{}, standbys: map[string]bool{}, changed: make(chan struct{}), progress: make(chan struct{})}
+	c := &Client{o: o, states: map[string]State{}, changed: make(chan struct{}), progress: make(chan struct{})}
 	c.attempts.Store(uint64(time.Now().UnixNano()))
 	return c
 }
@@ -55,7 +54,7 @@ func (c *Client) Set(o Desired) {
 		for i := range o.Mirrors {
 			w := &o.Mirrors[i]
 			if was := now.of(w.Service); was != nil {
-				w.Settings.Ineligible = was.Settings.Ineligible
+				w.Settings.Successors = was.Settings.Successors
 				was.Name, was.Device, was.Use, was.Peers, was.Settings = w.Name, w.Device, w.Use, w.Peers, w.Settings
 				was.Mkfs = w.Mkfs
 				*w = *was
@@ -69,27 +68,23 @@ func (c *Client) Set(o Desired) {
 // Tolerance returns that of the options.
 func (c *Client) Tolerance() time.Duration { return c.o.Tolerance }
 
-// SetIneligible passes on mirror.Settings.Ineligible.
-func (c *Client) SetIneligible(service string, nodes []string) {
+// SetSuccessors updates that part of a mirror's settings.
+func (c *Client) SetSuccessors(service string, s mirror.Successors) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if w := c.desired.of(service); w != nil && !slices.Equal(w.Settings.Ineligible, nodes) {
-		c.editLocked(func(o *Desired) { o.of(service).Settings.Ineligible = nodes })
+	w := c.desired.of(service)
+	if w == nil || w.Settings.Standby == s.Standby && slices.Equal(w.Settings.Ineligible, s.Ineligible) {
+		return
 	}
+	c.editLocked(func(o *Desired) { o.of(service).Settings.Successors = s })
 }
 
-// SetStandby records whether another node would start a service if this one stopped it.
-func (c *Client) SetStandby(service string, ready bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.standbys[service] = ready
-}
-
-// HasStandby returns the last value of SetStandby, or false.
+// HasStandby is as in the last call of SetSuccessors, or false.
 func (c *Client) HasStandby(service string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.standbys[service]
+	w := c.desired.of(service)
+	return w != nil && w.Settings.Standby
 }
 
 // SetCRLs passes on the CRLs that the process cannot find in the file; nil: there are none.

@@ -19,7 +19,7 @@ func (f *Volume) ReadAt(p []byte, off int64) (int, error) {
 }
 
 // read reads at most maxData bytes. A range that the local replica cannot read is repaired from another replica. If
-// that fails too, the local replica is given up for the others.
+// that fails too, the local replica is evicted in favour of the others.
 func (f *Volume) read(p []byte, off int64) error {
 	err := f.readLocal(p, off)
 	if err != nil && !errors.Is(err, errAbandoned) {

@@ -172,7 +172,7 @@ func (f *Volume) applyEffects() {
 		}
 	}
 	if err := f.primary.LocalFault(); err != nil && f.abandoned.Err() == nil {
-		f.log.Error("the device of this node has failed; the other replicas serve the disk until it has moved", "err", err)
+		f.log.Error("the other replicas serve the disk until it has moved", "err", err)
 		f.abandon()
 	}
 	proposed := ""
@@ -356,10 +356,7 @@ func (f *Volume) ended() error {
 func (f *Volume) localFault() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if err := f.primary.LocalFault(); err != nil {
-		return fmt.Errorf("the device of this node: %w", err)
-	}
-	return nil
+	return f.primary.LocalFault()
 }
 
 // unfitSource returns why the volume cannot resync other replicas or be resumed by another one, or nil.

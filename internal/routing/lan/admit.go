@@ -1,13 +1,11 @@
 package lan
 
 import (
-	"errors"
 	"fmt"
 	"net/netip"
 	"time"
 
 	"srr/internal/routing"
-	"srr/internal/routing/subnet"
 )
 
 // lostAfter is how long an interface may be without carrier, or without its own address, before its services should
@@ -33,15 +31,17 @@ func (a *Announcer) admit(w routing.Want, c *claim) (routing.Want, routing.State
 			return w, fault
 		}
 	}
-	var fault routing.State
 	l, err := a.linkOf(w)
-	stranded := a.stranded(w, c, err)
 	if err == nil {
 		err = a.prepare(w, l)
 	}
-	if stranded {
-		l, fault = a.host.links[c.link.name], a.unable(w, err, a.now() >= c.strandedAt+lostAfter+a.tolerance)
-	} else if err != nil {
+	var fault routing.State
+	switch served, is := a.servedOn(w, c); {
+	case err == nil:
+		delete(a.strandedAt, w.Addr)
+	case is: // A finding refuses only a start.
+		l, fault = served, a.findingWhileServed(w, served, err)
+	default:
 		w.Announce, w.Inherited = false, false
 		return w, a.unable(w, err, true)
 	}
@@ -68,7 +68,7 @@ func (a *Announcer) carrierFault(w routing.Want, l link) routing.State {
 func (a *Announcer) claim(w routing.Want, l link, c *claim) *claim {
 	if c == nil || c.link.index != l.index {
 		c = &claim{link: l, router: w.Addr.Is6() && setting("ipv6", l.name, "forwarding") == "1"}
-		if !a.begun && a.host.serves[w.Addr] { // a predecessor has left it
+		if !a.begun && a.host.serves[w.Addr] != "" { // a predecessor has left it
 			c.phase = free
 		}
 	}
@@ -81,24 +81,34 @@ func (a *Announcer) claim(w routing.Want, l link, c *claim) *claim {
 	return c
 }
 
-// stranded reports that an announced address stays on its interface although the host has lost its own
-// address there, and notes since when. It serves the LAN until another node takes it, if any can.
-func (a *Announcer) stranded(w routing.Want, c *claim, why error) bool {
-	if c == nil {
-		return false
+// servedOn returns the interface on which an address is announced and is to stay, also by a previous srrd.
+func (a *Announcer) servedOn(w routing.Want, c *claim) (l link, is bool) {
+	switch {
+	case !w.Announce || a.host == nil:
+	case c != nil && c.phase == announced:
+		l, is = a.host.links[c.link.name]
+		is = is && l.index == c.link.index
+	case c == nil && !a.begun:
+		l, is = a.host.links[a.host.serves[w.Addr]]
 	}
-	if _, conflict := errors.AsType[subnet.Conflict](why); why == nil || conflict || c.phase != announced || !w.Announce {
-		c.strandedAt = 0
-		return false
+	return l, is && (w.LAN.Interface == "" || w.LAN.Interface == l.name)
+}
+
+// findingWhileServed returns the state of an address that stays on its interface in spite of a finding. Only a host that has
+// lost its own address there, and with it its routes, should hand the service to another node.
+func (a *Announcer) findingWhileServed(w routing.Want, l link, finding error) routing.State {
+	at := attachment{l.name, subnetOf(w)}
+	needsOwnAddress := a.connected[at] || w.LAN.Interface == ""
+	if !needsOwnAddress || a.host.connects(at.name, at.subnet) {
+		delete(a.strandedAt, w.Addr)
+		return routing.State{Err: fmt.Errorf("%s stays on %s, but could not be added there again: %w", w.Addr, l.name, finding)}
 	}
-	name := c.link.name
-	if a.host.links[name].index != c.link.index || !a.connected[attachment{name, subnetOf(w)}] || w.LAN.Interface != "" && w.LAN.Interface != name {
-		return false
+	since, known := a.strandedAt[w.Addr]
+	if !known {
+		since = a.now()
+		a.strandedAt[w.Addr] = since
 	}
-	if c.strandedAt == 0 {
-		c.strandedAt = a.now()
-	}
-	return true
+	return a.unable(w, finding, a.now() >= since+lostAfter+a.tolerance)
 }
 
 // shape determines how an address is configured in the kernel. Where the host has none of its own in the subnet, the

@@ -33,6 +33,8 @@ type Announcer struct {
 	down      map[string]time.Duration // since when an interface has no carrier
 	promoting map[string]bool          // interfaces on which promote_secondaries was checked since host was read
 	connected map[attachment]bool      // where the host has had an address of its own since srrd began
+	// strandedAt is when the host lost its own address in the subnet of an announced one.
+	strandedAt map[netip.Addr]time.Duration
 
 	mu     sync.Mutex // guards the fields that Set, Run and the packet readers share
 	host   *host
@@ -46,6 +48,7 @@ func New(next routing.Announcer) *Announcer {
 	return &Announcer{
 		Announcer: next, now: clock.SinceBoot, wake: make(chan struct{}, 1), stale: true,
 		down: map[string]time.Duration{}, connected: map[attachment]bool{}, claims: map[netip.Addr]*claim{},
+		strandedAt: map[netip.Addr]time.Duration{},
 	}
 }
 
@@ -149,6 +152,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		}
 		passed[i] = w
 	}
+	maps.DeleteFunc(a.strandedAt, func(addr netip.Addr, _ time.Duration) bool { return a.claims[addr] == nil })
 	states := a.Announcer.Set(passed)
 	now := a.now()
 	a.begun = true

@@ -89,8 +89,6 @@ type claim struct {
 	cached   int           // replies to control probes, less those to unicast probes
 	takenAt  time.Duration // when the kernel got the address
 	expires  time.Duration // when the kernel drops it, unless srrd has renewed it by then
-
-	strandedAt time.Duration // when the host lost its own address on the link; 0: it has not
 }
 
 // never is later than everything.

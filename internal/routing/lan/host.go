@@ -26,11 +26,11 @@ type link struct {
 
 // host is a snapshot of this host's interfaces.
 type host struct {
-	links   map[string]link     // those with ARP, by name
-	own     map[mac]bool        // of all interfaces
-	subnets []subnet.Connected  // excluding those that come only from service addresses
-	serves  map[netip.Addr]bool // the service addresses that are configured
-	wanted  map[netip.Addr]bool // the addresses of all services, configured or not
+	links   map[string]link       // those with ARP, by name
+	own     map[mac]bool          // of all interfaces
+	subnets []subnet.Connected    // excluding those that come only from service addresses
+	serves  map[netip.Addr]string // the service addresses that are configured, with their interfaces
+	wanted  map[netip.Addr]bool   // the addresses of all services, configured or not
 	found   map[placement]finding
 }
 
@@ -72,10 +72,10 @@ func (h *host) connect(all []subnet.Connected, want []routing.Want) {
 	for _, w := range want {
 		h.wanted[w.Addr] = true
 	}
-	h.serves = map[netip.Addr]bool{}
+	h.serves = map[netip.Addr]string{}
 	for _, c := range all {
 		if c.HasLifetime && (h.wanted[c.Addr] || c.Protocol == routing.KernelProtocol) {
-			h.serves[c.Addr] = true
+			h.serves[c.Addr] = c.Interface
 			continue
 		}
 		h.subnets = append(h.subnets, c)

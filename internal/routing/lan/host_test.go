@@ -17,7 +17,7 @@ func TestOwnAddressGone(t *testing.T) {
 	for _, own := range [][]subnet.Connected{nil, {onEth0("192.0.2.1/24", false)}, {onEth0("192.0.2.1/24", true)}} {
 		h := &host{links: map[string]link{"eth0": {name: "eth0"}}, found: map[placement]finding{}}
 		h.connect(append(own, services...), want)
-		if _, err := h.find(vip, on); (err == nil) != (own != nil) || !h.serves[vip] {
+		if _, err := h.find(vip, on); (err == nil) != (own != nil) || h.serves[vip] != "eth0" {
 			t.Errorf("with %v: %v; it serves %v", own, err, h.serves)
 		}
 	}

@@ -143,6 +143,37 @@ func TestLabOwnAddressSetAgain(t *testing.T) {
 	}
 }
 
+// TestLabAddressCopied: another program copies an address to another interface, as kube-proxy does. It stays, also
+// across a restart, but is not taken again.
+func TestLabAddressCopied(t *testing.T) {
+	for _, to := range []string{"eth1", "lo"} {
+		t.Run(to, func(t *testing.T) {
+			n := newNode(t, ownAddress)
+			w := virtual("192.0.2.80/24", "")
+			n.serve(w)
+			n.ip("address add 192.0.2.80/32 dev " + to)
+			stays := func(when string) {
+				t.Helper()
+				if s := n.tick(w); !s.Announced || s.Unable != nil || s.Err == nil {
+					t.Errorf("%s: %+v", when, s)
+				}
+				n.expect("address show dev eth0", "192.0.2.80/24")
+			}
+			stays("after the copy")
+			n.stop()
+			n.must(n.Close(time.Minute))
+			n.start()
+			n.Set([]routing.Want{w})
+			stays("after a restart")
+
+			n.Set(nil)
+			if s := n.tick(w); s.Announced || s.Unable == nil {
+				t.Errorf("at the next start: %+v", s)
+			}
+		})
+	}
+}
+
 // TestLabAddressOfEarlierRelease: a primary address without a prefix route is repaired, and the host keeps its own.
 func TestLabAddressOfEarlierRelease(t *testing.T) {
 	n := newNode(t)

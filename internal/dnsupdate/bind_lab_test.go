@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -48,7 +49,7 @@ alias CNAME www.elsewhere.test.
 sub NS ns.elsewhere.test.
 `
 
-// bind is a running named with the zone shop.test.
+// bind is a running named, or knotd, with the zone shop.test.
 type bind struct {
 	*testing.T
 	dir, address string
@@ -67,21 +68,27 @@ func startBIND(t *testing.T) *bind {
 	text, _, _ := strings.Cut(b.read("ddns.txt"), "};")
 	b.write("ddns.key", text+"};")
 
-	named := exec.Command("/usr/sbin/named", "-g", "-n", "1", "-c", "named.conf")
-	named.Dir, named.SysProcAttr = b.dir, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	log, err := named.StderrPipe()
+	b.start(" running$", "named", "-g", "-n", "1", "-c", "named.conf")
+	return b
+}
+
+// start runs a server until the test ends, and waits for a line of its log.
+func (b *bind) start(ready, program string, args ...string) {
+	server := exec.Command("/usr/sbin/"+program, args...)
+	server.Dir, server.SysProcAttr = b.dir, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	log, err := server.StderrPipe()
 	b.must(err)
-	b.must(named.Start())
-	t.Cleanup(func() { _ = named.Process.Kill(); _ = named.Wait() })
+	server.Stdout = server.Stderr
+	b.must(server.Start())
+	b.Cleanup(func() { _ = server.Process.Kill(); _ = server.Wait() })
 	var lines []string
 	for s := bufio.NewScanner(log); s.Scan(); lines = append(lines, s.Text()) {
-		if strings.HasSuffix(s.Text(), " running") {
+		if regexp.MustCompile(ready).MatchString(s.Text()) {
 			go func() { _, _ = io.Copy(io.Discard, log) }()
-			return b
+			return
 		}
 	}
-	t.Fatalf("named has exited:\n%s", strings.Join(lines, "\n"))
-	return nil
+	b.Fatalf("%s has exited:\n%s", program, strings.Join(lines, "\n"))
 }
 
 func (b *bind) must(err error) {

@@ -71,7 +71,7 @@ func (u *Updater) Reconcile(ctx context.Context) (change string, err error) {
 	err = s.update(slices.Concat(own, other))
 	if errors.Is(err, errRefused) && other != nil {
 		// The key may be restricted to one type. Clients of that family should still fail over.
-		err = fmt.Errorf("%s %w to delete the %s records of %s (REFUSED); grant the key A and AAAA in the zone's update-policy",
+		err = fmt.Errorf("%s %w to delete the %s records of %s; grant the key A and AAAA in the zone's update-policy or ACL",
 			s.Server, errRefused, dns.Type(other[0].Header().Rrtype), s.Name)
 		if !wrong {
 			return "", err

@@ -110,6 +110,8 @@ var (
 	publicFile  = regexp.MustCompile(`(?m)^([^;\s]+)\s+(?:\d+\s+)?IN\s+KEY\s+\d+\s+\d+\s+(\d+)\s+(.+)$`)
 	// oneLine is the argument of nsupdate -y, which is also Knot's key file.
 	oneLine = regexp.MustCompile(`^\s*([\w-]+):([^:\s]+):(\S+)\s*$`)
+	// keymgrOutput begins with the same in a comment, followed by Knot's configuration.
+	keymgrOutput = regexp.MustCompile(`^# ([\w-]+):([^:\s]+):(\S+)\s+key:\s`)
 	// token is a comment, a string, a delimiter or a word of named.conf.
 	token = regexp.MustCompile(`(?s)#[^\n]*|//[^\n]*|/\*.*?\*/|"[^"]*"|[{};]|[^\s{};"#]+`)
 )
@@ -126,8 +128,10 @@ func parseKey(fileName, text string) (key, error) {
 	if m := publicFile.FindStringSubmatch(text); m != nil {
 		return newKey(m[1], m[2], m[3])
 	}
-	if m := oneLine.FindStringSubmatch(text); m != nil {
-		return newKey(m[2], m[1], m[3])
+	for _, format := range []*regexp.Regexp{oneLine, keymgrOutput} {
+		if m := format.FindStringSubmatch(text); m != nil {
+			return newKey(m[2], m[1], m[3])
+		}
 	}
 	return parseKeyStatement(text)
 }

@@ -25,6 +25,7 @@ var keyFiles = map[string]string{
 	"inline.key":   strings.NewReplacer("key ", "key # a\n", "algorithm ", "algorithm /* b */ ", "secret ", "secret // c\n").Replace(statement),
 	"rndc.conf":    statement + "options { default-key \"srr.example\"; };\nserver 192.0.2.1 { key \"srr.example\"; };",
 	"knot.key":     "hmac-sha256:srr.example:" + secret + "\r\n",
+	"keymgr.key":   "# hmac-sha256:srr.example:" + secret + "\nkey:\n  - id: srr.example\n    algorithm: hmac-sha256\n    secret: " + secret + "\n",
 
 	"Ksrr.example.+163+01234.key":     "; a comment\nsrr.example. IN KEY 512 3 163 " + secret[:20] + " " + secret[20:] + "\r\n",
 	"Ksrr.example.+163+01234.private": "Private-key-format: v1.3\r\nAlgorithm: 163 (HMAC_SHA256)\r\nKey: " + secret + "\r\nBits: AAA=\r\n",

@@ -32,6 +32,8 @@ type session struct {
 	close   func()
 	now     func() time.Time
 	pending atomic.Bool // a request is unanswered
+	// keyAccepted is set once the server has signed a response.
+	keyAccepted bool
 }
 
 // open reads the key file anew, so that a rotated key needs no reload, and connects. The connection ends with ctx.
@@ -111,6 +113,8 @@ func (s *session) exchange(request *dns.Msg) (*dns.Msg, error) {
 	switch t := response.IsTsig(); {
 	case t == nil:
 		return nil, fmt.Errorf("%s responded %s without a signature; check that it is the zone's primary and has the key", s.Server, rcode(response))
+	case t.Error == dns.RcodeBadKey && s.keyAccepted: // Knot's response to an update that its ACL denies
+		return nil, fmt.Errorf("%s %w to update %s (BADKEY); grant the key this name and type in the zone's ACL", s.Server, errRefused, s.Name)
 	case t.Error == dns.RcodeBadKey:
 		return nil, fmt.Errorf("%s does not know the key in %s (BADKEY); add the key to the server, with the same name and algorithm", s.Server, s.KeyFile)
 	case t.Error == dns.RcodeBadSig:
@@ -123,6 +127,7 @@ func (s *session) exchange(request *dns.Msg) (*dns.Msg, error) {
 	if dns.TsigVerifyWithProvider(wire, s.key, requestMAC, false) != nil {
 		return nil, fmt.Errorf("the response of %s has an invalid signature; check for a proxy or firewall that alters DNS messages", s.Server)
 	}
+	s.keyAccepted = true
 	return response, nil
 }
 

@@ -72,7 +72,9 @@ func (i *instance) checksRun() bool {
 
 func (n *Node) stepPreflight(in Preflight) {
 	if i := n.instances[in.Service]; i != nil && (i.evidence.preflight != in.Result || i.evidence.fault != in.Fault) {
-		i.evidence.preflight, i.evidence.fault, i.changed, n.stale = in.Result, in.Fault, true, true
+		i.evidence.preflight, i.evidence.fault = in.Result, in.Fault
+		i.changed, n.stale = true, true
+		n.mark(i.unit)
 	}
 }
 

@@ -43,6 +43,24 @@ func noHealthier(n *Node, u *unit) objection {
 	return objectIf(!v.holderUnreached() || n.byPreference(u), "its health check is down on this node, so it stays on "+v.holder.String())
 }
 
+// preflightNotPassed keeps a node that may be unable to serve from displacing a holder by preference alone. It still
+// takes over from one that has failed, or on an operator's command.
+func preflightNotPassed(n *Node, u *unit) objection {
+	if u.view.holder == 0 || !n.byPreference(u) {
+		return objection{}
+	}
+	for _, i := range u.members {
+		switch e := &i.evidence; {
+		case !i.state.Active():
+		case e.preflight == discovery.PreflightPending:
+			return objection{detail: "it fails back when the preflight of " + i.spec.Name + " has passed on this node"}
+		case e.preflight >= discovery.PreflightFailed:
+			return objection{detail: "it does not fail back while the preflight of " + i.spec.Name + " fails on this node: " + e.fault}
+		}
+	}
+	return objection{}
+}
+
 // noteAhead records since when this node has ranked above the holder.
 func (n *Node) noteAhead(u *unit) {
 	v := &u.view

@@ -72,8 +72,8 @@ var claimRules = []rule[*unit]{
 	strayHere, notProbed,
 	ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
-	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(rollingOut), ifNew(noHealthier), ifNew(failbackDelayed), ifNew(notTried),
-	ifNew(leaseNotReturned),
+	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(rollingOut), ifNew(noHealthier), ifNew(failbackDelayed),
+	ifNew(preflightNotPassed), ifNew(notTried), ifNew(leaseNotReturned),
 }
 
 // memberRules say why a member is not claimed with its unit.

@@ -229,8 +229,10 @@ func (w *world) command(line string) {
 		}
 	case "checked": // from now on checks run by themselves, and "check" says what they find
 		w.checked = true
-	case "preflight": // preflight HOST SERVICE passed|failed
-		result := map[string]discovery.Preflight{"passed": discovery.PreflightPassed, "failed": discovery.PreflightFailed}[f[3]]
+	case "preflight": // preflight HOST SERVICE pending|passed|failed
+		result := map[string]discovery.Preflight{
+			"pending": discovery.PreflightPending, "passed": discovery.PreflightPassed, "failed": discovery.PreflightFailed,
+		}[f[3]]
 		w.hosts[f[1]].step(node.Report{})
 		w.hosts[f[1]].step(node.Preflight{Service: f[2], Result: result})
 	case "parallel": // parallel N: how many primitives start at once

@@ -281,7 +281,7 @@ var Kinds = []Kind{
 		Code: Unexamined, Severity: Warning,
 		Advice: "srrctl reload-config repeats the validation",
 		Means:  "At startup, srrd could not validate a program, Makefile or systemd unit within a second. The definition is used anyway; if it cannot run, only that service fails. Or a program, Makefile, unit, container image or secret was [missing](agents.md#missing-files-and-units), and srrd does not activate the service that needs it.",
-		Do:     "Restore what is missing, or wait until the host is less busy: srrd repeats the validation every 3 s. An OCF agent needs `srrctl reload-config`, which also applies the timeouts that it advises.",
+		Do:     "Restore what is missing, or wait until the host is less busy: srrd repeats the validation every 3 s.",
 	},
 	{
 		Code: TooMany, Severity: Warning,
@@ -376,7 +376,7 @@ var Kinds = []Kind{
 	{
 		Code: DiskStalled, Severity: Critical, About: "SERVICE",
 		Advice: "check the storage below that device: dmesg",
-		Means:  "The device of the primary's replica has not responded for 10 s plus the `tolerance`, and no other node can take over: its replica is outdated or does not respond either, or the service is disabled there. Reads and writes wait, and do not fail as long as this node holds the lease.",
+		Means:  "The device of the primary's replica has not responded for 10 s plus the `tolerance`, and no other node can take over: its replica is outdated or does not respond either, or the service is disabled there. A diskless primary raises it for the last up-to-date replica. Reads and writes wait, and do not fail as long as this node holds the lease.",
 		Do:     "Restore the path to the storage; the application then continues. If another up-to-date replica responds first, the service fails over. See [failing devices](disk.md#failing-devices).",
 	},
 	{

@@ -192,6 +192,10 @@ func (l *loader) agentChecks(c *Config, f *File, prober Prober) (out []hostCheck
 		}
 		if s.Agent.Kind != "" {
 			timeouts := l.where(&section.Timeouts, section)
+			var advise func(*Service)
+			if s.Agent.Traits().Advice != nil {
+				advise = func(s *Service) { l.applyAdvice(s, section) }
+			}
 			out = append(out, hostCheck{
 				at: l.where(s.Agent.Traits().Value(&section.Keys), section),
 				run: func(ctx context.Context) error {
@@ -204,7 +208,7 @@ func (l *loader) agentChecks(c *Config, f *File, prober Prober) (out []hostCheck
 				missing:      missingHint(s.Agent.Run),
 				mayBeMissing: !section.mirrored(),
 				service:      s.Name,
-				advises:      s.Agent.Traits().Advice != nil,
+				advise:       advise,
 				parameters:   &section.Parameters,
 				warnOnly:     section.mirrored(), // A node with a dead disk still votes, and one without nbd keeps its replica.
 			})

@@ -27,6 +27,24 @@ func (q *hostCheck) lacks(err error) bool {
 // Fencing reports whether a fence device needs it.
 func (r *Recheck) Fencing() bool { return r.check.fencing }
 
+// Advises reports whether the subject is an agent whose metadata supplies timeouts.
+func (r *Recheck) Advises() bool { return r.check.advise != nil }
+
+// WithLateAdvice returns the configuration with the timeouts of the agents whose metadata arrived after it was loaded.
+func (c *Config) WithLateAdvice() *Config {
+	next := *c
+	next.Services = slices.Clone(c.Services)
+	for _, p := range c.Unvalidated {
+		if p.Recheck == nil || !p.Recheck.Advises() {
+			continue
+		}
+		if s := next.Service(p.Recheck.Service); s != nil {
+			p.Recheck.check.advise(s)
+		}
+	}
+	return &next
+}
+
 // Validate repeats the validation, and returns the problems that remain, and the warnings that the first attempt could
 // not give. It may block even after ctx has ended.
 func (r *Recheck) Validate(ctx context.Context) (remaining, warnings Problems) {

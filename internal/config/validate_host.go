@@ -60,8 +60,8 @@ type hostCheck struct {
 	service string
 	// warnOnly makes a failure a warning, since srrd has always started despite it.
 	warnOnly bool
-	// advises marks an agent whose metadata supplies timeouts. If they came too late, only a reload applies them.
-	advises bool
+	// advise applies the timeouts from the metadata of the service's agent; nil if it has none. See WithLateAdvice.
+	advise func(*Service)
 	// parameters are the agent's, if the check concerns an agent.
 	parameters *ocf.Parameters
 }
@@ -141,7 +141,7 @@ func (l *loader) report(q *hostCheck, err error) {
 	}
 	p := Problem{Position: q.at, Message: fmt.Sprint(err), Missing: q.lacks(err)}
 	_, unexamined := errors.AsType[*agent.Unvalidated](err)
-	if p.Missing || unexamined && !q.advises {
+	if p.Missing || unexamined {
 		p.Recheck = &Recheck{Service: q.service, check: *q}
 	}
 	if q.warnOnly {

@@ -95,19 +95,6 @@ func TestLoadAtStart(t *testing.T) {
 	}
 }
 
-// TestLateMetadataNeedsReload: an OCF agent that was not examined is not rechecked, because its service runs without the
-// advised timeouts until a reload.
-func TestLateMetadataNeedsReload(t *testing.T) {
-	inDir(t, services("/a")+"  db: {addresses: [10.1.0.9], ocf: ocf:heartbeat:Dummy}\n")
-	c, err := LoadAtStart("srr.yaml", prober(func(context.Context, kinds.Spec) error { return &agent.Unvalidated{Why: "no answer"} }))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if u := c.Unvalidated; len(u) != 2 || u[0].Recheck == nil || u[1].Recheck != nil {
-		t.Errorf("%+v", u)
-	}
-}
-
 // TestCheckRefusesWhatCouldNotBeValidated: check-config must not report success without validating.
 func TestCheckRefusesWhatCouldNotBeValidated(t *testing.T) {
 	inDir(t, services("/a"))

@@ -107,8 +107,13 @@ func (d *Daemon) startRechecks(ctx context.Context, turn chan struct{}) {
 	d.files.rechecks = next
 }
 
-// recheckPassed clears the alarm, and lets a service that waited for the item be activated.
+// recheckPassed clears the alarm, applies an agent's timeouts, and lets a service that waited for the item be activated.
 func (d *Daemon) recheckPassed(p config.Problem) {
+	if p.Recheck.Advises() {
+		if err := d.activate(d.config.Load().Config, d.files.pending); err != nil {
+			d.log.Warn("the timeouts of an agent cannot be applied; run srrctl reload-config", "service", p.Recheck.Service, "err", err)
+		}
+	}
 	if p.Missing {
 		d.log.Info("a missing part of the configuration is available again", "at", p.Position.String())
 		d.core.Reconfigure(subsystem.Now(), d.options())

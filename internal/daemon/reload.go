@@ -98,6 +98,7 @@ func (d *Daemon) applyChanges(next *config.Config, all bool) (live []config.Chan
 
 // activate brings a configuration into force; left are the changes that it lacks. After an error nothing has changed.
 func (d *Daemon) activate(next *config.Config, left *pending) error {
+	next = next.WithLateAdvice()
 	commit, err := d.prepare(next)
 	if err != nil {
 		return err

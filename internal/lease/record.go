@@ -99,6 +99,9 @@ type Deadlines struct {
 	End   time.Duration // the lease has expired
 }
 
+// Disown is at 80 %: the addresses of a service that has not stopped yet are removed completely.
+func (d Deadlines) Disown() time.Duration { return d.Kill - (d.End-d.Kill)/3 }
+
 // deadlines returns the deadlines of a lease whose last successful renewal was sent at the given time.
 func deadlines(sent, length time.Duration) Deadlines {
 	return Deadlines{Stop: sent + length/2, Kill: sent + length*85/100, Reset: sent + length*95/100, End: sent + length}

@@ -16,6 +16,8 @@ type Lease struct {
 	Held   bool
 	Ending bool              // it could not be renewed for half of its length
 	Epochs map[string]uint64 // by service, while it is held; read-only
+	// Disown is, with Ending, the boot time from which a service that is still stopping must not reach its clients.
+	Disown time.Duration
 	// Holder is the node that has the lease, and Free the boot time until which others must wait. Both are zero if
 	// unknown.
 	Holder string

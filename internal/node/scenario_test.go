@@ -111,6 +111,8 @@ func (w *world) command(line string) {
 				}
 			}
 		}
+	case "owned": // owned HOST: the services whose addresses it wants to own
+		fmt.Fprintln(w.out, f[1], "owns", slices.Sorted(maps.Keys(w.hosts[f[1]].core.Output().Routes)))
 	case "stray": // stray HOST SERVICE: it is started outside srrd
 		w.hosts[f[1]].procs[f[2]] = true
 	case "ends": // ends HOST SERVICE: by itself, as it has guaranteed
@@ -165,7 +167,7 @@ func (w *world) command(line string) {
 			w.part[n] = 8
 		}
 		w.topology(detect)
-	case "lease": // lease HOST SERVICE,… held|ending EPOCH, or lease HOST SERVICE none [HOLDER LEFT]: what the voters say of its unit
+	case "lease": // lease HOST SERVICE,… held|ending EPOCH [DISOWN-IN], or lease HOST SERVICE none [HOLDER LEFT]: what the voters say of its unit
 		w.lease(w.hosts[f[1]], f[2], f[3:])
 	case "superseded": // superseded HOST SERVICE: the voters refuse its epoch, since another node has a newer one
 		spec := w.specs[f[1]][f[2]]
@@ -289,6 +291,9 @@ func (w *world) lease(h *host, name string, says []string) {
 		l.Epochs = map[string]uint64{}
 		for _, name := range names {
 			l.Epochs[name] = e
+		}
+		if len(says) > 2 {
+			l.Disown = w.time().Boot + duration(says[2])
 		}
 	case len(says) > 1:
 		l.Holder, l.Free = says[1], w.time().Boot+duration(says[2])

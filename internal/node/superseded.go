@@ -83,6 +83,17 @@ func (n *Node) killIfLeaseLost(i *instance) {
 	n.issueCall(i, Call{Kill: true, Primitive: service.Stop, Timeout: i.spec.Timeout[service.Stop], Reason: service.LeaseEnds})
 }
 
+// disownBeforeKill cuts the open connections of a service before it is killed and its mirror fails all requests. A server in
+// the kernel, such as nfsd, would pass those errors to clients that can repeat their requests on the next node.
+func (n *Node) disownBeforeKill(i *instance) {
+	switch at := i.unit.lease.Disown; {
+	case i.stopping.killed, at != 0 && n.now.Boot >= at:
+		i.stopping.disown = true
+	case at != 0:
+		n.wakeAt(i.unit, at)
+	}
+}
+
 // discardFailure withdraws a recent failure of an instance that has lost its lease: the enforcer has killed it, or its
 // storage has rejected the old epoch. A stop that was not verified remains a failure.
 func (n *Node) discardFailure(i *instance) {

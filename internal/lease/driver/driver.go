@@ -192,5 +192,9 @@ func (d *Driver) reportWhenArmed(c lease.Change) {
 
 func (d *Driver) report(c lease.Change) {
 	s := &c.Status
-	d.notify(node.Leased{Unit: d.units[c.Unit], Lease: node.Lease{Held: s.Held, Ending: s.Ending, Epochs: s.Epochs, Holder: s.Holder, Free: s.Free}})
+	l := node.Lease{Held: s.Held, Ending: s.Ending, Epochs: s.Epochs, Holder: s.Holder, Free: s.Free}
+	if s.Ending {
+		l.Disown = s.Deadlines.Disown()
+	}
+	d.notify(node.Leased{Unit: d.units[c.Unit], Lease: l})
 }

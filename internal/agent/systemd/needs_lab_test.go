@@ -3,6 +3,7 @@
 package systemd
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -31,6 +32,15 @@ func TestPreflight(t *testing.T) {
 	errs := need.Validate(t.Context(), append(units, "template@.service"))
 	if got := fmt.Sprint(errs[:4]); got != "["+want+"]" || errs[4] == nil {
 		t.Errorf("with a name that systemd rejects: %v", errs)
+	}
+}
+
+func TestOverduePreflightFinishes(t *testing.T) {
+	need := newBench(t).unit("sound.service", sleeps).Needs()[1]
+	overdue, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := need.Validate(overdue, []string{""})[0]; err != nil {
+		t.Error(err)
 	}
 }
 

@@ -20,6 +20,10 @@ import (
 // it costs far more than to test the files that it names.
 const rereadAfter = 5 * time.Minute
 
+// readLimit bounds the query of a definition, which goes on when the preflight is overdue. On a slow host another
+// attempt would be no faster, and would keep systemd busy for ever.
+const readLimit = 2 * time.Minute
+
 // searchPath is where systemd looks for a program that is given by its name alone (systemd.service(5)).
 var searchPath = []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"}
 
@@ -56,6 +60,8 @@ func (p *prerequisites) validate(ctx context.Context) error {
 		return nil
 	}
 	p.known = nil
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readLimit)
+	defer cancel()
 	d := &definition{read: time.Now(), versions: map[string]int64{}, group: p.mounts, mounts: append(agent.Mounts{"/run"}, p.mounts...)}
 	if err := d.add(ctx, p.bus, p.unit, map[string]bool{p.unit: true}); err != nil {
 		return &agent.Unvalidated{Why: "query systemd: " + err.Error()}

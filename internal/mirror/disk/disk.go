@@ -38,6 +38,7 @@ type Disk struct {
 	// unreadable is as in Mended.
 	unreadable error
 	provisioning
+	replaced atomic.Bool // see CheckHead
 
 	saving sync.Mutex // held while a head is written, which may hang
 	number uint64     // of the last head that was written
@@ -82,10 +83,10 @@ func Offset(off int64) int64 { return header + off }
 func (d *Disk) Path() string { return d.path }
 
 // Gone reports whether the path no longer leads to the open device. A device that reappears is a new one to the kernel,
-// even under the same name.
+// even under the same name. See also CheckHead.
 func (d *Disk) Gone() bool {
 	opened, err := d.file.Stat()
-	if err != nil {
+	if err != nil || d.replaced.Load() {
 		return true
 	}
 	now, err := os.Stat(d.path)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 
 	"srr/internal/mirror"
 )
@@ -44,6 +45,26 @@ func (d *Disk) SaveHead(h mirror.Head) error {
 	defer d.mu.Unlock()
 	d.head = h
 	return nil
+}
+
+// CheckHead returns an error if the device no longer has the header that was last written, as after a LUN was emptied or
+// restored under the same name. Gone is true from then on. A header that cannot be read proves nothing.
+func (d *Disk) CheckHead() error {
+	d.saving.Lock()
+	defer d.saving.Unlock()
+	b := Aligned(2 * mirror.BlockSize)
+	if _, err := d.file.ReadAt(b, 0); err != nil {
+		return nil
+	}
+	for block := range slices.Chunk(b, mirror.BlockSize) {
+		// One of the blocks may be damaged, or hold a write that has reported an error.
+		h, number, err := decodeHead(block)
+		if err == nil && h.Mirror == d.head.Mirror && number+1 >= d.number && number <= d.number+1 {
+			return nil
+		}
+	}
+	d.replaced.Store(true)
+	return fmt.Errorf("the content of %s was replaced while it was open", d.path)
 }
 
 func (d *Disk) writeHead(h mirror.Head) error {

@@ -79,3 +79,34 @@ func TestLaterVersion(t *testing.T) {
 		t.Errorf("a later format: %v", err)
 	}
 }
+
+// TestContentReplacedWhileOpen: a device that is emptied or restored in place is noticed, but one damaged block is not
+// mistaken for that.
+func TestContentReplacedWhileOpen(t *testing.T) {
+	empty := make([]byte, 2*mirror.BlockSize)
+	for name, c := range map[string]struct {
+		content  func(snapshot []byte) []byte
+		replaced bool
+	}{
+		"unchanged": {func([]byte) []byte { return nil }, false},
+		"damaged":   {func([]byte) []byte { return empty[:mirror.BlockSize] }, false},
+		"emptied":   {func([]byte) []byte { return empty }, true},
+		"restored":  {func(snapshot []byte) []byte { return snapshot[:len(empty)] }, true},
+	} {
+		path := file(t, 8<<20)
+		h := create(t, path)
+		d := open1(t, path)
+		snapshot, err1 := os.ReadFile(path)
+		device, err2 := os.OpenFile(path, os.O_WRONLY, 0)
+		if err := errors.Join(err1, err2, d.SaveHead(h)); err != nil {
+			t.Fatal(err)
+		}
+		_, err := device.Write(c.content(snapshot))
+		if err := errors.Join(err, device.Sync(), device.Close()); err != nil {
+			t.Fatal(err)
+		}
+		if err := d.CheckHead(); (err != nil) != c.replaced || d.Gone() != c.replaced {
+			t.Errorf("%s: %v, gone: %t", name, err, d.Gone())
+		}
+	}
+}

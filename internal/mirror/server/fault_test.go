@@ -90,6 +90,23 @@ func TestRestoredSnapshot(t *testing.T) {
 	}
 }
 
+// TestDeviceEmptiedWhileOpen: the replica must not stay up to date on the strength of the header in memory.
+func TestDeviceEmptiedWhileOpen(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	n1, n2 := c.nodes["n1"], c.nodes["n2"]
+	c.check(n1.hold(1).WriteAt(blockOf('A'), 0, true))
+	n1.stopCleanly()
+	c.check(os.WriteFile(n2.path, make([]byte, disk.Offset(size)), 0o600))
+
+	f := n1.hold(2)
+	defer f.Close()
+	c.check(f.WriteAt(blockOf('B'), mirror.BlockSize, true))
+	if f.isGood("n2") || !n2.disk.Gone() {
+		t.Errorf("n2 is up to date: %t; its device will be opened again: %t", f.isGood("n2"), n2.disk.Gone())
+	}
+}
+
 // TestStaleReplicaIsNoCandidate: its node says so before a takeover, and keeps it open for the resync.
 func TestStaleReplicaIsNoCandidate(t *testing.T) {
 	c := newCluster(t)

@@ -64,6 +64,9 @@ func (c *Replica) open(h mirror.Hello, hangUp func()) (mirror.Welcome, error) {
 		c.loseCache()
 		return mirror.Welcome{}, err
 	}
+	if err := c.disk.CheckHead(); err != nil {
+		return mirror.Welcome{}, err
+	}
 	if err := c.saveHead(); err != nil {
 		return mirror.Welcome{}, err
 	}
@@ -168,6 +171,9 @@ func (c *Replica) advance(op *mirror.Op) error {
 func (c *Replica) saveHead() error {
 	if c.gate.Head() == c.disk.Head() {
 		return nil
+	}
+	if err := c.disk.CheckHead(); err != nil { // a new header would hide that
+		return err
 	}
 	return c.disk.SaveHead(c.gate.Head())
 }

@@ -9,8 +9,10 @@ import (
 	"time"
 )
 
-// kernelLine is the command line of a guest's kernel. It disables features that are slow on an emulated CPU.
-const kernelLine = "quiet loglevel=3 console=ttyS0 nokaslr mitigations=off audit=0 apparmor=0 random.trust_cpu=on " +
+// kernelLine is the command line of a guest's kernel. It disables features that are slow on an emulated CPU. With
+// random addresses, the emulator translates a program again at each start, which triples the time of a shell script.
+const kernelLine = "quiet loglevel=3 console=ttyS0 nokaslr norandmaps init_on_alloc=0 transparent_hugepage=never " +
+	"mitigations=off audit=0 apparmor=0 random.trust_cpu=on " +
 	"cryptomgr.notests tsc=reliable no_timer_check 8250.nr_uarts=1 i8042.noaux nowatchdog panic=-1 rcupdate.rcu_expedited=1"
 
 // coarseTimers rounds a guest's timers to the kernel's tick of 4 ms. The Go runtime's monitor thread sleeps for 20 µs at

@@ -17,8 +17,8 @@ import (
 	"srr/lab/poll"
 )
 
-// phaseLimit is for a section with its hooks. The slowest takes a few minutes beside busy loops.
-const phaseLimit = 12 * time.Minute
+// phaseLimit detects a section that hangs. One with a reboot can take a quarter of an hour beside busy loops.
+const phaseLimit = 25 * time.Minute
 
 // hook runs around a section: manual actions that the page asks of the reader, such as cutting the power, and checks.
 // Either function may be nil.

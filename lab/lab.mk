@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-shared-disk journey-files journey-system journey-packages versus-keepalived lab-keepalived
+.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-shared-disk journey-nfs journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
 # The lab runs the programs of `make build`, so that they are compiled once.
 lab-build: build
@@ -161,14 +161,20 @@ journey-day-two:
 # docs/shared-disk.md on two guests with one disk and a watchdog each. They have a system of their own, so
 # that the other journeys do not install its packages.
 journey-shared-disk:
-	@$(MAKE) --no-print-directory journey-files JOURNEY=full JOURNEY_SYSTEM="build/debian-shared-disk lvm2 resource-agents psmisc"
+	@$(MAKE) --no-print-directory journey-files JOURNEY=full JOURNEY_SYSTEM="bookworm build/debian-shared-disk lvm2 resource-agents psmisc"
 	@$(LAB_SUDO) build/srr-lab journey-shared-disk $(JOURNEY_FLAGS)
 
+# docs/nfs.md on two guests with Debian 13, while a third one holds a lock and writes.
+journey-nfs:
+	@$(MAKE) --no-print-directory journey-files JOURNEY=short JOURNEY_SYSTEM="trixie build/debian-nfs lvm2 resource-agents psmisc nfs-kernel-server"
+	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w' -o build/journey/ ./lab/guest/nfsload
+	@$(LAB_SUDO) build/srr-lab journey-nfs $(JOURNEY_FLAGS)
+
 journey-files:
-	@$(MAKE) --no-print-directory deps PACKAGES="frr iproute2 e2fsprogs xz-utils mmdebstrap qemu-system-x86"
+	@$(MAKE) --no-print-directory deps PACKAGES="frr iproute2 e2fsprogs xz-utils zstd mmdebstrap qemu-system-x86"
 	@$(MAKE) --no-print-directory -j2 journey-system journey-packages
 
-JOURNEY_SYSTEM := build/debian-postgres postgresql xfsprogs fdisk
+JOURNEY_SYSTEM := bookworm build/debian-postgres postgresql xfsprogs fdisk
 journey-system:
 	@mkdir -p build
 	$(LAB_SUDO) lab/guest/debian.sh $(JOURNEY_SYSTEM)

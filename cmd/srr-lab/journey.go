@@ -87,6 +87,26 @@ loses a write or is damaged. "make journey-shared-disk" first builds what the gu
 	return withJourneyFlags(cmd, &o, "docs/shared-disk.md", "build/debian-shared-disk")
 }
 
+func journeyNFS() *cobra.Command {
+	o := journey.Options{Out: os.Stdout}
+	cmd := &cobra.Command{
+		Use:   "journey-nfs",
+		Short: "Run the guide for an NFS server on Debian 13 guests, while a client holds a lock and writes",
+		Long: `journey-nfs boots two servers, a witness and an NFS client, and runs the commands and files of
+the guide on them: a move, a partition, a power cut and the failure of the primary's device. Its
+last line counts the client's writes, lost writes, errors and lost locks. It fails unless the last
+three are 0. "make journey-nfs" first builds what the guests need.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := errors.Join(absolute(&o.System), absolute(&o.Files)); err != nil {
+				return err
+			}
+			return journey.NFS(cmd.Context(), o)
+		},
+	}
+	return withJourneyFlags(cmd, &o, "docs/nfs.md", "build/debian-nfs")
+}
+
 func withJourneyFlags(cmd *cobra.Command, o *journey.Options, page, system string) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&o.Page, "page", page, "the tutorial")

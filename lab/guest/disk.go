@@ -20,6 +20,7 @@ type Disk struct {
 	cached []byte  // the content that reads see
 	stable []byte  // the content that survives any power cut
 	recent []write // since the last flush, in their order
+	failed bool    // all requests fail
 }
 
 type write struct {
@@ -63,6 +64,9 @@ func (d *Disk) Size() int64 { return int64(len(d.cached)) }
 func (d *Disk) ReadAt(p []byte, off int64) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.failed {
+		return 0, unix.EIO
+	}
 	n := copy(p, d.cached[min(off, d.Size()):])
 	if n < len(p) {
 		return n, io.EOF
@@ -74,6 +78,9 @@ func (d *Disk) ReadAt(p []byte, off int64) (int, error) {
 func (d *Disk) WriteAt(p []byte, off int64, fua bool) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.failed {
+		return unix.EIO
+	}
 	copy(d.cached[off:], p)
 	d.recent = append(d.recent, write{off, append([]byte(nil), p...), fua})
 	return nil
@@ -83,11 +90,31 @@ func (d *Disk) WriteAt(p []byte, off int64, fua bool) error {
 func (d *Disk) Flush() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.failed {
+		return unix.EIO
+	}
 	for _, w := range d.recent {
 		copy(d.stable[w.off:], w.data)
 	}
 	d.recent = nil
 	return nil
+}
+
+// Fail makes all requests fail, until Replace.
+func (d *Disk) Fail() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.failed = true
+}
+
+// Replace exchanges the disk for an empty one.
+func (d *Disk) Replace() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	clear(d.cached)
+	clear(d.stable)
+	d.recent = nil
+	d.failed = false
 }
 
 // Durable returns the content that survives any power loss.

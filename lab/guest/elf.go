@@ -48,19 +48,22 @@ next:
 	return nil
 }
 
-// modules lists the files of kernel modules, each after those that it needs.
+// modules lists the files of kernel modules, each after those that it needs. Built-in ones have none.
 func (t tree) modules(wanted ...string) (files []string, err error) {
 	found := map[string]string{} // file by the module's name
 	err = filepath.Walk(t.path("lib/modules"), func(path string, _ os.FileInfo, err error) error {
-		if name, is := strings.CutSuffix(filepath.Base(path), ".ko"); is {
-			found[strings.ReplaceAll(name, "-", "_")] = strings.TrimPrefix(path, string(t)+"/")
+		if name, is := moduleName(path); is {
+			found[name] = strings.TrimPrefix(path, string(t)+"/")
 		}
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("look for kernel modules: %w", err)
 	}
-	known := map[string]bool{}
+	known, err := t.builtinModules()
+	if err != nil {
+		return nil, err
+	}
 	var add func(name string) error
 	add = func(name string) error {
 		if known[name] {
@@ -85,6 +88,32 @@ func (t tree) modules(wanted ...string) (files []string, err error) {
 		}
 	}
 	return files, nil
+}
+
+// builtinModules returns the names of the modules that are part of the kernel.
+func (t tree) builtinModules() (map[string]bool, error) {
+	lists, err := filepath.Glob(t.path("lib/modules/*/modules.builtin"))
+	if err != nil {
+		return nil, err
+	}
+	builtin := map[string]bool{}
+	for _, list := range lists {
+		text, err := os.ReadFile(list)
+		if err != nil {
+			return nil, err
+		}
+		for file := range strings.FieldsSeq(string(text)) {
+			name, _ := moduleName(file)
+			builtin[name] = true
+		}
+	}
+	return builtin, nil
+}
+
+// moduleName returns the name of the module in a file, and whether the file is one.
+func moduleName(file string) (string, bool) {
+	name, is := strings.CutSuffix(filepath.Base(file), ".ko")
+	return strings.ReplaceAll(name, "-", "_"), is
 }
 
 // moduleNeeds reads a module's dependencies from its section .modinfo.

@@ -88,8 +88,8 @@ type site struct {
 	monitor *statuscheck.Monitor
 }
 
-// topology numbers the hosts from 1: first the guests, then the containers.
-func topology(name string, guests, containers []string) lab.Topology {
+// topology numbers the hosts from 1: first the guests, then the containers, then the guests that are no members.
+func topology(name string, guests, containers []string, outsiders ...string) lab.Topology {
 	t := lab.Topology{Name: name, Plain: true, LANs: []lab.LAN{{Name: "A"}}}
 	add := func(name string, kind lab.Kind, number int) {
 		addr := netip.AddrFrom4([4]byte{192, 0, 2, byte(number)})
@@ -101,6 +101,9 @@ func topology(name string, guests, containers []string) lab.Topology {
 	}
 	for _, name := range containers {
 		add(name, lab.Host, len(t.Nodes)+1)
+	}
+	for _, name := range outsiders {
+		add(name, lab.Guest, len(t.Nodes)+1)
 	}
 	add(client, lab.Client, 200)
 	add("gateway", lab.Router, 254)

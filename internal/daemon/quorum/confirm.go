@@ -48,7 +48,7 @@ func confirmationOutcome(w *lease.StopConfirmation, service, node string) (strin
 	case lease.NotHeld:
 		return fmt.Sprintf("no node holds the lease of %s: the next node may start it now", service), nil
 	case lease.HeldElsewhere:
-		return refuse("srrctl explain "+service, "%s holds the lease of %s, not %s", w.Holder, service, node)
+		return fmt.Sprintf("%s holds the lease of %s, not %s, and keeps it", w.Holder, service, node), nil
 	case lease.VotersRestarted:
 		return refuse("wait; no action is needed", "recently restarted voters honor any lease that they may have granted before, for at most one lease time")
 	}

@@ -116,9 +116,13 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 			res = service.Result{Text: "killed: it did not exit by itself"}
 		}
 	}
-	if gone {
+	switch {
+	case gone:
 		a.remember(nil)
-	} else if res.Outcome == service.OK {
+	case res.Outcome != service.OK:
+	case err != nil:
+		res = failure("systemd has not reported the state of unit " + a.unit + ": " + err.Error())
+	default:
 		res = failure("processes of unit " + a.unit + " remain")
 	}
 	resource := len(req.Env.Addresses) == 0

@@ -37,6 +37,12 @@ END
 systemctl daemon-reload
 sync`
 
+// killNFSHelpers waits until systemd has replaced each of them.
+const killNFSHelpers = `for daemon in nfsdcld rpc.mountd; do
+	old=$(pidof $daemon); kill -KILL $old
+	until new=$(pidof $daemon) && [ "$new" != "$old" ]; do sleep 1; done
+done`
+
 // nfs is the journey of docs/nfs.md.
 type nfs struct {
 	*site
@@ -75,7 +81,10 @@ func (n *nfs) travel(ctx context.Context, sections []manual.Section) error {
 	if err := n.follow(ctx, sections, n.hooks()); err != nil {
 		return err
 	}
-	return n.phase(ctx, "Read all records", n.verify, n.noDroppedConnection)
+	if err := n.phase(ctx, "Read all records", n.verify, n.noDroppedConnection); err != nil {
+		return err
+	}
+	return n.phase(ctx, "Kill the helper daemons", n.on("nfs1", killNFSHelpers))
 }
 
 // hooks by the titles of the page's sections.

@@ -2,6 +2,7 @@ package opaque
 
 import (
 	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -141,7 +142,9 @@ func TestPurgedOften(t *testing.T) {
 		pass(time.Minute)
 		names := map[discovery.Key]map[Name]bool{}
 		for range 20 * 30 {
-			for k, l := range maps.Clone(o.there) {
+			there := maps.Clone(o.there)
+			for _, k := range slices.SortedFunc(maps.Keys(there), Name.compare) {
+				l := there[k]
 				if r, err := discovery.Decode("lab", self, l.Payload); k.Author == self && err == nil {
 					if names[r.Key()] == nil {
 						names[r.Key()] = map[Name]bool{}

@@ -54,7 +54,7 @@ var Kinds = []Kind{
 	{
 		Code: CutOff, Severity: Critical,
 		Advice: "check the links and routers adjacent to this node; srrctl doctor",
-		Means:  "This node is isolated from the network: it has no OSPF neighbor in state Full, or neither its `peers` nor its gateway respond. It withdraws its announcements, keeps running the services that are not strict, and starts no service.",
+		Means:  "This node is isolated from the network: it has no OSPF neighbor in state Full, or neither its `peers` nor its gateway respond. It withdraws its announcements, except virtual IPs whose interface has carrier and host routes with a BGP or OSPFv3 session. It keeps running the services that are not strict, and starts no service.",
 		Do:     "Run `srrctl doctor`, then check the links and routers adjacent to this node; see the [runbook](runbook.md#a-node-is-cut-off). The alarm clears a few seconds after a neighbor or peer is reachable again.",
 	},
 	{
@@ -72,7 +72,7 @@ var Kinds = []Kind{
 	{
 		Code: Unreached, Severity: Critical,
 		Advice: "srrctl doctor",
-		Means:  "Clients could not reach some service addresses on this node: bgpd or ospf6d is down, has no neighbor or filters the addresses, or the interface on their LAN is missing or has no carrier. The affected services move to a node that can announce them, and run here only if there is no such node. Other services are not affected.",
+		Means:  "Clients could not reach some service addresses on this node: bgpd or ospf6d is down, has no neighbor or filters the addresses, or the interface on their LAN is missing, has no carrier, or is connected to a switch port that forwards nothing. The affected services move to a node that can announce them, and run here only if there is no such node. Other services are not affected.",
 		Do:     "`srrctl doctor` prints the configuration lines to enter. If a filter was the cause, srrd retries when the configuration of that routing daemon changes.",
 	},
 	{
@@ -92,6 +92,12 @@ var Kinds = []Kind{
 		Advice: "systemctl restart frr, which starts all of its daemons; systemctl status frr",
 		Means:  "zebra does not respond, or was restarted without the other FRR daemons. The host then loses its routes for up to a minute, and its services cannot respond to clients. The node starts no service until ospfd has reconnected to zebra, unless srrd has never found zebra's vty socket. A service that started too late to get its route moves to another node.",
 		Do:     "Run `systemctl restart frr`, which restarts all FRR daemons.",
+	},
+	{
+		Code: LinkLost, Severity: Warning,
+		Advice: "check the network of that address, and the firewall on both nodes",
+		Means:  "A member with [redundant links](networks.md#redundant-links) does not accept connections at one of its addresses, but does at another. Nothing fails over.",
+		Do:     "Repair that network before another one fails. A member that is not yet upgraded listens only at its first address.",
 	},
 	{
 		Code: NoAnswer, Severity: Warning, About: "ROUTER-ID",
@@ -152,6 +158,12 @@ var Kinds = []Kind{
 		Advice: "srrctl show SERVICE",
 		Means:  "A service address could not be added or announced, another program removed it, another host responds for it on the LAN, or `lo` is down.",
 		Do:     "Check with `ip addr` whether the address is on another interface. If the alarm names a MAC address, find the host that has it. Check whether [another program](addresses.md#other-programs-that-set-addresses) configures `lo`.",
+	},
+	{
+		Code: LANSplit, Severity: Warning, About: "SERVICE",
+		Advice: "check the switch ports and VLANs of both nodes, and the links between their switches",
+		Means:  "The active node no longer responds to a standby on the LAN of a virtual IP, although the two are connected by another network. No third host shows whose port is dead, so some or all clients may be unserved. Both nodes announce a [bare address](networks.md#a-lan-that-is-split); any other service stays where it is.",
+		Do:     "Repair the LAN. If the clients are on the side of the standby, run `srrctl move SERVICE NODE`.",
 	},
 	{
 		Code: Publish, Severity: Warning, About: "SERVICE",

@@ -105,20 +105,21 @@ type SharedFile struct {
 
 // SharedChange is a command that changes a shared cluster. Do selects the fields that are used.
 type SharedChange struct {
-	// Do is apply, remove, import, rename, rollback, resolve, enable, add-node, replace-node, remove-node or rotate-ca.
+	// Do is apply, remove, import, rename, rollback, resolve, enable, add-node, replace-node, remove-node, link-node or rotate-ca.
 	Do    string       `json:"do"`
 	Files []SharedFile `json:"files,omitempty"` // apply
 	Prune bool         `json:"prune,omitempty"` // apply: remove the definitions that the files lack
 	// Names are services or groups: those to remove or import, or the old and the new name.
 	Names    []string `json:"names,omitempty"`
 	Revision string   `json:"revision,omitempty"` // rollback: a number, or at least four digits of an ID
-	// Node is the member to replace or remove, or for resolve the server whose branch is kept.
+	// Node is the member to replace, remove or link, or for resolve the server whose branch is kept.
 	Node string `json:"node,omitempty"`
 	// New is NAME=ADDRESS of a member to add. For a replacement it is optional.
 	New         string            `json:"new,omitempty"`
 	Witness     bool              `json:"witness,omitempty"`
 	RouterID    string            `json:"router_id,omitempty"`
 	Replicas    map[string]string `json:"replicas,omitempty"` // devices of the new member, by service
+	Links       []string          `json:"links,omitempty"`    // link-node: all further addresses of the member
 	Compromised bool              `json:"compromised,omitempty"`
 	Finish      bool              `json:"finish,omitempty"` // rotate-ca: stop accepting the former CA
 
@@ -144,6 +145,7 @@ const (
 	SharedAddNode     = "add-node"
 	SharedReplaceNode = "replace-node"
 	SharedRemoveNode  = "remove-node"
+	SharedLinkNode    = "link-node"
 	SharedRotateCA    = "rotate-ca"
 )
 
@@ -177,9 +179,10 @@ type Backup struct {
 func (c *SharedChange) CommandLine() string {
 	command := map[string]string{
 		SharedEnable: "cluster enable", SharedAddNode: "node add", SharedReplaceNode: "node replace", SharedRemoveNode: "node remove",
-		SharedRotateCA: "ca rotate", SharedResolve: "config resolve --keep",
+		SharedLinkNode: "node links", SharedRotateCA: "ca rotate", SharedResolve: "config resolve --keep",
 	}[c.Do]
 	words := []string{cmp.Or(command, "config "+c.Do), c.Revision, c.Node, c.New}
+	words = append(words, c.Links...)
 	flag := func(set bool, name string) {
 		if set {
 			words = append(words, name)

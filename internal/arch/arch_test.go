@@ -15,6 +15,7 @@ import (
 // import no packages of this module except pure ones.
 var pure = []string{
 	"base/timerheap", "tolerance", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
+	"routing/linkwatch",
 	"ospf/packet", "ospf/lsdb", "ospf/spf", "watchdog", "watchdog/watchdogtest",
 }
 
@@ -51,7 +52,7 @@ var allowed = map[string][]string{
 	"cluster/authority":              {"base/atomicfile", "base/clock", "identity", "identity/ca", "identity/certsync"},
 	"identity/login":                 {"identity"},
 	"base/redact":                    {},
-	"config":                         {"watchdog/device", "agent", "agent/kinds", "agent/ocf", "agent/systemd", "base/safepath", "config/document", "config/sketch", "dnsupdate", "fenceagent", "base/redact", "base/atomicfile", "identity", "routing", "routing/lan", "routing/subnet", "platform"},
+	"config":                         {"transport", "watchdog/device", "agent", "agent/kinds", "agent/ocf", "agent/systemd", "base/safepath", "config/document", "config/sketch", "dnsupdate", "fenceagent", "base/redact", "base/atomicfile", "identity", "routing", "routing/lan", "routing/subnet", "platform"},
 	"config/document":                {},
 	"config/sketch":                  {"agent/kinds"},
 	"config/wizard":                  {"cluster", "cluster/setup", "config/document", "agent/kinds", "base/atomicfile", "config", "config/sketch", "frr/doctor", "frr/vty", "identity", "identity/ca", "identity/enrol", "routing/subnet"},
@@ -130,7 +131,7 @@ var allowed = map[string][]string{
 	"daemon":                         {"…"},
 	"daemon/subsystem":               {"api", "base/clock", "config", "frr/doctor", "journal"},
 	"daemon/subsystem/subsystemtest": {"api", "config", "daemon/subsystem", "journal"},
-	"daemon/network":                 {"api", "base/clock", "checking", "config", "daemon/status", "daemon/subsystem", "discovery/direct", "discovery/ospf", "frr…", "identity…", "journal", "routing…", "platform"},
+	"daemon/network":                 {"transport", "api", "base/clock", "checking", "config", "daemon/status", "daemon/subsystem", "discovery/direct", "discovery/ospf", "frr…", "identity…", "journal", "routing…", "platform"},
 	"dnsupdate":                      {},
 	"fenceagent":                     {"agent/process", "base/cgroup", "base/safepath", "platform/distro"},
 	"daemon/fencing":                 {"api", "api/diagnosis", "base…", "config", "daemon/quorum", "daemon/subsystem", "fenceagent", "frr/doctor", "journal"},
@@ -138,13 +139,13 @@ var allowed = map[string][]string{
 	"daemon/pki":                     {"api", "base/clock", "config", "daemon/subsystem", "discovery/direct", "identity…"},
 	"daemon/quorum":                  {"agent/systemd", "api", "api/diagnosis", "base…", "config", "daemon/subsystem", "enforcer", "frr/doctor", "identity", "journal", "lease/votes", "lease/witness"},
 	"daemon/services":                {"agent…", "api", "api/diagnosis", "base…", "checking…", "config", "daemon/status", "daemon/subsystem", "dnsupdate", "frr/doctor", "journal", "mirror/server", "notify", "notify/hooks", "routing…", "platform"},
-	"daemon/storage":                 {"agent…", "api", "base…", "config", "config/document", "daemon/quorum", "daemon/status", "daemon/subsystem", "identity", "journal", "mirror/server"},
+	"daemon/storage":                 {"transport", "agent…", "api", "base…", "config", "config/document", "daemon/quorum", "daemon/status", "daemon/subsystem", "identity", "journal", "mirror/server"},
 	"daemon/webconsole":              {"api", "base…", "config", "console", "daemon/pki", "daemon/subsystem", "frr/doctor", "identity…", "web"},
 	"base/asynclog":                  {},
 	"base/textdiff":                  {},
 	"base/sighup":                    {},
 	"routing/address/addresstest":    {"routing/address"},
-	"cluster":                        {"api", "base/atomicfile", "base/clock", "cluster/authority", "identity"},
+	"cluster":                        {"transport", "api", "base/atomicfile", "base/clock", "cluster/authority", "identity"},
 	"cluster/setup":                  {"base/atomicfile", "cluster", "cluster/authority", "identity", "identity/ca", "identity/enrol"},
 	"daemon/shared":                  {"api", "base/clock", "cluster", "cluster/authority", "cluster/setup", "identity/ca", "config", "config/document", "daemon/subsystem", "identity", "identity/certsync", "journal"},
 	"daemon/simulation":              {"api", "api/diagnosis", "daemon/status", "base/subprocess"},

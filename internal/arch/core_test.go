@@ -28,7 +28,7 @@ var layers = map[string]string{
 		adopt snapshot explain command output node input confirm
 		last_resort stop_failure move
 		activate starting started stopping configure restore stray
-		rules pause restart slow anycast avoid peer_link rollout failback overlap handover ranking position takeover config_mismatch view
+		rules pause restart slow anycast avoid peer_link rollout failback lan overlap handover ranking position takeover config_mismatch view
 		stall duplicate medium peer_events notify publish
 		records evidence intent gate watchdog lease alias orphan superseded replica announce
 		instance standby alarms probe rank_check weight unit anycast_state calls check

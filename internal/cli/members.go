@@ -18,7 +18,7 @@ codes are those of the config commands. srrctl nodes lists the nodes.`,
 		Example: `  srrctl node add n4=10.0.0.4
   srrctl node replace n2
   srrctl node remove n3`,
-	}, a.nodeAdd(), a.nodeReplace(), a.nodeRemove())
+	}, a.nodeAdd(), a.nodeReplace(), a.nodeRemove(), a.nodeLinks())
 }
 
 // admitting is changing for a command that admits a host. fill takes the arguments.
@@ -49,7 +49,8 @@ func (a *app) nodeAdd() *cobra.Command {
 		Long: `Adds a member, and prints the command that makes the new host join. That command contains
 a single-use token. A new server gets all services that do not list their nodes.
 
-A server with other ports than 8446 and 8444 is NAME=ADDRESS:PEER_PORT,VOTE_PORT.`,
+A server with other ports than 8446 and 8444 is NAME=ADDRESS:PEER_PORT,VOTE_PORT. A
+member with redundant links is NAME=ADDRESS+ADDRESS.`,
 		Example: `  srrctl node add n4=10.0.0.4 --replica disk=/dev/vg0/web
   srrctl node add pi=10.0.0.9 --witness`,
 		Args: args("NAME=ADDRESS"),
@@ -68,6 +69,20 @@ the command that makes it join. Without NEW, the host keeps the name and address
   srrctl node replace n2 n4=10.0.0.4 --replica disk=/dev/sdb`,
 		Args: args("OLD", "[NEW=ADDRESS]"), ValidArgsFunction: upTo(1, a.completeMembers),
 	}, c, func(given []string) { c.Node, c.New = given[0], append(given, "")[1] })
+}
+
+func (a *app) nodeLinks() *cobra.Command {
+	c := &api.SharedChange{Do: api.SharedLinkNode}
+	return a.changing(&cobra.Command{
+		Use: "links NAME [ADDRESS...]", Short: "Set the redundant links of a member",
+		Long: `Sets the addresses at which a member is reached besides its first one, each in another
+network. Without an address, the member keeps only its first. No service moves.`,
+		Example: `  srrctl node links n1 198.51.100.1 203.0.113.1`,
+		Args:    args("NAME", "[ADDRESS...]"), ValidArgsFunction: upTo(1, a.completeMembers),
+	}, c, func(given []string) error {
+		c.Node, c.Links = given[0], given[1:]
+		return nil
+	})
 }
 
 func (a *app) nodeRemove() *cobra.Command {

@@ -112,7 +112,8 @@ func args(names ...string) cobra.PositionalArgs {
 				return fmt.Errorf("%s needs %s: %s", cmd.Name(), n, cmd.UseLine())
 			}
 		}
-		if len(given) > len(names) {
+		repeats := len(names) > 0 && strings.HasSuffix(names[len(names)-1], "...]")
+		if len(given) > len(names) && !repeats {
 			return fmt.Errorf("%s does not take %q: %s", cmd.Name(), given[len(names)], cmd.UseLine())
 		}
 		return nil

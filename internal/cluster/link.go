@@ -11,9 +11,11 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"time"
 
 	"srr/internal/cluster/history"
+	"srr/internal/transport"
 )
 
 const (
@@ -40,6 +42,7 @@ var ErrOldVersion = errors.New("it runs a version of SRR that has no shared clus
 type link struct {
 	name          string
 	address       netip.AddrPort
+	others        []netip.Addr // its redundant links
 	witness       bool
 	member, guest *http.Transport // with and without this node's certificate
 	wake          chan struct{}
@@ -50,20 +53,29 @@ type link struct {
 }
 
 func (r *Replica) newLink(m *history.Member) *link {
-	transport := func(c *tls.Config) *http.Transport {
+	dial := (&net.Dialer{Timeout: connectTimeout}).DialContext
+	if all := transport.Links(func(string) []netip.Addr { return m.Links }).Of(m.Name, m.Address()); len(all) > 1 {
+		dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return transport.Connect(ctx, all) }
+	}
+	newTransport := func(c *tls.Config) *http.Transport {
 		return &http.Transport{
-			TLSClientConfig: c, DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: requestTimeout,
+			TLSClientConfig: c, DialContext: dial, TLSHandshakeTimeout: requestTimeout,
 			IdleConnTimeout: 3 * syncInterval, DisableCompression: true,
 		}
 	}
 	anonymous := r.opt.Identity.ClientTLSByName(m.Name)
 	anonymous.GetClientCertificate = nil
 	l := &link{
-		name: m.Name, address: m.Address(), witness: m.Witness(), wake: make(chan struct{}, 1), status: Status{Name: m.Name},
-		member: transport(r.opt.Identity.ClientTLSByName(m.Name)), guest: transport(anonymous),
+		name: m.Name, address: m.Address(), others: m.Links, witness: m.Witness(), wake: make(chan struct{}, 1), status: Status{Name: m.Name},
+		member: newTransport(r.opt.Identity.ClientTLSByName(m.Name)), guest: newTransport(anonymous),
 	}
 	l.guest.DisableKeepAlives = true
 	return l
+}
+
+// leadsTo reports whether the link has the current addresses of a member. It may be nil.
+func (l *link) leadsTo(m *history.Member) bool {
+	return l != nil && l.address == m.Address() && slices.Equal(l.others, m.Links)
 }
 
 func (l *link) closeIdle() { l.member.CloseIdleConnections() }

@@ -82,7 +82,7 @@ func (r *Replica) currentLinks() []*link {
 	next := map[string]*link{}
 	for i := range members {
 		if m := &members[i]; m.Name != r.opt.Name {
-			if next[m.Name] = r.links[m.Name]; next[m.Name] == nil || next[m.Name].address != m.Address() {
+			if next[m.Name] = r.links[m.Name]; !next[m.Name].leadsTo(m) {
 				next[m.Name] = r.newLink(m)
 			}
 		}

@@ -158,14 +158,18 @@ func (v *validator) addressAt(name string, a addr) Position {
 // AddressRefusal returns why an address is invalid, or "". Direct means that ospfd is not the medium.
 func AddressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol string) (why, hint string) {
 	switch {
+	case a.Zone() != "" && a.IsLinkLocalUnicast():
+		return "has a zone", fmt.Sprintf("write %s/64@%s", a.WithZone(""), Clip(a.Zone()))
 	case a.Zone() != "":
 		return "has a zone: it must be valid in the whole network", ""
 	case a.Is4In6():
 		return "is an IPv4 address in IPv6 form; write " + a.Unmap().String(), ""
 	case a.IsMulticast(), a.IsLoopback(), a.IsUnspecified():
 		return "is not a routable unicast address", ""
-	case a.IsLinkLocalUnicast():
+	case a.IsLinkLocalUnicast() && a.Is4():
 		return "is link-local: routers do not forward packets to it", ""
+	case a.IsLinkLocalUnicast() && a.LAN.Interface == "":
+		return "is link-local, and needs an interface", fmt.Sprintf("write %s/64@eth0, with the interface of its LAN", a.Addr)
 	case a.Is4() && (a.As4()[0] == 0 || a.As4()[0] >= 240):
 		return "is reserved", ""
 	case a.Is4() && routerid.FromAddr(a.Addr) == self:

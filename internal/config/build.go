@@ -44,6 +44,7 @@ func (l *loader) build(f *File, files []string, host string) *Config {
 	l.sharedNeedsPeers(f)
 	l.peers(f, c)
 	l.quorum(f, c)
+	l.links(f, c)
 	l.watchdog(f, c)
 	c.Medium = l.medium(cmp.Or(f.Medium, Fresh(&MediumSection{})))
 	c.Medium.Filter = c.Medium.Filter && !c.Direct // there is no API to filter
@@ -205,9 +206,10 @@ func (v *validator) service(name string) Service {
 		out.UnknownTimeout = 0
 	}
 	out.Release, out.DeadAfter = v.release(name, s)
-	out.Overlap, out.DrainFor = v.overlaps(name), s.DrainFor
+	out.Overlap = v.overlaps(name)
 	out.Primitives = out.Agent.Has
 	v.publishing(s, &out)
+	v.handoverTimes(s, &out)
 	out.Primitives[service.Publish] = out.Publishes()
 	out.Check = v.check(s, out.Agent)
 	out.HasCheck = out.Check.Kind != CheckNone

@@ -56,6 +56,7 @@ func Diff(old, next *Config, now Running) (live, blocked []Change) {
 	d.properties(nil, nodeIdentity(old), nodeIdentity(next), atStart)
 	d.properties(nil, nodeFixed(old), nodeFixed(next), atStart)
 	d.properties(nil, peerList(old), peerList(next), peersBlocked(old, next))
+	d.properties(nil, linkList(old), linkList(next), "")
 	d.quorum(old, next)
 	d.properties(nil, nodeLive(old), nodeLive(next), "")
 	before, after := old.byName(), next.byName()
@@ -217,6 +218,8 @@ func nodeIdentity(c *Config) []property {
 }
 
 func peerList(c *Config) []property { return []property{{"peers", formatPeers(c.Peers)}} }
+
+func linkList(c *Config) []property { return []property{{"redundant links", formatLinks(c.Links)}} }
 
 // peersBlocked returns why the list of peers cannot change now; "": it can. The medium and this node's own entry, or
 // its absence, are fixed.

@@ -145,3 +145,22 @@ func TestDNSUpdateImport(t *testing.T) {
 	_, err = loadOn(t, "n3", merged)
 	wantError(t, err, "no address for this node")
 }
+
+func TestOverlapByPublish(t *testing.T) {
+	const record, never = "dns-update: {" + dnsKeys + ", addresses: [192.0.2.1]}", -1
+	for keys, want := range map[string]time.Duration{
+		record:                                               30 * time.Second,
+		record + ", drain-for: 1m":                           time.Minute,
+		record + ", overlap: false":                          never,
+		record + ", release: verified":                       never,
+		record + ", exclusion: strict":                       never,
+		record + ", group: g, depends-on: [disk]":            never,
+		"publish: [/bin/true]":                               never,
+		"publish: [/bin/true], overlap: true, drain-for: 5s": 5 * time.Second,
+	} {
+		s := mustLoadOn(t, "n1", "groups: {g: {}}\nservices: {disk: {group: g, unit: d.service}, a: {unit: a.service, "+keys+"}}").Service("a")
+		if s.OverlapsByPublish() != (want != never) || want != never && s.StayFor != want || s.DrainFor != 0 {
+			t.Errorf("%s: %+v", keys, s.Handover)
+		}
+	}
+}

@@ -34,6 +34,8 @@ type Config struct {
 	Name     string      // of this node
 	RouterID routerid.ID // 0: a witness
 	Peers    []Peer      // sorted by name, this node among them
+	// Links are all addresses of the members that have several, by name.
+	Links map[string][]netip.Addr
 	// Direct means that nodes communicate with their peers without ospfd. Medium is unused then.
 	Direct    bool
 	Heartbeat time.Duration

@@ -23,7 +23,7 @@ type File struct {
 	Cluster string `yaml:"cluster" need:"required" is:"name"`
 	// Settings of this node.
 	Node NodeSection `yaml:"node" need:"required"`
-	// All nodes, at most 32, each with the address at which the others reach it, such as `{n1: 192.0.2.1, n2: 192.0.2.2}`. Without `medium`, the nodes communicate directly and need no routing daemon. The default port is 8446 (TCP and UDP); write `192.0.2.2:9000` for another. A change of the entry of this node, and adding or removing the whole key, need a restart.
+	// All nodes, at most 32, each with the address at which the others reach it, such as `{n1: 192.0.2.1, n2: 192.0.2.2}`. Without `medium`, the nodes communicate directly and need no routing daemon. The default port is 8446 (TCP and UDP); write `192.0.2.2:9000` for another. A list, such as `n1: [192.0.2.1, 198.51.100.1]`, gives a node up to 8 [redundant links](networks.md#redundant-links). A change of the first address of this node, and adding or removing the whole key, need a restart.
 	Peers map[string]*PeerAddress `yaml:"peers"`
 	// Whether this node takes part in a shared configuration, which `srrctl cluster enable` starts. **Root on any server of a shared cluster is root on all of them.** Needs `peers`, except on a witness. Once the cluster is shared, `peers` and `quorum.voters` in this file are only seeds, and a service, group or section that is defined locally overrides the shared one.
 	Shared bool `yaml:"shared"`
@@ -137,7 +137,7 @@ type ConsoleSection struct {
 
 // QuorumSection is the section quorum.
 type QuorumSection struct {
-	// The voters by node name, each with the address at which the others reach it, such as `{n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}`. There must be three, five or seven; a strict service needs a majority. The default port is 8444 (TCP); write `192.0.2.10:9000` for another. If all voters are `peers`, a list of their names is enough. Required, except on a server with `shared`.
+	// The voters by node name, each with the address at which the others reach it, such as `{n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}`. There must be three, five or seven; a strict service needs a majority. The default port is 8444 (TCP); write `192.0.2.10:9000` for another. A list gives a voter [redundant links](networks.md#redundant-links), in addition to those in `peers`. If all voters are `peers`, a list of their names is enough. Required, except on a server with `shared`.
 	Voters Voters `yaml:"voters"`
 	// Lease duration: how long a node may run a strict service after its last renewal by a majority. If the node loses power, the others wait this long before they take over. With a `tolerance`, the lease is at least 10s plus twice the tolerance.
 	Lease time.Duration `yaml:"lease" min:"2s" max:"5m"`
@@ -168,6 +168,8 @@ type ServiceSection struct {
 	Group string `yaml:"group" is:"name"`
 	// The service's addresses, at most 16. `10.71.100.1` and `2001:db8:f::1` are announced as host routes. `192.0.2.80/24` and `2001:db8::80/64` are virtual IPs on the LAN with that subnet. `192.0.2.80/24@bond0` names the interface, `192.0.2.80@eth0` uses that interface regardless of its subnets, and `192.0.2.80/24@eth0:vip` adds a label. A service without addresses is a resource.
 	Addresses []ServiceAddress `yaml:"addresses"`
+	// Interval at which the active node repeats the gratuitous ARP or neighbor advertisement of each virtual IP, from 1s to 24h, for switches and routers that forget it. Default: none after the first 35 s, or 20s on an interface that a service creates.
+	AnnounceEvery time.Duration `yaml:"announce-every" min:"1s" max:"24h"`
 	// Kernel routes to install on the node that has the addresses, such as `{to: default, via: 203.0.113.1}`.
 	Routes []*RouteSection `yaml:"routes"`
 	// Services of the same group that must start before this one, at most 8.
@@ -215,9 +217,9 @@ type ServiceSection struct {
 	OnStopFailure string `yaml:"on-stop-failure" oneof:"block|fence"`
 	// When another node may start the service: after its address is withdrawn (`address`), or after its stop is verified (`verified`). Default: verified for a container that is not anycast, a resource and a service that depends on a resource; otherwise address.
 	Release string `yaml:"release" oneof:"address|verified"`
-	// Whether the service may run on two nodes during a planned move, so that no packet is lost: the next node starts and announces it before this node stops it. Only for host routes, and for all members of a group or none. Default: true for a service with addresses and without agent, group, publish or dns-update, unless another setting forbids it.
+	// Whether the service may run on two nodes during a planned move, so that no packet is lost: the next node starts and announces it before this node stops it. Only for host routes and for services without addresses that have `publish` or `dns-update`, and for all members of a group or none. Default: true for a service with addresses and without agent, group, publish or dns-update, and for one with dns-update and without addresses, unless another setting forbids it.
 	Overlap bool `yaml:"overlap"`
-	// With `overlap`: once the next node is ready, the addresses stay on this node until no TCP connection to them is open, but at most for this time (up to 1h). Connections that are still open then are reset. In a group, the longest time applies.
+	// With `overlap`: once the next node is ready, the addresses stay on this node until no TCP connection to them is open, but at most for this time (up to 1h). Connections that are still open then are reset. A service without addresses keeps running for this time after the next node has published it, and with `dns-update` for at least the TTL. In a group, the longest time applies.
 	DrainFor time.Duration `yaml:"drain-for" min:"0s" max:"1h"`
 	// How long the other nodes wait before they take over if srrd on this node stops responding while the host is still reachable. With 0 they wait until an operator confirms that the service has stopped. Default: 7s, or 0 if release is verified; see [DNS failover](dns.md#when-the-service-fails-over) for an exception. With a `tolerance`, a value other than 0 is at least 7s plus the tolerance.
 	DeadAfter time.Duration `yaml:"dead-after" min:"0s" max:"24h"`
@@ -229,7 +231,7 @@ type ServiceSection struct {
 	Exclusion string `yaml:"exclusion" oneof:"convergent|strict"`
 	// The nodes that can run the service; the others ignore it. Default: all. All members of a group need the same nodes, and a shared mirror must list the nodes that have a replica. A change affects only the nodes that are added or removed.
 	Nodes []string `yaml:"nodes" is:"name"`
-	// Values for individual nodes, such as `{n2: {preference: 200, mirror: {device: /dev/sdb}}}`. Accepted are `activate`, `check`, `dead-after`, `dns-update`, `drain-for`, `failback-delay`, `failure-timeout`, `failure-timeout-max`, `hooks`, `on-medium-loss`, `on-stop-failure`, `overlap`, `parameters`, `preference`, `preflight`, `priority`, `publish`, `publish-every`, `restarts`, `routes`, `timeouts`, `weights`, the `device`, `timeout` and `verify-every` of `mirror`, and `addresses` that differ only in their interfaces. Sections and `parameters` are merged key by key; a list or a kind of check replaces the service's. Each value is reloaded as the key that it overrides.
+	// Values for individual nodes, such as `{n2: {preference: 200, mirror: {device: /dev/sdb}}}`. Accepted are `activate`, `announce-every`, `check`, `dead-after`, `dns-update`, `drain-for`, `failback-delay`, `failure-timeout`, `failure-timeout-max`, `hooks`, `on-medium-loss`, `on-stop-failure`, `overlap`, `parameters`, `preference`, `preflight`, `priority`, `publish`, `publish-every`, `restarts`, `routes`, `timeouts`, `weights`, the `device`, `timeout` and `verify-every` of `mirror`, and `addresses` that differ only in their interfaces. Sections and `parameters` are merged key by key; a list or a kind of check replaces the service's. Each value is reloaded as the key that it overrides.
 	PerNode map[string]*ServiceOverride `yaml:"per-node"`
 	// The identity of the service, which keys its lease, epoch and mirror. Default: its name. When you rename a service, set this to the old name, as `srrctl config rename` does. It must differ from the names and IDs of all other services.
 	ID string `yaml:"id" is:"name"`

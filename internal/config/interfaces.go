@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"srr/internal/routing"
 )
@@ -46,6 +47,9 @@ func (f *File) addressesOf(s *ServiceSection) []ServiceAddress {
 	all := slices.Clone(s.Addresses)
 	for i := range all {
 		on := &all[i].LAN
+		if on.Is() {
+			on.Refresh = s.AnnounceEvery
+		}
 		if creator := f.creatorOf(on.Interface, s); creator != nil {
 			_, parent := creator.createdInterface()
 			if f.creatorOf(parent, creator) != nil { // a macvlan on a VLAN that is created, too
@@ -55,6 +59,22 @@ func (f *File) addressesOf(s *ServiceSection) []ServiceAddress {
 		}
 	}
 	return all
+}
+
+// announceEvery returns the interval of periodic announcements; 0: the default.
+func (s *Service) announceEvery() (every time.Duration) {
+	for _, on := range s.LAN {
+		every = on.Refresh
+	}
+	return every
+}
+
+// announceEvery rejects the key for a service without a virtual IP.
+func (v *validator) announceEvery(s *ServiceSection) {
+	onLAN := slices.ContainsFunc(s.Addresses, func(a ServiceAddress) bool { return a.LAN.Is() })
+	if s.AnnounceEvery != 0 && !onLAN && !v.partial[&s.Addresses] {
+		v.failAt(v.where(&s.AnnounceEvery), "remove the key", "announce-every applies to virtual IPs on a LAN, and the service has none")
+	}
 }
 
 // createdInterfaces returns the interfaces of the service's addresses that exist only while it runs.

@@ -1,9 +1,13 @@
 package config
 
-import "slices"
+import (
+	"slices"
+
+	"srr/internal/agent/ocf"
+)
 
 // overlaps reports whether a planned move starts the service before it is stopped. That is the default for a bare
-// address, which has nothing that could run twice.
+// address, which has nothing that could run twice, and for DNS failover, whose clients lag by the TTL.
 func (v *validator) overlaps(name string) bool {
 	s := v.file.Services[name]
 	if v.has(&s.Overlap) {
@@ -11,7 +15,30 @@ func (v *validator) overlaps(name string) bool {
 	}
 	agents, _ := v.agents(s)
 	why, _ := v.overlapConflict(name, s)
-	return len(agents) == 0 && s.Group == "" && !v.publishes(s) && why == ""
+	return why == "" && (len(agents) == 0 && s.Group == "" && !v.publishes(s) || v.movesByDNS(s))
+}
+
+// handoverTimes sets how long the old node serves in an overlapping move. Without addresses it cannot count
+// connections, and waits for the clients' caches instead.
+func (v *validator) handoverTimes(s *ServiceSection, out *Service) {
+	switch {
+	case len(s.Addresses) > 0:
+		out.DrainFor = s.DrainFor
+	case out.DNSUpdate != nil:
+		out.StayFor = max(s.DrainFor, out.DNSUpdate.TTL)
+	default:
+		out.StayFor = s.DrainFor
+	}
+}
+
+// exclusiveResource describes what the service needs that only one node may have; "" if there is nothing. A service
+// without addresses that clients find by publish or dns-update is no such resource itself.
+func (v *validator) exclusiveResource(name string, s *ServiceSection) string {
+	dependsOnResource := slices.ContainsFunc(s.DependsOn, func(d string) bool { return v.resourceOf(d) != "" })
+	if v.publishes(s) && !dependsOnResource && !ocf.Name(s.OCF).Storage() {
+		return ""
+	}
+	return v.needsResource(name)
 }
 
 // overlap rejects an unsafe overlap, and drain-for without overlap.
@@ -31,7 +58,7 @@ func (v *validator) overlap(name string, s *ServiceSection) {
 		return
 	}
 	for _, other := range v.names {
-		if o := v.file.Services[other]; s.Group != "" && o.Group == s.Group && !o.Overlap {
+		if o := v.file.Services[other]; s.Group != "" && o.Group == s.Group && !v.overlaps(other) {
 			hint := "write overlap: true for " + other + ", too, or remove the key"
 			if why, _ := v.overlapConflict(other, o); why != "" {
 				hint = "take " + other + " out of the group, or remove the key"
@@ -52,8 +79,8 @@ func (v *validator) overlapConflict(name string, s *ServiceSection) (why, hint s
 		return "an anycast service never moves", remove
 	case s.isStrict():
 		return "a strict service never runs twice", "remove exclusion: strict, or this key"
-	case v.needsResource(name) != "":
-		return v.needsResource(name) + ", which must not run twice", remove
+	case v.exclusiveResource(name, s) != "":
+		return v.exclusiveResource(name, s) + ", which must not run twice", remove
 	case s.Promotable || s.Check.Leader:
 		return "external software elects the one node that runs it", remove
 	case s.Release == "verified":

@@ -35,18 +35,11 @@ func (p Peer) RouterID() routerid.ID {
 	return routerid.ID(max(h.Sum32()>>8, 256))
 }
 
-// PeerAddress is an address, or an address and a port.
-type PeerAddress struct{ netip.AddrPort }
+// PeerAddress is an address, an address and a port, or a list of them.
+type PeerAddress struct{ MemberAddress }
 
 func (a *PeerAddress) decodeYAML(d *decoder, n ast.Node) {
-	var text string
-	if !d.scalar(n, &text) {
-		return
-	}
-	var err error
-	if a.AddrPort, err = ParseNodeAddress(text, PeersPort); err != nil {
-		d.fail(n, "such as 192.0.2.1, or 192.0.2.1:9000 for a port other than 8446; host names are not resolved", "%s", err)
-	}
+	a.decode(d, n, PeersPort, "such as 192.0.2.1, or 192.0.2.1:9000 for a port other than 8446; host names are not resolved")
 }
 
 // ParseNodeAddress parses the listen address of a node; port is the default port.
@@ -178,7 +171,7 @@ func (l *loader) validateLocalPeer(f *File, c *Config) {
 		l.warnAt(l.where(f.Peers[c.Name]), "give the peers addresses in the default VRF",
 			"%s is on %s, which is in a VRF: the peers cannot reach each other, and services will run twice", self.Address.Addr(), host[at].Interface)
 	}
-	if here := LocalPeer(c.Peers, host); at < 0 && !self.Address.Addr().IsLoopback() { // all of 127/8 is local
+	if here := LocalPeer(c.Peers, host); at < 0 && !subnet.HasAny(append(c.FurtherAddresses(c.Name, self.Address.Addr()), self.Address.Addr())) {
 		p := Problem{
 			Position: l.where(f.Peers[c.Name]), Message: fmt.Sprintf("this node is called %s, and no interface of this host has %s", c.Name, self.Address.Addr()),
 			Hint: "see ip addr", Unvalidated: here == "", Awaits: self.Address.Addr(), // at boot the address may come later than srrd

@@ -14,7 +14,7 @@ import (
 // differ.
 var (
 	serviceOverrides = []string{
-		"activate", "addresses", "check", "dead-after", "dns-update", "drain-for", "failback-delay", "failure-timeout", "failure-timeout-max",
+		"activate", "announce-every", "addresses", "check", "dead-after", "dns-update", "drain-for", "failback-delay", "failure-timeout", "failure-timeout-max",
 		"hooks", "mirror", "on-medium-loss", "on-stop-failure", "overlap", "parameters", "preference", "preflight", "priority", "publish", "publish-every",
 		"restarts", "routes", "timeouts", "weights",
 	}

@@ -36,21 +36,14 @@ func (v *Voters) decodeYAML(d *decoder, n ast.Node) {
 	}
 }
 
-// VoterAddress is an address, or an address and a port.
+// VoterAddress is an address, an address and a port, or a list of them.
 type VoterAddress struct {
-	netip.AddrPort
+	MemberAddress
 	ofPeer bool // the address is taken from the peer of the same name
 }
 
 func (a *VoterAddress) decodeYAML(d *decoder, n ast.Node) {
-	var text string
-	if !d.scalar(n, &text) {
-		return
-	}
-	var err error
-	if a.AddrPort, err = ParseVoter(text); err != nil {
-		d.fail(n, "such as 10.0.0.1, or 10.0.0.1:9000 for a port other than 8444", "%s", err)
-	}
+	a.decode(d, n, VotesPort, "such as 10.0.0.1, or 10.0.0.1:9000 for a port other than 8444")
 }
 
 // ParseVoter reads the address of a voter.

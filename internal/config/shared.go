@@ -41,8 +41,9 @@ type Shared struct {
 type Member struct {
 	Name    string         `json:"name"`
 	Witness bool           `json:"witness,omitempty"`
-	Peer    netip.AddrPort `json:"peer,omitzero"` // zero for a witness
-	Vote    netip.AddrPort `json:"vote,omitzero"` // the mirror port is the next one
+	Peer    netip.AddrPort `json:"peer,omitzero"`   // zero for a witness
+	Vote    netip.AddrPort `json:"vote,omitzero"`   // the mirror port is the next one
+	Links   []netip.Addr   `json:"links,omitempty"` // its further addresses
 }
 
 // Member finds a member by its name. S may be nil.

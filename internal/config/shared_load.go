@@ -77,7 +77,7 @@ func (l *loader) members(s *Shared, f *File) {
 	}
 	for _, m := range s.Members {
 		if successor := own != nil && own.Addr() == m.Peer.Addr(); !m.Witness && !successor {
-			f.Peers[m.Name] = &PeerAddress{m.Peer}
+			f.Peers[m.Name] = &PeerAddress{MemberAddress{m.Peer, m.Links}}
 			l.at[f.Peers[m.Name]] = at
 		}
 	}
@@ -89,7 +89,10 @@ func (l *loader) members(s *Shared, f *File) {
 	f.Quorum.Voters = Voters{}
 	for _, name := range s.Voters {
 		if m, _ := s.Member(name); m.Vote.IsValid() {
-			f.Quorum.Voters[name] = &VoterAddress{AddrPort: m.Vote}
+			f.Quorum.Voters[name] = &VoterAddress{MemberAddress: MemberAddress{AddrPort: m.Vote}}
+			if m.Witness {
+				f.Quorum.Voters[name].Links = m.Links
+			}
 			l.at[f.Quorum.Voters[name]] = at
 		}
 	}

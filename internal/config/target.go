@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -43,11 +44,14 @@ func (v *validator) substitute(s *ServiceSection, field any, text string) []stri
 	if !strings.Contains(text, placeholder) {
 		return []string{text}
 	}
+	routable := slices.DeleteFunc(slices.Clone(s.Addresses), func(a ServiceAddress) bool { return a.IsLinkLocalUnicast() })
 	if len(s.Addresses) == 0 && !v.partial[&s.Addresses] {
 		v.failAt(v.where(field, s), "write an address", "there is no %s: the service has none", placeholder)
+	} else if len(routable) == 0 && len(s.Addresses) > 0 {
+		v.failAt(v.where(field, s), "write an address, such as ::1", "there is no %s: a check cannot use a link-local address", placeholder)
 	}
 	var out []string
-	for _, a := range s.Addresses {
+	for _, a := range routable {
 		address := a.Addr.String()
 		if a.Is6() && text != placeholder {
 			text = strings.ReplaceAll(text, "["+placeholder+"]", placeholder)

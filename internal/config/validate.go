@@ -29,6 +29,7 @@ func (v *validator) all(self routerid.ID) {
 		v.markIfInvalid(s, func() {
 			v.addresses(name, s, owner, self)
 			v.createdInterfaces(s)
+			v.announceEvery(s)
 			v.checkAgentKeys(s)
 			v.checkPublishing(name, s)
 			v.membership(s)
@@ -45,6 +46,7 @@ func (v *validator) all(self routerid.ID) {
 	}
 	v.voterAddresses(owner, self)
 	v.peerAddresses(owner)
+	v.linkAddresses(owner)
 	v.memberAddresses()
 	v.dependencies()
 	v.storageUse()

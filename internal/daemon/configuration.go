@@ -92,7 +92,7 @@ func stillUnvalidated(problems config.Problems, states map[netip.Addr]routing.St
 		if s, ofService := states[p.Awaits]; ofService {
 			return s.Unable == nil
 		}
-		return p.Awaits.IsValid() && (&subnet.Own{Addr: p.Awaits}).Present()
+		return p.Awaits.IsValid() && subnet.HasAny([]netip.Addr{p.Awaits})
 	})
 }
 

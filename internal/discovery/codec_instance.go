@@ -14,6 +14,7 @@ const (
 	MaxDepends   = 8
 	MaxAddresses = 16
 	MaxUnknown   = 4 // limit for the author
+	MaxFaults    = 31
 )
 
 // An instance with attributes has less room for the rest.
@@ -37,6 +38,7 @@ const (
 	bitCritical  = 1 << 0
 	bitColocated = 1 << 1
 	bitStray     = 1 << 2
+	faultsShift  = 3 // the upper five bits are Instance.Faults
 )
 
 // pausedSize is the size of the TLV of Instance.Paused, with its header.
@@ -74,11 +76,12 @@ func (w *writer) instance(i *Instance) {
 	if i.Paused != 0 {
 		w.put(tagPaused, binary.BigEndian.AppendUint32(nil, uint32(i.Paused)))
 	}
+	w.lanReport(&i.LAN)
 	w.instanceEvidence(&i.Evidence)
 }
 
 func appendInstance(b []byte, i *Instance) []byte {
-	var bits byte
+	bits := byte(i.Faults) << faultsShift
 	if i.Critical {
 		bits |= bitCritical
 	}
@@ -134,6 +137,8 @@ func (d *decoder) instanceField(t tag, v []byte) (known bool, err error) {
 		i.Evidence, err = parseInstanceEvidence(v)
 	case tagAnycast:
 		i.Anycast, err = parseAnycast(v)
+	case tagLAN:
+		i.LAN, err = parseLANReport(v)
 	case tagPaused:
 		if err = size(v, 4); err == nil {
 			i.Paused = Pause(binary.BigEndian.Uint32(v))
@@ -166,6 +171,7 @@ func parseInstance(v []byte, i *Instance) error {
 	i.Scope.Kind = service.ScopeKind(v[6])
 	i.Critical, i.Colocated = v[7]&bitCritical != 0, v[7]&bitColocated != 0
 	i.Stray = v[7]&bitStray != 0
+	i.Faults = int(v[7] >> faultsShift)
 	i.Scope.Area = binary.BigEndian.Uint32(v[8:])
 	i.DeadAfter = fromMilliseconds(v[12:])
 	i.CheckInterval = fromMilliseconds(v[16:])
@@ -283,6 +289,8 @@ func (i *Instance) checkNumbers() error {
 		return fmt.Errorf("state %d: unknown", uint8(i.State))
 	case i.Health > service.Down:
 		return fmt.Errorf("health %d: unknown", uint8(i.Health))
+	case i.Faults < 0 || i.Faults > MaxFaults:
+		return fmt.Errorf("%d faults: want 0 to %d", i.Faults, MaxFaults)
 	case i.Claim > MaxNumber:
 		return errors.New("claim is above 2^62: none would be left to answer with")
 	case i.Preference < 0 || i.Preference > 65535:

@@ -75,8 +75,6 @@ type Links struct {
 	// LANOnly: neither a peer nor the gateway responds, but a LAN with service addresses has carrier, and a placeholder
 	// for it is listed in Full. The node is isolated for all services except those on a LAN.
 	LANOnly bool
-	// Unplugged: no peer is reached, and the interface that leads to them has no carrier.
-	Unplugged bool
 	// Estranged: no peer is connected, and TLS errors, which may be this node's fault, are a cause.
 	Estranged bool
 }

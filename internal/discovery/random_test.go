@@ -124,6 +124,7 @@ func (m maker) instance() *Instance {
 	}
 	if i.Stray = m.IntN(2) == 0; m.IntN(2) == 0 {
 		i.Paused = Pause(m.Uint32())
+		i.Faults = m.IntN(MaxFaults + 1)
 	}
 	if i.Colocated = m.IntN(2) == 0; m.IntN(2) == 0 {
 		i.Anycast = Anycast{1 + m.IntN(MaxAnycast), Yield(m.IntN(256))}

@@ -227,6 +227,10 @@ type Instance struct {
 	Stray bool
 	// Paused is the register for an operator's stop of this member of a group.
 	Paused Pause
+	// Faults counts the unit's links that do not work on the author, plus one for a ranking check that is down. It is 0
+	// without the flag Unreached on a member, and in records of versions that do not count.
+	Faults int
+	LAN    LANReport
 }
 
 // Pause counts the commands that have stopped and resumed one member of a group. The highest count wins.
@@ -272,7 +276,7 @@ const (
 	Recovering                            // started, and restarting in place
 	HeldOff                               // its last failure timed out; displaces no running holder
 	Leaving                               // will be flushed on purpose: absence is released
-	Announced                             // its addresses are announced
+	Announced                             // its addresses are announced; with Overlap and no address: it is published
 	IntentSpent                           // of the target: the move named by Intent.Version is over
 	Lacking                               // of a group that the author does not start: a critical member of its configuration is not active
 	Strict                                // runs only with a lease of the voters

@@ -62,3 +62,19 @@ func TestRoom(t *testing.T) {
 		t.Logf("%s: %d bytes", what, len(b))
 	}
 }
+
+func TestLANReport(t *testing.T) {
+	report := LANReport{Silent: 1, Heard: 2, Split: 3, StandsIn: true}
+	report.Neighbors.Add(netip.MustParseAddr("192.0.2.1"), netip.Addr{}, netip.MustParseAddr("fe80::1"), netip.MustParseAddr("192.0.2.1"))
+	r := Record{Author: 1, Nonce: 1, Version: Version{1, 1}, Instance: &Instance{Service: "a", State: service.Started, LAN: report}}
+	b, err := Encode("c", r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := Decode("c", 1, b); err != nil || got.Instance.LAN != report || report.Neighbors[2].IsValid() {
+		t.Errorf("%+v, %v", got.Instance, err)
+	}
+	if _, err := parseLANReport(make([]byte, lanFixed+3)); err == nil {
+		t.Error("a truncated neighbor is accepted")
+	}
+}

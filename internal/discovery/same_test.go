@@ -32,6 +32,9 @@ func touch(t *testing.T, v reflect.Value) {
 	case *time.Time:
 		*x = time.Unix(1, 0)
 		return
+	case *netip.Addr:
+		*x = netip.MustParseAddr("10.0.0.1")
+		return
 	case *netip.AddrPort:
 		*x = netip.MustParseAddrPort("10.0.0.1:1")
 		return

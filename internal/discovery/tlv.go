@@ -43,6 +43,7 @@ const (
 	tagEvidence   tag = 43
 	tagAnycast    tag = 44
 	tagPaused     tag = 45
+	tagLAN        tag = 46
 
 	tagCertificate tag = 48
 
@@ -60,6 +61,7 @@ var tagNames = map[tag]string{
 	tagAttributes:  "attributes",
 	tagAnycast:     "anycast",
 	tagPaused:      "pause",
+	tagLAN:         "LAN report",
 	tagTolerance:   "tolerance",
 	tagCertificate: "certificate",
 	tagSignature:   "signature",

@@ -86,6 +86,7 @@ func (n *Node) alarmsOf(i *instance) []Alarm {
 		}
 	}
 	add(alarm.Address, i.address.Err)
+	add(alarm.LANSplit, i.address.lan.split)
 	add(alarm.Publish, i.serving.publish.fault)
 	n.journal.now = as
 	return as
@@ -130,7 +131,7 @@ func (n *Node) ownAlarms() []Alarm {
 	add(alarm.NotDurable, n.condition.notDurable)
 	add(alarm.TooMany, n.peers.TooMany)
 	if n.gate.cutOff {
-		add(alarm.CutOff, n.opt.texts().alone+": this node withdrew its announcements and starts nothing")
+		add(alarm.CutOff, n.opt.texts().alone+": this node starts nothing, and withdrew the addresses that have no link or session of their own")
 	}
 	if n.duplicate.here {
 		add(alarm.DuplicateID, "another node uses router ID "+n.opt.RouterID.String()+": this node starts nothing until one of them is changed and srrd is restarted")

@@ -72,39 +72,46 @@ type address struct {
 	withheld []netip.Addr
 	// lapsed is set if they were not announced at the end of the latest stall, and have not returned since.
 	lapsed bool
+	lan    lanState
 }
 
-// mayAnnounce reports whether the instance's addresses may be announced. A node withdraws when it is cut off, or when
-// other services already announce all of the addresses. The join gate must be open, except for services adopted at
-// startup or kept across a loss of the medium or of all neighbors. A restart in place leaves the addresses as they
-// are. The successor in an overlapping move waits for the holder, and an address that expired in a stall for the gate.
+// linkState returns the part of the route that does not depend on the instance's state.
+func (a *address) linkState() Route {
+	return Route{Unreached: a.Unreached, LostLinks: a.LostLinks, Carried: a.Carried, LAN: a.LAN, Unconfirmed: a.Unconfirmed}
+}
+
+// mayAnnounce reports whether the instance's addresses may be announced. A node withdraws when it is cut off and the
+// addresses have no link or session of their own, or when other services already announce all of them. The join gate
+// must be open, except for services adopted at startup or kept across a loss of the medium or of all neighbors. A
+// restart in place leaves the addresses as they are. The successor in an overlapping move waits for the holder, and an
+// address that expired in a stall for the gate.
 func (n *Node) mayAnnounce(i *instance) bool {
-	if i.restart.due && !i.address.Announced || i.withdrawnAnycast() || i.unit.overlap.waits || n.offLAN(i.unit) {
+	switch {
+	case i.restart.due && !i.address.Announced, i.withdrawnAnycast(), i.unit.overlap.waits, i.unit.yielded:
 		return false
-	}
-	if n.gate.stalled && i.address.lapsed {
+	case n.gate.stalled && i.address.lapsed:
 		return false
-	}
-	if !n.medium.up {
+	case !n.medium.up:
 		return n.inMediumGrace(i) || n.awaitsFirstMedium(i) && !i.allWithheld()
+	case i.allWithheld():
+		return false
+	case i.address.Carried && (i.address.Announced || i.unit.Anycast): // isolation elsewhere takes nothing away
+		return true
+	case n.offLAN(i.unit):
+		return false
 	}
-	if n.keptWhileJoining(i) {
-		return !i.allWithheld()
-	}
-	return !n.cutOff() && (n.gate.open || n.gate.first && i.reason == service.Adopted) && !i.allWithheld()
+	return n.keptWhileJoining(i) || !n.cutOff() && (n.gate.open || n.gate.first && i.reason == service.Adopted)
 }
 
 // cutOff reports whether this node has had no neighbor for longer than a designated router election explains.
 func (n *Node) cutOff() bool { return n.peers.Alone() && !n.gate.goesOn }
 
 // offLAN reports whether this node is cut off for the unit although it serves addresses on a LAN. Either the unit has
-// no LAN address, or it lost one of its LANs together with the path to the peers. The peers then take it over, but
-// cannot take its other addresses while this node answers for them.
-func (n *Node) offLAN(u *unit) bool {
-	if links, _ := n.peers.Links(); links.Unplugged && slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.OnLAN && i.address.Unreached }) {
-		return true
-	}
-	return n.carrierOnly() && !slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.OnLAN })
+// no LAN address, or this node has yielded it.
+func (n *Node) offLAN(u *unit) bool { return u.yielded || n.carrierOnly() && !u.onLAN() }
+
+func (u *unit) onLAN() bool {
+	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.OnLAN })
 }
 
 // needsWitness reports whether this node may not start a unit, because only a carrier suggests that the other
@@ -227,4 +234,18 @@ func (n *Node) older(i *instance, a netip.Addr, r *discovery.Record) bool {
 // to the medium.
 func (n *Node) awaitsFirstMedium(i *instance) bool {
 	return i.reason == service.Adopted && !n.medium.ever && n.now.Boot < n.medium.awaitedUntil
+}
+
+// attractsClients reports whether the instance is started, and clients are directed to it.
+func (i *instance) attractsClients() bool { return i.state == service.Started && i.isAnnounced() }
+
+// isAnnounced reports whether the instance's addresses are announced, or the entries that take their place are published.
+func (i *instance) isAnnounced() bool {
+	if !i.spec.OverlapsByPublish() {
+		return i.address.Announced
+	}
+	unpublished := func(m *instance) bool {
+		return m.spec.OverlapsByPublish() && m.state.Held() && !m.serving.publish.done && m.reason != service.Adopted
+	}
+	return i.state == service.Started && !slices.ContainsFunc(i.unit.members, unpublished)
 }

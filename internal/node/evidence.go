@@ -140,8 +140,7 @@ func (n *Node) instanceEvidence(i *instance) discovery.InstanceEvidence {
 
 // needsNeighbor reports whether isCutOff would object to the unit once the last neighbor is gone.
 func (n *Node) needsNeighbor(u *unit) bool {
-	onLAN := slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.OnLAN })
-	return !n.opt.StartCutOff && (!n.opt.Direct || !onLAN || u.mustHaveStopped())
+	return !n.opt.StartCutOff && (!n.opt.Direct || !u.onLAN() || u.mustHaveStopped())
 }
 
 func (n *Node) nodeEvidence() discovery.NodeEvidence {

@@ -146,7 +146,7 @@ func (n *Node) waits(i *instance) string {
 		if who := i.unit.view.awaited; who != 0 {
 			return who.String() + ", which ranks better, to finish joining and run it"
 		}
-		return i.unit.overlap.awaited()
+		return i.unit.awaitedInOverlap()
 	case service.Stopping:
 		if i.unit.Anycast && n.now.Boot < i.stopping.at {
 			return "routers to remove its route before it is stopped"

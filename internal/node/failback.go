@@ -61,6 +61,19 @@ func preflightNotPassed(n *Node, u *unit) objection {
 	return objection{}
 }
 
+// lanUnconfirmed keeps a node from displacing a holder by preference alone, unless it reaches all LANs of the unit.
+func lanUnconfirmed(n *Node, u *unit) objection {
+	if u.view.holder == 0 || !n.byPreference(u) {
+		return objection{}
+	}
+	for _, i := range u.members {
+		if i.spec.OnLAN && (i.address.Unconfirmed || i.address.Unreached) {
+			return objection{detail: "it fails back when this node has reached the LAN of " + i.spec.Name + " for a few seconds"}
+		}
+	}
+	return objection{}
+}
+
 // noteAhead records since when this node has ranked above the holder.
 func (n *Node) noteAhead(u *unit) {
 	v := &u.view

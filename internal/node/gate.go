@@ -78,8 +78,8 @@ func (n *Node) checkCutOff() {
 		return
 	}
 	g.goesOn, g.cutOff, n.stale = false, true, true
-	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: "cut off: " + n.opt.texts().alone + "; this node announces nothing, " +
-		"keeps its running services, and starts nothing"})
+	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: "cut off: " + n.opt.texts().alone + "; this node keeps its running services, " +
+		"announces only addresses with a link or session of their own, and starts nothing"})
 	n.markAll()
 }
 

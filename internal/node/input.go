@@ -54,10 +54,26 @@ type Route struct {
 	// Unreached is set if one of the addresses cannot be announced. Other nodes are then preferred, but the service
 	// runs here if there are none, since its other addresses may work.
 	Unreached bool
+	LostLinks LinkSet // those that are the cause of Unreached
+	// Carried is set if the link or routing session of an address is known to be up, regardless of the medium.
+	Carried bool
 	// Awaited is set if the route of WantRoute.Successor for one of the addresses is known to be missing.
 	Awaited bool
 	Err     string
+
+	// LAN is the result of probes on the LANs of the addresses.
+	LAN discovery.LANReport
+	// Unconfirmed is set if the holder does not respond on one of those LANs, or has only just begun to respond again.
+	Unconfirmed bool
+	// Contended is set if another host is waiting to take one of the announced addresses.
+	Contended bool
 }
+
+// LinkSet has one bit for each interface or routing protocol of this node. Beyond MaxLinks, several share a bit.
+type LinkSet uint64
+
+// MaxLinks is the size of a LinkSet.
+const MaxLinks = 64
 
 // Idle reports that no connection is open to a unit's addresses in Output.Drains.
 type Idle struct{ Unit service.Unit }
@@ -190,7 +206,7 @@ func (n *Node) stepRouted(in Routed) {
 	if i == nil || i.address.Route == in.Route {
 		return
 	}
-	if in.Route.Unreached != i.address.Unreached {
+	if in.Route.Unreached != i.address.Unreached || in.Route.LostLinks != i.address.LostLinks {
 		i.unit.rankMoved = n.now.Boot
 	}
 	i.address.Route, i.address.reported = in.Route, true
@@ -218,6 +234,9 @@ func (n *Node) stepDone(in Done) {
 		return
 	}
 	if c.Kill {
+		return
+	}
+	if c.Primitive == service.Publish && n.returnUnpublished(i, in.Result) {
 		return
 	}
 	if c.Primitive.Informs() {

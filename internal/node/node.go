@@ -233,6 +233,7 @@ func (n *Node) evaluate(u *unit) {
 	n.noteAliases(u)
 	n.noteColocation(u)
 	n.rankNodes(u)
+	n.noteLANs(u)
 	n.stepOverlap(u)
 	n.noteAhead(u)
 	n.notePeerLinkFailure(u)
@@ -305,7 +306,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 			fresh := n.add(s)
 			fresh.state, fresh.want.active = i.state, i.want.active
 			fresh.failure, fresh.staleReplica, fresh.attributes = i.failure, i.staleReplica, i.attributes
-			fresh.address.Unreached, fresh.weight = i.address.Unreached, i.weight
+			fresh.address.Route, fresh.weight = i.address.linkState(), i.weight
 			fresh.evidence.preflight, fresh.evidence.fault = i.evidence.preflight, i.evidence.fault
 			if s.Digest == i.spec.Digest {
 				fresh.probe = i.probe

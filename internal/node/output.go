@@ -33,6 +33,8 @@ type Output struct {
 	Probes map[string]ProbeWant
 	// Drains are the addresses of units that move once they have no open connection, which is reported with Idle.
 	Drains map[service.Unit][]netip.Addr
+	// LANs are the other nodes' reports about the LANs of services. A service without any is missing.
+	LANs map[string]LANReports
 	// Leases are the strict units that need a lease. A unit is removed once it has verifiably stopped here. The map
 	// is read-only.
 	Leases map[service.Unit]WantLease
@@ -40,7 +42,7 @@ type Output struct {
 	Exit bool
 	// Version changes whenever anything else may have.
 	Version uint64
-	// Shown is the version of Routes, Checks, Watch, Probes and Drains, and Called that of Calls. Most outputs differ
+	// Shown is the version of Routes, Checks, Watch, Probes, Drains and LANs, and Called that of Calls. Most outputs differ
 	// only in a record.
 	Shown, Called uint64
 }
@@ -92,6 +94,7 @@ func (n *Node) Output() Output {
 		Watch:   n.output.Watch,
 		Probes:  n.output.Probes,
 		Drains:  n.output.Drains,
+		LANs:    n.output.LANs,
 		Exit:    n.admin.leaving && n.allGone(),
 		Shown:   n.output.Shown,
 		Called:  n.calls.version,
@@ -110,9 +113,10 @@ type hostState struct {
 	probe                                          ProbeWant
 	successor                                      routerid.ID
 	lifetime                                       time.Duration
+	lan                                            LANReports
 }
 
-// buildHostState updates Routes, Checks, Watch, Probes and Drains. The maps of an output are immutable, so they are
+// buildHostState updates the maps that Shown covers. The maps of an output are immutable, so they are
 // rebuilt, but only if an entry changed: most outputs differ only in a record.
 func (n *Node) buildHostState(o *Output) {
 	changed := o.Routes == nil
@@ -122,7 +126,7 @@ func (n *Node) buildHostState(o *Output) {
 		if i.spec.Ranked {
 			s.check = i.runsRanked()
 		}
-		s.probe = i.probe.want
+		s.probe, s.lan = i.probe.want, i.address.lan.reports
 		s.own, s.announce = n.wantRoute(i)
 		s.inherited = s.announce && i.serving.inherited
 		s.drains = s.announce && i.unit.overlap.awaitsIdle()
@@ -144,6 +148,7 @@ func (n *Node) buildHostState(o *Output) {
 	o.Routes, o.Checks, o.Watch = map[string]WantRoute{}, map[string]CheckWant{}, map[string]bool{}
 	o.Drains = map[service.Unit][]netip.Addr{}
 	o.Probes = map[string]ProbeWant{}
+	o.LANs = map[string]LANReports{}
 	for _, i := range n.order {
 		name, s := i.spec.Name, &i.lastOutput
 		if s.own {
@@ -157,6 +162,9 @@ func (n *Node) buildHostState(o *Output) {
 		}
 		if s.probe.ID != 0 {
 			o.Probes[name] = s.probe
+		}
+		if s.lan != (LANReports{}) {
+			o.LANs[name] = s.lan
 		}
 		if s.watch {
 			o.Watch[name] = true
@@ -174,7 +182,7 @@ func (n *Node) wantRoute(i *instance) (own, announce bool) {
 	}
 	switch i.state {
 	case service.Stopped:
-		return i.unit.onTrial, false
+		return i.unit.onTrial || i.address.lan.standsIn, i.address.lan.standsIn
 	case service.Starting:
 		return i.starting.owns, false
 	case service.Started:

@@ -25,7 +25,8 @@ import (
 // Each side acts only on the other's current record, and persists nothing. If one fails or aborts, the other is thus
 // in the same state as without an overlap, except that the successor never announces without the holder's consent. A
 // holder that finds a better node already announcing, after a restart or a partition, enters at the wait for the
-// route.
+// route. For a service without addresses, `publish` takes the place of the announcement, and the holder then waits for
+// the clients' caches instead of a route.
 
 const (
 	// spreadFor is how long both announce. The successor's route has to reach all routers, and their
@@ -71,6 +72,25 @@ func (u *unit) drainFor() (d time.Duration) {
 	return d
 }
 
+// stayFor returns how long the unit keeps serving here after its successor has begun to serve.
+func (u *unit) stayFor() time.Duration {
+	d := spreadFor
+	for _, i := range u.members {
+		d = max(d, i.spec.StayFor)
+	}
+	return d
+}
+
+// publishWithin returns how long the successor's `publish` may take, if the unit moves by it.
+func (u *unit) publishWithin() (d time.Duration) {
+	for _, i := range u.members {
+		if i.spec.OverlapsByPublish() {
+			d = max(d, i.spec.Timeout[service.Publish])
+		}
+	}
+	return d
+}
+
 // stepOverlap updates the overlap state from the current ranking.
 func (n *Node) stepOverlap(u *unit) {
 	o := &u.overlap
@@ -79,6 +99,9 @@ func (n *Node) stepOverlap(u *unit) {
 		n.followSuccessor(u)
 	} else {
 		*o = overlap{}
+	}
+	if was.to != 0 && o.to == 0 && u.view.outranks == 0 {
+		n.resumePublishing(u, was.servesAt != 0)
 	}
 	n.followHolder(u, was.from)
 	if *o == was {
@@ -170,9 +193,9 @@ func (u *unit) servesUntil() time.Duration {
 	case o.to == 0:
 		return 0
 	case o.servesAt != 0:
-		return o.servesAt + spreadFor
+		return o.servesAt + u.stayFor()
 	case o.preparedAt != 0:
-		return o.preparedAt + u.drainFor() + announceWithin
+		return o.preparedAt + u.drainFor() + announceWithin + u.publishWithin()
 	}
 	return never
 }
@@ -183,7 +206,7 @@ func (u *unit) servesUntil() time.Duration {
 func (n *Node) followHolder(u *unit, was routerid.ID) {
 	o, v := &u.overlap, &u.view
 	o.from, o.prepared, o.waits, o.paused = 0, false, false, false
-	if !holdsAny(u) || slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Announced }) || !u.mayOverlap() {
+	if !holdsAny(u) || slices.ContainsFunc(u.members, (*instance).isAnnounced) || !u.mayOverlap() {
 		return
 	}
 	if f := v.handsOver(); f != nil {
@@ -238,9 +261,11 @@ func (n *Node) emitOverlapEvent(u *unit, reason service.Reason, detail string) {
 	}
 }
 
-// awaited describes the condition that a started member waits for in an overlapping move, or returns "".
-func (o *overlap) awaited() string {
-	switch {
+// awaitedInOverlap describes the condition that a started member waits for in an overlapping move, or returns "".
+func (u *unit) awaitedInOverlap() string {
+	switch o := &u.overlap; {
+	case o.servesAt != 0 && u.publishWithin() != 0:
+		return "clients to switch to " + o.to.String() + ", for " + u.stayFor().String() + ", before it stops"
 	case o.servesAt != 0:
 		return "routers to learn the route to " + o.to.String() + " before it stops"
 	case o.unrouted:

@@ -47,14 +47,14 @@ func (v *view) partlyKnown(id routerid.ID) bool {
 }
 
 // serves reports whether clients reach the unit here, and whether it may run on another
-// node meanwhile: it needs no resource, and is released by its addresses.
+// node meanwhile: see service.Spec.MayRunTwice.
 func (n *Node) serves(u *unit) bool {
 	announced := false
 	for _, i := range u.members {
-		if i.state.Held() && (i.spec.Resource() || i.spec.Release != service.ReleaseAddress) {
+		if i.state.Held() && !i.spec.MayRunTwice() {
 			return false
 		}
-		announced = announced || i.state == service.Started && i.address.Announced
+		announced = announced || i.attractsClients()
 	}
 	return announced
 }

@@ -19,6 +19,7 @@ type publishing struct {
 	fault    string        // why the last call failed, or ""
 	periodic bool          // the due or running call follows a success, with no event since
 	returned bool          // a call has returned since the start
+	done     bool          // a call has succeeded since the start, and no successor's since
 }
 
 const (
@@ -27,6 +28,16 @@ const (
 	// publishConfirm is the delay of the first periodic call, which repairs a late write of the previous holder.
 	publishConfirm = 5 * time.Second
 )
+
+// resumePublishing is called when a handover is canceled. replaced means that the successor had published.
+func (n *Node) resumePublishing(u *unit, replaced bool) {
+	for _, i := range u.members {
+		if i.spec.OverlapsByPublish() {
+			i.serving.publish.done = i.serving.publish.done && !replaced
+			n.republish(i)
+		}
+	}
+}
 
 // republish schedules another call of `publish`.
 func (n *Node) republish(i *instance) {
@@ -67,6 +78,9 @@ func (n *Node) nextPublish(i *instance) {
 	if n.isolated(i.unit) && !i.spec.Resource() || i.unit.view.undecided {
 		return
 	}
+	if o := &i.unit.overlap; i.spec.OverlapsByPublish() && (o.waits || o.to != 0) {
+		return
+	}
 	if n.now.Boot < p.at {
 		n.wakeAt(i.unit, p.at)
 		return
@@ -91,6 +105,12 @@ func (n *Node) publishSuspended(i *instance) bool {
 func (n *Node) published(i *instance, r service.Result) {
 	p, every := &i.serving.publish, i.spec.PublishEvery
 	i.changed = i.changed || every != 0 && (p.fault == "") != (r.Outcome == service.OK) // see InstanceEvidence.Unpublished
+	if r.Outcome == service.OK && !p.done {
+		p.done = true
+		for _, m := range i.unit.members {
+			m.changed = m.changed || m.spec.OverlapsByPublish() // see isAnnounced
+		}
+	}
 	p.fault, p.returned = "", true
 	switch {
 	case r.Outcome != service.OK:

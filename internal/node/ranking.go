@@ -1,6 +1,7 @@
 package node
 
 import (
+	"math/bits"
 	"slices"
 
 	"srr/internal/base/routerid"
@@ -16,6 +17,7 @@ func (n *Node) rankNodes(u *unit) {
 	*v = view{self: -1, anycast: u.Anycast, unit: v.unit, facts: v.facts[:0], members: v.members[:0], order: v.order[:0], unknown: v.unknown[:0], blockers: v.blockers[:0]}
 	v.unit.Elsewhere = v.unit.Elsewhere[:0]
 	u.noteLacking()
+	u.noteFaults()
 	v.facts = append(v.facts, n.ownFacts(u))
 	for _, id := range n.peers.Parts(u.Unit) {
 		n.collectPeerFacts(u, n.peers.Node(id))
@@ -188,4 +190,22 @@ func (n *Node) ownFacts(u *unit) selection.Facts {
 	v.members = append(v.members, n.orphansIn(u)...)
 	f.Members = v.members[:len(v.members):len(v.members)]
 	return f
+}
+
+// noteFaults counts what keeps clients from reaching the unit here. All records of the unit carry the count.
+func (u *unit) noteFaults() {
+	var lost LinkSet
+	unhealthy := false
+	for _, i := range u.members {
+		lost |= i.address.LostLinks
+		unhealthy = unhealthy || i.unhealthy()
+	}
+	faults := min(bits.OnesCount64(uint64(lost))+bit(unhealthy), discovery.MaxFaults)
+	if faults == u.faults {
+		return
+	}
+	u.faults = faults
+	for _, i := range u.members {
+		i.changed = true
+	}
 }

@@ -113,6 +113,8 @@ func (n *Node) instanceBody(i *instance) *discovery.Instance {
 		Colocated: i.unit.antiAffinity.colocated != "",
 		Stray:     i.strayText() != "",
 		Paused:    i.paused,
+		Faults:    i.unit.faults,
+		LAN:       i.lanReport(),
 		Confirmed: n.peers.Confirmations(func(name string) bool { return name == s.Name }),
 	}
 	if i.state == service.Injected || i.state == service.Deactivated {
@@ -162,7 +164,7 @@ func (n *Node) instanceFlags(i *instance) (f discovery.InstanceFlags) {
 	set(i.address.Unreached || i.unhealthy(), discovery.Unreached) // so versions without standby checks rank alike
 	set(i.unit.Anycast && n.gate.refused, discovery.Unreached)     // so no peer relies on it
 	set(i.spec.OnLAN, discovery.OnLAN)
-	set(i.state == service.Started && i.address.Announced, discovery.Announced)
+	set(i.attractsClients(), discovery.Announced)
 	set(i.unit.mayOverlap(), discovery.Overlap)
 	set(i.state == service.Started && i.unit.overlap.to != 0, discovery.HandsOver)
 	set(i.state == service.Started && i.unit.overlap.draining, discovery.Draining)
@@ -239,4 +241,16 @@ func (n *Node) uncarriedIntents() (in []discovery.UnitIntent) {
 	}
 	slices.SortFunc(in, func(a, b discovery.UnitIntent) int { return compareUnits(a.Unit, b.Unit) })
 	return in[:min(len(in), discovery.MaxIntents)]
+}
+
+// lanReport returns the report for the instance record.
+func (i *instance) lanReport() discovery.LANReport {
+	r := i.address.LAN
+	if len(i.address.withheld) > 0 {
+		for _, set := range []*discovery.AddressSet{&r.Silent, &r.Heard, &r.Split} {
+			*set = set.Translate(i.spec.Addresses, i.offered())
+		}
+	}
+	r.StandsIn = i.state == service.Stopped && i.address.Announced
+	return r
 }

@@ -73,7 +73,7 @@ var claimRules = []rule[*unit]{
 	ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
 	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(rollingOut), ifNew(noHealthier), ifNew(failbackDelayed),
-	ifNew(preflightNotPassed), ifNew(notTried), ifNew(leaseNotReturned),
+	ifNew(preflightNotPassed), ifNew(lanUnconfirmed), ifNew(notTried), ifNew(leaseNotReturned),
 }
 
 // memberRules say why a member is not claimed with its unit.

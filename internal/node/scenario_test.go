@@ -348,6 +348,8 @@ func (w *world) service(name string, opts []string) {
 			if s.Overlap = true; v != "" {
 				s.DrainFor = duration(v)
 			}
+		case "stay": // stay=DURATION: a resource that overlaps by its publish
+			s.Addresses, s.Release, s.Overlap, s.StayFor = nil, service.ReleaseVerified, true, duration(v)
 		case "no-restart":
 			s.Primitives[service.Restart] = false
 		case "verified":

@@ -8,7 +8,6 @@ import (
 	"srr/internal/discovery"
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
-	"srr/internal/service"
 )
 
 // unit is a group, or a service without one, that is configured here.
@@ -18,7 +17,6 @@ type unit struct {
 	place   int         // among all units, see rankUnits
 	due     bool        // waits to be evaluated
 	claim   uint64      // of this node
-	lacking bool        // a critical member is not active here, and nothing is started: see missingCritical
 	intent  discovery.Intent
 	spent   discovery.IntentVersion // the move that its target has ended
 	uneven  discovery.IntentVersion // the move during which preferences were seen to differ
@@ -36,7 +34,15 @@ type unit struct {
 	overlap   overlap
 	rankMoved time.Duration // when a local event last changed this node's rank, or differing changed
 	differing []routerid.ID // nodes whose configuration differs from the reference
+	impairment
 	waiting
+}
+
+// impairment is what keeps this node from serving the unit well.
+type impairment struct {
+	lacking bool // a critical member is not active here, and nothing is started: see missingCritical
+	faults  int  // see noteFaults
+	yielded bool // see noteYield
 }
 
 // waiting holds the timers and retry state of a unit.
@@ -45,6 +51,7 @@ type waiting struct {
 	onTrial      bool          // a member is in a trial, for which all members own their addresses
 	highestClaim uint64        // of any node so far, also of one whose records have gone since
 	superseded   uint64        // the newest claim of any node when this node last claimed the unit
+	relieved     routerid.ID   // the healthy holder from which this node last took the unit; 0: there was none
 	yieldedAt    time.Duration // when this node last yielded after a stall
 	aheadSince   time.Duration // since when this node has ranked above the holder; 0: it does not
 
@@ -68,7 +75,7 @@ func (u *unit) priority() int {
 // refuses the rest, but a reload changes Overlap at once and the rest only when nothing runs.
 func (u *unit) mayOverlap() bool {
 	return !u.Strict && !slices.ContainsFunc(u.members, func(i *instance) bool {
-		return !i.spec.Overlap || i.spec.Resource() || i.spec.Release != service.ReleaseAddress
+		return !i.spec.Overlap || !i.spec.MayRunTwice()
 	})
 }
 
@@ -101,11 +108,11 @@ func (n *Node) drawLot(u *unit) {
 
 // claim takes the newest claim of the unit, unless this node holds it already. A node that may only be
 // isolated puts that off, so a holder that has served all the time keeps the unit when they meet again.
-func (n *Node) claim(u *unit) {
+func (n *Node) claim(u *unit, relieved routerid.ID) {
 	if holdsAny(u) {
 		return
 	}
-	u.superseded = u.view.maxClaim
+	u.superseded, u.relieved = u.view.maxClaim, relieved
 	if u.Strict || !n.carrierOnly() {
 		n.setClaim(u, u.newestClaim())
 	}

@@ -156,6 +156,18 @@ func (v *view) unreached() bool { return v.self >= 0 && v.order[v.self].Unreache
 // served reports whether another node holds the unit, and clients are served there.
 func (v *view) served() bool { return v.holder != 0 && !v.holderUnreached() }
 
+// healthyHolder returns the other node that runs the unit and serves its clients, or 0.
+func (v *view) healthyHolder() routerid.ID {
+	members := v.of(v.holder).Members
+	failing := func(m *discovery.Instance) bool {
+		return m.Failed() || m.Health == service.Down && m.State == service.Started
+	}
+	if !v.served() || !startedIn(members) || slices.ContainsFunc(members, failing) {
+		return 0
+	}
+	return v.holder
+}
+
 // holderUnreached is unreached for the holder.
 func (v *view) holderUnreached() bool {
 	return slices.ContainsFunc(v.order, func(c selection.Candidate) bool { return c.Node == v.holder && c.Unreached })

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/discovery"
+	"srr/internal/routing/linkwatch"
 	"srr/internal/tolerance"
 )
 
@@ -38,10 +40,26 @@ type Want struct {
 	// go on coming here until routers have learned the new route.
 	Succeeded bool
 	LAN       LAN
+	Reports   LinkReports
 	BGP       bool // the host route is announced by BGP instead of OSPF
 	// Routes are those of the service, the same for each of its addresses; nil: none. The pointer keeps
 	// a Want comparable.
 	Routes *[]Route
+}
+
+// LinkReports is what the other nodes report about the LAN of an address.
+type LinkReports struct {
+	Holder    routerid.ID // the other node that announces the address; 0: none
+	Silent    bool        // no host there responds to one of them
+	Heard     bool        // a host other than the holder responds to one of them
+	Neighbors discovery.Neighbors
+}
+
+// LinkState is what probes on the LAN of an address have shown.
+type LinkState struct {
+	linkwatch.State
+	Name      string // of the interface, or the subnet if there is none
+	Contended bool   // another host is waiting to take the announced address
 }
 
 // Route is a kernel route that exists while an address of its service is announced on this node.
@@ -112,6 +130,7 @@ type LAN struct {
 	Interface string // "": the one that has the subnet
 	Label     string // of an IPv4 address, such as eth0:vip; "": none
 	Created   Created
+	Refresh   time.Duration // the interval of announcements after the first series; 0: there are none
 
 	// Package lan fills these in.
 	Index  int          // of the interface
@@ -144,6 +163,10 @@ type State struct {
 	Pending bool
 	// Awaited: the network has this node's route, and not yet that of Want.Successor. False if that is not known.
 	Awaited bool
+	// Carried: the address's own link or routing session is known to be up. It is never set with ospfd, whose adjacencies
+	// are the medium.
+	Carried bool
+	Link    LinkState
 }
 
 // Announcer owns and announces addresses. It is declarative: the driver computes the difference.

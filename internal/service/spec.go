@@ -104,6 +104,8 @@ type Handover struct {
 	Overlap bool
 	// DrainFor is how long open connections may keep the addresses here in such a move.
 	DrainFor time.Duration
+	// StayFor is how long a service that clients find by `publish` keeps running here after its successor has published.
+	StayFor time.Duration
 	// FailbackDelay is how long this node must have been ready before it displaces a holder by its preference.
 	FailbackDelay time.Duration
 }
@@ -113,6 +115,14 @@ const NeverFailBack = 100 * 365 * 24 * time.Hour
 
 // Resource reports whether the service has no address.
 func (s *Spec) Resource() bool { return len(s.Addresses) == 0 }
+
+// OverlapsByPublish reports whether the service overlaps in a planned move, with `publish` in the place of addresses.
+func (s *Spec) OverlapsByPublish() bool { return s.Overlap && s.Resource() && s.Primitives[Publish] }
+
+// MayRunTwice reports whether clients would not be harmed by a second instance that runs for a moment.
+func (s *Spec) MayRunTwice() bool {
+	return s.OverlapsByPublish() || !s.Resource() && s.Release == ReleaseAddress
+}
 
 // Unit names the unit of selection: the group, or the service without one.
 func (s *Spec) Unit() Unit {

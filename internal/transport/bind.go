@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"sync"
 	"syscall"
 	"time"
 
@@ -36,8 +37,10 @@ func (s *Server) Binding() Binding { return *s.binding.Load() }
 // Run serves at the address at which other nodes look for this one, until ctx ends. It retries for as long
 // as it cannot bind. If the host does not have the address, it binds the port on all addresses.
 func (s *Server) Run(ctx context.Context, address netip.AddrPort) {
+	stopOthers := s.serveOthers(ctx, address)
+	defer stopOthers()
 	for ctx.Err() == nil {
-		l := s.bind(ctx, address)
+		l := s.bind(ctx, address, stopOthers)
 		if l == nil {
 			return
 		}
@@ -49,13 +52,35 @@ func (s *Server) Run(ctx context.Context, address netip.AddrPort) {
 	}
 }
 
-// bind returns nil when ctx has ended.
-func (s *Server) bind(ctx context.Context, address netip.AddrPort) net.Listener {
+// serveOthers serves at the member's other addresses, until stop is called. Other members report one that fails.
+func (s *Server) serveOthers(ctx context.Context, first netip.AddrPort) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var serving sync.WaitGroup
+	serving.Go(func() {
+		s.Links.Serve(ctx, s.Member, first, func(ctx context.Context, at netip.AddrPort) {
+			l, err := freeBind.Listen(ctx, "tcp", at.String())
+			if err == nil {
+				err = s.Serve(ctx, l)
+			}
+			if err != nil {
+				s.log.Debug("cannot listen at a further address", "what", s.purpose, "to", at, "err", err)
+			}
+		})
+	})
+	return func() {
+		cancel()
+		serving.Wait()
+	}
+}
+
+// bind returns nil when ctx has ended. Before it binds all addresses, it calls release.
+func (s *Server) bind(ctx context.Context, address netip.AddrPort, release func()) net.Listener {
 	for began, first := time.Now(), true; ; first = false {
 		at, grace := address, bindGrace
 		l, err := s.listen(ctx, at)
 		if errors.Is(err, syscall.EADDRNOTAVAIL) {
 			if grace = natAfter; time.Since(began) >= natAfter {
+				release()
 				at = wildcard(address)
 				l, err = s.listen(ctx, at)
 			}
@@ -86,18 +111,20 @@ func listenTCP(ctx context.Context, at netip.AddrPort) (net.Listener, error) {
 	return new(net.ListenConfig).Listen(ctx, "tcp", at.String())
 }
 
+// freeBind accepts an address that is missing for the moment (IP_FREEBIND).
+var freeBind = net.ListenConfig{Control: func(_, _ string, raw syscall.RawConn) (err error) {
+	control := raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_FREEBIND, 1) })
+	return errors.Join(control, err)
+}}
+
 // ListenWithUDP binds TCP and UDP for the peer protocol, in which the address identifies the node. So it
-// has no fallback for NAT, but accepts an address that is missing for the moment (IP_FREEBIND).
+// has no fallback for NAT, but accepts an address that is missing for the moment.
 func ListenWithUDP(at netip.AddrPort) (net.Listener, net.PacketConn, error) {
-	c := net.ListenConfig{Control: func(_, _ string, raw syscall.RawConn) (err error) {
-		control := raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_FREEBIND, 1) })
-		return errors.Join(control, err)
-	}}
-	l, err := c.Listen(context.Background(), "tcp", at.String())
+	l, err := freeBind.Listen(context.Background(), "tcp", at.String())
 	if err != nil {
 		return nil, nil, err
 	}
-	datagrams, err := c.ListenPacket(context.Background(), "udp", at.String())
+	datagrams, err := freeBind.ListenPacket(context.Background(), "udp", at.String())
 	if err != nil {
 		return nil, nil, errors.Join(err, l.Close())
 	}

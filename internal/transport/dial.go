@@ -16,6 +16,9 @@ const (
 	// not outlast half of the shortest lease by much, and a new one is cheap. A replica that is silent for
 	// as long is given up.
 	userTimeout = 2 * time.Second
+	// redundantTimeout takes its place for a member with several addresses: another link is to take over before a replica
+	// is evicted.
+	redundantTimeout = time.Second
 	// keepAliveIdle is when the kernel begins to probe. On an idle mirror only that shows that the node of
 	// a replica has failed or rebooted.
 	keepAliveIdle = 3 * time.Second
@@ -42,15 +45,30 @@ func NodeTLS(id Identity, node string) *tls.Config {
 	return config
 }
 
-// Dial connects by TCP, and continues as Client.
-func Dial(ctx context.Context, to netip.AddrPort, config *tls.Config, protocol string) (*Conn, error) {
+// Connect opens a TCP connection to one of the addresses of a member. It prefers earlier ones.
+func Connect(ctx context.Context, to []netip.AddrPort) (net.Conn, error) {
+	dialer := net.Dialer{Timeout: userTimeout, KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: keepAliveIdle, Interval: time.Second}}
+	timeout := userTimeout
+	if len(to) > 1 {
+		timeout = redundantTimeout
+		dialer.KeepAliveConfig.Idle = redundantTimeout
+	}
+	raw, err := Race(ctx, to, linkDelay, func(ctx context.Context, at netip.AddrPort) (net.Conn, error) {
+		return dialer.DialContext(ctx, "tcp", at.String())
+	})
+	if err == nil {
+		setUserTimeout(raw, timeout)
+	}
+	return raw, err
+}
+
+// Dial is Connect, and continues as Client.
+func Dial(ctx context.Context, to []netip.AddrPort, config *tls.Config, protocol string) (*Conn, error) {
 	deadline := time.Now().Add(HandshakeTime)
-	probes := net.KeepAliveConfig{Enable: true, Idle: keepAliveIdle, Interval: time.Second}
-	raw, err := (&net.Dialer{Timeout: userTimeout, KeepAliveConfig: probes}).DialContext(ctx, "tcp", to.String())
+	raw, err := Connect(ctx, to)
 	if err != nil {
 		return nil, err
 	}
-	setUserTimeout(raw)
 	_ = raw.SetDeadline(deadline) // a closed connection fails the handshake
 	defer raw.SetDeadline(time.Time{})
 	return Client(ctx, raw, config, protocol)
@@ -72,14 +90,14 @@ func Client(ctx context.Context, raw net.Conn, config *tls.Config, protocol stri
 }
 
 // setUserTimeout sets TCP_USER_TIMEOUT.
-func setUserTimeout(c net.Conn) {
+func setUserTimeout(c net.Conn, timeout time.Duration) {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
 		return
 	}
 	if raw, err := tcp.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { // without it a dead connection only takes longer
-			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(userTimeout.Milliseconds()))
+			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
 		})
 	}
 }

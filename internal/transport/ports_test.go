@@ -159,7 +159,7 @@ func newNode(t *testing.T) *node {
 
 	n.votes = porttest.Reserve(t)
 	c := &config.Config{Name: "n1", Paths: config.Paths{State: state, PKI: n.dir}, Quorum: config.Quorum{Voters: []config.Voter{{Name: "n1", Address: n.votes}}}}
-	voter := must(witness.OpenVoter(c, n.store, log))
+	voter := must(witness.OpenVoter(c, n.store, nil, log))
 	n.running.Go(func() { voter.Run(ctx); check(voter.Close(context.Background())) })
 	n.await(func() bool { return voter.Binding().Address.IsValid() })
 
@@ -335,5 +335,5 @@ func (n *node) ask(r request, certs []tls.Certificate) (net.Conn, error) {
 // dial connects the node to a server that shows the certificate, and never ends a connection itself.
 func (n *node) dial(config *tls.Config, certs []tls.Certificate) (net.Conn, error) {
 	at := n.listen(func(c net.Conn) { _, _ = io.Copy(io.Discard, tls.Server(c, &tls.Config{Certificates: certs})) })
-	return transport.Dial(n.t.Context(), at, config, votes.Protocol)
+	return transport.Dial(n.t.Context(), []netip.AddrPort{at}, config, votes.Protocol)
 }

@@ -51,6 +51,9 @@ type route struct {
 type Server struct {
 	// Guests reports whether protocols that admit a Guest do so now; nil: never.
 	Guests func() bool
+	// Links and Member make Run serve at the other addresses of that member, too.
+	Links  Links
+	Member string
 
 	purpose   string
 	identity  Identity
@@ -118,7 +121,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 // serve authorizes a client and runs its handler. A guest counts against the limit for guests for as long as it stays.
 func (s *Server) serve(ctx context.Context, raw net.Conn) error {
 	defer s.limiter.remove(raw)
-	setUserTimeout(raw)
+	setUserTimeout(raw, userTimeout)
 	c := newConn(ctx, tls.Server(newGathering(raw), s.identity.ServerTLS(s.protocols...)))
 	defer c.Close()
 	_ = raw.SetDeadline(time.Now().Add(HandshakeTime)) // a closed connection fails the handshake

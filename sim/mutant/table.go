@@ -194,7 +194,7 @@ var mutants = []mutant{
 	bug("start beside a holder that does not hand over", "node/overlap.go",
 		"return b.hold.HandsOver() && !f.Unknown && u.mayOverlap() &&", "return !f.Unknown && u.mayOverlap() || b.hold.HandsOver() &&"),
 	bug("serve on beside the successor", "node/overlap.go",
-		"return o.servesAt + spreadFor", "return never"),
+		"return o.servesAt + u.stayFor()", "return never"),
 
 	// Progress.
 	bug("never free a place for a start", "node/calls.go",

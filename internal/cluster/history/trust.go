@@ -31,6 +31,7 @@ type Member struct {
 	RouterID  routerid.ID    `json:"router_id,omitzero"` // 0: a witness
 	Peer      netip.AddrPort `json:"peer,omitzero"`      // a witness has none
 	Vote      netip.AddrPort `json:"vote"`
+	Links     []netip.Addr   `json:"links,omitempty"`      // its further addresses, with the same ports
 	TLSKey    []byte         `json:"tls_key,omitempty"`    // PKIX
 	RecordKey []byte         `json:"record_key,omitempty"` // Ed25519; a witness has none
 }
@@ -47,6 +48,14 @@ func (m *Member) Address() netip.AddrPort {
 		return m.Vote
 	}
 	return m.Peer
+}
+
+// Addresses returns all addresses of a member that has redundant links, and otherwise nil.
+func (m *Member) Addresses() []netip.Addr {
+	if len(m.Links) == 0 {
+		return nil
+	}
+	return append([]netip.Addr{m.Address().Addr()}, m.Links...)
 }
 
 // Authority is the CA for users, consoles and browsers. Members are authenticated by their keys.
@@ -72,6 +81,14 @@ type Step struct {
 func (t *Trust) Member(name string) *Member {
 	if i := slices.IndexFunc(t.Members, func(m Member) bool { return m.Name == name }); i >= 0 {
 		return &t.Members[i]
+	}
+	return nil
+}
+
+// Links returns the Addresses of a member; nil if there is no such member.
+func (t *Trust) Links(name string) []netip.Addr {
+	if m := t.Member(name); m != nil {
+		return m.Addresses()
 	}
 	return nil
 }

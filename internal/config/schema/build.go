@@ -61,6 +61,8 @@ func leaf(t reflect.Type) *jsonschema.Schema {
 	return nil
 }
 
+var addressList = &jsonschema.Schema{Type: "array", Items: &jsonschema.Schema{Type: "string"}}
+
 // short is the schema of the short form of values that have two forms.
 var short = map[reflect.Type]*jsonschema.Schema{
 	reflect.TypeFor[config.MediumLoss]():    {Const: "stop"},
@@ -72,6 +74,8 @@ var short = map[reflect.Type]*jsonschema.Schema{
 	reflect.TypeFor[config.DNSCheck]():      {Type: "string"},
 	reflect.TypeFor[config.TCPTarget]():     {Type: "integer", Minimum: "1", Maximum: "65535"},
 	reflect.TypeFor[config.Voters]():        {Type: "array", Items: &jsonschema.Schema{Type: "string", Pattern: namePattern}},
+	reflect.TypeFor[config.PeerAddress]():   addressList,
+	reflect.TypeFor[config.VoterAddress]():  addressList,
 	reflect.TypeFor[config.AreaID]():        {Type: "string"},
 	reflect.TypeFor[config.StatusText]():    {Type: "integer", Minimum: "100", Maximum: "599"},
 }

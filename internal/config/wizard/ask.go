@@ -24,7 +24,8 @@ type draft struct {
 
 	Peers     []config.Peer // nil: nodes communicate through ospfd
 	Shared    bool
-	routerIDs map[string]routerid.ID // of the peers of a shared cluster that also uses ospfd
+	links     map[string][]netip.Addr // of the peers
+	routerIDs map[string]routerid.ID  // of the peers of a shared cluster that also uses ospfd
 
 	Tolerance time.Duration
 	Virtual   bool // for a comment

@@ -21,24 +21,51 @@ import (
 	"srr/internal/identity/enrol"
 )
 
-// parsePeers reads NAME=ADDRESS,…, and returns them sorted.
-func parsePeers(text string) (all []config.Peer, _ error) {
+// parsePeers reads NAME=ADDRESS[+ADDRESS…],…. It returns the peers sorted, and their links as in config.Config.
+func parsePeers(text string) (all []config.Peer, links map[string][]netip.Addr, _ error) {
+	links = map[string][]netip.Addr{}
 	for item := range strings.SplitSeq(text, ",") {
 		name, address, ok := strings.Cut(strings.TrimSpace(item), "=")
 		if !ok {
-			return nil, fmt.Errorf("--peers: %q is not NAME=ADDRESS; write all nodes, as in n1=192.0.2.1,n2=192.0.2.2", config.Clip(item))
+			return nil, nil, fmt.Errorf("--peers: %q is not NAME=ADDRESS; write all nodes, as in n1=192.0.2.1,n2=192.0.2.2", config.Clip(item))
 		}
-		a, err := config.ParseNodeAddress(address, config.PeersPort)
+		a, err := config.ParseMemberAddress(address, config.PeersPort)
 		if err != nil {
 			err = fmt.Errorf("%w; host names are not resolved: write %s=192.0.2.1", err, config.Clip(name))
 		}
 		if err := errors.Join(config.ValidateName(name), err); err != nil {
-			return nil, fmt.Errorf("--peers: %w", err)
+			return nil, nil, fmt.Errorf("--peers: %w", err)
 		}
-		all = append(all, config.Peer{Name: name, Address: a})
+		all = append(all, config.Peer{Name: name, Address: a.AddrPort})
+		if a.Links != nil {
+			links[name] = a.All()
+		}
 	}
 	slices.SortStableFunc(all, func(a, b config.Peer) int { return strings.Compare(a.Name, b.Name) })
-	return all, nil
+	return all, links, nil
+}
+
+// AddressesOf returns the addresses of a peer as they are written, the first with its port unless that is the default.
+func (d *draft) AddressesOf(p config.Peer) []string { return addressesOf(p, d.links) }
+
+func addressesOf(p config.Peer, links map[string][]netip.Addr) []string {
+	texts := []string{p.Where()}
+	for _, a := range links[p.Name] {
+		if a != p.Address.Addr() {
+			texts = append(texts, a.String())
+		}
+	}
+	return texts
+}
+
+// hasPeersOf reports whether a configuration has the peers of the draft. It may have links that the draft lacks.
+func (d *draft) hasPeersOf(c *config.Config) bool {
+	for name, all := range d.links {
+		if !slices.Equal(all, c.Links[name]) {
+			return false
+		}
+	}
+	return slices.Equal(c.Peers, d.Peers)
 }
 
 func caNode(p config.Peer) ca.Node {
@@ -49,7 +76,7 @@ func caNode(p config.Peer) ca.Node {
 // import, is kept, and only the certificates are set up.
 func initPeers(ctx context.Context, o Options, env Env) (err error) {
 	d := newDraft(o)
-	if d.Peers, err = parsePeers(o.Peers); err != nil {
+	if d.Peers, d.links, err = parsePeers(o.Peers); err != nil {
 		return err
 	}
 	if o.Join == "-" {
@@ -68,7 +95,7 @@ func initPeers(ctx context.Context, o Options, env Env) (err error) {
 	if err != nil && checkOverwrite(o.File, o.Force) != nil { // the peers of an invalid file are unknown
 		return fmt.Errorf("%s has errors; fix them, or replace it with --force:\n%w", o.File, err)
 	}
-	if err == nil && c.Direct && slices.Equal(c.Peers, d.Peers) && !o.Force {
+	if err == nil && c.Direct && d.hasPeersOf(c) && !o.Force {
 		if files, err = d.keep(ctx, c, o, env); err != nil {
 			return err
 		}
@@ -145,7 +172,7 @@ func askPeers(o *Options, env *Env) error {
 	env.In = q.in // it may have buffered later answers
 	fmt.Fprintln(env.Out, "This host runs no ospfd. For a cluster on a LAN, list all nodes, as in n1=192.0.2.1,n2=192.0.2.2.")
 	err := q.ask(&o.Peers, "Nodes of the cluster, - to use OSPF", nothing, optional(func(s string) error {
-		_, err := parsePeers(s)
+		_, _, err := parsePeers(s)
 		return err
 	}))
 	if o.Peers == nothing {
@@ -230,7 +257,7 @@ func (d *draft) invite(c *config.Config, tokens map[string]enrol.Token, out io.W
 	}
 	list := make([]string, len(c.Peers))
 	for i, p := range c.Peers {
-		list[i] = p.Name + "=" + p.Where()
+		list[i] = p.Name + "=" + strings.Join(addressesOf(p, c.Links), "+")
 	}
 	line := []string{"srrd", "init", "--yes", "--cluster", c.Cluster, "--peers", strings.Join(list, ",")}
 	if d.Service != "" {

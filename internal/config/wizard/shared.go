@@ -24,7 +24,7 @@ func initShared(ctx context.Context, o Options, env Env) (err error) {
 		return errors.New("--shared requires --peers, and is for the first server: the others run the srrctl join that it prints")
 	}
 	d := newDraft(o)
-	if d.Peers, err = parsePeers(o.Peers); err != nil {
+	if d.Peers, d.links, err = parsePeers(o.Peers); err != nil {
 		return err
 	}
 	if d.routerIDs, err = parseRouterIDs(o, d.Peers); err != nil {
@@ -72,7 +72,7 @@ func parseRouterIDs(o Options, peers []config.Peer) (map[string]routerid.ID, err
 
 // composeShared keeps an existing file of this cluster, or composes one. The first service is validated as a local file.
 func (d *draft) composeShared(ctx context.Context, o Options, env Env) (c *config.Config, files config.Overlay, err error) {
-	if c, err = config.LoadOverlay(ctx, o.File, nil); err == nil && c.OptedIn && !o.Force && (c.Shared != nil || slices.Equal(c.Peers, d.Peers)) {
+	if c, err = config.LoadOverlay(ctx, o.File, nil); err == nil && c.OptedIn && !o.Force && (c.Shared != nil || d.hasPeersOf(c)) {
 		if files, err = d.keep(ctx, c, o, env); files == nil {
 			d.Service, d.Kind = "", ""
 		}
@@ -93,6 +93,7 @@ func (d *draft) foundCluster(ctx context.Context, c *config.Config, docs map[str
 	t := &history.Trust{}
 	for _, p := range c.Peers {
 		m := history.Member{Name: p.Name, RouterID: p.RouterID(), Peer: p.Address, Vote: netip.AddrPortFrom(p.Address.Addr(), config.VotesPort)}
+		m.Links = c.FurtherAddresses(p.Name, p.Address.Addr())
 		if at, listed := c.VoteAddress(p.Name); listed {
 			m.Vote = at
 		}

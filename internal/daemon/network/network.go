@@ -69,6 +69,7 @@ type Network struct {
 	remote      remoteRoutes
 	pings       pings
 	drains      drains
+	linkIDs     linkIDs
 	alarms      subsystem.AlarmSet
 	filterFault error       // why the OSPF API could not be closed again
 	restored    restoration // the last one
@@ -78,7 +79,7 @@ type Network struct {
 // after an error, too.
 func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err error) {
 	c := host.Config().Config
-	n = &Network{host: host, opt: opt, pings: newPings(), vty: vty.New(vty.Options{RunDir: c.Routing.VTY})}
+	n = &Network{host: host, opt: opt, pings: newPings(), linkIDs: linkIDs{}, vty: vty.New(vty.Options{RunDir: c.Routing.VTY})}
 	if err := n.installFilter(ctx); err != nil {
 		return n, err
 	}
@@ -105,6 +106,9 @@ func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err
 	n.hostRoutes.Tolerate(c.Tolerance)
 	n.lan = lan.New(n.driver.Routes(n.hostRoutes))
 	n.lan.Tolerate(c.Tolerance)
+	if c.Direct {
+		n.lan.SetHeartbeat(c.Heartbeat)
+	}
 	n.announcer = n.lan
 	return n, nil
 }
@@ -176,6 +180,7 @@ func (n *Network) Run(ctx context.Context) {
 	}
 	go n.announcer.Run(ctx, func() { n.host.Do(n.opt.RouteAgain) })
 	go n.keepFilter(ctx, c.Medium)
+	go n.testLinks(ctx)
 	if err := n.medium.Run(ctx, func(e discovery.Event) { n.handleMediumEvent(ctx, e) }); err != nil && ctx.Err() == nil {
 		n.host.Log.Error("the medium failed permanently", "err", err)
 		n.host.Send(node.Medium{Event: discovery.Refused{Err: err}})
@@ -199,7 +204,11 @@ func (n *Network) handleMediumEvent(ctx context.Context, e discovery.Event) {
 	case discovery.Reachable:
 		n.lan.Repeat()
 	case discovery.Seen:
-		if i := e.Record.Instance; i != nil && i.Flags.Has(discovery.OnLAN) && !i.Flags.Has(discovery.Announced) {
+		switch i := e.Record.Instance; {
+		case i == nil || !i.Flags.Has(discovery.OnLAN) || i.Flags.Has(discovery.Announced):
+		case i.LAN.StandsIn && e.Record.Author != n.host.Config().RouterID:
+			n.lan.StoodIn(i.Addresses)
+		default:
 			n.lan.Reclaim(i.Addresses)
 		}
 	}

@@ -24,8 +24,10 @@ func (n *Network) newPeers() *direct.Medium {
 		LAN:       func() bool { return n.lan.Carrier() },
 	}
 	o.Self, o.Others = splitPeers(n.host.Config().Config)
-	own := &subnet.Own{Addr: o.Self.Address.Addr()}
-	o.Addressed, o.Unplugged = own.Present, own.Unplugged
+	o.Links = n.host.Links
+	o.Addressed = func() bool {
+		return subnet.HasAny(append([]netip.Addr{o.Self.Address.Addr()}, n.host.Links(o.Self.Name)...))
+	}
 	routed := n.host.Config().Routing.BGP
 	o.Gateway = func(answered func(netip.Addr)) (direct.Gateway, error) {
 		if n.opt.Kernel != nil {

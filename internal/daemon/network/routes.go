@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -53,7 +54,7 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 	changed = n.reportReady(states)
 	routes := make(map[string]node.Route, len(n.host.Config().ByPriority))
 	for _, s := range n.host.Config().ByPriority {
-		routes[s.Name] = routeOf(s.Addresses, states)
+		routes[s.Name] = routeOf(s.Addresses, states, n.linkIDs)
 	}
 	var events []node.Input
 	for _, s := range n.host.Config().ByPriority {
@@ -70,21 +71,47 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 	return changed
 }
 
+// linkIDs numbers the interfaces and routing protocols, for node.LinkSet.
+type linkIDs map[string]int
+
+func (ids linkIDs) of(s *routing.State) node.LinkSet {
+	name := cmp.Or(s.Link.Name, string(s.By))
+	if _, known := ids[name]; !known {
+		ids[name] = len(ids)
+	}
+	return 1 << (ids[name] % node.MaxLinks)
+}
+
 // routeOf aggregates the states of a service's addresses.
-func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State) node.Route {
+func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State, links linkIDs) node.Route {
 	r := node.Route{Owned: len(addrs) > 0}
-	for _, a := range addrs {
+	for k, a := range addrs {
 		s := states[a]
 		r.Owned = r.Owned && s.Owned
 		r.Announced = r.Announced || s.Announced
 		r.Awaited = r.Awaited || s.Awaited
+		r.Carried = r.Carried || s.Carried
 		// A transient fault does not move a running service, but keeps others from starting here.
-		r.Unreached = r.Unreached || s.Unrouted || s.By != routing.OSPF && s.Unable != nil && (s.Lost || !s.Announced)
+		if s.Unrouted || s.By != routing.OSPF && s.Unable != nil && (s.Lost || !s.Announced) {
+			r.Unreached = true
+			r.LostLinks |= links.of(&s)
+		}
 		if r.Err == "" {
 			r.Err = subsystem.ErrorText(s.Err)
 		}
+		r.LAN.Silent.Include(k, s.Link.Silent)
+		r.LAN.Heard.Include(k, s.Link.Heard)
+		r.LAN.Split.Include(k, s.Link.Split)
+		r.LAN.Neighbors.Add(s.Link.Neighbors[:]...)
+		r.Unconfirmed = r.Unconfirmed || s.Link.Unconfirmed
+		r.Contended = r.Contended || s.Link.Contended
 	}
 	return r
+}
+
+// linkReports returns what the other nodes report about the LAN of the address at position k.
+func linkReports(r node.LANReports, k int) routing.LinkReports {
+	return routing.LinkReports{Holder: r.Holder, Silent: r.Silent.Has(k), Heard: r.Heard.Has(k), Neighbors: r.Neighbors}
 }
 
 // Renew extends the lifetime of the announced addresses. It logs a lasting fault once; the core raises the alarm.
@@ -123,9 +150,11 @@ func (n *Network) Adopt(places map[netip.Addr]address.Place) error { return n.dr
 
 // wants translates the core's routes for the announcer, and adds the addresses that it must prepare for.
 func (n *Network) wants(o *node.Output) (ws []routing.Want) {
-	for name, r := range o.Routes {
-		for _, a := range r.Addresses {
+	for _, name := range slices.Sorted(maps.Keys(o.Routes)) {
+		r := o.Routes[name]
+		for k, a := range r.Addresses {
 			w := n.want(name, a)
+			w.Reports = linkReports(o.LANs[name], k)
 			if w.Announce = r.Announce && !slices.Contains(r.Withheld, a); w.Announce {
 				w.Inherited, w.Newest, w.Claim = r.Inherited, n.host.Core().NewestClaim(name), n.host.Core().Claim(name)
 				w.Successor, w.Lifetime = r.Successor, r.Lifetime
@@ -139,8 +168,9 @@ func (n *Network) wants(o *node.Output) (ws []routing.Want) {
 		if _, owned := o.Routes[s.Name]; owned {
 			continue
 		}
-		for _, a := range s.Addresses {
+		for k, a := range s.Addresses {
 			w := n.host.Config().Address(s, a)
+			w.Reports = linkReports(o.LANs[s.Name], k)
 			w.Prepare = true
 			ws = append(ws, w)
 		}

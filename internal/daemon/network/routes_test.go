@@ -219,7 +219,7 @@ func TestLastingFaultIsOneLine(t *testing.T) {
 // TestRouteFaultIsOneLine: an alarm with two causes shows no escaped line break.
 func TestRouteFaultIsOneLine(t *testing.T) {
 	states := map[netip.Addr]routing.State{vip: {Err: errors.Join(errors.New("ospfd had withdrawn it"), errors.New("lo is down"))}}
-	if got, want := routeOf([]netip.Addr{vip}, states).Err, "ospfd had withdrawn it; lo is down"; got != want {
+	if got, want := routeOf([]netip.Addr{vip}, states, linkIDs{}).Err, "ospfd had withdrawn it; lo is down"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -235,7 +235,7 @@ func TestUnreached(t *testing.T) {
 		{By: routing.BGP, Unable: why, Announced: true, Lost: true}: true,
 		{By: routing.OSPF, Unable: why, Lost: true}:                 false,
 	} {
-		if got := routeOf([]netip.Addr{vip}, map[netip.Addr]routing.State{vip: s}).Unreached; got != want {
+		if got := routeOf([]netip.Addr{vip}, map[netip.Addr]routing.State{vip: s}, linkIDs{}).Unreached; got != want {
 			t.Errorf("%+v: %v", s, got)
 		}
 	}

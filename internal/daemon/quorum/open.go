@@ -92,7 +92,7 @@ func (q *Quorum) enforcerActed(unit string, done enforcer.Step) {
 
 // openVoter opens the voter of this node. With votes of a later format the node runs without it.
 func (q *Quorum) openVoter(c *config.Config) (*ownVoter, error) {
-	v, err := witness.OpenVoter(c, q.opt.Identity, q.host.Log)
+	v, err := witness.OpenVoter(c, q.opt.Identity, q.host.Links, q.host.Log)
 	if errors.Is(err, votes.ErrLaterFormat) {
 		q.host.Log.Error("this node does not vote", "err", err)
 		return &ownVoter{abstains: err.Error()}, nil
@@ -107,6 +107,7 @@ func (q *Quorum) startLeases(l *leases, c *config.Config) {
 	}
 	l.participant, l.started = q.participant, clock.SinceBoot()
 	l.client = votes.NewClient(c.Name, nil, q.opt.Identity, l.handleResponses, q.host.Log)
+	l.client.Links = q.host.Links
 	// Request numbers of two incarnations of srrd must not be close to each other.
 	l.manager = lease.NewManager(l.started, lease.NewProposer(c.Name, rand.Uint64()>>1, set), l.configured, l.length)
 	if v != nil {

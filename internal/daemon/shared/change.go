@@ -51,7 +51,7 @@ func (s *Shared) ChangeShared(ctx context.Context, user string, c api.SharedChan
 		build = rollback(c.Revision)
 	case api.SharedResolve:
 		build = s.resolve(c.Node)
-	case api.SharedAddNode, api.SharedReplaceNode, api.SharedRemoveNode:
+	case api.SharedAddNode, api.SharedReplaceNode, api.SharedRemoveNode, api.SharedLinkNode:
 		return s.changeMembers(ctx, q, &c)
 	case api.SharedRotateCA:
 		if build = rotateCA(s.generator(c.DryRun)); c.Finish {

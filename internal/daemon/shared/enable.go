@@ -99,6 +99,10 @@ func (s *Shared) gatherMembers(ctx context.Context, c *config.Config, t *history
 			t.Member(v.Name).Vote, _ = netip.ParseAddrPort(v.Address) // Trust.Check refuses the zero value
 		}
 	}
+	for i := range t.Members {
+		m := &t.Members[i]
+		m.Links = c.FurtherAddresses(m.Name, m.Address().Addr())
+	}
 	slices.Sort(t.Voters)
 	slices.SortFunc(t.Members, func(a, b history.Member) int { return strings.Compare(a.Name, b.Name) })
 	for _, n := range snapshot.Nodes { // Only the members' keys will be accepted.

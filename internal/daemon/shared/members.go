@@ -38,7 +38,7 @@ func (s *Shared) situation(v *cluster.View) *situation {
 	return x
 }
 
-// changeMembers carries out node add, node replace and node remove.
+// changeMembers carries out the node commands.
 func (s *Shared) changeMembers(ctx context.Context, q cluster.Request, c *api.SharedChange) (api.SharedResult, error) {
 	s.replica.Sync(ctx)
 	v := s.view()
@@ -85,6 +85,8 @@ func (x *situation) plan(c *api.SharedChange) (p *plan, err error) {
 		p, err = x.planAdd(c)
 	case api.SharedReplaceNode:
 		p, err = x.planReplace(c)
+	case api.SharedLinkNode:
+		p, err = x.planLinks(c)
 	default:
 		p, err = x.planRemove(c)
 	}

@@ -136,7 +136,7 @@ func (x *situation) succession(c *api.SharedChange, old, next *history.Member) (
 	return p, nil
 }
 
-// parseMember parses NAME=ADDRESS[,VOTE_PORT]. A replacement has the kind of its predecessor, which may be nil.
+// parseMember parses NAME=ADDRESS[+ADDRESS…][,VOTE_PORT]. A replacement has the kind of its predecessor, which may be nil.
 func (x *situation) parseMember(c *api.SharedChange, old *history.Member) (m history.Member, err error) {
 	name, address, ok := strings.Cut(c.New, "=")
 	if !ok {
@@ -147,11 +147,15 @@ func (x *situation) parseMember(c *api.SharedChange, old *history.Member) (m his
 	if witness {
 		port = config.VotesPort
 	}
-	at, err := config.ParseNodeAddress(address, port)
+	parsed, err := config.ParseMemberAddress(address, port)
+	at := parsed.AddrPort
 	if err = cmp.Or(config.ValidateName(name), err); err != nil {
 		return m, refuse("member", "write it as in n3=192.0.2.3; host names are not resolved", "%v", err)
 	}
-	m = history.Member{Name: name, Vote: at}
+	m = history.Member{Name: name, Vote: at, Links: parsed.Links}
+	if old != nil && old.Address() == at && m.Links == nil {
+		m.Links = old.Links
+	}
 	if witness {
 		if c.RouterID != "" || hasPort || old != nil && !old.Witness() {
 			return m, refuse("member", "", "a witness has one address and no router ID, and replaces only a witness")

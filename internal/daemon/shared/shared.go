@@ -185,7 +185,7 @@ func configOf(revision string, t *history.Trust, docs map[string]string) *config
 	c := &config.Shared{Revision: revision, Documents: docs, Voters: t.Voters}
 	for i := range t.Members {
 		m := &t.Members[i]
-		c.Members = append(c.Members, config.Member{Name: m.Name, Witness: m.Witness(), Peer: m.Peer, Vote: m.Vote})
+		c.Members = append(c.Members, config.Member{Name: m.Name, Witness: m.Witness(), Peer: m.Peer, Vote: m.Vote, Links: m.Links})
 	}
 	return c
 }

@@ -21,6 +21,7 @@ import (
 	"srr/internal/lease"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
+	"srr/internal/transport"
 )
 
 // mirrorJob is a mirror command in progress.
@@ -126,7 +127,9 @@ func (st *Storage) queryNodes(ctx context.Context, nodes []string, q server.Requ
 	for i, node := range nodes {
 		if at, known := c.MirrorAddress(node); known {
 			at = mirrorAddress(at, node == c.Name, st.client.Process().Binding.Address)
-			wg.Go(func() { answers[i], failed[i] = q.Send(ctx, st.identity, node, at) })
+			wg.Go(func() {
+				answers[i], failed[i] = q.Send(ctx, st.identity, node, transport.Links(st.host.Links).Of(node, at)...)
+			})
 		} else {
 			failed[i] = errors.New("it is not in quorum.voters, or not a member of the cluster")
 		}

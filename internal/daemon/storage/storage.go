@@ -88,7 +88,7 @@ func (st *Storage) Prepare(next *config.Config) (commit func(), err error) {
 
 func desired(c *config.Config) server.Desired {
 	own, _ := c.MirrorAddress(c.Name)
-	d := server.Desired{Cluster: c.Cluster, Node: c.Name, RouterID: c.RouterID, PKI: c.Paths.PKI, Listen: own, ResyncRate: int64(c.ResyncRate)}
+	d := server.Desired{Cluster: c.Cluster, Node: c.Name, RouterID: c.RouterID, PKI: c.Paths.PKI, Listen: own, Links: c.Links, ResyncRate: int64(c.ResyncRate)}
 	peers := map[string]netip.AddrPort{}
 	for _, node := range c.VoteNodes() {
 		peers[node], _ = c.MirrorAddress(node)

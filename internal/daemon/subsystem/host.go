@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +32,9 @@ type Host struct {
 	Boot        discovery.BootID
 	Seed        uint64 // random for each srrd
 }
+
+// Links implements transport.Links, with the configuration in force.
+func (h Host) Links(member string) []netip.Addr { return h.Config().Links[member] }
 
 // Loop is the goroutine that owns the core.
 type Loop interface {

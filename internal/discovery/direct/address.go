@@ -27,10 +27,7 @@ func (m *Medium) checkOwnAddress(ctx context.Context) error {
 	answers := make(chan bool, len(others))
 	for _, p := range others {
 		go func() {
-			c, err := m.Network.Dial(ctx, p.Address)
-			if err == nil {
-				c.Close()
-			}
+			_, err := m.knock(ctx, m.addresses(p))
 			answers <- err == nil || errors.Is(err, syscall.ECONNREFUSED)
 		}()
 	}

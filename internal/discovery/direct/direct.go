@@ -47,6 +47,7 @@ type Options struct {
 	Cluster   string
 	Self      Peer
 	Others    []Peer // at the start; see SetOthers
+	Links     transport.Links
 	Heartbeat time.Duration
 	Tolerance time.Duration
 	Identity  Identity
@@ -56,9 +57,7 @@ type Options struct {
 	Gateway func(answered func(netip.Addr)) (Gateway, error)
 	// LAN reports whether an interface with addresses of services has its carrier; nil: there is none.
 	LAN func() bool
-	// Unplugged reports that the interface with the address of Self has no carrier; nil: assume carrier.
-	Unplugged func() bool
-	// Addressed reports whether this host has the address of Self; nil: assume that it does.
+	// Addressed reports whether this host has an address of Self; nil: assume that it does.
 	Addressed func() bool
 	// PKIHandler serves the HTTP requests of nodes at the same address. While Guests returns true, it also serves
 	// clients that have no certificate yet. Both may be nil.
@@ -81,6 +80,7 @@ type Medium struct {
 	core      *peers.Core
 	streams   map[routerid.ID]context.CancelFunc
 	verifiers sync.Map // router ID to *heartbeatVerifier
+	paths     sync.Map // router ID to the netip.AddrPort of the last direct stream from that peer
 }
 
 // publication is the current snapshot of this node, with a channel that is closed when it is replaced.
@@ -137,10 +137,12 @@ func (m *Medium) Run(ctx context.Context, sink func(discovery.Event)) error {
 // session is the medium from when its sockets are open until one of them fails.
 type session struct {
 	*Medium
-	ctx       context.Context
-	datagrams net.PacketConn
-	gateway   Gateway
-	running   sync.WaitGroup
+	ctx        context.Context
+	gateway    Gateway
+	server     *transport.Server
+	publishing publishers
+	datagrams  sync.Map // own netip.AddrPort to its net.PacketConn
+	running    sync.WaitGroup
 }
 
 func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (listened bool, err error) {
@@ -155,18 +157,19 @@ func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (liste
 		return false, fmt.Errorf("listen for peers: %w", err)
 	}
 	defer l.Close()
-	s := &session{Medium: m, datagrams: datagrams}
+	s := &session{Medium: m}
 	ctx, end := context.WithCancelCause(ctx)
 	defer s.running.Wait()
 	defer datagrams.Close()
 	defer end(nil)
 	s.ctx = ctx
+	s.server = s.newPublishingServer()
 	if s.gateway, err = m.Gateway(s.gatewayAnswered); err != nil {
 		return false, err
 	}
 	defer s.gateway.Close()
-	s.running.Go(func() { end(fmt.Errorf("listen for peers: %w", s.serve(l))) })
-	s.running.Go(func() { end(fmt.Errorf("listen for heartbeats: %w", s.receiveHeartbeats())) })
+	s.running.Go(func() { end(s.serveAddress(ctx, m.Self.Address, l, datagrams)) })
+	s.running.Go(func() { m.serveOtherAddresses(ctx, s.serveAddress) })
 	s.running.Go(func() {
 		for range clock.Every(ctx, time.Second) {
 			if err := m.checkCertificate(); err != nil {
@@ -183,6 +186,43 @@ func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (liste
 	m.core.Listening(clock.SinceBoot())
 	s.loop(sink)
 	return true, context.Cause(ctx)
+}
+
+// serveOtherAddresses calls serve with the sockets of each further address of this node. The peers report one that
+// does not work.
+func (m *Medium) serveOtherAddresses(ctx context.Context, serve func(context.Context, netip.AddrPort, net.Listener, net.PacketConn) error) {
+	m.Links.Serve(ctx, m.Self.Name, m.Self.Address, func(ctx context.Context, at netip.AddrPort) {
+		l, datagrams, err := m.Network.Listen(at)
+		if err == nil {
+			err = serve(ctx, at, l, datagrams)
+		}
+		if err != nil && ctx.Err() == nil {
+			m.Log.Debug("cannot listen for peers at a further address", "to", at, "err", err)
+		}
+	})
+}
+
+// serveAddress serves the sockets of one address until ctx ends or one of them fails, and closes them.
+func (s *session) serveAddress(ctx context.Context, at netip.AddrPort, l net.Listener, datagrams net.PacketConn) error {
+	ctx, end := context.WithCancelCause(ctx)
+	s.datagrams.Store(at, datagrams)
+	defer s.datagrams.CompareAndDelete(at, datagrams)
+	var receiving sync.WaitGroup
+	receiving.Go(func() { end(fmt.Errorf("listen for heartbeats: %w", s.receiveHeartbeats(datagrams))) })
+	end(fmt.Errorf("listen for peers: %w", s.serve(ctx, l)))
+	datagrams.Close()
+	receiving.Wait()
+	return context.Cause(ctx)
+}
+
+// ownAddress returns the address of this node on the link of a connection; the first one if that is none of them.
+func (s *session) ownAddress(c net.Conn) netip.AddrPort {
+	local, _ := netip.ParseAddrPort(c.LocalAddr().String()) // an invalid one is none of them
+	at := netip.AddrPortFrom(local.Addr().Unmap(), s.Self.Address.Port())
+	if _, listens := s.datagrams.Load(at); listens {
+		return at
+	}
+	return s.Self.Address
 }
 
 // HowToEnrol is the advice for a node without a certificate.
@@ -281,10 +321,10 @@ func (s *session) gatewayAnswered(a netip.Addr) {
 	if a.Is4() {
 		id = routerid.FromAddr(a)
 	}
-	s.post(s.ctx, func(now time.Duration) { s.core.GatewayAnswered(now, id) })
+	s.post(s.ctx, func(time.Duration) { s.core.GatewayAnswered(id) })
 }
 
 func (s *session) checkLAN() {
-	carrier, unplugged := s.LAN != nil && s.LAN(), s.Unplugged != nil && s.Unplugged()
-	s.post(s.ctx, func(time.Duration) { s.core.LANAnswered(carrier, unplugged) })
+	carrier := s.LAN != nil && s.LAN()
+	s.post(s.ctx, func(time.Duration) { s.core.LANAnswered(carrier) })
 }

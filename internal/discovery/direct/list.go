@@ -97,6 +97,7 @@ func (m *Medium) storeList(next *peerList) {
 		}
 		if m.peer(p.ID).ID == 0 {
 			delete(m.streams, p.ID)
+			m.paths.Delete(p.ID)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -18,19 +19,23 @@ import (
 // drainTimeout is how long subscribers have to receive the last update when the medium ends.
 const drainTimeout = 200 * time.Millisecond
 
-// serve accepts connections until the session ends or the listener fails.
-func (s *session) serve(l net.Listener) error {
-	lingering, end := context.WithCancel(context.WithoutCancel(s.ctx))
-	defer end()
-	defer listener.CloseWith(s.ctx, l)()
-	var publishing publishers
+// newPublishingServer returns the server for all addresses of this node.
+func (s *session) newPublishingServer() *transport.Server {
 	server := s.newServer()
 	for _, protocol := range []string{protocolRecords, protocolRelay} {
 		server.Handle(protocol, transport.Node, func(_ context.Context, conn *transport.Conn) error {
-			return s.serveConn(conn, protocol, &publishing)
+			return s.serveConn(conn, protocol, &s.publishing)
 		})
 	}
-	return server.Serve(lingering, drainingListener{l, &publishing})
+	return server
+}
+
+// serve accepts connections until ctx ends or the listener fails.
+func (s *session) serve(ctx context.Context, l net.Listener) error {
+	lingering, end := context.WithCancel(context.WithoutCancel(ctx))
+	defer end()
+	defer listener.CloseWith(ctx, l)()
+	return s.server.Serve(lingering, drainingListener{l, &s.publishing})
 }
 
 // drainingListener lets the publishers finish before it reports that it was closed.
@@ -133,7 +138,7 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 		if err != nil {
 			return err
 		}
-		s.running.Go(func() { s.sendHeartbeats(ctx, pulse, net.UDPAddrFromAddrPort(hello.Address)) })
+		s.running.Go(func() { s.sendHeartbeats(ctx, pulse, s.ownAddress(conn), net.UDPAddrFromAddrPort(hello.Address)) })
 	}
 	var sent *peers.Snapshot
 	var announced *peerList
@@ -157,9 +162,12 @@ func (s *session) publish(conn *transport.Conn, name string, hello peers.Hello) 
 	}
 }
 
-func (s *session) sendHeartbeats(ctx context.Context, pulse *peers.HeartbeatAuth, to net.Addr) {
+// sendHeartbeats uses the link of the stream, so that the subscriber notices when that fails.
+func (s *session) sendHeartbeats(ctx context.Context, pulse *peers.HeartbeatAuth, from netip.AddrPort, to net.Addr) {
 	for range clock.Every(ctx, s.Heartbeat) {
-		_, _ = s.datagrams.WriteTo(pulse.Next(s.Self.ID), to) // a lost heartbeat triggers a probe
+		if socket, open := s.datagrams.Load(from); open {
+			_, _ = socket.(net.PacketConn).WriteTo(pulse.Next(s.Self.ID), to) // a lost heartbeat triggers a probe
+		}
 	}
 }
 

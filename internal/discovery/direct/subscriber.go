@@ -13,7 +13,7 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
+	"sync"
 	"time"
 
 	"srr/internal/discovery/peers"
@@ -26,26 +26,6 @@ const (
 	protocolRecords = "srr-records/1"
 	protocolRelay   = "srr-relay/1"
 )
-
-// probeTimeout is how long a peer's kernel has to respond: just under the local SYN retransmission timeout.
-const probeTimeout = 950 * time.Millisecond
-
-// probe checks a peer's host with a TCP connect, which needs no privileges, passes the same firewall rules as the
-// records, and is accepted or refused by the kernel whatever the state of srrd.
-func (s *session) probe(p Peer) {
-	ctx, cancel := context.WithTimeout(s.ctx, max(probeTimeout, s.Heartbeat))
-	defer cancel()
-	c, err := s.Network.Dial(ctx, p.Address)
-	if err == nil {
-		if tcp, ok := c.(*net.TCPConn); ok {
-			_ = tcp.SetLinger(0) // avoid a minute in TIME_WAIT for each probe
-		}
-		c.Close()
-	}
-	if err == nil || errors.Is(err, syscall.ECONNREFUSED) {
-		s.post(s.ctx, func(now time.Duration) { s.core.HandleProbeResult(now, p.ID, err == nil) })
-	}
-}
 
 // refusal is an error that recurs until an operator intervenes.
 type refusal struct{ error }
@@ -109,7 +89,8 @@ func (s *session) follow(ctx context.Context, p, via Peer) error {
 	defer raw.Close()
 	hello := s.hello(p)
 	if via.ID == 0 {
-		hello.Address = s.Self.Address
+		hello.Address = s.ownAddress(raw)
+		s.paths.Store(p.ID, remoteOf(raw))
 	}
 	conn, err := s.handshake(ctx, raw, p, protocolRecords, hello)
 	if err != nil {
@@ -170,7 +151,7 @@ func (s *session) connect(ctx context.Context, p, via Peer) (net.Conn, error) {
 	}
 	limited, cancel := context.WithTimeout(ctx, peers.Patience)
 	defer cancel()
-	raw, err := s.Network.Dial(limited, first.Address)
+	raw, err := transport.Race(limited, s.addresses(first), s.linkDelay(), s.Network.Dial)
 	if err != nil {
 		return nil, err
 	}
@@ -253,19 +234,26 @@ func newHeartbeatAuth(conn *transport.Conn) (*peers.HeartbeatAuth, error) {
 // heartbeatVerifier authenticates the heartbeats of one stream.
 type heartbeatVerifier struct {
 	stream context.Context
+	mu     sync.Mutex // each address has its own reader
 	auth   *peers.HeartbeatAuth
 }
 
+func (v *heartbeatVerifier) fresh(b []byte) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.auth.Fresh(b)
+}
+
 // receiveHeartbeats reads until the socket fails. Unauthenticated datagrams are dropped here.
-func (s *session) receiveHeartbeats() error {
+func (s *session) receiveHeartbeats(datagrams net.PacketConn) error {
 	b := make([]byte, peers.HeartbeatSize+1)
 	for {
-		n, _, err := s.datagrams.ReadFrom(b)
+		n, _, err := datagrams.ReadFrom(b)
 		if err != nil {
 			return err
 		}
 		id := peers.Sender(b[:n])
-		if p, ok := s.verifiers.Load(id); ok && p.(*heartbeatVerifier).auth.Fresh(b[:n]) {
+		if p, ok := s.verifiers.Load(id); ok && p.(*heartbeatVerifier).fresh(b[:n]) {
 			s.post(p.(*heartbeatVerifier).stream, func(now time.Duration) { s.core.HandleHeartbeat(now, id) })
 		}
 	}

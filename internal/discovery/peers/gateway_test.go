@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/node"
 	"srr/internal/service"
 )
 
@@ -47,6 +46,7 @@ func TestHolderOutlivesStandbysAndGateway(t *testing.T) {
 		"the standby with the gateway":   {2, 0},
 		"the standby after the gateway":  {2, 5 * time.Second},
 		"two standbys after the gateway": {3, 10 * time.Second},
+		"two standbys with the gateway":  {3, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, all := routers(t, c.hosts, true)
@@ -59,30 +59,6 @@ func TestHolderOutlivesStandbysAndGateway(t *testing.T) {
 				t.Error("the holder has withdrawn its address")
 			}
 		})
-	}
-}
-
-// A router that has lost its inside cable must give up the outside address, too: while it answers there, the
-// other router cannot take it.
-func TestRouterWithoutOneOfItsLANs(t *testing.T) {
-	for name, c := range map[string]struct{ unplugged, unreached, serves bool }{
-		"the cable of the peers and of an address": {true, true, false},
-		"a cable of the peers only":                {true, false, true},
-		"a cable of an address only":               {false, true, true},
-	} {
-		w, all := routers(t, 2, true)
-		holder := all[0]
-		w.unplugged, holder.route.Unreached = c.unplugged, c.unreached
-		holder.facts = append(holder.facts, node.Routed{Service: "vip", Route: holder.route})
-		all[1].powerOff()
-		if runBalancers(w, all, 3*time.Second); holder.route.Announced != c.serves {
-			t.Errorf("without %s, it announces: %v", name, holder.route.Announced)
-		}
-		if w.unplugged = false; !c.serves {
-			if runBalancers(w, all, 3*time.Second); !holder.route.Announced {
-				t.Errorf("%s is back, and it announces nothing", name)
-			}
-		}
 	}
 }
 
@@ -117,9 +93,8 @@ func TestCutOffHolderWithdraws(t *testing.T) {
 		hosts          int
 		onLAN, carrier bool
 	}{
-		"no carrier":                        {2, true, false},
-		"a host route":                      {2, false, true},
-		"two peers and the gateway at once": {3, true, true},
+		"no carrier":   {2, true, false},
+		"a host route": {2, false, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, all := routers(t, c.hosts, c.onLAN)

@@ -48,14 +48,14 @@ func TestRemovedSilentHolder(t *testing.T) {
 func TestListChangeCutsNothingOff(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	a, b := w.hosts[0], w.hosts[1]
-	a.blocked[theRoute], w.unplugged = true, true
+	a.blocked[theRoute] = true
 	w.run(2 * gatewayTimeout)
 	w.list(a, b, false)
 	b.on, b.core = false, nil
 	for _, listed := range []bool{false, true} {
 		w.list(a, b, listed)
 		for end := w.now + 2*revokedFor; w.now < end; w.run(time.Millisecond) {
-			if l := a.links; len(l.Full) == 0 || l.LANOnly || l.Unplugged {
+			if l := a.links; len(l.Full) == 0 || l.LANOnly {
 				t.Fatalf("listed %t: %+v", listed, l)
 			}
 		}

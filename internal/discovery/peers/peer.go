@@ -45,7 +45,6 @@ type peer struct {
 	// Its host.
 	alive           bool          // answers directly
 	reachable       bool          // alive, or reached by another peer
-	heard           time.Duration // its last sign of life
 	unansweredSince time.Duration // time of the first unanswered probe; 0: none
 	probeAt         time.Duration
 	listens         bool          // according to the last probe
@@ -115,7 +114,7 @@ func (p *peer) hostResponded(now time.Duration) {
 	if p.hostStalled(now) {
 		p.silentSince, p.streamlessSince = now, now
 	}
-	p.alive, p.heard, p.unansweredSince, p.denied = true, now, 0, 0
+	p.alive, p.unansweredSince, p.denied = true, 0, 0
 	p.probeAt = now + p.grace()
 }
 
@@ -135,6 +134,14 @@ func (c *Core) HandleProbeResult(now time.Duration, id routerid.ID, listens bool
 	}
 	if !listens && p.stream == closed {
 		c.silent(p, 0)
+	}
+}
+
+// HandleDetour handles a probe that succeeded only at another address of the peer than that of its stream. The stream
+// is reopened at once, since the peer's news would otherwise wait for the idle timeout.
+func (c *Core) HandleDetour(now time.Duration, id routerid.ID) {
+	if p := c.peer(id); p != nil && p.connected() && now >= p.openedAt+p.grace() {
+		c.disconnect(p)
 	}
 }
 

@@ -238,13 +238,11 @@ func (c *Core) levels(now time.Duration) {
 	if !c.up && (missing > 0 || links.Exchanging > 0 || links.Full == nil) && !c.wakeAt(now, c.began+startupWait) {
 		return
 	}
-	expected := c.countExpected()
-	links.Unplugged = c.gateway.unplugged && missing > 0 && missing == expected
-	if links.Full == nil && expected == 0 { // there is no peer to be cut off from
+	if links.Full == nil && c.countExpected() == 0 { // there is no peer to be cut off from
 		reach[Carrier], links.Full = discovery.Reach{State: discovery.ReachUp, Source: "no peers"}, []routerid.ID{Carrier}
 	}
 	alone := links.Full == nil
-	if alone && c.lanServes() {
+	if alone && c.gateway.lan { // clients on that LAN need neither a peer nor the gateway
 		reach[Carrier], links.Full = discovery.Reach{State: discovery.ReachUp, Source: "carrier"}, []routerid.ID{Carrier}
 	}
 	if slices.Sort(links.Full); links.Full != nil && c.links.Full == nil || c.alone && !alone {
@@ -269,7 +267,7 @@ func (c *Core) levels(now time.Duration) {
 // emitLevels reports the snapshots that have changed. Links comes first: an isolated node that learned only of the loss
 // of its peers would take over their services.
 func (c *Core) emitLevels(links discovery.Links, reach map[routerid.ID]discovery.Reach) {
-	if was := &c.links; c.reach == nil || links.Exchanging != was.Exchanging || links.LANOnly != was.LANOnly || links.Unplugged != was.Unplugged ||
+	if was := &c.links; c.reach == nil || links.Exchanging != was.Exchanging || links.LANOnly != was.LANOnly ||
 		links.Estranged != was.Estranged || !slices.Equal(links.Full, was.Full) {
 		c.links = links
 		c.emit(links)

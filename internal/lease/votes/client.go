@@ -21,6 +21,9 @@ const redialPause = 100 * time.Millisecond
 
 // Client sends requests to voters. Each voter has a connection of its own, so that an unresponsive one delays no other.
 type Client struct {
+	// Links must be set before the first Send.
+	Links transport.Links
+
 	node     string
 	own      Voter // the local voter; nil: none
 	identity Identity
@@ -141,7 +144,7 @@ func (c *Client) serveLocal(q *queue) {
 
 // exchange connects, and sends requests until the connection ends.
 func (c *Client) exchange(w endpoint, q *queue, answered func()) error {
-	conn, err := connect(c.ctx, c.identity, w)
+	conn, err := connect(c.ctx, c.identity, w, c.Links)
 	if err != nil {
 		return err
 	}
@@ -167,8 +170,8 @@ func (c *Client) exchange(w endpoint, q *queue, answered func()) error {
 }
 
 // connect opens a connection to a voter, which ends with ctx.
-func connect(ctx context.Context, id Identity, w endpoint) (*transport.Conn, error) {
-	return transport.Dial(ctx, w.address, id.ClientTLSByName(w.node), Protocol)
+func connect(ctx context.Context, id Identity, w endpoint, links transport.Links) (*transport.Conn, error) {
+	return transport.Dial(ctx, links.Of(w.node, w.address), id.ClientTLSByName(w.node), Protocol)
 }
 
 // receive delivers the responses of a voter until its connection ends. With TLS 1.3 only the first response proves that

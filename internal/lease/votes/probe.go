@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/lease"
+	"srr/internal/transport"
 )
 
 // ProbeResult is the result of probing one voter.
@@ -28,12 +29,12 @@ var (
 
 // Probe queries all voters of a set and returns the results in its order. If a voter reports a newer set, that set is
 // probed instead. The context bounds the wait.
-func Probe(ctx context.Context, node string, own Voter, id Identity, set lease.Set) (lease.Set, []ProbeResult) {
+func Probe(ctx context.Context, node string, own Voter, id Identity, links transport.Links, set lease.Set) (lease.Set, []ProbeResult) {
 	for {
 		seen := make([]ProbeResult, len(set.Members))
 		var asking sync.WaitGroup
 		for i, m := range set.Members {
-			asking.Go(func() { seen[i] = probeOne(ctx, node, own, id, m, set.Version) })
+			asking.Go(func() { seen[i] = probeOne(ctx, node, own, id, links, m, set.Version) })
 		}
 		asking.Wait()
 		newest := set
@@ -49,7 +50,7 @@ func Probe(ctx context.Context, node string, own Voter, id Identity, set lease.S
 	}
 }
 
-func probeOne(ctx context.Context, node string, own Voter, id Identity, m lease.Member, version uint64) ProbeResult {
+func probeOne(ctx context.Context, node string, own Voter, id Identity, links transport.Links, m lease.Member, version uint64) ProbeResult {
 	s, began := ProbeResult{Member: m}, time.Now()
 	req := lease.Request{Kind: lease.Read, StorageID: m.StorageID, Set: version}
 	var resp lease.Response
@@ -62,7 +63,7 @@ func probeOne(ctx context.Context, node string, own Voter, id Identity, m lease.
 			s.Err = errors.New("its disk does not respond")
 		}
 	} else {
-		resp, s.Err = requestOnce(ctx, id, m, &req)
+		resp, s.Err = requestOnce(ctx, id, links, m, &req)
 	}
 	s.RoundTrip, s.WriteFault = time.Since(began), resp.WriteFault()
 	switch {
@@ -79,8 +80,8 @@ func probeOne(ctx context.Context, node string, own Voter, id Identity, m lease.
 }
 
 // requestOnce sends one request over a new connection.
-func requestOnce(ctx context.Context, id Identity, m lease.Member, req *lease.Request) (lease.Response, error) {
-	conn, err := connect(ctx, id, endpoint{m.Node, m.Address})
+func requestOnce(ctx context.Context, id Identity, links transport.Links, m lease.Member, req *lease.Request) (lease.Response, error) {
+	conn, err := connect(ctx, id, endpoint{m.Node, m.Address}, links)
 	if err != nil {
 		return lease.Response{}, err
 	}

@@ -20,7 +20,7 @@ func TestProbe(t *testing.T) {
 	call := func(set lease.Set) (lease.Set, []ProbeResult) {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
-		return Probe(ctx, a.name, a.voter, a.identity, set)
+		return Probe(ctx, a.name, a.voter, a.identity, nil, set)
 	}
 	a.await("all to begin", func() bool { _, changing := a.proposer.Changing(); return !changing })
 	set, seen := call(lease.Set{Members: a.voter.file}) // as a node that was away
@@ -90,7 +90,7 @@ func TestWriteFault(t *testing.T) {
 		var set lease.Set
 		a.do(func() { set = a.proposer.Set() })
 		b.await("a roll call to find "+fault, func() bool { // a's own connection would compete with it
-			_, seen := Probe(t.Context(), b.name, b.voter, b.identity, set)
+			_, seen := Probe(t.Context(), b.name, b.voter, b.identity, nil, set)
 			return seen[2].Err == nil && seen[2].WriteFault == fault
 		})
 	}

@@ -32,7 +32,7 @@ func TestNotVerifiedPerRequest(t *testing.T) {
 	id := &counting{Identity: pki.Store("n1", 1)}
 	l, at := listen(t, "127.0.0.1:0")
 	go NewServer(slowVoter{}, id, slog.New(slog.DiscardHandler)).Serve(t.Context(), l)
-	conn, err := connect(t.Context(), pki.Store("n2", 2), endpoint{"n1", at})
+	conn, err := connect(t.Context(), pki.Store("n2", 2), endpoint{"n1", at}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,10 +89,10 @@ func TestWitnessOnlyReads(t *testing.T) {
 	for kind := lease.Read; kind <= lease.Exclude; kind++ {
 		for saves := range uint64(2) { // a higher count than its own makes a voter discard its state
 			q := &lease.Request{Kind: kind, Saves: saves}
-			if _, err := requestOnce(t.Context(), n2, voter, q); err != nil {
+			if _, err := requestOnce(t.Context(), n2, nil, voter, q); err != nil {
 				t.Errorf("kind %d with saves %d, of a node: %v", kind, saves, err)
 			}
-			if _, err := requestOnce(t.Context(), pi, voter, q); (err == nil) != (kind == lease.Read && saves == 0) {
+			if _, err := requestOnce(t.Context(), pi, nil, voter, q); (err == nil) != (kind == lease.Read && saves == 0) {
 				t.Errorf("kind %d with saves %d, of a witness: %v", kind, saves, err)
 			}
 		}

@@ -3,6 +3,7 @@ package witness
 import (
 	"context"
 	"net/http"
+	"net/netip"
 
 	"srr/internal/cluster"
 	"srr/internal/lease"
@@ -57,6 +58,14 @@ func (w *witness) renewers() (all []lease.Member) {
 		all = append(all, lease.Member{Node: name, Address: t.Member(name).Vote})
 	}
 	return all
+}
+
+// links implements transport.Links, from the history if there is one.
+func (w *witness) links(member string) []netip.Addr {
+	if w.history == nil || w.history.View().Trust == nil {
+		return w.config.Links[member]
+	}
+	return w.history.View().Trust.Links(member)
 }
 
 // forMembers hides a handler from guests.

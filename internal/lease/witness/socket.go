@@ -12,16 +12,17 @@ import (
 	"srr/internal/api/diagnosis"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
+	"srr/internal/transport"
 )
 
 // probeTimeout is how long voters have to answer a probe.
 const probeTimeout = 2 * time.Second
 
 // Quorum probes all voters of a set and returns their status for display.
-func Quorum(ctx context.Context, node string, own votes.Voter, id votes.Identity, set lease.Set) api.Quorum {
+func Quorum(ctx context.Context, node string, own votes.Voter, id votes.Identity, links transport.Links, set lease.Set) api.Quorum {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	set, seen := votes.Probe(ctx, node, own, id, set)
+	set, seen := votes.Probe(ctx, node, own, id, links, set)
 	q := api.Quorum{Node: node, Set: set.Version, Voters: []api.Voter{}}
 	for _, s := range seen {
 		v := api.Voter{Name: s.Node, Address: s.Address.String(), Self: s.Node == node}
@@ -53,7 +54,7 @@ func noteUnbound(q *api.Quorum, fault string) {
 func (w *witness) serve(ctx context.Context, l net.Listener) error {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /"+api.Version+"/quorum", func(out http.ResponseWriter, r *http.Request) {
-		q := Quorum(r.Context(), w.config.Name, w.voter, w.identity, w.voter.Set())
+		q := Quorum(r.Context(), w.config.Name, w.voter, w.identity, w.links, w.voter.Set())
 		q.Witness, q.Alarms = true, w.alarms(time.Now())
 		noteUnbound(&q, w.voter.Binding().Fault)
 		writeJSON(out, http.StatusOK, q)

@@ -35,7 +35,7 @@ type Voter struct {
 
 // OpenVoter loads the voter of this node, for which Config.Votes must hold. Votes of a later format are left
 // unchanged, and the error wraps votes.ErrLaterFormat.
-func OpenVoter(c *config.Config, id *identity.Store, log *slog.Logger) (*Voter, error) {
+func OpenVoter(c *config.Config, id *identity.Store, links transport.Links, log *slog.Logger) (*Voter, error) {
 	dir := filepath.Join(c.Paths.State, "votes")
 	store, found, err := journal.Open(dir, log)
 	if err != nil {
@@ -55,6 +55,7 @@ func OpenVoter(c *config.Config, id *identity.Store, log *slog.Logger) (*Voter, 
 		Store: store, Found: found.Values, Damaged: found.Damaged > 0, File: c.Quorum.Members(), Clock: clock, Log: log,
 	})
 	v.server = votes.NewServer(v.DurableVoter, id, log)
+	v.server.Links, v.server.Member = links, c.Name
 	isMember := func(r *http.Request) bool { _, ok := id.Member(*r.TLS); return ok }
 	v.routes = http.NewServeMux()
 	v.routes.Handle("/", forMembers(isMember, enrol.ForVoters(id, c.Paths.PKI, log)))

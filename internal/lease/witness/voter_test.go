@@ -29,7 +29,7 @@ func TestLaterFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 		before, _ := os.ReadFile(filepath.Join(dir, "state.jsonl"))
-		_, err = OpenVoter(c, nil, log)
+		_, err = OpenVoter(c, nil, nil, log)
 		after, _ := os.ReadFile(filepath.Join(dir, "state.jsonl"))
 		if !errors.Is(err, votes.ErrLaterFormat) || len(before) == 0 || string(before) != string(after) {
 			t.Errorf("%s: %v\nbefore: %s\nafter: %s", key, err, before, after)

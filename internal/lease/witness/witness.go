@@ -46,7 +46,7 @@ func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
 	defer socket.Close()
 	w := &witness{config: c, log: log}
 	w.openIdentity()
-	if w.voter, err = OpenVoter(c, w.identity, log); err != nil {
+	if w.voter, err = OpenVoter(c, w.identity, w.links, log); err != nil {
 		return err
 	}
 	defer func() {

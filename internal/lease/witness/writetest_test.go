@@ -60,7 +60,7 @@ func TestAlarms(t *testing.T) {
 	w := &witness{config: c, log: slog.New(slog.DiscardHandler)}
 	w.identity = identity.New(identity.StoreOptions{Dir: c.Paths.PKI, Log: w.log})
 	var err error
-	if w.voter, err = OpenVoter(c, w.identity, w.log); err != nil {
+	if w.voter, err = OpenVoter(c, w.identity, nil, w.log); err != nil {
 		t.Fatal(err)
 	}
 	defer w.voter.Close(t.Context())

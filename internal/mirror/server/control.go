@@ -26,8 +26,9 @@ const Socket = "mirror.sock"
 type Desired struct {
 	Cluster, Node string
 	RouterID      routerid.ID
-	PKI           string         // directory of this node's certificates
-	Listen        netip.AddrPort // where primaries connect to this node's replicas
+	PKI           string                  // directory of this node's certificates
+	Listen        netip.AddrPort          // where primaries connect to this node's replicas
+	Links         map[string][]netip.Addr // see transport.Links
 	Mirrors       []DesiredMirror
 	Lists         []byte // CRLs in PEM, while srrd cannot write them to PKI
 	ResyncRate    int64  // bytes a second that all resyncs together may send; 0: no limit

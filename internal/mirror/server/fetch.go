@@ -59,7 +59,7 @@ func (f *Volume) exchange(node string, q *fetch, timeout time.Duration) (got rep
 		conn := f.idle.take(node)
 		reused := conn != nil
 		if !reused {
-			if conn, err = transport.Dial(f.ctx, f.address(node), transport.NodeTLS(f.identity, node), Protocol); err != nil {
+			if conn, err = f.dial(f.ctx, node); err != nil {
 				return got, err
 			}
 		}

@@ -129,11 +129,10 @@ var errNoVoter = errors.New("it is not in quorum.voters: if it is permanently go
 
 // runConnection connects, and carries ops and results until the connection ends.
 func (l *link) runConnection(ctx context.Context) error {
-	to := l.volume.address(l.node)
-	if !to.IsValid() {
+	if !l.volume.address(l.node).IsValid() {
 		return errNoVoter
 	}
-	conn, err := transport.Dial(ctx, to, transport.NodeTLS(l.volume.identity, l.node), Protocol)
+	conn, err := l.volume.dial(ctx, l.node)
 	if err != nil {
 		return err
 	}

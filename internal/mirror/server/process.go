@@ -6,10 +6,12 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"net/netip"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -30,6 +32,7 @@ type process struct {
 
 	suspended suspensions
 	budget    mirror.Budget
+	addresses atomic.Pointer[map[string][]netip.Addr] // Desired.Links
 
 	mu             sync.Mutex // guards the following
 	clients        map[*channel]bool
@@ -210,6 +213,7 @@ func (p *process) idle() bool {
 func (p *process) apply(o *Desired) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.addresses.Store(&o.Links)
 	if o.Listen != p.desired.Listen || o.PKI != p.desired.PKI || o.Cluster != p.desired.Cluster || o.Node != p.desired.Node || o.RouterID != p.desired.RouterID {
 		p.open(o)
 	}
@@ -262,7 +266,16 @@ func (p *process) open(o *Desired) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	p.listener, p.unlisten = p.newListener(p.identity), cancel
+	p.listener.Links, p.listener.Member = p.links, o.Node
 	go p.listener.Run(ctx, o.Listen)
+}
+
+// links implements transport.Links.
+func (p *process) links(node string) []netip.Addr {
+	if all := p.addresses.Load(); all != nil {
+		return (*all)[node]
+	}
+	return nil
 }
 
 func (p *process) newListener(id Identity) *Listener {

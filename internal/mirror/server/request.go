@@ -42,7 +42,7 @@ type Response struct {
 const requestTimeout = 10 * time.Second
 
 // Send sends the request to the mirror process of a node, which may be the local one.
-func (q Request) Send(ctx context.Context, id Identity, node string, at netip.AddrPort) (Response, error) {
+func (q Request) Send(ctx context.Context, id Identity, node string, at ...netip.AddrPort) (Response, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, requestTimeout, fmt.Errorf("no answer within %v", requestTimeout))
 	defer cancel()
 	conn, err := transport.Dial(ctx, at, transport.NodeTLS(id, node), Protocol)

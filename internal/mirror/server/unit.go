@@ -306,7 +306,7 @@ func (u *unit) superseded(epoch uint64) {
 func (u *unit) newVolume(w *DesiredMirror, r *mirror.Record) (*Volume, error) {
 	u.mu.Lock()
 	o := VolumeOptions{
-		Node: u.node, Local: u.replica, Peers: w.Peers, Identity: u.identity, Log: u.log, Epoch: w.Lease.Epoch, Record: *r,
+		Node: u.node, Local: u.replica, Peers: w.Peers, Links: u.process.links, Identity: u.identity, Log: u.log, Epoch: w.Lease.Epoch, Record: *r,
 		Recorded: w.Lease.Recorded, Until: w.Lease.Until, Settings: w.Settings, Budget: &u.process.budget, Changed: u.process.changed,
 	}
 	u.mu.Unlock()

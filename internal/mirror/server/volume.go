@@ -14,6 +14,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/mirror"
+	"srr/internal/transport"
 )
 
 // Volume is the disk that applications use on the primary. It implements nbd.Disk, and does the I/O of a
@@ -39,6 +40,7 @@ type Volume struct {
 	// fetching and resyncing limit the concurrent reads of other replicas, and of the local one for resyncs.
 	fetching, resyncing chan struct{}
 	idle                idleConns
+	redundant           transport.Links
 
 	mu       sync.Mutex // guards the following
 	primary  *mirror.Primary
@@ -66,6 +68,7 @@ type VolumeOptions struct {
 	Node     string
 	Local    *Replica
 	Peers    map[string]netip.AddrPort // where other nodes serve their replicas
+	Links    transport.Links
 	Identity Identity
 	Log      *slog.Logger
 	Epoch    uint64
@@ -87,7 +90,7 @@ func NewVolume(o VolumeOptions) (*Volume, error) {
 	}
 	now := clock.SinceBoot()
 	f := &Volume{
-		local: o.Local, node: o.Node, identity: o.Identity, log: o.Log, changed: o.Changed,
+		local: o.Local, node: o.Node, identity: o.Identity, log: o.Log, changed: o.Changed, redundant: o.Links,
 		number: uint64(now), // a later process begins with a higher one
 		links:  map[string]*link{}, peers: o.Peers, requests: map[uint64]*ioRequest{},
 	}
@@ -260,6 +263,11 @@ func (f *Volume) address(node string) netip.AddrPort {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.peers[node]
+}
+
+// dial connects to the mirror process of a node.
+func (f *Volume) dial(ctx context.Context, node string) (*transport.Conn, error) {
+	return transport.Dial(ctx, f.redundant.Of(node, f.address(node)), transport.NodeTLS(f.identity, node), Protocol)
 }
 
 func (f *Volume) tick() {

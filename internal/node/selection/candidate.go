@@ -38,6 +38,7 @@ func Evaluate(u *Unit, f *Facts) Candidate {
 		c.Hold = max(c.Hold, holdOf(m))
 		c.Claim = max(c.Claim, m.Claim)
 		c.Preference, c.Colocated = m.Preference, m.Colocated
+		c.Faults = max(c.Faults, m.Faults)
 		c.HeldOff = c.HeldOff || m.Flags.Has(discovery.HeldOff)
 		c.Unreached = c.Unreached || m.Flags.Has(discovery.Unreached)
 		c.Unhealthy = c.Unhealthy || m.Flags.Has(discovery.Unreached) && m.Health == service.Down

@@ -3,6 +3,8 @@
 package selection
 
 import (
+	"slices"
+
 	"srr/internal/base/routerid"
 )
 
@@ -14,6 +16,7 @@ type Candidate struct {
 	HeldOff    bool
 	Unreached  bool // clients would not reach one of its addresses there
 	Unhealthy  bool // with Unreached: the cause is a check that is down
+	Faults     int  // with Unreached: see discovery.Instance.Faults
 	Drained    bool
 	Maintained bool // in maintenance, and not holding a working unit
 	MoveTarget bool // of a move that is in force
@@ -116,6 +119,8 @@ func Compare(a, b *Candidate) (int, Rule) {
 		return first(b.Unreached), RuleHealthy
 	case a.Unreached != b.Unreached: // after stays: a node that can announce nothing at all counts as drained
 		return first(b.Unreached), RuleReached
+	case a.Unreached && a.Faults != b.Faults:
+		return first(a.Faults < b.Faults), RuleReached
 	case a.MoveTarget != b.MoveTarget:
 		return first(a.MoveTarget), RuleMove
 	case a.SameConfig != b.SameConfig:
@@ -154,6 +159,12 @@ func (c *Candidate) stays() bool { return !c.Drained && !c.Maintained }
 
 // Rank sorts the candidates, best first. It is total: router IDs differ.
 func Rank(cs []Candidate) {
+	// A version that does not count faults ranks without them, and all nodes must agree with it.
+	if slices.ContainsFunc(cs, func(c Candidate) bool { return c.Eligible() && c.Unreached && c.Faults == 0 }) {
+		for i := range cs {
+			cs[i].Faults = 0
+		}
+	}
 	// Insertion sort: there are few candidates, and they are mostly in order.
 	for i := range cs {
 		k := i

@@ -123,7 +123,7 @@ func (d *Driver) Set(want []routing.Want) map[netip.Addr]routing.State {
 		if w.Prepare {
 			continue
 		}
-		if err := admissible(w.Addr); err != nil {
+		if err := admissible(w); err != nil {
 			d.failed[w.Addr] = err
 			continue
 		}

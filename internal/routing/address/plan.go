@@ -81,12 +81,12 @@ func (p *plan) announce(a netip.Addr, there bool, end time.Duration) {
 	}
 }
 
-// admissible rejects addresses that must never be on lo as service addresses.
-func admissible(a netip.Addr) error {
-	switch {
+// admissible rejects addresses that must never be service addresses.
+func admissible(w routing.Want) error {
+	switch a := w.Addr; {
 	case !a.IsValid() || a.Zone() != "" || a.Is4In6():
 		return fmt.Errorf("own %s: not a plain IPv4 or IPv6 address", a)
-	case a.IsLoopback() || a.IsMulticast() || a.IsUnspecified() || a.IsLinkLocalUnicast():
+	case a.IsLoopback() || a.IsMulticast() || a.IsUnspecified() || a.IsLinkLocalUnicast() && w.By() != routing.NDP:
 		return fmt.Errorf("own %s: not a routable unicast address", a)
 	case a == netip.AddrFrom4([4]byte{255, 255, 255, 255}):
 		return fmt.Errorf("own %s: not a routable unicast address", a)

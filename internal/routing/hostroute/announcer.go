@@ -145,6 +145,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		v, known := verdicts[w.Addr]
 		s.Owned = s.Owned || a.leaves(w.Addr) && !w.Prepare
 		s.Pending, s.Lost = !known, v.lost
+		s.Carried = known && !v.lost
 		if v.unable != "" {
 			s.Unable = errors.New(v.unable)
 		}

@@ -1,6 +1,7 @@
 package lan
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"time"
@@ -14,6 +15,14 @@ const lostAfter = time.Second
 
 // Tolerate extends lostAfter. It must be called before Run.
 func (a *Announcer) Tolerate(stall time.Duration) { a.tolerance = stall }
+
+// SetHeartbeat slows the monitoring of links down with a slow heartbeat, so that a silent link is not acted upon much
+// sooner than a silent node. It must be called before Run.
+func (a *Announcer) SetHeartbeat(interval time.Duration) { a.slack = 3 * max(interval-time.Second, 0) }
+
+// createdRefresh is the default interval of announcements on an interface that a service creates. They may be the only
+// frames from the MAC address of a macvlan, and a switch floods the traffic to an address that it has aged out.
+const createdRefresh = 20 * time.Second
 
 // attachment is a subnet on an interface.
 type attachment struct {
@@ -36,21 +45,24 @@ func (a *Announcer) admit(w routing.Want, c *claim) (routing.Want, routing.State
 		err = a.prepare(w, l)
 	}
 	var fault routing.State
-	switch served, is := a.servedOn(w, c); {
-	case err == nil:
-		delete(a.strandedAt, w.Addr)
-	case is: // A finding refuses only a start.
-		l, fault = served, a.findingWhileServed(w, served, err)
-	default:
-		w.Announce, w.Inherited = false, false
-		return w, a.unable(w, err, true)
+	var strandedAt time.Duration
+	if err != nil {
+		served, is := a.servedOn(w, c)
+		if !is {
+			w.Announce, w.Inherited = false, false
+			return w, a.unable(w, err, true)
+		}
+		l = served // A finding refuses only a start.
+		fault, strandedAt = a.findingWhileServed(w, l, c, err)
 	}
 	w.LAN = a.shape(w, l)
 	if down := a.carrierFault(w, l); down.Unable != nil && !fault.Lost {
 		fault = down
 	}
 	if w.Announce {
-		w.Announce = a.claim(w, l, c).phase >= free || w.Inherited
+		c = a.claim(w, l, c)
+		c.strandedAt = strandedAt
+		w.Announce = c.phase >= free || w.Inherited
 	}
 	return w, fault
 }
@@ -76,7 +88,14 @@ func (a *Announcer) claim(w routing.Want, l link, c *claim) *claim {
 		c.link = l
 		c.again(a.now())
 	}
-	c.refresh = w.LAN.Created.Is
+	refresh := w.LAN.Refresh
+	if w.LAN.Created.Is {
+		refresh = cmp.Or(refresh, createdRefresh)
+	}
+	if refresh != c.refresh {
+		c.refresh = refresh
+		c.again(a.now())
+	}
 	a.claims[w.Addr] = c
 	return c
 }
@@ -95,20 +114,19 @@ func (a *Announcer) servedOn(w routing.Want, c *claim) (l link, is bool) {
 }
 
 // findingWhileServed returns the state of an address that stays on its interface in spite of a finding. Only a host that has
-// lost its own address there, and with it its routes, should hand the service to another node.
-func (a *Announcer) findingWhileServed(w routing.Want, l link, finding error) routing.State {
+// lost its own address there, and with it its routes, should hand the service to another node. strandedAt is when that
+// happened, or 0. c may be nil.
+func (a *Announcer) findingWhileServed(w routing.Want, l link, c *claim, finding error) (_ routing.State, strandedAt time.Duration) {
 	at := attachment{l.name, subnetOf(w)}
 	needsOwnAddress := a.connected[at] || w.LAN.Interface == ""
 	if !needsOwnAddress || a.host.connects(at.name, at.subnet) {
-		delete(a.strandedAt, w.Addr)
-		return routing.State{Err: fmt.Errorf("%s stays on %s, but could not be added there again: %w", w.Addr, l.name, finding)}
+		return routing.State{Err: fmt.Errorf("%s stays on %s, but could not be added there again: %w", w.Addr, l.name, finding)}, 0
 	}
-	since, known := a.strandedAt[w.Addr]
-	if !known {
-		since = a.now()
-		a.strandedAt[w.Addr] = since
+	strandedAt = a.now()
+	if c != nil && c.strandedAt != 0 {
+		strandedAt = c.strandedAt
 	}
-	return a.unable(w, finding, a.now() >= since+lostAfter+a.tolerance)
+	return a.unable(w, finding, a.now() >= strandedAt+lostAfter+a.tolerance), strandedAt
 }
 
 // shape determines how an address is configured in the kernel. Where the host has none of its own in the subnet, the
@@ -121,7 +139,7 @@ func (a *Announcer) shape(w routing.Want, l link) routing.LAN {
 	on, p := w.LAN, subnetOf(w)
 	on.Index = l.index
 	switch {
-	case p.IsSingleIP() || !w.Announce:
+	case p.IsSingleIP() || !w.Announce || w.Addr.IsLinkLocalUnicast(): // the kernel has a route to fe80::/64 on every link
 	case w.Addr.Is6() && !a.host.connects(l.name, p):
 		on.Subnet = p
 	case w.Addr.Is4() && !a.promoting[l.name]:
@@ -148,7 +166,7 @@ func (a *Announcer) linkOf(w routing.Want) (link, error) {
 	l, err := a.host.find(w.Addr, w.LAN)
 	at := attachment{l.name, subnetOf(w)}
 	switch {
-	case err != nil || at.subnet.IsSingleIP():
+	case err != nil || at.subnet.IsSingleIP() || w.Addr.IsLinkLocalUnicast():
 	case a.host.connects(at.name, at.subnet):
 		a.connected[at] = true
 	case a.connected[at]:

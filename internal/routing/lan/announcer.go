@@ -1,6 +1,6 @@
 // Package lan takes over addresses on a LAN, like VRRP without the virtual MAC address: it probes for conflicts, has
 // the address put on the interface, announces it by gratuitous ARP or unsolicited neighbor advertisements, and defends
-// it whenever another host answers for it.
+// it whenever another host answers for it. It also monitors whether each LAN is reachable.
 package lan
 
 import (
@@ -24,6 +24,7 @@ type Announcer struct {
 	now       func() time.Duration
 	wake      chan struct{} // Run has something to do sooner
 	tolerance time.Duration // see Tolerate
+	slack     time.Duration // see SetHeartbeat
 
 	// Owned by the goroutine of Set.
 	want      []routing.Want           // of the last Set
@@ -33,14 +34,13 @@ type Announcer struct {
 	down      map[string]time.Duration // since when an interface has no carrier
 	promoting map[string]bool          // interfaces on which promote_secondaries was checked since host was read
 	connected map[attachment]bool      // where the host has had an address of its own since srrd began
-	// strandedAt is when the host lost its own address in the subnet of an announced one.
-	strandedAt map[netip.Addr]time.Duration
 
-	mu     sync.Mutex // guards the fields that Set, Run and the packet readers share
-	host   *host
-	conn   *packetConn
-	claims map[netip.Addr]*claim
-	news   bool // the result of Set has changed
+	mu       sync.Mutex // guards the fields that Set, Run and the packet readers share
+	host     *host
+	conn     *packetConn
+	claims   map[netip.Addr]*claim
+	monitors map[int]*monitor // by interface index
+	news     bool             // the result of Set has changed
 }
 
 // New returns an announcer in front of another one, which it closes.
@@ -48,7 +48,7 @@ func New(next routing.Announcer) *Announcer {
 	return &Announcer{
 		Announcer: next, now: clock.SinceBoot, wake: make(chan struct{}, 1), stale: true,
 		down: map[string]time.Duration{}, connected: map[attachment]bool{}, claims: map[netip.Addr]*claim{},
-		strandedAt: map[netip.Addr]time.Duration{},
+		monitors: map[int]*monitor{},
 	}
 }
 
@@ -78,10 +78,10 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 func (a *Announcer) step() (wait time.Duration, news bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if len(a.claims) > 0 {
+	if a.conn != nil {
 		a.conn.catchUp()
 	}
-	next := never
+	next := a.stepWatches()
 	for addr, c := range a.claims {
 		was := c.phase
 		for _, f := range c.frames(c.step(a.now()), addr) { // read the clock for each: a thousand probes take longer than probeWait
@@ -152,7 +152,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		}
 		passed[i] = w
 	}
-	maps.DeleteFunc(a.strandedAt, func(addr netip.Addr, _ time.Duration) bool { return a.claims[addr] == nil })
+	a.assignWatches(want)
 	states := a.Announcer.Set(passed)
 	now := a.now()
 	a.begun = true
@@ -171,6 +171,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 			}
 			s.Err = errors.Join(s.Err, c.conflict(now, addr))
 		}
+		a.judge(w, &s)
 		states[addr] = s
 	}
 	if len(a.claims) > 0 {
@@ -182,7 +183,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 // refreshHost reads the interfaces if they are stale. If that fails, the previous state is kept.
 func (a *Announcer) refreshHost() (err error) {
 	if a.conn == nil {
-		if a.conn, err = openPacketConn(&a.mu, a.handleAssertion); err != nil {
+		if a.conn, err = openPacketConn(&a.mu, a.handleAssertion, a.handlePacket); err != nil {
 			return err
 		}
 	}
@@ -217,6 +218,7 @@ func (a *Announcer) Renew() (news bool, err error) {
 func (a *Announcer) Close(leave time.Duration) error {
 	a.mu.Lock()
 	clear(a.claims)
+	clear(a.monitors)
 	w := a.conn
 	a.mu.Unlock()
 	err := a.Announcer.Close(leave)

@@ -27,6 +27,8 @@ const (
 	// lateFor is how long after a takeover a reply may still be one to the probe: a switch answers from its
 	// control plane, which is slow.
 	lateFor = time.Second
+	// contendedFor is how long a probe of another host counts. A node that waits for an address probes every second.
+	contendedFor = 3 * time.Second
 	// copies of each probe but the first are sent, so that one loss decides nothing.
 	copies = 2
 	// maxSuspects bounds how many MAC addresses are verified at once.
@@ -73,9 +75,8 @@ const (
 type claim struct {
 	link   link
 	router bool // this host forwards IPv6 there
-	// refresh: the announcements never end. They may be the only frames from the MAC address of a macvlan, and a switch
-	// floods the traffic to an address that it has aged out.
-	refresh bool
+	// refresh is the interval of the announcements that follow the first series; 0: there are none.
+	refresh time.Duration
 
 	phase   phase
 	next    time.Duration // when step has something to do
@@ -89,6 +90,10 @@ type claim struct {
 	cached   int           // replies to control probes, less those to unicast probes
 	takenAt  time.Duration // when the kernel got the address
 	expires  time.Duration // when the kernel drops it, unless srrd has renewed it by then
+
+	strandedAt time.Duration // when the host lost its own address in the subnet; 0: it has not
+	probedAt   time.Duration // when another host last probed for the announced address
+	stoodIn    bool          // a standby announces it on another part of the LAN
 }
 
 // never is later than everything.
@@ -125,8 +130,11 @@ func (c *claim) step(now time.Duration) action {
 		if c.sent == 0 {
 			c.began = now
 		}
-		if c.sent < len(repeats) || c.refresh {
-			c.next = now + repeats[min(c.sent, len(repeats)-1)]
+		if c.sent < len(repeats) {
+			c.next = now + repeats[c.sent]
+		}
+		if c.refresh != 0 {
+			c.next = min(c.next, now+c.refresh)
 		}
 		c.sent++
 		if now < c.expires { // after a longer stall, another node may have the address
@@ -231,6 +239,20 @@ func (c *claim) contested(now time.Duration, by mac) {
 		c.retry = min(max(2*c.retry, firstRetry), lastRetry)
 		c.phase, c.next = waiting, now+c.retry/2 // the next verification takes the other half
 	}
+}
+
+// probed notes that another host has probed for the address, and reports whether that is news.
+func (c *claim) probed(now time.Duration) bool {
+	if c.phase != announced {
+		return false
+	}
+	was := c.contended(now)
+	c.probedAt = now
+	return !was
+}
+
+func (c *claim) contended(now time.Duration) bool {
+	return c.probedAt != 0 && now < c.probedAt+contendedFor
 }
 
 // conflict returns the current address conflict for the operator; nil if there is none.

@@ -244,7 +244,7 @@ func FuzzClaimed(f *testing.F) {
 
 // TestRefresh: an address on a created interface is announced well within any switch's aging time, for ever.
 func TestRefresh(t *testing.T) {
-	c, now := claim{refresh: true}, time.Hour
+	c, now := claim{refresh: createdRefresh}, time.Hour
 	c.taken(now, 24*time.Hour)
 	run(&c, &now, 2*time.Hour, announce)
 	if got := run(&c, &now, 2*time.Hour+time.Minute, announce); len(got) != 3 {
@@ -255,7 +255,7 @@ func TestRefresh(t *testing.T) {
 // TestExpiredAddressIsNotDefended: after a stall, the announcement of the node that took over is waiting in the socket.
 func TestExpiredAddressIsNotDefended(t *testing.T) {
 	const lifetime = 5 * time.Second
-	c := claim{refresh: true}
+	c := claim{refresh: createdRefresh}
 	now := time.Hour
 	c.taken(now, lifetime)
 	run(&c, &now, now+time.Second, announce)

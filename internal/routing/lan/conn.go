@@ -9,6 +9,8 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"srr/internal/routing/linkwatch"
 )
 
 // assertion is an ARP packet or neighbor advertisement in which a host asserts that it has an address.
@@ -25,6 +27,7 @@ type assertion struct {
 type packetConn struct {
 	sockets []socket
 	handle  func(assertion)
+	observe func(index int, p linkwatch.Packet) // may be nil
 }
 
 type socket struct {
@@ -32,11 +35,12 @@ type socket struct {
 	protocol uint16
 }
 
-// advertisementsOnly spares this process all other packets of IPv6.
-var advertisementsOnly = []unix.SockFilter{
+// discoveryOnly spares this process all other packets of IPv6.
+var discoveryOnly = []unix.SockFilter{
 	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: 6},
-	{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: unix.IPPROTO_ICMPV6, Jf: 3},
+	{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: unix.IPPROTO_ICMPV6, Jf: 4},
 	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: ipv6Header},
+	{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: solicitation, Jt: 1},
 	{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: advertisement, Jf: 1},
 	{Code: unix.BPF_RET | unix.BPF_K, K: snapLen},
 	{Code: unix.BPF_RET | unix.BPF_K},
@@ -49,9 +53,9 @@ const snapLen = 128
 const sendBuffer = 4 << 20
 
 // openPacketConn opens the sockets in the network namespace of the calling thread. Until it is closed, goroutines of
-// its own invoke the callback, and hold the lock from before they read a packet.
-func openPacketConn(lock sync.Locker, heard func(assertion)) (*packetConn, error) {
-	w := &packetConn{handle: heard}
+// its own invoke the callbacks, and hold the lock from before they read a packet.
+func openPacketConn(lock sync.Locker, heard func(assertion), observe func(index int, p linkwatch.Packet)) (*packetConn, error) {
+	w := &packetConn{handle: heard, observe: observe}
 	for _, protocol := range []uint16{unix.ETH_P_ARP, unix.ETH_P_IPV6} {
 		fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, int(networkOrder(protocol)))
 		if err != nil {
@@ -61,7 +65,7 @@ func openPacketConn(lock sync.Locker, heard func(assertion)) (*packetConn, error
 		w.sockets = append(w.sockets, s)
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, sendBuffer) // a dropped packet is repeated
 		if protocol == unix.ETH_P_IPV6 {
-			program := unix.SockFprog{Len: uint16(len(advertisementsOnly)), Filter: &advertisementsOnly[0]}
+			program := unix.SockFprog{Len: uint16(len(discoveryOnly)), Filter: &discoveryOnly[0]}
 			if err := unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &program); err != nil {
 				return nil, errors.Join(fmt.Errorf("filter a packet socket: %w", err), w.close())
 			}
@@ -109,13 +113,24 @@ func (w *packetConn) read(fd int, protocol uint16) (more bool) {
 		}
 		// A frame for another host may belong to a VLAN that this host is not in.
 		if l, ok := from.(*unix.SockaddrLinklayer); ok && l.Pkttype != unix.PACKET_OTHERHOST {
-			if a := claimed(protocol, b[:n]); a.IsValid() {
-				from, reply := claimant(protocol, b[:n], mac(l.Addr[:6]))
-				w.handle(assertion{l.Ifindex, a, from, reply, a.Is6() && b[ipv6Header+4]&flagSolicited == 0})
-			}
+			w.dispatch(protocol, b[:n], l)
 		}
 	}
 	return true
+}
+
+func (w *packetConn) dispatch(protocol uint16, b []byte, from *unix.SockaddrLinklayer) {
+	p, ok := decode(protocol, b, mac(from.Addr[:6]))
+	if !ok {
+		return
+	}
+	p.Direct = from.Pkttype == unix.PACKET_HOST
+	if a := claimed(protocol, b); a.IsValid() {
+		w.handle(assertion{from.Ifindex, a, mac(p.MAC), p.Reply, a.Is6() && b[ipv6Header+4]&flagSolicited == 0})
+	}
+	if w.observe != nil {
+		w.observe(from.Ifindex, p)
+	}
 }
 
 // send never blocks. Every packet is repeated, so a loss is not an error.

@@ -46,7 +46,7 @@ const routeRefresh = 5 * time.Second
 // isService reports whether an address is that of a service. Such a gateway dies with its holder, and so proves nothing.
 func OpenGateway(own netip.Addr, routed bool, isService func(netip.Addr) bool, answered func(netip.Addr)) (_ *Gateway, err error) {
 	g := &Gateway{own: own, routed: routed, isService: isService, answered: answered}
-	g.conn, err = openPacketConn(&g.mu, g.handleAssertion)
+	g.conn, err = openPacketConn(&g.mu, g.handleAssertion, nil)
 	return g, err
 }
 
@@ -163,10 +163,10 @@ func probeTarget(gateway netip.Addr, index int) netip.Addr {
 
 // senderFor returns the address from which a gateway is probed. It must be no service's: the gateway learns from each
 // request where its sender is, also when the service has just moved. The kernel lists the oldest address of IPv4 first,
-// but the newest of IPv6; there the link-local one is taken, which no service can have.
+// but the newest of IPv6; there the permanent link-local one is taken.
 func senderFor(gateway netip.Addr, name string, host []subnet.Connected) netip.Addr {
 	for _, c := range host {
-		if c.Interface == name && (gateway.Is4() && c.Subnet.Contains(gateway) || gateway.Is6() && c.Addr.Is6() && c.Addr.IsLinkLocalUnicast()) {
+		if c.Interface == name && (gateway.Is4() && c.Subnet.Contains(gateway) || gateway.Is6() && c.Addr.Is6() && c.Addr.IsLinkLocalUnicast() && !c.HasLifetime) {
 			return c.Addr
 		}
 	}

@@ -91,6 +91,28 @@ func (h *host) connects(name string, p netip.Prefix) bool {
 	return slices.ContainsFunc(h.subnets, func(c subnet.Connected) bool { return c.Interface == name && c.Subnet == p && !h.wanted[c.Addr] })
 }
 
+// addressesOf returns the host's own addresses on an interface.
+func (h *host) addressesOf(name string) (all []netip.Addr) {
+	for _, c := range h.subnets {
+		if c.Interface == name {
+			all = append(all, c.Addr)
+		}
+	}
+	return all
+}
+
+// subnetsOf returns the subnets in which the neighbors of an address are. Without a prefix length, it belongs to all
+// subnets of its interface.
+func (h *host) subnetsOf(name string, w routing.Want) []netip.Prefix {
+	all := []netip.Prefix{subnetOf(w)}
+	for _, c := range h.subnets {
+		if all[0].IsSingleIP() && c.Interface == name && c.Addr.Is4() == w.Addr.Is4() && !c.Addr.IsLinkLocalUnicast() {
+			all = append(all, c.Subnet)
+		}
+	}
+	return all
+}
+
 // find returns the interface of an address.
 func (h *host) find(a netip.Addr, on routing.LAN) (link, error) {
 	p := placement{netip.PrefixFrom(a, on.Bits), on.Interface, on.Created.Is}

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 
 	"golang.org/x/sys/unix"
+
+	"srr/internal/routing/linkwatch"
 )
 
 // The packets are written here and not by a library: there are four, of fixed length, and the
@@ -140,4 +142,26 @@ func claimant(protocol uint16, b []byte, source mac) (_ mac, reply bool) {
 		}
 	}
 	return source, true
+}
+
+// decode reads an ARP packet, or a neighbor solicitation or advertisement, that came from a MAC address.
+func decode(protocol uint16, b []byte, source mac) (p linkwatch.Packet, ok bool) {
+	isARP := protocol == unix.ETH_P_ARP && len(b) >= 28 && string(b[:len(arpHeader)]) == arpHeader
+	isICMP := protocol == unix.ETH_P_IPV6 && len(b) >= ipv6Header+24 && b[6] == unix.IPPROTO_ICMPV6 && b[7] == hopLimit
+	switch {
+	case isARP, isICMP && b[ipv6Header] == advertisement:
+		from, reply := claimant(protocol, b, source)
+		p = linkwatch.Packet{MAC: linkwatch.MAC(from), Sender: claimed(protocol, b), Reply: reply}
+		if !reply {
+			p.Target = netip.AddrFrom4([4]byte(b[24:28]))
+		}
+	case isICMP && b[ipv6Header] == solicitation:
+		p = linkwatch.Packet{MAC: linkwatch.MAC(source), Target: netip.AddrFrom16([16]byte(b[ipv6Header+8 : ipv6Header+24]))}
+		if from := netip.AddrFrom16([16]byte(b[8:24])); !from.IsUnspecified() {
+			p.Sender = from
+		}
+	default:
+		return p, false
+	}
+	return p, true
 }

@@ -17,11 +17,24 @@ func (a *Announcer) Reclaim(addrs []netip.Addr) {
 	}
 }
 
+// StoodIn is called with addresses that a standby announces on another part of a split LAN. This node sees no conflict,
+// but has to reclaim them from the clients there afterwards.
+func (a *Announcer) StoodIn(addrs []netip.Addr) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, addr := range addrs {
+		if c := a.claims[addr]; c != nil {
+			c.stoodIn = true
+		}
+	}
+}
+
 // reclaim restarts the announcements regardless of defendInterval, and reports whether it did.
 func (c *claim) reclaim(now time.Duration) bool {
-	if c.phase != announced || c.rivalAt == 0 || now >= c.rivalAt+defendInterval {
+	contested := c.rivalAt != 0 && now < c.rivalAt+defendInterval
+	if c.phase != announced || !contested && !c.stoodIn {
 		return false
 	}
-	c.sent, c.next = 0, now
+	c.sent, c.next, c.stoodIn = 0, now, false
 	return true
 }

@@ -57,11 +57,12 @@ func Check(service netip.Addr, host []Connected) error {
 
 // Find returns the interface for an address of a LAN: the one that is named, or else the first that has its
 // subnet, preferably with carrier. A named one need not have the subnet, unless that would compete with
-// one of the host's. A prefix of the address alone fits any subnet of a named interface. Pure.
+// one on another interface. A prefix of the address alone fits any subnet of a named interface. Pure.
 func Find(service netip.Prefix, named string, host []Connected) (string, error) {
 	var found, near Connected
 	for _, c := range host {
 		switch {
+		case service.Addr().IsLinkLocalUnicast() && c.Interface != named: // each link has its own
 		case c.Addr == service.Addr() && !c.HasLifetime:
 			return "", Conflict{service.Addr(), c}
 		case c.Addr == service.Addr(), c.Interface == "lo":
@@ -77,7 +78,7 @@ func Find(service netip.Prefix, named string, host []Connected) (string, error) 
 	switch {
 	case found.Interface != "":
 		return found.Interface, nil
-	case named != "" && (service.IsSingleIP() || near.Interface == ""):
+	case named != "" && (service.IsSingleIP() || near.Interface == "" || near.Interface == named):
 		return named, nil
 	case near.Interface != "":
 		return "", fmt.Errorf("%s is inside of %s on %s: write %s/%d@%s", service.Addr(), near.Subnet, near.Interface, service.Addr(), near.Subnet.Bits(), near.Interface)

@@ -1,0 +1,101 @@
+package network
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/base/clock"
+	"srr/internal/config"
+	"srr/internal/transport"
+)
+
+// Connections use one link of a member at a time, so the loss of another one would go unnoticed until it is needed.
+const (
+	linkTestEvery   = 3 * time.Second
+	linkTestTimeout = 1500 * time.Millisecond // one retransmission
+	linkTestsFailed = 2                       // in a row raise the alarm
+)
+
+// testLinks raises an alarm for each member that accepts connections at some of its addresses, but not at all.
+func (n *Network) testLinks(ctx context.Context) {
+	failed := map[string]int{}
+	for range clock.Every(ctx, linkTestEvery) {
+		c := n.host.Config().Config
+		faults := linkFaults(ctx, c)
+		for name := range failed {
+			if faults[name] == "" {
+				n.raise(alarm.LinkLost, name, "")
+			}
+		}
+		maps.DeleteFunc(failed, func(name string, _ int) bool { return faults[name] == "" })
+		for name, text := range faults {
+			failed[name]++
+			if failed[name] >= linkTestsFailed+int(c.Tolerance/linkTestEvery) {
+				n.raise(alarm.LinkLost, name, text)
+			}
+		}
+	}
+}
+
+// linkFaults describes the lost links of the other members, by name.
+func linkFaults(ctx context.Context, c *config.Config) map[string]string {
+	var mu sync.Mutex
+	var tests sync.WaitGroup
+	faults := map[string]string{}
+	for name := range c.Links {
+		first, listens := c.MemberAddress(name)
+		if name == c.Name || !listens {
+			continue
+		}
+		tests.Go(func() {
+			text := describeLinks(ctx, name, transport.Links(c.LinksOf).Of(name, first))
+			mu.Lock()
+			defer mu.Unlock()
+			if text != "" {
+				faults[name] = text
+			}
+		})
+	}
+	tests.Wait()
+	return faults
+}
+
+// describeLinks returns "" if all addresses accept a connection, or none does: other alarms cover a member that is down.
+func describeLinks(ctx context.Context, name string, all []netip.AddrPort) string {
+	errs := make([]error, len(all))
+	var tests sync.WaitGroup
+	for k, at := range all {
+		tests.Go(func() { errs[k] = connect(ctx, at) })
+	}
+	tests.Wait()
+	var lost []string
+	for k, err := range errs {
+		if errors.Is(err, syscall.ECONNREFUSED) {
+			lost = append(lost, all[k].Addr().String()+" (connection refused)")
+		} else if err != nil {
+			lost = append(lost, all[k].Addr().String())
+		}
+	}
+	if len(lost) == 0 || len(lost) == len(all) {
+		return ""
+	}
+	return fmt.Sprintf("%s is unreachable at %s, and has %d of %d links left", name, strings.Join(lost, " and "), len(all)-len(lost), len(all))
+}
+
+func connect(ctx context.Context, at netip.AddrPort) error {
+	c, err := (&net.Dialer{Timeout: linkTestTimeout}).DialContext(ctx, "tcp", at.String())
+	if err != nil {
+		return err
+	}
+	_ = c.(*net.TCPConn).SetLinger(0) // avoid a minute in TIME_WAIT for each test
+	return c.Close()
+}

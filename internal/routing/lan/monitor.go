@@ -1,0 +1,173 @@
+package lan
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/vishvananda/netlink"
+
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
+	"srr/internal/routing"
+	"srr/internal/routing/linkwatch"
+)
+
+// tableEvery limits how often the kernel's neighbor table is read for a link that is in doubt.
+const tableEvery = 30 * time.Second
+
+// monitor is a watch with what the announcer remembers of it.
+type monitor struct {
+	*linkwatch.Watch
+	link     link
+	reported map[routerid.ID]linkwatch.State // by holder, in the last Set
+	tableAt  time.Duration                   // when the kernel's neighbor table was read; 0: never
+}
+
+// changed reports whether Set would return something new.
+func (m *monitor) changed(now time.Duration) bool {
+	for id, s := range m.reported {
+		if m.State(now, id) != s {
+			return true
+		}
+	}
+	return m.needsTable(now)
+}
+
+func (m *monitor) needsTable(now time.Duration) bool {
+	return m.tableAt == 0 || m.Doubts() && now >= m.tableAt+tableEvery
+}
+
+// watchedLink returns the interface on which an address is monitored. One that a service creates is not, since the
+// standbys lack it.
+func (a *Announcer) watchedLink(w routing.Want) (l link, is bool) {
+	if !w.LAN.Is() || w.LAN.Created.Is || a.host == nil {
+		return link{}, false
+	}
+	l, err := a.host.find(w.Addr, w.LAN)
+	return l, err == nil
+}
+
+// assignWatches makes the watches match the wanted addresses. The lock is held.
+func (a *Announcer) assignWatches(want []routing.Want) {
+	all := map[int]*linkwatch.Assignment{}
+	for _, w := range want {
+		l, is := a.watchedLink(w)
+		if !is {
+			continue
+		}
+		if all[l.index] == nil {
+			all[l.index] = &linkwatch.Assignment{Services: a.host.wanted, Own: a.host.addressesOf(l.name), Held: map[routerid.ID][]netip.Addr{}}
+			if a.monitors[l.index] == nil {
+				a.monitors[l.index] = &monitor{Watch: linkwatch.New(a.tolerance + a.slack)}
+			}
+			a.monitors[l.index].link = l
+		}
+		include(all[l.index], w, a.host.subnetsOf(l.name, w))
+	}
+	maps.DeleteFunc(a.monitors, func(index int, _ *monitor) bool { return all[index] == nil })
+	now := a.now()
+	for index, next := range all {
+		m := a.monitors[index]
+		for _, addrs := range next.Held {
+			slices.SortFunc(addrs, netip.Addr.Compare)
+		}
+		if m.Assign(now, *next) {
+			a.wakeUp()
+		}
+		if m.needsTable(now) {
+			m.tableAt = now
+			m.Recall(neighborTable(index))
+		}
+		m.reported = map[routerid.ID]linkwatch.State{}
+	}
+}
+
+// include adds an address to an assignment.
+func include(s *linkwatch.Assignment, w routing.Want, subnets []netip.Prefix) {
+	for _, p := range subnets {
+		if !slices.Contains(s.Subnets, p) {
+			s.Subnets = append(s.Subnets, p)
+		}
+	}
+	r := &w.Reports
+	if r.Holder != 0 {
+		s.Held[r.Holder] = append(s.Held[r.Holder], w.Addr)
+	}
+	s.Silent = s.Silent || r.Silent
+	s.Heard = s.Heard || r.Heard
+	s.Hints.Add(r.Neighbors[:]...)
+}
+
+// judge adds the evidence of its link to the state of an address. The lock is held.
+func (a *Announcer) judge(w routing.Want, s *routing.State) {
+	s.Carried = s.Unable == nil || !s.Lost
+	name := cmp.Or(w.LAN.Interface, subnetOf(w).String())
+	if l, is := a.watchedLink(w); is {
+		m := a.monitors[l.index]
+		state, known := m.reported[w.Reports.Holder]
+		if !known {
+			state = m.State(a.now(), w.Reports.Holder)
+			m.reported[w.Reports.Holder] = state
+		}
+		s.Link.State, name = state, l.name
+		if state.Dead && s.Unable == nil {
+			s.Unable = fmt.Errorf("%s has carrier, but its LAN responds only to other nodes: check the switch port and its VLAN", l.name)
+			s.Lost = true
+		}
+	}
+	s.Link.Name = name
+	if c := a.claims[w.Addr]; c != nil {
+		s.Link.Contended = c.contended(a.now())
+	}
+}
+
+// stepWatches sends the due probes, and returns the time of the next. The lock is held.
+func (a *Announcer) stepWatches() (next time.Duration) {
+	next = never
+	for index, m := range a.monitors {
+		for _, p := range m.Step(a.now(), clock.Until(time.Second)) {
+			f := request(m.link.mac, p.Sender, p.Target)
+			f.to = cmp.Or(mac(p.To), f.to)
+			a.conn.send(index, f)
+		}
+		a.news = a.news || m.changed(a.now())
+		next = min(next, m.Next())
+	}
+	return next
+}
+
+// handlePacket handles any ARP packet or neighbor discovery message. The lock is held.
+func (a *Announcer) handlePacket(index int, s linkwatch.Packet) {
+	if a.host == nil || a.host.own[mac(s.MAC)] {
+		return
+	}
+	now := a.now()
+	if c := a.claims[s.Target]; c != nil && c.link.index == index && !s.Sender.IsValid() && c.probed(now) {
+		a.news = true
+		a.wakeUp()
+	}
+	if m := a.monitors[index]; m != nil {
+		next := m.Next()
+		m.Observe(now, s)
+		if m.Next() != next || m.changed(now) {
+			a.wakeUp()
+		}
+	}
+}
+
+// neighborTable returns the hosts that the kernel has resolved on an interface, the most recently confirmed first.
+func neighborTable(index int) (addrs []netip.Addr) {
+	all, _ := netlink.NeighList(index, netlink.FAMILY_ALL) // without the table, only observed hosts are probed
+	slices.SortFunc(all, func(a, b netlink.Neigh) int { return cmp.Compare(a.Confirmed, b.Confirmed) })
+	for _, n := range all {
+		const resolved = netlink.NUD_REACHABLE | netlink.NUD_STALE | netlink.NUD_DELAY | netlink.NUD_PROBE
+		if a, ok := netip.AddrFromSlice(n.IP); ok && n.State&resolved != 0 {
+			addrs = append(addrs, a.Unmap())
+		}
+	}
+	return addrs
+}

@@ -1,0 +1,150 @@
+package linkwatch
+
+import (
+	"net/netip"
+	"testing"
+	"time"
+
+	"srr/internal/base/routerid"
+)
+
+var (
+	own, vip, client = netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.80"), netip.MustParseAddr("192.0.2.10")
+	macs             = map[netip.Addr]MAC{vip: {2, 1}, client: {2, 2}}
+)
+
+const other = routerid.ID(2)
+
+// bench is a watch on a LAN where the hosts in up respond.
+type bench struct {
+	*Watch
+	now    time.Duration
+	next   Assignment
+	up     map[netip.Addr]bool
+	probes int
+}
+
+func newBench(patience time.Duration, standby bool) *bench {
+	b := &bench{Watch: New(patience), now: time.Hour, up: map[netip.Addr]bool{client: true, vip: standby}}
+	b.next = Assignment{Subnets: []netip.Prefix{netip.PrefixFrom(vip, 24)}, Own: []netip.Addr{own}, Services: map[netip.Addr]bool{vip: true}}
+	if standby {
+		b.next.Held = map[routerid.ID][]netip.Addr{other: {vip}}
+	}
+	b.Assign(b.now, b.next)
+	b.Recall([]netip.Addr{client})
+	return b
+}
+
+func (b *bench) run(length time.Duration) State {
+	b.Assign(b.now, b.next)
+	for end := b.now + length; b.now < end; b.now += 10 * time.Millisecond {
+		for _, p := range b.Step(b.now, time.Second-b.now%time.Second) {
+			b.probes++
+			if b.up[p.Target] {
+				b.Observe(b.now, Packet{MAC: macs[p.Target], Sender: p.Target, Reply: true, Direct: true})
+			}
+		}
+	}
+	if b.next.Held == nil {
+		return b.State(b.now, 0)
+	}
+	return b.State(b.now, other)
+}
+
+func TestOneProbeASecondAtRest(t *testing.T) {
+	for _, standby := range []bool{false, true} {
+		b := newBench(0, standby)
+		if s := b.run(time.Minute); s != (State{}) || b.probes != 60 {
+			t.Errorf("standby %t: %d probes, %+v", standby, b.probes, s)
+		}
+	}
+}
+
+func TestSilenceAloneIsNoVerdict(t *testing.T) {
+	b := newBench(0, false)
+	b.run(5 * time.Second)
+	clear(b.up)
+	if s := b.run(time.Minute); !s.Silent || s.Dead || s.Neighbors[0] != client || b.probes > 90 {
+		t.Fatalf("after %d probes: %+v", b.probes, s)
+	}
+	b.next.Heard = true
+	if s := b.run(time.Second); !s.Dead {
+		t.Fatalf("another node gets responses: %+v", s)
+	}
+	b.next.Heard = false
+	if s := b.run(time.Minute); !s.Dead {
+		t.Fatalf("the verdict has not outlasted its witness: %+v", s)
+	}
+	b.up[client] = true
+	if s := b.run(1100 * time.Millisecond); s != (State{}) {
+		t.Fatalf("after the repair: %+v", s)
+	}
+}
+
+// The only known neighbor has left, and another node knows a different one.
+func TestHintsPreventAFalseVerdict(t *testing.T) {
+	b := newBench(0, false)
+	b.run(5 * time.Second)
+	hint := netip.MustParseAddr("192.0.2.11")
+	b.up = map[netip.Addr]bool{hint: true}
+	b.run(time.Minute)
+	b.next.Heard = true
+	b.next.Hints.Add(netip.MustParseAddr("203.0.113.1"), own, hint)
+	if s := b.run(20 * time.Millisecond); s.Silent {
+		t.Errorf("%+v", s)
+	}
+}
+
+func TestStalls(t *testing.T) {
+	b := newBench(3*time.Second, true)
+	b.run(5 * time.Second)
+	clear(b.up)
+	b.next.Heard = true
+	if s := b.run(3900 * time.Millisecond); s.Silent || s.Split {
+		t.Errorf("within the tolerance: %+v", s)
+	}
+	b.now += time.Minute // of this process
+	if s := b.run(10 * time.Millisecond); s.Dead || s.Split {
+		t.Errorf("after a stall: %+v", s)
+	}
+	if s := b.run(3 * time.Second); !s.Dead || !s.Split {
+		t.Errorf("later: %+v", s)
+	}
+}
+
+// A switch that isolates its ports lets the gateway respond, but never the holder.
+func TestIsolatedPorts(t *testing.T) {
+	b := newBench(0, true)
+	b.up[vip] = false
+	if s := b.run(time.Minute); s.Silent || s.Split || s.Unconfirmed {
+		t.Errorf("%+v", s)
+	}
+}
+
+func TestAnotherVLANIsNoEvidence(t *testing.T) {
+	b := newBench(0, false)
+	b.run(5 * time.Second)
+	clear(b.up)
+	for range 10 {
+		b.Observe(b.now, Packet{MAC: MAC{2, 9}, Sender: netip.MustParseAddr("203.0.113.9"), Reply: true, Direct: true})
+		b.Observe(b.now, Packet{MAC: macs[client], Sender: client, Target: vip}) // a port that only receives
+		b.run(300 * time.Millisecond)
+	}
+	if s := b.run(0); !s.Silent {
+		t.Errorf("%+v", s)
+	}
+}
+
+func TestStandbyWithoutAddressProvesTheLink(t *testing.T) {
+	b := newBench(0, false)
+	clear(b.up)
+	for range 30 {
+		b.Observe(b.now, Packet{MAC: MAC{2, 3}, Target: vip, Direct: true})
+		if s := b.run(time.Second); s.Silent {
+			t.Fatalf("%+v", s)
+		}
+	}
+	if b.probes > 0 {
+		t.Errorf("%d needless probes", b.probes)
+	}
+}

@@ -124,11 +124,13 @@ func prefix(word string) (netip.Prefix, bool) {
 
 func (a address) unusable() string {
 	switch {
-	case a.Addr().IsLinkLocalUnicast():
-		return "is link-local, and srrd does not move such addresses: hosts that use it as their router need another one"
+	case a.Addr().IsLinkLocalUnicast() && a.Addr().Is4():
+		return "is link-local, and srrd does not move such IPv4 addresses: hosts that use it as their router need another one"
+	case a.Addr().IsLinkLocalUnicast() && a.device == "":
+		return "is link-local, and has no interface: add it to addresses as ADDRESS/64@INTERFACE"
 	case a.device == "lo":
 		return "is on lo, where ARP does not reach it, so it is no longer set: if a routing daemon announced it, add it to addresses as a host route (addresses.md); for direct routing, set it in hooks"
-	case !reachable(a.Addr()):
+	case !reachable(a.Addr()) && !a.Addr().IsLinkLocalUnicast(), a.Addr().Zone() != "":
 		return "is not a routable unicast address"
 	case a.Bits() == 0 || a.isEdge():
 		return "is not a host address in a subnet of that length: correct or remove the prefix length"

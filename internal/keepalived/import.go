@@ -31,7 +31,7 @@ func ParseSource(argument string) Source {
 type Options struct {
 	Cluster string
 	Sources []Source
-	// Peers are NAME=ADDRESS. They override the addresses in the files, and may name nodes without a file.
+	// Peers are NAME=ADDRESS[+ADDRESS…]. They come before the addresses in the files, and may name nodes without a file.
 	Peers []string
 }
 
@@ -61,7 +61,19 @@ type File struct {
 type Peer struct {
 	Name    string
 	Address netip.Addr
+	Links   []netip.Addr // its addresses in the other networks
 }
+
+// addresses returns all addresses of the node as text.
+func (p *Peer) addresses() []string {
+	texts := []string{p.Address.String()}
+	for _, a := range p.Links {
+		texts = append(texts, a.String())
+	}
+	return texts
+}
+
+func (p *Peer) has(a netip.Addr) bool { return p.Address == a || slices.Contains(p.Links, a) }
 
 // Import translates the files of the nodes of one cluster. An input error with a known location is an *Error.
 func Import(files Files, o Options) (*Result, error) {

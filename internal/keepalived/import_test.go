@@ -175,7 +175,7 @@ func TestNamesAndAddressesOfNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := fmt.Sprint(r.Peers); got != "[{lb1 192.0.2.1} {two 192.0.2.2} {007 192.0.2.3}]" {
+	if got := fmt.Sprint(r.Peers); got != "[{lb1 192.0.2.1 []} {two 192.0.2.2 []} {007 192.0.2.3 []}]" {
 		t.Error(got)
 	}
 	load(t, r)

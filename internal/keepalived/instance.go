@@ -26,8 +26,9 @@ type instance struct {
 	peers     []peerLine
 	addresses []address
 	routes    []route
-	delay     time.Duration // preempt_delay
-	untracked bool          // dont_track_primary: its interface may be down
+	delay     time.Duration  // preempt_delay
+	refresh   *time.Duration // garp_master_refresh; nil: as in global_defs
+	untracked bool           // dont_track_primary: its interface may be down
 	group     *syncGroup
 }
 
@@ -167,6 +168,8 @@ func (n *node) setting(i *instance, s *Statement) {
 	case "preempt":
 		n.only(s, 1)
 		i.nopreempt = nil
+	case "garp_master_refresh":
+		i.refresh = new(n.refreshInterval(s))
 	case "preempt_delay":
 		i.delay = within(n.notes, s.Place, "preempt_delay", n.seconds(s, 0), [2]time.Duration{0, 24 * time.Hour})
 	case "dont_track_primary":
@@ -181,6 +184,18 @@ func (n *node) setting(i *instance, s *Statement) {
 			n.leaveOut(s)
 		}
 	}
+}
+
+// refreshInterval reads garp_master_refresh, in whole seconds; 0: none.
+func (n *node) refreshInterval(s *Statement) time.Duration {
+	return time.Duration(n.number(s, 0, int(24*time.Hour/time.Second), 0)) * time.Second
+}
+
+func (n *node) refreshOf(i *instance) time.Duration {
+	if i.refresh != nil {
+		return *i.refresh
+	}
+	return n.refresh
 }
 
 func (n *node) authentication(block *Statement) {

@@ -39,7 +39,7 @@ func TestMeaning(t *testing.T) {
 		"an unweighted track is required": {a: plain + vip(track), want: []string{"standby: true\n      required: true", "!weights", "!restarts"}},
 		"a weight is no check": {
 			a:    weighted + vip(track, "notify /bin/true"),
-			want: []string{"weight: -20, interval: 2s, timeout: 2s, fall: 3, rise: 1}", `INSTANCE, web, "{state}", "{preference}"]`, "!check:"},
+			want: []string{"weight: -20, interval: 2s, timeout: 2s, fall: 4, rise: 1}", `INSTANCE, web, "{state}", "{preference}"]`, "!check:"},
 		},
 		"notify scripts are no agent": {a: vip("notify_master /bin/true", "notify /bin/true"), want: []string{"{on: [master], command: [/bin/true]}", `"{state}", "100"]`, "!exec:"}},
 		"nopreempt on all nodes disarms weights": {

@@ -1,7 +1,6 @@
 package keepalived
 
 import (
-	"net/netip"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,11 +12,11 @@ import (
 type node struct {
 	*notes
 	file, name string
-	address    netip.Addr // at which the other nodes reach it
 
 	routerID  string
 	strict    bool
-	user      []string // default user, and optionally group, of scripts
+	refresh   time.Duration // vrrp_garp_master_refresh
+	user      []string      // default user, and optionally group, of scripts
 	instances []*instance
 	groups    []*syncGroup
 	probes    map[string]*probe // by tracking keyword, a space, and the name
@@ -93,6 +92,8 @@ func (n *node) globals(block *Statement) {
 		case "vrrp_strict":
 			n.strict = true
 			n.leaveOut(s)
+		case "vrrp_garp_master_refresh":
+			n.refresh = n.refreshInterval(s)
 		case "script_user":
 			n.user = s.Words[1:]
 		default:

@@ -76,7 +76,7 @@ func (r *Result) Report(w io.Writer, dir string) {
 	}
 	var peers []string
 	for _, p := range r.Peers {
-		peers = append(peers, p.Name+"="+p.Address.String())
+		peers = append(peers, p.Name+"="+strings.Join(p.addresses(), "+"))
 	}
 	fmt.Fprintf(w, `
 Next, as root, after you have reviewed the files and the list above:

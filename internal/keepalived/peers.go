@@ -7,10 +7,13 @@ import (
 	"strings"
 )
 
-const maxPeers = 32
+const (
+	maxPeers = 32
+	maxLinks = 8 // addresses of a node
+)
 
-// findPeers finds one address for each node. keepalived has a list for each instance, and
-// these may be in different networks, so all addresses come from one service.
+// findPeers finds the addresses of each node. keepalived has a list for each instance, and these may be in different
+// networks. So the first addresses all come from one service, and those of the others become redundant links.
 func (c *cluster) findPeers(flags []string) error {
 	given, err := parsePeers(flags)
 	if err != nil {
@@ -19,15 +22,15 @@ func (c *cluster) findPeers(flags []string) error {
 	unicast := c.firstUnicast()
 	var unknown []string
 	for _, n := range c.nodes {
-		n.address = unicast.addressOf(n)
+		peer := Peer{Name: n.name, Address: unicast.addressOf(n)}
 		if i := slices.IndexFunc(given, func(p Peer) bool { return p.Name == n.name }); i >= 0 {
-			n.address = given[i].Address
+			peer = given[i]
 			given = slices.Delete(given, i, i+1)
 		}
-		if !n.address.IsValid() {
+		if !peer.Address.IsValid() {
 			unknown = append(unknown, n.name+"=ADDRESS")
 		}
-		c.peers = append(c.peers, Peer{n.name, n.address})
+		c.peers = append(c.peers, peer)
 	}
 	c.peers = append(c.peers, given...)
 	if len(unknown) > 0 {
@@ -36,6 +39,8 @@ func (c *cluster) findPeers(flags []string) error {
 	if err := validatePeers(c.peers); err != nil {
 		return err
 	}
+	c.addLinks()
+	c.noteUnusedPaths()
 	if err := c.checkUnknownPeers(unicast, len(flags) > 0); err != nil {
 		return err
 	}
@@ -49,14 +54,60 @@ func (c *cluster) findPeers(flags []string) error {
 	return nil
 }
 
+// addLinks gives the nodes the addresses of all other VRRP paths.
+func (c *cluster) addLinks() {
+	for _, s := range c.services {
+		for k, n := range c.nodes {
+			p, a := &c.peers[k], s.addressOf(n)
+			if reachable(a) && !c.isPeer(a) && !c.isVirtual(a) && len(p.Links) < maxLinks-1 {
+				p.Links = append(p.Links, a)
+			}
+		}
+	}
+}
+
+func (c *cluster) isVirtual(a netip.Addr) bool {
+	for _, n := range c.nodes {
+		for _, i := range n.instances {
+			if slices.ContainsFunc(i.addresses, func(v address) bool { return v.Addr() == a }) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// noteUnusedPaths adds a note if multicast VRRP used more networks than the nodes have addresses in.
+func (c *cluster) noteUnusedPaths() {
+	n := c.nodes[0]
+	var devices []string
+	for _, i := range n.instances {
+		if i.device == "" || slices.Contains(devices, i.device) {
+			continue
+		}
+		devices = append(devices, i.device)
+		if len(devices) > 1+len(c.peers[0].Links) && len(i.peers) == 0 {
+			c.add(Changed, i.Place, "VRRP ran on %d interfaces or more, and the nodes are connected by fewer networks: for redundant links, "+
+				"give each node its address in each network, as in --peers %s=ADDRESS+ADDRESS", len(devices), n.name)
+			return
+		}
+	}
+}
+
 func parsePeers(flags []string) (peers []Peer, err error) {
 	for _, f := range flags {
 		name, text, _ := strings.Cut(f, "=")
-		a, err := netip.ParseAddr(text)
-		if err != nil || nodeName(name) == "" {
-			return nil, fmt.Errorf("--peers %q: write NAME=ADDRESS, such as n1=192.0.2.1", f)
+		var all []netip.Addr
+		for word := range strings.SplitSeq(text, "+") {
+			a, err := netip.ParseAddr(word)
+			if err != nil || nodeName(name) == "" || len(all) == maxLinks || slices.Contains(all, a) {
+				return nil, fmt.Errorf("--peers %q: write NAME=ADDRESS, such as n1=192.0.2.1, or up to %d different addresses with + between them", f, maxLinks)
+			}
+			all = append(all, a)
 		}
-		peers = append(peers, Peer{nodeName(name), a})
+		peer := Peer{Name: nodeName(name), Address: all[0]}
+		peer.Links = append(peer.Links, all[1:]...)
+		peers = append(peers, peer)
 	}
 	return peers, nil
 }
@@ -66,15 +117,18 @@ func validatePeers(peers []Peer) error {
 		return fmt.Errorf("%d nodes, and a cluster of peers has at most %d", len(peers), maxPeers)
 	}
 	for i, p := range peers {
-		if !reachable(p.Address) {
-			return fmt.Errorf("%s cannot be reached at %s, which is link-local or not a unicast address: give another with --peers %[1]s=ADDRESS", p.Name, printable(p.Address.String()))
+		for _, a := range append([]netip.Addr{p.Address}, p.Links...) {
+			if !reachable(a) {
+				return fmt.Errorf("%s cannot be reached at %s, which is link-local or not a unicast address: give another with --peers %[1]s=ADDRESS", p.Name, printable(a.String()))
+			}
+			if k := slices.IndexFunc(peers[:i], func(o Peer) bool { return o.Name != p.Name && o.has(a) }); k >= 0 {
+				return fmt.Errorf("%s and %s both have the address %s: give each its own with --peers, by these names", peers[k].Name, p.Name, a)
+			}
 		}
 		for _, o := range peers[:i] {
 			switch {
 			case o.Name == p.Name:
 				return fmt.Errorf("--peers names %s twice", p.Name)
-			case o.Address == p.Address:
-				return fmt.Errorf("%s and %s both have the address %s: give each its own with --peers, by these names", o.Name, p.Name, p.Address)
 			case o.Address.Is4() != p.Address.Is4():
 				return fmt.Errorf("%s and %s have addresses of different families: give addresses of one family with --peers", o.Name, p.Name)
 			}
@@ -135,8 +189,8 @@ func (s *service) addressOf(n *node) netip.Addr {
 func (c *cluster) checkUnknownPeers(unicast *service, explicit bool) error {
 	for _, n := range c.nodes {
 		for _, i := range n.instances {
-			if i.source.IsValid() && i.source != n.address {
-				c.add(LeftOut, i.Place, "the source address %s is not used: a node has one address for all services, here %s", i.source, n.address)
+			if i.source.IsValid() && !c.isPeer(i.source) {
+				c.add(LeftOut, i.Place, "the source address %s is not used: a node has at most %d addresses, and none that is link-local or virtual", i.source, maxLinks)
 			}
 			for _, p := range i.peers {
 				switch {
@@ -144,7 +198,7 @@ func (c *cluster) checkUnknownPeers(unicast *service, explicit bool) error {
 				case i == unicast.on[n] && !explicit:
 					return p.errorf("%s is not among the nodes whose files were given: give its file too, or add --peers NAME=%[1]s", p.Addr)
 				default:
-					c.add(LeftOut, p.Place, "unicast_peer %s is not among peers, which has one address for each node: add it if it is a further node", p.Addr)
+					c.add(LeftOut, p.Place, "unicast_peer %s is not among peers: add it to the addresses of its node, or as a further node", p.Addr)
 				}
 			}
 		}
@@ -153,5 +207,5 @@ func (c *cluster) checkUnknownPeers(unicast *service, explicit bool) error {
 }
 
 func (c *cluster) isPeer(a netip.Addr) bool {
-	return slices.ContainsFunc(c.peers, func(p Peer) bool { return p.Address == a })
+	return slices.ContainsFunc(c.peers, func(p Peer) bool { return p.has(a) })
 }

@@ -23,6 +23,7 @@ func (c *cluster) prefer(u *unit) {
 	}
 	if len(u.nopreempt) == 0 || u.preempts() {
 		c.bounds(u)
+		c.noteIdleWeights(u)
 		return
 	}
 	for _, s := range u.nopreempt {
@@ -84,6 +85,22 @@ func (u *unit) priorities(n *node) (least, most int) {
 		}
 	}
 	return least, most
+}
+
+// noteIdleWeights adds a note if the weights cannot lower the preferred node below any other one.
+func (c *cluster) noteIdleWeights(u *unit) {
+	for n, tracks := range u.weights {
+		least, _ := u.priorities(n)
+		bridged := false
+		for other := range u.preference {
+			_, most := u.priorities(other)
+			bridged = bridged || other != n && most >= least
+		}
+		if len(tracks) > 0 && len(u.preference) > 1 && !bridged {
+			c.add(Changed, tracks[0].Place, "%s: the weights cannot bridge the difference between the priorities, so a failure moves nothing, "+
+				"even if the script stops keepalived: to fail over by it, remove the weight and import again", tracks[0].key)
+		}
+	}
 }
 
 // bounds adds a note where keepalived's limits of a priority, 1 and 254, could decide an election.

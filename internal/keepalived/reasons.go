@@ -25,7 +25,6 @@ var losses = []explanation{
 	{whole(`static_(ipaddress|routes?|rules)|track_group|default_interface`), "srrd does not set this, so it is gone after the next boot: put it into the network configuration of the host"},
 	{whole(`use_vmac.*|vmac_.*`), ownMAC + ", or keep the MAC address with iface-macvlan (virtual-mac.md)"},
 	{whole(`use_ipvlan`), "the address is on the interface itself and uses its MAC address: update firewall rules that name a vrrp interface"},
-	{whole(`(vrrp_)?garp_master_refresh.*`), "gratuitous ARPs end 35 s after a failover, and are not refreshed periodically"},
 	{whole(`init_file`), "srrd does not write the file, and a missing one counts as 0: create it at boot, as with tmpfiles.d"},
 	{whole(`track_bfd|bfd_.*`), "a lost BFD session causes no failover; a failed node is detected by node.heartbeat"},
 	{whole(`(vrrp_)?notify_.*|fifo_.*`), "srrd has no such event and no FIFO, so no notification is sent: hooks run a program at each state change (notifications.md)"},

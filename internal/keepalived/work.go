@@ -22,7 +22,7 @@ func (c *cluster) programs(b *strings.Builder, n *node, s *service) []File {
 	}
 	c.check(b, sh, slices.DeleteFunc(slices.Clone(tracks), func(t track) bool { return t.weight != 0 }))
 	if i == members[0] {
-		c.writeWeights(b, sh, s.unit.weights[n])
+		c.writeWeights(b, sh, s.unit.weights[n], i.advert)
 	}
 	priority := strconv.Itoa(i.priority)
 	if len(s.unit.weights[n]) > 0 && s.unit.preference[n] == i.priority {
@@ -91,7 +91,22 @@ func (c *cluster) check(b *strings.Builder, sh *script, tracks []track) {
 	}
 }
 
-func (c *cluster) writeWeights(b *strings.Builder, sh *script, tracks []track) {
+// lasting returns the schedule for a weight. A VRRP backup preempts only after three advertisement intervals, so a lower
+// priority must last for that long here, too.
+func (s schedule) lasting(advert time.Duration, reverse bool) schedule {
+	more := int(3 * advert / max(s.interval, time.Millisecond))
+	if reverse {
+		s.rise = max(s.rise, min(s.rise+more, maxResults))
+	} else {
+		s.fall = max(s.fall, min(s.fall+more, maxResults))
+	}
+	return s
+}
+
+// maxResults is the highest fall and rise.
+const maxResults = 100
+
+func (c *cluster) writeWeights(b *strings.Builder, sh *script, tracks []track, advert time.Duration) {
 	heading := "    weights:\n"
 	for _, t := range tracks {
 		p := t.probe
@@ -101,7 +116,7 @@ func (c *cluster) writeWeights(b *strings.Builder, sh *script, tracks []track) {
 			fmt.Fprintf(b, "{file: %s, weight: %d, interval: %s", scalar(p.file), t.weight, p.interval)
 		} else {
 			c.examine(p.command, true)
-			fmt.Fprintf(b, "{command: %s, weight: %d, %s", sketch.List(sh.call(p.command)), t.weight, p.within(c.notes, t.Place).keys(", "))
+			fmt.Fprintf(b, "{command: %s, weight: %d, %s", sketch.List(sh.call(p.command)), t.weight, p.lasting(advert, t.reverse).within(c.notes, t.Place).keys(", "))
 		}
 		if t.reverse {
 			b.WriteString(", reverse: true")
@@ -123,7 +138,7 @@ func (s schedule) within(n *notes, at Place) schedule {
 	return schedule{
 		within(n, at, "interval", s.interval, [2]time.Duration{100 * time.Millisecond, 24 * time.Hour}),
 		within(n, at, "timeout", s.timeout, [2]time.Duration{10 * time.Millisecond, time.Hour}),
-		within(n, at, "fall", s.fall, [2]int{1, 100}), within(n, at, "rise", s.rise, [2]int{1, 100}),
+		within(n, at, "fall", s.fall, [2]int{1, maxResults}), within(n, at, "rise", s.rise, [2]int{1, maxResults}),
 	}
 }
 

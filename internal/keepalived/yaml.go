@@ -24,7 +24,11 @@ func (c *cluster) files(n *node) Node {
 	fmt.Fprintf(&b, "cluster: %s\nnode:\n  name: %s\n", sketch.Name(c.name), sketch.Name(n.name))
 	fmt.Fprintf(&b, "  heartbeat: %s # as advert_int; a node is lost after three, and the default is 250ms\npeers:\n", c.heartbeat())
 	for _, p := range c.peers {
-		fmt.Fprintf(&b, "  %s: %s\n", sketch.Name(p.Name), scalar(p.Address.String()))
+		addresses := scalar(p.Address.String())
+		if len(p.Links) > 0 {
+			addresses = sketch.List(p.addresses())
+		}
+		fmt.Fprintf(&b, "  %s: %s\n", sketch.Name(p.Name), addresses)
 	}
 	out.Files = append(out.Files, File{Name: "srr.yaml", Text: b.String()})
 	b.Reset()
@@ -104,6 +108,9 @@ func (c *cluster) service(b *strings.Builder, out *Node, n *node, s *service) {
 		fmt.Fprintf(b, "  # %s\n  %s:\n", label("vrrp_instance", i.name), sketch.Name(name))
 		if len(addresses) > 0 {
 			fmt.Fprintf(b, "    addresses: %s\n", sketch.List(addresses))
+		}
+		if every := n.refreshOf(i); every > 0 && len(addresses) > 0 {
+			fmt.Fprintf(b, "    announce-every: %s\n", every)
 		}
 		if s.unit.group != "" {
 			fmt.Fprintf(b, "    group: %s\n", sketch.Name(s.unit.group))

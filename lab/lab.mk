@@ -33,7 +33,7 @@ demo-strict: lab-build
 demo-anycast: lab-build
 	@$(LAB_SUDO) build/srr-lab demo-anycast
 
-# Each scenario of lab/versus on keepalived and on the import of the same files: five minutes.
+# Each scenario of lab/versus on keepalived and on the import of the same files: eight minutes.
 # SCENARIO=power-loss plays one.
 versus-keepalived: lab-build lab-keepalived
 	@$(LAB_SUDO) build/srr-lab versus-keepalived $(SCENARIO)

@@ -41,6 +41,18 @@ func Uplink() Topology {
 	return t
 }
 
+// VLANs is Uplink with a third switch, C: the hosts are on it with eth2, and so is r3. A serves as their management LAN.
+func VLANs() Topology {
+	t := Uplink()
+	t.Name, t.LANs = "vlans", append(t.LANs, LAN{Name: "C"})
+	for i, n := range t.Hosts() {
+		n.Links = append(n.Links, link("eth2", "C", "10.71.3", i+1, 0, 0))
+	}
+	l := link("eth0", "C", "10.71.3", 253, 0, 0)
+	t.Nodes = slices.Insert(t.Nodes, 2, Node{Name: "r3", Kind: Router, RouterID: l.Addr.Addr(), Links: []Link{l}})
+	return t
+}
+
 // OnPlain is address number i of the plain LAN, in both families.
 func OnPlain(i byte) (v4, v6 netip.Prefix) {
 	a := netip.AddrFrom4([4]byte{10, 71, 1, i})

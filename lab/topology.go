@@ -84,7 +84,7 @@ func ServiceAddr(i int) netip.Addr {
 // Topologies by name.
 var Topologies = map[string]func() Topology{
 	"two": Two, "areas": Areas, "rough": Rough, "witness": Witness, "guests": Guests, "guest": OneGuest, "pair": TwoGuests,
-	"lan": Plain, "uplink": Uplink, "dual": DualStack, "bgp": Fabric,
+	"lan": Plain, "uplink": Uplink, "vlans": VLANs, "dual": DualStack, "bgp": Fabric,
 	"ecmp": ECMP, "ecmp-dual": ECMPDualStack, "ecmp-bgp": ECMPFabric,
 }
 

@@ -1,6 +1,7 @@
 package versus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,7 +41,7 @@ var building sync.Mutex
 func (b *bed) up(ctx context.Context) (err error) {
 	building.Lock()
 	defer building.Unlock()
-	b.lab, err = lab.Up(ctx, lab.Options{Topology: "uplink", Timers: "hello"})
+	b.lab, err = lab.Up(ctx, lab.Options{Topology: cmp.Or(b.topology, "uplink"), Timers: "hello"})
 	return err
 }
 
@@ -94,7 +95,7 @@ func (b *bed) installImport(ctx context.Context) error {
 		peers = append(peers, host+"="+hostAddress(i))
 	}
 	args := []string{"import", "--cluster", "lab", "-o", filepath.Join(b.dir, "import")}
-	if !strings.Contains(b.conf, "unicast_peer") {
+	if !strings.Contains(b.conf, "unicast_peer") { // with $UNICAST, the management LAN is thus the first link
 		args = append(args, "--peers", strings.Join(peers, ","))
 	}
 	out, err := exec.CommandContext(ctx, b.srrd, append(args, copies...)...).CombinedOutput()

@@ -27,7 +27,7 @@ const (
 
 // outcome is the result of one daemon in a scenario.
 type outcome struct {
-	outages  []time.Duration // for each step, of the client that fared worst
+	outages  outages
 	notified notifications
 	effects  effects // in a scenario with a pause
 	err      error   // the scenario was not played to its end
@@ -85,7 +85,7 @@ func (b *bed) play(ctx context.Context) (o outcome) {
 }
 
 // measure plays the steps while the clients probe.
-func (b *bed) measure(ctx context.Context) ([]time.Duration, error) {
+func (b *bed) measure(ctx context.Context) (outages, error) {
 	var probers []prober
 	defer func() {
 		for _, p := range probers {
@@ -103,14 +103,14 @@ func (b *bed) measure(ctx context.Context) ([]time.Duration, error) {
 		held := master == anyHost || b.holds(master)
 		return held && !slices.ContainsFunc(probers, func(p prober) bool { return !p.quiet(probeTimeout) })
 	})
-	outages := make([]time.Duration, max(len(bounds)-1, 0))
+	all := make(outages, max(len(bounds)-1, 0))
 	for _, p := range probers {
 		gaps := p.result().Gaps
-		for i := range outages {
-			outages[i] = max(outages[i], outageBetween(gaps, bounds[i], bounds[i+1]))
+		for i := range all {
+			all[i] = append(all[i], outageBetween(gaps, bounds[i], bounds[i+1]))
 		}
 	}
-	return outages, err
+	return all, err
 }
 
 // playSteps returns when each step began, and when the last one ended.

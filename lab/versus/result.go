@@ -35,7 +35,7 @@ func (r *result) failures() []string {
 		allowed += r.pause.tolerance // clients wait for a master whose pause is tolerated
 	}
 	for i := range r.steps {
-		if longer := r.srr.outages[i] - r.keepalived.outages[i]; longer > allowed {
+		if longer := r.srr.outages.excess(r.keepalived.outages, i); longer > allowed {
 			out = append(out, fmt.Sprintf("the outage of step %d is %s s longer; %s s are allowed", i+1, seconds(longer), seconds(allowed)))
 		}
 	}
@@ -51,8 +51,36 @@ func (r *result) failures() []string {
 	return out
 }
 
-// subjects are the keys of both sides' notifications.
+// outages are those of each step and client.
+type outages [][]time.Duration
+
+// excess returns by how much the outage of a step is longer than another daemon's, for the client that loses most.
+func (o outages) excess(other outages, step int) (most time.Duration) {
+	for client, d := range o[step] {
+		most = max(most, d-other[step][client])
+	}
+	return most
+}
+
+// summary lists the longest outage of each step, or the sum of them if there are many steps.
+func (o outages) summary() string {
+	var longest []time.Duration
+	var sum time.Duration
+	for _, step := range o {
+		longest = append(longest, slices.Max(step))
+		sum += slices.Max(step)
+	}
+	if len(o) > 6 {
+		return seconds(sum) + " in all"
+	}
+	return seconds(longest...)
+}
+
+// subjects are the keys of both sides' notifications that are compared.
 func (r *result) subjects() []string {
+	if r.outagesOnly {
+		return nil
+	}
 	all := notifications{}
 	maps.Copy(all, r.keepalived.notified)
 	maps.Copy(all, r.srr.notified)
@@ -73,7 +101,7 @@ func (r *result) print(w io.Writer) {
 		fmt.Fprintf(w, "  from %s\n", r.source)
 	}
 	for i, s := range r.steps[:min(len(r.keepalived.outages), len(r.srr.outages))] {
-		fmt.Fprintf(w, "  outage: keepalived %4s s, SRR %4s s   %s\n", seconds(r.keepalived.outages[i]), seconds(r.srr.outages[i]), cmp.Or(s.actions, "at rest"))
+		fmt.Fprintf(w, "  outage: keepalived %4s s, SRR %4s s   %s\n", seconds(r.keepalived.outages[i]...), seconds(r.srr.outages[i]...), cmp.Or(s.actions, "at rest"))
 	}
 	if r.pause != nil {
 		fmt.Fprintf(w, "  effects\n    keepalived  %s\n    SRR         %s\n", r.keepalived.effects.summary(), r.srr.effects.summary())
@@ -96,7 +124,9 @@ func printTable(w io.Writer, results []result) (failed int) {
 	fmt.Fprintln(t, "scenario\tkeepalived, s\tSRR, s\tnotifications\tresult")
 	for _, r := range results {
 		notified, verdict := "same", "ok"
-		if !maps.Equal(r.keepalived.notified, r.srr.notified) {
+		if r.outagesOnly {
+			notified = "-"
+		} else if !maps.Equal(r.keepalived.notified, r.srr.notified) {
 			notified = "differ"
 		}
 		switch {
@@ -106,7 +136,7 @@ func printTable(w io.Writer, results []result) (failed int) {
 		case r.except.reason != "":
 			verdict = "exception"
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", r.name, seconds(r.keepalived.outages...), seconds(r.srr.outages...), notified, verdict)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", r.name, r.keepalived.outages.summary(), r.srr.outages.summary(), notified, verdict)
 	}
 	_ = t.Flush()
 	return failed

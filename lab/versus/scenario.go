@@ -10,13 +10,15 @@ import (
 	"time"
 )
 
-// scenario is a keepalived.conf and a sequence of actions on the hosts that run it. It plays on the topology
+// scenario is a keepalived.conf and a sequence of actions on the hosts that run it. By default it plays on the topology
 // lab.Uplink. At the start each host runs haproxy, and n1 is master.
 type scenario struct {
 	name, about string
 	source      string // the public report that it comes from, if any
-	// conf is keepalived.conf, with "; " for a line break. $PRIORITY, $SELF and $PEER differ by host.
+	// conf is keepalived.conf, with "; " for a line break. $PRIORITY, $SELF and $PEER differ by host, and so does
+	// $UNICAST1 to $UNICAST3: the unicast settings for all hosts in that network.
 	conf       string
+	topology   string   // default: uplink
 	priorities []int    // of n1, n2 and perhaps n3; default: 150 and 100
 	network    string   // a shell command that each host runs at boot
 	prepare    string   // actions before keepalived or srrd starts
@@ -24,6 +26,8 @@ type scenario struct {
 	steps      []step
 	except     exception
 	pause      *pause // nil unless the scenario pauses hosts
+	// outagesOnly: notifications are not compared, since keepalived's nodes also change state on a LAN that has no clients.
+	outagesOnly bool
 }
 
 // step is one or more actions (see bed.act), and the time in which their outage is measured.
@@ -78,10 +82,24 @@ func hostAddress(i int) string { return fmt.Sprintf("10.71.1.%d", i+1) }
 
 // render returns the keepalived.conf of host number i.
 func (s *scenario) render(i int) string {
+	conf := s.conf
+	for network := 1; network <= 3; network++ {
+		conf = strings.ReplaceAll(conf, fmt.Sprint("$UNICAST", network), s.unicast(i, network))
+	}
 	return strings.NewReplacer(
 		"; ", "\n", "{ ", "{\n", " }", "\n}",
 		"$PRIORITY", strconv.Itoa(s.allPriorities()[i]), "$SELF", hostAddress(i), "$PEER", hostAddress(1-min(i, 1)),
-	).Replace("global_defs { script_user root }; " + s.conf + "\n")
+	).Replace("global_defs { script_user root }; " + conf + "\n")
+}
+
+func (s *scenario) unicast(host, network int) string {
+	var peers []string
+	for other := range s.hosts() {
+		if other != host {
+			peers = append(peers, fmt.Sprintf("10.71.%d.%d", network, other+1))
+		}
+	}
+	return fmt.Sprintf("unicast_src_ip 10.71.%d.%d; unicast_peer { %s }", network, host+1, strings.Join(peers, "; "))
 }
 
 var checkInterval = regexp.MustCompile(`\binterval (\d+)`)

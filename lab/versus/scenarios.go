@@ -248,4 +248,10 @@ var scenarios = []scenario{
 		conf:  vip("track_interface { eth1 }"),
 		steps: []step{{"link-down n1 eth1", 4, "n2"}, {"link-up n1 eth1", 7, "n1"}},
 	},
+
+	// Several networks.
+	firewallPair("firewall-ports", "link-down", "link-up"),
+	firewallPair("firewall-ports-with-carrier", "drop", "undrop"),
+	threeNodes("three-nodes-ports", "link-down", "link-up"),
+	threeNodes("three-nodes-ports-with-carrier", "drop", "undrop"),
 }

@@ -12,8 +12,8 @@ import (
 
 func TestFailures(t *testing.T) {
 	const key, s = "n1 INSTANCE vip", time.Second
-	played := func(notified string, outages ...time.Duration) outcome {
-		return outcome{outages: outages, notified: notifications{key: notified}}
+	played := func(notified string, first, second time.Duration) outcome {
+		return outcome{outages: outages{{first}, {second}}, notified: notifications{key: notified}}
 	}
 	declared := exception{longer: s, notified: notifications{key: "FAULT"}}
 	for name, c := range map[string]struct {
@@ -25,7 +25,7 @@ func TestFailures(t *testing.T) {
 		"more than that":          {srr: played("MASTER", 7*s+time.Millisecond, 0), want: "step 1"},
 		"shorter in another step": {srr: played("MASTER", 0, 3*s), want: "step 2"},
 		"another notification":    {srr: played("MASTER BACKUP", 0, 0), want: "notifications of " + key},
-		"no notification":         {srr: outcome{outages: []time.Duration{0, 0}}, want: "notifications of " + key},
+		"no notification":         {srr: outcome{outages: outages{{0}, {0}}}, want: "notifications of " + key},
 		"as declared":             {srr: played("FAULT", 8*s, 0), except: declared},
 		"longer than declared":    {srr: played("FAULT", 9*s, 0), except: declared, want: "step 1"},
 		"not as declared":         {srr: played("BACKUP", 0, 0), except: declared, want: "notifications of " + key},

@@ -12,24 +12,23 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// TestLabOwn: a lease that has ended is no pulled cable.
-func TestLabOwn(t *testing.T) {
+// TestLabHasAny checks that one assigned address suffices, with or without a carrier.
+func TestLabHasAny(t *testing.T) {
 	announcetest.Namespace(t)
-	own := &subnet.Own{Addr: netip.MustParseAddr("192.0.2.1")}
+	own := []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("198.51.100.1")}
 	for _, step := range []struct {
-		command            string
-		present, unplugged bool
+		command string
+		want    bool
 	}{
-		{"link add eth0 up type veth peer name port0", false, false},
-		{"address add 192.0.2.1/24 dev eth0", true, true},
-		{"link set port0 up", true, false},
-		{"address flush dev eth0", false, false},
-		{"link set port0 down", false, true},
+		{"link add eth0 up type veth peer name port0", false},
+		{"address add 198.51.100.1/24 dev eth0", true},
+		{"link set port0 up", true},
+		{"address flush dev eth0", false},
 	} {
 		announcetest.IP(t, strings.Fields(step.command)...)
-		for end := time.Now().Add(10 * time.Second); own.Present() != step.present || own.Unplugged() != step.unplugged; <-time.After(5 * time.Millisecond) {
+		for end := time.Now().Add(10 * time.Second); subnet.HasAny(own) != step.want; <-time.After(5 * time.Millisecond) {
 			if time.Now().After(end) {
-				t.Fatalf("after ip %s: present %v, unplugged %v", step.command, own.Present(), own.Unplugged())
+				t.Fatalf("after ip %s: HasAny is %v", step.command, !step.want)
 			}
 		}
 	}

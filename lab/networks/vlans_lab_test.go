@@ -51,7 +51,7 @@ func TestDeadPort(t *testing.T) {
 				b.AwaitNodeSrrctl("n1", "status", "eth1 has carrier, but its LAN responds only to other nodes")
 				b.Must(fault(false))
 				b.reaches(c.address, "n1")
-				b.AwaitNodeSrrctl("n1", "status", "Nothing is wrong")
+				b.AwaitNodeSrrctl("n1", "status", "1 served, 1 protected")
 			}
 		})
 	}
@@ -61,7 +61,7 @@ func TestDeadPort(t *testing.T) {
 func TestSplitLAN(t *testing.T) {
 	b := onVLAN(t, "addresses: [10.71.2.80/24]")
 	b.reaches("10.71.2.80", "n1")
-	b.AwaitNodeSrrctl("n2", "status", "Nothing is wrong")
+	b.AwaitNodeSrrctl("n2", "status", "1 served, 1 protected")
 	b.run("r2", "sysctl net.ipv4.conf.eth0.arp_ignore=8")
 	b.run("r2", "sysctl net.ipv4.neigh.eth0.base_reachable_time_ms=3600000")
 	b.run("n2", "ip neigh replace 10.71.2.252 dev eth1 lladdr "+strings.Fields(b.run("r2", "ip -br link show eth0"))[2])
@@ -74,7 +74,7 @@ func TestSplitLAN(t *testing.T) {
 	}
 	b.Must(b.Lab.Drop("n1", "eth1", false))
 	b.reaches("10.71.2.80", "n1")
-	b.AwaitNodeSrrctl("n2", "status", "Nothing is wrong")
+	b.AwaitNodeSrrctl("n2", "status", "1 served, 1 protected")
 	if b.starts("n2") != before {
 		t.Errorf("the service has moved:\n%s", b.NodeSrrctl("n2", "events"))
 	}
@@ -84,7 +84,7 @@ func TestSplitLAN(t *testing.T) {
 func TestManagementSwitchFails(t *testing.T) {
 	b := onVLAN(t, "addresses: [10.71.2.80/24]", "announce-every: 1s")
 	b.reaches("10.71.2.80", "n1")
-	b.AwaitNodeSrrctl("n1", "status", "Nothing is wrong")
+	b.AwaitNodeSrrctl("n1", "status", "1 served, 1 protected")
 	for _, host := range hosts {
 		b.Must(b.Lab.SetLink(host, "eth0", false))
 	}

@@ -51,6 +51,9 @@ func TestDNSUpdateDeadAfter(t *testing.T) {
 		if got := c.Service("a").DeadAfter; got != want {
 			t.Errorf("%s dead-after is %s, want %s", keys, got, want)
 		}
+		if want == 0 && c.Service("a").Overlap {
+			t.Errorf("%s it overlaps", keys)
+		}
 	}
 }
 

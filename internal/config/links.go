@@ -55,7 +55,7 @@ func parseMemberAddress(texts []string, port uint16) (MemberAddress, error) {
 		case err != nil:
 			return MemberAddress{}, err
 		case next.Port() != first.Port():
-			return MemberAddress{}, fmt.Errorf("%s has another port than %s: all addresses of a member have the same", next, first)
+			return MemberAddress{}, fmt.Errorf("%s has a different port from %s: all addresses of a member have the same", next, first)
 		case next.Addr().IsLinkLocalUnicast() && next.Addr().Is6():
 			return MemberAddress{}, fmt.Errorf("%s is link-local, and not a usable node address", next.Addr())
 		case slices.Contains(a.All(), next.Addr()):

@@ -37,7 +37,7 @@ func TestLinkRefusals(t *testing.T) {
 		"[127.0.0.1, 127.0.0.2]":      "n1 and n2 both have the address 127.0.0.2",
 		"[127.0.0.1, host]":           "want an IP address",
 		"[127.0.0.1, [127.0.1.1]]":    "a list",
-		`[127.0.0.1, "127.0.1.1:99"]`: "another port",
+		`[127.0.0.1, "127.0.1.1:99"]`: "a different port",
 		`[127.0.0.1, "fe80::1"]`:      "link-local",
 		"[127.0.0.1, 192.0.2.80]":     "moves with service web",
 	} {

@@ -15,7 +15,9 @@ func (v *validator) overlaps(name string) bool {
 	}
 	agents, _ := v.agents(s)
 	why, _ := v.overlapConflict(name, s)
-	return why == "" && (len(agents) == 0 && s.Group == "" && !v.publishes(s) || v.movesByDNS(s))
+	bare := len(agents) == 0 && s.Group == "" && !v.publishes(s)
+	confirmsStop := v.has(&s.DeadAfter) && s.DeadAfter == 0
+	return why == "" && (bare || v.movesByDNS(s) && !confirmsStop)
 }
 
 // handoverTimes sets how long the old node serves in an overlapping move. Without addresses it cannot count
@@ -83,6 +85,8 @@ func (v *validator) overlapConflict(name string, s *ServiceSection) (why, hint s
 		return v.exclusiveResource(name, s) + ", which must not run twice", remove
 	case s.Promotable || s.Check.Leader:
 		return "external software elects the one node that runs it", remove
+	case s.Release == "verified" && len(s.Addresses) == 0:
+		return "with release: verified the next node waits for its stop", "remove release: verified, or this key"
 	case s.Release == "verified":
 		return "with release: verified the next node waits for its stop", "write release: address, or remove this key"
 	case s.Release == "" && v.byEngine(s):

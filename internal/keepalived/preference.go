@@ -97,7 +97,7 @@ func (c *cluster) noteIdleWeights(u *unit) {
 			bridged = bridged || other != n && most >= least
 		}
 		if len(tracks) > 0 && len(u.preference) > 1 && !bridged {
-			c.add(Changed, tracks[0].Place, "%s: the weights cannot bridge the difference between the priorities, so a failure moves nothing, "+
+			c.add(Changed, tracks[0].Place, "%s: the weights are smaller than the difference between the priorities, so a failed script causes no failover, "+
 				"even if the script stops keepalived: to fail over by it, remove the weight and import again", tracks[0].key)
 		}
 	}

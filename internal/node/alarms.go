@@ -131,7 +131,7 @@ func (n *Node) ownAlarms() []Alarm {
 	add(alarm.NotDurable, n.condition.notDurable)
 	add(alarm.TooMany, n.peers.TooMany)
 	if n.gate.cutOff {
-		add(alarm.CutOff, n.opt.texts().alone+": this node starts nothing, and withdrew the addresses that have no link or session of their own")
+		add(alarm.CutOff, n.opt.texts().alone+": this node starts nothing, and announces only addresses whose interface or routing session is up")
 	}
 	if n.duplicate.here {
 		add(alarm.DuplicateID, "another node uses router ID "+n.opt.RouterID.String()+": this node starts nothing until one of them is changed and srrd is restarted")

@@ -77,7 +77,7 @@ type address struct {
 
 // linkState returns the part of the route that does not depend on the instance's state.
 func (a *address) linkState() Route {
-	return Route{Unreached: a.Unreached, LostLinks: a.LostLinks, Carried: a.Carried, LAN: a.LAN, Unconfirmed: a.Unconfirmed}
+	return Route{Unreached: a.Unreached, LostLinks: a.LostLinks, Lost: a.Lost, Carried: a.Carried, LAN: a.LAN, Unconfirmed: a.Unconfirmed}
 }
 
 // mayAnnounce reports whether the instance's addresses may be announced. A node withdraws when it is cut off and the
@@ -248,4 +248,13 @@ func (i *instance) isAnnounced() bool {
 		return m.spec.OverlapsByPublish() && m.state.Held() && !m.serving.publish.done && m.reason != service.Adopted
 	}
 	return i.state == service.Started && !slices.ContainsFunc(i.unit.members, unpublished)
+}
+
+// leftOut returns the addresses on lost LANs, from a yield until the node has regained one of the others. No host would
+// contest them, so each test for the others would announce them for a moment.
+func (i *instance) leftOut() discovery.AddressSet {
+	if i.unit.yieldsUntil == 0 {
+		return 0
+	}
+	return i.address.Lost | i.address.LAN.Silent
 }

@@ -79,7 +79,7 @@ func (n *Node) checkCutOff() {
 	}
 	g.goesOn, g.cutOff, n.stale = false, true, true
 	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: "cut off: " + n.opt.texts().alone + "; this node keeps its running services, " +
-		"announces only addresses with a link or session of their own, and starts nothing"})
+		"announces only addresses whose interface or routing session is up, and starts nothing"})
 	n.markAll()
 }
 

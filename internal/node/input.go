@@ -54,7 +54,8 @@ type Route struct {
 	// Unreached is set if one of the addresses cannot be announced. Other nodes are then preferred, but the service
 	// runs here if there are none, since its other addresses may work.
 	Unreached bool
-	LostLinks LinkSet // those that are the cause of Unreached
+	LostLinks LinkSet              // those that are the cause of Unreached
+	Lost      discovery.AddressSet // the addresses on them
 	// Carried is set if the link or routing session of an address is known to be up, regardless of the medium.
 	Carried bool
 	// Awaited is set if the route of WantRoute.Successor for one of the addresses is known to be missing.
@@ -65,7 +66,7 @@ type Route struct {
 	LAN discovery.LANReport
 	// Unconfirmed is set if the holder does not respond on one of those LANs, or has only just begun to respond again.
 	Unconfirmed bool
-	// Contended is set if another host is waiting to take one of the announced addresses.
+	// Contended is set if another host is waiting to take one of the announced addresses, or has one that is to be announced.
 	Contended bool
 }
 

@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"srr/internal/base/routerid"
 	"srr/internal/discovery"
@@ -57,10 +58,14 @@ func (i *instance) collectLANReports() (r LANReports) {
 }
 
 // standsIn reports whether a standby announces a bare address beside its holder, because the LAN is split and nothing
-// shows which part has the clients. It claims nothing, so no other node has to react.
+// shows which part has the clients. It claims nothing, so no other node has to react. If the holder
+// is lost meanwhile, the address stays until the service has started here.
 func (n *Node) standsIn(i *instance) bool {
 	u, v := i.unit, &i.unit.view
-	if i.address.LAN.Split != discovery.AllOf(i.spec.Addresses) || i.address.lan.reports.Holder == 0 || i.state != service.Stopped {
+	lan := &i.address.lan
+	split := i.address.LAN.Split == discovery.AllOf(i.spec.Addresses) && lan.reports.Holder != 0 && i.state == service.Stopped
+	takesOver := lan.standsIn && lan.reports.Holder == 0 && v.self == 0 && (i.state == service.Stopped || i.state == service.Starting)
+	if !split && !takesOver {
 		return false
 	}
 	bare := len(u.members) == 1 && !hasProcesses(&i.spec) && !i.spec.Primitives[service.Publish] && i.spec.Release == service.ReleaseAddress
@@ -110,8 +115,12 @@ func (n *Node) nameOf(id routerid.ID) string {
 	return n.peers.NameOf(id)
 }
 
-// noteYield decides whether an isolated node gives up a unit that has lost one of its LANs. It does so once another node
-// has taken the unit over, and waits for the addresses on the remaining LANs.
+// yieldFor is how long a node that has yielded a unit waits before it tests whether the other host still has the addresses.
+const yieldFor = 4 * time.Second
+
+// noteYield decides whether an isolated node gives up a unit that has lost one of its LANs. It does so when another node
+// waits for the addresses on the remaining LANs, or has them already. The node therefore never looks like a contender
+// itself, and two impaired nodes do not take the addresses from each other.
 func (n *Node) noteYield(u *unit) {
 	impaired := slices.ContainsFunc(u.members, func(i *instance) bool {
 		lan := &i.address.LAN
@@ -120,5 +129,16 @@ func (n *Node) noteYield(u *unit) {
 	})
 	seen := slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool { return f.Reachable })
 	contended := slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Contended })
-	u.yielded = impaired && !seen && (u.yielded || contended)
+	switch {
+	case !impaired || seen:
+		u.yieldsUntil = 0
+	case contended:
+		u.yieldsUntil = n.now.Boot + yieldFor
+	case n.now.Boot >= u.yieldsUntil && slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Announced }):
+		u.yieldsUntil = 0
+	}
+	u.yielded = n.now.Boot < u.yieldsUntil
+	if u.yielded {
+		n.wakeAt(u, u.yieldsUntil)
+	}
 }

@@ -114,6 +114,7 @@ type hostState struct {
 	successor                                      routerid.ID
 	lifetime                                       time.Duration
 	lan                                            LANReports
+	leftOut                                        discovery.AddressSet
 }
 
 // buildHostState updates the maps that Shown covers. The maps of an output are immutable, so they are
@@ -133,6 +134,7 @@ func (n *Node) buildHostState(o *Output) {
 		if s.announce {
 			s.successor = i.unit.overlap.to
 			s.lifetime = n.addressLifetime(i)
+			s.leftOut = i.leftOut()
 		}
 		if s.check {
 			s.want = CheckWant{Now: i.checked.now, Every: i.check.every}
@@ -153,8 +155,8 @@ func (n *Node) buildHostState(o *Output) {
 		name, s := i.spec.Name, &i.lastOutput
 		if s.own {
 			o.Routes[name] = WantRoute{
-				Addresses: i.spec.Addresses, Announce: s.announce, Withheld: i.address.withheld, Inherited: s.inherited, Successor: s.successor,
-				Lifetime: s.lifetime,
+				Addresses: i.spec.Addresses, Announce: s.announce, Inherited: s.inherited, Successor: s.successor, Lifetime: s.lifetime,
+				Withheld: append(s.leftOut.Select(i.spec.Addresses), i.address.withheld...),
 			}
 		}
 		if s.drains {
@@ -184,7 +186,7 @@ func (n *Node) wantRoute(i *instance) (own, announce bool) {
 	case service.Stopped:
 		return i.unit.onTrial || i.address.lan.standsIn, i.address.lan.standsIn
 	case service.Starting:
-		return i.starting.owns, false
+		return i.starting.owns || i.address.lan.standsIn, i.address.lan.standsIn
 	case service.Started:
 		return true, i.serving.ready && n.mayAnnounce(i)
 	case service.Stopping:

@@ -104,7 +104,7 @@ func (n *Node) advanceStopped(i *instance) {
 func (n *Node) claimIfFirst(i *instance) {
 	o := decide(n, claimRules, i.unit, i.unit)
 	if o == (objection{}) && decide(n, memberRules, i, i.unit) == (objection{}) {
-		n.claim(i.unit, i.unit.view.healthyHolder())
+		n.claim(i.unit, i.unit.lastServer())
 		n.set(i, service.EvRankFirst, service.RanksFirst, n.whyFirst(i.unit))
 		return
 	}

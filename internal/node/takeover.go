@@ -45,7 +45,7 @@ func (n *Node) noteContest(u *unit) {
 	case u.contest.since == 0:
 		// A guest whose clock stood still notices its stall only by a takeover that it has no reason for.
 		rival := n.peers.Node(u.view.facts[k].Node)
-		stalled := n.gate.stalled || n.now.Boot > rival.UpSince+missedAfter
+		stalled := n.gate.stalled || n.now.Boot > rival.UpSince+missedAfter && u.overlap.to != rival.ID
 		u.contest = contest{since: n.now.Boot, stalled: stalled}
 	}
 }

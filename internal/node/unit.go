@@ -43,6 +43,8 @@ type impairment struct {
 	lacking bool // a critical member is not active here, and nothing is started: see missingCritical
 	faults  int  // see noteFaults
 	yielded bool // see noteYield
+
+	yieldsUntil time.Duration // when it tries again; 0: it has not yielded, or has regained the addresses
 }
 
 // waiting holds the timers and retry state of a unit.
@@ -52,6 +54,7 @@ type waiting struct {
 	highestClaim uint64        // of any node so far, also of one whose records have gone since
 	superseded   uint64        // the newest claim of any node when this node last claimed the unit
 	relieved     routerid.ID   // the healthy holder from which this node last took the unit; 0: there was none
+	servers      []routerid.ID // other nodes that have been healthy holders, the latest last; only with `publish`
 	yieldedAt    time.Duration // when this node last yielded after a stall
 	aheadSince   time.Duration // since when this node has ranked above the holder; 0: it does not
 

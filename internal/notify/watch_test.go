@@ -239,7 +239,7 @@ func TestCutOff(t *testing.T) {
 	x.after(time.Minute)
 	x.s.Gate = api.Gate{State: api.GateCutOff}
 	x.node(n2).State, x.node(n3).State = api.NodeDown, api.NodeDown
-	x.want(time.Minute, "failure: node n1: cut off: starts nothing, announces nothing without a link or session of its own") // and nothing of the others
+	x.want(time.Minute, "failure: node n1: cut off: starts nothing, announces only addresses whose interface or routing session is up") // and nothing of the others
 }
 
 func TestFailover(t *testing.T) {

@@ -59,7 +59,7 @@ type LinkReports struct {
 type LinkState struct {
 	linkwatch.State
 	Name      string // of the interface, or the subnet if there is none
-	Contended bool   // another host is waiting to take the announced address
+	Contended bool   // another host is waiting to take the address, or has it already
 }
 
 // Route is a kernel route that exists while an address of its service is announced on this node.

@@ -89,6 +89,11 @@ func Client(ctx context.Context, raw net.Conn, config *tls.Config, protocol stri
 	return c, nil
 }
 
+// SwitchLinkAfter extends how long a connection to a member with several addresses survives without acknowledgements.
+func (c *Conn) SwitchLinkAfter(timeout time.Duration) {
+	setUserTimeout(c.NetConn().(*gathering).Conn, max(timeout, redundantTimeout))
+}
+
 // setUserTimeout sets TCP_USER_TIMEOUT.
 func setUserTimeout(c net.Conn, timeout time.Duration) {
 	tcp, ok := c.(*net.TCPConn)

@@ -48,7 +48,7 @@ func TestDeadPort(t *testing.T) {
 			} {
 				b.Must(fault(true))
 				b.reaches(c.address, "n2")
-				b.AwaitNodeSrrctl("n1", "status", "eth1 has carrier, but its LAN responds only to other nodes")
+				b.AwaitNodeSrrctl("n1", "status", "eth1 has carrier, but hosts on its LAN respond to other nodes and not to this one")
 				b.Must(fault(false))
 				b.reaches(c.address, "n1")
 				b.AwaitNodeSrrctl("n1", "status", "1 served, 1 protected")

@@ -110,7 +110,7 @@ func selfProblems(s *api.Snapshot) []problem {
 	}
 	switch reasons := strings.Join(s.Gate.Reasons, "; "); s.Gate.State {
 	case api.GateCutOff:
-		add(api.Critical, "cut off", join("cut off: starts nothing, announces nothing without a link or session of its own", reasons), s.Gate.Since, "check the links and routers adjacent to this node")
+		add(api.Critical, "cut off", join("cut off: starts nothing, announces only addresses whose interface or routing session is up", reasons), s.Gate.Since, "check the links and routers adjacent to this node")
 	case api.GateJoining:
 		add(api.Notice, "", join("joining: starts nothing yet", reasons), s.Gate.Since, "")
 	}

@@ -27,7 +27,7 @@ func TestAlarmIsShownOnce(t *testing.T) {
 		got = append(got, p.Subject+": "+p.Text)
 	}
 	want := []string{
-		"this node: the medium () is down", "this node: cut off: starts nothing, announces nothing without a link or session of its own", "db: alarm stray",
+		"this node: the medium () is down", "this node: cut off: starts nothing, announces only addresses whose interface or routing session is up", "db: alarm stray",
 		"web: on n1: start failed: no disk", "db: on n1: health is down: refused", "node n1: cannot write its state to the disk: alarm not-durable",
 	}
 	if !slices.Equal(got, want) {

@@ -95,6 +95,7 @@ func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State, links link
 		if s.Unrouted || s.By != routing.OSPF && s.Unable != nil && (s.Lost || !s.Announced) {
 			r.Unreached = true
 			r.LostLinks |= links.of(&s)
+			r.Lost.Include(k, true)
 		}
 		if r.Err == "" {
 			r.Err = subsystem.ErrorText(s.Err)

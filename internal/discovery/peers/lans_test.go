@@ -15,10 +15,11 @@ import (
 // site is a world whose hosts have virtual IPs in several networks. It does what package lan and the kernels do.
 type site struct {
 	*world
-	servers  []*server
-	specs    []service.Spec
-	services map[netip.Addr]bool
-	clients  [networks]bool // whether the network has a host besides the servers
+	servers   []*server
+	specs     []service.Spec
+	services  map[netip.Addr]bool
+	preferred bool           // earlier hosts have higher preferences
+	clients   [networks]bool // whether the network has a host besides the servers
 }
 
 // server is a host with the core of srrd, and a watch on each network.
@@ -30,7 +31,8 @@ type server struct {
 	watches   [networks]*linkwatch.Watch
 	routes    map[string]node.Route
 	has       map[netip.Addr]bool
-	contended map[netip.Addr]time.Duration // until when
+	budget    linkwatch.Budget
+	waitingAt map[netip.Addr]time.Duration // since when it probes for an address that another server has
 	starts    map[string]int
 	calls     map[uint64]bool
 }
@@ -45,34 +47,50 @@ func networkOf(a netip.Addr) int { return int(a.As4()[2]) }
 
 func (v *server) mac() linkwatch.MAC { return linkwatch.MAC{2, 0, 0, 0, 0, byte(v.id)} }
 
-// boot starts srrd on all hosts. With preferred, earlier hosts have higher preferences.
+// boot starts srrd on all hosts.
 func (s *site) boot(preferred bool) {
 	s.carrier, s.services = true, map[netip.Addr]bool{}
 	for _, spec := range s.specs {
 		s.services[spec.Addresses[0]] = true
 	}
-	for k, h := range s.hosts {
-		s.start(h)
-		v := &server{
-			host: h, routes: map[string]node.Route{}, has: map[netip.Addr]bool{}, contended: map[netip.Addr]time.Duration{},
-			starts: map[string]int{}, calls: map[uint64]bool{},
-		}
-		h.told = func(e discovery.Event) { v.facts = append(v.facts, node.Medium{Event: e}) }
-		specs := slices.Clone(s.specs)
-		for i := range specs {
-			if preferred {
-				specs[i].Preference = 200 - k
-			}
-		}
-		v.node = node.New(clock(s.world), node.Options{
-			Cluster: "main", Name: h.id.String(), RouterID: h.id, Direct: true, Seed: s.random.Uint64(), Tolerance: s.tolerance,
-			Boot: discovery.BootID{byte(h.id)}, Services: specs,
-		})
-		for network := range v.watches {
-			v.watches[network] = linkwatch.New(s.tolerance)
-		}
-		s.servers = append(s.servers, v)
+	s.preferred = preferred
+	for k := range s.hosts {
+		s.servers = append(s.servers, s.newServer(k))
 	}
+}
+
+// newServer starts srrd on a host, without any state.
+func (s *site) newServer(k int) *server {
+	h := s.hosts[k]
+	s.start(h)
+	v := &server{
+		host: h, routes: map[string]node.Route{}, has: map[netip.Addr]bool{}, waitingAt: map[netip.Addr]time.Duration{},
+		starts: map[string]int{}, calls: map[uint64]bool{},
+	}
+	h.told = func(e discovery.Event) { v.facts = append(v.facts, node.Medium{Event: e}) }
+	specs := slices.Clone(s.specs)
+	for i := range specs {
+		if s.preferred {
+			specs[i].Preference = 200 - k
+		}
+	}
+	v.node = node.New(clock(s.world), node.Options{
+		Cluster: "main", Name: h.id.String(), RouterID: h.id, Direct: true, Seed: s.random.Uint64(), Tolerance: s.tolerance,
+		Boot: discovery.BootID{byte(h.id)}, Services: specs,
+	})
+	for network := range v.watches {
+		v.watches[network] = linkwatch.New(s.tolerance)
+	}
+	return v
+}
+
+// powerOff removes a server for good.
+func (s *site) powerOff(v *server) {
+	for network := range v.ports {
+		v.ports[network] = port{dead: true, unplugged: true}
+	}
+	v.on = false
+	s.servers = slices.DeleteFunc(slices.Clone(s.servers), func(o *server) bool { return o == v })
 }
 
 // play runs the site, and calls check, which may be nil, after each step.
@@ -143,27 +161,44 @@ func (s *site) assignment(v *server, network int) linkwatch.Assignment {
 // probe delivers the probes of a server, and their replies. A client is known only to the servers that it uses.
 func (s *site) probe(v *server) {
 	for network, watch := range v.watches {
-		client := addressIn(network, clientHost)
-		reachesClient := s.clients[network] && !v.ports[network].dead
-		if reachesClient && slices.ContainsFunc(s.specs, func(spec service.Spec) bool { return v.has[spec.Addresses[0]] }) {
-			watch.Recall([]netip.Addr{client})
-		}
-		for _, p := range watch.Step(s.now, time.Second-(s.now+time.Duration(v.id)*317*time.Millisecond)%time.Second) {
-			if p.Target == client && reachesClient {
-				watch.Observe(s.now, linkwatch.Packet{MAC: linkwatch.MAC{2, clientHost}, Sender: client, Reply: true, Direct: true})
-			}
-			for _, other := range s.servers {
-				unicast := p.To != linkwatch.MAC{}
-				if other == v || !share(v.host, other.host, network) || unicast && p.To != other.mac() {
-					continue
-				}
-				other.watches[network].Observe(s.now, linkwatch.Packet{MAC: v.mac(), Sender: p.Sender, Target: p.Target, Direct: unicast})
-				if other.has[p.Target] || p.Target == addressIn(network, int(other.id)) {
-					watch.Observe(s.now, linkwatch.Packet{MAC: other.mac(), Sender: p.Target, Reply: true, Direct: true})
-				}
-			}
+		if s.reachesClient(v, network) && slices.ContainsFunc(s.specs, func(spec service.Spec) bool { return v.has[spec.Addresses[0]] }) {
+			watch.Recall([]netip.Addr{addressIn(network, clientHost)})
 		}
 	}
+	var sent [networks][]linkwatch.Probe
+	untilTick := time.Second - (s.now+time.Duration(v.id)*317*time.Millisecond)%time.Second
+	v.budget.Step(s.now, untilTick, v.watches[:], func(network int, p linkwatch.Probe) { sent[network] = append(sent[network], p) })
+	for network, probes := range sent {
+		for _, p := range probes {
+			s.deliver(v, network, p)
+		}
+	}
+}
+
+func (s *site) reachesClient(v *server, network int) bool {
+	return s.clients[network] && !v.ports[network].dead
+}
+
+func (s *site) deliver(v *server, network int, p linkwatch.Probe) {
+	watch, client := v.watches[network], addressIn(network, clientHost)
+	if p.Target == client && s.reachesClient(v, network) {
+		watch.Observe(s.now, linkwatch.Packet{MAC: linkwatch.MAC{2, clientHost}, Sender: client, Reply: true, Direct: true})
+	}
+	for _, other := range s.servers {
+		unicast := p.To != linkwatch.MAC{}
+		if other == v || !share(v.host, other.host, network) || unicast && p.To != other.mac() {
+			continue
+		}
+		other.watches[network].Observe(s.now, linkwatch.Packet{MAC: v.mac(), Sender: p.Sender, Target: p.Target, Direct: unicast})
+		if other.has[p.Target] || p.Target == addressIn(network, int(other.id)) {
+			watch.Observe(s.now, linkwatch.Packet{MAC: other.mac(), Sender: p.Target, Reply: true, Direct: true})
+		}
+	}
+}
+
+// contends reports whether a server has probed for an address long enough for its holder to notice.
+func (s *site) contends(v *server, a netip.Addr) bool {
+	return v.waitingAt[a] != 0 && s.now >= v.waitingAt[a]+600*time.Millisecond
 }
 
 // route applies the wanted addresses, and reports their state. An address is not taken while another host responds for it.
@@ -172,22 +207,29 @@ func (s *site) route(v *server) {
 		a := spec.Addresses[0]
 		network := networkOf(a)
 		want, owned := v.output.Routes[spec.Name]
-		free := true
+		want.Announce = want.Announce && len(want.Withheld) == 0
+		free, probed := true, false
 		for _, other := range s.servers {
-			if want.Announce && !v.has[a] && other.has[a] && share(v.host, other.host, network) {
-				other.contended[a], free = s.now+3*time.Second, false
+			if other != v && share(v.host, other.host, network) {
+				free = free && (v.has[a] || !other.has[a])
+				probed = probed || s.contends(other, a)
 			}
 		}
 		v.has[a] = want.Announce && free
+		if !want.Announce || free {
+			delete(v.waitingAt, a)
+		} else if v.waitingAt[a] == 0 {
+			v.waitingAt[a] = s.now
+		}
 		link := v.watches[network].State(s.now, v.output.LANs[spec.Name].Holder)
 		// Package lan reports a lost carrier on a standby first.
 		unplugged := v.ports[network].unplugged && (!v.has[a] || link.Silent)
 		r := node.Route{
 			Owned: owned, Announced: v.has[a], Unreached: link.Dead || unplugged, Carried: !unplugged,
-			Unconfirmed: link.Unconfirmed, Contended: v.has[a] && s.now < v.contended[a],
+			Unconfirmed: link.Unconfirmed, Contended: v.has[a] && probed || v.waitingAt[a] != 0,
 		}
 		if r.Unreached {
-			r.LostLinks = 1 << network
+			r.LostLinks, r.Lost = 1<<network, 1
 		}
 		r.LAN.Silent.Include(0, link.Silent)
 		r.LAN.Heard.Include(0, link.Heard)

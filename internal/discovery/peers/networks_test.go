@@ -196,3 +196,57 @@ func TestGroupMovesOnlyForMoreLinks(t *testing.T) {
 		}
 	}
 }
+
+// trace returns the holders of a service over a period.
+func (s *site) trace(name string, length time.Duration) string {
+	h := history{}
+	h.note(s)
+	s.play(length, func() { h.note(s) })
+	return fmt.Sprint(h[name])
+}
+
+// The servers of these cases are peers only in the first network, where their group has one of its addresses.
+func TestIsolatedGroup(t *testing.T) {
+	t.Run("it stays if the switch fails", func(t *testing.T) {
+		s := newSite(t, 1, 2, 1, true, true)
+		(&outage{network: 0, servers: s.servers, unplugged: true}).set(true)
+		if got := s.trace("firewall1", 20*time.Second); got != "[[0.0.0.11]]" {
+			t.Errorf("the holders were %s", got)
+		}
+	})
+	t.Run("it returns if the successor dies", func(t *testing.T) {
+		s := newSite(t, 1, 2, 1, true, true)
+		(&outage{network: 0, servers: s.servers[:1], unplugged: true}).set(true)
+		if got := s.trace("firewall1", 20*time.Second); got != "[[0.0.0.11] [0.0.0.12]]" {
+			t.Errorf("the holders were %s", got)
+		}
+		s.powerOff(s.servers[1])
+		if got := s.trace("firewall1", 5*time.Second); got != "[[] [0.0.0.11]]" {
+			t.Errorf("after the loss of the successor, the holders were %s", got)
+		}
+	})
+}
+
+func TestNoFailbackToADeadPortAfterARestart(t *testing.T) {
+	s := &site{world: newTolerantWorld(t, 1, 2, 10*time.Second), clients: [networks]bool{1: true}}
+	s.links = 1
+	s.specs = []service.Spec{{Name: "web", Critical: true, Addresses: []netip.Addr{addressIn(1, 80)}, OnLAN: true, Group: "g", DeadAfter: time.Minute}}
+	s.boot(true)
+	s.play(30*time.Second, nil)
+	s.servers[0].ports[1].dead = true
+	s.play(30*time.Second, nil)
+	s.servers[0] = s.newServer(0)
+	if got := s.trace("web", 40*time.Second); got != "[[0.0.0.12]]" {
+		t.Errorf("the holders were %s", got)
+	}
+}
+
+func TestStandInKeepsTheAddressInAFailover(t *testing.T) {
+	s := newSite(t, 1, 2, 1, false, true)
+	s.servers[0].ports[1].dead = true
+	s.play(10*time.Second, nil)
+	s.powerOff(s.servers[0])
+	if got := s.trace("bare1", 10*time.Second); got != "[[0.0.0.12]]" {
+		t.Errorf("the holders were %s", got)
+	}
+}

@@ -267,7 +267,12 @@ func (f *Volume) address(node string) netip.AddrPort {
 
 // dial connects to the mirror process of a node.
 func (f *Volume) dial(ctx context.Context, node string) (*transport.Conn, error) {
-	return transport.Dial(ctx, f.redundant.Of(node, f.address(node)), transport.NodeTLS(f.identity, node), Protocol)
+	to := f.redundant.Of(node, f.address(node))
+	conn, err := transport.Dial(ctx, to, transport.NodeTLS(f.identity, node), Protocol)
+	if err == nil && len(to) > 1 {
+		conn.SwitchLinkAfter(f.settings().ReplicaTimeout() / 2)
+	}
+	return conn, err
 }
 
 func (f *Volume) tick() {

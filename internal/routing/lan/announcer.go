@@ -14,6 +14,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/routing"
+	"srr/internal/routing/linkwatch"
 )
 
 // Announcer implements routing.Announcer for addresses of a LAN, and hands all others on. While none is
@@ -40,7 +41,8 @@ type Announcer struct {
 	conn     *packetConn
 	claims   map[netip.Addr]*claim
 	monitors map[int]*monitor // by interface index
-	news     bool             // the result of Set has changed
+	budget   linkwatch.Budget
+	news     bool // the result of Set has changed
 }
 
 // New returns an announcer in front of another one, which it closes.

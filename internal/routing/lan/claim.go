@@ -28,7 +28,9 @@ const (
 	// control plane, which is slow.
 	lateFor = time.Second
 	// contendedFor is how long a probe of another host counts. A node that waits for an address probes every second.
-	contendedFor = 3 * time.Second
+	contendedFor = 2 * time.Second
+	// contendedAfter is how long such probes must continue. A single one may be duplicate address detection.
+	contendedAfter = 500 * time.Millisecond
 	// copies of each probe but the first are sent, so that one loss decides nothing.
 	copies = 2
 	// maxSuspects bounds how many MAC addresses are verified at once.
@@ -93,6 +95,7 @@ type claim struct {
 
 	strandedAt time.Duration // when the host lost its own address in the subnet; 0: it has not
 	probedAt   time.Duration // when another host last probed for the announced address
+	probedFrom time.Duration // when its series of probes began
 	stoodIn    bool          // a standby announces it on another part of the LAN
 }
 
@@ -247,12 +250,19 @@ func (c *claim) probed(now time.Duration) bool {
 		return false
 	}
 	was := c.contended(now)
+	if c.probedAt == 0 || now >= c.probedAt+contendedFor {
+		c.probedFrom = now
+	}
 	c.probedAt = now
-	return !was
+	return c.contended(now) != was
 }
 
+// contended reports whether another host keeps probing for the address, or has it while this one waits.
 func (c *claim) contended(now time.Duration) bool {
-	return c.probedAt != 0 && now < c.probedAt+contendedFor
+	if c.phase != announced {
+		return c.rivalAt != 0
+	}
+	return c.probedAt >= c.probedFrom+contendedAfter && now < c.probedAt+contendedFor
 }
 
 // conflict returns the current address conflict for the operator; nil if there is none.

@@ -269,3 +269,15 @@ func TestExpiredAddressIsNotDefended(t *testing.T) {
 		t.Error("no announcement after the renewal")
 	}
 }
+
+func TestContendedOnlyByASeriesOfProbes(t *testing.T) {
+	c := claim{phase: announced}
+	for _, p := range []struct {
+		at   time.Duration
+		want bool
+	}{{time.Second, false}, {31 * time.Second, false}, {31200 * time.Millisecond, false}, {31600 * time.Millisecond, true}} {
+		if c.probed(p.at); c.contended(p.at) != p.want {
+			t.Errorf("after a probe at %v: contended is %t", p.at, !p.want)
+		}
+	}
+}

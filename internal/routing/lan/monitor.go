@@ -115,7 +115,7 @@ func (a *Announcer) judge(w routing.Want, s *routing.State) {
 		}
 		s.Link.State, name = state, l.name
 		if state.Dead && s.Unable == nil {
-			s.Unable = fmt.Errorf("%s has carrier, but its LAN responds only to other nodes: check the switch port and its VLAN", l.name)
+			s.Unable = fmt.Errorf("%s has carrier, but hosts on its LAN respond to other nodes and not to this one: check the switch port and its VLAN", l.name)
 			s.Lost = true
 		}
 	}
@@ -127,15 +127,21 @@ func (a *Announcer) judge(w routing.Want, s *routing.State) {
 
 // stepWatches sends the due probes, and returns the time of the next. The lock is held.
 func (a *Announcer) stepWatches() (next time.Duration) {
-	next = never
-	for index, m := range a.monitors {
-		for _, p := range m.Step(a.now(), clock.Until(time.Second)) {
-			f := request(m.link.mac, p.Sender, p.Target)
-			f.to = cmp.Or(mac(p.To), f.to)
-			a.conn.send(index, f)
-		}
+	if len(a.monitors) == 0 {
+		return never
+	}
+	indexes := slices.Sorted(maps.Keys(a.monitors))
+	watches := make([]*linkwatch.Watch, len(indexes))
+	for k, index := range indexes {
+		watches[k] = a.monitors[index].Watch
+	}
+	next = a.budget.Step(a.now(), clock.Until(time.Second), watches, func(k int, p linkwatch.Probe) {
+		f := request(a.monitors[indexes[k]].link.mac, p.Sender, p.Target)
+		f.to = cmp.Or(mac(p.To), f.to)
+		a.conn.send(indexes[k], f)
+	})
+	for _, m := range a.monitors {
 		a.news = a.news || m.changed(a.now())
-		next = min(next, m.Next())
 	}
 	return next
 }

@@ -20,7 +20,7 @@ const (
 	retryInterval = 250 * time.Millisecond
 	// urgentFor is how long a doubt keeps that rate, besides the tolerance.
 	urgentFor = 3 * time.Second
-	// searchWidth is how many neighbors are probed at a time. Switches shut down ports that exceed 15 ARP packets a second.
+	// searchWidth is how many neighbors are probed at a time.
 	searchWidth  = 2
 	maxNeighbors = 8
 
@@ -394,8 +394,9 @@ func (w *Watch) State(now time.Duration, id routerid.ID) State {
 	if h == nil {
 		h = &holder{}
 	}
-	// A holder that has never responded may be behind a switch that isolates its ports from each other.
-	expected := w.holderHeard || s.Silent
+	// A holder that has never responded may be behind a switch that isolates its ports from each other. Another host
+	// must then respond.
+	expected := w.holderHeard || w.waited > 0 || w.dead
 	s.Unconfirmed = expected && h.waited > 0 || now < h.confirmedAt
 	s.Split = w.holderHeard && h.waited >= splitAfter+w.patience
 	if w.Silent || h.waited >= silentAfter+w.patience {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -73,14 +74,19 @@ the command that makes it join. Without NEW, the host keeps the name and address
 
 func (a *app) nodeLinks() *cobra.Command {
 	c := &api.SharedChange{Do: api.SharedLinkNode}
-	return a.changing(&cobra.Command{
-		Use: "links NAME [ADDRESS...]", Short: "Set the redundant links of a member",
+	cmd := &cobra.Command{
+		Use: "links NAME {ADDRESS... | --none}", Short: "Set the redundant links of a member",
 		Long: `Sets the addresses at which a member is reached besides its first one, each in another
-network. Without an address, the member keeps only its first. No service moves.`,
+network. No service moves. srrctl doctor lists and tests the current links.`,
 		Example: `  srrctl node links n1 198.51.100.1 203.0.113.1`,
 		Args:    args("NAME", "[ADDRESS...]"), ValidArgsFunction: upTo(1, a.completeMembers),
-	}, c, func(given []string) error {
+	}
+	none := cmd.Flags().Bool("none", false, "remove all links; the member keeps its first address")
+	return a.changing(cmd, c, func(given []string) error {
 		c.Node, c.Links = given[0], given[1:]
+		if *none == (len(c.Links) > 0) {
+			return a.usage(errors.New("want either addresses or --none; srrctl doctor lists the current links"))
+		}
 		return nil
 	})
 }

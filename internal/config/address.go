@@ -139,6 +139,8 @@ func (v *validator) addresses(name string, s *ServiceSection, owner map[addr]str
 			v.failAt(at, hint, "%s %s", a, why)
 		}
 		switch other, taken := owner[a.Addr]; {
+		case taken && a.IsLinkLocalUnicast():
+			v.failAt(at, "use another one on each LAN, such as fe80::2", "%s is listed twice: a link-local address can be used on only one LAN of a cluster", a.Addr)
 		case taken && other == name:
 			v.failAt(at, "remove one of them", "%s is listed twice", a.Addr)
 		case taken:

@@ -168,8 +168,8 @@ type ServiceSection struct {
 	Group string `yaml:"group" is:"name"`
 	// The service's addresses, at most 16. `10.71.100.1` and `2001:db8:f::1` are announced as host routes. `192.0.2.80/24` and `2001:db8::80/64` are virtual IPs on the LAN with that subnet. `192.0.2.80/24@bond0` names the interface, `192.0.2.80@eth0` uses that interface regardless of its subnets, and `192.0.2.80/24@eth0:vip` adds a label. A service without addresses is a resource.
 	Addresses []ServiceAddress `yaml:"addresses"`
-	// Interval at which the active node repeats the gratuitous ARP or neighbor advertisement of each virtual IP, from 1s to 24h, for switches and routers that forget it. Default: none after the first 35 s, or 20s on an interface that a service creates.
-	AnnounceEvery time.Duration `yaml:"announce-every" min:"1s" max:"24h"`
+	// Interval at which the active node repeats the gratuitous ARP or neighbor advertisement of each virtual IP, from 1s to 24h, for switches and routers that forget it. Default, and with 0: none after the first 35 s, or 20s on an interface that a service creates.
+	AnnounceEvery time.Duration `yaml:"announce-every" min:"0s" max:"24h"`
 	// Kernel routes to install on the node that has the addresses, such as `{to: default, via: 203.0.113.1}`.
 	Routes []*RouteSection `yaml:"routes"`
 	// Services of the same group that must start before this one, at most 8.

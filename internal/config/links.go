@@ -40,6 +40,8 @@ func ParseMemberAddress(text string, port uint16) (MemberAddress, error) {
 	return parseMemberAddress(strings.Split(text, "+"), port)
 }
 
+var broadcast = netip.MustParseAddr("255.255.255.255")
+
 func parseMemberAddress(texts []string, port uint16) (MemberAddress, error) {
 	if len(texts) == 0 || len(texts) > transport.MaxLinks {
 		return MemberAddress{}, fmt.Errorf("%d addresses, want 1 to %d", len(texts), transport.MaxLinks)
@@ -58,6 +60,8 @@ func parseMemberAddress(texts []string, port uint16) (MemberAddress, error) {
 			return MemberAddress{}, fmt.Errorf("%s has a different port from %s: all addresses of a member have the same", next, first)
 		case next.Addr().IsLinkLocalUnicast() && next.Addr().Is6():
 			return MemberAddress{}, fmt.Errorf("%s is link-local, and not a usable node address", next.Addr())
+		case next.Addr().IsLoopback() && !first.Addr().IsLoopback(), next.Addr() == broadcast:
+			return MemberAddress{}, fmt.Errorf("no other host can reach a member at %s", next.Addr())
 		case slices.Contains(a.All(), next.Addr()):
 			return MemberAddress{}, fmt.Errorf("%s is listed twice", next.Addr())
 		}

@@ -35,6 +35,7 @@ func TestLinkRefusals(t *testing.T) {
 		"[]":                          "0 addresses, want 1 to 8",
 		"[127.0.0.1, 127.0.0.1]":      "listed twice",
 		"[127.0.0.1, 127.0.0.2]":      "n1 and n2 both have the address 127.0.0.2",
+		"[192.0.2.1, 127.0.1.1]":      "no other host can reach",
 		"[127.0.0.1, host]":           "want an IP address",
 		"[127.0.0.1, [127.0.1.1]]":    "a list",
 		`[127.0.0.1, "127.0.1.1:99"]`: "a different port",

@@ -16,6 +16,8 @@ type LANReport struct {
 	Heard AddressSet
 	// Split are the addresses whose holder no longer responds to the author on their LAN.
 	Split AddressSet
+	// Meshed are the addresses on whose LAN the nodes have reached each other. A new standby cannot know that.
+	Meshed AddressSet
 	// StandsIn is set while the author announces the addresses beside that holder.
 	StandsIn  bool
 	Neighbors Neighbors
@@ -70,9 +72,9 @@ func (s AddressSet) Translate(from, to []netip.Addr) (translated AddressSet) {
 	return translated
 }
 
-// The LAN TLV: silent u16, heard u16, split u16, bits u8, reserved u8, then each neighbor in 16 bytes.
+// The LAN TLV: silent u16, heard u16, split u16, meshed u16, bits u8, 3 reserved bytes, then each neighbor in 16 bytes.
 const (
-	lanFixed    = 8
+	lanFixed    = 12
 	lanNeighbor = 16
 	bitStandsIn = 1 << 0
 )
@@ -83,12 +85,12 @@ func (w *writer) lanReport(r *LANReport) {
 		return
 	}
 	var b []byte
-	for _, set := range []AddressSet{r.Silent, r.Heard, r.Split} {
+	for _, set := range []AddressSet{r.Silent, r.Heard, r.Split, r.Meshed} {
 		b = binary.BigEndian.AppendUint16(b, uint16(set))
 	}
-	b = append(b, 0, 0)
+	b = append(b, 0, 0, 0, 0)
 	if r.StandsIn {
-		b[6] |= bitStandsIn
+		b[8] |= bitStandsIn
 	}
 	for _, a := range r.Neighbors {
 		if raw := a.As16(); a.IsValid() && len(b)+lanNeighbor <= w.room() {
@@ -105,7 +107,8 @@ func parseLANReport(v []byte) (r LANReport, err error) {
 	r.Silent = AddressSet(binary.BigEndian.Uint16(v))
 	r.Heard = AddressSet(binary.BigEndian.Uint16(v[2:]))
 	r.Split = AddressSet(binary.BigEndian.Uint16(v[4:]))
-	r.StandsIn = v[6]&bitStandsIn != 0
+	r.Meshed = AddressSet(binary.BigEndian.Uint16(v[6:]))
+	r.StandsIn = v[8]&bitStandsIn != 0
 	for raw := range slices.Chunk(v[lanFixed:], lanNeighbor) {
 		r.Neighbors.Add(netip.AddrFrom16([lanNeighbor]byte(raw)).Unmap())
 	}

@@ -17,9 +17,9 @@ import (
 // LANReports is the sum of the other nodes' reports about the LANs of a service.
 type LANReports struct {
 	Holder routerid.ID // the other node that announces its addresses; 0: none
-	// Silent and Heard are as in discovery.LANReport, for the addresses as they are configured here.
-	Silent, Heard discovery.AddressSet
-	Neighbors     discovery.Neighbors
+	// Silent, Heard and Meshed are as in discovery.LANReport, for the addresses as they are configured here.
+	Silent, Heard, Meshed discovery.AddressSet
+	Neighbors             discovery.Neighbors
 }
 
 // lanState is the state of an instance with an address on a LAN.
@@ -52,6 +52,7 @@ func (i *instance) collectLANReports() (r LANReports) {
 		}
 		r.Silent |= m.LAN.Silent.Translate(m.Addresses, i.spec.Addresses)
 		r.Heard |= m.LAN.Heard.Translate(m.Addresses, i.spec.Addresses)
+		r.Meshed |= (m.LAN.Meshed | m.LAN.Split).Translate(m.Addresses, i.spec.Addresses)
 		r.Neighbors.Add(m.LAN.Neighbors[:]...)
 	}
 	return r

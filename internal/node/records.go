@@ -247,7 +247,7 @@ func (n *Node) uncarriedIntents() (in []discovery.UnitIntent) {
 func (i *instance) lanReport() discovery.LANReport {
 	r := i.address.LAN
 	if len(i.address.withheld) > 0 {
-		for _, set := range []*discovery.AddressSet{&r.Silent, &r.Heard, &r.Split} {
+		for _, set := range []*discovery.AddressSet{&r.Silent, &r.Heard, &r.Split, &r.Meshed} {
 			*set = set.Translate(i.spec.Addresses, i.offered())
 		}
 	}

@@ -52,6 +52,7 @@ type LinkReports struct {
 	Holder    routerid.ID // the other node that announces the address; 0: none
 	Silent    bool        // no host there responds to one of them
 	Heard     bool        // a host other than the holder responds to one of them
+	Meshed    bool        // the nodes have reached each other there
 	Neighbors discovery.Neighbors
 }
 

@@ -39,7 +39,7 @@ func (n *Network) Diagnose(ctx context.Context, r *subsystem.Report) error {
 		r.Add(doctor.CheckTolerance(ctx, n.vty, c.Tolerance)...)
 	}
 	hostRoutes := doctor.FitBFD(n.hostRoutes.Findings(ctx), c.Tolerance)
-	r.Add(slices.Concat(missingFindings(s), onLAN, hostRoutes, bindFindings(c.Services), n.ecmpFindings(ctx, c, s))...)
+	r.Add(slices.Concat(missingFindings(s), linkFindings(ctx, c), onLAN, hostRoutes, bindFindings(c.Services), n.ecmpFindings(ctx, c, s))...)
 	return nil
 }
 

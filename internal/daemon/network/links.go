@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -15,6 +16,8 @@ import (
 	"srr/internal/alarm"
 	"srr/internal/base/clock"
 	"srr/internal/config"
+	"srr/internal/frr/doctor"
+	"srr/internal/routing/subnet"
 	"srr/internal/transport"
 )
 
@@ -67,6 +70,24 @@ func linkFaults(ctx context.Context, c *config.Config) map[string]string {
 	}
 	tests.Wait()
 	return faults
+}
+
+// linkFindings lists the links of all members, and tests them.
+func linkFindings(ctx context.Context, c *config.Config) (all []doctor.Finding) {
+	faults := linkFaults(ctx, c)
+	for _, a := range c.Links[c.Name] {
+		if !subnet.HasAny([]netip.Addr{a}) {
+			faults[c.Name] = fmt.Sprintf("no interface of this host has %s", a)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Links)) {
+		f := doctor.Finding{Name: "links", On: name, Level: doctor.OK, Is: strings.Trim(fmt.Sprint(c.Links[name]), "[]")}
+		if faults[name] != "" {
+			f.Level, f.Is, f.Want, f.Gain = doctor.Warn, faults[name], "the member reachable at "+f.Is, "the cluster survives the loss of any one network"
+		}
+		all = append(all, f)
+	}
+	return all
 }
 
 // describeLinks returns "" if all addresses accept a connection, or none does: other alarms cover a member that is down.

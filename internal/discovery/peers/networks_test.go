@@ -250,3 +250,13 @@ func TestStandInKeepsTheAddressInAFailover(t *testing.T) {
 		t.Errorf("the holders were %s", got)
 	}
 }
+
+func TestSplitOutlastsARestartOfTheStandby(t *testing.T) {
+	s := newSite(t, 1, 2, 1, false, true)
+	s.servers[0].ports[1].dead = true
+	s.play(10*time.Second, nil)
+	s.servers[1] = s.newServer(1)
+	if got := s.trace("bare1", 10*time.Second); got != "[[0.0.0.11] [0.0.0.11 0.0.0.12]]" {
+		t.Errorf("the holders were %s", got)
+	}
+}

@@ -42,6 +42,7 @@ type Announcer struct {
 	claims   map[netip.Addr]*claim
 	monitors map[int]*monitor // by interface index
 	budget   linkwatch.Budget
+	macs     macTable
 	news     bool // the result of Set has changed
 }
 

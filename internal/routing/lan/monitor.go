@@ -65,6 +65,7 @@ func (a *Announcer) assignWatches(want []routing.Want) {
 				a.monitors[l.index] = &monitor{Watch: linkwatch.New(a.tolerance + a.slack)}
 			}
 			a.monitors[l.index].link = l
+			all[l.index].OnOtherLink = func(m linkwatch.MAC) bool { return a.macs.onOtherLink(a.now(), l.index, m) }
 		}
 		include(all[l.index], w, a.host.subnetsOf(l.name, w))
 	}
@@ -99,6 +100,7 @@ func include(s *linkwatch.Assignment, w routing.Want, subnets []netip.Prefix) {
 	}
 	s.Silent = s.Silent || r.Silent
 	s.Heard = s.Heard || r.Heard
+	s.Meshed = s.Meshed || r.Meshed
 	s.Hints.Add(r.Neighbors[:]...)
 }
 
@@ -176,4 +178,27 @@ func neighborTable(index int) (addrs []netip.Addr) {
 		}
 	}
 	return addrs
+}
+
+// macTable caches the MAC addresses of the kernel's neighbor table, with their interfaces.
+type macTable struct {
+	readAt time.Duration
+	links  map[linkwatch.MAC][]int
+}
+
+// macTableFor is how long the cache is valid. Any host can cause a lookup.
+const macTableFor = 5 * time.Second
+
+func (t *macTable) onOtherLink(now time.Duration, index int, m linkwatch.MAC) bool {
+	if t.links == nil || now >= t.readAt+macTableFor {
+		all, _ := netlink.NeighList(0, netlink.FAMILY_V4) // without the table, every reply counts
+		*t = macTable{now, map[linkwatch.MAC][]int{}}
+		for _, n := range all {
+			if len(n.HardwareAddr) == len(m) {
+				known := linkwatch.MAC(n.HardwareAddr)
+				t.links[known] = append(t.links[known], n.LinkIndex)
+			}
+		}
+	}
+	return slices.ContainsFunc(t.links[m], func(other int) bool { return other != index })
 }

@@ -52,7 +52,10 @@ type Assignment struct {
 	Held map[routerid.ID][]netip.Addr
 	// Silent, Heard and Hints sum up the other nodes' discovery.LANReport.
 	Silent, Heard bool
+	Meshed        bool // another node reports a split, or that the nodes have reached each other here
 	Hints         discovery.Neighbors
+	// OnOtherLink reports whether this host knows a MAC address on another interface. It may be nil.
+	OnOtherLink func(MAC) bool
 }
 
 // Packet is an ARP packet or neighbor discovery message of another host.
@@ -80,7 +83,9 @@ type State struct {
 	// Unconfirmed: the holder does not respond, or has only just begun to respond again.
 	Unconfirmed bool
 	Split       bool // the holder has not responded for seconds
-	Neighbors   discovery.Neighbors
+	// Meshed: the nodes have reached each other here. It is set only while another node has a doubt.
+	Meshed    bool
+	Neighbors discovery.Neighbors
 }
 
 // exchange tracks the probes to one destination.
@@ -130,12 +135,13 @@ type Watch struct {
 	holders     map[routerid.ID]*holder
 	holderHeard bool // a holder has ever responded here, so the switch does not isolate the nodes from each other
 
-	neighbors []netip.Addr  // the most recently seen first
-	search    []netip.Addr  // those that remain to be probed in this pass
-	witness   response      // of a neighbor that is no holder
-	asked     exchange      // with the witness
-	probedAt  time.Duration // when a standby without an address on the link last proved it
-	responses [2]response   // the last ones of two different hosts
+	neighbors []netip.Addr       // the most recently seen first
+	macs      map[netip.Addr]MAC // of the neighbors
+	search    []netip.Addr       // those that remain to be probed in this pass
+	witness   response           // of a neighbor that is no holder
+	asked     exchange           // with the witness
+	probedAt  time.Duration      // when a standby without an address on the link last proved it
+	responses [2]response        // the last ones of two different hosts
 
 	verifying exchange // silent, while another node gets responses
 	dead      bool     // until a host responds
@@ -144,7 +150,7 @@ type Watch struct {
 
 // New returns a watch without an assignment. patience extends every wait that can move a service.
 func New(patience time.Duration) *Watch {
-	return &Watch{patience: patience, holders: map[routerid.ID]*holder{}}
+	return &Watch{patience: patience, holders: map[routerid.ID]*holder{}, macs: map[netip.Addr]MAC{}}
 }
 
 // Assign replaces the assignment, and reports whether Step is due because of that.
@@ -155,7 +161,7 @@ func (w *Watch) Assign(now time.Duration, a Assignment) (due bool) {
 	}
 	hinted := a.Hints != w.Hints || a.Heard && !w.Heard
 	due = due || w.next == 0
-	w.Assignment = a
+	w.Assignment, w.holderHeard = a, w.holderHeard || a.Meshed
 	if hinted {
 		w.search = slices.DeleteFunc(slices.Clone(a.Hints[:]), w.foreign)
 	}
@@ -177,12 +183,17 @@ func (w *Watch) covers(a netip.Addr) bool {
 	return slices.ContainsFunc(w.Subnets, func(p netip.Prefix) bool { return p.Contains(a) })
 }
 
-// foreign reports whether an address is of no use as a neighbor.
+// foreign reports whether an address is of no use as a neighbor. A router may have the same link-local address in every
+// VLAN, so those count only while no host of the subnets is known.
 func (w *Watch) foreign(a netip.Addr) bool {
-	if a.Is6() && a.IsLinkLocalUnicast() && slices.ContainsFunc(w.Subnets, func(p netip.Prefix) bool { return p.Addr().Is6() }) {
-		return w.Services[a] || slices.Contains(w.Own, a)
+	switch {
+	case w.Services[a], slices.Contains(w.Own, a):
+		return true
+	case w.covers(a):
+		return false
 	}
-	return !w.covers(a) || w.Services[a] || slices.Contains(w.Own, a)
+	hasIPv6 := slices.ContainsFunc(w.Subnets, func(p netip.Prefix) bool { return p.Addr().Is6() })
+	return !a.Is6() || !a.IsLinkLocalUnicast() || !hasIPv6 || slices.ContainsFunc(w.neighbors, w.covers)
 }
 
 // learn notes a neighbor that was just seen, and reports whether it is new.
@@ -195,7 +206,10 @@ func (w *Watch) learn(a netip.Addr) (fresh bool) {
 		w.neighbors = slices.Delete(w.neighbors, at, at+1)
 	}
 	w.neighbors = slices.Insert(w.neighbors, 0, a)
-	w.neighbors = w.neighbors[:min(len(w.neighbors), maxNeighbors)]
+	if len(w.neighbors) > maxNeighbors {
+		delete(w.macs, w.neighbors[maxNeighbors])
+		w.neighbors = w.neighbors[:maxNeighbors]
+	}
 	return at < 0
 }
 
@@ -213,6 +227,12 @@ func (w *Watch) Observe(now time.Duration, s Packet) {
 	if !w.covers(s.Sender) && !w.covers(s.Target) && !slices.Contains(w.neighbors, s.Sender) && !slices.Contains(w.Hints[:], s.Sender) {
 		return // the port may have been moved to another VLAN
 	}
+	if s.Reply && w.fromOtherInterface(s) {
+		return
+	}
+	if !w.foreign(s.Sender) {
+		w.macs[s.Sender] = s.MAC
+	}
 	if w.learn(s.Sender) && w.unansweredSince != 0 && now >= w.urgentUntil {
 		w.search = []netip.Addr{s.Sender}
 		w.next = min(w.next, now+retryInterval)
@@ -225,6 +245,18 @@ func (w *Watch) Observe(now time.Duration, s Packet) {
 	if s.Direct && (s.Reply || standby) {
 		w.responded(response{s.Sender, s.MAC, now})
 	}
+}
+
+// fromOtherInterface reports whether a host has replied through another interface than before. Linux answers ARP requests
+// for all its addresses on each interface, so a port that was moved to another VLAN still reaches the hosts that are in both.
+func (w *Watch) fromOtherInterface(s Packet) bool {
+	known := w.macs[s.Sender]
+	for _, h := range w.holders {
+		if slices.Contains(h.addrs, s.Sender) {
+			known = h.mac
+		}
+	}
+	return known != MAC{} && known != s.MAC && w.OnOtherLink != nil && w.OnOtherLink(s.MAC)
 }
 
 func (w *Watch) responded(r response) {
@@ -398,6 +430,7 @@ func (w *Watch) State(now time.Duration, id routerid.ID) State {
 	// must then respond.
 	expected := w.holderHeard || w.waited > 0 || w.dead
 	s.Unconfirmed = expected && h.waited > 0 || now < h.confirmedAt
+	s.Meshed = w.holderHeard && (w.Silent || w.Heard)
 	s.Split = w.holderHeard && h.waited >= splitAfter+w.patience
 	if w.Silent || h.waited >= silentAfter+w.patience {
 		s.Heard = slices.ContainsFunc(w.responses[:], func(r response) bool { return r.at != 0 && r.mac != h.mac && now < r.at+heardFor })

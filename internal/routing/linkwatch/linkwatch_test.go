@@ -148,3 +148,34 @@ func TestStandbyWithoutAddressProvesTheLink(t *testing.T) {
 		t.Errorf("%d needless probes", b.probes)
 	}
 }
+
+// The port is moved to a VLAN in which the client has another interface.
+func TestReplyFromAnotherInterface(t *testing.T) {
+	b, second := newBench(0, false), MAC{2, 99}
+	b.next.OnOtherLink = func(m MAC) bool { return m == second }
+	b.run(3 * time.Second)
+	first := macs[client]
+	defer func() { macs[client] = first }()
+	macs[client] = MAC{2, 98} // it was replaced
+	if s := b.run(3 * time.Second); s.Silent {
+		t.Errorf("after a new MAC address: %+v", s)
+	}
+	macs[client] = second
+	if s := b.run(3 * time.Second); !s.Silent {
+		t.Errorf("in the other VLAN: %+v", s)
+	}
+}
+
+func TestLinkLocalNeighborIsALastResort(t *testing.T) {
+	router, host := netip.MustParseAddr("fe80::1"), netip.MustParseAddr("2001:db8::10")
+	w := New(0)
+	w.Assign(time.Second, Assignment{Subnets: []netip.Prefix{netip.PrefixFrom(host, 64)}})
+	w.Recall([]netip.Addr{router})
+	if w.foreign(router) {
+		t.Error("the only neighbor does not count")
+	}
+	w.Recall([]netip.Addr{host})
+	if probes := w.Step(time.Second, time.Second); len(probes) != 1 || probes[0].Target != host {
+		t.Errorf("probes %v, want one for %s", probes, host)
+	}
+}

@@ -137,6 +137,7 @@ type Watch struct {
 
 	neighbors []netip.Addr       // the most recently seen first
 	macs      map[netip.Addr]MAC // of the neighbors
+	elsewhere []MAC              // see fromOtherInterface
 	search    []netip.Addr       // those that remain to be probed in this pass
 	witness   response           // of a neighbor that is no holder
 	asked     exchange           // with the witness
@@ -230,6 +231,9 @@ func (w *Watch) Observe(now time.Duration, s Packet) {
 	if s.Reply && w.fromOtherInterface(s) {
 		return
 	}
+	if w.covers(s.Sender) { // a request, so the interface is in this LAN after all
+		w.elsewhere = slices.DeleteFunc(w.elsewhere, func(m MAC) bool { return m == s.MAC })
+	}
 	if !w.foreign(s.Sender) {
 		w.macs[s.Sender] = s.MAC
 	}
@@ -256,7 +260,14 @@ func (w *Watch) fromOtherInterface(s Packet) bool {
 			known = h.mac
 		}
 	}
-	return known != MAC{} && known != s.MAC && w.OnOtherLink != nil && w.OnOtherLink(s.MAC)
+	if slices.Contains(w.elsewhere, s.MAC) {
+		return true
+	}
+	if known == (MAC{}) || known == s.MAC || w.OnOtherLink == nil || !w.OnOtherLink(s.MAC) {
+		return false
+	}
+	w.elsewhere = append(w.elsewhere[max(len(w.elsewhere)-maxNeighbors, 0):], s.MAC)
+	return true
 }
 
 func (w *Watch) responded(r response) {

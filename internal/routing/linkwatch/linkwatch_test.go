@@ -164,6 +164,12 @@ func TestReplyFromAnotherInterface(t *testing.T) {
 	if s := b.run(3 * time.Second); !s.Silent {
 		t.Errorf("in the other VLAN: %+v", s)
 	}
+	holder := macs[vip]
+	defer func() { macs[vip] = holder }()
+	macs[vip], b.up[vip], b.next.Held = second, true, map[routerid.ID][]netip.Addr{other: {vip}}
+	if s := b.run(5 * time.Second); !s.Unconfirmed {
+		t.Errorf("after a failover to that host: %+v", s)
+	}
 }
 
 func TestLinkLocalNeighborIsALastResort(t *testing.T) {

@@ -28,6 +28,8 @@ type trust struct {
 	keyring  *signed.Keyring // nil: off
 	own      discovery.KeyID // of this node's own key; zero: it does not sign
 	verified map[Name]verification
+	// accepted are the payloads that were authentic once. They raise no alarm when their key is revoked.
+	accepted map[Name][sha256.Size]byte
 	waiting  map[Name]waiting
 	// faults are the currently untrusted LSAs by author; reported are the authors for which Rejected was emitted.
 	faults   map[routerid.ID]map[Name]bool
@@ -73,6 +75,7 @@ func (t *trust) use(s *Signatures) (events []discovery.Event) {
 func (t *trust) reset() {
 	t.verified, t.waiting, t.faults = map[Name]verification{}, map[Name]waiting{}, map[routerid.ID]map[Name]bool{}
 	if t.reported == nil {
+		t.accepted = map[Name][sha256.Size]byte{}
 		t.reported = map[routerid.ID]bool{}
 	}
 }
@@ -108,6 +111,9 @@ func (t *trust) verify(l *LSA, r *discovery.Record) error {
 	if err == nil {
 		err = t.keyring.Verify(r.Author, l.Payload)
 	}
+	if err == nil {
+		t.accepted[l.Name] = sum
+	}
 	if err != signed.ErrUnknownKey { // this result can change while the LSA does not
 		t.verified[l.Name] = verification{sum, err}
 	}
@@ -135,6 +141,7 @@ func (t *trust) recordResult(l *LSA, err error, now time.Time) []discovery.Event
 	if err == nil {
 		return t.clear(k)
 	}
+	revoked := err != signed.ErrReplayed && t.accepted[k] == sha256.Sum256(l.Payload)
 	if err == signed.ErrUnknownKey {
 		w, ok := t.waiting[k]
 		if !ok && len(t.waiting) < maxWaiting {
@@ -150,6 +157,9 @@ func (t *trust) recordResult(l *LSA, err error, now time.Time) []discovery.Event
 		}
 	}
 	delete(t.waiting, k)
+	if revoked {
+		return nil
+	}
 	return t.fault(k, err)
 }
 
@@ -186,6 +196,7 @@ func (t *trust) clear(k Name) []discovery.Event {
 // forget drops the state of a deleted LSA.
 func (t *trust) forget(k Name) []discovery.Event {
 	delete(t.verified, k)
+	delete(t.accepted, k)
 	if _, waits := t.waiting[k]; !waits && !t.faults[k.Author][k] {
 		return nil
 	}

@@ -46,10 +46,12 @@ const (
 
 // Alarms about another node.
 const (
-	NoAnswer  Code = "no-answer"
-	Record    Code = "record"
-	Signature Code = "signature"
-	Tolerance Code = "tolerance"
+	NoAnswer      Code = "no-answer"
+	ForeignRoute  Code = "foreign-route"
+	MediumMissing Code = "medium-missing"
+	Record        Code = "record"
+	Signature     Code = "signature"
+	Tolerance     Code = "tolerance"
 
 	FenceDevice   Code = "fence-device"
 	FencingFailed Code = "fencing-failed"

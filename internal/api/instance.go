@@ -25,6 +25,9 @@ type Service struct {
 	// Served and Protected are missing in the responses of older versions.
 	Served    *Verdict `json:"served,omitempty"`
 	Protected *Verdict `json:"protected,omitempty"`
+	// Outside is the result of the probes from standbys: answers, silent or pending. It is missing unless probes count
+	// for the service, and a standby can probe it.
+	Outside Outside `json:"outside,omitempty"`
 	// Anycast is missing unless the service runs on every node that has it.
 	Anycast *Anycast `json:"anycast,omitempty"`
 	// Local: the service is configured on the responding node. Agent, DNS record, avoided services, check interval,
@@ -45,6 +48,16 @@ type Service struct {
 	// Mirror is the service's mirrored disk; only nodes with a replica report it.
 	Mirror *Mirror `json:"mirror,omitempty"`
 }
+
+// Outside is the result of the probes from standbys.
+type Outside string
+
+// The results.
+const (
+	OutsideAnswers Outside = "answers"
+	OutsideSilent  Outside = "silent"
+	OutsidePending Outside = "pending" // the active node has not been probed yet
+)
 
 // Instance is a service on one node.
 type Instance struct {
@@ -84,7 +97,10 @@ type Instance struct {
 	// Preflight is missing if srrd on that node is an older version.
 	Preflight *Preflight `json:"preflight,omitempty"`
 	// Evidence is the input to the verdicts.
-	Evidence discovery.InstanceEvidence `json:"-"`
+	Evidence  discovery.InstanceEvidence `json:"-"`
+	Testimony discovery.Testimony        `json:"-"`
+	// Split: the active node does not respond to this one on a LAN of the service.
+	Split bool `json:"-"`
 	// CheckDiffers: its health check differs from the responding node's.
 	CheckDiffers bool `json:"check_differs,omitempty"`
 	// Differs: its configuration differs from the reference instance's.

@@ -40,6 +40,8 @@ type Cause string
 const (
 	CauseNotRunning   Cause = "not-running"
 	CauseNotAnnounced Cause = "not-announced" // an address is, or would be, missing
+	CauseNoAnswer     Cause = "no-answer"     // an address does not respond to the standbys
+	CauseForeignRoute Cause = "foreign-route" // a router outside the cluster attracts the clients
 	CauseUnhealthy    Cause = "unhealthy"     // the health check does not pass
 	CauseNoStandby    Cause = "no-standby"    // no other node is eligible
 	CauseRestarting   Cause = "restarting"    // no other node is eligible because srrd is detached there for a restart

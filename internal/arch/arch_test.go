@@ -15,7 +15,7 @@ import (
 // import no packages of this module except pure ones.
 var pure = []string{
 	"base/timerheap", "tolerance", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
-	"routing/linkwatch",
+	"routing/linkwatch", "discovery/merge",
 	"ospf/packet", "ospf/lsdb", "ospf/spf", "watchdog", "watchdog/watchdogtest",
 }
 

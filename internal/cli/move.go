@@ -13,14 +13,16 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/diagnosis"
+	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 
-// moveWaits adds --wait to move, for scripts that continue only after the move.
+// moveWaits adds --wait and --or-back to move, for scripts that continue only after the move.
 func (a *app) moveWaits(move *cobra.Command) {
-	var wait bool
-	move.Flags().BoolVar(&wait, "wait", false, "wait until the service runs on that node, or the move has failed")
+	var wait, orBack bool
+	move.Flags().BoolVar(&wait, "wait", false, "wait until the service runs on that node and responds to the standbys, or the move has failed")
+	move.Flags().BoolVar(&orBack, "or-back", false, "like --wait, and move the service back if the move fails or times out")
 	timeout := timeoutFlag(move)
 	send := move.RunE
 	move.RunE = func(cmd *cobra.Command, given []string) error {
@@ -28,26 +30,72 @@ func (a *app) moveWaits(move *cobra.Command) {
 		if err != nil {
 			return a.usage(err)
 		}
-		if err := send(cmd, given); err != nil || !wait && !cmd.Flags().Changed("timeout") {
+		origin := ""
+		if orBack {
+			if origin, err = a.activeNode(cmd.Context(), given[0]); err != nil {
+				return err
+			}
+		}
+		if err := send(cmd, given); err != nil || !wait && !orBack && !cmd.Flags().Changed("timeout") {
 			return err
 		}
-		var m *moveWait
-		now, err := a.client.Snapshot(cmd.Context())
-		if err == nil {
-			m, err = newMoveWait(&now, given[0], given[1])
+		failed := a.followMove(cmd.Context(), limit, given[0], given[1])
+		if failed == nil || !orBack || cmd.Context().Err() != nil {
+			return failed
 		}
-		if err != nil {
-			return fmt.Errorf("the move continues, but cannot be followed: %v", err) // not wrapped: an interrupt must count as a failure
+		back := send(cmd, []string{given[0], origin})
+		if back == nil {
+			back = a.followMove(cmd.Context(), limit, given[0], origin)
 		}
-		ctx, cancel := withLimit(cmd.Context(), limit)
-		defer cancel()
-		return a.awaitMove(ctx, m, a.client.Watch(ctx))
+		if errors.Is(failed, errDegraded) { // already printed
+			failed = errors.New("the move has timed out")
+		}
+		if back != nil {
+			return fmt.Errorf("%v; the move back to %s has failed, too: %v", failed, origin, back)
+		}
+		return fmt.Errorf("%v; it was moved back to %s", failed, origin)
 	}
+}
+
+// activeNode returns the node on which a unit runs.
+func (a *app) activeNode(ctx context.Context, unit string) (string, error) {
+	s, err := a.client.Snapshot(ctx)
+	if err != nil {
+		return "", err
+	}
+	key, err := s.FindUnit(unit)
+	if err != nil {
+		return "", err
+	}
+	for k := range s.Services {
+		if w := diagnosis.Locate(&s, &s.Services[k]); s.Services[k].Unit() == key && w.Runs == api.Running {
+			return w.On[0].Title(), nil
+		}
+	}
+	return "", fmt.Errorf("%s does not run, so --or-back has no node to return to; use --wait", key)
+}
+
+// followMove waits for a move that was just accepted.
+func (a *app) followMove(ctx context.Context, limit time.Duration, unit, node string) error {
+	var m *moveWait
+	now, err := a.client.Snapshot(ctx)
+	if err == nil {
+		m, err = newMoveWait(&now, unit, node)
+	}
+	if err != nil {
+		return fmt.Errorf("the move continues, but cannot be followed: %v", err) // not wrapped: an interrupt must count as a failure
+	}
+	ctx, cancel := withLimit(ctx, limit)
+	defer cancel()
+	return a.awaitMove(ctx, m, a.client.Watch(ctx))
 }
 
 // awaitMove follows the snapshots until the move is over. The move continues however the wait ends.
 func (a *app) awaitMove(ctx context.Context, m *moveWait, snapshots iter.Seq2[api.Snapshot, error]) error {
 	over, err := follow(snapshots, m.observe)
+	if over && err == nil && m.probed {
+		over, err = a.awaitProbes(ctx, m)
+	}
 	switch {
 	case over && err == nil && a.format != formatJSON:
 		a.print.line(textf("%s runs on %s", m.unit, m.title))
@@ -73,6 +121,7 @@ type moveWait struct {
 	after   uint64    // snapshots up to this one may be older than the command
 	waits   string    // the pending step, as of the last snapshot
 	blindAt time.Time // when the responding node became isolated; zero: it is not
+	probed  bool      // the unit has moved, and probes from the standbys count for it
 }
 
 // newMoveWait takes the newest snapshot after the command was accepted, and the command's arguments.
@@ -121,6 +170,7 @@ func (m *moveWait) observe(s *api.Snapshot) (over bool, err error) {
 		if why := failure(there); why != "" {
 			return true, fmt.Errorf("%s has moved to %s, but %s", m.unit, m.title, why)
 		}
+		m.probed = slices.ContainsFunc(s.Services, func(svc api.Service) bool { return svc.Unit() == m.unit && svc.Outside != "" })
 		return true, nil
 	}
 	if why := m.obstacle(s, u, there, elsewhere); why != "" {
@@ -131,6 +181,40 @@ func (m *moveWait) observe(s *api.Snapshot) (over bool, err error) {
 	}
 	m.waits = m.step(s, there, elsewhere)
 	return false, nil
+}
+
+const (
+	// convergeWithin is how long after a move an address may be silent, while the routers converge.
+	convergeWithin = 10 * time.Second
+	// probedWithin is how long a move waits for a probe. No standby may be able to send one.
+	probedWithin = 30 * time.Second
+)
+
+// awaitProbes waits until the standbys reach the unit that has moved. It polls, since an idle node sends no snapshots.
+func (a *app) awaitProbes(ctx context.Context, m *moveWait) (over bool, err error) {
+	for began := time.Now(); ; clock.Pause(ctx, 200*time.Millisecond) {
+		s, err := a.client.Snapshot(ctx)
+		if err != nil {
+			return false, err
+		}
+		if over, err := m.observeProbes(&s, time.Since(began)); over {
+			return true, err
+		}
+	}
+}
+
+func (m *moveWait) observeProbes(s *api.Snapshot, since time.Duration) (over bool, err error) {
+	over = true
+	for k := range s.Services {
+		switch svc := &s.Services[k]; {
+		case svc.Unit() != m.unit:
+		case svc.Outside == api.OutsideSilent && since >= convergeWithin:
+			return true, fmt.Errorf("%s has moved to %s, but %s is not served: %s", m.unit, m.title, svc.Name, svc.Served.Reason)
+		case svc.Outside == api.OutsideSilent, svc.Outside == api.OutsidePending && since < probedWithin:
+			over, m.waits = false, svc.Name+" has not responded to a standby yet"
+		}
+	}
+	return over, nil
 }
 
 // step describes the pending step of a move that may still complete.
@@ -159,6 +243,9 @@ func (m *moveWait) step(s *api.Snapshot, there, elsewhere []member) string {
 	for _, x := range elsewhere {
 		switch {
 		case x.Has(api.FlagHandsOver) && !slices.ContainsFunc(there, member.comingUp) && slices.ContainsFunc(there, member.Runs):
+			if len(x.Addresses) == 0 {
+				return x.Title() + " serves until the clients have switched"
+			}
 			return x.Title() + " waits for the new route"
 		case x.Occupies() && !x.Has(api.FlagHandsOver):
 			return x.name + " has not stopped on " + x.Title()

@@ -41,12 +41,30 @@ func (a *ServiceAddress) decodeYAML(d *decoder, n ast.Node) {
 	}
 }
 
+// modeConnected is a value of routing.mode.
+const modeConnected = "connected"
+
+// hostRoutesBy returns the configured way to announce host routes: ospf, bgp, connected, or "".
+func (f *File) hostRoutesBy() string {
+	if f.Routing.Mode == modeConnected {
+		return modeConnected
+	}
+	return f.Routing.FRR.Protocol
+}
+
+func (l *loader) routingMode(f *File, c *Config) {
+	c.Routing.Connected = f.Routing.Mode == modeConnected
+	if c.Routing.Connected && f.Routing.FRR.Protocol != "" {
+		l.failAt(l.where(&f.Routing.FRR.Protocol), "remove one of the two keys", "with routing.mode: connected, srrd configures no routing protocol")
+	}
+}
+
 // hintSingleIPs corrects the hint for addresses such as 192.0.2.80/32 if no routing protocol could announce a host
 // route.
 func (l *loader) hintSingleIPs(f *File) {
 	for i := range l.problems {
 		p := &l.problems[i]
-		if a, single := l.singleIPs[p.Position]; single && f.direct() && f.Routing.FRR.Protocol == "" {
+		if a, single := l.singleIPs[p.Position]; single && f.direct() && f.hostRoutesBy() == "" {
 			p.Hint = fmt.Sprintf("write %s@eth0 with the interface of its LAN, or %[1]s/%d with the prefix length of its LAN", a.Addr, a.usualBits())
 		}
 	}
@@ -135,7 +153,7 @@ func (v *validator) addresses(name string, s *ServiceSection, owner map[addr]str
 	}
 	for i, a := range s.Addresses {
 		at := v.where(&s.Addresses[i], &s.Addresses)
-		if why, hint := AddressRefusal(a, self, v.file.direct(), v.file.Routing.FRR.Protocol); why != "" {
+		if why, hint := AddressRefusal(a, self, v.file.direct(), v.file.hostRoutesBy()); why != "" {
 			v.failAt(at, hint, "%s %s", a, why)
 		}
 		switch other, taken := owner[a.Addr]; {
@@ -181,10 +199,10 @@ func AddressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol st
 	case a.LAN.Is() || !direct:
 	case protocol == "":
 		return "would be a host route, but a cluster of direct peers has no routing protocol to announce it",
-			fmt.Sprintf("write it with the prefix length of its LAN, as in %s/%d; or set routing: {frr: {protocol: bgp}}", a.Addr, a.usualBits())
+			fmt.Sprintf("write it with the prefix length of its LAN, as in %s/%d; or set routing: {frr: {protocol: bgp}} for FRR, or routing: {mode: connected} for any routing daemon", a.Addr, a.usualBits())
 	case protocol == "ospf" && a.Is4():
 		return "would be announced by ospfd, which a cluster of direct peers does not use",
-			"add medium: {} and node.router-id, so that the nodes communicate through ospfd"
+			"add medium: {} and node.router-id, so that the nodes communicate through ospfd; or set routing.mode to connected"
 	}
 	return "", ""
 }
@@ -221,7 +239,7 @@ func (l *loader) validateHostAddresses(f *File) {
 				l.problems = append(l.problems, Problem{
 					Position: at, Message: fmt.Sprintf("IPv6 is disabled, so %s cannot be assigned", a), Hint: "see sysctl -a -r disable_ipv6", Unvalidated: true,
 				})
-			} else if err := subnet.Check(a.Addr, host); err != nil && (!f.direct() || f.Routing.FRR.Protocol != "") {
+			} else if err := subnet.Check(a.Addr, host); err != nil && (!f.direct() || f.hostRoutesBy() != "") {
 				l.warnAt(at, "", "%s", err)
 			}
 		}

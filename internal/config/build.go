@@ -39,6 +39,7 @@ func (l *loader) build(f *File, files []string, host string) *Config {
 		DetachFor:      f.Node.DetachFor,
 		ResyncRate:     f.Node.ResyncRate,
 	}
+	l.routingMode(f, c)
 	l.hintSingleIPs(f)
 	c.Shared, c.Shadowed, c.protocol = l.shared, l.shadowed, f.Routing.FRR.Protocol
 	l.sharedNeedsPeers(f)
@@ -186,11 +187,12 @@ func (v *validator) service(name string) Service {
 			Distribution: s.distribution(),
 			Strict:       s.isStrict(),
 		},
-		ID:        cmp.Or(s.ID, name),
-		Agent:     v.agent(name, s),
-		Publish:   s.Publish,
-		Preflight: s.Preflight,
-		Where:     v.where(s),
+		ID:            cmp.Or(s.ID, name),
+		Agent:         v.agent(name, s),
+		Publish:       s.Publish,
+		Preflight:     s.Preflight,
+		OutsideProbes: s.ProbeFromStandbys,
+		Where:         v.where(s),
 	}
 	out.setAddresses(v.file.addressesOf(s))
 	if g := v.file.Groups[s.Group]; g != nil {

@@ -62,8 +62,9 @@ func (g *GroupSection) setDefaults() { g.Preference = 100 }
 
 func (s *ServiceSection) setDefaults() {
 	*s = ServiceSection{
-		Critical:   true,
-		Preference: 100,
+		Critical:          true,
+		ProbeFromStandbys: true,
+		Preference:        100,
 		Check: CheckSection{
 			HTTP:           HTTPCheck{Status: "200-399"},
 			DNS:            DNSCheck{Type: "A"},

@@ -239,6 +239,7 @@ func nodeFixed(c *Config) []property {
 		{"medium.ospf-api", formatAddress(c.Medium.OSPFAPI)},
 		{"medium.opaque-type", fmt.Sprint(c.Medium.OpaqueType)},
 		{"medium.api-filter", map[bool]string{true: "nftables", false: "none"}[c.Medium.Filter]},
+		{"routing.mode", map[bool]string{true: modeConnected, false: "frr"}[c.Routing.Connected]},
 		{"routing.frr.protocol", map[bool]string{true: "bgp", false: "ospf"}[c.Routing.BGP]},
 		{"routing.frr.vty", c.Routing.VTY},
 		{"console.listen", formatAddress(c.Console.Listen)},

@@ -107,6 +107,7 @@ func live(s *Service) []property {
 		{"creates-interface", list(s.createdInterfaces())},
 		{"announce-every", DurationText(s.announceEvery())},
 		{"failback-delay", FailbackDelay(s.FailbackDelay).String()},
+		{"probe-from-standbys", fmt.Sprint(s.OutsideProbes)},
 		{"preflight", quoted(s.Preflight)},
 		{"hooks", entries(s.Hooks)},
 		{"weights", entries(s.Weights)},

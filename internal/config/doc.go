@@ -82,8 +82,10 @@ type Medium struct {
 
 // Routing announces addresses through FRR.
 type Routing struct {
-	BGP bool   // bgpd announces host routes, and not ospfd and ospf6d
-	VTY string // directory of the vty sockets
+	BGP bool // bgpd announces host routes, and not ospfd and ospf6d
+	// Connected: srrd does not configure the routing daemon, which exports the addresses of lo.
+	Connected bool
+	VTY       string // directory of the vty sockets
 	// MinArrival of every router of the domain: the minimum age of an LSA before its successor is accepted (RFC 2328,
 	// MinLSArrival).
 	MinArrival time.Duration
@@ -149,18 +151,20 @@ type Service struct {
 	Preflight []string
 	// DNSUpdate is the record that primitive publish maintains instead; nil: none.
 	DNSUpdate *dnsupdate.Record
-	Hooks     []Hook
-	Weights   []Weight
-	Routes    []routing.Route
-	Where     Position // of its definition
-	Own       bool     // it has its own conf.d/NAME.yaml, so SaveService can replace it
-	ID        string   // keys its lease, epoch and mirror; by default the name
-	Document  string   // the shared document that defines it; "" for a local service
+	// OutsideProbes: standbys probe its addresses.
+	OutsideProbes bool
+	Hooks         []Hook
+	Weights       []Weight
+	Routes        []routing.Route
+	Where         Position // of its definition
+	Own           bool     // it has its own conf.d/NAME.yaml, so SaveService can replace it
+	ID            string   // keys its lease, epoch and mirror; by default the name
+	Document      string   // the shared document that defines it; "" for a local service
 }
 
 // Address describes how an address of a service is announced.
 func (c *Config) Address(s *Service, a netip.Addr) routing.Want {
-	w := routing.Want{Addr: a, Service: s.Name, LAN: s.LAN[a], BGP: c.Routing.BGP, Anycast: s.Anycast > 0}
+	w := routing.Want{Addr: a, Service: s.Name, LAN: s.LAN[a], BGP: c.Routing.BGP, Connected: c.Routing.Connected, Anycast: s.Anycast > 0}
 	if len(s.Routes) > 0 {
 		w.Routes = &s.Routes
 	}

@@ -89,6 +89,8 @@ type MediumSection struct {
 
 // RoutingSection is the section routing.
 type RoutingSection struct {
+	// How host routes are announced. With `frr`, srrd configures FRR and verifies the result. With `connected`, srrd only adds and removes the address on `lo`, and [any routing daemon](connected.md) exports it. Must be the same on all nodes. Default: frr.
+	Mode string `yaml:"mode" oneof:"frr|connected"`
 	// Announce host routes through FRR on this host.
 	FRR FRRSection `yaml:"frr"`
 }
@@ -170,6 +172,8 @@ type ServiceSection struct {
 	Addresses []ServiceAddress `yaml:"addresses"`
 	// Interval at which the active node repeats the gratuitous ARP or neighbor advertisement of each virtual IP, from 1s to 24h, for switches and routers that forget it. Default, and with 0: none after the first 35 s, or 20s on an interface that a service creates.
 	AnnounceEvery time.Duration `yaml:"announce-every" min:"0s" max:"24h"`
+	// Whether standbys [probe the addresses](protection.md#probes-from-standbys) with a ping and with the service's TCP, HTTP or DNS check. The results only inform.
+	ProbeFromStandbys bool `yaml:"probe-from-standbys"`
 	// Kernel routes to install on the node that has the addresses, such as `{to: default, via: 203.0.113.1}`.
 	Routes []*RouteSection `yaml:"routes"`
 	// Services of the same group that must start before this one, at most 8.

@@ -42,7 +42,7 @@ func JoinFile(c *Config, self Member, routerID routerid.ID, s *Shared) string {
 		section("medium", "ospf-api: "+yamlText(m.OSPFAPI.String()), fmt.Sprint("opaque-type: ", m.OpaqueType),
 			optional(!m.Filter, "api-filter: none"), "signatures: "+yamlText(formatSignatures(m.Signatures)))
 	}
-	section("routing", c.routingKeys())
+	section("routing", optional(c.Routing.Connected, "mode: %s", modeConnected), c.routingKeys())
 	section("quorum", lease)
 	if at := c.Console.Listen; at.IsValid() {
 		if !at.Addr().IsLoopback() || self.Peer.Addr().IsLoopback() { // a private console stays private
@@ -60,7 +60,7 @@ func optional(wanted bool, format string, args ...any) string {
 	return fmt.Sprintf(format, args...)
 }
 
-// routingKeys formats the section routing, without its defaults.
+// routingKeys formats the section routing.frr, without its defaults.
 func (c *Config) routingKeys() string {
 	var keys []string
 	if c.Routing.BGP {

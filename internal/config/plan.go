@@ -65,7 +65,7 @@ func mix(old, next *Config, held map[string]string) *Config {
 	c := *next
 	c.Routing.VTY, c.Console, c.Paths, c.Quorum = old.Routing.VTY, old.Console, old.Paths, reloadedQuorum(old, next)
 	c.Routing.BGP, c.Direct, c.Heartbeat = old.Routing.BGP, old.Direct, old.Heartbeat
-	c.Tolerance = old.Tolerance
+	c.Routing.Connected, c.Tolerance = old.Routing.Connected, old.Tolerance
 	if peersBlocked(old, next) != "" {
 		c.Peers = old.Peers
 	}

@@ -55,6 +55,7 @@ type Options struct {
 	Configurator Configurator
 	Router       Router // nil: there are no routing daemons to talk to
 	BGP          bool   // host routes are announced by BGP
+	Connected    bool   // host routes are connected routes
 	Log          *slog.Logger
 }
 
@@ -86,15 +87,16 @@ func New(o Options) *Server {
 
 // Settings are streamed to the console, which needs them before it can serve. Papers is the trust bundle.
 type Settings struct {
-	Papers identity.TrustBundle `json:"papers"`
-	Secret []byte               `json:"secret"` // HMAC key of the CSRF tokens, which survive a restart of the console
-	Edit   bool                 `json:"edit"`   // services may be changed here
-	BGP    bool                 `json:"bgp"`    // host routes are announced by BGP
+	Papers    identity.TrustBundle `json:"papers"`
+	Secret    []byte               `json:"secret"`     // HMAC key of the CSRF tokens, which survive a restart of the console
+	Edit      bool                 `json:"edit"`       // services may be changed here
+	BGP       bool                 `json:"bgp"`        // host routes are announced by BGP
+	Connected bool                 `json:",omitempty"` // host routes are connected routes
 }
 
 // Settings returns the current settings.
 func (s *Server) Settings() Settings {
-	t := Settings{Secret: s.secret[:], Edit: s.opt.Configurator != nil, BGP: s.opt.BGP}
+	t := Settings{Secret: s.secret[:], Edit: s.opt.Configurator != nil, BGP: s.opt.BGP, Connected: s.opt.Connected}
 	if s.opt.Credentials != nil {
 		t.Papers = s.opt.Credentials.TrustBundle()
 	}

@@ -124,6 +124,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 
 	d.network, err = network.New(ctx, d.host, network.Options{
 		Identity: store, PeerHandler: peerPort, RouteAgain: func() { d.applier.RouteAgain() }, Kernel: replaced.Kernel, Inspect: d.opt.Inspect,
+		NetworkCheck: services.NetworkCheck,
 	})
 	d.closers.addContext("network", func(ctx context.Context) error { return d.network.Close(ctx, d.exit.detach) })
 	if err != nil {
@@ -186,6 +187,7 @@ func (d *Daemon) newConsole(c *config.Config, peerPort *http.ServeMux) subsystem
 		return subsystem.Base{}
 	}
 	o := console.Options{API: d.server, Snapshot: (&backend{d}).Snapshot, Surveyor: d.network, Router: d.network.VTY(), BGP: c.Routing.BGP}
+	o.Connected = c.Routing.Connected
 	if c.Console.Edit {
 		o.Configurator = &editor{d, c.Paths.State}
 	}

@@ -220,6 +220,7 @@ type Instance struct {
 	// bytes.
 	Attributes string
 	Evidence   InstanceEvidence
+	Testimony  Testimony
 	Anycast    Anycast
 	// Colocated is set if the author has lowered Preference because it runs a service that this one avoids.
 	Colocated bool

@@ -44,6 +44,7 @@ const (
 	tagAnycast    tag = 44
 	tagPaused     tag = 45
 	tagLAN        tag = 46
+	tagTestimony  tag = 47
 
 	tagCertificate tag = 48
 
@@ -62,6 +63,7 @@ var tagNames = map[tag]string{
 	tagAnycast:     "anycast",
 	tagPaused:      "pause",
 	tagLAN:         "LAN report",
+	tagTestimony:   "testimony",
 	tagTolerance:   "tolerance",
 	tagCertificate: "certificate",
 	tagSignature:   "signature",

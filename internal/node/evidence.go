@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -34,6 +35,13 @@ type Fencing struct {
 	Unusable []string
 }
 
+// Testified reports what this node observes of a service from outside.
+type Testified struct {
+	Service   string
+	Testimony discovery.Testimony
+}
+
+func (Testified) isInput() {}
 func (Fencing) isInput()   {}
 func (Report) isInput()    {}
 func (Preflight) isInput() {}
@@ -43,6 +51,7 @@ func (Voters) isInput()    {}
 type evidence struct {
 	preflight discovery.Preflight
 	fault     string
+	testimony discovery.Testimony
 	blocked   string        // a hold that needs an operator, and of which only this node may know
 	checkedAt time.Duration // time of the last health check result; 0: none yet
 	failing   bool          // that result was neither up nor standby
@@ -75,6 +84,13 @@ func (n *Node) stepPreflight(in Preflight) {
 		i.evidence.preflight, i.evidence.fault = in.Result, in.Fault
 		i.changed, n.stale = true, true
 		n.mark(i.unit)
+	}
+}
+
+func (n *Node) stepTestified(in Testified) {
+	if i := n.instances[in.Service]; i != nil && i.evidence.testimony != in.Testimony {
+		i.evidence.testimony = in.Testimony
+		i.changed, n.stale = true, true
 	}
 }
 
@@ -131,9 +147,9 @@ func (n *Node) instanceEvidence(i *instance) discovery.InstanceEvidence {
 		ProbeFailed: i.probeFault() != "",
 		Unfit:       i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
 	}
-	if i.evidence.blocked != "" && i.state == service.Stopped {
+	if why := cmp.Or(i.evidence.blocked, i.address.Barred); why != "" && i.state == service.Stopped {
 		e.Preflight = discovery.PreflightFailed
-		e.Fault = i.evidence.blocked
+		e.Fault = why
 	}
 	return e
 }

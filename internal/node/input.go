@@ -61,6 +61,8 @@ type Route struct {
 	// Awaited is set if the route of WantRoute.Successor for one of the addresses is known to be missing.
 	Awaited bool
 	Err     string
+	// Barred is why the service must not start in this node's OSPF areas; "": it may.
+	Barred string
 
 	// LAN is the result of probes on the LANs of the addresses.
 	LAN discovery.LANReport
@@ -148,6 +150,8 @@ func (n *Node) handleInput(in Input) {
 		n.stepReport()
 	case Preflight:
 		n.stepPreflight(in)
+	case Testified:
+		n.stepTestified(in)
 	case Fencing:
 		n.stepFencing(in)
 	case Voters:
@@ -207,7 +211,7 @@ func (n *Node) stepRouted(in Routed) {
 	if i == nil || i.address.Route == in.Route {
 		return
 	}
-	if in.Route.Unreached != i.address.Unreached || in.Route.LostLinks != i.address.LostLinks {
+	if in.Route.Unreached != i.address.Unreached || in.Route.Barred != i.address.Barred || in.Route.LostLinks != i.address.LostLinks {
 		i.unit.rankMoved = n.now.Boot
 	}
 	i.address.Route, i.address.reported = in.Route, true

@@ -64,6 +64,8 @@ func (i *instance) runsRanked() bool {
 // unfit says why the instance must not be started here; "" if it may, if only as a last resort.
 func (i *instance) unfit() string {
 	switch {
+	case i.address.Barred != "":
+		return i.address.Barred
 	case i.spec.Weighted && !i.weight.known:
 		return "its weights have not been evaluated yet"
 	case i.spec.OnStandby && i.rankCheck.health == service.Unknown:

@@ -115,6 +115,7 @@ func (n *Node) instanceBody(i *instance) *discovery.Instance {
 		Paused:    i.paused,
 		Faults:    i.unit.faults,
 		LAN:       i.lanReport(),
+		Testimony: i.evidence.testimony,
 		Confirmed: n.peers.Confirmations(func(name string) bool { return name == s.Name }),
 	}
 	if i.state == service.Injected || i.state == service.Deactivated {

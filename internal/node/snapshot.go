@@ -64,6 +64,8 @@ type InstanceView struct {
 	Preference int    // with its weights
 	Restarts   int    // in place, within the window
 	Evidence   discovery.InstanceEvidence
+	Testimony  discovery.Testimony
+	Split      bool // see api.Instance
 	Anycast    discovery.Anycast
 }
 
@@ -90,6 +92,7 @@ func (n *Node) instanceViews() []InstanceView {
 			Flags: n.instanceFlags(i), Restarts: len(i.restarts), Preference: i.preference(),
 			Obstacles: Obstacles{Waits: n.waits(i), Lacks: i.staleReplica, Stays: n.whyNotDrained(i), Stray: i.strayText() != "", Paused: i.paused},
 			Evidence:  n.instanceEvidence(i), Anycast: i.floodedAnycast(),
+			Testimony: i.evidence.testimony, Split: i.address.LAN.Split != 0,
 		}
 		if c, ok := n.calls.all[name]; ok {
 			v.Pending = c.Primitive.String()

@@ -42,6 +42,8 @@ type Want struct {
 	LAN       LAN
 	Reports   LinkReports
 	BGP       bool // the host route is announced by BGP instead of OSPF
+	// Connected: the routing daemon exports the host route by its own configuration.
+	Connected bool
 	// Routes are those of the service, the same for each of its addresses; nil: none. The pointer keeps
 	// a Want comparable.
 	Routes *[]Route
@@ -106,6 +108,8 @@ const (
 	BGP   Protocol = "bgpd"
 	ARP   Protocol = "ARP"
 	NDP   Protocol = "NDP"
+	// Connected is any routing daemon that exports the addresses of lo.
+	Connected Protocol = "connected route"
 )
 
 // By returns the protocol that announces the address.
@@ -115,6 +119,8 @@ func (w Want) By() Protocol {
 		return ARP
 	case w.LAN.Is():
 		return NDP
+	case w.Connected:
+		return Connected
 	case w.BGP:
 		return BGP
 	case w.Addr.Is4():

@@ -44,6 +44,8 @@ type addressHint struct{ Example, Text string }
 func (s *Server) addressHint(v *visit) addressHint {
 	const onLAN = "a free address of the LAN with its prefix length"
 	switch {
+	case s.opt.Settings.Connected:
+		return addressHint{"10.71.100.1", "A host route that the routing daemon exports, from a prefix that no LAN uses; or " + onLAN}
 	case s.opt.Settings.BGP:
 		return addressHint{"10.71.100.1", "A host route that BGP announces, from a prefix that no LAN uses; or " + onLAN}
 	case hasOSPF(&v.snap):

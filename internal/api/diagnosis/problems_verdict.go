@@ -23,7 +23,8 @@ func (v *view) verdictProblems(svc *api.Service, found []problem) (p []problem) 
 	}
 	switch s := svc.Served; {
 	case s.Green(), s.Cause == api.CauseNotRunning, s.Cause == api.CauseNotSeen: // serviceProblems reports these
-	case s.Cause == api.CauseNotAnnounced, s.Answer == api.AnswerNo && svc.Anycast != nil:
+	case s.Cause == api.CauseNotAnnounced, s.Cause == api.CauseForeignRoute,
+		s.Answer == api.AnswerNo && (s.Cause == api.CauseNoAnswer || svc.Anycast != nil):
 		add(outageSeverity(svc), "not served: "+s.Reason)
 	case s.Answer == api.AnswerNo && !degrades(found):
 		add(s.Severity(), "not served: "+s.Reason)

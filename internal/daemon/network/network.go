@@ -18,6 +18,7 @@ import (
 	"srr/internal/daemon/subsystem"
 	"srr/internal/discovery"
 	"srr/internal/discovery/direct"
+	"srr/internal/discovery/merge"
 	ospfmedium "srr/internal/discovery/ospf"
 	"srr/internal/frr/filter"
 	"srr/internal/frr/ospfapi"
@@ -41,6 +42,8 @@ type Options struct {
 	RouteAgain func()
 	// Kernel replaces the host's addresses and routes; nil: netlink. The default gateway is then not probed.
 	Kernel address.Kernel
+	// NetworkCheck builds a TCP, HTTP or DNS check for one target.
+	NetworkCheck func(*config.CheckSpec, netip.AddrPort) (checking.Check, error)
 	// Inspect finds out why ospfd is unreachable.
 	Inspect platform.Inspector
 }
@@ -52,6 +55,7 @@ type Network struct {
 
 	// These do not change while the daemon runs.
 	medium     discovery.Medium
+	opaque     *ospfmedium.Medium // the medium or a part of it; nil if the peers are the medium
 	vty        *vty.Client
 	lsdb       *lsdbCache
 	echo       checking.EchoSockets
@@ -67,7 +71,9 @@ type Network struct {
 	// The loop owns these.
 	applied     applied
 	remote      remoteRoutes
-	pings       pings
+	testimony   *testimony
+	foreign     foreignRoutes
+	areaFaults  areaFaults
 	drains      drains
 	linkIDs     linkIDs
 	alarms      subsystem.AlarmSet
@@ -79,7 +85,7 @@ type Network struct {
 // after an error, too.
 func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err error) {
 	c := host.Config().Config
-	n = &Network{host: host, opt: opt, pings: newPings(), linkIDs: linkIDs{}, vty: vty.New(vty.Options{RunDir: c.Routing.VTY})}
+	n = &Network{host: host, opt: opt, testimony: newTestimony(), linkIDs: linkIDs{}, vty: vty.New(vty.Options{RunDir: c.Routing.VTY})}
 	if err := n.installFilter(ctx); err != nil {
 		return n, err
 	}
@@ -93,10 +99,14 @@ func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err
 	if c.Direct {
 		n.medium = n.newPeers()
 	} else {
-		n.medium = ospfmedium.New(ospfmedium.Options{
+		n.opaque = ospfmedium.New(ospfmedium.Options{
 			Cluster: c.Cluster, RouterID: c.RouterID, Address: c.Medium.OSPFAPI, OpaqueType: c.Medium.OpaqueType, Signatures: n.signatures(c), Log: host.Log,
 			Timeout: ospfapi.DefaultTimeout + c.Tolerance,
 		})
+		n.medium = n.opaque
+		if c.Peers != nil {
+			n.medium = &bothMedia{n: n, ospf: n.opaque, peers: n.newPeers(), merger: merge.New(c.RouterID)}
+		}
 		n.ospf = frr.New(frr.Options{
 			RouterID: c.RouterID, VTY: n.vty, Addresses: n.driver, LSDB: n.lsdb.LSDB, Log: host.Log, Operator: operator{n},
 		}, ospfConfig(c))
@@ -125,8 +135,7 @@ func (n *Network) signatures(c *config.Config) ospfmedium.Signatures {
 // Prepare implements subsystem.Subsystem.
 func (n *Network) Prepare(next *config.Config) (commit func(), err error) {
 	previous := n.host.Config().Config
-	m, signs := n.medium.(*ospfmedium.Medium)
-	signs = signs && next.Medium.Signatures != previous.Medium.Signatures
+	signs := n.opaque != nil && next.Medium.Signatures != previous.Medium.Signatures
 	signatures := n.signatures(next)
 	if signs {
 		if err := signatures.Check(); err != nil {
@@ -135,7 +144,7 @@ func (n *Network) Prepare(next *config.Config) (commit func(), err error) {
 	}
 	return func() {
 		if signs {
-			_ = m.SetSignatures(signatures) // checked above
+			_ = n.opaque.SetSignatures(signatures) // checked above
 		}
 		if n.ospf != nil && hasNewAddress(previous, next) { // Nothing may start before ospfd knows of it.
 			n.applied.ready = readiness{pending: true}
@@ -161,10 +170,14 @@ func hasNewAddress(previous, next *config.Config) bool {
 
 // Reconfigured implements subsystem.Subsystem.
 func (n *Network) Reconfigured() {
-	if m, ok := n.medium.(*direct.Medium); ok { // Beside OSPF, the peer port does not depend on the list.
-		_, others := splitPeers(n.host.Config().Config)
+	switch m := n.medium.(type) {
+	case *direct.Medium:
+		_, others := n.members()
 		m.SetOthers(others)
+	case *bothMedia:
+		m.configure()
 	}
+	n.remote.outdate()
 	n.ospf.Configure(ospfConfig(n.host.Config().Config))
 	n.opt.RouteAgain()
 }
@@ -172,9 +185,6 @@ func (n *Network) Reconfigured() {
 // Run implements subsystem.Subsystem. It returns when the medium has sent its last records.
 func (n *Network) Run(ctx context.Context) {
 	c := n.host.Config()
-	if c.Peers != nil && !c.Direct { // Beside OSPF, the peer port serves only HTTP.
-		go n.newPeers().RunPKI(ctx, func(why string) { n.raise(alarm.Listen, "peers", why) })
-	}
 	if n.ospf != nil {
 		go n.lsdb.run(ctx)
 	}
@@ -219,7 +229,7 @@ func (n *Network) Tick(now time.Duration) {
 	n.Renew()
 	n.lsdb.poll()
 	n.checkRemoteRoutes(now)
-	n.ping(now)
+	n.testify(now)
 }
 
 // raise sets the alarm of a subject from outside the loop. An empty text clears it.
@@ -229,7 +239,7 @@ func (n *Network) raise(code alarm.Code, subject, text string) {
 
 // Alarms implements subsystem.Subsystem.
 func (n *Network) Alarms() []subsystem.Alarm {
-	return slices.Concat(n.filterAlarms(), n.restored.alarms(time.Now()), n.alarms.List(), n.pings.alarms.List())
+	return slices.Concat(n.filterAlarms(), n.restored.alarms(time.Now()), n.alarms.List(), n.testimony.alarms.List(), n.foreign.alarms.List())
 }
 
 // VTY is the connection to FRR's daemons.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"srr/internal/alarm"
@@ -11,6 +12,7 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/discovery/opaque"
 	"srr/internal/frr/doctor"
 	"srr/internal/frr/vty"
 	"srr/internal/journal"
@@ -19,14 +21,14 @@ import (
 
 // ospfConfig returns the OSPF announcer's settings, other than the addresses.
 func ospfConfig(c *config.Config) frr.Config {
-	return frr.Config{MinArrival: c.Routing.MinArrival, Scopes: scoped(c)}
+	return frr.Config{MinArrival: c.Routing.MinArrival}
 }
 
 func scoped(c *config.Config) []doctor.Scoped {
 	all := make([]doctor.Scoped, len(c.Services))
 	for i := range c.Services {
 		s := &c.Services[i]
-		all[i] = doctor.Scoped{Name: s.Name, Scope: s.Scope, Address: len(c.ByOSPFd(s)) > 0}
+		all[i] = doctor.Scoped{Name: s.Name, Scope: s.Scope, Address: len(c.ByOSPFd(s)) > 0, Peers: c.Peers != nil}
 	}
 	return all
 }
@@ -37,11 +39,38 @@ func CheckRouter(ctx context.Context, c *config.Config) error {
 	if c.Witness() || c.Direct {
 		return nil // such a node does not use ospfd
 	}
-	arrival, err := frr.Check(ctx, vty.New(vty.Options{RunDir: c.Routing.VTY}), ospfConfig(c))
+	arrival, err := frr.Check(ctx, vty.New(vty.Options{RunDir: c.Routing.VTY}), ospfConfig(c), scoped(c))
 	if arrival > 0 {
 		err = errors.Join(err, fmt.Errorf("routing.frr.min-arrival is %s, but ospfd on this host has %s", c.Routing.MinArrival, arrival))
 	}
 	return err
+}
+
+// areaFaults caches why services must not start in this node's areas.
+type areaFaults struct {
+	areas     map[string]doctor.AreaKind
+	config    *config.Config
+	byService map[string]error
+}
+
+// followAreas passes ospfd's areas to the medium, and returns the services that they bar.
+func (n *Network) followAreas() map[string]error {
+	f, areas, c := &n.areaFaults, n.ospf.Areas(), n.host.Config().Config
+	if len(areas) == 0 || maps.Equal(areas, f.areas) && c == f.config {
+		return f.byService
+	}
+	*f = areaFaults{areas, c, map[string]error{}}
+	for _, s := range scoped(c) {
+		if err := doctor.AreaFault(areas, []doctor.Scoped{s}); err != nil {
+			f.byService[s.Name] = err
+		}
+	}
+	if doctor.Closed(areas) {
+		n.opaque.SetAreaTypes(opaque.AreasClosed)
+	} else {
+		n.opaque.SetAreaTypes(opaque.AreasOpen)
+	}
+	return f.byService
 }
 
 // operator passes the OSPF announcer's faults to the loop.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/discovery/direct"
 	"srr/internal/identity"
@@ -14,7 +15,7 @@ import (
 	"srr/internal/routing/subnet"
 )
 
-// newPeers creates the links to the other nodes. They are the medium or, with OSPF, carry only HTTP.
+// newPeers creates the links to the other nodes. They are the medium, or a second one beside OSPF.
 func (n *Network) newPeers() *direct.Medium {
 	authority := filepath.Join(n.host.Config().Paths.PKI, identity.DirCA)
 	o := direct.Options{
@@ -23,12 +24,17 @@ func (n *Network) newPeers() *direct.Medium {
 		Tolerance: n.host.Config().Tolerance,
 		LAN:       func() bool { return n.lan.Carrier() },
 	}
-	o.Self, o.Others = splitPeers(n.host.Config().Config)
+	o.Self, o.Others = n.members()
 	o.Links = n.host.Links
+	if !n.host.Config().Direct { // OSPF tells whether this node is cut off
+		o.BesideOSPF, o.LAN = true, nil
+		o.Gateway = func(func(netip.Addr)) (direct.Gateway, error) { return noGateway{}, nil }
+		return direct.New(o)
+	}
 	o.Addressed = func() bool {
 		return subnet.HasAny(append([]netip.Addr{o.Self.Address.Addr()}, n.host.Links(o.Self.Name)...))
 	}
-	routed := n.host.Config().Routing.BGP
+	routed := n.host.Config().Routing.BGP || n.host.Config().Routing.Connected
 	o.Gateway = func(answered func(netip.Addr)) (direct.Gateway, error) {
 		if n.opt.Kernel != nil {
 			return noGateway{}, nil
@@ -36,6 +42,26 @@ func (n *Network) newPeers() *direct.Medium {
 		return lan.OpenGateway(o.Self.Address.Addr(), routed, n.lan.IsServiceAddr, answered)
 	}
 	return direct.New(o)
+}
+
+// members returns this node and the other peers. Beside OSPF, router IDs come from the certificates, and a peer is left
+// out until its certificate is known.
+func (n *Network) members() (self direct.Peer, others []direct.Peer) {
+	c := n.host.Config().Config
+	self, others = splitPeers(c)
+	if c.Direct {
+		return self, others
+	}
+	self.ID = c.RouterID
+	taken := map[routerid.ID]bool{0: true, self.ID: true}
+	var known []direct.Peer
+	for _, p := range others {
+		if h := n.opt.Identity.Named(p.Name); h.Kind == identity.KindNode && !taken[h.RouterID] {
+			p.ID, taken[h.RouterID] = h.RouterID, true
+			known = append(known, p)
+		}
+	}
+	return self, known
 }
 
 // splitPeers returns this node and the other peers.
@@ -50,7 +76,7 @@ func splitPeers(c *config.Config) (self direct.Peer, others []direct.Peer) {
 	return self, others
 }
 
-// noGateway is the gateway of a host whose kernel is replaced. It never responds.
+// noGateway is a gateway that is not probed, and never responds.
 type noGateway struct{}
 
 func (noGateway) Ask()         {}

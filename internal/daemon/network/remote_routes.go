@@ -8,6 +8,7 @@ import (
 	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/discovery"
+	"srr/internal/discovery/merge"
 	"srr/internal/node"
 	"srr/internal/routing"
 	"srr/internal/routing/frr"
@@ -17,7 +18,7 @@ import (
 // remoteRoutes caches the addresses that other nodes serve, and the host routes to them. It is recomputed only after a
 // change: with 1,000 services that costs as much as all other work of an idle srrd.
 type remoteRoutes struct {
-	mediumEvents uint64 // counts the batches with events of the medium
+	mediumEvents uint64 // counts the reloads, and the batches with events of the medium
 	inputs       inputVersions
 	at           time.Duration
 	state        *frr.RemoteState
@@ -30,6 +31,9 @@ type inputVersions struct {
 	noZebra              bool
 }
 
+// outdate makes the next tick recompute the cache.
+func (r *remoteRoutes) outdate() { r.mediumEvents++ }
+
 // remoteRefresh is the maximum age of the cache: LSAs age out without an event.
 const remoteRefresh = time.Minute
 
@@ -37,15 +41,12 @@ const remoteRefresh = time.Minute
 func (n *Network) checkRemoteRoutes(now time.Duration) {
 	a := &n.remote
 	noZebra := n.alarms.Has(string(alarm.Zebra))
-	if is := (inputVersions{n.host.Core().Output().Version, a.mediumEvents, n.lsdb.Version(), noZebra}); is != a.inputs || now-a.at >= remoteRefresh {
+	if is := (inputVersions{n.host.Core().Output().Version, a.mediumEvents, n.lsdb.Version(), noZebra}); is != a.inputs || now-a.at >= remoteRefresh || n.foreign.pending {
 		a.inputs, a.at = is, now
 		there, served := n.lsdb.HostRoutes(), n.remoteAddrs()
 		a.state = n.remoteState(there, served)
-		if noZebra { // this host has lost its own routes, so a lost ping proves nothing
-			n.pings.setTargets(nil)
-		} else {
-			n.pings.setTargets(n.toPing(there, served))
-		}
+		n.checkForeignRoutes(now, there)
+		n.testimony.setSubjects(n.subjects())
 		n.opt.RouteAgain() // the output's version does not cover which claim is the newest
 	}
 	a.unsent = true
@@ -60,11 +61,17 @@ func (n *Network) Applied() {
 	}
 }
 
+// hostRoute is an address that a router announces.
+type hostRoute struct {
+	router routerid.ID
+	addr   netip.Addr
+}
+
 // remoteAddr is an address of a service that runs on another, reachable node.
 type remoteAddr struct {
 	hostRoute
-	by                              routing.Protocol
-	announced, unreached, handsOver bool // from that node's record
+	by                   routing.Protocol
+	announced, handsOver bool // from that node's record
 }
 
 func (n *Network) remoteAddrs() (all []remoteAddr) {
@@ -78,7 +85,7 @@ func (n *Network) remoteAddrs() (all []remoteAddr) {
 			all = append(all, remoteAddr{
 				hostRoute{r.Author, a},
 				n.protocolOf(i, a),
-				i.Flags.Has(discovery.Announced), i.Flags.Has(discovery.Unreached), i.Flags.Has(discovery.HandsOver),
+				i.Flags.Has(discovery.Announced), i.Flags.Has(discovery.HandsOver),
 			})
 		}
 	}
@@ -95,7 +102,7 @@ func (n *Network) remoteState(there map[netip.Addr][]frr.HostRoute, all []remote
 		}
 	}
 	for _, s := range all {
-		if s.by == routing.OSPF {
+		if s.by == routing.OSPF && known.Reachable()[s.router].Source != merge.SourcePeerLink { // its LSAs may not be visible here
 			o.Serving = append(o.Serving, frr.Serving{Router: s.router, Node: known.NameOf(s.router), Addr: s.addr, Announced: s.announced, HandsOver: s.handsOver})
 		}
 	}
@@ -106,7 +113,7 @@ func (n *Network) remoteState(there map[netip.Addr][]frr.HostRoute, all []remote
 // of a service says which of its addresses are on a LAN.
 func (n *Network) protocolOf(i *discovery.Instance, a netip.Addr) routing.Protocol {
 	if !i.Flags.Has(discovery.OnLAN) {
-		return routing.Want{Addr: a, BGP: n.host.Config().Routing.BGP}.By()
+		return routing.Want{Addr: a, BGP: n.host.Config().Routing.BGP, Connected: n.host.Config().Routing.Connected}.By()
 	}
 	if s := n.host.Config().Service(i.Service); s != nil && s.Digest == i.Digest {
 		return n.host.Config().Address(s, a).By()
@@ -117,6 +124,6 @@ func (n *Network) protocolOf(i *discovery.Instance, a netip.Addr) routing.Protoc
 // Observe notes events that the core has just processed. It is called in the loop.
 func (n *Network) Observe(events []node.Input) {
 	if slices.ContainsFunc(events, func(in node.Input) bool { _, is := in.(node.Medium); return is }) {
-		n.remote.mediumEvents++
+		n.remote.outdate()
 	}
 }

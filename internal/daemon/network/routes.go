@@ -48,13 +48,17 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 	for _, w := range ws {
 		s := states[w.Addr]
 		s.By = w.By()
+		s.Carried = s.Carried || s.By == routing.Connected && n.host.Config().Direct // nothing shows that its route is lost
 		states[w.Addr] = s
 	}
 	n.applied.states = states
-	changed = n.reportReady(states)
+	barred := n.followAreas()
+	changed = n.reportReady(states, barred)
 	routes := make(map[string]node.Route, len(n.host.Config().ByPriority))
 	for _, s := range n.host.Config().ByPriority {
-		routes[s.Name] = routeOf(s.Addresses, states, n.linkIDs)
+		r := routeOf(s.Addresses, states, n.linkIDs)
+		r.Barred = subsystem.ErrorText(barred[s.Name])
+		routes[s.Name] = r
 	}
 	var events []node.Input
 	for _, s := range n.host.Config().ByPriority {
@@ -186,7 +190,7 @@ func (n *Network) want(name string, a netip.Addr) routing.Want {
 	if s := n.host.Config().Service(name); s != nil {
 		return n.host.Config().Address(s, a)
 	}
-	return routing.Want{Addr: a, Service: name, BGP: n.host.Config().Routing.BGP}
+	return routing.Want{Addr: a, Service: name, BGP: n.host.Config().Routing.BGP, Connected: n.host.Config().Routing.Connected}
 }
 
 // readiness is the last report to the core on whether addresses can be announced.
@@ -199,9 +203,14 @@ type readiness struct {
 // reportReady aggregates the states of all addresses, and reports whether it has sent the core a change. A fault of
 // ospfd blocks all starts. Faults of other announcers affect only the services with those addresses (see routeOf), and
 // share one alarm.
-func (n *Network) reportReady(states map[netip.Addr]routing.State) (changed bool) {
+func (n *Network) reportReady(states map[netip.Addr]routing.State, barred map[string]error) (changed bool) {
 	pending, fault := n.ospf.Ready()
 	var ospfd, others reasons
+	for _, name := range slices.Sorted(maps.Keys(barred)) {
+		if len(others) <= reasonsShown {
+			others.add(barred[name])
+		}
+	}
 	lost := false
 	for _, a := range slices.SortedFunc(maps.Keys(states), netip.Addr.Compare) {
 		s := states[a]

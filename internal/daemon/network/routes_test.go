@@ -261,7 +261,7 @@ func TestReadiness(t *testing.T) {
 		{routing.State{}, routing.State{}, true, ""},
 	} {
 		c.web.By, c.other.By = routing.OSPF, routing.OSPF
-		if changed := r.reportReady(map[netip.Addr]routing.State{vip: c.web, other: c.other}); changed != c.changed {
+		if changed := r.reportReady(map[netip.Addr]routing.State{vip: c.web, other: c.other}, nil); changed != c.changed {
 			t.Errorf("%+v, %+v: news %t", c.web, c.other, changed)
 		}
 		r.core.Step(subsystem.Now(), node.Tick{})

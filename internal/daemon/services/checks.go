@@ -170,11 +170,17 @@ func (sv *Services) checkRequest(s *config.Service) func() agent.Request {
 }
 
 func (sv *Services) networkCheck(c *config.CheckSpec, t netip.AddrPort) (checking.Check, error) {
+	if c.Kind == config.CheckICMP {
+		return &checking.ICMP{Target: t.Addr(), Sockets: &sv.echo}, nil
+	}
+	return NetworkCheck(c, t)
+}
+
+// NetworkCheck builds a TCP, HTTP or DNS check for one target.
+func NetworkCheck(c *config.CheckSpec, t netip.AddrPort) (checking.Check, error) {
 	switch c.Kind {
 	case config.CheckTCP:
 		return &checking.TCP{Target: t.String()}, nil
-	case config.CheckICMP:
-		return &checking.ICMP{Target: t.Addr(), Sockets: &sv.echo}, nil
 	case config.CheckDNS:
 		return &dnscheck.Check{Server: t.String(), Name: c.DNS.Name, Type: c.DNS.Type, Expect: c.DNS.Expect}, nil
 	case config.CheckHTTP:

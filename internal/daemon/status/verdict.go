@@ -50,7 +50,8 @@ func (a *assessor) assess() {
 			continue
 		}
 		if w.Runs == api.Running {
-			*svc.Served, *svc.Protected = a.served(w.On[0]), a.protected(svc, w.On[0])
+			*svc.Served = withTestimony(a.served(w.On[0]), svc, w.On[0])
+			*svc.Protected = a.protected(svc, w.On[0])
 			continue
 		}
 		*svc.Served = notRunning(&w, a.stopped(svc))

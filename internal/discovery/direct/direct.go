@@ -50,8 +50,10 @@ type Options struct {
 	Links     transport.Links
 	Heartbeat time.Duration
 	Tolerance time.Duration
-	Identity  Identity
-	Network   Network // nil: the host's network
+	// BesideOSPF is as in peers.Options. A refused stream is then no fault, since older versions refuse all.
+	BesideOSPF bool
+	Identity   Identity
+	Network    Network // nil: the host's network
 	// Gateway opens a prober, which calls answered with the gateway's address, or with an invalid address if there is
 	// no gateway to probe.
 	Gateway func(answered func(netip.Addr)) (Gateway, error)
@@ -101,7 +103,10 @@ func New(o Options) *Medium {
 		inbox: make(chan func(time.Duration), 256), wanted: make(chan []discovery.Record, 1),
 	}
 	m.list.Store(newPeerList(o.Self, o.Others, nil))
-	m.core = peers.New(peers.Options{Cluster: o.Cluster, Self: o.Self.ID, Others: m.list.Load().ids(), Heartbeat: o.Heartbeat, Tolerance: o.Tolerance})
+	m.core = peers.New(peers.Options{
+		Cluster: o.Cluster, Self: o.Self.ID, Others: m.list.Load().ids(), Heartbeat: o.Heartbeat, Tolerance: o.Tolerance,
+		BesideOSPF: o.BesideOSPF,
+	})
 	m.published.Store(&publication{m.core.Snapshot(), make(chan struct{})})
 	return m
 }
@@ -232,6 +237,7 @@ const HowToEnrol = "srrd init --peers … on the first node prints the command t
 // services.
 func (m *Medium) checkCertificate() error {
 	switch {
+	case m.BesideOSPF: // the port also serves enrollment and CRLs
 	case !m.Identity.HasNodeCertificate():
 		return errors.New("this node has no certificate: " + HowToEnrol)
 	case m.Identity.Revoked():

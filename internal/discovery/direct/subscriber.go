@@ -51,7 +51,7 @@ func (s *session) subscribe(ctx context.Context, cancel func(), p, via Peer) {
 	refused = untrusted || errors.Is(err, peers.ErrMalformed)
 	s.post(ctx, func(now time.Duration) {
 		cancel()
-		if refused || errors.Is(err, errStalled) {
+		if (refused || errors.Is(err, errStalled)) && !s.BesideOSPF {
 			s.fault(p.ID, fmt.Sprintf("no connection to %s at %s: %v", p.Name, p.Address, withoutTimestamp(err)))
 		} else if s.list.Load().removed(p.ID) {
 			s.fault(p.ID, "")

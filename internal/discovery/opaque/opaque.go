@@ -63,6 +63,8 @@ type Core struct {
 	wanted  []discovery.Record
 	floor   uint64 // records of incarnations up to this one are not flooded any more
 
+	areaTypes AreaTypes
+
 	session
 	down bool   // Down was reported
 	last string // the last error

@@ -3,6 +3,8 @@ package opaque
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"srr/internal/discovery"
 	"srr/internal/service"
@@ -16,7 +18,7 @@ func (c *Core) target(r *discovery.Record) (Name, error) {
 	k := Name{Author: c.o.RouterID}
 	switch scope := r.Instance.Scope; scope.Kind {
 	case service.ScopeAS:
-		k.Type = OfAS
+		return c.widestTarget(), nil
 	case service.ScopeArea:
 		k.Type, k.Area = OfArea, scope.Area
 	case service.ScopeLink:
@@ -27,12 +29,38 @@ func (c *Core) target(r *discovery.Record) (Name, error) {
 	return k, nil
 }
 
-// defaultTarget is the only area that ospfd has, or the AS where there are several.
-func (c *Core) defaultTarget() Name {
-	if area := c.links.onlyArea; area != nil {
-		return Name{Author: c.o.RouterID, Type: OfArea, Area: *area}
+// AreaTypes tells whether LSAs of AS scope can leave a router.
+type AreaTypes uint8
+
+// The cases.
+const (
+	AreasUnknown AreaTypes = iota
+	AreasOpen              // one of its areas is normal
+	AreasClosed            // all are stub areas or NSSAs
+)
+
+// SetAreaTypes passes what ospfd's API does not report.
+func (c *Core) SetAreaTypes(t AreaTypes) {
+	if t != c.areaTypes && c.outbox != nil {
+		c.outbox.recheckAll()
+	}
+	c.areaTypes = t
+}
+
+// widestTarget is the AS, or the first area if nothing leaves the router's areas.
+func (c *Core) widestTarget() Name {
+	if c.areaTypes == AreasClosed && len(c.links.areas) > 0 {
+		return Name{Author: c.o.RouterID, Type: OfArea, Area: slices.Min(slices.Collect(maps.Values(c.links.areas)))}
 	}
 	return Name{Author: c.o.RouterID, Type: OfAS}
+}
+
+// defaultTarget is the widest one. While the area types are unknown, it is the only area that ospfd has.
+func (c *Core) defaultTarget() Name {
+	if area := c.links.onlyArea; area != nil && c.areaTypes == AreasUnknown {
+		return Name{Author: c.o.RouterID, Type: OfArea, Area: *area}
+	}
+	return c.widestTarget()
 }
 
 // nodeTarget returns a flooding scope that covers the scopes of all the node's instances: an instance record is ignored
@@ -48,7 +76,7 @@ func (c *Core) nodeTarget() Name {
 		case k == (Name{}):
 			k = i
 		case !sameScope(i, k):
-			return Name{Author: c.o.RouterID, Type: OfAS}
+			return c.widestTarget()
 		}
 	}
 	if k == (Name{}) {

@@ -59,8 +59,9 @@ type Medium struct {
 	changed chan struct{} // signalled by Set
 	signing atomic.Pointer[Signatures]
 
-	mu     sync.Mutex
-	wanted []discovery.Record
+	mu        sync.Mutex
+	wanted    []discovery.Record
+	areaTypes opaque.AreaTypes
 }
 
 // Signatures holds the signature mode and the authority.
@@ -98,6 +99,21 @@ func (m *Medium) Set(records []discovery.Record) {
 	m.mu.Lock()
 	m.wanted = slices.Clone(records)
 	m.mu.Unlock()
+	m.wake()
+}
+
+// SetAreaTypes sets what the flooding scope follows from.
+func (m *Medium) SetAreaTypes(t opaque.AreaTypes) {
+	m.mu.Lock()
+	changed := t != m.areaTypes
+	m.areaTypes = t
+	m.mu.Unlock()
+	if changed {
+		m.wake()
+	}
+}
+
+func (m *Medium) wake() {
 	select {
 	case m.changed <- struct{}{}:
 	default:
@@ -117,8 +133,9 @@ func (m *Medium) SetSignatures(s Signatures) error {
 // accept hands the records passed to Set to the core.
 func (m *Medium) accept(now time.Time) {
 	m.mu.Lock()
-	records := m.wanted
+	records, areaTypes := m.wanted, m.areaTypes
 	m.mu.Unlock()
+	m.core.SetAreaTypes(areaTypes)
 	m.core.Set(now, records)
 }
 

@@ -24,6 +24,8 @@ type Options struct {
 	Others    []routerid.ID
 	Heartbeat time.Duration
 	Tolerance time.Duration // extends every wait for a peer or the gateway
+	// BesideOSPF: the incarnations follow the OSPF medium, so this one continues with the current one after a failure.
+	BesideOSPF bool
 }
 
 // Action is an I/O operation that the caller must perform.
@@ -114,8 +116,8 @@ func (c *Core) Listening(now time.Duration) {
 
 // ListenFailed takes the medium down: peers cannot subscribe.
 func (c *Core) ListenFailed(err error) {
-	for _, r := range c.wanted {
-		c.floor = max(c.floor, r.Version.Incarnation)
+	if len(c.wanted) > 0 && !c.opt.BesideOSPF {
+		c.floor = max(c.floor, c.wanted[0].Version.Incarnation)
 	}
 	c.listening, c.up = false, false
 	c.emit(discovery.Down{Err: err})
@@ -181,6 +183,10 @@ func (c *Core) flood() {
 // after a loss of state with the clock set back, the peer would ignore this node's records.
 func (c *Core) checkIncarnation(now time.Duration, highest uint64) {
 	if highest > maxPlausibleIncarnation {
+		return
+	}
+	if c.opt.BesideOSPF {
+		c.emit(discovery.Up{OwnHighest: highest}) // for package merge
 		return
 	}
 	if c.up && len(c.wanted) > 0 && highest > c.wanted[0].Version.Incarnation {

@@ -47,7 +47,8 @@ func parseAreas(text string) map[string]AreaKind {
 type Scoped struct {
 	Name    string
 	Scope   service.Scope
-	Address bool // it has one to announce
+	Address bool // it has one that ospfd is to redistribute
+	Peers   bool // its records also travel over peer links
 }
 
 // AreaFault returns an error for services that this node must not run in its areas, because other nodes would not
@@ -58,7 +59,7 @@ func AreaFault(areas map[string]AreaKind, services []Scoped) error {
 		switch {
 		case s.Address && every(areas, StubArea):
 			mute = append(mute, s.Name)
-		case s.Scope.Kind == service.ScopeAS && closed(areas):
+		case s.Scope.Kind == service.ScopeAS && Closed(areas) && !s.Peers:
 			deaf = append(deaf, s.Name)
 		case s.Scope.Kind == service.ScopeArea && areas[routerid.ID(s.Scope.Area).String()] == "":
 			elsewhere = append(elsewhere, s.Name)
@@ -67,11 +68,11 @@ func AreaFault(areas map[string]AreaKind, services []Scoped) error {
 	var texts []string
 	if len(mute) > 0 {
 		texts = append(texts, fmt.Sprintf("no external route leaves %s, so the addresses of %s cannot be announced: "+
-			"make the area normal or an NSSA", names(areas), abbreviate(mute)))
+			"make the area normal or an NSSA, or set routing.mode to connected", names(areas), abbreviate(mute)))
 	}
 	if len(deaf) > 0 {
 		texts = append(texts, fmt.Sprintf("AS-scope records neither enter nor leave %s, "+
-			"so this node and nodes outside the area cannot exchange the state of %s: make the area normal, give this node a link in a normal area, or, "+
+			"so this node and nodes outside the area cannot exchange the state of %s: make the area normal, give this node a link in a normal area, add peers, or, "+
 			"if all its nodes are in this area, set its scope to {area: %s}",
 			names(areas), abbreviate(deaf), slices.Min(slices.Collect(maps.Keys(areas)))))
 	}
@@ -84,8 +85,8 @@ func AreaFault(areas map[string]AreaKind, services []Scoped) error {
 	return fmt.Errorf("%s", strings.Join(texts, "; "))
 }
 
-// closed reports that no area of this node is normal.
-func closed(areas map[string]AreaKind) bool {
+// Closed reports that no area of this node is normal.
+func Closed(areas map[string]AreaKind) bool {
 	for _, kind := range areas {
 		if kind == NormalArea {
 			return false

@@ -79,7 +79,8 @@ func routersFinding(addresses map[routing.Protocol][]netip.Addr) doctor.Finding 
 	f := doctor.Finding{
 		Name: "anycast-routers", Level: doctor.Unknown, Is: "this node cannot see the routers' " + hidden,
 		Want: "on each router, " + want + " (on Linux, fib_multipath_hash_policy=1; with FRR also `no zebra nexthop kernel enable`, " +
-			"or the kernel may lack a next hop that vtysh shows after a link was down)",
+			"or the kernel may lack a next hop that vtysh shows after a link was down; with BIRD, `merge external yes` for OSPF " +
+			"and `merge paths on` in the kernel protocol)",
 		Gain:  "the router has one next hop per node, and spreads the flows of a single client",
 		Lines: []string{"# in vtysh on each router:"},
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
+	"srr/internal/frr/doctor"
 	"srr/internal/frr/redistribution"
 	"srr/internal/frr/vty"
 )
@@ -40,6 +41,7 @@ type syncState struct {
 type syncResult struct {
 	asking  bool                // ospfd has restarted, and is being configured
 	of      map[netip.Addr]bool // the addresses that the sync covered
+	areas   map[string]doctor.AreaKind
 	refused *redistribution.Conflict
 	fault   error // applies to all addresses
 }
@@ -154,7 +156,7 @@ func (a *Announcer) handleSyncResult(is ospfd, typed int, err error, of map[neti
 	}
 	a.ospfd = is
 	a.applyHold()
-	s.done = a.storeResult(err, is.fault(a.config.Scopes), of)
+	s.done = a.storeResult(err, is.fault(), of)
 	s.had = s.had || s.done
 	switch {
 	case !s.done:
@@ -174,7 +176,7 @@ func (a *Announcer) handleSyncResult(is ospfd, typed int, err error, of map[neti
 
 // storeResult stores the result of a sync, and reports whether it succeeded.
 func (a *Announcer) storeResult(err, fault error, of map[netip.Addr]bool) bool {
-	v := syncResult{of: of, fault: errors.Join(err, fault)}
+	v := syncResult{of: of, areas: a.ospfd.areas, fault: errors.Join(err, fault)}
 	if c, ok := errors.AsType[*redistribution.Conflict](err); ok {
 		v.refused, v.fault = c, fault
 	}
@@ -182,7 +184,7 @@ func (a *Announcer) storeResult(err, fault error, of map[netip.Addr]bool) bool {
 	was := a.result
 	a.result = v
 	a.mu.Unlock()
-	if !was.fine() || !v.fine() || !maps.Equal(was.of, v.of) {
+	if !was.fine() || !v.fine() || !maps.Equal(was.of, v.of) || !maps.Equal(was.areas, v.areas) {
 		a.changed()
 	}
 	return err == nil && fault == nil

@@ -2,6 +2,7 @@ package frr
 
 import (
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -116,6 +117,23 @@ type HostRoute struct {
 	Router routerid.ID
 	Metric uint32
 	Stub   bool // as the address of an interface on which OSPF runs: it has a cost, and no such metric
+	Type1  bool // an external route whose metric adds to the cost; it beats those of srrd
+	// Forwarded: it has a forwarding address, like each route that the border router of an NSSA has translated.
+	Forwarded bool
+}
+
+// Beats reports whether all routers prefer r to another route (RFC 2328, section 16.4).
+func (r HostRoute) Beats(o HostRoute) bool {
+	if r.Stub || o.Stub {
+		return !o.Stub
+	}
+	return !o.Type1 && r.Metric < o.Metric
+}
+
+// MayTranslate reports whether r may be the translation of a member's route. Outside its NSSA, the original is not visible.
+func (r HostRoute) MayTranslate(members []HostRoute) bool {
+	original := func(o HostRoute) bool { return o.Forwarded && o.Metric == r.Metric }
+	return r.Forwarded && !r.Type1 && (len(members) == 0 || slices.ContainsFunc(members, original))
 }
 
 // HostRoutes returns the host routes by address, including this router's.
@@ -134,7 +152,8 @@ func (l *LSDB) hostRoutes() map[netip.Addr][]HostRoute {
 			continue
 		}
 		if a, metric, ok := hostRouteOf(&e.LSA); ok && metric < packet.LSInfinity {
-			out[a] = append(out[a], HostRoute{Router: by, Metric: metric})
+			x := e.LSA.Body.(*packet.External)
+			out[a] = append(out[a], HostRoute{Router: by, Metric: metric, Type1: !x.Type2, Forwarded: x.Forwarding != 0})
 		}
 		if r, ok := e.LSA.Body.(*packet.Router); ok {
 			for _, link := range r.Links {

@@ -9,11 +9,10 @@ import (
 	"srr/internal/routing/address"
 )
 
-// Config is the operator's configuration of the OSPF domain and the services.
+// Config is the operator's configuration of the OSPF domain.
 type Config struct {
 	// MinArrival is how old an LSA must be, on every router, before its successor is accepted.
 	MinArrival time.Duration
-	Scopes     []doctor.Scoped // the flooding scopes that the services' records need
 }
 
 // ospfd holds ospfd's settings as last read.
@@ -35,19 +34,19 @@ func (o ospfd) known() bool { return o.err == nil && o.process.RouterID != "" }
 var errNoArea = errors.New("ospfd is in no area yet")
 
 // fault says why this node must not run its services where it is; nil: it may.
-func (o ospfd) fault(services []doctor.Scoped) error {
+func (o ospfd) fault() error {
 	switch {
 	case o.err != nil:
 		return o.err
 	case len(o.areas) == 0:
 		return errNoArea
 	}
-	return errors.Join(o.process.SizeFault(), doctor.AreaFault(o.areas, services))
+	return o.process.SizeFault()
 }
 
 // Check validates a configuration against the local ospfd; it returns nothing if ospfd cannot be queried. arrival is
 // ospfd's MinLSArrival if that exceeds the configured one.
-func Check(ctx context.Context, v doctor.VTY, c Config) (arrival time.Duration, fault error) {
+func Check(ctx context.Context, v doctor.VTY, c Config, services []doctor.Scoped) (arrival time.Duration, fault error) {
 	o := readOSPFd(ctx, v)
 	if o.err != nil || len(o.areas) == 0 {
 		return 0, nil
@@ -55,7 +54,17 @@ func Check(ctx context.Context, v doctor.VTY, c Config) (arrival time.Duration, 
 	if o.disproves(c.MinArrival) {
 		arrival = o.minArrival()
 	}
-	return arrival, o.fault(c.Scopes)
+	return arrival, errors.Join(o.fault(), doctor.AreaFault(o.areas, services))
+}
+
+// Areas returns ospfd's areas as last read; nil if they are unknown. The map is immutable.
+func (a *Announcer) Areas() map[string]doctor.AreaKind {
+	if a == nil {
+		return nil
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.result.areas
 }
 
 // Configure applies a new configuration.

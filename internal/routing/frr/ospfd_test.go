@@ -38,10 +38,10 @@ func TestHold(t *testing.T) {
 
 // TestFaultUnlessKnown: the flooding scope must be known before anything starts.
 func TestFaultUnlessKnown(t *testing.T) {
-	if (ospfd{}).fault(nil) == nil || (ospfd{err: errors.New("x")}).fault(nil) == nil {
+	if (ospfd{}).fault() == nil || (ospfd{err: errors.New("x")}).fault() == nil {
 		t.Error("ready without knowing the areas")
 	}
-	if err := (ospfd{areas: map[string]doctor.AreaKind{"0.0.0.0": doctor.NormalArea}}).fault(nil); err != nil {
+	if err := (ospfd{areas: map[string]doctor.AreaKind{"0.0.0.0": doctor.NormalArea}}).fault(); err != nil {
 		t.Error(err)
 	}
 }
@@ -54,7 +54,7 @@ func TestFaultOfMany(t *testing.T) {
 		if err := json.Unmarshal([]byte(said), &view.process); err != nil {
 			t.Fatal(err)
 		}
-		if err := view.fault(nil); (err == nil) != fits {
+		if err := view.fault(); (err == nil) != fits {
 			t.Errorf("%d routers: %v", routers, err)
 		}
 	}

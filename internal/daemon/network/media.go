@@ -1,0 +1,139 @@
+package network
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"srr/internal/alarm"
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/discovery"
+	"srr/internal/discovery/direct"
+	"srr/internal/discovery/merge"
+	"srr/internal/service"
+)
+
+// bothMedia is OSPF with the peer links beside it.
+type bothMedia struct {
+	n     *Network
+	ospf  discovery.Medium
+	peers *direct.Medium
+
+	delivering sync.Mutex // keeps the events in order. The loop must not take it, since the sink waits for the loop.
+	mu         sync.Mutex // guards merger
+	merger     *merge.Merger
+}
+
+// Set implements discovery.Medium.
+func (b *bothMedia) Set(records []discovery.Record) {
+	b.mu.Lock()
+	b.peers.Set(b.merger.Set(records))
+	b.mu.Unlock()
+	b.ospf.Set(records)
+}
+
+// Run implements discovery.Medium.
+func (b *bothMedia) Run(ctx context.Context, sink func(discovery.Event)) error {
+	var others sync.WaitGroup
+	defer others.Wait()
+	b.configure()
+	others.Go(func() {
+		_ = b.peers.Run(ctx, func(e discovery.Event) { // it retries every failure
+			b.reportListener(e)
+			b.deliver(sink, func() []discovery.Event { return b.merger.FromPeers(clock.SinceBoot(), e) })
+		})
+	})
+	others.Go(func() { b.tick(ctx, sink) })
+	err := b.ospf.Run(ctx, func(e discovery.Event) {
+		b.deliver(sink, func() []discovery.Event { return b.merger.FromOSPF(clock.SinceBoot(), e) })
+	})
+	if err != nil { // the peer port still serves certificates and the shared history
+		b.deliver(sink, func() []discovery.Event { return []discovery.Event{discovery.Refused{Err: err}} })
+	}
+	return nil
+}
+
+func (b *bothMedia) deliver(sink func(discovery.Event), step func() []discovery.Event) {
+	b.delivering.Lock()
+	defer b.delivering.Unlock()
+	b.mu.Lock()
+	wasUp := b.merger.Up()
+	events := step()
+	if wasUp && !b.merger.Up() {
+		b.peers.Set(nil)
+	}
+	b.mu.Unlock()
+	for _, e := range events {
+		sink(e)
+	}
+}
+
+func (b *bothMedia) reportListener(event discovery.Event) {
+	switch e := event.(type) {
+	case discovery.Down:
+		b.n.raise(alarm.Listen, "peers", "cannot "+e.Err.Error())
+	case discovery.Up:
+		b.n.raise(alarm.Listen, "peers", "")
+	}
+}
+
+// configure follows the configuration and the certificates of the peers.
+func (b *bothMedia) configure() (others []direct.Peer) {
+	_, others = b.n.members()
+	var ids []routerid.ID
+	for _, p := range others {
+		ids = append(ids, p.ID)
+	}
+	var areas []uint32
+	for _, s := range b.n.host.Config().ByPriority {
+		if s.Scope.Kind == service.ScopeArea {
+			areas = append(areas, s.Scope.Area)
+		}
+	}
+	b.mu.Lock()
+	b.merger.Configure(ids, areas)
+	b.mu.Unlock()
+	b.peers.SetOthers(others)
+	return others
+}
+
+// tick runs the merger's timers, and reports the missing media.
+func (b *bothMedia) tick(ctx context.Context, sink func(discovery.Event)) {
+	raised := map[string]string{}
+	for range clock.Every(ctx, subsystem.TickInterval) {
+		others := b.configure()
+		var missing map[routerid.ID]merge.Missing
+		b.deliver(sink, func() []discovery.Event {
+			events := b.merger.Tick(clock.SinceBoot())
+			missing = b.merger.Missing(clock.SinceBoot())
+			return events
+		})
+		texts := map[string]string{}
+		for name := range raised {
+			texts[name] = ""
+		}
+		for _, p := range others {
+			texts[p.Name] = describeMissing(p, missing[p.ID])
+		}
+		for name, text := range texts {
+			if raised[name] != text {
+				raised[name] = text
+				b.n.raise(alarm.MediumMissing, name, text)
+			}
+		}
+	}
+}
+
+func describeMissing(p direct.Peer, what merge.Missing) string {
+	switch what {
+	case merge.LSAs:
+		return fmt.Sprintf("the state of %s arrives only over the peer link: a router does not flood opaque LSAs, or a stub area or NSSA blocks them", p.Name)
+	case merge.Route:
+		return fmt.Sprintf("%s responds over the peer link, but OSPF has no route to it, so it counts as failed", p.Name)
+	case merge.PeerLink:
+		return fmt.Sprintf("the state of %s arrives only by OSPF: its peer port %s does not respond", p.Name, p.Address)
+	}
+	return ""
+}

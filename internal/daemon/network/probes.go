@@ -1,0 +1,186 @@
+package network
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/base/routerid"
+	"srr/internal/checking"
+	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/discovery"
+	"srr/internal/service"
+)
+
+const (
+	// maxWitnesses is how many standbys probe a service.
+	maxWitnesses = 2
+	pingTimeout  = 900 * time.Millisecond
+	// addressesShown bounds the length of an alarm.
+	addressesShown = 16
+)
+
+// placement is where a service runs on the other reachable nodes.
+type placement struct {
+	holders  int         // that are starting, running or stopping it
+	holder   routerid.ID // one that announces it
+	claim    uint64      // the newest of the holders
+	standbys int         // that come before this node as witnesses
+}
+
+func (n *Network) placements() map[string]placement {
+	known, self := n.host.Core().Others(), n.host.Config().RouterID
+	all := map[string]placement{}
+	for _, r := range known.Counted() {
+		i := r.Instance
+		if !known.Up(r.Author) {
+			continue
+		}
+		p := all[i.Service]
+		switch {
+		case i.State.Held():
+			p.holders, p.claim = p.holders+1, max(p.claim, i.Claim)
+			if i.State == service.Started && i.Flags.Has(discovery.Announced) {
+				p.holder = r.Author
+			}
+		case !i.Flags.Has(discovery.Unreached) && witnessOrder(i.Service, r.Author) < witnessOrder(i.Service, self):
+			p.standbys++
+		}
+		all[i.Service] = p
+	}
+	return all
+}
+
+// witnessOrder spreads the services over the standbys.
+func witnessOrder(name string, id routerid.ID) uint32 {
+	return (discovery.NameHash(name) ^ uint32(id)) * 0x9e3779b1
+}
+
+// subjects returns the services with addresses, and which of them this node is to probe.
+func (n *Network) subjects() map[string]subject {
+	// Without its own routes, this host would lose every probe.
+	routed := !n.alarms.Has(string(alarm.Zebra)) && !n.host.Core().Others().Alone()
+	all, where := map[string]subject{}, n.placements()
+	for _, s := range n.host.Config().ByPriority {
+		if len(s.Addresses) == 0 || s.Anycast > 0 {
+			continue
+		}
+		p, here := where[s.Name], n.applied.routes[s.Name]
+		one := subject{definition: definition{s.Digest, s.CheckDigest, s.OutsideProbes}, claim: p.claim, every: probeEvery, rival: n.foreign.rivals[s.Name]}
+		if len(outsideTargets(s)) > 0 {
+			one.every = max(probeEvery, s.Check.Interval)
+		}
+		state, _ := n.host.Core().State(s.Name)
+		fit := routed && !here.Unreached && here.LAN.Split == 0 && state.Active() && !state.Held()
+		if fit && s.OutsideProbes && p.holders == 1 && p.standbys < maxWitnesses {
+			one.holder = p.holder
+		}
+		all[s.Name] = one
+	}
+	return all
+}
+
+// outsideTargets returns where the service's check finds it from another node, by the position of the address. A check of
+// the loopback address is tried at the service's addresses.
+func outsideTargets(s *config.Service) map[int]netip.AddrPort {
+	if kind := s.Check.Kind; kind != config.CheckTCP && kind != config.CheckHTTP && kind != config.CheckDNS || s.Check.Leader {
+		return nil
+	}
+	all := map[int]netip.AddrPort{}
+	for _, t := range s.Check.Targets {
+		for k, a := range s.Addresses {
+			if a == t.Addr() || t.Addr().IsLoopback() {
+				all[k] = netip.AddrPortFrom(a, t.Port())
+			}
+		}
+	}
+	return all
+}
+
+// testify processes the results of the last second, begins the probes that are due, and publishes changes.
+func (n *Network) testify(now time.Duration) {
+	t := n.testimony
+	// While this node owns the addresses, as in a trial, it would answer its own probes.
+	outside := func(name string) bool { return !n.applied.routes[name].Owned }
+	for len(t.results) > 0 {
+		r := <-t.results
+		if !outside(r.service) {
+			r.up, r.failed = discovery.Probes{}, discovery.Probes{}
+		}
+		t.record(r)
+	}
+	for _, name := range t.due(now, outside) {
+		s, r := n.host.Config().Service(name), roundResult{service: name, subject: t.services[name].subject}
+		go func() { t.results <- n.probeRound(s, r) }()
+	}
+	if inputs := t.changes(); len(inputs) > 0 {
+		n.host.Step(inputs...)
+		n.host.Changed()
+	}
+	n.checkSilent()
+}
+
+// probeRound runs all probes of a service, and adds their results to r.
+func (n *Network) probeRound(s *config.Service, r roundResult) roundResult {
+	var mu sync.Mutex
+	var running sync.WaitGroup
+	run := func(k int, c checking.Check, timeout time.Duration, up, failed *discovery.AddressSet) {
+		running.Go(func() {
+			ctx, cancel := context.WithTimeout(context.Background(), timeout)
+			defer cancel()
+			health := c.Check(ctx).Health
+			mu.Lock()
+			defer mu.Unlock()
+			up.Include(k, health == service.Up)
+			failed.Include(k, health == service.Down)
+		})
+	}
+	targets := outsideTargets(s)
+	for k, a := range s.Addresses {
+		if a.IsLinkLocalUnicast() {
+			continue
+		}
+		run(k, &checking.ICMP{Target: a, Sockets: &n.echo}, pingTimeout, &r.up.Ping, &r.failed.Ping)
+		if !targets[k].IsValid() {
+			continue
+		}
+		if c, err := n.opt.NetworkCheck(&s.Check, targets[k]); err == nil { // the configuration was refused otherwise
+			run(k, c, s.Check.Timeout, &r.up.Check, &r.failed.Check)
+		}
+	}
+	running.Wait()
+	return r
+}
+
+// checkSilent raises an alarm for the addresses that used to respond to this node.
+func (n *Network) checkSilent() {
+	silent := map[routerid.ID][]netip.Addr{}
+	for name, o := range n.testimony.services {
+		if lost := o.current.Lost(); lost != 0 {
+			silent[o.holder] = append(silent[o.holder], lost.Select(n.host.Config().Service(name).Addresses)...)
+		}
+	}
+	n.testimony.alarms = subsystem.AlarmSet{}
+	for _, id := range slices.Sorted(maps.Keys(silent)) {
+		a := api.NewAlarm(alarm.NoAnswer, api.Alarm{RouterID: id})
+		a.Text = fmt.Sprintf("%s announces %s, which no longer responds to probes from this node", n.host.Core().Others().NameOf(id), listAddresses(silent[id]))
+		n.testimony.alarms.Set(string(alarm.NoAnswer)+" "+id.String(), a)
+	}
+}
+
+func listAddresses(all []netip.Addr) string {
+	slices.SortFunc(all, netip.Addr.Compare)
+	text := strings.Trim(fmt.Sprint(all[:min(len(all), addressesShown)]), "[]")
+	if more := len(all) - addressesShown; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}

@@ -1,0 +1,188 @@
+package network
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"srr/internal/base/routerid"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/discovery"
+	"srr/internal/node"
+)
+
+// A filter on a router or host can block an address that is announced correctly, and only a probe from outside detects
+// that. So standbys probe the addresses, and publish the results (docs/protection.md).
+const (
+	probeEvery   = 3 * time.Second // per service, or the interval of its check if that is longer
+	roundsAtOnce = 20              // per second, regardless of the number of services: 1,000 take 50 s
+	maxInFlight  = 200
+	silentAfter  = 3 // consecutive failures of a probe
+	// changesAtOnce limits the records per second that are flooded because of testimony.
+	changesAtOnce = 20
+)
+
+// testimony schedules the probes, and decides what to publish. It does no I/O, and the loop owns it.
+type testimony struct {
+	services map[string]*observed
+	inFlight int
+	results  chan roundResult // buffered until the next tick, so that no result wakes the loop
+	alarms   subsystem.AlarmSet
+}
+
+func newTestimony() *testimony {
+	return &testimony{services: map[string]*observed{}, results: make(chan roundResult, maxInFlight)}
+}
+
+// subject is a service whose addresses may be probed.
+type subject struct {
+	definition definition
+	holder     routerid.ID // 0: this node does not probe it now
+	claim      uint64      // of the holder
+	every      time.Duration
+	rival      routerid.ID
+}
+
+// definition identifies the probes of a service. What was proven for another one does not count.
+type definition struct {
+	digest      [8]byte
+	checkDigest uint32
+	probed      bool
+}
+
+// observed is the state of one service.
+type observed struct {
+	subject
+	current, published discovery.Testimony
+
+	begunAt  time.Duration // of the last round; 0: none for this holder
+	inFlight bool
+	failures [2][discovery.MaxAddresses]int // consecutive, of the ping and the check of each address
+	suspect  bool                           // a probe has failed, and not yet often enough
+}
+
+// roundResult is the outcome of all probes of a service. One that could not be carried out is in neither set.
+type roundResult struct {
+	service    string
+	subject    subject
+	up, failed discovery.Probes
+}
+
+// setSubjects replaces the services, and keeps the state of those that remain.
+func (t *testimony) setSubjects(all map[string]subject) {
+	maps.DeleteFunc(t.services, func(name string, _ *observed) bool { _, stays := all[name]; return !stays })
+	for name, s := range all {
+		if t.services[name] == nil {
+			t.services[name] = &observed{}
+		}
+		t.services[name].follow(s)
+	}
+}
+
+func (o *observed) follow(s subject) {
+	if !s.sameTarget(o.subject) {
+		proven := o.current.Proven
+		if s.definition != o.definition {
+			proven = discovery.Probes{}
+		}
+		*o = observed{published: o.published, inFlight: o.inFlight, current: discovery.Testimony{Claim: s.claim, Proven: proven}}
+	}
+	o.subject, o.current.Rival = s, s.rival
+}
+
+func (s subject) sameTarget(o subject) bool {
+	return s.definition == o.definition && s.holder == o.holder && s.claim == o.claim
+}
+
+// due returns the services to probe now: the suspect ones first, then the least recently probed. may filters them.
+func (t *testimony) due(now time.Duration, may func(service string) bool) (names []string) {
+	turn := func(o *observed) time.Duration {
+		if o.suspect {
+			return -1
+		}
+		return o.begunAt
+	}
+	for name, o := range t.services {
+		waits := o.begunAt != 0 && !o.suspect && now+subsystem.TickInterval/2 < o.begunAt+o.every
+		if o.holder != 0 && !o.inFlight && !waits && may(name) {
+			names = append(names, name)
+		}
+	}
+	slices.SortFunc(names, func(a, b string) int {
+		return cmp.Or(cmp.Compare(turn(t.services[a]), turn(t.services[b])), cmp.Compare(a, b))
+	})
+	names = names[:min(len(names), roundsAtOnce, maxInFlight-t.inFlight)]
+	for _, name := range names {
+		t.services[name].begunAt, t.services[name].inFlight = now, true
+	}
+	t.inFlight += len(names)
+	return names
+}
+
+func (t *testimony) record(r roundResult) {
+	t.inFlight--
+	o := t.services[r.service]
+	if o == nil {
+		return
+	}
+	o.inFlight = false
+	if !r.subject.sameTarget(o.subject) {
+		return
+	}
+	c := &o.current
+	c.Proven = c.Proven.Or(r.up)
+	pings := count(&o.failures[0], r.up.Ping, r.failed.Ping, &c.Answered.Ping, &c.Silent.Ping)
+	checks := count(&o.failures[1], r.up.Check, r.failed.Check, &c.Answered.Check, &c.Silent.Check)
+	o.suspect = pings || checks
+}
+
+// count adds the results of one kind of probe, and reports whether a failure is still undecided.
+func count(failures *[discovery.MaxAddresses]int, up, failed discovery.AddressSet, answered, silent *discovery.AddressSet) (suspect bool) {
+	*answered |= up
+	*silent &^= up
+	for k := range failures {
+		if up.Has(k) {
+			failures[k] = 0
+		} else if failed.Has(k) {
+			failures[k]++
+			silent.Include(k, failures[k] >= silentAfter)
+			suspect = suspect || failures[k] < silentAfter
+		}
+	}
+	*answered &^= *silent
+	return suspect
+}
+
+// outdated reports whether the published testimony says something that no longer holds. One about a former holder is
+// ignored by all nodes, and is left alone so that a failover floods nothing more.
+func (o *observed) outdated() bool {
+	c, p := o.current, o.published
+	if c.Answered == (discovery.Probes{}) && c.Silent == (discovery.Probes{}) && c.Claim != p.Claim {
+		return c.Proven != p.Proven || c.Rival != p.Rival
+	}
+	return c != p
+}
+
+// changes returns the testimony to publish now, outages first.
+func (t *testimony) changes() (inputs []node.Input) {
+	var names []string
+	for name, o := range t.services {
+		if o.outdated() {
+			names = append(names, name)
+		}
+	}
+	calm := func(name string) int {
+		if c := &t.services[name].current; c.Silent != (discovery.Probes{}) || c.Rival != 0 {
+			return 0
+		}
+		return 1
+	}
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(calm(a), calm(b)), cmp.Compare(a, b)) })
+	for _, name := range names[:min(len(names), changesAtOnce)] {
+		o := t.services[name]
+		o.published = o.current
+		inputs = append(inputs, node.Testified{Service: name, Testimony: o.current})
+	}
+	return inputs
+}

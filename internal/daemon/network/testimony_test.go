@@ -1,0 +1,95 @@
+package network
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"srr/internal/discovery"
+	"srr/internal/node"
+)
+
+// witness runs a testimony, and keeps what it has published.
+type witness struct {
+	*testimony
+	now       time.Duration
+	published map[string]discovery.Testimony
+	rounds    int
+	records   int
+}
+
+func newWitness() *witness {
+	return &witness{testimony: newTestimony(), now: time.Second, published: map[string]discovery.Testimony{}}
+}
+
+func (w *witness) run(seconds int, up, failed discovery.Probes) {
+	for range seconds {
+		for _, name := range w.due(w.now, func(string) bool { return true }) {
+			w.record(roundResult{name, w.services[name].subject, up, failed})
+			w.rounds++
+		}
+		for _, in := range w.changes() {
+			w.published[in.(node.Testified).Service] = in.(node.Testified).Testimony
+			w.records++
+		}
+		w.now += time.Second
+	}
+}
+
+func (w *witness) lost(claim uint64) bool {
+	sum := discovery.Testimony{Claim: claim}
+	sum.Add(w.published["web"])
+	return sum.Lost() != 0
+}
+
+func TestTestimony(t *testing.T) {
+	none, ping, check, both := discovery.Probes{}, discovery.Probes{Ping: 1}, discovery.Probes{Check: 1}, discovery.Probes{Ping: 1, Check: 1}
+	w := newWitness()
+	for _, step := range []struct {
+		name       string
+		claim      uint64
+		seconds    int
+		up, failed discovery.Probes
+		lost       bool
+	}{
+		{"a firewall between the servers", 1, 30, none, both, false},
+		{"only pings pass", 1, 30, ping, check, false},
+		{"all pass", 1, 3, both, none, false},
+		{"pings are blocked, and the check passes", 1, 30, check, ping, false},
+		{"two failures", 1, 4, ping, check, false},
+		{"the third failure", 1, 1, ping, check, true},
+		{"a new holder that is not probed yet", 2, 1, none, none, false},
+		{"the baseline outlasts the move", 2, 6, none, both, true},
+		{"one success", 2, 3, both, none, false},
+	} {
+		w.setSubjects(map[string]subject{"web": {holder: 2, claim: step.claim, every: probeEvery}})
+		if w.run(step.seconds, step.up, step.failed); w.lost(step.claim) != step.lost {
+			t.Fatalf("%s: %+v", step.name, w.published["web"])
+		}
+	}
+	w.run(10, none, both)
+	w.setSubjects(map[string]subject{"web": {claim: 2}})
+	if w.run(1, none, none); w.lost(2) {
+		t.Error("a node that no longer probes still testifies")
+	}
+}
+
+func TestTestimonyOfManyServices(t *testing.T) {
+	w := newWitness()
+	place := func(s subject) {
+		all := map[string]subject{}
+		for k := range 1000 {
+			all[fmt.Sprint("s", k)] = s
+		}
+		w.setSubjects(all)
+	}
+	place(subject{holder: 2, claim: 1, every: probeEvery})
+	w.run(100, discovery.Probes{Ping: 1}, discovery.Probes{})
+	if w.rounds != 100*roundsAtOnce || w.records != 1000 {
+		t.Errorf("%d rounds and %d records in 100 s", w.rounds, w.records)
+	}
+	place(subject{}) // this node takes all over
+	if w.run(10, discovery.Probes{}, discovery.Probes{}); w.records != 1000 {
+		t.Errorf("a failover has flooded %d records", w.records-1000)
+	}
+}

@@ -1,0 +1,126 @@
+package merge
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"srr/internal/discovery"
+)
+
+// entry is what the two media hold of one record of another node.
+type entry struct {
+	ospf    discovery.Version // zero: OSPF has no copy
+	flushed discovery.Version // the newest that OSPF has flushed
+	peer    *discovery.Record // nil: the peer links have no copy
+
+	newest  discovery.Version // that the core has seen
+	nonce   uint64            // of that version
+	present bool              // the core has it
+}
+
+func (m *Merger) entry(key discovery.Key) *entry {
+	if m.records[key] == nil {
+		m.records[key] = &entry{}
+	}
+	return m.records[key]
+}
+
+func (m *Merger) seenByOSPF(s discovery.Seen) {
+	r := &s.Record
+	if r.Author == m.self {
+		m.emit(s)
+		return
+	}
+	m.ospf.floods = true
+	if p := m.members[r.Author]; p != nil {
+		p.inOSPF = true
+	}
+	e := m.entry(r.Key())
+	if e.ospf.Less(r.Version) {
+		e.ospf = r.Version
+	}
+	m.report(e, r)
+}
+
+func (m *Merger) seenByPeers(r discovery.Record) {
+	e := m.entry(r.Key())
+	e.peer = &r
+	if r.Node != nil {
+		m.member(r.Author).cutOff = r.Node.Flags.Has(discovery.CutOff)
+	}
+	if m.up {
+		m.report(e, &r)
+	}
+}
+
+// report passes a record on, unless the other medium was faster. The core must see a second node with the same router ID.
+func (m *Merger) report(e *entry, r *discovery.Record) {
+	duplicate := r.Version.Incarnation == e.newest.Incarnation && r.Nonce != e.nonce
+	fresh := e.newest.Less(r.Version) || e.newest == r.Version && !e.present
+	if fresh {
+		e.newest, e.nonce, e.present = r.Version, r.Nonce, true
+	}
+	if fresh || duplicate {
+		m.emit(discovery.Seen{Record: *r})
+	}
+}
+
+// reportRecords passes on what the peer links have delivered while OSPF was down, node records first.
+func (m *Merger) reportRecords() {
+	for _, key := range m.sortedKeys() {
+		if e := m.records[key]; e.peer != nil && m.member(key.Author).linked {
+			m.report(e, e.peer)
+		}
+	}
+}
+
+func (m *Merger) sortedKeys() []discovery.Key {
+	return slices.SortedFunc(maps.Keys(m.records), func(a, b discovery.Key) int {
+		return cmp.Or(cmp.Compare(a.Author, b.Author), cmp.Compare(a.Service, b.Service))
+	})
+}
+
+func (m *Merger) goneFromOSPF(g discovery.Gone) {
+	e := m.records[g.Key]
+	switch {
+	case e == nil:
+		m.emit(g)
+	case !g.Version.Less(e.ospf):
+		e.ospf, e.flushed = discovery.Version{}, g.Version
+		m.dropIfGone(g.Key, e, g.Silent)
+	}
+}
+
+func (m *Merger) goneFromPeers(g discovery.Gone) {
+	if e := m.records[g.Key]; e != nil {
+		e.peer = nil
+		m.dropIfGone(g.Key, e, g.Silent)
+	}
+}
+
+// dropIfGone reports a record as flushed when neither medium has its newest version. The copy from a lost peer link stays,
+// like the LSAs of a dead router, unless OSPF has flushed that version.
+func (m *Merger) dropIfGone(key discovery.Key, e *entry, silent time.Duration) {
+	byPeers := e.peer != nil && e.peer.Version == e.newest && (m.member(key.Author).linked || e.flushed.Less(e.newest))
+	if e.present && e.ospf != e.newest && !byPeers {
+		e.present = false
+		m.emit(discovery.Gone{Key: key, Version: e.newest, Silent: silent})
+	}
+	if e.peer == nil && e.ospf == (discovery.Version{}) {
+		delete(m.records, key)
+	}
+}
+
+// recheck repeats the decision for the records of a member whose peer link was lost or has returned.
+func (m *Merger) recheck(changed func(discovery.Key) bool) {
+	for _, key := range m.sortedKeys() {
+		if e := m.records[key]; e.peer != nil && changed(key) {
+			if m.up && m.member(key.Author).linked && e.flushed.Less(e.peer.Version) {
+				m.report(e, e.peer)
+			}
+			m.dropIfGone(key, e, 0)
+		}
+	}
+}

@@ -81,7 +81,10 @@ func (l *Lab) ospfInterface(b *strings.Builder, link *Link) {
 // the latter on the loopback would announce every service address that is put
 // there as a stub link.
 func (l *Lab) ospfRouter(b *strings.Builder, n *Node) {
-	fmt.Fprintf(b, "router ospf\n ospf router-id %s\n capability opaque\n", n.RouterID)
+	fmt.Fprintf(b, "router ospf\n ospf router-id %s\n", n.RouterID)
+	if n.Kind != Router || !l.topo.NoOpaque {
+		b.WriteString(" capability opaque\n")
+	}
 	if !l.timers.Default {
 		b.WriteString(" timers throttle spf 0 50 1000\n timers throttle lsa all 0\n timers lsa min-arrival 0\n")
 	}
@@ -96,6 +99,11 @@ func (l *Lab) ospfRouter(b *strings.Builder, n *Node) {
 	for _, area := range l.topo.NSSA {
 		if l.inArea(n, area) {
 			fmt.Fprintf(b, " area %d nssa\n", area)
+		}
+	}
+	for _, area := range l.topo.Stub {
+		if l.inArea(n, area) {
+			fmt.Fprintf(b, " area %d stub\n", area)
 		}
 	}
 	announce := l.state.Announce && n.Kind == Host

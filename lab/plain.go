@@ -81,7 +81,9 @@ func (l *Lab) bootPlain(n *Node) error {
 		if err := h.AddrReplace(dev, own); err != nil || n.Kind == Router {
 			return err
 		}
-		return h.RouteReplace(&netlink.Route{Gw: net.IP(l.topo.Routers()[0].RouterID.AsSlice())})
+		router := l.topo.Routers()[0].Links
+		gateway := router[max(slices.IndexFunc(router, func(at Link) bool { return at.LAN == n.Links[0].LAN }), 0)]
+		return h.RouteReplace(&netlink.Route{Gw: net.IP(gateway.Addr.Addr().AsSlice())})
 	})
 }
 

@@ -28,6 +28,10 @@ type Topology struct {
 	Nodes []Node
 	// NSSA lists areas that are not-so-stubby (RFC 3101).
 	NSSA []int
+	// Stub lists the stub areas.
+	Stub []int
+	// NoOpaque: the routers do not support opaque LSAs.
+	NoOpaque bool
 	// Plain: no node speaks OSPF, and a node's router ID is the address of its link.
 	Plain bool
 	// IPv6: every address has its counterpart, see the function of that name, and is routed.
@@ -86,6 +90,8 @@ var Topologies = map[string]func() Topology{
 	"two": Two, "areas": Areas, "rough": Rough, "witness": Witness, "guests": Guests, "guest": OneGuest, "pair": TwoGuests,
 	"lan": Plain, "uplink": Uplink, "vlans": VLANs, "dual": DualStack, "bgp": Fabric,
 	"ecmp": ECMP, "ecmp-dual": ECMPDualStack, "ecmp-bgp": ECMPFabric,
+	"star": Star, "star-no-opaque": StarWithoutOpaque, "star-stub": StarInStubArea, "star-plain": PlainStar,
+	"wide20": Wide(20 * time.Millisecond), "wide100": Wide(100 * time.Millisecond),
 }
 
 // Two is two routers, each on LAN A, LAN B and the client network; n1 on LAN A

@@ -26,6 +26,8 @@ const (
 	pacemaker    // without srrd
 	otherNetwork // see networks
 	floorLAN     // without any daemon
+	wide         // on lab.Wide
+	floorWide    // the same without any daemon
 )
 
 // testCase is one fault whose outage is measured.
@@ -62,6 +64,8 @@ var cases = []testCase{
 	{"bgp-planned-move", "host routes through bgpd: operator moves the service", otherNetwork, nil, nil},
 	{"bgp-power-off", "host routes through bgpd: its node loses power", otherNetwork, nil, nil},
 	{"bgp-power-off-ipv6", "the same, asked by IPv6", otherNetwork, nil, nil},
+	{"wide-power-off", "across three areas and thirty routers: its node loses power", wide, powerOffWide, powerOn},
+	{"floor-wide-power-off", "the same without any daemon", floorWide, floorPowerOff(1), powerOn},
 	{"floor-lan-power-off", "on a plain LAN without any daemon: three heartbeats and one ARP", floorLAN, nil, nil},
 	{"floor-power-off", "power off without any daemon: detection and routing alone", floor, floorPowerOff(1), powerOn},
 	{"floor-power-off-100", "the same with 100 addresses", floor, floorPowerOff(100), powerOn},

@@ -63,6 +63,8 @@ var described = []description{
 	{"bgp-planned-move", "BGP: planned move of a bare address"},
 	{"bgp-power-off", "BGP: node power loss, bare address"},
 	{"bgp-power-off-ipv6", "BGP: node power loss, bare IPv6 address"},
+	{"wide-power-off", "three areas, thirty routers: node power loss, bare address"},
+	{"floor-wide-power-off", "*floor: three areas, thirty routers, node power loss*"},
 	{"floor-lan-power-off", "*floor: LAN, node power loss (three heartbeats and one gratuitous ARP)*"},
 	{"floor-power-off", "*floor: node power loss (detection and routing only)*"},
 	{"floor-power-off-100", "*floor: node power loss, 100 addresses*"},

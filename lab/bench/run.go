@@ -75,6 +75,9 @@ func Run(ctx context.Context, o Options) (*File, error) {
 	for _, c := range r.due(otherNetwork, "") {
 		r.runNetworks(ctx, c)
 	}
+	for _, c := range slices.Concat(r.due(wide, ""), r.due(floorWide, "")) {
+		r.runWide(ctx, c)
+	}
 	for _, c := range r.due(floorLAN, "") {
 		r.fail(r.runFloorLAN(ctx, c))
 	}

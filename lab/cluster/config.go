@@ -32,6 +32,8 @@ type Config struct {
 	Witness string
 	// Peers configures the hosts as each other's peers, even if OSPF is the medium.
 	Peers bool
+	// Connected sets routing.mode.
+	Connected bool
 	// Heartbeat is that of peers, where there is no OSPF; 0: the default.
 	Heartbeat time.Duration
 	// Tolerance is that key on all nodes, the witness included; 0: none.
@@ -168,7 +170,11 @@ func (c *Config) renderOSPF(b *strings.Builder, n *lab.Node, timers lab.Timers) 
 	if !timers.Default {
 		arrival = ", min-arrival: 0s"
 	}
-	fmt.Fprintf(b, "routing: {frr: {vty: /run/frr%s}}\n", arrival)
+	mode := ""
+	if c.Connected {
+		mode = "mode: connected, "
+	}
+	fmt.Fprintf(b, "routing: {%sfrr: {vty: /run/frr%s}}\n", mode, arrival)
 }
 
 func (c *Config) renderPeers(b *strings.Builder, peers []*lab.Node) {
@@ -230,6 +236,8 @@ func (c *Config) write(l *lab.Lab, host string) (path string, err error) {
 	text := c.render(n, state, l.Timers(), peers)
 	if l.Topology().BGP {
 		text += "routing: {frr: {protocol: bgp}}\n"
+	} else if l.Topology().Plain && c.Connected {
+		text += "routing: {mode: connected}\n"
 	}
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		return "", fmt.Errorf("configure %s: %w", host, err)

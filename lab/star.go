@@ -1,0 +1,49 @@
+package lab
+
+import (
+	"fmt"
+	"net/netip"
+)
+
+// Star is one router, with a LAN of its own for each of three hosts and for the client.
+func Star() Topology {
+	t := Topology{Name: "star", Nodes: []Node{{Name: "r1", Kind: Router, RouterID: netip.MustParseAddr("10.0.0.251")}}}
+	for k, number := range []int{1, 2, 3, 9} {
+		lan, net := fmt.Sprint("L", number), fmt.Sprint("10.71.", number)
+		n := Node{Name: fmt.Sprint("n", number), Kind: Host, RouterID: netip.AddrFrom4([4]byte{10, 0, 0, byte(number)})}
+		if number == 9 {
+			n.Name, n.Kind = "cl", Client
+		}
+		n.Links = []Link{link("eth0", lan, net, number, 10, 0)}
+		t.LANs, t.Nodes = append(t.LANs, LAN{Name: lan}), append(t.Nodes, n)
+		t.Nodes[0].Links = append(t.Nodes[0].Links, link(fmt.Sprint("eth", k), lan, net, 254, 10, 255))
+	}
+	return t
+}
+
+// StarWithoutOpaque is Star with a router that has FRR's default, and floods no opaque LSAs.
+func StarWithoutOpaque() Topology {
+	t := Star()
+	t.Name, t.NoOpaque = "star-no-opaque", true
+	return t
+}
+
+// StarInStubArea is Star with the hosts in stub area 1.
+func StarInStubArea() Topology {
+	t := Star()
+	t.Name, t.Stub = "star-stub", []int{1}
+	for k, n := range t.Hosts() {
+		n.Area, t.LANs[k].Area = 1, 1
+	}
+	return t
+}
+
+// PlainStar is Star without FRR. The hosts have default routes.
+func PlainStar() Topology {
+	t := Star()
+	t.Name, t.Plain = "star-plain", true
+	for i := range t.Nodes {
+		t.Nodes[i].RouterID = t.Nodes[i].Links[0].Addr.Addr()
+	}
+	return t
+}

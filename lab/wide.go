@@ -7,7 +7,7 @@ import (
 )
 
 // Wide returns a topology of thirty routers in three areas. The backbone is a ring through three sites of four routers
-// each, with the given round-trip time between any two sites. The client is at the first site. Each other site has an
+// each, with the given round-trip time between any two sites. The client and n1 are at the first site. Each other site has an
 // area with a ring of nine more routers, at whose far side is n2 or n3.
 func Wide(roundTrip time.Duration) func() Topology {
 	return func() Topology {
@@ -35,6 +35,7 @@ func Wide(roundTrip time.Duration) func() Topology {
 			b.connect(border, first+perArea-1, area, 0)
 			b.connect(first+perArea/2, b.add(fmt.Sprint("n", area+1), Host, area, 0, area+1), area, 0)
 		}
+		b.connect(2, b.add("n1", Host, 0, 0, 1), 0, 0)
 		b.connect(1, b.add("cl", Client, 0, 0, 10), 0, 0)
 		return b.Topology
 	}

@@ -108,13 +108,13 @@ var Kinds = []Kind{
 	{
 		Code: ForeignRoute, Severity: Critical,
 		Advice: "remove the address or the static route from that router",
-		Means:  "An OSPF router that is no member of this cluster announces the address of a service. Unless the active node's route is better, clients go there, and the service counts as not served. This alarm does not start or stop any service.",
+		Means:  "An OSPF router that is not a member of this cluster announces the address of a service. Unless the active node's route is better, clients go there, and the service counts as not served. This alarm does not start or stop any service.",
 		Do:     "Remove the address or the static route from that router. If it is a node of this cluster, its state does not arrive: see [`medium-missing`](#medium-missing).",
 	},
 	{
 		Code: MediumMissing, Severity: Warning,
 		Advice: "check capability opaque on all routers, the OSPF neighbors of that node, and its peer port",
-		Means:  "The cluster uses [both OSPF and peer links](frr.md#peer-links-beside-ospf), and one of them has lacked the named node for 15 s. Without opaque LSAs or without the peer link, failover still works. Without an OSPF route, the node counts as failed.",
+		Means:  "The cluster uses [both OSPF and peer links](frr.md#peer-links-beside-ospf), and one of them has not delivered the state of the named node for 15 s. Failover works as long as the other one does. Without an OSPF route, the node counts as failed.",
 		Do:     "Enable opaque LSAs on all routers between the nodes, repair the node's OSPF adjacency, or open its peer port. If the routers cannot flood opaque LSAs, use [connected routes](connected.md) without the section `medium`.",
 	},
 	{

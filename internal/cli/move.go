@@ -197,8 +197,13 @@ func (a *app) awaitProbes(ctx context.Context, m *moveWait) (over bool, err erro
 		if err != nil {
 			return false, err
 		}
-		if over, err := m.observeProbes(&s, time.Since(began)); over {
+		over, err := m.observeProbes(&s, time.Since(began))
+		if over || err != nil {
 			return true, err
+		}
+		if time.Since(began) >= probedWithin {
+			a.printError("warning: %s, so the move is not verified from outside", m.waits)
+			return true, nil
 		}
 	}
 }
@@ -210,7 +215,7 @@ func (m *moveWait) observeProbes(s *api.Snapshot, since time.Duration) (over boo
 		case svc.Unit() != m.unit:
 		case svc.Outside == api.OutsideSilent && since >= convergeWithin:
 			return true, fmt.Errorf("%s has moved to %s, but %s is not served: %s", m.unit, m.title, svc.Name, svc.Served.Reason)
-		case svc.Outside == api.OutsideSilent, svc.Outside == api.OutsidePending && since < probedWithin:
+		case svc.Outside == api.OutsideSilent, svc.Outside == api.OutsidePending:
 			over, m.waits = false, svc.Name+" has not responded to a standby yet"
 		}
 	}

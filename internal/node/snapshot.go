@@ -64,8 +64,7 @@ type InstanceView struct {
 	Preference int    // with its weights
 	Restarts   int    // in place, within the window
 	Evidence   discovery.InstanceEvidence
-	Testimony  discovery.Testimony
-	Split      bool // see api.Instance
+	Outside    Outside
 	Anycast    discovery.Anycast
 }
 
@@ -92,7 +91,7 @@ func (n *Node) instanceViews() []InstanceView {
 			Flags: n.instanceFlags(i), Restarts: len(i.restarts), Preference: i.preference(),
 			Obstacles: Obstacles{Waits: n.waits(i), Lacks: i.staleReplica, Stays: n.whyNotDrained(i), Stray: i.strayText() != "", Paused: i.paused},
 			Evidence:  n.instanceEvidence(i), Anycast: i.floodedAnycast(),
-			Testimony: i.evidence.testimony, Split: i.address.LAN.Split != 0,
+			Outside: Outside{i.evidence.testimony, i.address.LAN.Split != 0},
 		}
 		if c, ok := n.calls.all[name]; ok {
 			v.Pending = c.Primitive.String()
@@ -141,3 +140,9 @@ func (n *Node) intents() map[service.Unit]discovery.Intent {
 
 // Maintenance reports whether this node is in maintenance.
 func (s SelfView) Maintenance() bool { return s.Flags.Has(discovery.Maintenance) }
+
+// Outside is what this node observes of a service on another node.
+type Outside struct {
+	Testimony discovery.Testimony
+	Split     bool // the holder does not respond on a LAN
+}

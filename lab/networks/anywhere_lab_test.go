@@ -158,7 +158,7 @@ func TestTestimony(t *testing.T) {
 		{"a foreign router", func(b *bed) {
 			b.Must(b.Lab.AddAddress("r1", routed4, true))
 			b.configure("r1", "router ospf", "redistribute connected")
-			allSay("router 10.0.0.251 announces 10.71.100.1, and is no member of this cluster")
+			allSay("router 10.0.0.251 announces 10.71.100.1, and is not a member of this cluster")
 			allSay("not served: router 10.0.0.251 announces its address")
 			b.Must(b.Lab.AddAddress("r1", routed4, false))
 		}},

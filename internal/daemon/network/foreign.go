@@ -29,10 +29,14 @@ type foreignRoutes struct {
 }
 
 // checkForeignRoutes compares the host routes of the link-state database with the members.
-func (n *Network) checkForeignRoutes(now time.Duration, there map[netip.Addr][]frr.HostRoute) {
+func (n *Network) checkForeignRoutes(now time.Duration, there map[netip.Addr][]frr.HostRoute, served []remoteAddr) {
 	known, self := n.host.Core().Others(), n.host.Config().RouterID
 	f, since := &n.foreign, n.foreign.since
 	*f = foreignRoutes{since: map[hostRoute]time.Duration{}, rivals: map[string]routerid.ID{}}
+	announced := map[netip.Addr]bool{}
+	for _, s := range served {
+		announced[s.addr] = announced[s.addr] || s.announced
+	}
 	byRouter := map[routerid.ID][]netip.Addr{}
 	for _, s := range n.host.Config().ByPriority {
 		for _, a := range s.Addresses {
@@ -48,7 +52,7 @@ func (n *Network) checkForeignRoutes(now time.Duration, there map[netip.Addr][]f
 					foreign = append(foreign, r)
 				}
 			}
-			for _, r := range slices.DeleteFunc(foreign, func(r frr.HostRoute) bool { return r.MayTranslate(own) }) {
+			for _, r := range slices.DeleteFunc(foreign, func(r frr.HostRoute) bool { return r.MayTranslate(own, announced[a]) }) {
 				h := hostRoute{r.Router, a}
 				f.since[h] = now
 				if first, seen := since[h]; seen {
@@ -71,7 +75,7 @@ func (n *Network) checkForeignRoutes(now time.Duration, there map[netip.Addr][]f
 func (f *foreignRoutes) raise(byRouter map[routerid.ID][]netip.Addr) {
 	routers := slices.Sorted(maps.Keys(byRouter))
 	for _, id := range routers[:min(len(routers), maxForeignAlarms)] {
-		text := fmt.Sprintf("router %s announces %s, and is no member of this cluster", id, listAddresses(byRouter[id]))
+		text := fmt.Sprintf("router %s announces %s, and is not a member of this cluster", id, listAddresses(byRouter[id]))
 		f.alarms.Set(string(alarm.ForeignRoute)+" "+id.String(), api.NewAlarm(alarm.ForeignRoute, api.Alarm{Text: text}))
 	}
 }

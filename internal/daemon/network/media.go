@@ -12,6 +12,7 @@ import (
 	"srr/internal/discovery"
 	"srr/internal/discovery/direct"
 	"srr/internal/discovery/merge"
+	"srr/internal/frr/doctor"
 	"srr/internal/service"
 )
 
@@ -92,8 +93,10 @@ func (b *bothMedia) configure() (others []direct.Peer) {
 			areas = append(areas, s.Scope.Area)
 		}
 	}
+	closed := doctor.Closed(b.n.ospf.Areas())
 	b.mu.Lock()
 	b.merger.Configure(ids, areas)
+	b.merger.SetClosed(closed)
 	b.mu.Unlock()
 	b.peers.SetOthers(others)
 	return others
@@ -133,7 +136,7 @@ func describeMissing(p direct.Peer, what merge.Missing) string {
 	case merge.Route:
 		return fmt.Sprintf("%s responds over the peer link, but OSPF has no route to it, so it counts as failed", p.Name)
 	case merge.PeerLink:
-		return fmt.Sprintf("the state of %s arrives only by OSPF: its peer port %s does not respond", p.Name, p.Address)
+		return fmt.Sprintf("OSPF has a route to %s, but its peer port %s does not respond", p.Name, p.Address)
 	}
 	return ""
 }

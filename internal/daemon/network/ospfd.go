@@ -70,6 +70,9 @@ func (n *Network) followAreas() map[string]error {
 	} else {
 		n.opaque.SetAreaTypes(opaque.AreasOpen)
 	}
+	if both, is := n.medium.(*bothMedia); is {
+		both.configure()
+	}
 	return f.byService
 }
 

@@ -51,7 +51,8 @@ func (n *Network) placements() map[string]placement {
 			if i.State == service.Started && i.Flags.Has(discovery.Announced) {
 				p.holder = r.Author
 			}
-		case !i.Flags.Has(discovery.Unreached) && witnessOrder(i.Service, r.Author) < witnessOrder(i.Service, self):
+		case i.Flags&(discovery.Unreached|discovery.Leaving) != 0, i.LAN.Split != 0: // it does not probe
+		case witnessOrder(i.Service, r.Author) < witnessOrder(i.Service, self):
 			p.standbys++
 		}
 		all[i.Service] = p
@@ -143,7 +144,7 @@ func (n *Network) probeRound(s *config.Service, r roundResult) roundResult {
 			failed.Include(k, health == service.Down)
 		})
 	}
-	targets := outsideTargets(s)
+	targets, began := outsideTargets(s), time.Now()
 	for k, a := range s.Addresses {
 		if a.IsLinkLocalUnicast() {
 			continue
@@ -157,6 +158,7 @@ func (n *Network) probeRound(s *config.Service, r roundResult) roundResult {
 		}
 	}
 	running.Wait()
+	r.took = time.Since(began)
 	return r
 }
 

@@ -19,6 +19,8 @@ const (
 	roundsAtOnce = 20              // per second, regardless of the number of services: 1,000 take 50 s
 	maxInFlight  = 200
 	silentAfter  = 3 // consecutive failures of a probe
+	// slowFailure is how long a check may take before its failure counts once more, so that a long timeout delays no verdict.
+	slowFailure = 4 * time.Second
 	// changesAtOnce limits the records per second that are flooded because of testimony.
 	changesAtOnce = 20
 )
@@ -67,6 +69,7 @@ type roundResult struct {
 	service    string
 	subject    subject
 	up, failed discovery.Probes
+	took       time.Duration
 }
 
 // setSubjects replaces the services, and keeps the state of those that remain.
@@ -132,20 +135,20 @@ func (t *testimony) record(r roundResult) {
 	}
 	c := &o.current
 	c.Proven = c.Proven.Or(r.up)
-	pings := count(&o.failures[0], r.up.Ping, r.failed.Ping, &c.Answered.Ping, &c.Silent.Ping)
-	checks := count(&o.failures[1], r.up.Check, r.failed.Check, &c.Answered.Check, &c.Silent.Check)
+	pings := count(&o.failures[0], 1, r.up.Ping, r.failed.Ping, &c.Answered.Ping, &c.Silent.Ping)
+	checks := count(&o.failures[1], 1+int(r.took/slowFailure), r.up.Check, r.failed.Check, &c.Answered.Check, &c.Silent.Check)
 	o.suspect = pings || checks
 }
 
 // count adds the results of one kind of probe, and reports whether a failure is still undecided.
-func count(failures *[discovery.MaxAddresses]int, up, failed discovery.AddressSet, answered, silent *discovery.AddressSet) (suspect bool) {
+func count(failures *[discovery.MaxAddresses]int, weight int, up, failed discovery.AddressSet, answered, silent *discovery.AddressSet) (suspect bool) {
 	*answered |= up
 	*silent &^= up
 	for k := range failures {
 		if up.Has(k) {
 			failures[k] = 0
 		} else if failed.Has(k) {
-			failures[k]++
+			failures[k] += weight
 			silent.Include(k, failures[k] >= silentAfter)
 			suspect = suspect || failures[k] < silentAfter
 		}

@@ -25,7 +25,7 @@ func newWitness() *witness {
 func (w *witness) run(seconds int, up, failed discovery.Probes) {
 	for range seconds {
 		for _, name := range w.due(w.now, func(string) bool { return true }) {
-			w.record(roundResult{name, w.services[name].subject, up, failed})
+			w.record(roundResult{service: name, subject: w.services[name].subject, up: up, failed: failed})
 			w.rounds++
 		}
 		for _, in := range w.changes() {
@@ -48,22 +48,25 @@ func TestTestimony(t *testing.T) {
 	for _, step := range []struct {
 		name       string
 		claim      uint64
-		seconds    int
+		rounds     int
 		up, failed discovery.Probes
 		lost       bool
 	}{
 		{"a firewall between the servers", 1, 30, none, both, false},
 		{"only pings pass", 1, 30, ping, check, false},
-		{"all pass", 1, 3, both, none, false},
+		{"all pass", 1, 1, both, none, false},
 		{"pings are blocked, and the check passes", 1, 30, check, ping, false},
-		{"two failures", 1, 4, ping, check, false},
+		{"two failures", 1, 2, ping, check, false},
 		{"the third failure", 1, 1, ping, check, true},
 		{"a new holder that is not probed yet", 2, 1, none, none, false},
-		{"the baseline outlasts the move", 2, 6, none, both, true},
-		{"one success", 2, 3, both, none, false},
+		{"the baseline outlasts the move", 2, 3, none, both, true},
+		{"one success", 2, 1, both, none, false},
 	} {
 		w.setSubjects(map[string]subject{"web": {holder: 2, claim: step.claim, every: probeEvery}})
-		if w.run(step.seconds, step.up, step.failed); w.lost(step.claim) != step.lost {
+		for end := w.rounds + step.rounds; w.rounds < end; {
+			w.run(1, step.up, step.failed)
+		}
+		if w.lost(step.claim) != step.lost {
 			t.Fatalf("%s: %+v", step.name, w.published["web"])
 		}
 	}

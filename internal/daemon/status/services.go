@@ -189,7 +189,7 @@ func (c *catalog) localInstance(i *node.InstanceView) api.Instance {
 		Reason: string(i.Reason), Detail: i.Detail, Claim: i.Claim, Epoch: i.Epoch, Failure: failureView(i.Failure),
 		Flags: flagsOf(&record), Preference: i.Preference, Hold: api.Released,
 		Digest: hexDigest(i.Spec.Digest), DeadAfterSeconds: i.Spec.DeadAfter.Seconds(), Stays: i.Stays, Lacks: i.Lacks,
-		Evidence: i.Evidence, Preflight: preflightView(&i.Evidence), Testimony: i.Testimony, Split: i.Split,
+		Evidence: i.Evidence, Preflight: preflightView(&i.Evidence), Testimony: i.Outside.Testimony, Split: i.Outside.Split,
 	}
 	markAnycast(&v, i.Anycast)
 	if record.Holds() {

@@ -50,7 +50,7 @@ type Options struct {
 	Links     transport.Links
 	Heartbeat time.Duration
 	Tolerance time.Duration
-	// BesideOSPF is as in peers.Options. A refused stream is then no fault, since older versions refuse all.
+	// BesideOSPF is as in peers.Options. Older versions then lack the records protocol, which is no fault.
 	BesideOSPF bool
 	Identity   Identity
 	Network    Network // nil: the host's network

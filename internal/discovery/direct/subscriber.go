@@ -51,7 +51,7 @@ func (s *session) subscribe(ctx context.Context, cancel func(), p, via Peer) {
 	refused = untrusted || errors.Is(err, peers.ErrMalformed)
 	s.post(ctx, func(now time.Duration) {
 		cancel()
-		if (refused || errors.Is(err, errStalled)) && !s.BesideOSPF {
+		if (refused || errors.Is(err, errStalled)) && !(s.BesideOSPF && lacksProtocol(err)) {
 			s.fault(p.ID, fmt.Sprintf("no connection to %s at %s: %v", p.Name, p.Address, withoutTimestamp(err)))
 		} else if s.list.Load().removed(p.ID) {
 			s.fault(p.ID, "")
@@ -79,6 +79,13 @@ func withoutTimestamp(err error) error {
 func isAlert(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
 	return ok && op.Op == "remote error"
+}
+
+// lacksProtocol reports whether the remote end does not serve the requested protocol (RFC 7301, section 3.2).
+func lacksProtocol(err error) bool {
+	const noApplicationProtocol = tls.AlertError(120)
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Err.Error() == noApplicationProtocol.Error()
 }
 
 func (s *session) follow(ctx context.Context, p, via Peer) error {

@@ -17,28 +17,32 @@ import (
 
 // Merger turns the events of both media into those of one. Its methods return the events for the core.
 type Merger struct {
-	self  routerid.ID
-	areas []uint32 // that are the scope of a local service
+	self   routerid.ID
+	areas  []uint32 // that are the scope of a local service
+	closed bool     // all areas of this node are stub areas or NSSAs
 
 	up          bool   // OSPF is
 	incarnation uint64 // of this node's current records
 	floor       uint64 // incarnations up to this one are not sent to the peers
 	highest     uint64 // incarnation of this node that a peer knows
 
-	records map[discovery.Key]*entry
-	members map[routerid.ID]*member // the configured peers
-	ospf    routing
-	reach   map[routerid.ID]discovery.Reach // as last reported; nil: not since OSPF connected
+	records    map[discovery.Key]*entry
+	outOfScope map[discovery.Key]discovery.Record // from the peer links; a reload may add their area
+	members    map[routerid.ID]*member            // the configured peers
+	ospf       routing
+	reach      map[routerid.ID]discovery.Reach // as last reported; nil: not since OSPF connected
 
 	events []discovery.Event
 }
 
 // New returns a merger whose media are down.
 func New(self routerid.ID) *Merger {
-	return &Merger{self: self, records: map[discovery.Key]*entry{}, members: map[routerid.ID]*member{}}
+	return &Merger{
+		self: self, records: map[discovery.Key]*entry{}, outOfScope: map[discovery.Key]discovery.Record{}, members: map[routerid.ID]*member{},
+	}
 }
 
-// Configure sets the other members, and the areas that are the scope of a local service.
+// Configure sets the other members, and the areas that are the scope of a local service. Call Tick afterwards.
 func (m *Merger) Configure(others []routerid.ID, areas []uint32) {
 	m.areas = areas
 	maps.DeleteFunc(m.members, func(id routerid.ID, p *member) bool { return !slices.Contains(others, id) && !p.linked })
@@ -46,6 +50,9 @@ func (m *Merger) Configure(others []routerid.ID, areas []uint32) {
 		m.member(id)
 	}
 }
+
+// SetClosed tells whether all areas of this node are stub areas or NSSAs.
+func (m *Merger) SetClosed(closed bool) { m.closed = closed }
 
 // Set takes this node's records, and returns those for the peer links. While OSPF is down there are none: the node stops
 // its services, and must not look alive.
@@ -79,7 +86,7 @@ func (m *Merger) FromOSPF(now time.Duration, event discovery.Event) []discovery.
 	case discovery.Reachable:
 		m.ospf.setRoutes(e.Routers)
 	case discovery.Links:
-		m.ospf.setNeighbors(now, e.Full)
+		m.ospf.neighbors = e.Full
 		m.emit(e)
 	default:
 		m.emit(e)
@@ -97,7 +104,7 @@ func (m *Merger) FromPeers(now time.Duration, event discovery.Event) []discovery
 	case discovery.Reachable:
 		m.setLinked(e.Routers)
 	case discovery.Seen:
-		if e.Record.Author != m.self && m.inScope(e.Record.Instance) {
+		if e.Record.Author != m.self {
 			m.seenByPeers(e.Record)
 		}
 	case discovery.Gone:
@@ -107,7 +114,14 @@ func (m *Merger) FromPeers(now time.Duration, event discovery.Event) []discovery
 }
 
 // Tick must be called every second.
-func (m *Merger) Tick(now time.Duration) []discovery.Event { return m.finish(now, nil) }
+func (m *Merger) Tick(now time.Duration) []discovery.Event {
+	for _, key := range sortedKeys(m.outOfScope) {
+		if r := m.outOfScope[key]; m.inScope(r.Instance) {
+			m.seenByPeers(r)
+		}
+	}
+	return m.finish(now, nil)
+}
 
 // inScope reports whether OSPF would be meant to deliver a record here.
 func (m *Merger) inScope(i *discovery.Instance) bool {
@@ -130,7 +144,7 @@ func (m *Merger) ospfDown() {
 		}
 	}
 	for _, p := range m.members {
-		p.inOSPF, p.standsIn = false, false
+		p.inOSPFAt, p.standsIn = 0, false
 	}
 }
 
@@ -138,7 +152,7 @@ func (m *Merger) emit(e discovery.Event) { m.events = append(m.events, e) }
 
 // finish adds the changes of the levels, and returns all events.
 func (m *Merger) finish(now time.Duration, cause discovery.Event) []discovery.Event {
-	if seen, is := cause.(discovery.Seen); m.up && (!is || seen.Record.Node != nil) {
+	if seen, is := cause.(discovery.Seen); m.up && (!is || seen.Record.Node != nil) { // instance records change no level
 		m.reportReach(now)
 	}
 	if m.up && m.incarnation > m.floor && m.highest > m.incarnation { // the state was lost, and the clock set back

@@ -217,6 +217,9 @@ func TestScopes(t *testing.T) {
 		b.peers(s)
 	}
 	b.want("2 by spf, 9 by spf map[:1 here:2]")
+	b.Configure([]routerid.ID{other}, []uint32{1, 2})
+	b.wait(time.Second)
+	b.want("2 by spf, 9 by spf map[:1 here:2 there:2]")
 }
 
 // TestAnyInterleaving delivers one history over both media at random speeds.
@@ -245,6 +248,54 @@ func TestAnyInterleaving(t *testing.T) {
 		}
 		if !maps.Equal(b.records, want) || len(b.Merger.records) != len(want) {
 			t.Fatalf("seed %d: the core has %v of %d entries, want %v", seed, b.records, len(b.Merger.records), want)
+		}
+	}
+}
+
+// This node reboots while the routers still have the LSAs of a member whose ospfd has died.
+func TestStaleLSAsReviveNoMember(t *testing.T) {
+	b := newBench(t)
+	b.peers(reaches(other))
+	b.ospf(reaches(), discovery.Up{})
+	b.ospf(adjacent, seen("", 1), reaches(router))
+	b.want("9 by spf map[:1]")
+}
+
+func TestStandInUntilTheRouteArrives(t *testing.T) {
+	b := newBench(t)
+	b.peers(seen("", 1), reaches(other))
+	b.ospf(reaches(router), discovery.Up{}, adjacent, seen("", 1))
+	b.want("2 by peer link, 9 by spf map[:1]")
+	b.wait(convergeWithin)
+	b.want("9 by spf map[:1]")
+}
+
+func TestRouterLosesOpaqueLSAs(t *testing.T) {
+	b := healthy(t)
+	b.ospf(reaches())
+	b.wait(convergeWithin)
+	b.want("2 by peer link, 9 by adjacency map[:1]")
+	b.wantMissing(LSAs)
+}
+
+func TestFlushOfAnOlderVersionWhileThePeerLinkIsLost(t *testing.T) {
+	b := healthy(t)
+	b.peers(seen("", 4), reaches())
+	b.ospf(gone("", 1))
+	b.want("2 by spf, 9 by spf map[]")
+}
+
+func TestRefusedStream(t *testing.T) {
+	refused := discovery.Reachable{Routers: map[routerid.ID]discovery.Reach{other: {State: discovery.ReachUp, Untrusted: true}}}
+	for _, closed := range []bool{false, true} {
+		b := newBench(t)
+		b.SetClosed(closed)
+		b.ospf(adjacent, reaches(router), discovery.Up{})
+		if b.peers(refused); b.reach[other].Untrusted != closed {
+			t.Errorf("an older version, in closed areas %t: %+v", closed, b.reach[other])
+		}
+		if b.peers(seen("", 1), gone("", 1), refused); !b.reach[other].Untrusted {
+			t.Errorf("an expired certificate, in closed areas %t: %+v", closed, b.reach[other])
 		}
 	}
 }

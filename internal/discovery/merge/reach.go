@@ -2,7 +2,6 @@ package merge
 
 import (
 	"maps"
-	"slices"
 	"time"
 
 	"srr/internal/base/routerid"
@@ -25,11 +24,11 @@ const (
 
 // routing is the state of the current OSPF session.
 type routing struct {
-	routes    map[routerid.ID]discovery.Reach
-	neighbors []routerid.ID
-	fullSince time.Duration
-	listed    bool // ospfd has listed a router
-	floods    bool // it has delivered a record of another node
+	routes     map[routerid.ID]discovery.Reach
+	neighbors  []routerid.ID
+	blindSince time.Duration // since when a neighbor has been Full while ospfd lists no router; 0: that is not so
+	listed     bool          // ospfd has listed a router
+	floods     bool          // it has delivered a record of another node
 	// opaqueless is set while no neighbor supports opaque LSAs. ospfd then lists no routers at all.
 	opaqueless bool
 }
@@ -39,19 +38,15 @@ func (r *routing) setRoutes(routes map[routerid.ID]discovery.Reach) {
 	r.listed = r.listed || len(routes) > 0
 }
 
-func (r *routing) setNeighbors(now time.Duration, full []routerid.ID) {
-	if len(r.neighbors) == 0 {
-		r.fullSince = now
-	}
-	r.neighbors = full
-}
-
 // member is the state of a configured peer.
 type member struct {
 	linked bool // its host responds on a peer link
 	cutOff bool // its node record says that it has no OSPF neighbor
-	inOSPF bool // OSPF has reached it, or has delivered one of its records
-	// standsIn is set while the peer link decides whether it is reachable, because OSPF has never seen it.
+	// untrusted: its srrd runs, and refuses the stream.
+	untrusted bool
+	streamed  bool          // the peer link has delivered its node record, so it is no older version
+	inOSPFAt  time.Duration // when OSPF first reached it, or delivered one of its records; 0: never
+	// standsIn is set while the peer link decides whether it is reachable, because OSPF cannot tell.
 	standsIn bool
 
 	missing      Missing
@@ -61,17 +56,19 @@ type member struct {
 func (m *Merger) member(id routerid.ID) *member {
 	if m.members[id] == nil {
 		m.members[id] = &member{}
-		m.members[id].inOSPF = m.records[discovery.Key{Author: id}].floodedByOSPF()
 	}
 	return m.members[id]
 }
 
 func (e *entry) floodedByOSPF() bool { return e != nil && e.ospf != discovery.Version{} }
 
+func (e *entry) streamed() bool { return e != nil && e.peer != nil }
+
 func (m *Merger) setLinked(reach map[routerid.ID]discovery.Reach) {
 	changed := map[routerid.ID]bool{}
 	for id, p := range m.members {
 		linked := reach[id].State != discovery.ReachDown
+		p.untrusted = reach[id].Untrusted
 		if linked != p.linked {
 			p.linked, changed[id] = linked, true
 		}
@@ -93,12 +90,17 @@ func (m *Merger) reportReach(now time.Duration) {
 	}
 	for id, p := range m.members {
 		routed := m.ospf.routes[id].State != discovery.ReachDown
-		p.inOSPF = p.inOSPF || routed
-		p.standsIn = p.linked && !p.cutOff && !routed && (p.standsIn || !p.inOSPF)
-		if p.standsIn {
-			reach[id] = discovery.Reach{State: discovery.ReachUp, Source: SourcePeerLink}
+		node := m.records[discovery.Key{Author: id}]
+		if p.inOSPFAt == 0 && (routed || node.floodedByOSPF()) {
+			p.inOSPFAt = now
 		}
-		if missing := m.missingFor(id, p, routed); missing != p.missing {
+		p.standsIn = p.linked && !p.cutOff && !routed && m.ospfCannotTell(now, p, node.streamed())
+		if p.standsIn {
+			// An older version refuses every stream. That proves nothing where its LSAs would arrive.
+			untrusted := p.untrusted && (p.streamed || m.ospf.opaqueless || m.closed)
+			reach[id] = discovery.Reach{State: discovery.ReachUp, Source: SourcePeerLink, Untrusted: untrusted}
+		}
+		if missing := m.missingFor(p, node, routed); missing != p.missing {
 			p.missing, p.missingSince = missing, now
 		}
 	}
@@ -108,13 +110,41 @@ func (m *Merger) reportReach(now time.Duration) {
 	}
 }
 
+// ospfCannotTell reports whether the lack of an OSPF route says nothing about a member. LSAs can outlive their author by
+// an hour, so a member that has some must also stream its records.
+func (m *Merger) ospfCannotTell(now time.Duration, p *member, streams bool) bool {
+	switch {
+	case p.inOSPFAt == 0:
+		return true
+	case m.ospf.opaqueless:
+		return p.standsIn || streams
+	}
+	return p.standsIn && streams && now < p.inOSPFAt+convergeWithin // its route follows its LSAs
+}
+
 // noteOpaqueless concludes that no neighbor supports opaque LSAs. The join gate opens on that, so the peer links must
 // have had the time to find the members.
 func (m *Merger) noteOpaqueless(now time.Duration) {
 	r := &m.ospf
-	allLinked := len(m.members) > 0 && !slices.ContainsFunc(slices.Collect(maps.Values(m.members)), func(p *member) bool { return !p.linked })
-	searched := r.opaqueless || allLinked || now >= r.fullSince+convergeWithin
-	r.opaqueless = !r.listed && !r.floods && len(r.neighbors) > 0 && searched
+	if len(r.neighbors) == 0 || len(r.routes) > 0 {
+		r.blindSince, r.opaqueless = 0, false
+		return
+	}
+	if r.blindSince == 0 {
+		r.blindSince = now
+	}
+	linked := 0
+	for _, p := range m.members {
+		if p.linked {
+			linked++
+		}
+	}
+	waited := now >= r.blindSince+convergeWithin
+	if r.listed || r.floods {
+		r.opaqueless = waited && (r.opaqueless || linked > 0)
+	} else {
+		r.opaqueless = r.opaqueless || waited || linked > 0 && linked == len(m.members)
+	}
 }
 
 // Missing is the medium that lacks a member which the other medium has.
@@ -128,17 +158,16 @@ const (
 	PeerLink
 )
 
-func (m *Merger) missingFor(id routerid.ID, p *member, routed bool) Missing {
-	e := m.records[discovery.Key{Author: id}]
-	streams := p.linked && e != nil && e.peer != nil
+func (m *Merger) missingFor(p *member, node *entry, routed bool) Missing {
+	streams := p.linked && node.streamed()
 	switch {
 	case len(m.ospf.neighbors) == 0:
 		return Nothing // this node is cut off
 	case streams && p.cutOff, streams && !routed && !p.standsIn:
 		return Route
-	case streams && e.ospf.Less(e.peer.Version):
+	case streams && (m.ospf.opaqueless || node.ospf.Less(node.peer.Version)):
 		return LSAs
-	case !p.linked && routed && e.floodedByOSPF():
+	case !p.linked && routed:
 		return PeerLink
 	}
 	return Nothing

@@ -34,9 +34,6 @@ func (m *Merger) seenByOSPF(s discovery.Seen) {
 		return
 	}
 	m.ospf.floods = true
-	if p := m.members[r.Author]; p != nil {
-		p.inOSPF = true
-	}
 	e := m.entry(r.Key())
 	if e.ospf.Less(r.Version) {
 		e.ospf = r.Version
@@ -45,10 +42,16 @@ func (m *Merger) seenByOSPF(s discovery.Seen) {
 }
 
 func (m *Merger) seenByPeers(r discovery.Record) {
+	if !m.inScope(r.Instance) {
+		m.goneFromPeers(discovery.Gone{Key: r.Key()})
+		m.outOfScope[r.Key()] = r
+		return
+	}
+	delete(m.outOfScope, r.Key())
 	e := m.entry(r.Key())
 	e.peer = &r
-	if r.Node != nil {
-		m.member(r.Author).cutOff = r.Node.Flags.Has(discovery.CutOff)
+	if p := m.member(r.Author); r.Node != nil {
+		p.streamed, p.cutOff = true, r.Node.Flags.Has(discovery.CutOff)
 	}
 	if m.up {
 		m.report(e, &r)
@@ -69,15 +72,15 @@ func (m *Merger) report(e *entry, r *discovery.Record) {
 
 // reportRecords passes on what the peer links have delivered while OSPF was down, node records first.
 func (m *Merger) reportRecords() {
-	for _, key := range m.sortedKeys() {
+	for _, key := range sortedKeys(m.records) {
 		if e := m.records[key]; e.peer != nil && m.member(key.Author).linked {
 			m.report(e, e.peer)
 		}
 	}
 }
 
-func (m *Merger) sortedKeys() []discovery.Key {
-	return slices.SortedFunc(maps.Keys(m.records), func(a, b discovery.Key) int {
+func sortedKeys[V any](m map[discovery.Key]V) []discovery.Key {
+	return slices.SortedFunc(maps.Keys(m), func(a, b discovery.Key) int {
 		return cmp.Or(cmp.Compare(a.Author, b.Author), cmp.Compare(a.Service, b.Service))
 	})
 }
@@ -89,11 +92,15 @@ func (m *Merger) goneFromOSPF(g discovery.Gone) {
 		m.emit(g)
 	case !g.Version.Less(e.ospf):
 		e.ospf, e.flushed = discovery.Version{}, g.Version
+		if p := m.members[g.Key.Author]; p != nil && !p.linked { // OSPF has the last word
+			e.flushed = e.newest
+		}
 		m.dropIfGone(g.Key, e, g.Silent)
 	}
 }
 
 func (m *Merger) goneFromPeers(g discovery.Gone) {
+	delete(m.outOfScope, g.Key)
 	if e := m.records[g.Key]; e != nil {
 		e.peer = nil
 		m.dropIfGone(g.Key, e, g.Silent)
@@ -101,7 +108,7 @@ func (m *Merger) goneFromPeers(g discovery.Gone) {
 }
 
 // dropIfGone reports a record as flushed when neither medium has its newest version. The copy from a lost peer link stays,
-// like the LSAs of a dead router, unless OSPF has flushed that version.
+// like the LSAs of a dead router, unless OSPF flushes the record.
 func (m *Merger) dropIfGone(key discovery.Key, e *entry, silent time.Duration) {
 	byPeers := e.peer != nil && e.peer.Version == e.newest && (m.member(key.Author).linked || e.flushed.Less(e.newest))
 	if e.present && e.ospf != e.newest && !byPeers {
@@ -115,9 +122,9 @@ func (m *Merger) dropIfGone(key discovery.Key, e *entry, silent time.Duration) {
 
 // recheck repeats the decision for the records of a member whose peer link was lost or has returned.
 func (m *Merger) recheck(changed func(discovery.Key) bool) {
-	for _, key := range m.sortedKeys() {
+	for _, key := range sortedKeys(m.records) {
 		if e := m.records[key]; e.peer != nil && changed(key) {
-			if m.up && m.member(key.Author).linked && e.flushed.Less(e.peer.Version) {
+			if m.up && m.member(key.Author).linked {
 				m.report(e, e.peer)
 			}
 			m.dropIfGone(key, e, 0)

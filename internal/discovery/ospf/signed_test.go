@@ -52,7 +52,9 @@ func TestSignedMedium(t *testing.T) {
 	})
 	o.Wait("the echo of the same", quick, has(mine))
 	authority.Revoke(other)
-	o.Wait("the revoked is gone", quick, func(v *mediumtest.View) bool { return !has(r)(v) && complains(v, signed.ErrCertificate) })
+	o.Wait("the revoked is gone, without an alarm", quick, func(v *mediumtest.View) bool { return !has(r)(v) && !complains(v, signed.ErrCertificate) })
+	install(4, signedtest.CertificateRecord(other, theirs), theirs)
+	o.Wait("an alarm for its new LSAs", quick, func(v *mediumtest.View) bool { return complains(v, signed.ErrCertificate) })
 	o.Wait("still up, ours still there", 0, func(v *mediumtest.View) bool { return v.Up && v.Ups == 1 && has(mine)(v) })
 }
 

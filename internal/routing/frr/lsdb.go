@@ -118,7 +118,7 @@ type HostRoute struct {
 	Metric uint32
 	Stub   bool // as the address of an interface on which OSPF runs: it has a cost, and no such metric
 	Type1  bool // an external route whose metric adds to the cost; it beats those of srrd
-	// Forwarded: it has a forwarding address, like each route that the border router of an NSSA has translated.
+	// Forwarded: it has a forwarding address, like most routes that the border router of an NSSA has translated.
 	Forwarded bool
 }
 
@@ -130,10 +130,16 @@ func (r HostRoute) Beats(o HostRoute) bool {
 	return !o.Type1 && r.Metric < o.Metric
 }
 
-// MayTranslate reports whether r may be the translation of a member's route. Outside its NSSA, the original is not visible.
-func (r HostRoute) MayTranslate(members []HostRoute) bool {
-	original := func(o HostRoute) bool { return o.Forwarded && o.Metric == r.Metric }
-	return r.Forwarded && !r.Type1 && (len(members) == 0 || slices.ContainsFunc(members, original))
+// MayTranslate reports whether r may be the translation of a member's route. Outside its NSSA, the original is not
+// visible; announced tells that a member's record has it.
+func (r HostRoute) MayTranslate(members []HostRoute, announced bool) bool {
+	if r.Stub || r.Type1 {
+		return false
+	}
+	if len(members) == 0 {
+		return announced || r.Forwarded
+	}
+	return r.Forwarded && slices.ContainsFunc(members, func(o HostRoute) bool { return o.Forwarded && o.Metric == r.Metric })
 }
 
 // HostRoutes returns the host routes by address, including this router's.

@@ -14,6 +14,8 @@ type Result struct {
 	Text   string // one line, at most 200 bytes
 	// TimedOut is set if the check has ended for lack of a response.
 	TimedOut bool
+	// NoRoute is set if the result is unknown because this host or a router has no route to the target.
+	NoRoute bool
 }
 
 // Check probes a service once. It must return soon after ctx ends; a check that could not run at all returns

@@ -41,7 +41,7 @@ func Unknownf(format string, args ...any) Result {
 var localErrors = []error{
 	syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.EAGAIN,
 	syscall.EADDRNOTAVAIL, syscall.EAFNOSUPPORT, syscall.EPROTONOSUPPORT,
-	syscall.EPERM, syscall.EACCES, syscall.ENETUNREACH, syscall.ENETDOWN,
+	syscall.EPERM, syscall.EACCES, syscall.ENETDOWN,
 }
 
 // FromError classifies a failed network operation. A timeout is Down, since an unresponsive service is unusable. A
@@ -56,6 +56,10 @@ func FromError(ctx context.Context, err error) Result {
 		return timedOutf("no answer in time: %v", err)
 	case errors.As(err, &name):
 		return Unknownf("could not check: %v", err)
+	case errors.Is(err, syscall.ENETUNREACH):
+		r := Unknownf("could not check: %v", err)
+		r.NoRoute = true
+		return r
 	}
 	for _, c := range localErrors { // before Timeout: EAGAIN claims to be one
 		if errors.Is(err, c) {

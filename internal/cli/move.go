@@ -39,16 +39,16 @@ func (a *app) moveWaits(move *cobra.Command) {
 		if err := send(cmd, given); err != nil || !wait && !orBack && !cmd.Flags().Changed("timeout") {
 			return err
 		}
-		failed := a.followMove(cmd.Context(), limit, given[0], given[1])
-		if failed == nil || !orBack || cmd.Context().Err() != nil {
+		failed := a.followMove(cmd.Context(), limit, given[0], given[1], orBack)
+		if failed == nil || !orBack {
 			return failed
+		}
+		if cmd.Context().Err() != nil {
+			return fmt.Errorf("%v, and is not undone; to undo it: srrctl move %s %s", failed, given[0], origin)
 		}
 		back := send(cmd, []string{given[0], origin})
 		if back == nil {
-			back = a.followMove(cmd.Context(), limit, given[0], origin)
-		}
-		if errors.Is(failed, errDegraded) { // already printed
-			failed = errors.New("the move has timed out")
+			back = a.followMove(cmd.Context(), limit, given[0], origin, false)
 		}
 		if back != nil {
 			return fmt.Errorf("%v; the move back to %s has failed, too: %v", failed, origin, back)
@@ -76,7 +76,7 @@ func (a *app) activeNode(ctx context.Context, unit string) (string, error) {
 }
 
 // followMove waits for a move that was just accepted.
-func (a *app) followMove(ctx context.Context, limit time.Duration, unit, node string) error {
+func (a *app) followMove(ctx context.Context, limit time.Duration, unit, node string, drill bool) error {
 	var m *moveWait
 	now, err := a.client.Snapshot(ctx)
 	if err == nil {
@@ -85,6 +85,7 @@ func (a *app) followMove(ctx context.Context, limit time.Duration, unit, node st
 	if err != nil {
 		return fmt.Errorf("the move continues, but cannot be followed: %v", err) // not wrapped: an interrupt must count as a failure
 	}
+	m.drill = drill
 	ctx, cancel := withLimit(ctx, limit)
 	defer cancel()
 	return a.awaitMove(ctx, m, a.client.Watch(ctx))
@@ -95,6 +96,8 @@ func (a *app) awaitMove(ctx context.Context, m *moveWait, snapshots iter.Seq2[ap
 	over, err := follow(snapshots, m.observe)
 	if over && err == nil && m.probed {
 		over, err = a.awaitProbes(ctx, m)
+	} else if over && err == nil && m.drill {
+		a.printError("warning: no standby has ever reached an address of %s, so the move is not verified from outside", m.unit)
 	}
 	switch {
 	case over && err == nil && a.format != formatJSON:
@@ -102,6 +105,8 @@ func (a *app) awaitMove(ctx context.Context, m *moveWait, snapshots iter.Seq2[ap
 		return nil
 	case over:
 		return err
+	case ctx.Err() == context.DeadlineExceeded && m.drill:
+		return errors.New(joinFact(fmt.Sprintf("%s has not moved to %s in time", m.unit, m.title), m.waits))
 	case ctx.Err() == context.DeadlineExceeded:
 		a.printError("%s; the move continues", joinFact(fmt.Sprintf("%s has not moved to %s in time", m.unit, m.title), m.waits))
 		a.printAdvice("srrctl explain " + m.word)
@@ -122,6 +127,7 @@ type moveWait struct {
 	waits   string    // the pending step, as of the last snapshot
 	blindAt time.Time // when the responding node became isolated; zero: it is not
 	probed  bool      // the unit has moved, and probes from the standbys count for it
+	drill   bool      // the move is undone if it fails
 }
 
 // newMoveWait takes the newest snapshot after the command was accepted, and the command's arguments.

@@ -83,7 +83,7 @@ func (p *printer) printService(s *api.Snapshot, svc *api.Service) {
 	}
 	served, protected := "", ""
 	if svc.Served.Yes() {
-		served = "on " + svc.Served.Node
+		served = "on " + svc.Served.Node + outsideNotes[svc.Outside]
 	}
 	if svc.Protected.Yes() {
 		protected = "by " + svc.Protected.Node
@@ -194,4 +194,9 @@ func joinFact(a, b string) string { return strings.Join(nonEmpty(a, b), ": ") }
 
 func nonEmpty(s ...string) []string {
 	return slices.DeleteFunc(s, func(v string) bool { return v == "" })
+}
+
+var outsideNotes = map[api.Outside]string{
+	api.OutsideAnswers: ", and a standby reaches it",
+	api.OutsidePending: ", but no standby has probed it there yet",
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"srr/lab/cluster"
@@ -94,6 +95,7 @@ func TestBIRD(t *testing.T) {
 		t.Run(protocol, func(t *testing.T) {
 			b := newStar(t, "star-plain", func(b *bed, c *cluster.Config) {
 				c.Connected = true
+				c.Services[0].Settings = append(c.Services[0].Settings, "weights: [{command: [/usr/sbin/birdc, -s, /run/bird.ctl, show, status], weight: -100}]")
 				c.Services = append(c.Services, cluster.Service{Name: "dns", On: cluster.Equal(hosts...), Settings: []string{
 					fmt.Sprintf("addresses: [%s]", only4), "anycast: true", `check: {command: [/usr/bin/test, "!", -e, /run/sick], interval: 200ms}`,
 				}})
@@ -120,6 +122,8 @@ func TestBIRD(t *testing.T) {
 			b.Must(b.Lab.PowerOff("n1"))
 			b.served("n2")
 			nextHops(2)
+			b.Must(b.Lab.Signal("n2", "bird", syscall.SIGKILL))
+			b.served("n3")
 		})
 	}
 }
@@ -146,6 +150,11 @@ func TestTestimony(t *testing.T) {
 			filter("n1")
 			allSay("not served: it runs on n1, but its address does not respond to probes")
 			b.run("n1", "nft delete table inet fw")
+		}},
+		{"the router has no route", func(b *bed) {
+			b.run("r1", fmt.Sprintf("ip rule add to %s unreachable", routed4))
+			allSay("not served: it runs on n1, but its address does not respond to probes")
+			b.run("r1", fmt.Sprintf("ip rule del to %s unreachable", routed4))
 		}},
 		{"a fire drill fails, and the service returns", func(b *bed) {
 			filter("n2")

@@ -20,6 +20,7 @@ import (
 	"srr/internal/discovery/direct"
 	"srr/internal/discovery/merge"
 	ospfmedium "srr/internal/discovery/ospf"
+	"srr/internal/frr/doctor"
 	"srr/internal/frr/filter"
 	"srr/internal/frr/ospfapi"
 	"srr/internal/frr/vty"
@@ -213,6 +214,9 @@ func (n *Network) handleMediumEvent(ctx context.Context, e discovery.Event) {
 		n.ospf.OSPFdStopped()
 	case discovery.Reachable:
 		n.lan.Repeat()
+		if doctor.Closed(n.ospf.Areas()) { // see followAreas
+			n.host.Do(n.opt.RouteAgain)
+		}
 	case discovery.Seen:
 		switch i := e.Record.Instance; {
 		case i == nil || !i.Flags.Has(discovery.OnLAN) || i.Flags.Has(discovery.Announced):

@@ -12,6 +12,8 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/discovery"
+	"srr/internal/discovery/merge"
 	"srr/internal/discovery/opaque"
 	"srr/internal/frr/doctor"
 	"srr/internal/frr/vty"
@@ -50,17 +52,20 @@ func CheckRouter(ctx context.Context, c *config.Config) error {
 type areaFaults struct {
 	areas     map[string]doctor.AreaKind
 	config    *config.Config
+	outsider  bool
 	byService map[string]error
 }
 
 // followAreas passes ospfd's areas to the medium, and returns the services that they bar.
 func (n *Network) followAreas() map[string]error {
 	f, areas, c := &n.areaFaults, n.ospf.Areas(), n.host.Config().Config
-	if len(areas) == 0 || maps.Equal(areas, f.areas) && c == f.config {
+	outsider := doctor.Closed(areas) && hasOutsider(n.host.Core().Others().Reachable())
+	if len(areas) == 0 || maps.Equal(areas, f.areas) && c == f.config && outsider == f.outsider {
 		return f.byService
 	}
-	*f = areaFaults{areas, c, map[string]error{}}
+	*f = areaFaults{areas, c, outsider, map[string]error{}}
 	for _, s := range scoped(c) {
+		s.Outsider = outsider
 		if err := doctor.AreaFault(areas, []doctor.Scoped{s}); err != nil {
 			f.byService[s.Name] = err
 		}
@@ -74,6 +79,15 @@ func (n *Network) followAreas() map[string]error {
 		both.configure()
 	}
 	return f.byService
+}
+
+// hasOutsider reports whether ospfd lists routers, but not a member that responds over the peer link.
+func hasOutsider(reach map[routerid.ID]discovery.Reach) bool {
+	sources := map[string]bool{}
+	for _, r := range reach {
+		sources[r.Source] = true
+	}
+	return sources[merge.SourcePeerLink] && !sources[merge.SourceAdjacency]
 }
 
 // operator passes the OSPF announcer's faults to the loop.

@@ -30,10 +30,11 @@ const (
 
 // placement is where a service runs on the other reachable nodes.
 type placement struct {
-	holders  int         // that are starting, running or stopping it
-	holder   routerid.ID // one that announces it
-	claim    uint64      // the newest of the holders
-	standbys int         // that come before this node as witnesses
+	holders  int              // that are starting, running or stopping it
+	holder   routerid.ID      // one that announces it
+	claim    uint64           // the newest of the holders
+	standbys int              // that come before this node as witnesses
+	proven   discovery.Probes // by the nodes with the same definition
 }
 
 func (n *Network) placements() map[string]placement {
@@ -45,6 +46,9 @@ func (n *Network) placements() map[string]placement {
 			continue
 		}
 		p := all[i.Service]
+		if s := n.host.Config().Service(i.Service); s != nil && s.Digest == i.Digest && s.CheckDigest == i.Evidence.CheckDigest {
+			p.proven = p.proven.Or(i.Testimony.Proven)
+		}
 		switch {
 		case i.State.Held():
 			p.holders, p.claim = p.holders+1, max(p.claim, i.Claim)
@@ -75,7 +79,7 @@ func (n *Network) subjects() map[string]subject {
 			continue
 		}
 		p, here := where[s.Name], n.applied.routes[s.Name]
-		one := subject{definition: definition{s.Digest, s.CheckDigest, s.OutsideProbes}, claim: p.claim, every: probeEvery, rival: n.foreign.rivals[s.Name]}
+		one := subject{definition: definitionOf(s), claim: p.claim, every: probeEvery, rival: n.foreign.rivals[s.Name]}
 		if len(outsideTargets(s)) > 0 {
 			one.every = max(probeEvery, s.Check.Interval)
 		}
@@ -84,9 +88,18 @@ func (n *Network) subjects() map[string]subject {
 		if fit && s.OutsideProbes && p.holders == 1 && p.standbys < maxWitnesses {
 			one.holder = p.holder
 		}
+		if s.OutsideProbes && (one.holder != 0 || state.Held()) {
+			one.proven = p.proven
+		}
 		all[s.Name] = one
 	}
 	return all
+}
+
+// definitionOf omits the timing of the check, which an operator may change during an outage.
+func definitionOf(s *config.Service) definition {
+	c := &s.Check
+	return definition{s.Digest, fmt.Sprint(c.Kind, c.Targets, c.HTTP, c.DNS), s.OutsideProbes}
 }
 
 // outsideTargets returns where the service's check finds it from another node, by the position of the address. A check of
@@ -137,11 +150,11 @@ func (n *Network) probeRound(s *config.Service, r roundResult) roundResult {
 		running.Go(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), timeout)
 			defer cancel()
-			health := c.Check(ctx).Health
+			result := c.Check(ctx)
 			mu.Lock()
 			defer mu.Unlock()
-			up.Include(k, health == service.Up)
-			failed.Include(k, health == service.Down)
+			up.Include(k, result.Health == service.Up)
+			failed.Include(k, result.Health == service.Down || result.NoRoute)
 		})
 	}
 	targets, began := outsideTargets(s), time.Now()

@@ -44,13 +44,14 @@ type subject struct {
 	claim      uint64      // of the holder
 	every      time.Duration
 	rival      routerid.ID
+	proven     discovery.Probes // by other nodes; adopted, so that it outlasts a restart of any one srrd
 }
 
 // definition identifies the probes of a service. What was proven for another one does not count.
 type definition struct {
-	digest      [8]byte
-	checkDigest uint32
-	probed      bool
+	digest [8]byte
+	check  string
+	probed bool
 }
 
 // observed is the state of one service.
@@ -92,6 +93,7 @@ func (o *observed) follow(s subject) {
 		*o = observed{published: o.published, inFlight: o.inFlight, current: discovery.Testimony{Claim: s.claim, Proven: proven}}
 	}
 	o.subject, o.current.Rival = s, s.rival
+	o.current.Proven = o.current.Proven.Or(s.proven)
 }
 
 func (s subject) sameTarget(o subject) bool {

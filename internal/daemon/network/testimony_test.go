@@ -77,6 +77,14 @@ func TestTestimony(t *testing.T) {
 	}
 }
 
+func TestBaselineOutlastsARestart(t *testing.T) {
+	w, ping := newWitness(), discovery.Probes{Ping: 1}
+	w.setSubjects(map[string]subject{"web": {holder: 2, claim: 1, every: probeEvery, proven: ping}})
+	if w.run(5, discovery.Probes{}, ping); !w.lost(1) {
+		t.Errorf("%+v", w.published["web"])
+	}
+}
+
 func TestTestimonyOfManyServices(t *testing.T) {
 	w := newWitness()
 	place := func(s subject) {

@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"time"
 
 	"srr/internal/api"
 	"srr/internal/discovery"
@@ -43,10 +44,10 @@ func withTestimony(v api.Verdict, svc *api.Service, holder *api.Instance) api.Ve
 	switch {
 	case v.Answer == api.AnswerNo:
 	case sum.Rival != 0:
-		v.Answer, v.Cause = api.AnswerNo, api.CauseForeignRoute
+		v.Answer, v.Cause, v.ConfirmedAt = api.AnswerNo, api.CauseForeignRoute, time.Time{}
 		v.Reason = fmt.Sprintf("router %s announces its address, and attracts its clients", sum.Rival)
 	case svc.Outside == api.OutsideSilent:
-		v.Answer, v.Cause = api.AnswerNo, api.CauseNoAnswer
+		v.Answer, v.Cause, v.ConfirmedAt = api.AnswerNo, api.CauseNoAnswer, time.Time{}
 		v.Reason = fmt.Sprintf("it runs on %s, but its address does not respond to probes from %s", holder.Title(), witness)
 	case separated != "":
 		v.Answer, v.Cause = api.AnswerUnknown, api.CauseNoAnswer

@@ -49,18 +49,22 @@ type Scoped struct {
 	Scope   service.Scope
 	Address bool // it has one that ospfd is to redistribute
 	Peers   bool // its records also travel over peer links
+	// Outsider: a member is known to be outside this node's areas.
+	Outsider bool
 }
 
 // AreaFault returns an error for services that this node must not run in its areas, because other nodes would not
 // receive their records or could not reach them. Starting them anyway would cause an undetected split brain.
 func AreaFault(areas map[string]AreaKind, services []Scoped) error {
-	var deaf, mute, elsewhere []string
+	var deaf, mute, translated, elsewhere []string
 	for _, s := range services {
 		switch {
 		case s.Address && every(areas, StubArea):
 			mute = append(mute, s.Name)
 		case s.Scope.Kind == service.ScopeAS && Closed(areas) && !s.Peers:
 			deaf = append(deaf, s.Name)
+		case s.Scope.Kind == service.ScopeAS && Closed(areas) && s.Address && s.Outsider:
+			translated = append(translated, s.Name)
 		case s.Scope.Kind == service.ScopeArea && areas[routerid.ID(s.Scope.Area).String()] == "":
 			elsewhere = append(elsewhere, s.Name)
 		}
@@ -75,6 +79,10 @@ func AreaFault(areas map[string]AreaKind, services []Scoped) error {
 			"so this node and nodes outside the area cannot exchange the state of %s: make the area normal, give this node a link in a normal area, add peers, or, "+
 			"if all its nodes are in this area, set its scope to {area: %s}",
 			names(areas), abbreviate(deaf), slices.Min(slices.Collect(maps.Keys(areas)))))
+	}
+	if len(translated) > 0 {
+		texts = append(texts, fmt.Sprintf("a member is outside %s, whose border router may keep the route of %s after this node has failed: "+
+			"make the area normal, or set routing.mode to connected", names(areas), abbreviate(translated)))
 	}
 	if len(elsewhere) > 0 {
 		texts = append(texts, fmt.Sprintf("this node has no link in the area that is the scope of %s, only in %s", abbreviate(elsewhere), names(areas)))

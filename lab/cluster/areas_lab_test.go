@@ -66,9 +66,12 @@ func testOtherAreas(f *fixture) {
 func testNSSA(f *fixture) {
 	const said = "AS-scope records neither enter nor leave area 0.0.0.2 (NSSA)"
 	f.Eventually("n2 to say why it starts nothing", func() bool {
-		s, err := f.k.Snapshot(f.Ctx, "n2")
-		return err == nil && s.Gate.State == api.GateJoining && strings.Contains(strings.Join(s.Gate.Reasons, "; "), said)
+		out, _ := f.Srrctl("n2", "explain", "vip")
+		return strings.Contains(out, said)
 	})
+	if i := f.k.Instance(f.Ctx, "n2", "vip"); i == nil || i.Occupies() {
+		f.Errorf("vip on n2: %+v", i)
+	}
 	f.Eventually("its alarm", func() bool {
 		s, err := f.k.Snapshot(f.Ctx, "n2")
 		return err == nil && slices.ContainsFunc(s.Alarms, func(a api.Alarm) bool { return strings.Contains(a.Text, said) })

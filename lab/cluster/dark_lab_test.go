@@ -96,7 +96,7 @@ func TestDark(t *testing.T) {
 		{
 			"filter on the routers", filter("table ip dark { chain f { type filter hook forward priority 0; ip daddr " + vip + " drop; }; }"),
 			filter("delete table ip dark"),
-			map[string]string{"n3": "n1 announces 10.71.100.1, which no longer responds to pings from this node"},
+			map[string]string{"n3": "n1 announces 10.71.100.1, which no longer responds to probes from this node"},
 		},
 		{
 			"ospfd", func(f *fixture) { f.Must(f.Lab.Signal("n1", "ospfd", syscall.SIGKILL)) },

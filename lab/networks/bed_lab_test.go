@@ -78,11 +78,17 @@ func (b *bed) has(node string, a netip.Prefix) bool {
 // onLAN implements served on a LAN, where the client knows a host by its MAC address.
 func (b *bed) onLAN(host string) {
 	b.Helper()
+	b.onLANBeside(host, "")
+}
+
+// onLANBeside is onLAN while another host is isolated, and may keep the addresses.
+func (b *bed) onLANBeside(host, isolated string) {
+	b.Helper()
 	mac := strings.Fields(b.run(host, "ip -br link show eth0"))[2]
 	b.EventuallyClear("web on "+host, func() string {
 		for _, a := range []netip.Prefix{v4, v6} {
 			for _, h := range b.Live() {
-				if b.has(h, a) != (h == host) {
+				if h != isolated && b.has(h, a) != (h == host) {
 					return fmt.Sprintf("%s is to be on %s; %s has:\n%s%s", a, host, h, b.run(h, "ip -br addr"), b.NodeSrrctl(h, "status"))
 				}
 			}

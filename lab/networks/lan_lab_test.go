@@ -38,8 +38,8 @@ var faults = []fault{
 	}},
 	{"cut off", func(b *bed) {
 		b.Must(b.Lab.Drop("n1", "eth0", true))
-		b.served("n2")
-		b.AwaitNodeSrrctl("n1", "status", "neither a peer nor the gateway answers")
+		b.onLANBeside("n2", "n1")
+		b.AwaitNodeSrrctl("n1", "status", "n1 is alone")
 		b.Must(b.Lab.Drop("n1", "eth0", false))
 	}},
 	{"deaf", oneWay("ingress")},
@@ -114,7 +114,7 @@ var faults = []fault{
 func oneWay(hook string) func(*bed) {
 	return func(b *bed) {
 		b.Must(b.Lab.Filter("n1", "eth0", hook, 100))
-		b.served("n2")
+		b.onLANBeside("n2", "n1")
 		b.Must(b.Lab.Filter("n1", "eth0", hook, 0))
 	}
 }
@@ -179,18 +179,11 @@ func TestOwnedIsSilent(t *testing.T) {
 
 // TestOtherInterface: services leave a node whose LAN is lost, though its peers hear it.
 func TestOtherInterface(t *testing.T) {
-	b := newBed(t, func(b *bed, c *cluster.Config) {
-		for _, h := range hosts {
-			b.run(h, "ip link add front type veth peer name switch")
-			b.run(h, "ip link set front up")
-			b.run(h, "ip link set switch up")
-		}
-		c.Services[0].Settings = []string{"addresses: [10.71.7.7@front]"}
-	})
+	b := newBedOn(t, "uplink", func(_ *bed, c *cluster.Config) { c.Services[0].Settings = []string{"addresses: [10.71.7.7@eth1]"} })
 	b.Must(b.Settled(b.Ctx), b.WaitOn(b.Ctx, web, "n1"))
-	b.run("n1", "ip link set switch down")
+	b.Must(b.Lab.SetLink("n1", "eth1", false))
 	b.Must(b.WaitOn(b.Ctx, web, "n2"))
-	b.run("n1", "ip link set switch up")
+	b.Must(b.Lab.SetLink("n1", "eth1", true))
 	b.Must(b.WaitOn(b.Ctx, web, "n1"))
 }
 

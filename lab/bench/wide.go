@@ -41,6 +41,7 @@ func (r *runner) runWideOnce(ctx context.Context, c testCase, topology, label st
 		}})
 	}
 	if err == nil {
+		c.prepare = withGrace(c.prepare)
 		err = r.runCase(ctx, e, &c)
 	}
 	return errors.Join(err, l.Close())
@@ -57,4 +58,13 @@ func powerOffWide(ctx context.Context, e *env) (trial.Trial, error) {
 		Done:   func(ctx context.Context) error { return e.awaitOn(ctx, "vip", other(host)) },
 		Window: time.Second,
 	}, poll.Sleep(ctx, spfHoldTime)
+}
+
+// withGrace lets the client wait for responses over a long distance.
+func withGrace(prepare func(context.Context, *env) (trial.Trial, error)) func(context.Context, *env) (trial.Trial, error) {
+	return func(ctx context.Context, e *env) (trial.Trial, error) {
+		t, err := prepare(ctx, e)
+		t.Grace = 400 * time.Millisecond
+		return t, err
+	}
 }

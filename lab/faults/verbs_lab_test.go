@@ -30,6 +30,7 @@ func init() {
 		// Operator commands. do HOST VERB…: srrctl on that host.
 		"do":      {2, -1, (*run).operate},
 		"refused": {2, -1, (*run).refused}, // refused HOST VERB… : TEXT
+		"try":     {2, -1, (*run).try},     // try HOST VERB…: a command that may be refused
 		"see":     {2, -1, (*run).see},     // see HOST VERB… : TEXT, within outputTimeout
 		"unseen":  {2, -1, (*run).unseen},  // unseen HOST VERB… : TEXT, which disappears within outputTimeout
 		"exec":    {2, -1, (*run).exec},    // exec NODE SHELL…
@@ -107,6 +108,17 @@ func (r *run) operate(ctx context.Context, args []string, _ string) error {
 	}
 	return nil
 }
+
+func (r *run) try(ctx context.Context, args []string, _ string) error {
+	_, err := r.b.srrctl(ctx, args[0], args[1:]...)
+	if exit, is := errors.AsType[*exec.ExitError](err); is && exit.ExitCode() == exitRefused {
+		return nil
+	}
+	return err
+}
+
+// exitRefused is the exit code of srrctl for a refused command.
+const exitRefused = 4
 
 func (r *run) refused(ctx context.Context, args []string, want string) error {
 	out, err := r.b.srrctl(ctx, args[0], args[1:]...)

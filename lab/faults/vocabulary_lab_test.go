@@ -15,7 +15,7 @@ var labOnlyVerbs = map[string]string{
 	"refused": "an expectation: sim/property has its own, for every moment", "see": "as refused", "unseen": "as refused",
 	"on": "as refused", "elsewhere": "as refused", "nowhere": "as refused", "published": "as refused", "state": "as refused", "settled": "as refused",
 	"stays": "as refused", "starts": "as refused", "dark": "as refused", "memory": "as refused", "overlap": "as refused",
-	"may-end": "as refused", "alarm-left": "as refused", "except": "as refused",
+	"try": "as refused", "may-end": "as refused", "alarm-left": "as refused", "except": "as refused",
 	"last":    "scripts of the simulator have times before each line",
 	"shuttle": "do HOST move, again and again", "exec": "there is no shell", "connect": "there are no connections", "reset": "as connect",
 	"crash-sweep": "crash HOST EFFECTS names the moment",

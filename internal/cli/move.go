@@ -68,7 +68,10 @@ func (a *app) activeNode(ctx context.Context, unit string) (string, error) {
 		return "", err
 	}
 	for k := range s.Services {
-		if w := diagnosis.Locate(&s, &s.Services[k]); s.Services[k].Unit() == key && w.Runs == api.Running {
+		if s.Services[k].Unit() != key {
+			continue
+		}
+		if w := diagnosis.Locate(&s, &s.Services[k]); w.Runs == api.Running {
 			return w.On[0].Title(), nil
 		}
 	}

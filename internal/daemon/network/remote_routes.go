@@ -113,7 +113,7 @@ func (n *Network) remoteState(there map[netip.Addr][]frr.HostRoute, all []remote
 // of a service says which of its addresses are on a LAN.
 func (n *Network) protocolOf(i *discovery.Instance, a netip.Addr) routing.Protocol {
 	if !i.Flags.Has(discovery.OnLAN) {
-		return routing.Want{Addr: a, BGP: n.host.Config().Routing.BGP, Connected: n.host.Config().Routing.Connected}.By()
+		return n.hostRouteWant(i.Service, a).By()
 	}
 	if s := n.host.Config().Service(i.Service); s != nil && s.Digest == i.Digest {
 		return n.host.Config().Address(s, a).By()

@@ -190,7 +190,13 @@ func (n *Network) want(name string, a netip.Addr) routing.Want {
 	if s := n.host.Config().Service(name); s != nil {
 		return n.host.Config().Address(s, a)
 	}
-	return routing.Want{Addr: a, Service: name, BGP: n.host.Config().Routing.BGP, Connected: n.host.Config().Routing.Connected}
+	return n.hostRouteWant(name, a)
+}
+
+// hostRouteWant returns how this node would announce an address as a host route.
+func (n *Network) hostRouteWant(name string, a netip.Addr) routing.Want {
+	r := &n.host.Config().Routing
+	return routing.Want{Addr: a, Service: name, BGP: r.BGP, Connected: r.Connected}
 }
 
 // readiness is the last report to the core on whether addresses can be announced.

@@ -33,6 +33,21 @@ func (b *bed) reaches(address, host string) {
 	})
 }
 
+// awaitProbe waits until n2 has probed n1. A standby takes a holder that has never responded for one behind a switch that
+// isolates its ports. The first request may have been one of the search for neighbors, so it waits for two.
+func (b *bed) awaitProbe() {
+	b.Helper()
+	for range 2 {
+		b.run("n1", "ip neigh flush dev eth1")
+		b.EventuallyClear("a probe of n2", func() string {
+			if known := b.run("n1", "ip neigh show dev eth1"); !strings.Contains(known, "10.71.2.2 lladdr") {
+				return "n1 knows " + known
+			}
+			return ""
+		})
+	}
+}
+
 // TestDeadPort: a port keeps its carrier, and only its node knows the client.
 func TestDeadPort(t *testing.T) {
 	for name, c := range map[string]struct{ configured, address string }{
@@ -62,6 +77,7 @@ func TestSplitLAN(t *testing.T) {
 	b := onVLAN(t, "addresses: [10.71.2.80/24]")
 	b.reaches("10.71.2.80", "n1")
 	b.AwaitNodeSrrctl("n2", "status", "1 served, 1 protected")
+	b.awaitProbe()
 	b.run("r2", "sysctl net.ipv4.conf.eth0.arp_ignore=8")
 	b.run("r2", "sysctl net.ipv4.neigh.eth0.base_reachable_time_ms=3600000")
 	b.run("n2", "ip neigh replace 10.71.2.252 dev eth1 lladdr "+strings.Fields(b.run("r2", "ip -br link show eth0"))[2])

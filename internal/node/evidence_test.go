@@ -194,3 +194,28 @@ func TestNeedsNeighbor(t *testing.T) {
 		}
 	}
 }
+
+// A standby publishes a probe result only when it changes, so a reload must not forget it.
+func TestReloadKeepsProbeResults(t *testing.T) {
+	s := newStandby(node.Options{}, func(*service.Spec) {})
+	want := discovery.Testimony{Claim: 1, Rival: 9}
+	s.step(node.Testified{Service: "web", Testimony: want})
+	command := func(verb node.Verb) {
+		if _, err := s.Command(s.now, node.Command{Verb: verb, Subject: "web"}); err != nil {
+			t.Fatal(err)
+		}
+		s.pass(10 * time.Second)
+	}
+	command(node.Deactivate)
+	if state, _ := s.State("web"); state != service.Inactive {
+		t.Fatalf("web is %v", state)
+	}
+	s.Reconfigure(s.now, s.options)
+	command(node.Activate)
+	for _, r := range s.Output().Records {
+		if r.Instance != nil && r.Instance.Testimony == want {
+			return
+		}
+	}
+	t.Errorf("no record has the result %+v", want)
+}

@@ -86,7 +86,7 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 	f.StringVar(&o.VTY, "vty", "", "directory of FRR's vty sockets")
 	f.StringVar(&o.Peers, "peers", "", "all nodes of a cluster without OSPF: NAME=ADDRESS,NAME=ADDRESS,…")
 	f.BoolVar(&o.Shared, "shared", false, "with --peers: found a cluster with shared configuration")
-	f.StringVar(&o.RouterIDs, "router-ids", "", "with --shared, beside OSPF: the router IDs of all peers: NAME=ID,NAME=ID,…")
+	f.StringVar(&o.RouterIDs, "router-ids", "", "with --shared, beside OSPF: the router IDs of the peers: NAME=ID,…; one that is not named has its IPv4 address")
 	f.StringVar(&o.Join, "join", "", "with --peers: the token that the first node printed for this node; - reads it from standard input")
 	f.StringVar(&o.Tolerance, "tolerance", "", "the longest stall that must have no consequence, such as 3s; 0 for none (default: 3s on a virtual machine)")
 	f.StringVar(&o.Service.Name, "service", "", "name of an initial service")

@@ -27,6 +27,7 @@ const (
 	Renewal          Code = "renewal"
 	ConfigConflict   Code = "config-conflict"
 	ConfigApply      Code = "config-apply"
+	ConfigLost       Code = "config-lost"
 	ConfigCopy       Code = "config-copy"
 	Membership       Code = "membership"
 	NotInForce       Code = "not-in-force"

@@ -275,8 +275,13 @@ var Kinds = []Kind{
 	{
 		Code: ConfigApply, Severity: Warning,
 		Advice: "repair the cause on this node, which retries by itself; or srrctl config rollback REV",
-		Means:  "This node cannot store or apply a revision of the shared configuration, for example because a program is missing on a server that was down during the change. A running instance keeps its old definition. The node does not start the service, and retries every 10 s.",
-		Do:     "Install what is missing, or leave the node out of the service's `nodes`.",
+		Means:  "This node cannot store or apply a revision of the shared configuration, for example because a program is missing on a server that was down during the change. A running instance keeps its old definition. The node does not start the service, and retries every 10 s. A server whose disk is full or read-only counts as absent in commits.",
+		Do:     "Install what is missing, or leave the node out of the service's `nodes`. Repair the disk, or stop srrd and replace the server.",
+	},
+	{
+		Code: ConfigLost, Severity: Critical,
+		Means: "This server has learned of a revision from a witness, which stores no definitions, and no server that has them responds. It does not activate the services that the revision has changed. The alarm is a warning if this server has none of them.",
+		Do:    "Bring another server back. If they are all powered off, run the command that the alarm names: it commits the definitions that this server has. Any other command with `--down` does so as well.",
 	},
 	{
 		Code: ConfigCopy, Severity: Notice,

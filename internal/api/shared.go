@@ -18,6 +18,8 @@ type Shared struct {
 	Branches []RevisionRef `json:"branches,omitempty"`
 	// Rotating: a former CA is still accepted, until srrctl ca rotate --finish.
 	Rotating bool `json:"rotating,omitempty"`
+	// Exposed are former servers that have had the key of a CA that is still accepted.
+	Exposed []string `json:"exposed,omitempty"`
 }
 
 // Member returns the member with a name; nil if there is none, or if s is nil.
@@ -105,11 +107,12 @@ type SharedFile struct {
 
 // SharedChange is a command that changes a shared cluster. Do selects the fields that are used.
 type SharedChange struct {
-	// Do is apply, remove, import, rename, rollback, resolve, enable, add-node, replace-node, remove-node, link-node or rotate-ca.
+	// Do is apply, remove, import, rename, rollback, resolve, enable, add-node, replace-node, remove-node, link-node,
+	// address-node or rotate-ca.
 	Do    string       `json:"do"`
 	Files []SharedFile `json:"files,omitempty"` // apply
 	Prune bool         `json:"prune,omitempty"` // apply: remove the definitions that the files lack
-	// Names are services or groups: those to remove or import, or the old and the new name.
+	// Names are services or groups: those to remove, import or roll back, or the old and the new name.
 	Names    []string `json:"names,omitempty"`
 	Revision string   `json:"revision,omitempty"` // rollback: a number, or at least four digits of an ID
 	// Node is the member to replace, remove or link, or for resolve the server whose branch is kept.
@@ -118,8 +121,10 @@ type SharedChange struct {
 	New         string            `json:"new,omitempty"`
 	Witness     bool              `json:"witness,omitempty"`
 	RouterID    string            `json:"router_id,omitempty"`
-	Replicas    map[string]string `json:"replicas,omitempty"` // devices of the new member, by service
-	Links       []string          `json:"links,omitempty"`    // link-node: all further addresses of the member
+	Replicas    map[string]string `json:"replicas,omitempty"`     // devices of the new member, by service
+	Links       []string          `json:"links,omitempty"`        // link-node: all further addresses of the member
+	Addresses   []string          `json:"addresses,omitempty"`    // address-node: NAME=ADDRESS of each member that moves
+	KeepDevices bool              `json:"keep_devices,omitempty"` // replace-node: the new host has the replicas of the old one
 	Compromised bool              `json:"compromised,omitempty"`
 	Finish      bool              `json:"finish,omitempty"` // rotate-ca: stop accepting the former CA
 
@@ -146,6 +151,7 @@ const (
 	SharedReplaceNode = "replace-node"
 	SharedRemoveNode  = "remove-node"
 	SharedLinkNode    = "link-node"
+	SharedAddressNode = "address-node"
 	SharedRotateCA    = "rotate-ca"
 )
 
@@ -164,6 +170,10 @@ type SharedResult struct {
 	Failing []string `json:"failing,omitempty"`
 	// Applying are servers that have the change, but still wait for a service to stop.
 	Applying []string `json:"applying,omitempty"`
+	// Outages are services that ran before the change, and now run nowhere although nobody has stopped them. Each has the reason.
+	Outages []string `json:"outages,omitempty"`
+	// Starting are services that ran before the change, and are still starting.
+	Starting []string `json:"starting,omitempty"`
 	// Pending: the command is not finished. Repeat the request without Base; Text says what it waits for.
 	Pending bool `json:"pending,omitempty"`
 	// Join is the command to run on a new member. It contains a secret token.
@@ -179,10 +189,10 @@ type Backup struct {
 func (c *SharedChange) CommandLine() string {
 	command := map[string]string{
 		SharedEnable: "cluster enable", SharedAddNode: "node add", SharedReplaceNode: "node replace", SharedRemoveNode: "node remove",
-		SharedLinkNode: "node links", SharedRotateCA: "ca rotate", SharedResolve: "config resolve --keep",
+		SharedLinkNode: "node links", SharedAddressNode: "node address", SharedRotateCA: "ca rotate", SharedResolve: "config resolve --keep",
 	}[c.Do]
 	words := []string{cmp.Or(command, "config "+c.Do), c.Revision, c.Node, c.New}
-	words = append(words, c.Links...)
+	words = slices.Concat(words, c.Links, c.Addresses)
 	flag := func(set bool, name string) {
 		if set {
 			words = append(words, name)
@@ -191,6 +201,7 @@ func (c *SharedChange) CommandLine() string {
 	flag(c.Prune, "--prune")
 	flag(c.Witness, "--witness")
 	flag(c.Compromised, "--compromised")
+	flag(c.KeepDevices, "--keep-devices")
 	flag(c.Finish, "--finish")
 	flag(c.RouterID != "", "--router-id "+c.RouterID)
 	for _, node := range c.Down {

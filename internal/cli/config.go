@@ -21,9 +21,10 @@ effects and the absent servers, and asks for confirmation; without a terminal it
 Name only servers that are powered off: a false --down can cause split brain.
 
 The exit code is 4 if the change was refused and nothing has changed, and 5 if it was
-committed but a reachable server cannot apply it. With -o json, the field "changed" tells
-whether anything has changed. Through a web console, these commands require the
-administrator role, and edit: true in the console section of that node's srr.yaml.`
+committed but a reachable server cannot apply it, or a service that ran before now runs
+nowhere. With -o json, the field "changed" tells whether anything has changed. Through a
+web console, these commands require the administrator role, and edit: true in the console
+section of that node's srr.yaml.`
 
 // parent makes cmd a command that only groups others.
 func (a *app) parent(cmd *cobra.Command, subcommands ...*cobra.Command) *cobra.Command {
@@ -122,13 +123,16 @@ its lease, its epoch and its mirrored disk.`,
 func (a *app) configRollback() *cobra.Command {
 	c := &api.SharedChange{Do: api.SharedRollback}
 	return a.changing(&cobra.Command{
-		Use: "rollback REV", Short: "Return to the definitions of an earlier revision",
-		Long: `Commits a new revision with the definitions that were in force after REV. Members, voters
-and certificates do not change.`,
-		Example: "  srrctl config rollback 40",
-		Args:    args("REV"), ValidArgsFunction: upTo(1, a.completeRevisions),
+		Use: "rollback REV [NAME...]", Short: "Return to the definitions of an earlier revision",
+		Long: `Commits a new revision with the definitions that were in force after REV: all of them, or
+only the named ones. Members, voters and certificates do not change, and the definitions
+follow later changes of the members.`,
+		Example: `  srrctl config rollback 40
+  srrctl config rollback 40 web`,
+		Args: args("REV", "[NAME...]"), ValidArgsFunction: upTo(1, a.completeRevisions),
 	}, c, func(given []string) error {
-		if c.Revision = given[0]; c.Revision == "" {
+		c.Revision, c.Names = given[0], given[1:]
+		if c.Revision == "" {
 			return a.usage(errors.New("rollback needs REV; srrctl config history lists the revisions"))
 		}
 		return nil
@@ -141,7 +145,10 @@ func (a *app) configResolve() *cobra.Command {
 		Use: "resolve --keep NODE", Short: "End a conflict between branches of the history",
 		Long: `If changes were committed on both sides of a partition, the history has branches, and no
 definition can be changed. This command makes all servers follow the branch of NODE. The
-other branches stay readable, so that you can apply their changes again.`,
+other branches stay readable, so that you can apply their changes again.
+
+With --down, it also lets a server continue from the definitions that it has, if those of
+the latest revisions are lost with other servers.`,
 		Example: "  srrctl config resolve --keep n1",
 		Args:    args(),
 	}

@@ -19,12 +19,12 @@ codes are those of the config commands. srrctl nodes lists the nodes.`,
 		Example: `  srrctl node add n4=10.0.0.4
   srrctl node replace n2
   srrctl node remove n3`,
-	}, a.nodeAdd(), a.nodeReplace(), a.nodeRemove(), a.nodeLinks())
+	}, a.nodeAdd(), a.nodeReplace(), a.nodeRemove(), a.nodeAddress(), a.nodeLinks())
 }
 
 // admitting is changing for a command that admits a host. fill takes the arguments.
 func (a *app) admitting(cmd *cobra.Command, c *api.SharedChange, fill func(given []string)) *cobra.Command {
-	cmd.Flags().StringVar(&c.RouterID, "router-id", "", "in a cluster with OSPF, the router `ID` of the new host's ospfd")
+	cmd.Flags().StringVar(&c.RouterID, "router-id", "", "in a cluster with OSPF, the router `ID` of the new host's ospfd (default: its IPv4 address)")
 	replicas := cmd.Flags().StringArray("replica", nil, "`SERVICE=DEVICE` of a replica of a mirrored disk on the new host; repeatable")
 	return a.changing(cmd, c, func(given []string) error {
 		fill(given)
@@ -62,14 +62,43 @@ member with redundant links is NAME=ADDRESS+ADDRESS.`,
 
 func (a *app) nodeReplace() *cobra.Command {
 	c := &api.SharedChange{Do: api.SharedReplaceNode}
-	return a.admitting(&cobra.Command{
-		Use: "replace OLD [NEW=ADDRESS] [--router-id ID] [--replica SERVICE=DEVICE]", Short: "Replace a member with a new or reinstalled host",
+	cmd := &cobra.Command{
+		Use: "replace OLD [NEW=ADDRESS] [--router-id ID] [--replica SERVICE=DEVICE] [--keep-devices]", Short: "Replace a member with a new or reinstalled host",
 		Long: `Passes the vote, the per-node values and the replicas of OLD to another host, and prints
-the command that makes it join. Without NEW, the host keeps the name and address of OLD.`,
+the command that makes it join. Without NEW, the host keeps the name and address of OLD.
+
+The command is refused if OLD does not respond and has the only up-to-date replica of a
+disk, unless --keep-devices states that the reinstalled host still has it.`,
 		Example: `  srrctl node replace n2 --down n2
   srrctl node replace n2 n4=10.0.0.4 --replica disk=/dev/sdb`,
 		Args: args("OLD", "[NEW=ADDRESS]"), ValidArgsFunction: upTo(1, a.completeMembers),
-	}, c, func(given []string) { c.Node, c.New = given[0], append(given, "")[1] })
+	}
+	cmd.Flags().BoolVar(&c.KeepDevices, "keep-devices", false, "the reinstalled host still has the devices with its replicas")
+	return a.admitting(cmd, c, func(given []string) { c.Node, c.New = given[0], append(given, "")[1] })
+}
+
+func (a *app) nodeAddress() *cobra.Command {
+	c := &api.SharedChange{Do: api.SharedAddressNode}
+	return a.changing(&cobra.Command{
+		Use: "address NAME=ADDRESS...", Short: "Change the addresses of members",
+		Long: `Gives members other addresses. They keep their keys, ports, router IDs, votes and
+replicas, and nothing restarts. A server that responds must already have its new address.
+
+Named members that do not respond count as having moved, and need no --down. If the servers
+cannot reach each other, give the same command on each of them, one after the other, and
+restart srr-witness on a witness.`,
+		Example: `  srrctl node address n2=192.0.2.12
+  srrctl node address n1=10.1.0.1 n2=10.1.0.2 pi=10.1.0.9`,
+		Args: atLeastOne("NAME=ADDRESS"),
+	}, c, func(given []string) error {
+		for _, word := range given {
+			if name, address, _ := strings.Cut(word, "="); name == "" || address == "" {
+				return a.usage(fmt.Errorf("%q: want NAME=ADDRESS, such as n2=192.0.2.12", word))
+			}
+		}
+		c.Addresses = given
+		return nil
+	})
 }
 
 func (a *app) nodeLinks() *cobra.Command {

@@ -55,7 +55,29 @@ func (p *printer) printNodes(s *api.Snapshot) {
 			rows[i+1] = append(rows[i+1], revisionCell(s.Shared.Member(n.Name)))
 		}
 	}
-	p.table(rows...)
+	p.table(append(rows, witnessRows(s.Shared)...)...)
+}
+
+// witnessRows lists the witnesses of a shared cluster, which are members but not nodes. shared may be nil.
+func witnessRows(shared *api.Shared) (rows [][]cell) {
+	if shared == nil {
+		return nil
+	}
+	for i := range shared.Members {
+		m := &shared.Members[i]
+		if !m.Witness {
+			continue
+		}
+		state, role := api.NodeUp, "witness"
+		if m.State == api.MemberUnreachable || m.State == api.MemberVacant {
+			state = api.NodeDown
+		}
+		if !m.Voter {
+			role = "spare witness"
+		}
+		rows = append(rows, []cell{text(m.Name), text(""), in(nodeStyle[state], state), text(""), text(""), text(""), text(role), text(""), revisionCell(m)})
+	}
+	return rows
 }
 
 // runningOn counts the services that run on a node.

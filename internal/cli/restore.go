@@ -20,16 +20,18 @@ import (
 
 func (a *app) clusterRestore() *cobra.Command {
 	var host memberFlags
-	var node string
+	var node, routerID string
 	c := &cobra.Command{
-		Use: "restore FILE [--node NAME]", Short: "Rebuild a lost cluster from a backup",
+		Use: "restore FILE [--node NAME[=ADDRESS]] [--router-id ID]", Short: "Rebuild a lost cluster from a backup",
 		Long: `Makes this host the first server of a cluster whose members are all lost. It creates a new
-CA and a new history with the definitions in the backup. The host must have the address
-of that server, and no certificates. The other members then join again.
+CA and a new history with the definitions in the backup. The host must have no
+certificates. If it has another address than that server had, name it in --node. The other
+members then join again, at any address.
 
 It is refused while a member responds: use srrctl node replace on a remaining server.`,
-		Example: "  srrctl cluster restore shop.backup --node n1",
-		Args:    args("FILE"),
+		Example: `  srrctl cluster restore shop.backup --node n1
+  srrctl cluster restore shop.backup --node n1=198.51.100.1`,
+		Args: args("FILE"),
 		RunE: func(cmd *cobra.Command, given []string) error {
 			text, err := os.ReadFile(given[0])
 			if err != nil {
@@ -39,17 +41,23 @@ It is refused while a member responds: use srrctl node replace on a remaining se
 			if err != nil {
 				return fmt.Errorf("%s: %w", given[0], err)
 			}
-			return a.restore(cmd.Context(), saved, cmp.Or(node, saved.Node), &host)
+			name, address, _ := strings.Cut(cmp.Or(node, saved.Node), "=")
+			return a.restore(cmd.Context(), saved, setup.Site{Node: name, Address: address, RouterID: routerID}, &host)
 		},
 	}
-	c.Flags().StringVar(&node, "node", "", "the `NAME` of this server (default: the one that has made the backup)")
+	c.Flags().StringVar(&node, "node", "", "the `NAME` of this server, with =ADDRESS if that differs (default: the one that has made the backup)")
+	c.Flags().StringVar(&routerID, "router-id", "", "in a cluster with OSPF, the router `ID` of this host's ospfd, if that differs")
 	host.add(c, a)
 	return offline(c)
 }
 
-func (a *app) restore(ctx context.Context, saved *setup.Saved, node string, host *memberFlags) error {
+func (a *app) restore(ctx context.Context, saved *setup.Saved, site setup.Site, host *memberFlags) error {
+	node, former := site.Node, saved.Trust
 	if m := saved.Trust.Member(node); m == nil || m.Witness() {
 		return a.usage(fmt.Errorf("--node %.64s: the servers in the backup are %s", node, strings.Join(saved.Trust.Servers(), ", ")))
+	}
+	if err := saved.MoveTo(site); err != nil {
+		return a.usage(err)
 	}
 	if of, _, err := identity.LocalNode(a.pki); err != nil || of != "" || hasSharedState(a.pki) {
 		return cmp.Or(err, fmt.Errorf("%s has certificates of a cluster; a restore creates new ones: stop srrd, and move that directory away", a.pki))
@@ -58,7 +66,7 @@ func (a *app) restore(ctx context.Context, saved *setup.Saved, node string, host
 	if _, err := file.Check(); err != nil {
 		return fmt.Errorf("%w; correct it or move it away; nothing was changed", err)
 	}
-	if err := checkAllLost(ctx, saved); err != nil {
+	if err := checkAllLost(ctx, saved.Cluster, former); err != nil {
 		return err
 	}
 	if err := a.writeMainFile(file); err != nil {
@@ -70,13 +78,20 @@ func (a *app) restore(ctx context.Context, saved *setup.Saved, node string, host
 	}
 	a.print.line(textf("this is %s of cluster %s now, with a new CA and %s", node, saved.Cluster, plural(len(saved.Documents), "definition")))
 	if addr := saved.Trust.Member(node).Address().Addr(); lacksAddress(addr) {
-		a.print.line(textf("warning: %s is at %s, but this host does not have that address. If this is another server, "+
-			"stop srrd, delete %s and %s, and repeat the command with its name in --node", node, addr, a.pki, host.config))
+		a.print.line(textf("warning: %s is at %s, but this host does not have that address. Run srrctl node address %[1]s=ADDRESS; or, if this is another server, "+
+			"stop srrd, delete %[3]s and %s, and repeat the command with its name in --node", node, addr, a.pki, host.config))
+	}
+	for _, words := range saved.Stopped {
+		a.print.line(text("warning: a service that was stopped at the time of the backup starts again; to stop it: srrctl stop " + words))
 	}
 	a.print.heading("Next:")
 	for _, m := range saved.Trust.Members {
+		words := m.Name
+		if site.Address != "" {
+			words += " " + m.Name + "=ADDRESS"
+		}
 		if m.Name != node {
-			a.print.line(text("  srrctl node replace " + m.Name + ", and run the command that it prints on that host"))
+			a.print.line(text("  srrctl node replace " + words + ", and run the command that it prints on that host"))
 		}
 	}
 	a.print.line(text("  srrctl ca issue user …: all former user certificates are invalid, and clients need the new ca.crt"))
@@ -88,15 +103,15 @@ func (a *app) restore(ctx context.Context, saved *setup.Saved, node string, host
 }
 
 // checkAllLost refuses a restore beside a running member, which would run the same services.
-func checkAllLost(ctx context.Context, saved *setup.Saved) error {
-	responds := make([]bool, len(saved.Trust.Members))
+func checkAllLost(ctx context.Context, clusterName string, t *history.Trust) error {
+	responds := make([]bool, len(t.Members))
 	var probes sync.WaitGroup
-	for i, m := range saved.Trust.Members {
-		probes.Go(func() { responds[i] = enrol.ClusterAt(ctx, m.Address().String()) == saved.Cluster })
+	for i, m := range t.Members {
+		probes.Go(func() { responds[i] = enrol.ClusterAt(ctx, m.Address().String()) == clusterName })
 	}
 	probes.Wait()
 	if i := slices.Index(responds, true); i >= 0 {
-		return stillRunning(&saved.Trust.Members[i])
+		return stillRunning(&t.Members[i])
 	}
 	return ctx.Err()
 }

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/clock"
 	"srr/internal/base/textdiff"
 )
@@ -108,7 +110,9 @@ func (a *app) commitShared(ctx context.Context, c api.SharedChange, report *chan
 			return err
 		}
 		waitedFor := total.Text
-		if total = combine(&total, r); !r.Pending {
+		total = combine(&total, r)
+		if !r.Pending {
+			a.awaitStarts(ctx, &total)
 			return a.printResult(&total, report)
 		}
 		report.details(&r)
@@ -121,11 +125,31 @@ func (a *app) commitShared(ctx context.Context, c api.SharedChange, report *chan
 	}
 }
 
+// startWait is how long a command waits for services that are still starting when the daemon responds.
+const startWait = 5 * time.Minute
+
+// awaitStarts completes the outcome of a change.
+func (a *app) awaitStarts(ctx context.Context, r *api.SharedResult) {
+	if len(r.Starting) == 0 {
+		return
+	}
+	fmt.Fprintf(a.Err, "%s; waiting for the start of %s\n", escape(r.Text), escape(api.Truncate(strings.Join(r.Starting, ", "), 200)))
+	o, end := diagnosis.NewOutcome(r.Starting, r.Starting), clock.SinceBoot()+startWait
+	for clock.SinceBoot() < end {
+		s, err := a.client.Snapshot(ctx)
+		if err == nil && o.Observe(clock.SinceBoot(), &s) || !clock.Pause(ctx, pendingEvery/2) {
+			break
+		}
+	}
+	r.Outages, r.Starting = append(r.Outages, o.Outages...), o.Open()
+}
+
 // combine adds to a result what earlier requests of the same command have done.
 func combine(earlier *api.SharedResult, r api.SharedResult) api.SharedResult {
 	r.Changed = r.Changed || earlier.Changed
 	r.Base, r.Revision, r.Join = cmp.Or(earlier.Base, r.Base), cmp.Or(r.Revision, earlier.Revision), cmp.Or(r.Join, earlier.Join)
 	r.Diff, r.Effects, r.Warnings = union(earlier.Diff, r.Diff), union(earlier.Effects, r.Effects), union(earlier.Warnings, r.Warnings)
+	r.Outages, r.Starting = union(earlier.Outages, r.Outages), union(earlier.Starting, r.Starting)
 	return r
 }
 
@@ -147,9 +171,18 @@ func (a *app) printResult(r *api.SharedResult, report *changeReport) error {
 		for _, why := range r.Failing {
 			report.line(in(red, "failing: "), text(why))
 		}
+		for _, why := range r.Outages {
+			report.line(in(red, "outage: "), text(why))
+		}
+		for _, name := range r.Starting {
+			report.line(in(red, "outage: "), text(name+" ran before this change, and has not started yet"))
+		}
+		if len(r.Outages) > 0 && len(r.Diff) > 0 && r.Revision.Number > 1 {
+			report.line(textf("to undo the change: srrctl config rollback %d", r.Revision.Number-1))
+		}
 		report.join(r.Join)
 	}
-	if len(r.Failing) > 0 {
+	if len(r.Failing)+len(r.Outages)+len(r.Starting) > 0 {
 		return errDegraded
 	}
 	return nil

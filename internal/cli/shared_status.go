@@ -37,7 +37,10 @@ func (p *printer) printShared(s *api.Shared) {
 	if len(s.Steps) > 0 {
 		notes = append(notes, "remaining steps: "+strings.Join(s.Steps, ", then "))
 	}
-	if s.Rotating {
+	switch {
+	case len(s.Exposed) > 0 && !s.Rotating:
+		notes = append(notes, "a former host of "+strings.Join(s.Exposed, ", ")+" has the CA key until srrctl ca rotate")
+	case s.Rotating:
 		notes = append(notes, "the former CA is accepted until srrctl ca rotate --finish")
 	}
 	where := fmt.Sprintf("%d of %s", current, plural(servers, "server"))

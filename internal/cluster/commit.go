@@ -37,6 +37,10 @@ type Change struct {
 	Overridden bool // see Proposal
 	// Urgent commits without a majority, a reservation or a validation. It is for a compromised member.
 	Urgent bool
+	// Restricts: the change only takes access away. It needs no majority, and only this server validates it.
+	Restricts bool
+	// Moved are members that get another address. Those that are absent for that reason do not count against the majority.
+	Moved []string
 	// Keep resolves a conflict: the change is based on this tip, and ends all other branches.
 	Keep *history.Entry
 }
@@ -49,6 +53,8 @@ type Result struct {
 	Verdicts map[string]Verdict // by server
 	Absent   []string           // servers that were not reachable
 	Unsynced []string           // servers that were reachable, but have not stored the revision
+	// Unwritable has the faults of those among Absent that respond, but cannot store a revision.
+	Unwritable map[string]string
 }
 
 // ErrNotShared is the refusal of a node without a history.
@@ -95,14 +101,16 @@ func (r *Replica) tryCommit(ctx context.Context, q Request, build func(*View) (*
 		return result, err
 	}
 	c = result.Change
-	var present []string
-	if present, result.Absent, err = r.attendance(v, q, c, statuses); err != nil {
+	a := r.attendance(v, statuses)
+	if err := a.check(q, c); err != nil {
 		return nil, err
 	}
+	present := a.present
+	result.Absent, result.Unwritable = a.absent, a.unwritable
 	if result.Verdicts, err = r.validateOn(ctx, v, present, result.Base, c); err != nil || q.DryRun {
 		return result, err
 	}
-	signed, err := r.sign(v, q, result.Base, c, len(present) == 1 && len(result.Absent) > 0)
+	signed, err := r.sign(v, q, result.Base, c, a)
 	if err != nil {
 		return nil, err
 	}
@@ -150,13 +158,17 @@ func reduce(v *View, base *history.Entry, c *Change) (*Change, error) {
 		if history.Hash(text) == manifest[name] {
 			continue
 		}
-		if reduced.Documents[name], size = text, size+len(text); len(text) > MaxText || size > MaxTexts {
+		reduced.Documents[name] = text
+		if v.Text(history.Hash(text)) == "" { // A rollback adds nothing to the history.
+			size += len(text)
+		}
+		if len(text) > MaxText || size > MaxTexts {
 			return nil, &api.Refusal{
 				Rule: "size", Text: fmt.Sprintf("%s: a definition may have %d MiB, and all of one change %d MiB", name, MaxText>>20, MaxTexts>>20), Advice: "apply fewer files at once",
 			}
 		}
 	}
-	if len(v.Tips()) > 1 && c.Keep == nil && len(c.Revoked) == 0 && !c.Urgent && (len(reduced.Documents) > 0 || c.Trust != nil) {
+	if len(v.Tips()) > 1 && !c.mayDiverge() && (len(reduced.Documents) > 0 || c.Trust != nil) {
 		return nil, &api.Refusal{
 			Rule: "config-conflict", Text: "the history has diverged: changes were committed on both sides of a partition",
 			Advice: "compare the branches with srrctl config history, and run srrctl config resolve --keep NODE",
@@ -173,36 +185,10 @@ func reduce(v *View, base *history.Entry, c *Change) (*Change, error) {
 	return &reduced, nil
 }
 
-// attendance returns the reachable servers, including this one, and the others. It refuses if they are too few.
-func (r *Replica) attendance(v *View, q Request, c *Change, statuses []Status) (present, absent []string, err error) {
-	var reasons []string
-	for _, name := range v.Trust.Servers() {
-		i := slices.IndexFunc(statuses, func(s Status) bool { return s.Name == name })
-		switch {
-		case name != r.opt.Name && (i < 0 || !statuses[i].Reachable):
-			if absent = append(absent, name); i >= 0 && statuses[i].Err != nil {
-				reasons = append(reasons, fmt.Sprintf("%s: %v", name, statuses[i].Err))
-			}
-		case slices.Contains(q.Down, name):
-			return nil, nil, &api.Refusal{Rule: "down", Text: name + " is not down: it responds", Advice: "leave out --down " + name}
-		case i >= 0 && statuses[i].Rejected != "" && v.lags(statuses[i].Head): // It could neither validate nor be reserved.
-			absent, reasons = append(absent, name), append(reasons, name+": "+statuses[i].Rejected)
-		default:
-			present = append(present, name)
-		}
-	}
-	blockers := history.Blockers(v.Trust.Servers(), present, q.Down, c.Affected)
-	if len(blockers) == 0 || c.Urgent {
-		return present, absent, nil
-	}
-	text := fmt.Sprintf("only %d of %d servers are reachable, and a change needs a majority", len(present), len(present)+len(absent))
-	if len(present) > len(absent) {
-		text = "this change needs " + strings.Join(blockers, ", ") + ": a server that misses it could run a strict service beside another"
-	}
-	return nil, nil, &api.Refusal{
-		Rule: "majority", Text: text + "; nothing was changed", List: reasons, Down: blockers,
-		Advice: "bring the servers back; or, only if they are powered off, add --down " + strings.Join(blockers, " --down "),
-	}
+// mayDiverge reports whether a change is permitted in a conflict: it ends that, takes access away, or lets the branches
+// reach each other.
+func (c *Change) mayDiverge() bool {
+	return c.Keep != nil || len(c.Revoked) > 0 || c.Urgent || c.Restricts || len(c.Moved) > 0
 }
 
 // each calls f concurrently for the servers. The link of this node is nil.
@@ -229,16 +215,16 @@ func (r *Replica) each(servers []string, f func(name string, l *link) error) map
 	return failed
 }
 
-// validateOn has all servers validate changed documents. A change of the trust alone is validated only here, so that no
-// fault of another server holds it up.
+// validateOn has all servers validate changed documents. A change of the trust alone is validated only here and on
+// the servers that it moves, so that no fault of another server holds it up.
 func (r *Replica) validateOn(ctx context.Context, v *View, servers []string, base *history.Entry, c *Change) (map[string]Verdict, error) {
 	switch {
 	case c.Urgent:
 		return nil, nil
-	case len(c.Documents) == 0 && c.Keep == nil:
-		servers = []string{r.opt.Name}
+	case c.Restricts, len(c.Documents) == 0 && c.Keep == nil:
+		servers = slices.DeleteFunc(slices.Clone(servers), func(name string) bool { return name != r.opt.Name && !slices.Contains(c.Moved, name) })
 	}
-	p := &Proposal{Base: base.ID, Documents: c.Documents, Origins: c.Origins, Trust: c.Trust, Overridden: c.Overridden || c.Keep != nil}
+	p := &Proposal{Base: base.ID, Documents: c.Documents, Origins: c.Origins, Trust: c.Trust, Overridden: c.Overridden || c.Keep != nil, Restricts: c.Restricts}
 	p.Affected = slices.Compact(slices.Sorted(slices.Values(c.Affected)))
 	var mu sync.Mutex
 	verdicts := map[string]Verdict{}
@@ -281,14 +267,16 @@ func (r *Replica) validateOn(ctx context.Context, v *View, servers []string, bas
 	return nil, refusal
 }
 
-func (r *Replica) sign(v *View, q Request, base *history.Entry, c *Change, alone bool) (history.Signed, error) {
+func (r *Replica) sign(v *View, q Request, base *history.Entry, c *Change, a *attendance) (history.Signed, error) {
 	var merged []*history.Entry
 	if c.Keep != nil {
 		merged = slices.DeleteFunc(v.Tips(), func(e *history.Entry) bool { return e == base })
 	}
 	rev := history.Next(r.opt.Name, base, merged...)
 	rev.User, rev.Time, rev.Summary = q.User, time.Now().UTC().Truncate(time.Second), api.Truncate(c.Summary, 200)
-	rev.Documents, rev.Trust, rev.Revoked, rev.Alone = hashes(c.Documents), c.Trust, c.Revoked, alone
+	rev.Documents, rev.Trust, rev.Revoked = hashes(c.Documents), c.Trust, c.Revoked
+	rev.Alone = len(a.present) == 1 && len(a.absent) > 0
+	rev.Present, rev.Down = a.present, a.down(q)
 	if c.Keep != nil && rev.Trust == nil {
 		rev.Trust = v.Log.Trust(base) // with the revocations and the CA of the other branches
 	}

@@ -54,7 +54,11 @@ type link struct {
 
 func (r *Replica) newLink(m *history.Member) *link {
 	dial := (&net.Dialer{Timeout: connectTimeout}).DialContext
-	if all := transport.Links(func(string) []netip.Addr { return m.Links }).Of(m.Name, m.Address()); len(all) > 1 {
+	others := m.Links
+	if m.Former.IsValid() {
+		others = append(slices.Clip(others), m.Former)
+	}
+	if all := transport.Links(func(string) []netip.Addr { return others }).Of(m.Name, m.Address()); len(all) > 1 {
 		dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return transport.Connect(ctx, all) }
 	}
 	newTransport := func(c *tls.Config) *http.Transport {

@@ -26,7 +26,7 @@ type Options struct {
 	Identity *identity.Store
 	// Seeds returns the members to ask until this one has a history.
 	Seeds func() []history.Member
-	// State returns this member's state for the others. The Replica fills in Format, Key, Head and HasCA.
+	// State returns this member's state for the others. The Replica fills in what it knows itself.
 	State func() State
 	// HasCA reports whether this server has the key of the issuing CA. It may read the disk. It is nil on a witness.
 	HasCA func() bool
@@ -43,8 +43,9 @@ type Options struct {
 
 // Replica is this member's copy of the history. It is safe for concurrent use.
 type Replica struct {
-	opt  Options
-	view atomic.Pointer[View]
+	opt      Options
+	view     atomic.Pointer[View]
+	unstored atomic.Pointer[unstored] // nil: the last write has succeeded
 
 	writing   sync.Mutex // held from reading the view until its successor is stored
 	store     *store
@@ -109,12 +110,23 @@ func (v *View) missingTexts() map[history.ID]bool {
 	return missing
 }
 
-// Archive returns the whole history, for a backup.
+// Complete returns the latest of a revision and its bases whose documents this member has, and these. Any later one may be
+// lost with the only server that had its documents.
+func (v *View) Complete(e *history.Entry) (*history.Entry, map[string]string) {
+	for ; e != nil; e = e.Base() {
+		if docs, err := v.DocumentsAt(e); err == nil {
+			return e, docs
+		}
+	}
+	return nil, nil
+}
+
+// Archive returns all revisions and the documents of the head, for a backup.
 func (v *View) Archive() (b Batch) {
 	for _, e := range v.Entries() {
 		b.Revisions = append(b.Revisions, e.Signed)
 	}
-	b.Texts = slices.Sorted(maps.Values(v.texts))
+	b.Texts = slices.Sorted(maps.Values(v.Documents))
 	return b
 }
 
@@ -152,6 +164,9 @@ func (r *Replica) accept(b Batch) (added bool, err error) {
 	old := r.View()
 	log, revisions, rejected := old.Add(b.Revisions, r.trustRoot)
 	news, texts := Batch{Revisions: revisions}, old.texts
+	if u := r.unstored.Load(); u != nil {
+		b.Texts = slices.Concat(b.Texts, u.batch.Texts)
+	}
 	if !r.opt.Witness && len(b.Texts) > 0 {
 		texts = maps.Clone(texts)
 		missing := (&View{Log: log, texts: texts}).missingTexts()
@@ -165,9 +180,13 @@ func (r *Replica) accept(b Batch) (added bool, err error) {
 		return false, rejected
 	}
 	err = r.store.append(news, log.Head().ID)
-	if r.setFault("store", err); err != nil {
+	r.setFault(storeFault, err)
+	if err != nil {
+		r.unstored.Store(&unstored{news, r.newView(log, texts)})
+		r.opt.Changed()
 		return false, err
 	}
+	r.unstored.Store(nil)
 	r.publish(log, texts)
 	return true, rejected
 }
@@ -181,6 +200,14 @@ func (r *Replica) trustRoot(s history.Signed) bool {
 }
 
 func (r *Replica) publish(log *history.Log, texts map[history.ID]string) {
+	v := r.newView(log, texts)
+	r.view.Store(v)
+	r.install(v)
+	r.Wake()
+	r.opt.Changed()
+}
+
+func (r *Replica) newView(log *history.Log, texts map[history.ID]string) *View {
 	v := &View{Log: log, texts: texts}
 	quarantined := slices.ContainsFunc(log.Quarantined(), func(e *history.Entry) bool { return e.ID == r.expected.Head })
 	if log.Head() != nil && (r.expected.Head == history.ID{} || log.Entry(r.expected.Head) != nil || quarantined) {
@@ -195,10 +222,7 @@ func (r *Replica) publish(log *history.Log, texts map[history.ID]string) {
 			v.Documents, _ = v.DocumentsAt(log.Head())
 		}
 	}
-	r.view.Store(v)
-	r.install(v)
-	r.Wake()
-	r.opt.Changed()
+	return v
 }
 
 // install brings the pinned keys and the CAs into force. The caller holds writing. Run repeats it after a failure.
@@ -255,9 +279,15 @@ func Pins(t *history.Trust, revoked []history.Member) (p identity.Pins) {
 
 func (r *Replica) setFault(subject string, err error) {
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	if delete(r.faults, subject); err != nil {
+	was := r.faults[subject]
+	delete(r.faults, subject)
+	if err != nil {
 		r.faults[subject] = err.Error()
+	}
+	changed := was != r.faults[subject]
+	r.mu.Unlock()
+	if changed {
+		r.opt.Changed()
 	}
 }
 

@@ -69,8 +69,9 @@ func serve[T any](w http.ResponseWriter, req *http.Request, limit int64, respond
 }
 
 func (r *Replica) state() *State {
+	r.checkStore()
 	s := r.opt.State()
-	s.Format = history.Format
+	s.Format, s.Level, s.Unwritable = history.Format, Level, r.Unwritable()
 	s.HasCA = s.OptedIn && r.opt.HasCA != nil && r.opt.HasCA()
 	s.Key, _ = r.opt.Identity.OwnPin()
 	if head := r.View().Head(); head != nil {
@@ -128,8 +129,12 @@ func (r *Replica) validate(ctx context.Context, p *Proposal) Verdict {
 	ctx, cancel := context.WithTimeout(ctx, validateTimeout)
 	defer cancel()
 	if slices.Contains(p.Affected, r.opt.Name) {
+		size := 0
+		for _, text := range p.Documents {
+			size += len(text)
+		}
 		r.writing.Lock()
-		err := r.store.probe(p)
+		err := r.store.probe(size)
 		r.writing.Unlock()
 		if err != nil {
 			return Verdict{Errors: []string{err.Error()}}

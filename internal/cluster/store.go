@@ -9,6 +9,9 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
 
 	"srr/internal/base/atomicfile"
 	"srr/internal/cluster/history"
@@ -29,6 +32,7 @@ type store struct {
 	dir      string
 	last     uint64     // the number of the latest file
 	lastHead history.ID // in its name, which outlasts damage to its content
+	refused  int        // the size of the last batch that could not be written
 }
 
 func newStore(pki string) *store { return &store{dir: filepath.Join(pki, Dir, "history")} }
@@ -64,27 +68,49 @@ func (s *store) load() (batches []Batch, err error) {
 
 func (s *store) append(b Batch, head history.ID) error {
 	s.last++ // also after an error, which may have left the file
-	if err := writeJSON(s.dir, fmt.Sprintf("%010d-%s.json", s.last, head), b); err != nil {
-		return fmt.Errorf("store the history: %w", err)
+	text, err := json.Marshal(b)
+	if err == nil {
+		err = s.write(fmt.Sprintf("%010d-%s.json", s.last, head), text)
 	}
-	return nil
+	s.refused = 0
+	if err != nil {
+		s.refused = len(text)
+	}
+	return err
 }
 
-// probe checks that the disk has room for a proposal.
-func (s *store) probe(p *Proposal) error {
-	const name = "probe"
-	if err := writeJSON(s.dir, name, p); err != nil {
-		return fmt.Errorf("store the history: %w", err)
+// probe checks that the disk has room for a revision with documents of this size.
+func (s *store) probe(size int) error {
+	const name, overhead = "probe", 4096
+	if err := s.write(name, make([]byte, size+overhead)); err != nil {
+		return err
 	}
 	return os.Remove(filepath.Join(s.dir, name))
 }
 
-// writeJSON durably writes a file that only the owner can read, and creates its directory.
-func writeJSON(dir, name string, v any) error {
-	text, err := json.Marshal(v)
-	if err != nil {
-		return err
+// looksWritable reports whether the directory is neither read-only nor full. It writes nothing.
+func (s *store) looksWritable() bool {
+	var fs unix.Statfs_t
+	if unix.Access(s.dir+"/.", unix.W_OK) != nil || unix.Statfs(s.dir, &fs) != nil {
+		return false
 	}
+	return fs.Blocks == 0 || fs.Bfree > 0
+}
+
+// write returns an error without the name of the file, so that the text of its alarm does not change with each attempt.
+func (s *store) write(name string, text []byte) error {
+	err := writeFile(s.dir, name, text)
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		err = errno
+	}
+	if err != nil {
+		return fmt.Errorf("store the history in %s: %w", s.dir, err)
+	}
+	return nil
+}
+
+// writeFile durably writes a file that only the owner can read, and creates its directory.
+func writeFile(dir, name string, text []byte) error {
 	if err := makeDir(dir); err != nil {
 		return err
 	}
@@ -139,7 +165,11 @@ const anchorFile = "anchor.json"
 
 // WriteAnchor prepares the PKI directory of a member that has just enrolled.
 func WriteAnchor(pki string, a Anchor) error {
-	return writeJSON(filepath.Join(pki, Dir), anchorFile, a)
+	text, err := json.Marshal(a)
+	if err != nil {
+		return err
+	}
+	return writeFile(filepath.Join(pki, Dir), anchorFile, text)
 }
 
 func readAnchor(pki string) (a Anchor, err error) {

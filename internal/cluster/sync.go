@@ -22,6 +22,7 @@ func (r *Replica) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	for {
+		r.retryStore()
 		r.writing.Lock()
 		r.install(r.View())
 		r.writing.Unlock()
@@ -117,6 +118,19 @@ func (r *Replica) Sync(ctx context.Context) []Status {
 	return r.Statuses()
 }
 
+// SyncAt exchanges revisions with members at other addresses than the history has.
+func (r *Replica) SyncAt(ctx context.Context, members []history.Member) {
+	var all sync.WaitGroup
+	for _, m := range members {
+		all.Go(func() {
+			l := r.newLink(&m)
+			defer l.closeIdle()
+			r.sync(ctx, l)
+		})
+	}
+	all.Wait()
+}
+
 // Probe asks a node for its state. It need not be a member, and nothing is replicated.
 func (r *Replica) Probe(ctx context.Context, m history.Member) (State, error) {
 	l := r.newLink(&m)
@@ -175,8 +189,7 @@ func (r *Replica) rounds(ctx context.Context, l *link, asGuest bool) (status Sta
 		} else if !asGuest {
 			request.State = r.state()
 			if !l.witness {
-				request.Wanted = slices.Collect(maps.Keys(v.missingTexts()))
-				request.Wanted = request.Wanted[:min(len(request.Wanted), maxWanted)]
+				request.Wanted = r.wantedTexts()
 			}
 		}
 		response, err := r.send(ctx, l, asGuest, request)
@@ -189,7 +202,8 @@ func (r *Replica) rounds(ctx context.Context, l *link, asGuest bool) (status Sta
 			}
 		}
 		received, rejected := r.accept(response.Batch)
-		if status.Rejected = response.Rejected; rejected != nil {
+		status.Rejected = response.Rejected
+		if rejected != nil && r.Unwritable() == "" { // A fault of this member's disk says nothing about the other.
 			status.Rejected = rejected.Error()
 		}
 		received = received || r.View() != v // A concurrent exchange may have brought revisions without their documents.

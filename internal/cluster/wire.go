@@ -26,12 +26,19 @@ const (
 	maxWanted = 10_000
 )
 
+// Level counts the compatible extensions of the history format. A member of level 1 follows Member.Renumbered and
+// Trust.Dissolved, and reports State.Strict.
+const Level = 1
+
 // State is what a member reports of itself.
 type State struct {
 	Format  int          `json:"format"` // the latest that it supports
+	Level   int          `json:"level,omitempty"`
 	OptedIn bool         `json:"opted_in"`
 	Key     identity.Pin `json:"key"`
 	Head    history.ID   `json:"head"`
+	// Unwritable is why it cannot store a revision.
+	Unwritable string `json:"unwritable,omitempty"`
 
 	// The rest is for servers.
 
@@ -44,6 +51,7 @@ type State struct {
 	Local    []string `json:"local,omitempty"`    // documents that its own files override
 	Editable bool     `json:"editable,omitempty"` // its console has edit: true
 	HasCA    bool     `json:"has_ca,omitempty"`   // it has the key of the issuing CA
+	Strict   bool     `json:"strict,omitempty"`   // it has a strict service, shared or local
 }
 
 // exchange is both the request and the response. Each side sends what it knows the other to lack.
@@ -78,6 +86,7 @@ type Proposal struct {
 	Trust   *history.Trust    `json:"trust,omitempty"` // nil: unchanged
 	// Overridden permits documents that local files override, as for an import.
 	Overridden bool `json:"overridden,omitempty"`
+	Restricts  bool `json:"-"` // see Change; such a proposal is not sent
 	// Affected are the servers that must not miss the change. They also check that their disk can store it.
 	Affected []string `json:"affected,omitempty"`
 }

@@ -122,14 +122,16 @@ func (d *diff) unlessLeased(s *Service) string {
 }
 
 // reloadedQuorum is the section that is in force after a reload. Once there are voters, a restart is needed to remove
-// them all, to change the lease time, or to move this node's voter.
+// them all, to change the lease time, or to move this node's voter. Only the commands of a shared cluster do the first and
+// the last without one.
 func reloadedQuorum(old, next *Config) Quorum {
 	was, _ := old.VoteAddress(old.Name)
 	is, _ := next.VoteAddress(next.Name)
+	_, renumbered := next.Renumbered(next.Name)
 	switch {
-	case len(old.Quorum.Voters) == 0:
+	case len(old.Quorum.Voters) == 0, next.Shared != nil && next.Shared.Dissolved:
 		return next.Quorum
-	case len(next.Quorum.Voters) == 0, old.Votes() && next.Votes() && was != is:
+	case len(next.Quorum.Voters) == 0, old.Votes() && next.Votes() && was != is && !renumbered:
 		return old.Quorum
 	}
 	return Quorum{Voters: next.Quorum.Voters, Lease: old.Quorum.Lease}
@@ -222,10 +224,12 @@ func peerList(c *Config) []property { return []property{{"peers", formatPeers(c.
 func linkList(c *Config) []property { return []property{{"redundant links", formatLinks(c.Links)}} }
 
 // peersBlocked returns why the list of peers cannot change now; "": it can. The medium and this node's own entry, or
-// its absence, are fixed.
+// its absence, are fixed, unless a shared cluster renumbers this node.
 func peersBlocked(old, next *Config) string {
 	before, _ := old.Peer(old.Name)
-	if after, _ := next.Peer(next.Name); before != after || old.Direct != next.Direct {
+	after, _ := next.Peer(next.Name)
+	_, renumbered := next.Renumbered(next.Name)
+	if before.Address != after.Address && !renumbered || old.Direct != next.Direct {
 		return atStart
 	}
 	return ""

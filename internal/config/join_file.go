@@ -16,7 +16,7 @@ import (
 )
 
 // JoinFile returns the srr.yaml of a new member. It has the settings of c that must be equal on all nodes and are not
-// shared, but no paths. The router ID is used only if ospfd is the medium. S need not list the new member.
+// shared, but no paths. The router ID is left out if it follows from the address. S need not list the new member.
 func JoinFile(c *Config, self Member, routerID routerid.ID, s *Shared) string {
 	s = cmp.Or(s, &Shared{})
 	var b strings.Builder
@@ -36,7 +36,7 @@ func JoinFile(c *Config, self Member, routerID routerid.ID, s *Shared) string {
 		section("quorum", "voters: "+seeds(seedVoters(self, s), VotesPort), lease)
 		return b.String()
 	}
-	section("node", name, optional(!c.Direct, "router-id: %s", routerID), optional(c.Heartbeat != defaultFile().Node.Heartbeat, "heartbeat: %s", c.Heartbeat))
+	section("node", name, optional(!c.Direct || self.Renumbered, "router-id: %s", routerID), optional(c.Heartbeat != defaultFile().Node.Heartbeat, "heartbeat: %s", c.Heartbeat))
 	section("peers", strings.Split(seedLines(seedPeers(self, s), PeersPort), "\n")...)
 	if m := c.Medium; !c.Direct {
 		section("medium", "ospf-api: "+yamlText(m.OSPFAPI.String()), fmt.Sprint("opaque-type: ", m.OpaqueType),

@@ -252,7 +252,7 @@ func (l *loader) sorted(ps Problems, files []string) Problems {
 	for i := range ps {
 		p := &ps[i]
 		origin := l.origin(p.Position)
-		if line, _ := lineOf(l.texts[p.File], p.Line); i < maxShown && !l.concealed[Position{File: p.File, Line: p.Line}] && !redact.HasKey(line) {
+		if i < maxShown && l.mayQuote(p.Position) { // Finding a line takes time in proportion to the file.
 			p.Excerpt = excerpt(l.texts[p.File], p.Position, origin.Line)
 		}
 		p.Document, p.Position = l.documentOf(p.Position), origin
@@ -261,4 +261,10 @@ func (l *loader) sorted(ps Problems, files []string) Problems {
 		}
 	}
 	return ps
+}
+
+// mayQuote reports whether the line at a position can hold no password.
+func (l *loader) mayQuote(p Position) bool {
+	line, _ := lineOf(l.texts[p.File], p.Line)
+	return !l.concealed[Position{File: p.File, Line: p.Line}] && !redact.HasKey(line)
 }

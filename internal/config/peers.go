@@ -1,8 +1,8 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
-	"hash/fnv"
 	"maps"
 	"net/netip"
 	"slices"
@@ -22,21 +22,17 @@ const PeersPort = 8446
 type Peer struct {
 	Name    string
 	Address netip.AddrPort
+	ID      routerid.ID // of a member of a shared cluster that has been renumbered; otherwise 0
 }
 
-// RouterID is the identity of a peer: its IPv4 address. An IPv6 peer gets a hash of its name in 0.0.0.0/8, which cannot
-// be mistaken for an address.
-func (p Peer) RouterID() routerid.ID {
-	if p.Address.Addr().Is4() {
-		return routerid.FromAddr(p.Address.Addr())
-	}
-	h := fnv.New32a()
-	h.Write([]byte(p.Name))
-	return routerid.ID(max(h.Sum32()>>8, 256))
-}
+// RouterID is the identity of a peer.
+func (p Peer) RouterID() routerid.ID { return cmp.Or(p.ID, routerid.OfPeer(p.Name, p.Address.Addr())) }
 
 // PeerAddress is an address, an address and a port, or a list of them.
-type PeerAddress struct{ MemberAddress }
+type PeerAddress struct {
+	MemberAddress
+	id routerid.ID // Peer.ID
+}
 
 func (a *PeerAddress) decodeYAML(d *decoder, n ast.Node) {
 	a.decode(d, n, PeersPort, "such as 192.0.2.1, or 192.0.2.1:9000 for a port other than 8446; host names are not resolved")
@@ -75,9 +71,12 @@ func (l *loader) peers(f *File, c *Config) {
 	}
 	at := l.where(&f.Peers)
 	c.Direct = f.direct()
+	if own := f.Peers[c.Name]; own != nil && c.Direct && f.Shared && !l.isMember() { // srrctl join has written it, and the history follows
+		own.id = c.RouterID
+	}
 	for _, name := range slices.Sorted(maps.Keys(f.Peers)) {
 		if a := f.Peers[name]; a.IsValid() {
-			l.peer(Peer{name, a.AddrPort}, l.where(a), c)
+			l.peer(Peer{name, a.AddrPort, a.id}, l.where(a), c)
 		}
 	}
 	if len(f.Peers) > peers.MaxPeers {
@@ -176,7 +175,10 @@ func (l *loader) validateLocalPeer(f *File, c *Config) {
 			Position: l.where(f.Peers[c.Name]), Message: fmt.Sprintf("this node is called %s, and no interface of this host has %s", c.Name, self.Address.Addr()),
 			Hint: "see ip addr", Unvalidated: here == "", Awaits: self.Address.Addr(), // at boot the address may come later than srrd
 		}
-		if here != "" {
+		switch {
+		case l.isMember(): // its key says which member it is
+			p.Hint, p.Unvalidated = "restore that address, or run srrctl node address "+c.Name+"=ADDRESS", true
+		case here != "":
 			p.Hint = "its addresses match " + here + ": write that as node.name"
 		}
 		l.problems = append(l.problems, p)

@@ -7,7 +7,7 @@ import (
 )
 
 func TestPlanPeers(t *testing.T) {
-	peer := func(name, at string) Peer { return Peer{name, netip.MustParseAddrPort(at)} }
+	peer := func(name, at string) Peer { return Peer{Name: name, Address: netip.MustParseAddrPort(at)} }
 	n1, n2 := peer("n1", "192.0.2.1:8446"), peer("n2", "192.0.2.2:8446")
 	for name, c := range map[string]struct {
 		peers        []Peer

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"srr/internal/base/atomicfile"
+	"srr/internal/base/routerid"
 	"srr/internal/config/sketch"
 )
 
@@ -19,11 +20,13 @@ import (
 const SharedDir = "cluster"
 
 const (
-	sharedFile    = "applied.json"
-	sharedCopy    = sharedFile + ".copy"
-	sharedFormat  = 1
-	maxSharedSize = 64 << 20
+	sharedFile   = "applied.json"
+	sharedCopy   = sharedFile + ".copy"
+	sharedFormat = 1
 )
+
+// MaxSharedSize bounds the encoded shared configuration, in bytes.
+const MaxSharedSize = 64 << 20
 
 // SharedPath returns the file that holds the shared configuration of this node.
 func SharedPath(pki string) string { return filepath.Join(pki, SharedDir, sharedFile) }
@@ -35,6 +38,8 @@ type Shared struct {
 	Documents map[string]string `json:"documents,omitempty"`
 	Members   []Member          `json:"members"`
 	Voters    []string          `json:"voters,omitempty"` // names of members
+	// Dissolved: the cluster has had voters, and their votes are to be discarded.
+	Dissolved bool `json:"dissolved,omitempty"`
 }
 
 // Member is a server or witness of a shared cluster.
@@ -44,6 +49,9 @@ type Member struct {
 	Peer    netip.AddrPort `json:"peer,omitzero"`   // zero for a witness
 	Vote    netip.AddrPort `json:"vote,omitzero"`   // the mirror port is the next one
 	Links   []netip.Addr   `json:"links,omitempty"` // its further addresses
+	// Renumbered: the voter set may have a former address of it. Only then is RouterID set.
+	Renumbered bool        `json:"renumbered,omitempty"`
+	RouterID   routerid.ID `json:"router_id,omitzero"`
 }
 
 // Member finds a member by its name. S may be nil.
@@ -88,7 +96,7 @@ func readSharedFile(path string) (*Shared, *Problem) {
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	text, problem := readLimited(path, maxSharedSize)
+	text, problem := readLimited(path, MaxSharedSize)
 	if problem != nil {
 		return nil, problem
 	}
@@ -113,15 +121,25 @@ func readSharedFile(path string) (*Shared, *Problem) {
 	return &stored.Shared, nil
 }
 
+func (s *Shared) encode() ([]byte, error) {
+	return json.MarshalIndent(storedShared{sharedFormat, *s}, "", "\t")
+}
+
+// Size returns the size that MaxSharedSize bounds.
+func (s *Shared) Size() int {
+	text, _ := s.encode() // it has only texts and addresses
+	return len(text)
+}
+
 // WriteShared replaces the shared configuration and its copy, each atomically. Only their owner can read them: they may
 // hold passwords.
 func WriteShared(pki string, s *Shared) error {
-	text, err := json.MarshalIndent(storedShared{sharedFormat, *s}, "", "\t")
+	text, err := s.encode()
 	if err != nil {
 		return err
 	}
-	if len(text) >= maxSharedSize {
-		return fmt.Errorf("write %s: the shared configuration is larger than %d MiB", SharedPath(pki), maxSharedSize>>20)
+	if len(text) >= MaxSharedSize {
+		return fmt.Errorf("write %s: the shared configuration is larger than %d MiB", SharedPath(pki), MaxSharedSize>>20)
 	}
 	dir := filepath.Join(pki, SharedDir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -147,6 +165,12 @@ func (c *Config) VoteAddress(node string) (netip.AddrPort, bool) {
 	}
 	m, _ := c.Shared.Member(node)
 	return m.Vote, m.Vote.IsValid()
+}
+
+// Renumbered returns the vote address of a member whose address has been changed.
+func (c *Config) Renumbered(node string) (netip.AddrPort, bool) {
+	m, _ := c.Shared.Member(node)
+	return m.Vote, m.Renumbered
 }
 
 // MirrorAddress returns where a node serves its replicas.

@@ -77,7 +77,7 @@ func (l *loader) members(s *Shared, f *File) {
 	}
 	for _, m := range s.Members {
 		if successor := own != nil && own.Addr() == m.Peer.Addr(); !m.Witness && !successor {
-			f.Peers[m.Name] = &PeerAddress{MemberAddress{m.Peer, m.Links}}
+			f.Peers[m.Name] = &PeerAddress{MemberAddress{m.Peer, m.Links}, m.RouterID}
 			l.at[f.Peers[m.Name]] = at
 		}
 	}
@@ -96,6 +96,12 @@ func (l *loader) members(s *Shared, f *File) {
 			l.at[f.Quorum.Voters[name]] = at
 		}
 	}
+}
+
+// isMember reports whether the applied shared configuration lists this node.
+func (l *loader) isMember() bool {
+	_, member := l.shared.Member(l.node)
+	return member
 }
 
 // readDocument decodes a document into f, and reports whether it is YAML.

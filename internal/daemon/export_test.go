@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/config"
 	"srr/internal/daemon/shared"
 	"srr/lab/poll"
 )
@@ -29,3 +30,6 @@ func eventually(t testing.TB, what string, ok func() bool) {
 func (d *Daemon) BlockLoop(ctx context.Context, length time.Duration) error {
 	return d.inLoop(ctx, func() { time.Sleep(length) })
 }
+
+// Config returns the configuration in force.
+func (d *Daemon) Config() *config.Config { return d.config.Load().Config }

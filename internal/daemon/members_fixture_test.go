@@ -86,11 +86,13 @@ func (m *member) join(result api.SharedResult) *member {
 	m.cluster.t.Helper()
 	m.setUp("join", strings.TrimPrefix(result.Join, "srrctl join "))
 	m.startAsConfigured()
-	daemon.Eventually(m.cluster.t, "the peer port of "+m.name, func() bool {
-		conn, err := net.Dial("tcp", m.peer.String())
-		return err == nil && conn.Close() == nil
-	})
+	daemon.Eventually(m.cluster.t, "the peer port of "+m.name, func() bool { return accepts(m.peer) })
 	return m
+}
+
+func accepts(at netip.AddrPort) bool {
+	conn, err := net.Dial("tcp", at.String())
+	return err == nil && conn.Close() == nil
 }
 
 func (m *member) startWitness() {

@@ -67,18 +67,18 @@ func TestSharedFullDisk(t *testing.T) {
 	n1.change(applying("  web: {addresses: [203.0.113.1]}\n"))
 	repair := n3.failWrites()
 	strict := applying("  web: {addresses: [203.0.113.1], exclusion: strict}\n")
-	if text := n1.refused("configuration", strict); !strings.Contains(text, "on n3: store the history") {
-		t.Error(text)
+	for _, strict.Down = range [][]string{nil, {"n3"}} {
+		if text := n1.refused("majority", strict); !strings.Contains(text, "n3: store the history") || !strings.Contains(text, "stop srrd on n3") {
+			t.Error(text)
+		}
 	}
 	if result, err := n1.try(applying("  a: {addresses: [203.0.113.2]}\n")); err != nil || len(result.Failing) != 1 {
 		t.Fatalf("%+v, %v", result, err)
 	}
-	if result := n1.change(applying("  b: {addresses: [203.0.113.3]}\n")); !slices.Equal(result.Absent, []string{"n3"}) {
+	if result := n1.change(applying("  b: {addresses: [203.0.113.3]}\n", "n3")); !slices.Equal(result.Absent, []string{"n3"}) {
 		t.Errorf("%+v", result)
 	}
-	if text := n1.refused("majority", strict); !strings.Contains(text, "n3: store the history") {
-		t.Error(text)
-	}
+	n3.refused("disk", applying("  c: {addresses: [203.0.113.4]}\n"))
 	repair()
 	c.awaitCurrent(c.members...)
 }

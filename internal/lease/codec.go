@@ -12,7 +12,7 @@ import (
 // Limits of messages and stored values. The decoder refuses anything larger.
 const (
 	// MaxMessage is the size of the largest message: all services of a voter, each at its maximum size.
-	MaxMessage = maxServices * (MaxData + 256)
+	MaxMessage = MaxServices * (MaxData + 256)
 	MaxName    = 64   // bytes in the name of a node or service
 	MaxData    = 1024 // bytes in Record.Data; enough for the largest mirror
 	maxNumber  = math.MaxUint64 / 4

@@ -114,7 +114,7 @@ func (e *Entry) code(c *coder) {
 
 // entries must be sorted by service, which rules out duplicates.
 func (c *coder) entries(es *[]Entry) {
-	n := c.count("entries", len(*es), maxServices)
+	n := c.count("entries", len(*es), MaxServices)
 	if c.decode && n > 0 {
 		*es = make([]Entry, n)
 	}

@@ -14,12 +14,20 @@ func (m *Manager) SetConfigured(now time.Duration, file []Member) {
 	}
 	m.file = file
 	clear(m.reported)
-	if p := m.proposer; p.set.Version == 0 {
-		p.set, p.change, m.nextBootstrap = Set{Members: file}, nil, now
-		clear(p.conflicts)
-		clear(p.reported)
-		p.restartRequests(now)
+	if m.proposer.set.Version == 0 {
+		m.bootstrapAgain(now)
 	}
+}
+
+// Dissolve forgets the set, after the cluster has given up its voters. No lease may be held anywhere.
+func (m *Manager) Dissolve(now time.Duration) { m.bootstrapAgain(now) }
+
+func (m *Manager) bootstrapAgain(now time.Duration) {
+	p := m.proposer
+	p.set, p.change, m.nextBootstrap = Set{Members: m.file}, nil, now
+	clear(p.conflicts)
+	clear(p.reported)
+	p.restartRequests(now)
 }
 
 // seekClaim is the claim number of the requests of seekSet.

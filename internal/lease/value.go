@@ -40,7 +40,24 @@ func (m *Manager) Value(now time.Duration, service string) (Value, bool) {
 	if c := m.holder(now, service); c != nil {
 		return c.value(service), true
 	}
-	c := m.watched[service]
+	return m.watchedValue(m.watched[service])
+}
+
+// Read queries the value of any service once. Call poll after each step of the Manager until it is done; known is false if
+// no majority has responded in time.
+func (m *Manager) Read(now, timeout time.Duration, service string) (poll func(now time.Duration) (v Value, known, done bool)) {
+	c, end := m.proposer.Claim(now, ClaimSpec{Services: []string{service}, Length: m.length, Watch: true}), now+timeout
+	return func(now time.Duration) (v Value, known, done bool) {
+		if c.seen == nil && now < end {
+			return Value{}, false, false
+		}
+		v, known = m.watchedValue(c)
+		c.Release(now)
+		return v, known, true
+	}
+}
+
+func (m *Manager) watchedValue(c *Claim) (Value, bool) {
 	if c == nil || c.seen == nil {
 		return Value{}, false
 	}

@@ -4,8 +4,8 @@ import (
 	"time"
 )
 
-// maxServices bounds the entries of a voter, all of which must fit into one message.
-const maxServices = 8192
+// MaxServices bounds the entries of a voter, all of which must fit into one message.
+const MaxServices = 8192
 
 // Head is the persistent state of a voter apart from its entries.
 type Head struct {
@@ -308,7 +308,7 @@ func (v *Voter) renew(now time.Duration, from string, entries []Entry, resp *Res
 	return save
 }
 
-// hasRoom reports whether the entries fit within maxServices.
+// hasRoom reports whether the entries fit within MaxServices.
 func (v *Voter) hasRoom(entries []Entry) bool {
 	n := len(v.services)
 	for _, e := range entries {
@@ -316,7 +316,7 @@ func (v *Voter) hasRoom(entries []Entry) bool {
 			n++
 		}
 	}
-	return n <= maxServices
+	return n <= MaxServices
 }
 
 func (v *Voter) slot(service string) *slot {

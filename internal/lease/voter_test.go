@@ -193,7 +193,7 @@ func TestOutdatedVoter(t *testing.T) {
 // ones.
 func TestFullVoter(t *testing.T) {
 	v := newVoter1()
-	for i := range maxServices {
+	for i := range MaxServices {
 		v.slot(string(rune('a'+i%26)) + string(rune('a'+i/26%26)) + string(rune('a'+i/676)))
 	}
 	if a := v.ask(0, "n2", prepare(2, "n2", "zzzz")); a.Verdict != Refused {

@@ -89,6 +89,16 @@ var changeCommands = map[string]*changeCommand{
 			{Name: "name", Label: "New name", Hint: "Leave the name and the address empty to keep both."},
 			{Name: "address", Label: "New IP address"},
 			routerIDField, replicasField,
+			{Name: "keep-devices", Label: "The reinstalled host still has the devices with its replicas", Checkbox: true},
+		},
+	},
+	api.SharedAddressNode: {
+		title: "Change the address of", Confirm: "Change the address", Risky: true, Back: "/members",
+		Does:   "The member keeps its keys, vote and replicas, and nothing restarts. Its host must already have the new address.",
+		fields: []adminField{{Name: "address", Label: "New IP address", Required: true}},
+		fill: func(c *api.SharedChange, d *changeData) error {
+			c.Addresses = []string{d.Subject + "=" + d.value("address")}
+			return nil
 		},
 	},
 	api.SharedRemoveNode: {
@@ -108,6 +118,7 @@ func fillName(c *api.SharedChange, d *changeData) error {
 func fillMember(c *api.SharedChange, d *changeData) error {
 	c.Node, c.RouterID = d.Subject, d.value("router-id")
 	c.Witness, c.Compromised = d.value("witness") != "", d.value("compromised") != ""
+	c.KeepDevices = d.value("keep-devices") != ""
 	switch name, address := d.value("name"), d.value("address"); {
 	case name != "" && address != "":
 		c.New = name + "=" + address

@@ -78,6 +78,9 @@ func (v *view) idleProblems(n *api.Node) []problem {
 	case slices.ContainsFunc(v.Services, func(s api.Service) bool { return len(s.Select((*api.Instance).Offered)) > 0 }):
 		p.Text = "has no activated service, so it cannot take over from any node"
 		p.Advice = "there: add the services to the configuration and run srrctl reload-config, or srrctl activate SERVICE"
+		if v.Shared != nil {
+			p.Advice = "add it to the nodes of a service with srrctl config edit SERVICE; or there: srrctl activate SERVICE"
+		}
 	case n.Self && len(v.Services) == 0: // a service that no node has activated has its own notice
 		p.Severity, p.Text, p.Advice = api.Notice, "has no services, nor has any other node", "add a service to the configuration, then: srrctl reload-config"
 		if v.Shared != nil {

@@ -35,7 +35,11 @@ func (v *view) replicaProblems(svc *api.Service) (p []problem) {
 	for i := range m.Copies {
 		n := v.NodeNamed(m.Copies[i].Node)
 		if n != nil && n.State == api.NodeUp && svc.On(n.RouterID) == nil {
-			add(n.Title()+" has a replica, but the service is not configured there, so that replica is not kept up to date", advise("configure "+svc.Name+" on "+n.Title()+", as on "+v.Node))
+			r := advise("configure " + svc.Name + " on " + n.Title() + ", as on " + v.Node)
+			if v.Shared != nil {
+				r = advise("add it to nodes with srrctl config edit " + svc.Name + "; or srrctl mirror remove " + svc.Name + " " + n.Title())
+			}
+			add(n.Title()+" has a replica, but the service is not configured there, so that replica is not kept up to date", r)
 		}
 	}
 	if old := v.staleReplicaProblem(svc); old != nil {

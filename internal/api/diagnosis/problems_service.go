@@ -20,7 +20,11 @@ func (v *view) serviceProblems(svc *api.Service) []problem {
 	}
 	switch w.Why {
 	case api.WhyNotOffered:
-		add(api.Notice, string(w.Why), time.Time{}, v.actionOnNodeFor(svc.Unit(), activateAction(0, svc.Name)))
+		r := v.actionOnNodeFor(svc.Unit(), activateAction(0, svc.Name))
+		if self := v.Shared.Member(v.Node); self != nil && self.State != api.MemberCurrent { // it may wait for its definition
+			r = advise("srrctl explain " + svc.Name)
+		}
+		add(api.Notice, string(w.Why), time.Time{}, r)
 	case api.WhyJoining:
 		add(api.Notice, "not started yet: "+string(w.Why), time.Time{}, remedy{})
 	case api.WhyChanging:

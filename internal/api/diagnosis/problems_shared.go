@@ -23,7 +23,7 @@ func sharedProblems(s *api.Snapshot) (found []api.Problem) {
 		switch m.State {
 		case api.MemberFailing:
 			if !m.Self || !alarmed {
-				add(api.Warning, join("cannot apply the shared configuration", m.Detail), "repair the cause there, and it retries by itself; or srrctl config rollback REV")
+				add(api.Warning, join("cannot apply the shared configuration", m.Detail), "repair the cause there, and it retries by itself; there: srrctl status")
 			}
 		case api.MemberDiverged:
 			add(api.Warning, "is on another branch of the shared configuration", "srrctl config history, then: srrctl config resolve --keep NODE")

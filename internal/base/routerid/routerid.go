@@ -5,6 +5,7 @@ package routerid
 import (
 	"encoding/binary"
 	"fmt"
+	"hash/fnv"
 	"net/netip"
 )
 
@@ -59,4 +60,19 @@ func (id *ID) UnmarshalText(b []byte) error {
 	}
 	*id = v
 	return nil
+}
+
+// OfPeer returns the ID of a node that does not use OSPF: its IPv4 address, or else OfName.
+func OfPeer(name string, a netip.Addr) ID {
+	if a.Is4() {
+		return FromAddr(a)
+	}
+	return OfName(name)
+}
+
+// OfName returns a hash of a name in 0.0.0.0/8, which cannot be mistaken for an address.
+func OfName(name string) ID {
+	h := fnv.New32a()
+	h.Write([]byte(name))
+	return ID(max(h.Sum32()>>8, 256))
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -27,7 +28,7 @@ const (
 	patience = 30 * time.Second
 )
 
-// Options of New. All are required.
+// Options of New.
 type Options struct {
 	Dir, Name string // this server's directory of certificates, and its name
 	Identity  *identity.Store
@@ -36,6 +37,8 @@ type Options struct {
 	CAs func() (CAs, bool)
 	// Servers lists the peer ports of the servers; this one may be among them.
 	Servers func() []certsync.Endpoint
+	// Address returns the address of this server if it has been renumbered, and otherwise an invalid one. It may be nil.
+	Address func() netip.Addr
 	// Alarm reports each change of a fault; an empty text ends it.
 	Alarm func(text string)
 	Log   *slog.Logger
@@ -71,7 +74,7 @@ func (r *Replicator) shared() bool {
 
 // stamp changes with the CAs, the pins, the keys and the registers.
 func (r *Replicator) stamp() string {
-	stamp := fmt.Sprint(r.o.Identity.Version())
+	stamp := fmt.Sprint(r.o.Identity.Version(), r.address())
 	for _, dir := range allDirs(r.o.Dir) {
 		stamp += dir + ca.Stamp(dir)
 	}
@@ -163,6 +166,7 @@ func (r *Replicator) maintain(now time.Time) error {
 	if !r.HasKey() {
 		return errNoKey
 	}
+	err = r.certifyAddress(dirOf(r.o.Dir, accepted, accepted[0]), now)
 	for _, former := range accepted[1:] {
 		c, openErr := ca.Open(dirOf(r.o.Dir, accepted, former))
 		if openErr != nil {
@@ -174,6 +178,32 @@ func (r *Replicator) maintain(now time.Time) error {
 		c.Close()
 	}
 	return err
+}
+
+func (r *Replicator) address() netip.Addr {
+	if r.o.Address == nil {
+		return netip.Addr{}
+	}
+	return r.o.Address()
+}
+
+// certifyAddress renews the certificate of a renumbered server, so that browsers accept its console at the new address.
+func (r *Replicator) certifyAddress(dir string, now time.Time) error {
+	a := r.address()
+	speak, records := r.o.Identity.Certificates()
+	if !a.IsValid() || speak == nil || speak.VerifyHostname(a.String()) == nil {
+		return nil
+	}
+	c, err := ca.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	certs, err := c.Readdress(speak, records, a, now)
+	if err != nil {
+		return err
+	}
+	return r.o.Identity.Renew(certs.TLS, certs.Records)
 }
 
 // fault raises an alarm for an error that outlasts patience.

@@ -211,6 +211,15 @@ func (l *Log) Trust(e *Entry) *Trust {
 // Base returns the first parent; nil for the root.
 func (e *Entry) Base() *Entry { return e.base }
 
+// Authority returns the CAs after this revision, on its branch.
+func (e *Entry) Authority() Authority { return e.trust.Authority }
+
+// Admits reports whether a host has joined as a member after this revision, on its branch.
+func (e *Entry) Admits(name string) bool {
+	m := e.trust.Member(name)
+	return m != nil && !m.Vacant()
+}
+
 // Manifest returns the IDs of all documents after this revision, by name.
 func (e *Entry) Manifest() map[string]ID {
 	all := map[string]ID{}

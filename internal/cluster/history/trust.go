@@ -23,6 +23,8 @@ type Trust struct {
 	Steps []Step `json:"steps,omitempty"`
 	// Down are the servers that the operator has declared to be off when the steps were planned.
 	Down []string `json:"down,omitempty"`
+	// Dissolved: the cluster has shrunk below three members, and each of them discards its votes.
+	Dissolved bool `json:"dissolved,omitempty"`
 }
 
 // Member is a server or a witness. Without keys it is a vacancy, which a host fills by redeeming a token.
@@ -34,6 +36,12 @@ type Member struct {
 	Links     []netip.Addr   `json:"links,omitempty"`      // its further addresses, with the same ports
 	TLSKey    []byte         `json:"tls_key,omitempty"`    // PKIX
 	RecordKey []byte         `json:"record_key,omitempty"` // Ed25519; a witness has none
+	// Invitation identifies the only token that may fill the vacancy. If it is empty, any token for the name may.
+	Invitation string `json:"invitation,omitempty"`
+	// Renumbered: its router ID does not follow from its address, and the voter set may have a former address of it.
+	Renumbered bool `json:"renumbered,omitempty"`
+	// Former is its address before that. It listens there until it has received the revision that moves it.
+	Former netip.Addr `json:"former,omitzero"`
 }
 
 // Witness reports whether the member only votes.
@@ -81,14 +89,6 @@ type Step struct {
 func (t *Trust) Member(name string) *Member {
 	if i := slices.IndexFunc(t.Members, func(m Member) bool { return m.Name == name }); i >= 0 {
 		return &t.Members[i]
-	}
-	return nil
-}
-
-// Links returns the Addresses of a member; nil if there is no such member.
-func (t *Trust) Links(name string) []netip.Addr {
-	if m := t.Member(name); m != nil {
-		return m.Addresses()
 	}
 	return nil
 }

@@ -18,6 +18,8 @@ type Backup struct {
 	Head    history.ID        `json:"head"`
 	History cluster.Batch     `json:"history"`
 	Files   map[string]string `json:"files"` // a srr.yaml for each member, by name
+	// Stopped are the services and groups that an operator had stopped, as arguments of srrctl stop.
+	Stopped []string `json:"stopped,omitempty"`
 }
 
 // Encode returns the text of the file.

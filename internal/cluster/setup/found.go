@@ -16,7 +16,7 @@ import (
 )
 
 func subject(m *history.Member) ca.Node {
-	return ca.Node{Name: m.Name, RouterID: m.RouterID, IPs: []netip.Addr{m.Address().Addr()}}
+	return ca.Node{Name: m.Name, RouterID: m.RouterID, IPs: []netip.Addr{m.Address().Addr()}, Invitation: m.Invitation}
 }
 
 // Found creates the CA, the certificates of the root's author, and the history. Of the root's trust it uses the voters,
@@ -24,7 +24,8 @@ func subject(m *history.Member) ca.Node {
 func Found(pki string, root cluster.Root, vacant func() error) error {
 	t := &history.Trust{Members: slices.Clone(root.Trust.Members), Voters: root.Trust.Voters}
 	for i := range t.Members {
-		t.Members[i].TLSKey, t.Members[i].RecordKey = nil, nil
+		t.Members[i].TLSKey, t.Members[i].RecordKey, t.Members[i].Invitation = nil, nil, ""
+		t.Members[i].Former = netip.Addr{}
 	}
 	self := t.Member(root.Author)
 	tokens, err := enrol.Bootstrap(enrol.BootstrapOptions{Dir: pki, Cluster: root.Cluster, Self: subject(self), Vacant: vacant}, time.Now())

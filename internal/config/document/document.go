@@ -4,6 +4,7 @@
 package document
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -168,4 +169,24 @@ func RemoveNode(text, node string) (string, error) {
 		d.remove(overrides, e)
 	}
 	return d.result()
+}
+
+// KeepID gives a service an ID, unless its text has one.
+func KeepID(text, id string) (string, error) {
+	d := open(text)
+	if d.service && d.subject.find("id") == nil && d.subject.key != id {
+		d.set(quote(id), "id")
+	}
+	return d.result()
+}
+
+// Device returns the backing device of a mirror on a node.
+func Device(text, node string) string {
+	d := open(text)
+	return cmp.Or(d.subject.find("per-node", node, "mirror", "device").text(), d.subject.find("mirror", "device").text())
+}
+
+// OwnDevice is Device, but returns "" unless per-node has one.
+func OwnDevice(text, node string) string {
+	return open(text).subject.find("per-node", node, "mirror", "device").text()
 }

@@ -54,18 +54,21 @@ func initShared(ctx context.Context, o Options, env Env) (err error) {
 	return inviteShared(c, env.Out)
 }
 
-// parseRouterIDs reads NAME=ID,… for all peers. It returns nil for a cluster without OSPF.
+// parseRouterIDs reads NAME=ID,…. A peer that is not named gets its IPv4 address. It returns nil for a cluster without OSPF.
 func parseRouterIDs(o Options, peers []config.Peer) (map[string]routerid.ID, error) {
 	if o.RouterIDs == "" && o.RouterID == "" && o.OSPFAPI == "" {
 		return nil, nil
 	}
 	ids := map[string]routerid.ID{}
-	for item := range strings.SplitSeq(o.RouterIDs, ",") {
+	for _, p := range peers {
+		ids[p.Name] = routerid.FromAddr(p.Address.Addr())
+	}
+	for item := range strings.FieldsFuncSeq(o.RouterIDs, func(r rune) bool { return r == ',' }) {
 		name, text, _ := strings.Cut(strings.TrimSpace(item), "=")
 		ids[name], _ = routerid.Parse(text) // reported below
 	}
 	if len(ids) != len(peers) || slices.ContainsFunc(peers, func(p config.Peer) bool { return ids[p.Name] == 0 }) {
-		return nil, errors.New("--router-ids: beside OSPF, give the router ID of each of the --peers, as in n1=10.0.0.1,n2=10.0.0.2")
+		return nil, errors.New("--router-ids: give the router ID of each of the --peers whose IPv4 address is not its router ID, as in n1=10.0.0.1,n2=10.0.0.2")
 	}
 	return ids, nil
 }

@@ -81,8 +81,8 @@ func (b *bothMedia) reportListener(event discovery.Event) {
 }
 
 // configure follows the configuration and the certificates of the peers.
-func (b *bothMedia) configure() (others []direct.Peer) {
-	_, others = b.n.members()
+func (b *bothMedia) configure() []direct.Peer {
+	self, others := b.n.members()
 	var ids []routerid.ID
 	for _, p := range others {
 		ids = append(ids, p.ID)
@@ -98,7 +98,7 @@ func (b *bothMedia) configure() (others []direct.Peer) {
 	b.merger.Configure(ids, areas)
 	b.merger.SetClosed(closed)
 	b.mu.Unlock()
-	b.peers.SetOthers(others)
+	b.peers.SetPeers(self.Address, others)
 	return others
 }
 

@@ -173,8 +173,8 @@ func hasNewAddress(previous, next *config.Config) bool {
 func (n *Network) Reconfigured() {
 	switch m := n.medium.(type) {
 	case *direct.Medium:
-		_, others := n.members()
-		m.SetOthers(others)
+		self, others := n.members()
+		m.SetPeers(self.Address, others)
 	case *bothMedia:
 		m.configure()
 	}

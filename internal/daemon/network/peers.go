@@ -31,15 +31,21 @@ func (n *Network) newPeers() *direct.Medium {
 		o.Gateway = func(func(netip.Addr)) (direct.Gateway, error) { return noGateway{}, nil }
 		return direct.New(o)
 	}
-	o.Addressed = func() bool {
-		return subnet.HasAny(append([]netip.Addr{o.Self.Address.Addr()}, n.host.Links(o.Self.Name)...))
+	own := func() netip.Addr {
+		self, _ := n.host.Config().Peer(o.Self.Name)
+		return self.Address.Addr()
+	}
+	o.Addressed = func() bool { return subnet.HasAny(append([]netip.Addr{own()}, n.host.Links(o.Self.Name)...)) }
+	o.HowToMove = "change peers on all nodes"
+	if n.host.Config().OptedIn {
+		o.HowToMove = "run srrctl node address " + o.Self.Name + "=ADDRESS here"
 	}
 	routed := n.host.Config().Routing.BGP || n.host.Config().Routing.Connected
 	o.Gateway = func(answered func(netip.Addr)) (direct.Gateway, error) {
 		if n.opt.Kernel != nil {
 			return noGateway{}, nil
 		}
-		return lan.OpenGateway(o.Self.Address.Addr(), routed, n.lan.IsServiceAddr, answered)
+		return lan.OpenGateway(own, routed, n.lan.IsServiceAddr, answered)
 	}
 	return direct.New(o)
 }

@@ -16,7 +16,7 @@ const silentFor = 15 * time.Second
 // Tick implements subsystem.Subsystem.
 func (q *Quorum) Tick(now time.Duration) {
 	q.alarms = subsystem.AlarmSet{}
-	if q.leases() == nil {
+	if q.idle() {
 		q.raise(alarm.Quorum, "", api.Alarm{Text: q.fault})
 		return
 	}

@@ -177,6 +177,9 @@ func (l *leases) configure(c configuration) {
 	if l.voter != nil {
 		l.voter.SetConfigured(l.configured)
 	}
+	if dissolved(c.Config) {
+		l.dissolve()
+	}
 	if l.participant != nil {
 		l.participant.Configure(clock.SinceBoot(), l.manager, c.Config)
 	}
@@ -185,6 +188,14 @@ func (l *leases) configure(c configuration) {
 	l.setWatchdog(c.Config)
 	l.driver.Configure(l.killList.strict)
 	l.applyWants()
+}
+
+// dissolve forgets the voters, so that a later quorum forms like the first.
+func (l *leases) dissolve() {
+	l.manager.Dissolve(clock.SinceBoot())
+	if l.voter != nil {
+		l.voter.Dissolve()
+	}
 }
 
 // handleResponses is the votes.ResponseHandler. A batch costs one iteration and one reading of the clock.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"net/netip"
 	"time"
 
 	"srr/internal/base/clock"
@@ -108,6 +109,7 @@ func (q *Quorum) startLeases(l *leases, c *config.Config) {
 	l.participant, l.started = q.participant, clock.SinceBoot()
 	l.client = votes.NewClient(c.Name, nil, q.opt.Identity, l.handleResponses, q.host.Log)
 	l.client.Links = q.host.Links
+	l.client.Renumbered = func(node string) (netip.AddrPort, bool) { return q.host.Config().Renumbered(node) }
 	// Request numbers of two incarnations of srrd must not be close to each other.
 	l.manager = lease.NewManager(l.started, lease.NewProposer(c.Name, rand.Uint64()>>1, set), l.configured, l.length)
 	if v != nil {

@@ -81,9 +81,10 @@ func New(host subsystem.Host, opt Options) *Quorum {
 func (q *Quorum) leases() *leases { return q.running.Load() }
 
 // Prepare implements subsystem.Subsystem. A voter keeps running when its node leaves quorum.voters, so the node can
-// return only at the same address.
+// return only at the same address, unless it was renumbered.
 func (q *Quorum) Prepare(next *config.Config) (commit func(), err error) {
-	if at, known := next.VoteAddress(next.Name); known && q.ownVoter() != nil && at != q.ownVoter().Address() {
+	_, renumbered := next.Renumbered(next.Name)
+	if at, known := next.VoteAddress(next.Name); known && !renumbered && q.ownVoter() != nil && at != q.ownVoter().Address() {
 		return nil, fmt.Errorf("the voter of this node listens at %s: restart srrd to move it to %s", q.ownVoter().Address(), at)
 	}
 	return func() { q.watchdog.storage = strictStorage(next.Services) }, checkWatchdog(next)
@@ -132,6 +133,13 @@ func sendLatest[T any](c chan T, v T) {
 
 // Enabled reports whether this node uses voters. Once true, it stays so.
 func (q *Quorum) Enabled() bool { return q.leases() != nil }
+
+// idle reports whether the cluster has no voters, or no longer any.
+func (q *Quorum) idle() bool {
+	return q.leases() == nil || dissolved(q.host.Config().Config)
+}
+
+func dissolved(c *config.Config) bool { return c.Shared != nil && c.Shared.Dissolved }
 
 // Voters returns the current voters, as far as this node knows them.
 func (q *Quorum) Voters() []lease.Member {

@@ -28,7 +28,7 @@ func (q *Quorum) Observe(s *api.Snapshot) {
 
 // View returns the voters and leases for a snapshot; nil without voters. It is called in the loop.
 func (q *Quorum) View() *api.Quorum {
-	if q.leases() == nil {
+	if q.idle() {
 		return nil
 	}
 	s, name := q.leases().status.Load(), q.host.Config().Name
@@ -51,7 +51,7 @@ func (q *Quorum) View() *api.Quorum {
 
 // Model returns the current voters for a what-if simulation; nil without voters.
 func (q *Quorum) Model() *whatif.Quorum {
-	if q.leases() == nil {
+	if q.idle() {
 		return nil
 	}
 	m := &whatif.Quorum{Lease: q.leases().length}

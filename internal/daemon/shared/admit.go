@@ -20,11 +20,11 @@ import (
 )
 
 // Admit implements enrol.Admit. In a shared cluster it commits the keys of a vacancy, and refuses anything else.
-func (s *Shared) Admit(ctx context.Context, _ ca.Node, pin identity.Pin) (welcome []byte, err error) {
+func (s *Shared) Admit(ctx context.Context, n ca.Node, pin identity.Pin) (welcome []byte, err error) {
 	if !identity.Shared(s.host.Config().Paths.PKI) && s.view() == nil {
 		return nil, nil
 	}
-	r, err := s.commitAdmission(ctx, pin)
+	r, err := s.commitAdmission(ctx, &history.Member{Name: pin.Name, RouterID: pin.RouterID, TLSKey: pin.TLSKey, RecordKey: pin.RecordKey, Invitation: n.Invitation})
 	if err != nil {
 		return nil, errors.New(failureText(err))
 	}
@@ -41,11 +41,11 @@ func (s *Shared) Admit(ctx context.Context, _ ca.Node, pin identity.Pin) (welcom
 // admitWait is how long an admission waits for a majority. A server that has just joined counts, but may not run yet.
 const admitWait = 20 * time.Second
 
-func (s *Shared) commitAdmission(ctx context.Context, pin identity.Pin) (*cluster.Result, error) {
+func (s *Shared) commitAdmission(ctx context.Context, joined *history.Member) (*cluster.Result, error) {
 	for end := clock.SinceBoot() + admitWait; ; {
 		r, err := s.commitOwn(ctx, func(x *situation) (*plan, error) {
-			p, err := x.planAdmit(&history.Member{Name: pin.Name, RouterID: pin.RouterID, TLSKey: pin.TLSKey, RecordKey: pin.RecordKey})
-			if text := s.reuseWait(s.replica.View(), pin.Name); err == nil && text != "" {
+			p, err := x.planAdmit(joined)
+			if text := s.reuseWait(ctx, s.replica.View(), joined.Name); err == nil && text != "" {
 				err = errors.New(text + "; then use the same token again")
 			}
 			return p, err
@@ -71,26 +71,26 @@ type revocations struct {
 }
 
 // observeRevocations starts the wait of each vacancy that reuses a name.
-func (s *Shared) observeRevocations(v *cluster.View) {
+func (s *Shared) observeRevocations(ctx context.Context, v *cluster.View) {
 	for _, m := range v.Trust.Members {
 		if m.Vacant() {
-			s.reuseWait(v, m.Name)
+			s.reuseWait(ctx, v, m.Name)
 		}
 	}
 }
 
 // reuseWait says why no host may take a name yet; empty if one may. Voters know a lease holder by its name, so the
 // leases of the former host must have expired.
-func (s *Shared) reuseWait(v *cluster.View, name string) string {
+func (s *Shared) reuseWait(ctx context.Context, v *cluster.View, name string) string {
 	var revocation *history.Entry
 	for _, e := range v.Entries() {
 		if slices.ContainsFunc(e.Revoked, func(m history.Member) bool { return m.Name == name }) {
 			revocation = e
 		}
 	}
-	x := s.situation(v)
+	x := s.situation(ctx, v)
 	voters := x.voters()
-	if revocation == nil || len(voters) == 0 {
+	if revocation == nil || len(voters) == 0 || !x.needsLeases() {
 		return ""
 	}
 	informed := slices.DeleteFunc(s.statuses(), func(m cluster.Status) bool {

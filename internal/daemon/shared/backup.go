@@ -3,6 +3,7 @@ package shared
 import (
 	"context"
 
+	"srr/internal/api"
 	"srr/internal/cluster"
 	"srr/internal/cluster/history"
 	"srr/internal/cluster/setup"
@@ -17,13 +18,31 @@ func (s *Shared) Backup(ctx context.Context) ([]byte, error) {
 		return nil, cluster.ErrNotShared
 	}
 	if _, err := v.DocumentsAt(v.Head()); err != nil {
-		return nil, refuse("behind", "give the command on another server", "%v", err)
+		return nil, refuse("behind", "give the command on another server; if there is none, see srrctl status", "%v", err)
 	}
 	b := setup.Backup{Node: s.host.Config().Name, Head: v.Head().ID, History: v.Archive(), Files: map[string]string{}}
 	for _, m := range v.Trust.Members {
 		b.Files[m.Name] = s.mainFile(v.Trust, &m)
 	}
+	if snapshot := s.host.Snapshot(); snapshot != nil {
+		b.Stopped = stopped(snapshot)
+	}
 	return b.Encode()
+}
+
+// stopped returns the arguments of srrctl stop for all that an operator has stopped.
+func stopped(s *api.Snapshot) (words []string) {
+	for i := range s.Units {
+		if u := &s.Units[i]; u.Stopped() {
+			words = append(words, u.Word())
+		}
+	}
+	for i := range s.Services {
+		if svc := &s.Services[i]; svc.StoppedMember == svc.Name {
+			words = append(words, svc.Name+" --member")
+		}
+	}
+	return words
 }
 
 // mainFile returns a srr.yaml for a member.

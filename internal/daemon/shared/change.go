@@ -4,16 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/cluster"
 	"srr/internal/cluster/history"
-	"srr/internal/config/document"
 )
 
 const (
@@ -25,7 +22,7 @@ const (
 
 // builder derives a revision from the current state. It may add effects and warnings to the result, and is called again
 // if another commit comes first.
-type builder func(v *cluster.View, result *api.SharedResult) (*cluster.Change, error)
+type builder func(v *cluster.View, x *situation, result *api.SharedResult) (*cluster.Change, error)
 
 // ChangeShared implements apiserver.SharedAdmin.
 func (s *Shared) ChangeShared(ctx context.Context, user string, c api.SharedChange) (api.SharedResult, error) {
@@ -48,10 +45,10 @@ func (s *Shared) ChangeShared(ctx context.Context, user string, c api.SharedChan
 	case api.SharedRename:
 		build = rename(c.Names)
 	case api.SharedRollback:
-		build = rollback(c.Revision)
+		build = rollback(c.Revision, c.Names)
 	case api.SharedResolve:
 		build = s.resolve(c.Node)
-	case api.SharedAddNode, api.SharedReplaceNode, api.SharedRemoveNode, api.SharedLinkNode:
+	case api.SharedAddNode, api.SharedReplaceNode, api.SharedRemoveNode, api.SharedLinkNode, api.SharedAddressNode:
 		return s.changeMembers(ctx, q, &c)
 	case api.SharedRotateCA:
 		if build = rotateCA(s.generator(c.DryRun)); c.Finish {
@@ -69,16 +66,10 @@ func refuse(rule, advice, format string, args ...any) error {
 
 // commit commits a change, waits until it is in force, and describes it.
 func (s *Shared) commit(ctx context.Context, q cluster.Request, build builder) (result api.SharedResult, err error) {
+	var before *api.Snapshot
 	r, err := s.replica.Commit(ctx, q, func(v *cluster.View) (*cluster.Change, error) {
-		result = api.SharedResult{Base: v.Head().ID.String()}
-		if v.Documents == nil {
-			return nil, refuse("behind", "give the command on another server", "this node has not received all definitions of revision %d yet", v.Head().Number)
-		}
-		c, err := build(v, &result)
-		if c != nil && err == nil && c.Keep == nil {
-			c.Affected = append(c.Affected, affectedServers(v.Trust, v.Documents, c.Documents)...)
-		}
-		return c, err
+		result, before = api.SharedResult{Base: v.Head().ID.String()}, s.host.Snapshot()
+		return s.build(ctx, v, q.Down, &result, build)
 	})
 	if err != nil {
 		return api.SharedResult{}, err
@@ -87,13 +78,38 @@ func (s *Shared) commit(ctx context.Context, q cluster.Request, build builder) (
 		result.Text = cmp.Or(result.Text, fmt.Sprintf("nothing to change; the latest revision is %d", r.Base.Number))
 		return result, nil
 	}
-	s.describe(&result, r)
+	s.describe(&result, r, q.Down)
 	if !q.DryRun {
 		result.Revision = refOf(r.Revision)
 		result.Text = fmt.Sprintf("revision %d: %s", result.Revision.Number, result.Text)
 		s.awaitApplied(ctx, r, &result)
+		s.awaitOutcome(ctx, before, r, &result)
 	}
 	return result, nil
+}
+
+// build is the way of every change into a commit: it runs the builder, and then the guard.
+func (s *Shared) build(ctx context.Context, v *cluster.View, down []string, result *api.SharedResult, build builder) (*cluster.Change, error) {
+	lost := lostDocuments(v)
+	if lost != nil {
+		v = lost.available
+	}
+	x := s.situation(ctx, v)
+	c, err := build(v, x, result)
+	if err != nil || c != nil && c.Keep != nil { // A resolution restores a state that has passed the guard.
+		return c, err
+	}
+	if c != nil {
+		warnings, err := x.guard(c)
+		if err != nil {
+			return nil, err
+		}
+		result.Warnings = append(result.Warnings, warnings...)
+	}
+	if lost != nil {
+		return lost.abandon(x, c, down, result)
+	}
+	return c, nil
 }
 
 // awaitApplied waits for the servers that took part in a commit.
@@ -122,64 +138,4 @@ func (s *Shared) awaitApplied(ctx context.Context, r *cluster.Result, result *ap
 			return
 		}
 	}
-}
-
-// affectedServers returns those that must not miss a change: one that went on with the old definition would run a
-// service under another lease, or without one.
-func affectedServers(t *history.Trust, before, changes map[string]string) (names []string) {
-	after, relevant := maps.Clone(before), false
-	for name, text := range changes {
-		setDocument(after, name, text)
-		relevant = relevant || strings.HasPrefix(name, document.ServicePrefix) && before[name] != text
-	}
-	if !relevant {
-		return nil
-	}
-	was, is := leased(before), leased(after)
-	add := func(info *document.Info) {
-		if names = append(names, info.Nodes...); info.Nodes == nil {
-			names = append(names, t.Servers()...)
-		}
-	}
-	for id, old := range was {
-		if _, stays := is[id]; !stays {
-			add(&old)
-		}
-	}
-	for id, next := range is {
-		if _, stays := was[id]; stays {
-			continue
-		}
-		for _, name := range []string{next.Name, id} { // It may exist without a lease, under either name.
-			if old, err := document.Inspect(before[document.ServicePrefix+name]); err == nil {
-				add(&old)
-			}
-		}
-		for name, text := range changes {
-			if old, err := document.Inspect(before[name]); text == "" && err == nil && old.ID == id {
-				add(&old)
-			}
-		}
-	}
-	return names
-}
-
-// leased returns the services that run under a lease, their own or their group's, by ID.
-func leased(docs map[string]string) map[string]document.Info {
-	strict, groups := map[string]document.Info{}, map[string]bool{}
-	collect := func(mention func(text string) bool) {
-		for name, text := range docs {
-			if !strings.HasPrefix(name, document.ServicePrefix) || !mention(text) { // Parsing a thousand takes too long.
-				continue
-			}
-			if info, err := document.Inspect(text); err == nil && (info.Strict || info.Group != "" && groups[info.Group]) {
-				strict[info.ID], groups[info.Group] = info, true
-			}
-		}
-	}
-	collect(func(text string) bool { return strings.Contains(text, "exclusion") || strings.Contains(text, "mirror") })
-	if delete(groups, ""); len(groups) > 0 {
-		collect(func(text string) bool { return strings.Contains(text, "group") })
-	}
-	return strict
 }

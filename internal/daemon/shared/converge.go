@@ -86,12 +86,15 @@ func (c *converger) pass(ctx context.Context) (busy bool) {
 		return !c.caughtUp
 	}
 	c.ca.Wake()
-	c.setAwaited(ctx, v, outdatedServices(cfg.Config, v))
-	if c.needsLoad(ctx, v) {
+	latest := c.replica.Latest()
+	c.setAwaited(ctx, v, outdatedServices(cfg.Config, latest))
+	if latest != v {
+		c.restrictAccess(ctx, latest)
+	} else if c.needsLoad(ctx, v) {
 		c.load(ctx, v)
 	}
-	outdated := outdatedServices(c.host.Config().Config, v)
-	detail := c.deactivate(ctx, v, statuses, outdated)
+	outdated := outdatedServices(c.host.Config().Config, latest)
+	detail := c.deactivate(ctx, latest, statuses, outdated)
 	c.reactivate(ctx, outdated)
 	renamed := c.setAwaited(ctx, v, outdated)
 	c.report(ctx, v, outdated, detail)
@@ -201,6 +204,7 @@ func (c *converger) load(ctx context.Context, v *cluster.View) {
 	})
 	if err != nil && ctx.Err() == nil {
 		c.fault = withoutExcerpt(err)
+		c.restrictAccess(ctx, v)
 	}
 	c.config = c.host.Config()
 	c.inactive = c.inactiveOf(ctx, c.blocked)
@@ -212,9 +216,29 @@ func (c *converger) load(ctx context.Context, v *cluster.View) {
 	c.carryOver(ctx, before, c.config.Config, snapshot)
 }
 
+// restrictAccess brings the section access of a revision into force that this server cannot store or apply. It writes
+// nothing, so a restarted srrd repeats it.
+func (c *converger) restrictAccess(ctx context.Context, v *cluster.View) {
+	applied := c.host.Config().Shared
+	if applied == nil {
+		return
+	}
+	next := *applied
+	next.Documents = fallback(applied.Documents, v)
+	if next.Documents[document.Settings] == applied.Documents[document.Settings] {
+		return
+	}
+	err := c.opt.Daemon.Reconfigure(ctx, func(current *config.Config) (*config.Config, error) {
+		return current.WithShared(ctx, &next, nil, c.opt.Prober)
+	})
+	if err != nil && ctx.Err() == nil {
+		c.host.Log.Error("cannot apply the section access", "err", withoutExcerpt(err))
+	}
+}
+
 // feasible returns the head's configuration, with the applied version of each document that fails or is blocked.
 func (c *converger) feasible(ctx context.Context, v *cluster.View, current *config.Config) (*config.Config, error) {
-	applied, docs := appliedDocuments(current), maps.Clone(v.Documents)
+	applied, docs := fallback(appliedDocuments(current), v), maps.Clone(v.Documents)
 	if docs == nil {
 		docs = maps.Clone(applied)
 	}
@@ -276,6 +300,16 @@ func (c *converger) feasible(ctx context.Context, v *cluster.View, current *conf
 	}
 }
 
+// fallback returns the applied documents with the section access of the head, which waits for no other change.
+func fallback(applied map[string]string, v *cluster.View) map[string]string {
+	docs := map[string]string{}
+	maps.Copy(docs, applied)
+	if id := v.Head().Manifest()[document.Settings]; v.Text(id) != "" || id == (history.ID{}) {
+		setDocument(docs, document.Settings, document.WithAccess(docs[document.Settings], v.Text(id)))
+	}
+	return docs
+}
+
 func setDocument(docs map[string]string, name, text string) {
 	if delete(docs, name); text != "" {
 		docs[name] = text
@@ -293,8 +327,11 @@ func withoutExcerpt(err error) string {
 // deactivate withdraws the services that must be inactive to change, holders last. It returns what it waits for.
 func (c *converger) deactivate(ctx context.Context, v *cluster.View, others []cluster.Status, outdated []string) (waitsFor string) {
 	maps.DeleteFunc(c.waitingSince, func(name string, _ time.Duration) bool { return !slices.Contains(outdated, name) })
+	stuck := c.fault != "" || v != c.replica.View() && c.replica.Unwritable() != "" // It cannot apply any definition.
 	for _, name := range outdated {
 		_, fails := c.failed[document.ServicePrefix+name]
+		fails = fails || stuck
+		removed := stuck && v.Documents != nil && v.Documents[document.ServicePrefix+name] == ""
 		i := slices.IndexFunc(c.blocked, func(b config.Change) bool { return b.Service == name && b.NeedsInactive() })
 		if i < 0 {
 			c.cancelRollingRestart(ctx, name)
@@ -314,7 +351,7 @@ func (c *converger) deactivate(ctx context.Context, v *cluster.View, others []cl
 		}
 		waitsFor = cmp.Or(waitsFor, name+" is being deactivated")
 		switch slow := c.slowStandby(v, others, name); {
-		case leaving, fails && holds: // A failing definition leaves a running instance alone.
+		case leaving, fails && holds && !removed: // A failing definition leaves a running instance alone.
 		case maintenance:
 			waitsFor = "the change of " + name + " waits for the end of maintenance mode"
 		case holds && c.keep[name] > 0:

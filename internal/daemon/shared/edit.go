@@ -20,7 +20,7 @@ import (
 // This file has the builders of the config commands.
 
 func applyFiles(files []api.SharedFile, prune bool) builder {
-	return func(v *cluster.View, _ *api.SharedResult) (*cluster.Change, error) {
+	return func(v *cluster.View, x *situation, result *api.SharedResult) (*cluster.Change, error) {
 		c := &cluster.Change{Documents: map[string]string{}, Origins: map[string]cluster.Origin{}}
 		for _, f := range files {
 			docs, origins, err := config.Split(f.Name, f.Text)
@@ -47,6 +47,11 @@ func applyFiles(files []api.SharedFile, prune bool) builder {
 				c.Documents[name] = ""
 			}
 		}
+		a := newAdaptation(v, x, c.Documents)
+		a.followRenames()
+		a.keepIDs()
+		a.followMembers()
+		result.Warnings = a.warnings()
 		c.Summary = summary(v.Documents, c.Documents)
 		return c, nil
 	}
@@ -92,7 +97,7 @@ func findDocument(docs map[string]string, word string) (string, error) {
 
 // removeDocuments also removes a group with its last member, and the members with their group.
 func removeDocuments(words []string) builder {
-	return func(v *cluster.View, result *api.SharedResult) (*cluster.Change, error) {
+	return func(v *cluster.View, _ *situation, result *api.SharedResult) (*cluster.Change, error) {
 		c := &cluster.Change{Documents: map[string]string{}}
 		for _, word := range words {
 			name, err := findDocument(v.Documents, word)
@@ -133,7 +138,7 @@ func groupMembers(docs map[string]string) map[string][]string {
 }
 
 func rename(words []string) builder {
-	return func(v *cluster.View, _ *api.SharedResult) (*cluster.Change, error) {
+	return func(v *cluster.View, _ *situation, _ *api.SharedResult) (*cluster.Change, error) {
 		if len(words) != 2 {
 			return nil, refuse("command", "", "a rename needs the old and the new name")
 		}
@@ -166,19 +171,52 @@ func rename(words []string) builder {
 	}
 }
 
-func rollback(word string) builder {
-	return func(v *cluster.View, _ *api.SharedResult) (*cluster.Change, error) {
+// rollback restores the documents of a revision: all, or those of the named services and groups.
+func rollback(word string, names []string) builder {
+	return func(v *cluster.View, x *situation, result *api.SharedResult) (*cluster.Change, error) {
 		e, err := findRevision(v, word)
 		if err != nil {
 			return nil, err
 		}
 		docs, err := v.DocumentsAt(e)
 		if err != nil {
-			return nil, err
+			return nil, refuse("not-found", "choose an earlier revision", "%v", err)
 		}
-		changes := differences(v.Documents, docs)
-		return &cluster.Change{Summary: fmt.Sprintf("roll back to revision %d: %s", e.Number, summary(v.Documents, changes)), Documents: changes}, nil
+		a := newAdaptation(v, x, docs)
+		if len(names) > 0 {
+			if err := a.keepOnly(names); err != nil {
+				return nil, refuse("not-found", fmt.Sprintf("srrctl config show --revision %d lists its definitions", e.Number), "revision %d: %v", e.Number, err)
+			}
+		}
+		a.followMembers()
+		result.Warnings = a.warnings()
+		changes := a.docs
+		if len(names) == 0 {
+			changes = differences(v.Documents, a.docs)
+		}
+		text := strings.TrimSuffix(fmt.Sprintf("roll back to revision %d: %s", e.Number, summary(v.Documents, changes)), ": ")
+		return &cluster.Change{Summary: text, Documents: changes}, nil
 	}
+}
+
+// keepOnly reduces the documents of an earlier revision to the named ones. Services have their current names.
+func (a *adaptation) keepOnly(words []string) error {
+	earlier := a.inspector.catalog(a.docs)
+	for _, id := range slices.Sorted(maps.Keys(earlier)) {
+		if now, exists := a.current[id]; exists && now.Name != earlier[id].Name {
+			a.rename(earlier[id].Name, now.Name)
+		}
+	}
+	kept := map[string]string{}
+	for _, word := range words {
+		name, err := findDocument(a.docs, word)
+		if err != nil {
+			return fmt.Errorf("there was no service or group %.64q", word)
+		}
+		kept[name] = a.docs[name]
+	}
+	a.docs = kept
+	return nil
 }
 
 // differences returns the changes that lead from one set of documents to another.
@@ -196,7 +234,7 @@ func differences(from, to map[string]string) map[string]string {
 
 // resolve ends a conflict with the branch of one server. The other branches stay readable.
 func (s *Shared) resolve(keep string) builder {
-	return func(v *cluster.View, result *api.SharedResult) (*cluster.Change, error) {
+	return func(v *cluster.View, x *situation, result *api.SharedResult) (*cluster.Change, error) {
 		tips, statuses := v.Tips(), s.statuses()
 		if len(tips) == 1 {
 			result.Text = "the history has no conflict"
@@ -210,15 +248,12 @@ func (s *Shared) resolve(keep string) builder {
 		c.Keep = tips[slices.IndexFunc(tips, func(e *history.Entry) bool { return v.Descends(e.ID, statuses[i].Head) })]
 		kept, err := v.DocumentsAt(c.Keep)
 		if err != nil {
-			return nil, err
+			return nil, refuse("resolve", "bring a server of that branch back, or keep another branch", "%v", err)
 		}
 		for _, tip := range slices.DeleteFunc(tips, func(e *history.Entry) bool { return e == c.Keep }) {
-			docs, err := v.DocumentsAt(tip)
-			if err != nil {
-				return nil, err
-			}
+			_, docs := v.Complete(tip)
 			changes := differences(docs, kept)
-			c.Affected = append(c.Affected, affectedServers(v.Trust, docs, changes)...)
+			c.Affected = append(c.Affected, x.disagreeing(docs, kept)...)
 			result.Effects = append(result.Effects, fmt.Sprintf("the servers with revision %d (%s) follow: %s; srrctl config diff %s %[2]s shows what is abandoned",
 				tip.Number, tip.ID.Short(), cmp.Or(summary(docs, changes), "no definition changes"), c.Keep.ID.Short()))
 			for _, m := range v.Log.Trust(tip).Members {
@@ -234,7 +269,7 @@ func (s *Shared) resolve(keep string) builder {
 
 // importLocal shares definitions from the servers' files. They stay in force there until those files are deleted.
 func (s *Shared) importLocal(ctx context.Context, words, down []string) builder {
-	return func(v *cluster.View, result *api.SharedResult) (*cluster.Change, error) {
+	return func(v *cluster.View, _ *situation, result *api.SharedResult) (*cluster.Change, error) {
 		local, err := s.replica.LocalDocuments(ctx, down)
 		if err != nil {
 			return nil, refuse("import", "bring that server back; with --down, the imported services do not run on it", "%v", err)

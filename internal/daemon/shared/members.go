@@ -1,6 +1,7 @@
 package shared
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -19,21 +20,38 @@ import (
 type Admin interface {
 	ChangeVoters(ctx context.Context, c api.VoterChange) (api.Reply, error)
 	ChangeMirror(ctx context.Context, c api.MirrorChange) (api.Reply, error)
+	// ReadRecord returns the voters' record of a mirror; nil without a quorum.
+	ReadRecord(ctx context.Context, id string) *api.Mirror
 }
 
 // pendingWait is how long a request waits before its result is Pending.
 const pendingWait = 2 * time.Second
 
-func (s *Shared) situation(v *cluster.View) *situation {
+func (s *Shared) situation(ctx context.Context, v *cluster.View) *situation {
 	c := s.host.Config()
-	x := &situation{self: c.Name, direct: c.Direct, trust: v.Trust, docs: v.Documents, revoked: v.Revoked(), snapshot: s.host.Snapshot()}
-	if x.snapshot == nil {
-		x.snapshot = &api.Snapshot{}
+	x := &situation{
+		self: c.Name, direct: c.Direct, trust: v.Trust, docs: v.Documents, revoked: v.Revoked(), reports: s.statuses(),
+		snapshot: cmp.Or(s.host.Snapshot(), &api.Snapshot{}), inspector: inspector{},
 	}
-	for _, m := range s.statuses() {
-		if member := v.Trust.Member(m.Name); m.Reachable && member != nil && !member.Vacant() {
+	applied := map[string]history.ID{}
+	for _, m := range x.reports {
+		applied[m.Name] = m.Applied
+		if member := v.Trust.Member(m.Name); m.Reachable && m.Unwritable == "" && member != nil && !member.Vacant() {
 			x.reachable = append(x.reachable, m.Name)
 		}
+	}
+	records := map[string]*api.Mirror{}
+	x.readRecord = func(id string) *api.Mirror {
+		if _, asked := records[id]; !asked && x.formed() != nil && x.formed().Reached {
+			records[id] = s.opt.Admin.ReadRecord(ctx, id)
+		}
+		return records[id]
+	}
+	x.mayHave = func(server string) []map[string]string {
+		if x.responds(server) {
+			return nil
+		}
+		return earlierDocuments(v, server, applied[server])
 	}
 	return x
 }
@@ -45,21 +63,26 @@ func (s *Shared) changeMembers(ctx context.Context, q cluster.Request, c *api.Sh
 	if v == nil {
 		return api.SharedResult{}, cluster.ErrNotShared
 	}
-	if q.Down = slices.Clone(q.Down); v.Trust.Member(c.Node) == nil { // The command is a repetition.
+	q.Down = slices.Clone(q.Down)
+	switch {
+	case c.Do == api.SharedAddressNode:
+		s.syncAtNewAddresses(ctx, v, c)
+	case v.Trust.Member(c.Node) == nil: // The command is a repetition.
 		q.Down = slices.DeleteFunc(q.Down, func(name string) bool { return name == c.Node })
-	} else if c.Do == api.SharedReplaceNode && !s.situation(v).responds(c.Node) {
+	case c.Do == api.SharedReplaceNode && !s.situation(ctx, v).responds(c.Node):
 		q.Down = append(q.Down, c.Node)
 	}
 	var p *plan
 	generate := s.generator(q.DryRun)
-	result, err := s.commit(ctx, q, func(v *cluster.View, result *api.SharedResult) (_ *cluster.Change, err error) {
-		if p, err = s.situation(v).plan(c); err != nil {
+	result, err := s.commit(ctx, q, func(v *cluster.View, x *situation, result *api.SharedResult) (_ *cluster.Change, err error) {
+		if p, err = x.plan(c); err != nil {
 			return nil, err
 		}
 		if p.invite != "" && !s.ca.HasKey() {
 			return nil, refuse("ca", "try again in a few seconds, or on another server", "this server does not have the key of the CA yet, so it cannot create a token")
 		}
-		if result.Effects, result.Warnings = p.effects, p.warnings; p.change != nil && p.change.Urgent {
+		result.Effects, result.Warnings = p.effects, p.warnings
+		if p.change != nil && p.change.Urgent {
 			err = compromised(v, p.change, c.Node, generate, result)
 		}
 		return p.change, err
@@ -70,13 +93,20 @@ func (s *Shared) changeMembers(ctx context.Context, q cluster.Request, c *api.Sh
 		result.Changed, result.Text = true, "create a new token for "+p.invite
 	case q.DryRun:
 	case p.invite != "":
-		err = s.invite(ctx, p.invite, &result)
+		err = s.invite(ctx, q, p, &result)
 	case c.Compromised:
 		s.listUninformed(&result)
 	case c.Do == api.SharedRemoveNode && c.Node != p.self: // A node that removes itself cannot report the end.
 		s.awaitRemoval(ctx, c.Node, &result)
 	}
 	return result, err
+}
+
+// syncAtNewAddresses fetches the history from members that have moved. One of them may have committed the same change.
+func (s *Shared) syncAtNewAddresses(ctx context.Context, v *cluster.View, c *api.SharedChange) {
+	x := s.situation(ctx, v)
+	moved, _ := x.parseAddresses(c.Addresses) // the plan reports an error
+	s.replica.SyncAt(ctx, slices.DeleteFunc(moved, func(m history.Member) bool { return x.responds(m.Name) || m.Name == x.self || m.Vacant() }))
 }
 
 func (x *situation) plan(c *api.SharedChange) (p *plan, err error) {
@@ -87,6 +117,8 @@ func (x *situation) plan(c *api.SharedChange) (p *plan, err error) {
 		p, err = x.planReplace(c)
 	case api.SharedLinkNode:
 		p, err = x.planLinks(c)
+	case api.SharedAddressNode:
+		p, err = x.planAddresses(c)
 	default:
 		p, err = x.planRemove(c)
 	}
@@ -107,17 +139,26 @@ func awaitNothing(ctx context.Context, awaited func() string) string {
 	}
 }
 
-func (s *Shared) invite(ctx context.Context, name string, result *api.SharedResult) (err error) {
-	if text := awaitNothing(ctx, func() string { return s.reuseWait(s.replica.View(), name) }); text != "" {
+// invite creates the token of a vacancy. Unless the plan has just created that, a new invitation ends the former token.
+func (s *Shared) invite(ctx context.Context, q cluster.Request, p *plan, result *api.SharedResult) (err error) {
+	name := p.invite
+	if text := awaitNothing(ctx, func() string { return s.reuseWait(ctx, s.replica.View(), name) }); text != "" {
 		result.Pending, result.Text = true, text
 		return nil
+	}
+	if p.change == nil {
+		q.Base, q.Down = history.ID{}, p.stillDown(slices.Concat(q.Down, p.trust.Down))
+		_, err := s.commit(ctx, q, func(_ *cluster.View, x *situation, _ *api.SharedResult) (*cluster.Change, error) {
+			return x.planInvitation(name, q.Down)
+		})
+		if err != nil {
+			return err
+		}
+		result.Text = "a new token for " + name + " was created"
 	}
 	c, t := s.host.Config(), s.replica.View().Trust
 	if result.Join, err = setup.Invite(c.Paths.PKI, t, c.Name, name); err != nil {
 		return fmt.Errorf("%s is expected, but has no token; repeat the command: %w", name, err)
-	}
-	if !result.Changed {
-		result.Text = "a new token for " + name + " was created"
 	}
 	return nil
 }
@@ -161,8 +202,8 @@ func (s *Shared) LacksVoters() bool {
 func (s *Shared) FoundVoters(ctx context.Context, c api.VoterChange) (api.Reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	result, err := s.commit(ctx, cluster.Request{User: c.OnBehalf}, func(v *cluster.View, _ *api.SharedResult) (*cluster.Change, error) {
-		return s.situation(v).planVoters(&c)
+	result, err := s.commit(ctx, cluster.Request{User: c.OnBehalf}, func(_ *cluster.View, x *situation, _ *api.SharedResult) (*cluster.Change, error) {
+		return x.planVoters(&c)
 	})
 	return api.Reply{Text: result.Text, Warnings: result.Failing}, err
 }
@@ -186,6 +227,6 @@ func (x *situation) planVoters(c *api.VoterChange) (*cluster.Change, error) {
 	}
 	names := slices.Sorted(slices.Values(c.Voters))
 	p := x.newPlan("the voters are "+strings.Join(names, ", "), nil)
-	p.change.Trust.Voters = names
+	p.change.Trust.Voters, p.change.Trust.Dissolved = names, false
 	return p.change, x.oneAtATime("")
 }

@@ -1,6 +1,7 @@
 package shared
 
 import (
+	"crypto/rand"
 	"fmt"
 	"maps"
 	"slices"
@@ -46,6 +47,7 @@ func (p *plan) editAll(node string, edit func(text string) (string, error)) (err
 
 func (p *plan) insert(m *history.Member) {
 	t := p.change.Trust
+	m.Invitation = rand.Text()
 	t.Members = append(t.Members, *m)
 	slices.SortFunc(t.Members, func(a, b history.Member) int { return strings.Compare(a.Name, b.Name) })
 	p.invite = m.Name
@@ -59,6 +61,27 @@ func (p *plan) expel(m *history.Member) {
 	if !m.Vacant() {
 		p.change.Revoked, p.change.Affected = []history.Member{*m}, []string{m.Name}
 	}
+}
+
+// mayDissolve reports whether the members of a trust are too few for voters, and can do without them.
+func (x *situation) mayDissolve(t *history.Trust) bool {
+	if len(t.Voters) == 0 || len(t.Members) >= 3 || x.olderMember() != "" {
+		return false
+	}
+	absent := func(m history.Member) bool { return !x.responds(m.Name) } // It must discard its votes, and report its local services.
+	return !slices.ContainsFunc(t.Members, absent) && !x.needsLeases()
+}
+
+const dissolution = "the remaining members are too few for voters, and no service is strict, so the voters are dissolved"
+
+// dissolveIfPossible ends the voters with the third member, who has founded them.
+func (p *plan) dissolveIfPossible() (dissolved bool) {
+	t := p.change.Trust
+	if !p.mayDissolve(t) {
+		return false
+	}
+	t.Voters, t.Dissolved = nil, true
+	return true
 }
 
 func (p *plan) leaveDocuments(node string) error {

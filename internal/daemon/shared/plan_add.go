@@ -2,6 +2,7 @@ package shared
 
 import (
 	"cmp"
+	"crypto/rand"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -11,6 +12,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/routerid"
+	"srr/internal/cluster"
 	"srr/internal/cluster/history"
 	"srr/internal/config"
 	"srr/internal/config/document"
@@ -30,6 +32,9 @@ func (x *situation) planAdd(c *api.SharedChange) (*plan, error) {
 		return nil, err
 	}
 	p := x.newPlan("add the member "+m.Name, c.Down)
+	if !x.direct && !m.Witness() && c.RouterID == "" {
+		p.effects = append(p.effects, fmt.Sprintf("the ospfd on %s must have the router ID %s; for another one, add --router-id", m.Name, m.RouterID))
+	}
 	p.insert(&m)
 	if err := p.addReplicas(&m, c.Replicas); err != nil {
 		return nil, err
@@ -80,6 +85,12 @@ func (x *situation) planReplace(c *api.SharedChange) (*plan, error) {
 	if err := x.oneAtATime(old.Name); err != nil {
 		return nil, err
 	}
+	if c.KeepDevices && next.Name != old.Name {
+		return nil, refuse("member", "leave out the new name", "--keep-devices: a replica belongs to the name of its node")
+	}
+	if c.KeepDevices {
+		x.keepsDevices = old.Name
+	}
 	return x.succession(c, old, &next)
 }
 
@@ -127,11 +138,6 @@ func (x *situation) succession(c *api.SharedChange, old, next *history.Member) (
 	if !old.Vacant() {
 		p.warnings = append(p.warnings, old.Name+" does not respond and counts as down: its keys are revoked, and the old host must stay off until it is reinstalled")
 	}
-	for _, info := range had {
-		if x.hasLastReplica(old.Name, &info) {
-			p.warnings = append(p.warnings, fmt.Sprintf("%s has the only up-to-date replica of %s; if that is lost, the service needs srrctl mirror accept %[2]s NODE", old.Name, info.Name))
-		}
-	}
 	p.setSteps(afterJoining(next.Name, vote, forMirrors(stepDrop, old.Name, "", had), gets), earlier)
 	return p, nil
 }
@@ -172,21 +178,35 @@ func (x *situation) parseMember(c *api.SharedChange, old *history.Member) (m his
 	} else if old != nil && old.Peer == at {
 		m.Vote = old.Vote
 	}
-	switch derived := (config.Peer{Name: name, Address: at}).RouterID(); {
-	case x.direct && c.RouterID != "" && c.RouterID != derived.String():
-		return m, refuse("member", "leave out --router-id", "this cluster does not use OSPF, so the router ID of %s is %s", name, derived)
+	err = x.chooseRouterID(&m, c.RouterID, old)
+	return m, err
+}
+
+// chooseRouterID gives a server the router ID that the operator has named, that of its predecessor, or one that follows
+// from its address.
+func (x *situation) chooseRouterID(m *history.Member, given string, old *history.Member) (err error) {
+	derived := routerid.OfPeer(m.Name, m.Peer.Addr())
+	m.RouterID = derived
+	switch same := x.trust.Member(m.Name); {
+	case x.direct && given != "" && given != derived.String():
+		return refuse("member", "leave out --router-id", "this cluster does not use OSPF, so the router ID of %s is %s", m.Name, derived)
+	case x.direct && same != nil && same.Peer == m.Peer:
+		m.RouterID, m.Renumbered = same.RouterID, same.Renumbered
 	case x.direct:
-		m.RouterID = derived
-	case c.RouterID != "":
-		if m.RouterID, err = routerid.Parse(c.RouterID); err != nil || m.RouterID == 0 {
-			return m, refuse("member", "", "--router-id %.40q: want the router ID of its ospfd, such as 10.0.0.3", c.RouterID)
+		hasIt := func(o history.Member) bool { return o.Renumbered && o.RouterID == derived && o.Name != m.Name }
+		if slices.ContainsFunc(x.trust.Members, hasIt) { // It has kept the ID of its former address.
+			m.RouterID, m.Renumbered = routerid.OfName(m.Name), true
 		}
-	case old != nil && (old.Name == name || old.Peer.Addr() == at.Addr()):
+	case given != "":
+		if m.RouterID, err = routerid.Parse(given); err != nil {
+			return refuse("member", "", "--router-id %.40q: want the router ID of its ospfd, such as 10.0.0.3", given)
+		}
+	case old != nil && (old.Name == m.Name || old.Peer.Addr() == m.Peer.Addr()):
 		m.RouterID = old.RouterID
-	default:
-		return m, refuse("member", "add --router-id ID", "this cluster uses OSPF, and needs the router ID of the ospfd on %s", name)
+	case !m.Peer.Addr().Is4():
+		return refuse("member", "add --router-id ID", "this cluster uses OSPF, and needs the router ID of the ospfd on %s", m.Name)
 	}
-	return m, nil
+	return nil
 }
 
 func sameSeat(a, b *history.Member) bool {
@@ -206,6 +226,17 @@ func (x *situation) again(m *history.Member, devices map[string]string) (*plan, 
 		p.invite = m.Name
 	}
 	return p, nil
+}
+
+// planInvitation ends the token of a vacancy on all servers.
+func (x *situation) planInvitation(name string, down []string) (*cluster.Change, error) {
+	p := x.newPlan("create a new token for "+name, down)
+	m := p.change.Trust.Member(name)
+	if m == nil || !m.Vacant() {
+		return nil, refuse("member", "see srrctl status", "%s has joined or was removed meanwhile", name)
+	}
+	m.Invitation = rand.Text()
+	return p.change, nil
 }
 
 // addReplicas adds a member to the nodes of mirrors, and of the other services in their groups.
@@ -233,14 +264,17 @@ func (x *situation) planAdmit(joined *history.Member) (*plan, error) {
 		return nil, fmt.Errorf("the cluster does not expect %s: run srrctl node add on a server, for a new token", joined.Name)
 	case !m.Vacant():
 		return nil, fmt.Errorf("a host has already joined as %s: if its keys are lost, run srrctl node replace %[1]s on a server, for a new token", m.Name)
+	case m.Invitation != "" && m.Invitation != joined.Invitation:
+		return nil, fmt.Errorf("this token was canceled, or a newer one was created: use that, or run srrctl node replace %s on a server", m.Name)
 	}
 	p := x.newPlan(joined.Name+" has joined", nil)
 	t := p.change.Trust
 	m := t.Member(joined.Name)
-	m.TLSKey, m.RecordKey = joined.TLSKey, joined.RecordKey
+	m.TLSKey, m.RecordKey, m.Invitation = joined.TLSKey, joined.RecordKey, ""
 	t.Steps = slices.DeleteFunc(t.Steps, func(s history.Step) bool { return s.Kind == stepJoin && s.Node == m.Name })
 	if len(t.Voters) == 0 && len(t.Steps) == 0 && len(t.Members) == 3 && !hasVacancy(t) {
 		t.Voters = []string{t.Members[0].Name, t.Members[1].Name, t.Members[2].Name}
+		t.Dissolved = false
 	}
 	expireDown(t)
 	return p, nil

@@ -26,6 +26,9 @@ func threeVoters() *situation {
 			Services: []api.Service{{Name: "disk", Mirror: &api.Mirror{Copies: []api.MirrorCopy{{Node: "n1", State: api.CopyGood}, {Node: "n2", State: api.CopyGood}}}}},
 		},
 	}
+	x.inspector = inspector{}
+	x.readRecord = func(string) *api.Mirror { return nil }
+	x.mayHave = func(string) []map[string]string { return nil }
 	for n := range byte(3) {
 		x.trust.Members = append(x.trust.Members, serverAt(n+1))
 	}
@@ -60,7 +63,11 @@ func drainingN2(x *situation) {
 	x.trust.Steps = x.trust.Steps[slices.IndexFunc(x.trust.Steps, func(s history.Step) bool { return s.Kind == stepDrain }):]
 }
 
+// outcome describes a plan that has passed the guard.
 func outcome(p *plan, err error) string {
+	if err == nil && p.change != nil {
+		_, err = p.guard(p.change)
+	}
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
 		return "refused: " + refusal.Rule
 	} else if err != nil {
@@ -95,23 +102,31 @@ func TestPlanMembers(t *testing.T) {
 		command api.SharedChange
 		want    string
 	}{
-		"add":                  {nil, add("n4=192.0.2.4"), "token n4"},
-		"add a replica":        {nil, api.SharedChange{Do: api.SharedAddNode, New: "n4=192.0.2.4", Replicas: map[string]string{"disk": "/dev/b"}}, "token n4, join n4, replica n4, resync n4"},
-		"replica of no mirror": {nil, api.SharedChange{Do: api.SharedAddNode, New: "n4=192.0.2.4", Replicas: map[string]string{"web": "/dev/b"}}, "refused: replica"},
-		"add a member again":   {nil, add("n2=192.0.2.2"), ""},
-		"name in use":          {nil, add("n2=192.0.2.9"), "refused: member"},
-		"OSPF needs an ID":     {given{func(x *situation) { x.direct = false }}, add("n4=192.0.2.4"), "refused: member"},
-		"one at a time":        {given{replacingN2}, add("n5=192.0.2.5"), "refused: busy"},
+		"add":                    {nil, add("n4=192.0.2.4"), "token n4"},
+		"add a replica":          {nil, api.SharedChange{Do: api.SharedAddNode, New: "n4=192.0.2.4", Replicas: map[string]string{"disk": "/dev/b"}}, "token n4, join n4, replica n4, resync n4"},
+		"replica of no mirror":   {nil, api.SharedChange{Do: api.SharedAddNode, New: "n4=192.0.2.4", Replicas: map[string]string{"web": "/dev/b"}}, "refused: replica"},
+		"add a member again":     {nil, add("n2=192.0.2.2"), ""},
+		"name in use":            {nil, add("n2=192.0.2.9"), "refused: member"},
+		"OSPF takes the address": {given{func(x *situation) { x.direct = false }}, add("n4=192.0.2.4"), "token n4"},
+		"OSPF needs an ID":       {given{func(x *situation) { x.direct = false }}, add("n4=2001:db8::4"), "refused: member"},
+		"one at a time":          {given{replacingN2}, add("n5=192.0.2.5"), "refused: busy"},
 
-		"reinstall":             {given{off("n2")}, replace("n2", ""), "token n2, revoked n2, join n2, vote n2, drop n2, replica n2, resync n2"},
-		"replace a dead node":   {given{off("n2")}, replace("n2", "n4=192.0.2.2"), "token n4, revoked n2, join n4, vote n4, drop n2, replica n4, resync n4"},
-		"name of a live node":   {nil, replace("n2", ""), "refused: member"},
-		"address of a live one": {nil, replace("n2", "n4=192.0.2.2"), "refused: member"},
-		"replace a live node":   {nil, replace("n2", "n4=192.0.2.4"), "token n4, join n4, replica n4, resync n4, drain n2, drop n2, vote n4, revoke n2"},
-		"repeat that":           {given{replacingN2}, replace("n2", "n4=192.0.2.4"), "token n4"},
-		"replace the successor": {given{replacingN2}, replace("n4", "n5=192.0.2.5"), "token n5, join n5, vote n5, drop n4, replica n5, resync n5, drain n2, drop n2, revoke n2"},
-		"remove the successor":  {given{replacingN2}, remove("n4"), "drop n4"},
-		"that, after the drain": {given{replacingN2, drainingN2}, remove("n4"), "undrain n2, drop n4"},
+		"reinstall":                   {given{off("n2")}, replace("n2", ""), "token n2, revoked n2, join n2, vote n2, drop n2, replica n2, resync n2"},
+		"replace a dead node":         {given{off("n2")}, replace("n2", "n4=192.0.2.2"), "token n4, revoked n2, join n4, vote n4, drop n2, replica n4, resync n4"},
+		"dead, with the last replica": {given{off("n2"), ownReplicaStale}, replace("n2", ""), "refused: last-replica"},
+		"that, keeping it": {
+			given{off("n2"), ownReplicaStale},
+			api.SharedChange{Do: api.SharedReplaceNode, Node: "n2", KeepDevices: true},
+			"token n2, revoked n2, join n2, vote n2, drop n2, replica n2, resync n2",
+		},
+		"live, with the last replica": {given{ownReplicaStale}, replace("n2", "n4=192.0.2.4"), "token n4, join n4, replica n4, resync n4, drain n2, drop n2, vote n4, revoke n2"},
+		"name of a live node":         {nil, replace("n2", ""), "refused: member"},
+		"address of a live one":       {nil, replace("n2", "n4=192.0.2.2"), "refused: member"},
+		"replace a live node":         {nil, replace("n2", "n4=192.0.2.4"), "token n4, join n4, replica n4, resync n4, drain n2, drop n2, vote n4, revoke n2"},
+		"repeat that":                 {given{replacingN2}, replace("n2", "n4=192.0.2.4"), "token n4"},
+		"replace the successor":       {given{replacingN2}, replace("n4", "n5=192.0.2.5"), "token n5, join n5, vote n5, drop n4, replica n5, resync n5, drain n2, drop n2, revoke n2"},
+		"remove the successor":        {given{replacingN2}, remove("n4"), "drop n4"},
+		"that, after the drain":       {given{replacingN2, drainingN2}, remove("n4"), "undrain n2, drop n4"},
 
 		"remove":            {given{withSpare}, remove("n2"), "drain n2, drop n2, vote n4, revoke n2"},
 		"unreachable":       {given{off("n2")}, remove("n2"), "refused: down"},

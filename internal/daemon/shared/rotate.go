@@ -25,7 +25,7 @@ func (s *Shared) generator(dryRun bool) func() ([]byte, error) {
 const reissueUsers = "issue new ones with srrctl ca issue user NAME --role ROLE, and give clients and browsers the new ca.crt"
 
 func rotateCA(generate func() ([]byte, error)) builder {
-	return func(v *cluster.View, result *api.SharedResult) (*cluster.Change, error) {
+	return func(v *cluster.View, _ *situation, result *api.SharedResult) (*cluster.Change, error) {
 		issuer, err := generate()
 		t := v.Trust.Clone()
 		t.Authority = history.Authority{Generation: t.Authority.Generation + 1, Issuer: issuer, Accepted: slices.Insert(t.Authority.Accepted, 0, issuer)}
@@ -40,7 +40,7 @@ func rotateCA(generate func() ([]byte, error)) builder {
 	}
 }
 
-func (s *Shared) finishRotation(v *cluster.View, result *api.SharedResult) (*cluster.Change, error) {
+func (s *Shared) finishRotation(v *cluster.View, _ *situation, result *api.SharedResult) (*cluster.Change, error) {
 	t := v.Trust.Clone()
 	if len(t.Authority.Accepted) <= 1 {
 		result.Text = "no rotation is in progress"
@@ -83,4 +83,22 @@ func compromised(v *cluster.View, c *cluster.Change, name string, generate func(
 		"power "+name+" off: it may go on running services",
 		"if the intruder may have changed the configuration, reinstall every server and restore an earlier backup")
 	return err
+}
+
+// exposed returns the former servers that have had the key of a CA which is still accepted.
+func exposed(v *cluster.View) (names []string) {
+	accepted := func(issuer []byte) bool {
+		return slices.ContainsFunc(v.Trust.Authority.Accepted, func(der []byte) bool { return bytes.Equal(der, issuer) })
+	}
+	for _, e := range v.Entries() {
+		if len(e.Revoked) == 0 || !slices.ContainsFunc(e.Base().Authority().Accepted, accepted) {
+			continue
+		}
+		for _, m := range e.Revoked {
+			if !m.Witness() && !slices.Contains(names, m.Name) {
+				names = append(names, m.Name)
+			}
+		}
+	}
+	return names
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"maps"
 	"net/http"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -74,7 +75,7 @@ func New(host subsystem.Host, opt Options) *Shared {
 	c := host.Config()
 	s.awaited = sharedServices(c.Config) // until the node has caught up
 	s.ca = authority.New(authority.Options{
-		Dir: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, CAs: s.cas, Servers: s.otherServers, Log: host.Log,
+		Dir: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, CAs: s.cas, Servers: s.otherServers, Address: s.renumberedAddress, Log: host.Log,
 		Alarm: func(text string) {
 			host.Raise(&s.alarms, string(alarm.Renewal)+" ca", api.NewAlarm(alarm.Renewal, api.Alarm{Text: text}))
 		},
@@ -151,6 +152,7 @@ func (s *Shared) state() cluster.State {
 	return cluster.State{
 		OptedIn: c.OptedIn, Applied: p.applied, Seen: p.seen, Outdated: p.outdated, Fault: p.firstFault(),
 		Local: slices.Sorted(maps.Keys(c.Shadowed)), Editable: c.Console.Edit,
+		Strict: slices.ContainsFunc(c.Services, func(s config.Service) bool { return s.Strict }),
 	}
 }
 
@@ -169,6 +171,14 @@ func (s *Shared) cas() (authority.CAs, bool) {
 	return authority.CAs{}, false
 }
 
+func (s *Shared) renumberedAddress() netip.Addr {
+	c := s.host.Config()
+	if at, renumbered := c.Renumbered(c.Name); renumbered {
+		return at.Addr()
+	}
+	return netip.Addr{}
+}
+
 func (s *Shared) otherServers() (all []certsync.Endpoint) {
 	if v := s.view(); v != nil {
 		for _, name := range v.Trust.Servers() {
@@ -182,10 +192,14 @@ func (s *Shared) otherServers() (all []certsync.Endpoint) {
 
 // configOf returns what package config needs of the shared state.
 func configOf(revision string, t *history.Trust, docs map[string]string) *config.Shared {
-	c := &config.Shared{Revision: revision, Documents: docs, Voters: t.Voters}
+	c := &config.Shared{Revision: revision, Documents: docs, Voters: t.Voters, Dissolved: t.Dissolved}
 	for i := range t.Members {
 		m := &t.Members[i]
-		c.Members = append(c.Members, config.Member{Name: m.Name, Witness: m.Witness(), Peer: m.Peer, Vote: m.Vote, Links: m.Links})
+		member := config.Member{Name: m.Name, Witness: m.Witness(), Peer: m.Peer, Vote: m.Vote, Links: m.Links}
+		if m.Renumbered {
+			member.Renumbered, member.RouterID = true, m.RouterID
+		}
+		c.Members = append(c.Members, member)
 	}
 	return c
 }

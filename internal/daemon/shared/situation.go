@@ -1,24 +1,58 @@
 package shared
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/cluster"
 	"srr/internal/cluster/history"
 	"srr/internal/config/document"
 )
 
-// situation is the input of the planning of membership changes, which is pure.
+// situation is the input of the planning and guarding of changes, which are pure.
 type situation struct {
 	self      string
 	direct    bool // router IDs derive from addresses
 	trust     *history.Trust
 	docs      map[string]string
 	revoked   []history.Member
-	reachable []string // members, including this one
+	reachable []string         // members that respond and can store a revision, including this one
+	reports   []cluster.Status // of all members that have joined, including this one
 	snapshot  *api.Snapshot
+	inspector inspector
+
+	// readRecord asks the voters about a mirror, by its ID. It returns nil without a quorum.
+	readRecord func(id string) *api.Mirror
+	// mayHave returns the earlierDocuments of a server; none for one that takes part in the commit.
+	mayHave func(server string) []map[string]string
+	// keepsDevices is a member whose replacement has its replicas, as the operator has stated.
+	keepsDevices string
+}
+
+// record returns the state of a mirror, or without a quorum the last one that this node has seen; nil if there is none.
+func (x *situation) record(id, name string) *api.Mirror {
+	return cmp.Or(x.readRecord(id), x.mirror(name))
+}
+
+// needsLeases reports whether any server has a strict service, or may have one in its local files.
+func (x *situation) needsLeases() bool {
+	mayBeStrict := func(m cluster.Status) bool {
+		return m.Strict || m.Reachable && m.Level < 1 && slices.Contains(x.trust.Servers(), m.Name)
+	}
+	return slices.ContainsFunc(x.reports, mayBeStrict) || x.inspector.catalog(x.docs).hasStrict()
+}
+
+// olderMember returns a member that has reported a version without cluster.Level 1; empty if there is none.
+func (x *situation) olderMember() string {
+	for _, m := range x.reports {
+		if m.Format > 0 && m.Level < 1 {
+			return m.Name
+		}
+	}
+	return ""
 }
 
 // stillDown returns the servers among the names that do not respond.
@@ -34,7 +68,7 @@ func (x *situation) wasRevoked(name string) bool {
 
 // formed returns the quorum; nil if this node knows no voter set.
 func (x *situation) formed() *api.Quorum {
-	if q := x.snapshot.Quorum; q != nil && q.Set > 0 {
+	if q := x.snapshot.Quorum; q != nil && q.Set > 0 && !x.trust.Dissolved {
 		return q
 	}
 	return nil

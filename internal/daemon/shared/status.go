@@ -11,12 +11,14 @@ import (
 	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/cluster"
+	"srr/internal/cluster/history"
 	"srr/internal/daemon/subsystem"
 )
 
 // statuses returns the state of all members that have joined, including this one, sorted by name.
 func (s *Shared) statuses() []cluster.Status {
 	own := cluster.Status{Name: s.host.Config().Name, Reachable: true, Tried: true, State: s.state()}
+	own.Format, own.Level, own.Unwritable = history.Format, cluster.Level, s.replica.Unwritable()
 	if head := s.replica.View().Head(); head != nil {
 		own.Head = head.ID
 	}
@@ -32,12 +34,14 @@ func (s *Shared) View() *api.Shared {
 		return nil
 	}
 	out, statuses := &api.Shared{Revision: refOf(v.Head()), Rotating: len(v.Trust.Authority.Accepted) > 1}, s.statuses()
+	out.Exposed = exposed(v)
 	for _, step := range v.Trust.Steps {
 		out.Steps = append(out.Steps, describeStep(step))
 	}
 	for _, tip := range v.Branches {
 		out.Branches = append(out.Branches, refOf(tip))
 	}
+	latest := s.replica.Latest()
 	for _, m := range v.Trust.Members {
 		member := api.SharedMember{
 			Name: m.Name, Address: m.Address().String(), Witness: m.Witness(), Voter: slices.Contains(v.Trust.Voters, m.Name),
@@ -48,8 +52,8 @@ func (s *Shared) View() *api.Shared {
 			if m.Witness() { // It applies only the trust, at once.
 				status.Applied = status.Head
 			}
-			member.Revision, member.Local = refOf(v.Entry(status.Applied)), status.Local
-			if member.State, member.Detail = memberState(v, status); member.Self && member.State == api.MemberApplying {
+			member.Revision, member.Local = refOf(latest.Entry(status.Applied)), status.Local
+			if member.State, member.Detail = memberState(latest, status); member.Self && member.State == api.MemberApplying {
 				member.Detail = cmp.Or(s.progress.Load().detail, member.Detail)
 			}
 		} else if !m.Vacant() { // A removed node no longer polls the members.
@@ -69,6 +73,8 @@ func memberState(v *cluster.View, m *cluster.Status) (state, detail string) {
 		return api.MemberUnreachable, "the connection timed out"
 	case !m.Reachable:
 		return api.MemberUnreachable, subsystem.ErrorText(m.Err)
+	case m.Unwritable != "":
+		return api.MemberFailing, m.Unwritable
 	case m.Head != head && len(v.Branches) > 0:
 		return api.MemberDiverged, "it is on another branch"
 	case m.Head != head && m.Rejected != "":
@@ -102,8 +108,11 @@ func (s *Shared) Alarms() []subsystem.Alarm {
 		raise(alarm.ConfigConflict, "quarantine", fmt.Sprintf("%d revisions were dropped, because %s had been removed when it signed revision %d (%s)", len(q), q[0].Author, q[0].Number, q[0].ID.Short()))
 	}
 	if faults := s.replica.Faults(); len(faults) > 0 {
-		raise(alarm.ConfigApply, "store", faults[0])
+		set.Set(string(alarm.ConfigApply)+" store", api.NewAlarm(alarm.ConfigApply, api.Alarm{
+			Text: faults[0], Advice: "repair its disk, and it retries by itself; or stop srrd here, and run srrctl node replace " + s.host.Config().Name + " on another server",
+		}))
 	}
+	set.Set(string(alarm.ConfigLost), s.lostAlarm(v))
 	if fault := s.progress.Load().firstFault(); fault != "" {
 		raise(alarm.ConfigApply, "", fmt.Sprintf("revision %d cannot be applied completely: %s", v.Head().Number, fault))
 	}
@@ -111,6 +120,33 @@ func (s *Shared) Alarms() []subsystem.Alarm {
 		raise(alarm.ConfigCopy, "", fmt.Sprintf("no other server is known to have revision %d; it is lost if this one fails for good", v.Head().Number))
 	}
 	return append(set.List(), s.alarms.List()...)
+}
+
+// lostAlarm has no text unless the documents of the head are missing, and no server that responds has them.
+func (s *Shared) lostAlarm(v *cluster.View) api.Alarm {
+	if v.Documents != nil {
+		return api.Alarm{}
+	}
+	x := s.situation(context.Background(), v)
+	arriving := slices.ContainsFunc(x.reports, func(m cluster.Status) bool {
+		return !m.Tried || m.Name != x.self && m.Reachable && m.Seen == v.Head().ID
+	})
+	complete, _ := v.Complete(v.Head())
+	absent := x.absentServers()
+	if arriving || complete == nil || len(absent) == 0 {
+		return api.Alarm{}
+	}
+	a := api.NewAlarm(alarm.ConfigLost, api.Alarm{
+		Text: fmt.Sprintf("this server lacks definitions of revision %d, and no server that has them responds", v.Head().Number),
+		Advice: fmt.Sprintf("bring %s back; or, only if powered off: srrctl config resolve --keep %s --down %s",
+			strings.Join(absent, " or "), x.self, strings.Join(absent, " --down ")),
+	})
+	if outdated := s.progress.Load().outdated; len(outdated) > 0 {
+		a.Text += ", so it does not activate " + api.Truncate(strings.Join(outdated, ", "), 200)
+	} else {
+		a.Severity = api.Warning
+	}
+	return a
 }
 
 // soleCopy reports whether the head was committed without any other server, and none has reported it since.

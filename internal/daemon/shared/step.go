@@ -196,6 +196,7 @@ func (x *situation) planFinished() (*plan, error) {
 	}
 	if m := x.trust.Member(s.Node); s.Kind == stepRevoke && m != nil {
 		p.expel(m)
+		p.dissolveIfPossible()
 		return p, p.leaveDocuments(m.Name)
 	}
 	return p, nil

@@ -31,6 +31,8 @@ type stepper struct {
 	since    time.Duration // when it last made progress
 	executed bool          // only its commit remains
 	alarm    string
+	// relocationFault is why the last attempt to give the voters their new addresses has failed.
+	relocationFault string
 }
 
 func (s *Shared) runSteps(ctx context.Context) {
@@ -50,8 +52,8 @@ func (s *Shared) runSteps(ctx context.Context) {
 
 // pass returns the text of the alarm, and the time until the next pass.
 func (r *stepper) pass(ctx context.Context, v *cluster.View) (text string, pause time.Duration) {
-	x, now, step := r.situation(v), clock.SinceBoot(), history.Step{}
-	r.observeRevocations(v)
+	x, now, step := r.situation(ctx, v), clock.SinceBoot(), history.Step{}
+	r.observeRevocations(ctx, v)
 	if len(v.Trust.Steps) > 0 {
 		step = v.Trust.Steps[0]
 	}
@@ -119,18 +121,35 @@ func (r *stepper) execute(ctx context.Context, a action) (err error) {
 }
 
 func (r *stepper) idle(ctx context.Context, x *situation, now time.Duration) (alarm string) {
-	if x.planIdle() == nil {
+	p, relocation := x.planIdle(), x.relocation()
+	switch {
+	case p == nil && relocation == nil:
 		r.since = now
-	} else if now-r.since >= idleDelay {
+	case now-r.since < idleDelay:
+	case p == nil:
+		r.relocationFault = ""
+		if err := r.execute(ctx, action{voters: relocation}); err != nil {
+			r.relocationFault = "a voter cannot be reached at its new address; add that to its host, or correct it with srrctl node address: " + subsystem.ErrorText(err)
+		}
+		r.since = clock.SinceBoot()
+	default:
 		r.since = now
 		if _, err := r.commitOwn(ctx, func(x *situation) (*plan, error) { return x.planIdle(), nil }); err != nil {
 			r.host.Log.Debug("cannot record the voters; retrying", "err", err)
 		}
 	}
-	if seat := x.emptySeat(); seat != "" && x.spare("") == "" {
-		return "the voter " + seat + " is no longer a member, so the quorum tolerates one failure less; add a server or a witness with srrctl node add NAME=ADDRESS"
+	if relocation != nil {
+		return r.relocationFault
 	}
-	return ""
+	seat := x.emptySeat()
+	if seat == "" || x.spare("") != "" {
+		return ""
+	}
+	text := "the voter " + seat + " is no longer a member, so the quorum tolerates one failure less; add a server or a witness with srrctl node add NAME=ADDRESS"
+	if x.mayDissolve(x.trust) {
+		text += "; or, since no service is strict, dissolve the voters with srrctl node remove " + seat
+	}
+	return text
 }
 
 // commitOwn commits a consequence of an earlier command, with the servers that were declared down for that.
@@ -140,15 +159,15 @@ func (s *Shared) commitOwn(ctx context.Context, next func(*situation) (*plan, er
 	if v == nil {
 		return nil, cluster.ErrNotShared
 	}
-	q := cluster.Request{Down: s.situation(v).stillDown(v.Trust.Down)}
+	q := cluster.Request{Down: s.situation(ctx, v).stillDown(v.Trust.Down)}
 	return s.replica.Commit(ctx, q, func(v *cluster.View) (*cluster.Change, error) {
-		if _, err := v.DocumentsAt(v.Head()); err != nil {
-			return nil, err
-		}
-		p, err := next(s.situation(v))
-		if err != nil || p == nil {
-			return nil, err
-		}
-		return p.change, nil
+		// Without the operator's statement for this commit, it abandons no definitions.
+		return s.build(ctx, v, nil, &api.SharedResult{}, func(_ *cluster.View, x *situation, _ *api.SharedResult) (*cluster.Change, error) {
+			p, err := next(x)
+			if err != nil || p == nil {
+				return nil, err
+			}
+			return p.change, nil
+		})
 	})
 }

@@ -6,14 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
 	"srr/internal/base/clock"
 	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config"
 	"srr/internal/config/document"
+	"srr/internal/routing/subnet"
 )
 
 // documentWait is how long a validation waits for the documents of its base, which follow the revisions.
@@ -21,7 +22,7 @@ const documentWait = 5 * time.Second
 
 // validate checks a proposal against this host. It changes nothing.
 func (s *Shared) validate(ctx context.Context, _ *cluster.View, p *cluster.Proposal) (verdict cluster.Verdict) {
-	v, docs, err := s.awaitDocuments(ctx, p.Base)
+	v, docs, err := s.awaitDocuments(ctx, p)
 	if err == nil {
 		err = s.opt.Daemon.Reconfigure(ctx, func(current *config.Config) (_ *config.Config, err error) {
 			verdict, err = s.check(ctx, current, v, docs, p)
@@ -36,23 +37,46 @@ func (s *Shared) validate(ctx context.Context, _ *cluster.View, p *cluster.Propo
 	return verdict
 }
 
-func (s *Shared) awaitDocuments(ctx context.Context, id history.ID) (v *cluster.View, docs map[string]string, err error) {
+// awaitDocuments returns the documents of a proposal's base. Those that the proposal replaces may be empty.
+func (s *Shared) awaitDocuments(ctx context.Context, p *cluster.Proposal) (v *cluster.View, docs map[string]string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, documentWait)
 	defer cancel()
 	for {
-		v, err = s.replica.View(), fmt.Errorf("it does not have revision %s; see its log", id.Short())
-		if e := v.Entry(id); e != nil {
-			docs, err = v.DocumentsAt(e)
-		}
+		v = s.replica.View()
+		docs, err = baseDocuments(v, p)
 		if err == nil || !clock.Pause(ctx, 20*time.Millisecond) {
 			return v, docs, err
 		}
 	}
 }
 
+func baseDocuments(v *cluster.View, p *cluster.Proposal) (map[string]string, error) {
+	base := v.Entry(p.Base)
+	if base == nil {
+		return nil, fmt.Errorf("it does not have revision %s; see its log", p.Base.Short())
+	}
+	docs := map[string]string{}
+	for name, id := range base.Manifest() {
+		_, replaced := p.Documents[name]
+		setDocument(docs, name, v.Text(id))
+		if docs[name] == "" && !replaced && !p.Restricts {
+			return nil, fmt.Errorf("it has not received %s of revision %d yet", name, base.Number)
+		}
+	}
+	return docs, nil
+}
+
 func (s *Shared) check(ctx context.Context, current *config.Config, v *cluster.View, docs map[string]string, p *cluster.Proposal) (verdict cluster.Verdict, err error) {
 	for name := range s.progress.Load().failed { // An earlier fault does not block an unrelated change.
 		setDocument(docs, name, appliedDocuments(current)[name])
+	}
+	if p.Restricts { // No fault of a service or of another section may delay it.
+		settings := document.WithAccess(appliedDocuments(current)[document.Settings], p.Documents[document.Settings])
+		docs = map[string]string{}
+		maps.Copy(docs, appliedDocuments(current))
+		setDocument(docs, document.Settings, settings)
+		_, err := current.WithShared(ctx, configOf("", v.Trust, docs), nil, nil)
+		return verdict, err
 	}
 	origins := map[string]config.Position{}
 	for name, text := range p.Documents {
@@ -71,6 +95,9 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *cluster.V
 		return p.Documents[name] != "" && (name != document.Settings || p.Trust == nil)
 	}
 	problems := slices.DeleteFunc(slices.Concat(next.Unvalidated, next.Warnings), func(x config.Problem) bool { return !isNew(x.Document) })
+	if err := checkOwnAddress(current, next); err != nil {
+		return verdict, err
+	}
 	verdict.Advice = problemTexts(slices.DeleteFunc(slices.Clone(problems), func(x config.Problem) bool { return !x.Advisory }))
 	problems = slices.DeleteFunc(problems, func(x config.Problem) bool { return x.Advisory })
 	for _, name := range slices.Sorted(maps.Keys(next.Shadowed)) {
@@ -97,6 +124,16 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *cluster.V
 		}
 	})
 	return verdict, err
+}
+
+// checkOwnAddress refuses to move this server to an address that its host lacks: the others would lose it at once.
+func checkOwnAddress(current, next *config.Config) error {
+	was, _ := current.Peer(current.Name)
+	is, listed := next.Peer(next.Name)
+	if a := is.Address.Addr(); listed && is.Address != was.Address && !a.IsLoopback() && !subnet.HasAny([]netip.Addr{a}) {
+		return fmt.Errorf("no interface has %s: add that address to the host first, or in place of %s", a, was.Address.Addr())
+	}
+	return nil
 }
 
 // maxProblems bounds a refusal: one missing program may be named by a thousand services.

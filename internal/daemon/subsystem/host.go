@@ -33,8 +33,15 @@ type Host struct {
 	Seed        uint64 // random for each srrd
 }
 
-// Links implements transport.Links, with the configuration in force.
-func (h Host) Links(member string) []netip.Addr { return h.Config().Links[member] }
+// Links implements transport.Links, with the configuration in force. A node that has been renumbered since srrd started
+// serves its new address like a redundant link, so that no listener has to be closed.
+func (h Host) Links(member string) []netip.Addr {
+	c := h.Config()
+	if at, renumbered := c.Renumbered(member); renumbered && member == c.Name && c.Links[member] == nil {
+		return []netip.Addr{at.Addr()}
+	}
+	return c.Links[member]
+}
 
 // Loop is the goroutine that owns the core.
 type Loop interface {

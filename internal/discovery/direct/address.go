@@ -33,8 +33,8 @@ func (m *Medium) checkOwnAddress(ctx context.Context) error {
 	}
 	for range others {
 		if <-answers {
-			return fmt.Errorf("the peers expect %s at %s, which no interface of this host has: restore that address, or change peers on all nodes",
-				m.Self.Name, m.Self.Address.Addr())
+			return fmt.Errorf("the peers expect %s at %s, which no interface of this host has: restore that address, or %s",
+				m.Self.Name, m.list.Load().self.Address.Addr(), m.HowToMove)
 		}
 	}
 	return nil

@@ -46,7 +46,7 @@ type Gateway interface {
 type Options struct {
 	Cluster   string
 	Self      Peer
-	Others    []Peer // at the start; see SetOthers
+	Others    []Peer // at the start; see SetPeers
 	Links     transport.Links
 	Heartbeat time.Duration
 	Tolerance time.Duration
@@ -61,6 +61,8 @@ type Options struct {
 	LAN func() bool
 	// Addressed reports whether this host has an address of Self; nil: assume that it does.
 	Addressed func() bool
+	// HowToMove is the advice for a host that has another address than the peers expect.
+	HowToMove string
 	// PKIHandler serves the HTTP requests of nodes at the same address. While Guests returns true, it also serves
 	// clients that have no certificate yet. Both may be nil.
 	PKIHandler http.Handler
@@ -73,11 +75,11 @@ type Options struct {
 // Medium implements discovery.Medium. The goroutine of Run owns the core; other goroutines post closures to it.
 type Medium struct {
 	Options
-	list       atomic.Pointer[peerList]
-	nextOthers chan []Peer // the latest argument of SetOthers
-	inbox      chan func(now time.Duration)
-	wanted     chan []discovery.Record // the latest argument of Set
-	published  atomic.Pointer[publication]
+	list      atomic.Pointer[peerList]
+	nextPeers chan *peerList // the latest arguments of SetPeers
+	inbox     chan func(now time.Duration)
+	wanted    chan []discovery.Record // the latest argument of Set
+	published atomic.Pointer[publication]
 
 	core      *peers.Core
 	streams   map[routerid.ID]context.CancelFunc
@@ -99,7 +101,7 @@ func New(o Options) *Medium {
 		o.Network = host{}
 	}
 	m := &Medium{
-		Options: o, nextOthers: make(chan []Peer, 1), streams: map[routerid.ID]context.CancelFunc{},
+		Options: o, nextPeers: make(chan *peerList, 1), streams: map[routerid.ID]context.CancelFunc{},
 		inbox: make(chan func(time.Duration), 256), wanted: make(chan []discovery.Record, 1),
 	}
 	m.list.Store(newPeerList(o.Self, o.Others, nil))
@@ -131,8 +133,8 @@ func (m *Medium) Run(ctx context.Context, sink func(discovery.Event)) error {
 		}
 		select {
 		case <-time.After(retryEvery):
-		case others := <-m.nextOthers:
-			m.applyOthers(clock.SinceBoot(), others)
+		case l := <-m.nextPeers:
+			m.applyPeers(clock.SinceBoot(), l)
 		case <-ctx.Done():
 			return nil
 		}
@@ -255,8 +257,8 @@ func (s *session) loop(sink func(discovery.Event)) {
 			f(clock.SinceBoot())
 		case records := <-s.wanted:
 			s.core.Set(records)
-		case others := <-s.nextOthers:
-			s.applyOthers(clock.SinceBoot(), others)
+		case l := <-s.nextPeers:
+			s.applyPeers(clock.SinceBoot(), l)
 		case <-timer.C:
 		case <-s.ctx.Done():
 			return

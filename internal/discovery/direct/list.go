@@ -10,13 +10,14 @@ import (
 
 // peerList is an immutable version of the list of peers.
 type peerList struct {
+	self      Peer
 	others    []Peer
 	followed  []Peer                    // others, and then the removed peers that the core still follows
 	addresses map[string]netip.AddrPort // of this node and others, as listed in a hello
 }
 
 func newPeerList(self Peer, others, removed []Peer) *peerList {
-	l := &peerList{others, slices.Concat(others, removed), map[string]netip.AddrPort{self.Name: self.Address}}
+	l := &peerList{self, others, slices.Concat(others, removed), map[string]netip.AddrPort{self.Name: self.Address}}
 	for _, p := range others {
 		l.addresses[p.Name] = p.Address
 	}
@@ -53,9 +54,13 @@ func (m *Medium) named(name string) Peer {
 	return Peer{}
 }
 
-// SetOthers replaces Options.Others, and does not block. Open streams continue; a new name or address of a peer is
-// used from its next connection.
-func (m *Medium) SetOthers(others []Peer) { replace(m.nextOthers, others) }
+// SetPeers replaces Options.Others and the address that this node reports as its own, and does not block. Open streams
+// continue; a new name or address of a peer is used from its next connection. Options.Links must have a new own address.
+func (m *Medium) SetPeers(own netip.AddrPort, others []Peer) {
+	self := m.Self
+	self.Address = own
+	replace(m.nextPeers, newPeerList(self, others, nil))
+}
 
 // replace puts v into a channel of capacity 1, in place of an unread value.
 func replace[T any](c chan T, v T) {
@@ -68,14 +73,14 @@ func replace[T any](c chan T, v T) {
 	}
 }
 
-// applyOthers passes a new list to the core.
-func (m *Medium) applyOthers(now time.Duration, others []Peer) {
-	old := m.list.Load()
-	if slices.Equal(old.others, others) {
+// applyPeers passes a new list to the core.
+func (m *Medium) applyPeers(now time.Duration, l *peerList) {
+	old, others := m.list.Load(), l.others
+	if old.self == l.self && slices.Equal(old.others, others) {
 		return
 	}
 	removed := slices.DeleteFunc(slices.Clone(old.followed), func(p Peer) bool { return withID(others, p.ID).ID != 0 })
-	next := newPeerList(m.Self, others, removed)
+	next := newPeerList(l.self, others, removed)
 	m.storeList(next)
 	m.core.SetOthers(now, next.ids())
 }
@@ -85,7 +90,7 @@ func (m *Medium) pruneRemoved() {
 	l := m.list.Load()
 	dropped := func(p Peer) bool { return !m.core.Follows(p.ID) }
 	if removed := l.followed[len(l.others):]; slices.ContainsFunc(removed, dropped) {
-		m.storeList(newPeerList(m.Self, l.others, slices.DeleteFunc(slices.Clone(removed), dropped)))
+		m.storeList(newPeerList(l.self, l.others, slices.DeleteFunc(slices.Clone(removed), dropped)))
 	}
 }
 

@@ -24,6 +24,8 @@ type Node struct {
 	RouterID routerid.ID  `json:"router_id"`     // 0: a witness
 	DNS      []string     `json:"dns,omitempty"` // host names for browsers, in addition to Name
 	IPs      []netip.Addr `json:"ips,omitempty"` // addresses for browsers
+	// Invitation is that of the vacancy for which a token of a shared cluster was made. No certificate has it.
+	Invitation string `json:"invitation,omitempty"`
 }
 
 func holderOf(n Node) identity.Holder {
@@ -143,6 +145,13 @@ func (c *CA) RenewNode(name string, valid time.Duration, now time.Time) (NodeCer
 		return NodeCertificates{}, fmt.Errorf("renew node/%.40s: it has no unrevoked certificates; issue new ones with srrctl ca issue node or srrctl ca issue witness", name)
 	}
 	return c.reissue(speak, records, valid, now)
+}
+
+// Readdress certifies the keys of a member's certificates again, for another address.
+func (c *CA) Readdress(speak, records *x509.Certificate, a netip.Addr, now time.Time) (NodeCertificates, error) {
+	moved := *speak
+	moved.IPAddresses = []net.IP{a.AsSlice()}
+	return c.reissue(&moved, records, ValidNode, now)
 }
 
 // reissue certifies the keys of a member's certificates again, with the same names.

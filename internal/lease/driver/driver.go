@@ -142,7 +142,9 @@ func (d *Driver) Report(now time.Duration) {
 		d.Rearm()
 	}
 	// A node that yields must not keep the others waiting either.
-	if noQuorum := !d.manager.HasQuorum(now) || d.manager.Yields(); noQuorum != d.noQuorum {
+	noQuorum := !d.manager.HasQuorum(now) || d.manager.Yields()
+	noQuorum = noQuorum && len(d.manager.Voters().Members) > 0 // the voters may have been dissolved
+	if noQuorum != d.noQuorum {
 		d.noQuorum = noQuorum
 		d.notify(node.Quorum{Lost: noQuorum})
 	}

@@ -23,6 +23,8 @@ const redialPause = 100 * time.Millisecond
 type Client struct {
 	// Links must be set before the first Send.
 	Links transport.Links
+	// Renumbered returns the address of a voter if that in the set may be a former one. It is set like Links, or nil.
+	Renumbered func(node string) (netip.AddrPort, bool)
 
 	node     string
 	own      Voter // the local voter; nil: none
@@ -144,7 +146,7 @@ func (c *Client) serveLocal(q *queue) {
 
 // exchange connects, and sends requests until the connection ends.
 func (c *Client) exchange(w endpoint, q *queue, answered func()) error {
-	conn, err := connect(c.ctx, c.identity, w, c.Links)
+	conn, err := transport.Dial(c.ctx, c.addresses(w), c.identity.ClientTLSByName(w.node), Protocol)
 	if err != nil {
 		return err
 	}
@@ -169,9 +171,14 @@ func (c *Client) exchange(w endpoint, q *queue, answered func()) error {
 	}
 }
 
-// connect opens a connection to a voter, which ends with ctx.
-func connect(ctx context.Context, id Identity, w endpoint, links transport.Links) (*transport.Conn, error) {
-	return transport.Dial(ctx, links.Of(w.node, w.address), id.ClientTLSByName(w.node), Protocol)
+// addresses prefers the new address of a voter to that in the set, which another host may have by now.
+func (c *Client) addresses(w endpoint) []netip.AddrPort {
+	if c.Renumbered != nil {
+		if at, renumbered := c.Renumbered(w.node); renumbered && at != w.address {
+			return append(c.Links.Of(w.node, at), w.address)
+		}
+	}
+	return c.Links.Of(w.node, w.address)
 }
 
 // receive delivers the responses of a voter until its connection ends. With TLS 1.3 only the first response proves that

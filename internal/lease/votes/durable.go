@@ -179,6 +179,16 @@ func (d *DurableVoter) SetConfigured(file []lease.Member) {
 	d.voter.SetConfigured(file)
 }
 
+// Dissolve sets the votes aside, after the cluster has given up its voters. No lease may be held anywhere.
+func (d *DurableVoter) Dissolve() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	head := d.voter.Head()
+	if head.Set.Version > 0 || head.Sealed {
+		d.reset(nil, batch(&lease.Save{Head: &head, Entries: d.voter.Entries()}))
+	}
+}
+
 // ObserveSet gives the voter the newest set that this node knows; see lease.Voter.ObserveSet.
 func (d *DurableVoter) ObserveSet(s lease.Set) {
 	d.mu.Lock()

@@ -81,7 +81,7 @@ func probeOne(ctx context.Context, node string, own Voter, id Identity, links tr
 
 // requestOnce sends one request over a new connection.
 func requestOnce(ctx context.Context, id Identity, links transport.Links, m lease.Member, req *lease.Request) (lease.Response, error) {
-	conn, err := connect(ctx, id, endpoint{m.Node, m.Address}, links)
+	conn, err := transport.Dial(ctx, links.Of(m.Node, m.Address), id.ClientTLSByName(m.Node), Protocol)
 	if err != nil {
 		return lease.Response{}, err
 	}

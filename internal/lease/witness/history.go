@@ -4,8 +4,11 @@ import (
 	"context"
 	"net/http"
 	"net/netip"
+	"slices"
 
 	"srr/internal/cluster"
+	"srr/internal/cluster/history"
+	"srr/internal/config"
 	"srr/internal/lease"
 )
 
@@ -23,7 +26,25 @@ func (w *witness) openHistory() {
 			}
 		},
 	})
-	w.voter.serveGuests(cluster.PathPrefix, w.history.Handler())
+}
+
+// withOwnAddress returns the configuration with the address that the history has given this witness.
+func (w *witness) withOwnAddress() *config.Config {
+	c := *w.config
+	if m := w.member(c.Name); m != nil && m.Renumbered {
+		c.Quorum.Voters = slices.Clone(c.Quorum.Voters)
+		own := slices.IndexFunc(c.Quorum.Voters, func(v config.Voter) bool { return v.Name == c.Name }) // a witness lists itself
+		c.Quorum.Voters[own].Address = m.Vote
+	}
+	return &c
+}
+
+// member returns nil without a history.
+func (w *witness) member(name string) *history.Member {
+	if w.history == nil || w.history.View().Trust == nil {
+		return nil
+	}
+	return w.history.View().Trust.Member(name)
 }
 
 // followHistory keeps the configured voters current until ctx ends. The quorum forms only if all have the same list.
@@ -35,6 +56,9 @@ func (w *witness) followHistory(ctx context.Context) {
 			return
 		}
 		t := w.history.View().Trust
+		if t != nil && t.Dissolved {
+			w.voter.Dissolve()
+		}
 		if t == nil || len(t.Voters) == 0 {
 			continue
 		}
@@ -62,10 +86,14 @@ func (w *witness) renewers() (all []lease.Member) {
 
 // links implements transport.Links, from the history if there is one.
 func (w *witness) links(member string) []netip.Addr {
-	if w.history == nil || w.history.View().Trust == nil {
+	m := w.member(member)
+	switch {
+	case m == nil:
 		return w.config.Links[member]
+	case m.Renumbered && m.Links == nil: // Its own listener may still have the former address.
+		return []netip.Addr{m.Vote.Addr()}
 	}
-	return w.history.View().Trust.Links(member)
+	return m.Addresses()
 }
 
 // forMembers hides a handler from guests.

@@ -46,7 +46,10 @@ func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
 	defer socket.Close()
 	w := &witness{config: c, log: log}
 	w.openIdentity()
-	if w.voter, err = OpenVoter(c, w.identity, w.links, log); err != nil {
+	if c.OptedIn {
+		w.openHistory()
+	}
+	if w.voter, err = OpenVoter(w.withOwnAddress(), w.identity, w.links, log); err != nil {
 		return err
 	}
 	defer func() {
@@ -59,7 +62,7 @@ func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
 
 	var running sync.WaitGroup
 	if c.OptedIn {
-		w.openHistory()
+		w.voter.serveGuests(cluster.PathPrefix, w.history.Handler())
 		running.Go(func() { w.history.Run(ctx) })
 		running.Go(func() { w.followHistory(ctx) })
 	}

@@ -17,7 +17,7 @@ import (
 // Gateway probes the host's default gateway, so that a node that reaches no peer can tell their failure from its own
 // isolation. It uses ARP or neighbor discovery, which no firewall drops.
 type Gateway struct {
-	own       netip.Addr
+	own       func() netip.Addr
 	routed    bool
 	isService func(netip.Addr) bool
 	answered  func(netip.Addr)
@@ -44,7 +44,7 @@ const routeRefresh = 5 * time.Second
 // so there the gateway is that of any route that it has at the moment.
 //
 // isService reports whether an address is that of a service. Such a gateway dies with its holder, and so proves nothing.
-func OpenGateway(own netip.Addr, routed bool, isService func(netip.Addr) bool, answered func(netip.Addr)) (_ *Gateway, err error) {
+func OpenGateway(own func() netip.Addr, routed bool, isService func(netip.Addr) bool, answered func(netip.Addr)) (_ *Gateway, err error) {
 	g := &Gateway{own: own, routed: routed, isService: isService, answered: answered}
 	g.conn, err = openPacketConn(&g.mu, g.handleAssertion, nil)
 	return g, err
@@ -81,7 +81,7 @@ func (g *Gateway) find() nextHop {
 	if fresh && !g.routed && last.index != 0 {
 		return last
 	}
-	w, err := findNextHop(g.own, g.routed) // without the lock, so that replies are not delayed
+	w, err := findNextHop(g.own(), g.routed) // without the lock, so that replies are not delayed
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.readAt = time.Now(); err == nil {

@@ -279,7 +279,7 @@ func TestLabGatewayOfAService(t *testing.T) {
 	w := withRoutes(virtual("203.0.113.2/30", "eth1"), routing.Route{To: netip.MustParsePrefix("0.0.0.0/0"), Via: netip.MustParseAddr("203.0.113.1")})
 	n.serve(w)
 	ask := func() {
-		g, err := lan.OpenGateway(netip.MustParseAddr("192.0.2.1"), false, n.Announcer.(*lan.Announcer).IsServiceAddr, func(netip.Addr) {})
+		g, err := lan.OpenGateway(func() netip.Addr { return netip.MustParseAddr("192.0.2.1") }, false, n.Announcer.(*lan.Announcer).IsServiceAddr, func(netip.Addr) {})
 		n.must(err)
 		g.Ask()
 		n.must(g.Close())

@@ -1,0 +1,93 @@
+package cluster
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"srr/internal/api"
+	"srr/internal/cluster/history"
+)
+
+// attendance divides the servers for a commit.
+type attendance struct {
+	self            string
+	ownFault        string // why this server cannot store a revision
+	present, absent []string
+	unwritable      map[string]string // those among absent that respond, with the reason why they cannot store a revision
+	reasons         []string          // why each is absent, if that is known
+}
+
+func (r *Replica) attendance(v *View, statuses []Status) *attendance {
+	r.checkStore()
+	a := &attendance{self: r.opt.Name, ownFault: r.Unwritable(), unwritable: map[string]string{}}
+	for _, name := range v.Trust.Servers() {
+		s := Status{Reachable: name == a.self}
+		if i := slices.IndexFunc(statuses, func(s Status) bool { return s.Name == name }); i >= 0 {
+			s = statuses[i]
+		}
+		reason := ""
+		switch {
+		case !s.Reachable && s.Err != nil:
+			reason = s.Err.Error()
+		case !s.Reachable:
+		case s.Unwritable != "":
+			reason, a.unwritable[name] = s.Unwritable, s.Unwritable
+		case s.Rejected != "" && v.lags(s.Head): // an older version, or a revision that it does not accept
+			reason, a.unwritable[name] = s.Rejected, s.Rejected
+		default:
+			a.present = append(a.present, name)
+			continue
+		}
+		a.absent = append(a.absent, name)
+		if reason != "" {
+			a.reasons = append(a.reasons, name+": "+reason)
+		}
+	}
+	return a
+}
+
+// down returns the servers that are declared down, and do not respond.
+func (a *attendance) down(q Request) []string {
+	return slices.DeleteFunc(slices.Clone(a.absent), func(name string) bool { return !slices.Contains(q.Down, name) || a.unwritable[name] != "" })
+}
+
+// check refuses a change for which too few servers are present.
+func (a *attendance) check(q Request, c *Change) error {
+	for _, name := range q.Down {
+		if slices.Contains(a.present, name) {
+			return &api.Refusal{Rule: "down", Text: name + " is not down: it responds", Advice: "leave out --down " + name}
+		}
+	}
+	if c.Urgent || c.Restricts {
+		return nil
+	}
+	if a.ownFault != "" {
+		return &api.Refusal{Rule: "disk", Text: "this server cannot " + a.ownFault, Advice: "repair its disk, or give the command on another server"}
+	}
+	for _, name := range slices.Sorted(maps.Keys(a.unwritable)) {
+		if slices.Contains(c.Affected, name) {
+			return &api.Refusal{
+				Rule: "majority", Text: name + " cannot store this change, and must not run without it; nothing was changed", List: a.reasons,
+				Advice: fmt.Sprintf("repair it; or stop srrd on %s, which moves its services, and add --down %[1]s", name),
+			}
+		}
+	}
+	blockers := history.Blockers(slices.Sorted(slices.Values(slices.Concat(a.present, a.absent))), a.present, slices.Concat(q.Down, c.Moved), c.Affected)
+	if len(blockers) == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("only %d of %d servers are reachable, and a change needs a majority", len(a.present), len(a.present)+len(a.absent))
+	if len(a.present) > len(a.absent) {
+		text = "this change needs " + strings.Join(blockers, ", ") + ": a server that misses it could run a strict service beside another"
+	}
+	condition := "are powered off"
+	if len(a.unwritable) > 0 {
+		condition += " or cannot store the history"
+	}
+	return &api.Refusal{
+		Rule: "majority", Text: text + "; nothing was changed", List: a.reasons, Down: blockers,
+		Advice: "bring the servers back; or, only if they " + condition + ", add --down " + strings.Join(blockers, " --down "),
+	}
+}

@@ -1,0 +1,82 @@
+package shared
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"srr/internal/api"
+	"srr/internal/cluster"
+	"srr/internal/cluster/history"
+)
+
+// A witness stores revisions without their documents. So a server can have a head whose documents only absent servers
+// have. Once the operator declares these down, it continues from the latest documents that it has.
+
+// lost describes a head whose documents this server lacks.
+type lost struct {
+	head      *history.Entry
+	complete  *history.Entry // nil: it lacks even those of the root, as after it has joined
+	available *cluster.View  // with the documents of complete, adapted to the members of the head
+}
+
+// lostDocuments returns nil if this server has all documents of its head.
+func lostDocuments(v *cluster.View) *lost {
+	if v.Documents != nil {
+		return nil
+	}
+	l, available := &lost{head: v.Head()}, *v
+	l.complete, available.Documents = v.Complete(v.Head())
+	available.Documents = fallback(available.Documents, v)
+	since := successions(v)
+	for name, text := range available.Documents {
+		available.Documents[name], _ = followSuccessions(since, text)
+	}
+	l.available = &available
+	return l
+}
+
+// absentServers returns the servers that may have the documents.
+func (x *situation) absentServers() []string {
+	return slices.DeleteFunc(x.trust.Servers(), func(name string) bool { return name == x.self || x.responds(name) })
+}
+
+// abandon makes a change, which may be nil, replace the lost documents by the available ones.
+func (l *lost) abandon(x *situation, c *cluster.Change, down []string, result *api.SharedResult) (*cluster.Change, error) {
+	absent := x.absentServers()
+	undeclared := slices.ContainsFunc(absent, func(name string) bool { return !slices.Contains(down, name) })
+	switch {
+	case c != nil && c.Urgent: // The documents may still arrive, and would then only name a former member.
+		c.Documents = nil
+		return c, nil
+	case c != nil && c.Restricts:
+		return c, nil
+	case len(absent) == 0 || l.complete == nil:
+		return nil, refuse("behind", "try again in a few seconds, or on another server", "this node has not received all definitions of revision %d yet", l.head.Number)
+	case undeclared:
+		return nil, &api.Refusal{
+			Rule: "behind", Text: fmt.Sprintf("this node has not received all definitions of revision %d; nothing was changed", l.head.Number), Down: absent,
+			Advice: fmt.Sprintf("bring the servers back; or, only if they are powered off, add --down %s to continue from revision %d", strings.Join(absent, " --down "), l.complete.Number),
+		}
+	case c == nil:
+		c = &cluster.Change{}
+	}
+	documents := maps.Clone(l.available.Documents)
+	for name := range l.head.Manifest() {
+		if _, available := documents[name]; !available {
+			documents[name] = ""
+		}
+	}
+	maps.Copy(documents, c.Documents)
+	c.Documents = documents
+	if c.Summary == "" {
+		c.Summary = fmt.Sprintf("continue from the definitions of revision %d", l.complete.Number)
+	}
+	for e := l.head; e != l.complete; e = e.Base() {
+		if len(e.Documents) > 0 {
+			result.Warnings = append(result.Warnings, fmt.Sprintf("the definitions of revision %d (%s) have not reached this server, and are abandoned", e.Number, e.Summary))
+		}
+	}
+	return c, nil
+}

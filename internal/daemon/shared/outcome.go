@@ -1,0 +1,68 @@
+package shared
+
+import (
+	"context"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/api/diagnosis"
+	"srr/internal/base/clock"
+	"srr/internal/cluster"
+	"srr/internal/config/document"
+)
+
+// outcomeWait is how long a command waits for the services that its change has restarted. The client may wait on.
+const outcomeWait = 20 * time.Second
+
+// awaitOutcome reports the services that ran before a commit, and no longer do.
+func (s *Shared) awaitOutcome(ctx context.Context, before *api.Snapshot, r *cluster.Result, result *api.SharedResult) {
+	if before == nil || len(r.Change.Documents) == 0 && r.Change.Keep == nil || s.replica.View().Removed {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, outcomeWait)
+	defer cancel()
+	nameNow := nextNames(result.Diff)
+	var ran, restarted []string
+	for i := range before.Services {
+		if svc := &before.Services[i]; len(svc.Running()) > 0 && nameNow(svc.Name) != "" {
+			ran = append(ran, nameNow(svc.Name))
+		}
+	}
+	for _, verdict := range r.Verdicts {
+		for _, name := range verdict.Restarts {
+			restarted = append(restarted, nameNow(name))
+		}
+	}
+	o := diagnosis.NewOutcome(ran, restarted)
+	for !o.Observe(clock.SinceBoot(), s.host.Snapshot()) {
+		if !clock.Pause(ctx, busyPoll) {
+			break
+		}
+	}
+	result.Outages, result.Starting = o.Outages, o.Open()
+}
+
+// nextNames returns a function from the name of a service before a change to that after it. That is empty if the change
+// stops the service deliberately: it removes the service, or empties its nodes.
+func nextNames(diff []api.DocumentDiff) func(name string) string {
+	old, next := map[string]string{}, map[string]string{}
+	for _, d := range diff {
+		old[d.Name], next[d.Name] = d.Old, d.New
+	}
+	seen := inspector{}
+	after := seen.catalog(next)
+	return func(name string) string {
+		text := old[document.ServicePrefix+name]
+		if text == "" {
+			return name
+		}
+		d, stays := after[seen.inspect(text).ID]
+		if !stays {
+			d = after.named(name) // it may have another ID
+		}
+		if d.Nodes != nil && len(d.Nodes) == 0 {
+			return ""
+		}
+		return d.Name
+	}
+}

@@ -280,8 +280,9 @@ var Kinds = []Kind{
 	},
 	{
 		Code: ConfigLost, Severity: Critical,
-		Means: "This server has learned of a revision from a witness, which stores no definitions, and no server that has them responds. It does not activate the services that the revision has changed. The alarm is a warning if this server has none of them.",
-		Do:    "Bring another server back. If they are all powered off, run the command that the alarm names: it commits the definitions that this server has. Any other command with `--down` does so as well.",
+		Advice: "bring another server back; or, only if all are powered off: srrctl config resolve --keep NODE --down NODE",
+		Means:  "This server has learned of a revision from a witness, which stores no definitions, and no server that has them responds. It does not activate the services that the revision has changed. The alarm is a warning if this server has none of them.",
+		Do:     "Bring another server back. If they are all powered off, run the command that the alarm names: it commits the definitions that this server has. Any other command with `--down` does so as well.",
 	},
 	{
 		Code: ConfigCopy, Severity: Notice,

@@ -147,7 +147,7 @@ var allowed = map[string][]string{
 	"routing/address/addresstest":    {"routing/address"},
 	"cluster":                        {"transport", "api", "base/atomicfile", "base/clock", "cluster/authority", "identity"},
 	"cluster/setup":                  {"base/atomicfile", "cluster", "cluster/authority", "identity", "identity/ca", "identity/enrol"},
-	"daemon/shared":                  {"api", "base/clock", "cluster", "cluster/authority", "cluster/setup", "identity/ca", "config", "config/document", "daemon/subsystem", "identity", "identity/certsync", "journal"},
+	"daemon/shared":                  {"api", "api/diagnosis", "routing/subnet", "base/clock", "cluster", "cluster/authority", "cluster/setup", "identity/ca", "config", "config/document", "daemon/subsystem", "identity", "identity/certsync", "journal"},
 	"daemon/simulation":              {"api", "api/diagnosis", "daemon/status", "base/subprocess"},
 	"daemon/status":                  {"api", "api/diagnosis", "routing"},
 }

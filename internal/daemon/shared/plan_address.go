@@ -25,7 +25,7 @@ func (x *situation) parseAddresses(given []string) (moved []history.Member, err 
 		case err != nil:
 			return nil, refuse("member", advice, "%s: %v", name, err)
 		case parsed.Port() != old.Address().Port():
-			return nil, refuse("member", "leave the port out; for other ports, use srrctl node replace", "%s keeps its port, %d", name, old.Address().Port())
+			return nil, refuse("member", "leave the port out; for other ports, use srrctl node replace OLD NEW=ADDRESS", "%s keeps its port, %d", name, old.Address().Port())
 		case slices.ContainsFunc(moved, func(m history.Member) bool { return m.Name == name }):
 			return nil, refuse("member", "name each member once", "%s is named twice", name)
 		}

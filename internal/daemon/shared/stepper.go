@@ -129,7 +129,7 @@ func (r *stepper) idle(ctx context.Context, x *situation, now time.Duration) (al
 	case p == nil:
 		r.relocationFault = ""
 		if err := r.execute(ctx, action{voters: relocation}); err != nil {
-			r.relocationFault = "a voter cannot be reached at its new address; add that to its host, or correct it with srrctl node address: " + subsystem.ErrorText(err)
+			r.relocationFault = "a voter cannot be reached at its new address; add that to its host, or correct it with srrctl node address NAME=ADDRESS: " + subsystem.ErrorText(err)
 		}
 		r.since = clock.SinceBoot()
 	default:

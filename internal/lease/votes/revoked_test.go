@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"log/slog"
+	"net/netip"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
 	"srr/internal/lease"
+	"srr/internal/transport"
 )
 
 // counting counts how often a client's certificate is verified.
@@ -32,7 +34,7 @@ func TestNotVerifiedPerRequest(t *testing.T) {
 	id := &counting{Identity: pki.Store("n1", 1)}
 	l, at := listen(t, "127.0.0.1:0")
 	go NewServer(slowVoter{}, id, slog.New(slog.DiscardHandler)).Serve(t.Context(), l)
-	conn, err := connect(t.Context(), pki.Store("n2", 2), endpoint{"n1", at}, nil)
+	conn, err := transport.Dial(t.Context(), []netip.AddrPort{at}, pki.Store("n2", 2).ClientTLSByName("n1"), Protocol)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -155,11 +155,12 @@ func reduce(v *View, base *history.Entry, c *Change) (*Change, error) {
 	reduced, manifest, size := *c, base.Manifest(), 0
 	reduced.Documents = map[string]string{}
 	for name, text := range c.Documents {
-		if history.Hash(text) == manifest[name] {
+		id := history.Hash(text)
+		if id == manifest[name] && v.Text(id) == text { // A document that is lost can be supplied again.
 			continue
 		}
 		reduced.Documents[name] = text
-		if v.Text(history.Hash(text)) == "" { // A rollback adds nothing to the history.
+		if v.Text(id) == "" { // A rollback adds nothing to the history.
 			size += len(text)
 		}
 		if len(text) > MaxText || size > MaxTexts {

@@ -60,6 +60,11 @@ func TestSurvivorLacksDefinitions(t *testing.T) {
 	})
 	resolve := api.SharedChange{Do: api.SharedResolve, Node: "n2"}
 	n2.refused("behind", resolve)
+	again := applying(db(110), "n1")
+	again.DryRun = true
+	if result := n2.change(again); !result.Changed || len(result.Warnings) != 0 {
+		t.Errorf("the lost text is supplied again: %+v", result)
+	}
 	resolve.Down = []string{"n1"}
 	if result := n2.change(resolve); len(result.Warnings) != 1 || len(result.Diff) != 0 {
 		t.Errorf("%+v", result)
@@ -133,9 +138,7 @@ func TestAccessWaitsForNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	n1.refused("majority", settings("access: {administrators: [\"dns:eve\", \"dns:bob\"]}\n"+notify))
-	if _, err := n1.try(settings(notify)); err != nil {
-		t.Fatal(err)
-	}
+	n1.change(settings(notify))
 	n2.start()
 	for _, m := range c.members {
 		daemon.Eventually(t, "the end of the access on "+m.name, func() bool { return len(m.daemon.Config().Access) == 0 })

@@ -259,7 +259,11 @@ func (c *converger) feasible(ctx context.Context, v *cluster.View, current *conf
 		problems, _ := errors.AsType[config.Problems](err)
 		if err == nil {
 			// A fence device has its own alarm, and must not keep the other settings, such as access, from this node.
-			problems = slices.DeleteFunc(next.Unvalidated.Missing(), func(p config.Problem) bool { return p.Recheck.Fencing() })
+			// Nor does it help to keep settings that differ only in access.
+			changed, _ := document.ChangedSections(applied[document.Settings], docs[document.Settings])
+			problems = slices.DeleteFunc(next.Unvalidated.Missing(), func(p config.Problem) bool {
+				return p.Recheck.Fencing() || p.Document == document.Settings && changed == nil
+			})
 		}
 		reverted := false
 		for _, p := range problems {

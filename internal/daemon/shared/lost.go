@@ -74,9 +74,19 @@ func (l *lost) abandon(x *situation, c *cluster.Change, down []string, result *a
 		c.Summary = fmt.Sprintf("continue from the definitions of revision %d", l.complete.Number)
 	}
 	for e := l.head; e != l.complete; e = e.Base() {
-		if len(e.Documents) > 0 {
+		if !keeps(documents, e) {
 			result.Warnings = append(result.Warnings, fmt.Sprintf("the definitions of revision %d (%s) have not reached this server, and are abandoned", e.Number, e.Summary))
 		}
 	}
 	return c, nil
+}
+
+// keeps reports whether documents have all changes of a revision.
+func keeps(documents map[string]string, e *history.Entry) bool {
+	for name, id := range e.Documents {
+		if history.Hash(documents[name]) != id {
+			return false
+		}
+	}
+	return true
 }

@@ -270,6 +270,9 @@ func TestRenumberInIsolation(t *testing.T) {
 	move := api.SharedChange{Do: api.SharedAddressNode, Addresses: []string{n1.at(11), n2.at(12)}}
 	n2.halt()
 	n1.change(move)
+	if !accepts(netip.AddrPortFrom(netip.MustParseAddr("127.0.0.11"), n1.peer.Port())) {
+		t.Error("n1 does not listen at its new address when the command ends")
+	}
 	n1.halt()
 	n1.startAsConfigured() // It no longer listens at its former address.
 	n2.startAsConfigured()

@@ -46,7 +46,8 @@ services:
     run: [%[1]s/srr-lab-ledger, %[1]s/ledger]
 `
 
-// TestDayTwo follows docs/replace-node.md on a packaged cluster, until none of its first hosts is left.
+// TestDayTwo follows docs/replace-node.md on a packaged cluster, until none of its first hosts is left. Then it
+// restores the cluster at another site.
 func TestDayTwo(t *testing.T) {
 	if !*dayTwo {
 		t.Skip("make journey-day-two runs it")
@@ -69,6 +70,12 @@ func TestDayTwo(t *testing.T) {
 	d.procedure("Remove a server", nil, []task{d.moveTo("n3")}, d.settled("n1 n4", "n1 n4 witness"), d.lose("n3"))
 	d.procedure("Replace a witness", nil, []task{d.lose(witness), d.install(witness)}, d.settled("n1 n4", "n1 n4 witness"))
 	d.procedure("Add a server", nil, []task{d.install("n5")}, d.settled("n1 n4 n5", "n1 n4 witness"), d.moveTo("n5"))
+	d.procedure("Rename a node or change its address", nil, nil,
+		d.on("n5", "sysctl net.ipv4.conf.eth0.promote_secondaries=1; ip address del 192.0.2.5/24 dev eth0"), d.settled("n1 n4 n5", "n1 n4 witness"), d.moveTo("n1"))
+	d.procedure("Renumber the cluster", nil, []task{d.renumber("198.51.100.")},
+		d.apply("n4", "198.51.100.80"), d.settled("n1 n4 n5", "n1 n4 witness"), d.moveTo("n5"))
+	d.do("Restore the cluster at another site", d.restoreAt("203.0.113."), d.apply("n4", "203.0.113.80"), d.adoptReplica("n5", "n1", "n4"),
+		d.settled("n1 n4 n5", "n1 n4 witness"), d.moveTo("n1"))
 	for _, s := range sections {
 		if !slices.Contains(d.followed, s.Title) {
 			t.Errorf("the journey leaves out the section %q", s.Title)
@@ -93,13 +100,14 @@ func TestDayTwo(t *testing.T) {
 type depot struct {
 	*rack
 	dir      string // is on all hosts, and has the ledger with its program
+	network  string // the first three octets of the hosts' addresses, with the dot
 	load     *diskLoad
 	sections []manual.Section
 	followed []string
 }
 
 func newDepot(t *testing.T) *depot {
-	d := &depot{rack: newRack(t, "replace-node", nil), load: newDiskLoad("disk")}
+	d := &depot{rack: newRack(t, "replace-node", nil), network: "192.0.2.", load: newDiskLoad("disk")}
 	d.System, d.Files = labtest.Built("debian-postgres"), labtest.Built("journey")
 	var err error
 	d.dir, err = os.MkdirTemp("/run", "srr-day-two") // srrd runs no program below a directory that all users can write
@@ -140,12 +148,15 @@ func (d *depot) install(name string) task {
 			return err
 		}
 		d.containers[name], d.hosts[name] = container{m}, container{m}
-		number := strings.NewReplacer(witness, "9", "n", "").Replace(name)
-		d.plug(cable{name, "eth0", "lan", "192.0.2." + number + "/24", ""})
+		d.plug(cable{name, "eth0", "lan", d.addressOf(name) + "/24", ""})
 		d.sh(name, "hostname %s; systemctl stop postgresql@15-main; truncate -s %d %s", name, header+blocks*block, replicaFile)
 		d.load.offer(m.Path(diskSocket))
 		return d.deliver(ctx, firstVersion)
 	}
+}
+
+func (d *depot) addressOf(name string) string {
+	return d.network + strings.NewReplacer(witness, "9", "n", "").Replace(name)
 }
 
 func (d *depot) lose(name string) task {
@@ -155,14 +166,17 @@ func (d *depot) lose(name string) task {
 	}
 }
 
+const installPackage = "apt-get install -y --no-install-recommends ./srr_*.deb\n"
+
+// joins runs the last printed join command on a new host.
+func (d *depot) joins(name string) task {
+	return func(ctx context.Context) error { return d.join(ctx, name, installPackage+joinCommand) }
+}
+
 func (d *depot) found(ctx context.Context) error {
-	const install = "apt-get install -y --no-install-recommends ./srr_*.deb\n"
-	join := func(name string) task {
-		return func(ctx context.Context) error { return d.join(ctx, name, install+joinCommand) }
-	}
 	return inOrder(ctx, d.install("n1"), d.install("n2"), d.install("n3"),
-		d.on("n1", install+"srrd init --yes --shared --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2 --tolerance 0; systemctl enable --now srrd"), join("n2"),
-		d.on("n1", "srrctl node add n3=192.0.2.3 --yes"), join("n3"),
+		d.on("n1", installPackage+"srrd init --yes --shared --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2 --tolerance 0; systemctl enable --now srrd"), d.joins("n2"),
+		d.on("n1", "srrctl node add n3=192.0.2.3 --yes"), d.joins("n3"),
 		d.prints("n1", "srrctl quorum", "3 of 3 voters answer"),
 		d.apply("n1", "192.0.2.80"), d.on("n1", "srrctl mirror create disk --wait"),
 		func(context.Context) error { d.load.start(d.Context()); return nil })

@@ -94,6 +94,8 @@ func (s *Shared) changeMembers(ctx context.Context, q cluster.Request, c *api.Sh
 	case q.DryRun:
 	case p.invite != "":
 		err = s.invite(ctx, q, p, &result)
+	case c.Do == api.SharedAddressNode:
+		s.awaitOwnAddress(ctx)
 	case c.Compromised:
 		s.listUninformed(&result)
 	case c.Do == api.SharedRemoveNode && c.Node != p.self: // A node that removes itself cannot report the end.
@@ -107,6 +109,20 @@ func (s *Shared) syncAtNewAddresses(ctx context.Context, v *cluster.View, c *api
 	x := s.situation(ctx, v)
 	moved, _ := x.parseAddresses(c.Addresses) // the plan reports an error
 	s.replica.SyncAt(ctx, slices.DeleteFunc(moved, func(m history.Member) bool { return x.responds(m.Name) || m.Name == x.self || m.Vacant() }))
+}
+
+// awaitOwnAddress waits until this server listens at its address. Otherwise the same command on the next server would not
+// find it, and would commit a second revision.
+func (s *Shared) awaitOwnAddress(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, documentWait)
+	defer cancel()
+	self := s.replica.View().Trust.Member(s.host.Config().Name)
+	for self != nil && self.Renumbered {
+		atNewAddress := history.Member{Name: self.Name, RouterID: self.RouterID, Peer: self.Peer}
+		if _, err := s.replica.Probe(ctx, atNewAddress); err == nil || !clock.Pause(ctx, busyPoll) {
+			return
+		}
+	}
 }
 
 func (x *situation) plan(c *api.SharedChange) (p *plan, err error) {

@@ -76,6 +76,11 @@ func (x *situation) planReplace(c *api.SharedChange) (*plan, error) {
 		return x.again(&next, c.Replicas)
 	case old == nil:
 		return nil, missing
+	case exists == old && old.Vacant() && len(c.Replicas) == 0: // as after a restore at another site; no step follows from it
+		p := x.newPlan(fmt.Sprintf("expect the member %s at %s", old.Name, next.Address().Addr()), c.Down)
+		p.change.Trust.Members = slices.DeleteFunc(p.change.Trust.Members, func(m history.Member) bool { return m.Name == old.Name })
+		p.insert(&next)
+		return p, nil
 	case exists != nil && exists != old:
 		return nil, refuse("member", "srrctl node remove "+old.Name+" passes its vote on", "%s is already a member", next.Name)
 	case x.responds(old.Name) && (next.Name == old.Name || next.Vote == old.Vote || !old.Witness() && (next.Peer.Addr() == old.Peer.Addr() || next.RouterID == old.RouterID)):

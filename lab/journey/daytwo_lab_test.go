@@ -74,8 +74,7 @@ func TestDayTwo(t *testing.T) {
 		d.on("n5", "sysctl net.ipv4.conf.eth0.promote_secondaries=1; ip address del 192.0.2.5/24 dev eth0"), d.settled("n1 n4 n5", "n1 n4 witness"), d.moveTo("n1"))
 	d.procedure("Renumber the cluster", nil, []task{d.renumber("198.51.100.")},
 		d.apply("n4", "198.51.100.80"), d.settled("n1 n4 n5", "n1 n4 witness"), d.moveTo("n5"))
-	d.do("Restore the cluster at another site", d.restoreAt("203.0.113."), d.apply("n4", "203.0.113.80"), d.adoptReplica("n5", "n1", "n4"),
-		d.settled("n1 n4 n5", "n1 n4 witness"), d.moveTo("n1"))
+	d.do("Restore the cluster at another site", d.restoreAt("203.0.113."), d.adoptReplica("n5", "n1", "n4"), d.settled("n1 n4 n5", "n1 n4 witness"), d.moveTo("n1"))
 	for _, s := range sections {
 		if !slices.Contains(d.followed, s.Title) {
 			t.Errorf("the journey leaves out the section %q", s.Title)

@@ -42,6 +42,7 @@ func (d *depot) restoreAt(network string) task {
 			defer f.Close()
 			devices[name] = f
 		}
+		readdress := fmt.Sprintf("srrctl config show ledger | sed s/%s/%s/ | srrctl config apply - --yes", d.network, network)
 		d.network = network
 		tasks := []task{d.lose("n5"), d.lose("n1"), d.lose("n4"), d.lose(witness), d.install(witness)}
 		for _, name := range servers {
@@ -53,7 +54,7 @@ func (d *depot) restoreAt(network string) task {
 		for _, name := range []string{"n4", "n5", witness} {
 			tasks = append(tasks, d.on("n1", fmt.Sprintf("srrctl node replace %s %[1]s=%s --yes", name, d.addressOf(name))), d.joins(name))
 		}
-		return inOrder(ctx, append(tasks, d.prints("n1", "srrctl quorum", "3 of 3 voters answer"))...)
+		return inOrder(ctx, append(tasks, d.prints("n1", "srrctl quorum", "any one may fail"), d.on("n1", readdress))...)
 	}
 }
 
@@ -73,7 +74,7 @@ func (d *depot) adoptReplica(primary string, others ...string) task {
 		d.load.more,
 	}
 	for _, name := range others {
-		tasks = append(tasks, d.on(primary, "srrctl mirror discard disk "+name+" --yes"))
+		tasks = append(tasks, d.on(primary, "srrctl mirror discard disk "+name))
 	}
 	return func(ctx context.Context) error { return inOrder(ctx, tasks...) }
 }

@@ -106,16 +106,19 @@ func (t *transition) checkLimits() error {
 	return nil
 }
 
+// isMistyped reports whether an edit lists a node that is no member. The validation refuses that, and names the line.
+func (t *transition) isMistyped(id string) bool {
+	unknown := func(name string) bool { return t.trust.Member(name) == nil }
+	return t.change.Trust == nil && slices.ContainsFunc(t.after.services[id].Nodes, unknown)
+}
+
 // checkLastNodes refuses to leave a service without a node, unless the operator has written an empty list.
 func (t *transition) checkLastNodes() error {
 	for _, id := range slices.Sorted(maps.Keys(t.after.services)) {
 		d, had := t.after.services[id], t.before.staying(id)
 		deliberate := len(d.Nodes) == 0 && t.change.Trust == nil
-		if d.Nodes == nil || deliberate || len(had) == 0 || len(t.after.staying(id)) > 0 {
+		if d.Nodes == nil || deliberate || t.isMistyped(id) || len(had) == 0 || len(t.after.staying(id)) > 0 {
 			continue
-		}
-		if t.change.Trust == nil && slices.ContainsFunc(d.Nodes, func(name string) bool { return t.trust.Member(name) == nil }) {
-			continue // a mistyped name, which the validation reports with its line
 		}
 		if t.change.Trust == nil {
 			return refuse("last-node", "list a server that stays", "all nodes of %s are being removed from the cluster", d.Name)
@@ -129,7 +132,7 @@ func (t *transition) checkLastNodes() error {
 // checkReplicas refuses to take away the last up-to-date replica of a mirror that stays defined.
 func (t *transition) checkReplicas() error {
 	for _, id := range slices.Sorted(maps.Keys(t.after.services)) {
-		if !t.before.services[id].Mirror || !t.after.services[id].Mirror {
+		if !t.before.services[id].Mirror || !t.after.services[id].Mirror || t.isMistyped(id) {
 			continue
 		}
 		kept := t.after.hosts(id)

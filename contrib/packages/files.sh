@@ -48,6 +48,10 @@ manual_page() {
 
 install_data() {
 	install -m 0644 -t "$1" docs/*.schema.json contrib/prometheus/srr.rules.yml contrib/prometheus/srr-dashboard.json
+	rm -rf "$1/ansible"
+	(cd contrib && find ansible -type f -name '*.y*ml') | while read -r source; do
+		install -D -m 0644 "contrib/$source" "$1/$source"
+	done
 }
 
 # The manual is laid out as in the source tree, so that its links work. The schemas themselves are with the data,

@@ -53,6 +53,7 @@ func TestInstallMatchesDeb(t *testing.T) {
 		"doc/srr/docs/srr.schema.json": "docs/srr.schema.json", "doc/srr/docs/conf.d.schema.json": "docs/conf.d.schema.json",
 		"doc/srr/README.md": "README.md", "doc/srr/docs/runbook.md": "docs/runbook.md",
 		"doc/srr/docs/examples/srr.yaml": "docs/examples/srr.yaml", "doc/srr/examples/srr.yaml": "contrib/packages/srr.yaml",
+		"srr/ansible/roles/srr/tasks/main.yml": "contrib/ansible/roles/srr/tasks/main.yml",
 	} {
 		tr.run("cmp", source, "root/usr/share/"+path)
 	}

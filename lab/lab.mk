@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-shared-disk journey-nfs journey-files journey-system journey-packages versus-keepalived lab-keepalived
+.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-nfs journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
 # The lab runs the programs of `make build`, so that they are compiled once.
 lab-build: build
@@ -158,6 +158,12 @@ journey-day-two:
 	@$(MAKE) --no-print-directory journey-files JOURNEY=short
 	$(GO) test -tags lab -count 1 -timeout 20m -v -exec "$(LAB_SUDO)" -run TestDayTwo ./lab/journey -day-two
 
+# The packaged Ansible role, by ssh from a control node.
+journey-ansible:
+	@$(MAKE) --no-print-directory deps PACKAGES="ansible-core openssh-client"
+	@$(MAKE) --no-print-directory journey-files JOURNEY=short
+	$(GO) test -tags lab -count 1 -timeout 20m -v -exec "$(LAB_SUDO)" -run TestAnsible ./lab/journey -ansible
+
 # docs/shared-disk.md on two guests with one disk and a watchdog each. They have a system of their own, so
 # that the other journeys do not install its packages.
 journey-shared-disk:
@@ -174,7 +180,7 @@ journey-files:
 	@$(MAKE) --no-print-directory deps PACKAGES="frr iproute2 e2fsprogs xz-utils zstd mmdebstrap qemu-system-x86"
 	@$(MAKE) --no-print-directory -j2 journey-system journey-packages
 
-JOURNEY_SYSTEM := bookworm build/debian-postgres postgresql xfsprogs fdisk
+JOURNEY_SYSTEM := bookworm build/debian-postgres postgresql xfsprogs fdisk python3-apt
 journey-system:
 	@mkdir -p build
 	$(LAB_SUDO) lab/guest/debian.sh $(JOURNEY_SYSTEM)

@@ -26,7 +26,7 @@ func (x *situation) planAdd(c *api.SharedChange) (*plan, error) {
 	if exists := x.trust.Member(m.Name); sameSeat(exists, &m) {
 		return x.again(&m, c.Replicas)
 	} else if exists != nil {
-		return nil, refuse("member", "to reinstall or move it: srrctl node replace "+m.Name+" "+c.New, "%s is already a member, at %s", m.Name, exists.Address())
+		return nil, refuse("member", "if its host has moved: srrctl node address "+m.Name+"="+m.Address().Addr().String()+"; for another host: srrctl node replace "+m.Name+" "+c.New, "%s is already a member, at %s", m.Name, exists.Address())
 	}
 	if err := x.oneAtATime(""); err != nil {
 		return nil, err

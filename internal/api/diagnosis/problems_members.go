@@ -56,6 +56,10 @@ func (v *view) memberProblems(n *api.Node) []problem {
 	if n.Source == api.SourceNotHeard {
 		p.Text += ", or its srrd does not run"
 	}
+	if v.Shared.Member(n.Name) != nil {
+		p.Advice += ifLost(n.Name)
+		return found
+	}
 	if n.Expected == "" && (n.Source == api.SourceNotHeard || !n.LastSeen.IsZero()) { // an older srrd sets neither, and cannot forget
 		word := n.Title()
 		if found, _ := v.FindNode(word); found == nil { // several nodes have the name

@@ -33,10 +33,17 @@ func sharedProblems(s *api.Snapshot) (found []api.Problem) {
 		case api.MemberUnreachable: // A node that is not up, and a voter that does not respond, have their own problems.
 			if n, err := s.FindNode(m.Name); err == nil && n.State == api.NodeUp && m.Detail != "" {
 				add(api.Notice, join("is up, but does not receive the shared configuration", m.Detail), "there: srrctl status")
+			} else if m.Witness && m.Detail != "" {
+				add(api.Notice, join("is a witness, and does not receive the shared configuration", m.Detail), "there: systemctl status srr-witness"+ifLost(m.Name))
 			}
 		}
 	}
 	return found
+}
+
+// ifLost continues the advice for a member that does not respond.
+func ifLost(member string) string {
+	return "; only if it is permanently lost: srrctl node replace " + member
 }
 
 // isVacant reports whether no host has joined under a node's name.

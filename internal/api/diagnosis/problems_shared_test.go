@@ -43,3 +43,19 @@ func TestFirstServiceOfASharedCluster(t *testing.T) {
 		t.Errorf("got %+v", problems)
 	}
 }
+
+// TestLostMember: checking the links of a host that no longer exists leads nowhere.
+func TestLostMember(t *testing.T) {
+	s := apitest.Shop()
+	s.Shared = apitest.ShopShared()
+	s.Nodes = append(slices.Clone(s.Nodes), api.Node{Name: "n4", RouterID: 4, State: api.NodeDown, Expected: api.ExpectedPeer})
+	s.Shared.Members = append(s.Shared.Members,
+		api.SharedMember{Name: "n4", State: api.MemberUnreachable, Detail: "why"},
+		api.SharedMember{Name: "w9", State: api.MemberUnreachable, Detail: "why", Witness: true})
+	for _, name := range []string{"n4", "w9"} {
+		advises := func(p api.Problem) bool { return strings.HasSuffix(p.Advice, "srrctl node replace "+name) }
+		if problems := diagnosis.Problems(&s); !slices.ContainsFunc(problems, advises) {
+			t.Errorf("no way out for %s: %+v", name, problems)
+		}
+	}
+}

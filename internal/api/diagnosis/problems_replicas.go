@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,7 +30,7 @@ func (v *view) replicaProblems(svc *api.Service) (p []problem) {
 	}
 	for i := range svc.Instances {
 		if inst := &svc.Instances[i]; v.reachable(inst) && m.Of(inst.Title()) == nil {
-			add("no replica on "+inst.Title()+", so it cannot run there", actionRemedy(addReplicaAction(svc.Name, inst.Title()), ""))
+			add("no replica on "+inst.Title()+", so it cannot run there", v.missingReplicaRemedy(svc, inst.Title()))
 		}
 	}
 	for i := range m.Copies {
@@ -52,6 +53,21 @@ func (v *view) replicaProblems(svc *api.Service) (p []problem) {
 		p = append(p, problem{Problem: newProblem(api.Notice, svc.Name, "verification "+m.Verification.Words(), m.Verification.Began, advise("srrctl show "+svc.Name))})
 	}
 	return p
+}
+
+// missingReplicaRemedy names the primary, because the other nodes refuse the command. During a change of the members, the
+// steps add the replica, or have just dropped it.
+func (v *view) missingReplicaRemedy(svc *api.Service, node string) remedy {
+	concernsNode := func(step string) bool { return slices.Contains(strings.Fields(step), node) }
+	if v.Shared != nil && slices.ContainsFunc(v.Shared.Steps, concernsNode) {
+		return advise("wait for the remaining steps of the membership change")
+	}
+	a := addReplicaAction(svc.Name, node)
+	if running := svc.Running(); len(running) == 1 && running[0].RouterID != v.RouterID {
+		a.On = running[0].RouterID
+		return actionRemedy(a, "on "+running[0].Title()+": ")
+	}
+	return actionRemedy(a, "")
 }
 
 // staleReplicaProblem reports the replicas that are not up to date; nil if all are.

@@ -70,3 +70,21 @@ func TestCopyProblems(t *testing.T) {
 		}
 	}
 }
+
+// TestMissingReplicaAdvice: the advised command is accepted, and does not undo a step of a membership change.
+func TestMissingReplicaAdvice(t *testing.T) {
+	for want, change := range map[string]func(*api.Snapshot){
+		"srrctl mirror add disk n2":        func(*api.Snapshot) {},
+		"on n1: srrctl mirror add disk n2": func(s *api.Snapshot) { s.RouterID, s.Node = 2, "n2" },
+		"wait for the remaining steps of the membership change": func(s *api.Snapshot) {
+			s.Shared = &api.Shared{Steps: []string{"remove n2 and revoke its keys"}}
+		},
+	} {
+		s := diskSnapshot()
+		s.Services[1].Mirror.Copies = s.Services[1].Mirror.Copies[:1]
+		change(s)
+		if problems := Problems(s); !slices.ContainsFunc(problems, func(p api.Problem) bool { return p.Advice == want }) {
+			t.Errorf("want %q: %+v", want, problems)
+		}
+	}
+}

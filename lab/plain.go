@@ -26,6 +26,17 @@ func Plain() Topology {
 	return t
 }
 
+// PlainFive is Plain with two more hosts, n4 and n5.
+func PlainFive() Topology {
+	t := Plain()
+	t.Name = "lan-five"
+	for _, host := range []int{4, 5} {
+		l := link("eth0", "A", "10.71.1", host, 0, 0)
+		t.Nodes = append(t.Nodes, Node{Name: fmt.Sprint("n", host), Kind: Host, RouterID: l.Addr.Addr(), Links: []Link{l}})
+	}
+	return t
+}
+
 // Uplink is Plain with a second switch, B, as a pair of routers or firewalls has it: the hosts are on it
 // with eth1, and so is the provider's router r2. Their default route still leads to r1.
 func Uplink() Topology {

@@ -175,14 +175,14 @@ func (d *Daemon) forgetRemoved(s *api.Snapshot) (forgot bool) {
 	return forgot
 }
 
-// removedNodes returns the nodes that are not members, and that srrctl forget would accept. Shared may be nil.
+// removedNodes returns the nodes that are not servers of the cluster, and that srrctl forget would accept. Shared may be nil.
 func removedNodes(s *api.Snapshot, shared *config.Shared) (ids []routerid.ID) {
 	if shared == nil {
 		return nil
 	}
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
-		member := slices.ContainsFunc(shared.Members, func(m config.Member) bool { return m.Name == n.Name })
+		member := slices.ContainsFunc(shared.Members, func(m config.Member) bool { return m.Name == n.Name && !m.Witness })
 		if n.Name != "" && !member && diagnosis.MayForget(s, n) == nil {
 			ids = append(ids, n.RouterID)
 		}

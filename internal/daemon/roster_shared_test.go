@@ -22,6 +22,10 @@ func TestRemovedNodes(t *testing.T) {
 	if got := removedNodes(s, &config.Shared{Members: []config.Member{{Name: "member"}}}); !slices.Equal(got, []routerid.ID{2}) {
 		t.Errorf("shared: %v", got)
 	}
+	reused := &config.Shared{Members: []config.Member{{Name: "member"}, {Name: "removed", Witness: true}}}
+	if got := removedNodes(s, reused); !slices.Equal(got, []routerid.ID{2}) {
+		t.Errorf("a witness has the name of the removed server: %v", got)
+	}
 	if got := removedNodes(s, nil); got != nil {
 		t.Errorf("not shared: %v", got)
 	}

@@ -36,6 +36,11 @@ func rotateCA(generate func() ([]byte, error)) builder {
 		if len(v.Trust.Authority.Accepted) > 1 {
 			result.Warnings = []string{"a rotation is already in progress, and this creates yet another CA; to end that rotation, run srrctl ca rotate --finish instead"}
 		}
+		for _, m := range t.Members {
+			if m.Vacant() {
+				result.Warnings = append(result.Warnings, "the join token of "+m.Name+" ends; for a new one, run srrctl node replace "+m.Name)
+			}
+		}
 		return &cluster.Change{Summary: "create a new CA", Trust: t}, err
 	}
 }

@@ -56,7 +56,7 @@ func (v *view) memberProblems(n *api.Node) []problem {
 	if n.Source == api.SourceNotHeard {
 		p.Text += ", or its srrd does not run"
 	}
-	if v.Shared.Member(n.Name) != nil {
+	if m := v.Shared.Member(n.Name); m != nil && !m.Witness {
 		p.Advice += ifLost(n.Name)
 		return found
 	}

@@ -43,6 +43,9 @@ func (v *view) replicaProblems(svc *api.Service) (p []problem) {
 			add(n.Title()+" has a replica, but the service is not configured there, so that replica is not kept up to date", r)
 		}
 	}
+	if len(svc.Running()) == 0 && !slices.ContainsFunc(m.Copies, mayHaveData) {
+		add("no replica is usable", advise("repair a device; "+Recreation(svc.Name, len(svc.Instances))))
+	}
 	if old := v.staleReplicaProblem(svc); old != nil {
 		p = append(p, *old)
 	}
@@ -53,6 +56,20 @@ func (v *view) replicaProblems(svc *api.Service) (p []problem) {
 		p = append(p, problem{Problem: newProblem(api.Notice, svc.Name, "verification "+m.Verification.Words(), m.Verification.Began, advise("srrctl show "+svc.Name))})
 	}
 	return p
+}
+
+// mayHaveData reports whether the disk could continue from a replica.
+func mayHaveData(c api.MirrorCopy) bool {
+	return c.State != api.CopyIncomplete && (c.State != api.CopyGood || c.Problem == "")
+}
+
+// Recreation is the last resort for a mirror that is configured on a number of nodes.
+func Recreation(name string, nodes int) string {
+	first := ""
+	if nodes < 2 {
+		first = "configure a second node, "
+	}
+	return "only if all replicas are permanently lost: " + first + "run srrctl mirror create " + name + " --overwrite, and restore a backup"
 }
 
 // missingReplicaRemedy names the primary, because the other nodes refuse the command. During a change of the members, the

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -85,6 +86,28 @@ func TestMissingReplicaAdvice(t *testing.T) {
 		change(s)
 		if problems := Problems(s); !slices.ContainsFunc(problems, func(p api.Problem) bool { return p.Advice == want }) {
 			t.Errorf("want %q: %+v", want, problems)
+		}
+	}
+}
+
+// TestAllReplicasLost: neither mirror add nor mirror accept can help then.
+func TestAllReplicasLost(t *testing.T) {
+	blank := api.MirrorCopy{Node: "n1", State: api.CopyGood, Problem: "there is none"}
+	for name, c := range map[string]struct {
+		copies []api.MirrorCopy
+		want   bool
+	}{
+		"the only device is blank": {[]api.MirrorCopy{blank}, true},
+		"none was ever resynced":   {[]api.MirrorCopy{{Node: "n1", State: api.CopyIncomplete}, {Node: "n2", State: api.CopyIncomplete}}, true},
+		"an older one is left":     {[]api.MirrorCopy{blank, {Node: "n2", State: api.CopyOutOfDate}}, false},
+		"a good one is left":       {[]api.MirrorCopy{blank, {Node: "n2", State: api.CopyGood}}, false},
+	} {
+		s := diskSnapshot()
+		s.Services[1].Instances[0].State, s.Services[1].Instances[0].Hold = "active/stopped", ""
+		s.Services[1].Mirror.Copies = c.copies
+		recreates := func(p api.Problem) bool { return strings.Contains(p.Advice, "srrctl mirror create disk --overwrite") }
+		if problems := Problems(s); slices.ContainsFunc(problems, recreates) != c.want {
+			t.Errorf("%s: %+v", name, problems)
 		}
 	}
 }

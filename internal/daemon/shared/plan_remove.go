@@ -73,6 +73,8 @@ func (x *situation) mayRemove(c *api.SharedChange, m *history.Member) error {
 		return refuse("member", "give the command on another server", "a compromised server must not create the new CA")
 	case c.Compromised:
 		return nil
+	case m.Name == x.self && !x.responds(m.Name):
+		return refuse("disk", "repair its disk; or stop srrd here, and give the command on another server", "this server cannot store the history, so it cannot be drained")
 	case !x.responds(m.Name) && !m.Vacant() && !slices.Contains(c.Down, m.Name):
 		return refuse("down", "bring it back; or, only if it is powered off and stays off, add --down "+m.Name,
 			"%s does not respond or cannot store the history, so it cannot be drained", m.Name)

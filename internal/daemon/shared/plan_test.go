@@ -102,14 +102,15 @@ func TestPlanMembers(t *testing.T) {
 		command api.SharedChange
 		want    string
 	}{
-		"add":                    {nil, add("n4=192.0.2.4"), "token n4"},
-		"add a replica":          {nil, api.SharedChange{Do: api.SharedAddNode, New: "n4=192.0.2.4", Replicas: map[string]string{"disk": "/dev/b"}}, "token n4, join n4, replica n4, resync n4"},
-		"replica of no mirror":   {nil, api.SharedChange{Do: api.SharedAddNode, New: "n4=192.0.2.4", Replicas: map[string]string{"web": "/dev/b"}}, "refused: replica"},
-		"add a member again":     {nil, add("n2=192.0.2.2"), ""},
-		"name in use":            {nil, add("n2=192.0.2.9"), "refused: member"},
-		"OSPF takes the address": {given{func(x *situation) { x.direct = false }}, add("n4=192.0.2.4"), "token n4"},
-		"OSPF needs an ID":       {given{func(x *situation) { x.direct = false }}, add("n4=2001:db8::4"), "refused: member"},
-		"one at a time":          {given{replacingN2}, add("n5=192.0.2.5"), "refused: busy"},
+		"add":                             {nil, add("n4=192.0.2.4"), "token n4"},
+		"remove itself, with a full disk": {given{off("n1")}, remove("n1"), "refused: disk"},
+		"add a replica":                   {nil, api.SharedChange{Do: api.SharedAddNode, New: "n4=192.0.2.4", Replicas: map[string]string{"disk": "/dev/b"}}, "token n4, join n4, replica n4, resync n4"},
+		"replica of no mirror":            {nil, api.SharedChange{Do: api.SharedAddNode, New: "n4=192.0.2.4", Replicas: map[string]string{"web": "/dev/b"}}, "refused: replica"},
+		"add a member again":              {nil, add("n2=192.0.2.2"), ""},
+		"name in use":                     {nil, add("n2=192.0.2.9"), "refused: member"},
+		"OSPF takes the address":          {given{func(x *situation) { x.direct = false }}, add("n4=192.0.2.4"), "token n4"},
+		"OSPF needs an ID":                {given{func(x *situation) { x.direct = false }}, add("n4=2001:db8::4"), "refused: member"},
+		"one at a time":                   {given{replacingN2}, add("n5=192.0.2.5"), "refused: busy"},
 
 		"reinstall":                   {given{off("n2")}, replace("n2", ""), "token n2, revoked n2, join n2, vote n2, drop n2, replica n2, resync n2"},
 		"replace a dead node":         {given{off("n2")}, replace("n2", "n4=192.0.2.2"), "token n4, revoked n2, join n4, vote n4, drop n2, replica n4, resync n4"},
@@ -170,7 +171,17 @@ func TestDecideStep(t *testing.T) {
 		"vote has passed": {func(x *situation) { x.snapshot.Quorum.Voters[1].Name = "n4" }, vote, "done"},
 		"drop":            {nil, drop, "mirror remove disk n2"},
 		"last replica":    {ownReplicaStale, drop, "operator: srrctl mirror accept disk n1"},
-		"dropped":         {func(x *situation) { x.snapshot.Services[0].Mirror.Copies[1].Node = "n4" }, drop, "done"},
+		"only replica": {
+			func(x *situation) { m := x.snapshot.Services[0].Mirror; m.Copies = m.Copies[1:] },
+			drop,
+			"operator: srrctl mirror create disk --overwrite, and restore a backup",
+		},
+		"last replica is on this node": {
+			func(x *situation) { ownReplicaStale(x); off("n1")(x); x.self = "n2" },
+			drop,
+			"operator: srrctl mirror accept disk n1",
+		},
+		"dropped": {func(x *situation) { x.snapshot.Services[0].Mirror.Copies[1].Node = "n4" }, drop, "done"},
 		"add": {
 			func(x *situation) { x.snapshot.Services[0].Mirror.Copies[1].Node = "n4" },
 			history.Step{Kind: stepReplica, Node: "n2", Service: "disk"},

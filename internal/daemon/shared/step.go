@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/cluster/history"
 	"srr/internal/config/document"
 )
@@ -161,16 +162,16 @@ func (x *situation) decideMirror(s history.Step) action {
 	if m == nil {
 		return action{waits: "the voters have not reported the state of " + name + "; see srrctl quorum"}
 	}
-	own, accept := m.Of(s.Node), "srrctl mirror accept "+name+" "+x.self
+	own := m.Of(s.Node)
 	switch {
 	case m.Unrecorded:
-		return action{operator: "the voters have no record of " + name + "; to continue from the replica on this node, run " + accept}
+		return action{operator: "the voters have no record of " + name + "; to continue from the replica on this node, run srrctl mirror accept " + name + " " + x.self}
 	case len(m.Copies) == 0, s.Kind == stepDrop && own == nil, s.Kind == stepReplica && own != nil, s.Kind == stepResync && (own == nil || own.UpToDate()):
 		return action{done: true}
 	case s.Kind == stepDrop && primary == s.Node && slices.Contains(x.trust.Steps, history.Step{Kind: stepReplica, Node: s.Node, Service: s.Service}):
 		return action{done: true} // The reinstalled host has kept its device.
 	case s.Kind == stepDrop && x.hasLastReplica(s.Node, &mirrors[i]):
-		return action{operator: s.Node + " has the only up-to-date replica of " + name + "; if that is lost, run " + accept}
+		return action{operator: s.Node + " has the only up-to-date replica of " + name + "; " + withoutReplica(s.Node, m, &mirrors[i])}
 	case s.Kind == stepDrop:
 		return action{done: true, mirror: &api.MirrorChange{Service: name, Do: api.MirrorRemove, Node: s.Node}}
 	case !x.responds(s.Node):
@@ -181,6 +182,16 @@ func (x *situation) decideMirror(s history.Step) action {
 		return action{}
 	}
 	return action{waits: strings.TrimSuffix("the replica is "+own.Summary()+": "+own.Problem, ": ") + "; see srrctl explain " + name}
+}
+
+// withoutReplica says how a mirror continues if the replica of a node is lost.
+func withoutReplica(node string, m *api.Mirror, info *document.Info) string {
+	for _, c := range m.Copies {
+		if c.Node != node && c.State != api.CopyIncomplete {
+			return "if that is lost, run srrctl mirror accept " + info.Name + " " + c.Node
+		}
+	}
+	return diagnosis.Recreation(info.Name, len(info.Nodes))
 }
 
 // planFinished removes the first step.

@@ -56,7 +56,7 @@ func (a *attendance) down(q Request) []string {
 // check refuses a change for which too few servers are present.
 func (a *attendance) check(q Request, c *Change) error {
 	for _, name := range q.Down {
-		if slices.Contains(a.present, name) {
+		if slices.Contains(a.present, name) && (name != a.self || a.ownFault == "") {
 			return &api.Refusal{Rule: "down", Text: name + " is not down: it responds", Advice: "leave out --down " + name}
 		}
 	}

@@ -94,10 +94,11 @@ func (p *plan) describeMove(m *history.Member) {
 }
 
 // relocation returns the change that gives the voter set the current addresses; nil if none is due. Until then the nodes
-// take the addresses from the history, which a cluster that opts out no longer has.
+// take the addresses from the history, which a cluster that opts out no longer has. A set of one voter cannot be changed
+// into another such set.
 func (x *situation) relocation() *api.VoterChange {
 	q := x.formed()
-	if q == nil || !q.Reached || q.Changing != "" || x.first(x.trust.Servers()) != x.self {
+	if q == nil || len(q.Voters) == 1 || !q.Reached || q.Changing != "" || x.first(x.trust.Servers()) != x.self {
 		return nil
 	}
 	c, due := &api.VoterChange{}, false

@@ -259,3 +259,15 @@ func TestLeavingServerHasTheCAKey(t *testing.T) {
 		}
 	}
 }
+
+// TestSingleVoter: quorum recover has left one voter, which was renumbered.
+func TestSingleVoter(t *testing.T) {
+	x := threeVoters()
+	if got := x.regrowCommand(); got != "" {
+		t.Errorf("three voters: %s", got)
+	}
+	x.snapshot.Quorum.Voters, x.trust.Member("n3").Renumbered = []api.Voter{{Name: "n3"}}, true
+	if got := x.regrowCommand(); got != "srrctl quorum set n3 n1 n2" || x.relocation() != nil {
+		t.Errorf("got %q and %+v", got, x.relocation())
+	}
+}

@@ -141,6 +141,17 @@ func (x *situation) recoverCommand() string {
 	return "srrctl quorum recover " + strings.Join([]string{x.self, others[0], others[1]}, " ")
 }
 
+// regrowCommand returns to three voters after a recovery; empty if that is not due, or not possible.
+func (x *situation) regrowCommand() string {
+	q := x.formed()
+	if q == nil || len(q.Voters) != 1 || len(x.reachable) < 3 {
+		return ""
+	}
+	voter := q.Voters[0].Name
+	others := slices.DeleteFunc(slices.Clone(x.reachable), func(name string) bool { return name == voter })
+	return "srrctl quorum set " + strings.Join([]string{voter, others[0], others[1]}, " ")
+}
+
 func (x *situation) decideMirror(s history.Step) action {
 	mirrors := servicesWith(x.docs, "mirror")
 	i := slices.IndexFunc(mirrors, func(info document.Info) bool { return info.Mirror && info.ID == s.Service })

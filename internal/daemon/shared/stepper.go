@@ -141,6 +141,9 @@ func (r *stepper) idle(ctx context.Context, x *situation, now time.Duration) (al
 	if relocation != nil {
 		return r.relocationFault
 	}
+	if command := x.regrowCommand(); command != "" {
+		return "the quorum has only one voter, whose loss stops every strict service; run " + command
+	}
 	seat := x.emptySeat()
 	if seat == "" || x.spare("") != "" {
 		return ""

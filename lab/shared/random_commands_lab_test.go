@@ -77,7 +77,11 @@ func (w *walk) command(on string, args ...string) (out string, code int) {
 
 // onAnyServer gives a command on a running server, and checks that the mirror survives it.
 func (w *walk) onAnyServer(give func(on string)) bool {
-	return w.pickHost(w.isRunningServer, func(on string) {
+	eligible := func(name string) bool { return w.isRunningServer(name) && w.isConnected(name) }
+	if w.rand.IntN(5) == 0 || len(hostsThat(eligible)) == 0 { // A disconnected server refuses most commands.
+		eligible = w.isRunningServer
+	}
+	return w.pickHost(eligible, func(on string) {
 		expected := w.mirrorIsSafe(on)
 		give(on)
 		if expected && w.currentName(on, disk) != "" {
@@ -89,11 +93,15 @@ func (w *walk) onAnyServer(give func(on string)) bool {
 // config runs srrctl config, and notes if that may have made the application non-strict.
 func (w *walk) config(on string, args ...string) (out string) {
 	out, code := w.command(on, append(append([]string{"config"}, args...), "--yes")...)
-	text := w.read(on, "config", "show", w.currentName(on, app))
-	if code != refused && !strings.Contains(text, "exclusion: strict") {
+	if code != refused && !w.isStrict(on) {
 		w.loosened = append(w.loosened, ledger.Now())
 	}
 	return out
+}
+
+// isStrict reports whether a server's definition of the application is strict.
+func (w *walk) isStrict(on string) bool {
+	return strings.Contains(w.read(on, "config", "show", w.nameOrID(on, app)), "exclusion: strict")
 }
 
 // currentName is empty if the service is not defined.
@@ -163,7 +171,8 @@ func (w *walk) someServers() []string {
 
 func (w *walk) editApplication() bool {
 	return w.onAnyServer(func(on string) {
-		strict, nodes := w.rand.IntN(3) > 0, w.someServers()
+		toggle, nodes := w.rand.IntN(4) > 0, w.someServers()
+		strict := w.isStrict(on) != toggle
 		preferred := nodes[0]
 		if w.rand.IntN(2) == 0 {
 			nodes = nil

@@ -3,6 +3,7 @@
 package shared
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -21,8 +22,10 @@ import (
 	"srr/lab/poll"
 )
 
+// Seed 4 has a witness. The first step of 391 doubles the application unless the guard refuses it, and that of 3089 stops the
+// mirror. Choose such seeds again after a change of the draws.
 var (
-	seedList = flag.String("seeds", "1-3", "the seeds of TestSharedRandom: N or FIRST-LAST")
+	seedList = flag.String("seeds", "4,391,3089", "the seeds of TestSharedRandom, as in 1-40,77")
 	repairs  = flag.Int("repairs", 1, "how often TestSharedRandom disturbs and repairs each cluster")
 )
 
@@ -32,28 +35,35 @@ const stepsPerRound = 12
 // is green. No strict service may run twice, and no command may stop the mirror.
 func TestSharedRandom(t *testing.T) {
 	t.Parallel()
-	from, to, isRange := strings.Cut(*seedList, "-")
-	if !isRange {
-		to = from
-	}
-	first, errFirst := strconv.ParseUint(from, 10, 32)
-	last, errLast := strconv.ParseUint(to, 10, 32)
-	labtest.Must(t, errFirst, errLast)
-	for seed := first; seed <= last; seed++ {
+	for _, seed := range parseSeeds(t, *seedList) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := newWalk(t, seed)
 			for step := range *repairs * stepsPerRound {
 				// Each step has its own generator, so that an outcome that depends on timing does not shift later draws.
 				w.rand = rand.New(rand.NewPCG(seed, uint64(step)))
 				w.step()
+				w.requireExclusion()
 				if (step+1)%stepsPerRound == 0 {
 					w.endFaults()
 					w.followAdvice()
+					w.requireExclusion()
 				}
-				w.requireExclusion()
 			}
 		})
 	}
+}
+
+func parseSeeds(t *testing.T, list string) (seeds []uint64) {
+	for item := range strings.SplitSeq(list, ",") {
+		from, to, _ := strings.Cut(item, "-")
+		first, errFirst := strconv.ParseUint(from, 10, 32)
+		last, errLast := strconv.ParseUint(cmp.Or(to, from), 10, 32)
+		labtest.Must(t, errFirst, errLast)
+		for seed := first; seed <= last; seed++ {
+			seeds = append(seeds, seed)
+		}
+	}
+	return seeds
 }
 
 // walk is the run of one seed.
@@ -116,6 +126,10 @@ func (w *walk) step() {
 		w.editApplication, w.editApplication, w.editApplication, w.editMirror, w.applyFromGit, w.rename, w.remove, w.rollback, w.editAccess,
 		w.addNode, w.replaceNode, w.removeNode, w.changeAddress, w.cancelToken, w.joinVacancy, w.joinVacancy,
 		w.crash, w.boot, w.boot, w.partition, w.partition, w.heal, w.breakDisk, w.repairAnyDisk, w.loseHost,
+		// The guard matters most for an edit that a server misses.
+		func() bool { return w.partition() && w.editApplication() },
+		func() bool { return w.partition() && w.editApplication() },
+		func() bool { return w.crash() && w.editMirror() },
 	}
 	for !pick(w, actions)() {
 	}

@@ -32,8 +32,9 @@ var remedies = []remedy{
 	{`srrctl node replace (n\d)`, (*walk).replaceLost},
 	{`srrctl node add NAME=ADDRESS`, (*walk).addSpare},
 	{`srrctl config edit (\w+)`, (*walk).widen},
+	{`permanently lost: (configure a second node, )?run srrctl mirror create (\w+) --overwrite`, (*walk).recreateMirror},
 	{`srrctl (mirror add \w+ n\d --overwrite)`, (*walk).verbatim},
-	{`srrctl (mirror (?:add|remove|discard) \w+ n\d|mirror create \w+|quorum replace n\d n\d|(?:clear|activate) (?:app|shop|disk|store)|undrain)`, (*walk).verbatim},
+	{`srrctl (mirror (?:add|remove|discard) \w+ n\d|mirror create \w+(?:$|\n)|quorum (?:replace|set)(?: n\d)+|(?:clear|activate) (?:app|shop|disk|store))`, (*walk).verbatim},
 	{`srrctl (quorum recover(?: n\d)*)`, (*walk).recoverQuorum},
 	{`srrctl mirror accept (\w+) (n\d)`, (*walk).acceptReplica},
 	{`is lost: srrctl config remove (\w+)`, (*walk).abandonMirror},
@@ -145,7 +146,7 @@ func (w *walk) obey(on string, args ...string) string {
 }
 
 func (w *walk) verbatim(on string, match []string) string {
-	args := strings.Fields(match[1])
+	args := strings.Fields(strings.Replace(match[1], "SERVICE", w.nameOrID(on, disk), 1))
 	out := w.obey(on, args...)
 	if args[0] == "mirror" && strings.Contains(out, "--overwrite") && !slices.Contains(args, "--overwrite") {
 		return w.obey(on, append(args, "--overwrite")...)
@@ -191,9 +192,7 @@ func (w *walk) widen(on string, match []string) string {
 	if match[1] == disk.id || match[1] == disk.alias {
 		return w.config(on, "apply", w.write(w.mirror(match[1], nodes, nodes[0])))
 	}
-	name := w.nameOrID(on, app)
-	strict := strings.Contains(w.read(on, "config", "show", name), "exclusion: strict")
-	return w.config(on, "apply", w.write(w.application(name, strict, nil, nodes[0])))
+	return w.config(on, "apply", w.write(w.application(w.nameOrID(on, app), w.isStrict(on), nil, nodes[0])))
 }
 
 // recoverQuorum applies only if no majority of the voters is left.
@@ -215,7 +214,7 @@ func (w *walk) recoverQuorum(on string, match []string) string {
 func (w *walk) mirrorIsLost(on, name string) bool {
 	svc, err := w.snapshot(on).FindService(name)
 	return err != nil || svc.Mirror == nil || !slices.ContainsFunc(svc.Mirror.Copies, func(c api.MirrorCopy) bool {
-		return c.State == api.CopyGood && w.hosts[c.Node].seasoned
+		return c.State == api.CopyGood && c.Problem == "" && w.hosts[c.Node].seasoned
 	})
 }
 
@@ -224,6 +223,16 @@ func (w *walk) acceptReplica(on string, match []string) string {
 		return ""
 	}
 	return w.obey(match[2], "mirror", "accept", match[1], match[2], "--yes")
+}
+
+func (w *walk) recreateMirror(on string, match []string) string {
+	if !w.mirrorIsLost(on, match[2]) {
+		return ""
+	}
+	if match[1] != "" {
+		return w.widen(on, match[1:])
+	}
+	return w.obey(on, "mirror", "create", match[2], "--overwrite")
 }
 
 func (w *walk) abandonMirror(on string, match []string) string {

@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -67,6 +68,46 @@ func TestCopyProblems(t *testing.T) {
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// TestMissingReplicaAdvice: the advised command is accepted, and does not undo a step of a membership change.
+func TestMissingReplicaAdvice(t *testing.T) {
+	for want, change := range map[string]func(*api.Snapshot){
+		"srrctl mirror add disk n2":        func(*api.Snapshot) {},
+		"on n1: srrctl mirror add disk n2": func(s *api.Snapshot) { s.RouterID, s.Node = 2, "n2" },
+		"wait for the remaining steps of the membership change": func(s *api.Snapshot) {
+			s.Shared = &api.Shared{Steps: []string{"remove n2 and revoke its keys"}}
+		},
+	} {
+		s := diskSnapshot()
+		s.Services[1].Mirror.Copies = s.Services[1].Mirror.Copies[:1]
+		change(s)
+		if problems := Problems(s); !slices.ContainsFunc(problems, func(p api.Problem) bool { return p.Advice == want }) {
+			t.Errorf("want %q: %+v", want, problems)
+		}
+	}
+}
+
+// TestAllReplicasLost: neither mirror add nor mirror accept can help then.
+func TestAllReplicasLost(t *testing.T) {
+	blank := api.MirrorCopy{Node: "n1", State: api.CopyGood, Problem: "there is none"}
+	for name, c := range map[string]struct {
+		copies []api.MirrorCopy
+		want   bool
+	}{
+		"the only device is blank": {[]api.MirrorCopy{blank}, true},
+		"none was ever resynced":   {[]api.MirrorCopy{{Node: "n1", State: api.CopyIncomplete}, {Node: "n2", State: api.CopyIncomplete}}, true},
+		"an older one is left":     {[]api.MirrorCopy{blank, {Node: "n2", State: api.CopyOutOfDate}}, false},
+		"a good one is left":       {[]api.MirrorCopy{blank, {Node: "n2", State: api.CopyGood}}, false},
+	} {
+		s := diskSnapshot()
+		s.Services[1].Instances[0].State, s.Services[1].Instances[0].Hold = "active/stopped", ""
+		s.Services[1].Mirror.Copies = c.copies
+		recreates := func(p api.Problem) bool { return strings.Contains(p.Advice, "srrctl mirror create disk --overwrite") }
+		if problems := Problems(s); slices.ContainsFunc(problems, recreates) != c.want {
+			t.Errorf("%s: %+v", name, problems)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/cluster/history"
 	"srr/internal/config/document"
 )
@@ -140,6 +141,17 @@ func (x *situation) recoverCommand() string {
 	return "srrctl quorum recover " + strings.Join([]string{x.self, others[0], others[1]}, " ")
 }
 
+// regrowCommand returns to three voters after a recovery; empty if that is not due, or not possible.
+func (x *situation) regrowCommand() string {
+	q := x.formed()
+	if q == nil || len(q.Voters) != 1 || len(x.reachable) < 3 {
+		return ""
+	}
+	voter := q.Voters[0].Name
+	others := slices.DeleteFunc(slices.Clone(x.reachable), func(name string) bool { return name == voter })
+	return "srrctl quorum set " + strings.Join([]string{voter, others[0], others[1]}, " ")
+}
+
 func (x *situation) decideMirror(s history.Step) action {
 	mirrors := servicesWith(x.docs, "mirror")
 	i := slices.IndexFunc(mirrors, func(info document.Info) bool { return info.Mirror && info.ID == s.Service })
@@ -161,16 +173,16 @@ func (x *situation) decideMirror(s history.Step) action {
 	if m == nil {
 		return action{waits: "the voters have not reported the state of " + name + "; see srrctl quorum"}
 	}
-	own, accept := m.Of(s.Node), "srrctl mirror accept "+name+" "+x.self
+	own := m.Of(s.Node)
 	switch {
 	case m.Unrecorded:
-		return action{operator: "the voters have no record of " + name + "; to continue from the replica on this node, run " + accept}
+		return action{operator: "the voters have no record of " + name + "; to continue from the replica on this node, run srrctl mirror accept " + name + " " + x.self}
 	case len(m.Copies) == 0, s.Kind == stepDrop && own == nil, s.Kind == stepReplica && own != nil, s.Kind == stepResync && (own == nil || own.UpToDate()):
 		return action{done: true}
 	case s.Kind == stepDrop && primary == s.Node && slices.Contains(x.trust.Steps, history.Step{Kind: stepReplica, Node: s.Node, Service: s.Service}):
 		return action{done: true} // The reinstalled host has kept its device.
 	case s.Kind == stepDrop && x.hasLastReplica(s.Node, &mirrors[i]):
-		return action{operator: s.Node + " has the only up-to-date replica of " + name + "; if that is lost, run " + accept}
+		return action{operator: s.Node + " has the only up-to-date replica of " + name + "; " + withoutReplica(s.Node, m, &mirrors[i])}
 	case s.Kind == stepDrop:
 		return action{done: true, mirror: &api.MirrorChange{Service: name, Do: api.MirrorRemove, Node: s.Node}}
 	case !x.responds(s.Node):
@@ -181,6 +193,16 @@ func (x *situation) decideMirror(s history.Step) action {
 		return action{}
 	}
 	return action{waits: strings.TrimSuffix("the replica is "+own.Summary()+": "+own.Problem, ": ") + "; see srrctl explain " + name}
+}
+
+// withoutReplica says how a mirror continues if the replica of a node is lost.
+func withoutReplica(node string, m *api.Mirror, info *document.Info) string {
+	for _, c := range m.Copies {
+		if c.Node != node && c.State != api.CopyIncomplete {
+			return "if that is lost, run srrctl mirror accept " + info.Name + " " + c.Node
+		}
+	}
+	return diagnosis.Recreation(info.Name, len(info.Nodes))
 }
 
 // planFinished removes the first step.

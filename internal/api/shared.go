@@ -161,6 +161,7 @@ type SharedResult struct {
 	Text     string         `json:"text"`              // one line
 	Base     string         `json:"base,omitempty"`    // the ID of the latest revision before the change
 	Revision RevisionRef    `json:"revision,omitzero"` // the new one
+	Previous RevisionRef    `json:"previous,omitzero"` // the one whose definitions it replaces
 	Diff     []DocumentDiff `json:"diff,omitempty"`
 	// Effects are further consequences, one line each, such as a service that is restarted.
 	Effects  []string `json:"effects,omitempty"`

@@ -177,8 +177,8 @@ func (a *app) printResult(r *api.SharedResult, report *changeReport) error {
 		for _, name := range r.Starting {
 			report.line(in(red, "outage: "), text(name+" ran before this change, and has not started yet"))
 		}
-		if len(r.Outages) > 0 && len(r.Diff) > 0 && r.Revision.Number > 1 {
-			report.line(textf("to undo the change: srrctl config rollback %d", r.Revision.Number-1))
+		if len(r.Outages) > 0 && len(r.Diff) > 0 && r.Previous.Number > 0 {
+			report.line(textf("to undo the change: srrctl config rollback %d", r.Previous.Number))
 		}
 		report.join(r.Join)
 	}

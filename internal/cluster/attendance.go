@@ -15,15 +15,19 @@ type attendance struct {
 	self            string
 	ownFault        string // why this server cannot store a revision
 	present, absent []string
-	unwritable      map[string]string // those among absent that respond, with the reason why they cannot store a revision
-	reasons         []string          // why each is absent, if that is known
+	applied         map[string]history.ID // by server
+	unwritable      map[string]string     // those among absent that respond, with the reason why they cannot store a revision
+	reasons         []string              // why each is absent, if that is known
 }
 
 func (r *Replica) attendance(v *View, statuses []Status) *attendance {
 	r.checkStore()
-	a := &attendance{self: r.opt.Name, ownFault: r.Unwritable(), unwritable: map[string]string{}}
+	a := &attendance{self: r.opt.Name, ownFault: r.Unwritable(), unwritable: map[string]string{}, applied: map[string]history.ID{}}
 	for _, name := range v.Trust.Servers() {
-		s := Status{Reachable: name == a.self}
+		s := Status{}
+		if name == a.self {
+			s = Status{Reachable: true, State: r.opt.State()}
+		}
 		if i := slices.IndexFunc(statuses, func(s Status) bool { return s.Name == name }); i >= 0 {
 			s = statuses[i]
 		}
@@ -37,7 +41,7 @@ func (r *Replica) attendance(v *View, statuses []Status) *attendance {
 		case s.Rejected != "" && v.lags(s.Head): // an older version, or a revision that it does not accept
 			reason, a.unwritable[name] = s.Rejected, s.Rejected
 		default:
-			a.present = append(a.present, name)
+			a.present, a.applied[name] = append(a.present, name), s.Applied
 			continue
 		}
 		a.absent = append(a.absent, name)
@@ -46,6 +50,11 @@ func (r *Replica) attendance(v *View, statuses []Status) *attendance {
 		}
 	}
 	return a
+}
+
+// current returns the servers that are present, and have a revision in force.
+func (a *attendance) current(id history.ID) []string {
+	return slices.DeleteFunc(slices.Clone(a.present), func(name string) bool { return a.applied[name] != id })
 }
 
 // down returns the servers that are declared down, and do not respond.
@@ -60,11 +69,13 @@ func (a *attendance) check(q Request, c *Change) error {
 			return &api.Refusal{Rule: "down", Text: name + " is not down: it responds", Advice: "leave out --down " + name}
 		}
 	}
-	if c.Urgent || c.Restricts {
+	switch {
+	case c.Urgent:
 		return nil
-	}
-	if a.ownFault != "" {
+	case a.ownFault != "":
 		return &api.Refusal{Rule: "disk", Text: "this server cannot " + a.ownFault, Advice: "repair its disk, or give the command on another server"}
+	case c.Restricts:
+		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.unwritable)) {
 		if slices.Contains(c.Affected, name) {

@@ -41,7 +41,7 @@ type Change struct {
 	Restricts bool
 	// Moved are members that get another address. Those that are absent for that reason do not count against the majority.
 	Moved []string
-	// Keep resolves a conflict: the change is based on this tip, and ends all other branches.
+	// Keep resolves a conflict: the change is based on this tip, and ends all other branches. It needs a Trust.
 	Keep *history.Entry
 }
 
@@ -277,10 +277,7 @@ func (r *Replica) sign(v *View, q Request, base *history.Entry, c *Change, a *at
 	rev.User, rev.Time, rev.Summary = q.User, time.Now().UTC().Truncate(time.Second), api.Truncate(c.Summary, 200)
 	rev.Documents, rev.Trust, rev.Revoked = hashes(c.Documents), c.Trust, c.Revoked
 	rev.Alone = len(a.present) == 1 && len(a.absent) > 0
-	rev.Present, rev.Down = a.present, a.down(q)
-	if c.Keep != nil && rev.Trust == nil {
-		rev.Trust = v.Log.Trust(base) // with the revocations and the CA of the other branches
-	}
+	rev.Current, rev.Down = a.current(base.ID), a.down(q)
 	signer := r.opt.Identity.Signer()
 	if signer == nil {
 		return history.Signed{}, errors.New("this node has no key to sign a revision: see docs/security.md, \"Damaged files\"")

@@ -110,15 +110,28 @@ func (v *View) missingTexts() map[history.ID]bool {
 	return missing
 }
 
-// Complete returns the latest of a revision and its bases whose documents this member has, and these. Any later one may be
-// lost with the only server that had its documents.
-func (v *View) Complete(e *history.Entry) (*history.Entry, map[string]string) {
-	for ; e != nil; e = e.Base() {
-		if docs, err := v.DocumentsAt(e); err == nil {
-			return e, docs
+// LastComplete returns the latest of a revision and its bases whose documents this member has; nil if there is none. Any
+// later one may be lost with the only server that had its documents.
+func (v *View) LastComplete(e *history.Entry) (complete *history.Entry) {
+	missing := map[string]bool{}
+	for _, next := range e.Branch(nil) {
+		for name, id := range next.Documents {
+			delete(missing, name)
+			if id != (history.ID{}) && v.texts[id] == "" {
+				missing[name] = true
+			}
+		}
+		if len(missing) == 0 {
+			complete = next
 		}
 	}
-	return nil, nil
+	return complete
+}
+
+// Available returns the documents of LastComplete.
+func (v *View) Available(e *history.Entry) map[string]string {
+	docs, _ := v.DocumentsAt(v.LastComplete(e)) // they are complete
+	return docs
 }
 
 // Archive returns all revisions and the documents of the head, for a backup.

@@ -69,7 +69,9 @@ func serve[T any](w http.ResponseWriter, req *http.Request, limit int64, respond
 }
 
 func (r *Replica) state() *State {
-	r.checkStore()
+	if r.Unwritable() == "" { // Run notices a repair.
+		r.checkStore()
+	}
 	s := r.opt.State()
 	s.Format, s.Level, s.Unwritable = history.Format, Level, r.Unwritable()
 	s.HasCA = s.OptedIn && r.opt.HasCA != nil && r.opt.HasCA()

@@ -47,7 +47,7 @@ func TestSurvivorLacksDefinitions(t *testing.T) {
 	db := func(preference int) string {
 		return fmt.Sprintf("  db: {addresses: [10.71.100.9], exclusion: strict, preference: %d}\n", preference)
 	}
-	n1.change(applying(db(100)))
+	n1.change(applying(db(100) + "access: {viewers: [\"dns:eve\"]}\n"))
 	n2.halt()
 	lost := n1.change(applying(db(110), "n2"))
 	n1.await("the revision on the witness", func(s *api.Snapshot) bool { return s.Shared.Member("w").Revision == lost.Revision })
@@ -58,6 +58,10 @@ func TestSurvivorLacksDefinitions(t *testing.T) {
 			return a.Severity == api.Critical && strings.Contains(a.Advice, "srrctl config resolve --keep n2 --down n1")
 		})
 	})
+	restriction := applying(db(100) + "access: {}\n")
+	if result := n2.change(restriction); len(result.Diff) != 1 || n2.instance("db").State != service.Inactive.String() {
+		t.Errorf("taking access away has replaced the lost definition: %+v", result)
+	}
 	resolve := api.SharedChange{Do: api.SharedResolve, Node: "n2"}
 	n2.refused("behind", resolve)
 	again := applying(db(110), "n1")
@@ -311,4 +315,26 @@ func TestRestoreAtAnotherSite(t *testing.T) {
 	x2.join(x1.change(api.SharedChange{Do: api.SharedReplaceNode, Node: "n2", New: x2.seat()}))
 	c.awaitCurrent(x1, x2)
 	c.awaitHolder(netip.MustParseAddr("203.0.113.1"), x1, x2)
+}
+
+// TestResolveKeepsTheAddress: one branch has moved a server, and the other has taken access away.
+func TestResolveKeepsTheAddress(t *testing.T) {
+	t.Parallel()
+	c, n1, n2 := foundPair(t)
+	n1.change(settings("access: {viewers: [\"dns:eve\"]}\n"))
+	n2.halt()
+	n1.change(settings("access: {}\n"))
+	n1.halt()
+	n2.startAsConfigured()
+	n2.change(api.SharedChange{Do: api.SharedAddressNode, Addresses: []string{n2.at(12)}, Down: []string{"n1"}})
+	n1.startAsConfigured()
+	n2.awaitAlarm("the history has 2 branches")
+	if result := n2.change(api.SharedChange{Do: api.SharedResolve, Node: "n2", DryRun: true}); !strings.Contains(strings.Join(result.Warnings, " "), "dns:eve") {
+		t.Errorf("no warning of the access: %+v", result)
+	}
+	n2.change(api.SharedChange{Do: api.SharedResolve, Node: "n1"})
+	c.awaitCurrent(n1, n2)
+	if n2, _ := n1.daemon.Config().Peer("n2"); n2.Address.Addr().String() != "127.0.0.12" {
+		t.Errorf("n2 is at %s", n2.Address)
+	}
 }

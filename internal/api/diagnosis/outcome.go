@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/service"
 )
 
 const (
@@ -96,8 +97,18 @@ func (v *view) phaseOf(svc *api.Service) (_ phase, deliberate bool) {
 		return starting, false
 	case w.Runs == api.Running:
 		return running, false
+	case v.isChanging(svc.Unit()): // it may wait for a dependency
+		return starting, false
 	}
 	return down, false
+}
+
+// isChanging reports whether a member of a unit is starting or stopping.
+func (v *view) isChanging(key service.Unit) bool {
+	u := v.units[key]
+	return u != nil && slices.ContainsFunc(u.Members, func(name string) bool {
+		return v.services[name] != nil && len(v.services[name].InTransition()) > 0
+	})
 }
 
 // describeOutage prefers the failure of an instance to the general problem that the service runs nowhere.

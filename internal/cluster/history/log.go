@@ -211,6 +211,16 @@ func (l *Log) Trust(e *Entry) *Trust {
 // Base returns the first parent; nil for the root.
 func (e *Entry) Base() *Entry { return e.base }
 
+// Branch returns the revisions that lead from an ancestor to this one, the oldest first and without the ancestor. With nil
+// it begins at the root.
+func (e *Entry) Branch(after *Entry) (all []*Entry) {
+	for ; e != nil && e != after; e = e.base {
+		all = append(all, e)
+	}
+	slices.Reverse(all)
+	return all
+}
+
 // Authority returns the CAs after this revision, on its branch.
 func (e *Entry) Authority() Authority { return e.trust.Authority }
 

@@ -60,9 +60,9 @@ type Revision struct {
 	Summary string    `json:"summary"`
 	// Alone: no other server was reachable for the commit.
 	Alone bool `json:"alone,omitempty"`
-	// Present are the servers that took part in the commit, and Down those that the operator declared to be off. Older
+	// Current are the servers that had the base in force, and Down those that the operator declared to be off. Older
 	// versions record neither.
-	Present []string `json:"present,omitempty"`
+	Current []string `json:"current,omitempty"`
 	Down    []string `json:"down,omitempty"`
 	// Documents are those that differ from the base, by name. A zero ID removes one.
 	Documents map[string]ID `json:"documents,omitempty"`

@@ -44,19 +44,35 @@ func ChangedSections(old, next string) (changed, removed []string) {
 
 // Restricts reports whether next differs from old only by users who lose their access, or get a lesser role.
 func Restricts(old, next string) bool {
-	var was, is struct{ Access map[string][]string }
 	changed, _ := ChangedSections(old, next)
-	if !slices.Equal(changed, []string{"access"}) || yaml.Unmarshal([]byte(old), &was) != nil || next != "" && yaml.Unmarshal([]byte(next), &is) != nil {
-		return false
-	}
+	_, err := access(next)
+	return slices.Equal(changed, []string{"access"}) && err == nil && Grants(old, next) == nil
+}
+
+// Grants returns the users to whom next gives a higher role than old does.
+func Grants(old, next string) (users []string) {
+	was, _ := access(old) // a malformed section grants nothing
+	is, _ := access(next)
 	var permitted []string
 	for _, role := range roles {
-		permitted = append(permitted, was.Access[role]...)
-		if slices.ContainsFunc(is.Access[role], func(user string) bool { return !slices.Contains(permitted, user) }) {
-			return false
+		permitted = append(permitted, was[role]...)
+		for _, user := range is[role] {
+			if !slices.Contains(permitted, user) {
+				users = append(users, user)
+			}
 		}
 	}
-	return true
+	return users
+}
+
+// access returns the users in the settings, by role.
+func access(settings string) (map[string][]string, error) {
+	var decoded struct{ Access map[string][]string }
+	if settings == "" {
+		return nil, nil
+	}
+	err := yaml.Unmarshal([]byte(settings), &decoded)
+	return decoded.Access, err
 }
 
 // WithAccess returns the settings old with the section access of next. The result has no comments.

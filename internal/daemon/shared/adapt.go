@@ -22,12 +22,11 @@ type succession struct {
 
 // trusts returns the trusts on this member's branch, the oldest first.
 func trusts(v *cluster.View) (all []*history.Trust) {
-	for e := v.Head(); e != nil; e = e.Base() {
+	for _, e := range v.Head().Branch(nil) {
 		if e.Trust != nil {
 			all = append(all, e.Trust)
 		}
 	}
-	slices.Reverse(all)
 	return all
 }
 
@@ -197,7 +196,7 @@ func (a *adaptation) followMembers() {
 // keepReplicas keeps the nodes to which a node command has given a replica, in a mirror and the other services of its group.
 func (a *adaptation) keepReplicas(mirror *definition, given catalog) {
 	for _, d := range given {
-		if d.Nodes == nil || d.ID != mirror.ID && (d.Group == "" || d.Group != mirror.Group) {
+		if len(d.Nodes) == 0 || d.ID != mirror.ID && (d.Group == "" || d.Group != mirror.Group) {
 			continue
 		}
 		for _, node := range mirror.Nodes {

@@ -1,6 +1,7 @@
 package shared
 
 import (
+	"iter"
 	"slices"
 
 	"srr/internal/cluster"
@@ -17,21 +18,18 @@ func (t *transition) affected() (names []string) {
 		return nil
 	}
 	for _, server := range t.trust.Servers() {
-		conflicts := func(docs map[string]string) bool {
-			return docs == nil || disagrees(t.inspector.catalog(docs), t.after.services, ids, server)
+		affected := disagrees(t.before.services, t.after.services, ids, server)
+		for docs := range t.mayHave(server) {
+			if affected {
+				break
+			}
+			affected = docs == nil || disagrees(t.inspector.catalog(docs), t.after.services, ids, server)
 		}
-		if conflicts(t.docs) || slices.ContainsFunc(t.mayHave(server), conflicts) {
+		if affected {
 			names = append(names, server)
 		}
 	}
 	return names
-}
-
-// disagreeing returns the servers that must not miss the step from the documents of one branch to those of another.
-func (x *situation) disagreeing(from, to map[string]string) []string {
-	old, next := x.inspector.catalog(from), x.inspector.catalog(to)
-	ids := changedLeases(old, next)
-	return slices.DeleteFunc(x.trust.Servers(), func(server string) bool { return !disagrees(old, next, ids, server) })
 }
 
 // changedLeases returns the IDs that have a lease in only one of two catalogs.
@@ -68,22 +66,43 @@ func disagrees(old, next catalog, ids []string, server string) bool {
 	return false
 }
 
-// earlierDocuments returns the documents of each revision before the head that an absent server may have in force; nil for
-// one whose documents this server lacks. Applied is what the server has last reported; zero if it was not heard since srrd
-// started.
-func earlierDocuments(v *cluster.View, server string, applied history.ID) (all []map[string]string) {
-	for e := v.Head(); e.Base() != nil; e = e.Base() {
-		heard := v.Entry(applied) != nil
-		if e.ID == applied || slices.Contains(e.Down, server) || !heard && slices.Contains(e.Present, server) {
-			break
+// oldestInForce returns the earliest revision that an absent server may have in force. Applied is what it has last
+// reported; zero if it was not heard since srrd started.
+func oldestInForce(v *cluster.View, server string, applied history.ID) *history.Entry {
+	e := v.Head()
+	for ; e.Base() != nil; e = e.Base() {
+		if e.ID == applied || slices.Contains(e.Down, server) || !e.Base().Admits(server) {
+			return e
 		}
-		if !e.Base().Admits(server) {
-			break
-		}
-		if len(e.Documents) > 0 {
-			docs, _ := v.DocumentsAt(e.Base())
-			all = append(all, docs)
+		if slices.Contains(e.Current, server) {
+			return e.Base()
 		}
 	}
-	return all
+	return e
 }
+
+// documentsSince yields the documents of a revision and of each later one that changes any, in one map that it reuses.
+// It ends with nil at a revision whose documents this server lacks.
+func documentsSince(v *cluster.View, oldest *history.Entry) iter.Seq[map[string]string] {
+	return func(yield func(map[string]string) bool) {
+		docs, _ := v.DocumentsAt(oldest)
+		if !yield(docs) || docs == nil {
+			return
+		}
+		for _, e := range v.Head().Branch(oldest) {
+			for name, id := range e.Documents {
+				if v.Text(id) == "" && id != (history.ID{}) {
+					yield(nil)
+					return
+				}
+				setDocument(docs, name, v.Text(id))
+			}
+			if len(e.Documents) > 0 && !yield(docs) {
+				return
+			}
+		}
+	}
+}
+
+// noDocumentsOf is situation.mayHave for servers that have the head in force.
+func noDocumentsOf(string) iter.Seq[map[string]string] { return slices.Values([]map[string]string{}) }

@@ -47,7 +47,7 @@ func (s *Shared) ChangeShared(ctx context.Context, user string, c api.SharedChan
 	case api.SharedRollback:
 		build = rollback(c.Revision, c.Names)
 	case api.SharedResolve:
-		build = s.resolve(c.Node)
+		build = resolve(c.Node)
 	case api.SharedAddNode, api.SharedReplaceNode, api.SharedRemoveNode, api.SharedLinkNode, api.SharedAddressNode:
 		return s.changeMembers(ctx, q, &c)
 	case api.SharedRotateCA:
@@ -78,7 +78,7 @@ func (s *Shared) commit(ctx context.Context, q cluster.Request, build builder) (
 		result.Text = cmp.Or(result.Text, fmt.Sprintf("nothing to change; the latest revision is %d", r.Base.Number))
 		return result, nil
 	}
-	s.describe(&result, r, q.Down)
+	s.describe(&result, r, q)
 	if !q.DryRun {
 		result.Revision = refOf(r.Revision)
 		result.Text = fmt.Sprintf("revision %d: %s", result.Revision.Number, result.Text)
@@ -90,16 +90,18 @@ func (s *Shared) commit(ctx context.Context, q cluster.Request, build builder) (
 
 // build is the way of every change into a commit: it runs the builder, and then the guard.
 func (s *Shared) build(ctx context.Context, v *cluster.View, down []string, result *api.SharedResult, build builder) (*cluster.Change, error) {
-	lost := lostDocuments(v)
+	stored, lost := v, lostDocuments(v, v.Head())
 	if lost != nil {
 		v = lost.available
 	}
 	x := s.situation(ctx, v)
 	c, err := build(v, x, result)
-	if err != nil || c != nil && c.Keep != nil { // A resolution restores a state that has passed the guard.
-		return c, err
-	}
-	if c != nil {
+	switch {
+	case err != nil:
+		return nil, err
+	case c != nil && c.Keep != nil: // It has applied the guard to each branch.
+		lost = lostDocuments(stored, c.Keep)
+	case c != nil:
 		warnings, err := x.guard(c)
 		if err != nil {
 			return nil, err

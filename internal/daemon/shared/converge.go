@@ -224,7 +224,7 @@ func (c *converger) restrictAccess(ctx context.Context, v *cluster.View) {
 		return
 	}
 	next := *applied
-	next.Documents = fallback(applied.Documents, v)
+	next.Documents = withAccessOf(v, applied.Documents)
 	if next.Documents[document.Settings] == applied.Documents[document.Settings] {
 		return
 	}
@@ -238,7 +238,7 @@ func (c *converger) restrictAccess(ctx context.Context, v *cluster.View) {
 
 // feasible returns the head's configuration, with the applied version of each document that fails or is blocked.
 func (c *converger) feasible(ctx context.Context, v *cluster.View, current *config.Config) (*config.Config, error) {
-	applied, docs := fallback(appliedDocuments(current), v), maps.Clone(v.Documents)
+	applied, docs := withAccessOf(v, appliedDocuments(current)), maps.Clone(v.Documents)
 	if docs == nil {
 		docs = maps.Clone(applied)
 	}
@@ -304,14 +304,24 @@ func (c *converger) feasible(ctx context.Context, v *cluster.View, current *conf
 	}
 }
 
-// fallback returns the applied documents with the section access of the head, which waits for no other change.
-func fallback(applied map[string]string, v *cluster.View) map[string]string {
+// withAccessOf returns a copy of documents with the section access of the head, which waits for no other change.
+func withAccessOf(v *cluster.View, documents map[string]string) map[string]string {
 	docs := map[string]string{}
-	maps.Copy(docs, applied)
-	if id := v.Head().Manifest()[document.Settings]; v.Text(id) != "" || id == (history.ID{}) {
-		setDocument(docs, document.Settings, document.WithAccess(docs[document.Settings], v.Text(id)))
+	maps.Copy(docs, documents)
+	if settings, known := settingsAt(v, v.Head()); known {
+		setDocument(docs, document.Settings, document.WithAccess(docs[document.Settings], settings))
 	}
 	return docs
+}
+
+// settingsAt returns the settings after a revision, which a server may have without the other documents.
+func settingsAt(v *cluster.View, e *history.Entry) (text string, known bool) {
+	for ; e != nil; e = e.Base() {
+		if id, changed := e.Documents[document.Settings]; changed {
+			return v.Text(id), v.Text(id) != "" || id == history.ID{}
+		}
+	}
+	return "", true
 }
 
 func setDocument(docs map[string]string, name, text string) {

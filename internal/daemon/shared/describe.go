@@ -17,20 +17,30 @@ import (
 const restartByFailover = ", and starts again with the new definition, on another node if one is ready"
 
 // describe fills in the diff of a change, and its effects on running services.
-func (s *Shared) describe(result *api.SharedResult, r *cluster.Result, down []string) {
+func (s *Shared) describe(result *api.SharedResult, r *cluster.Result, q cluster.Request) {
 	result.Changed, result.Text = true, r.Change.Summary
 	result.Absent = slices.DeleteFunc(slices.Clone(r.Absent), func(name string) bool { // A revoked host never gets the change.
 		return slices.ContainsFunc(r.Change.Revoked, func(m history.Member) bool { return m.Name == name })
 	})
 	for _, name := range slices.Sorted(maps.Keys(r.Unwritable)) {
-		if !slices.Contains(down, name) {
-			result.Failing = append(result.Failing, name+" cannot take the change until it is repaired: "+r.Unwritable[name])
+		text := name + " cannot take the change until it is repaired: " + r.Unwritable[name]
+		switch {
+		case slices.Contains(q.Down, name):
+		case q.DryRun:
+			result.Warnings = append(result.Warnings, text)
+		default:
+			result.Failing = append(result.Failing, text)
 		}
 	}
 	if r.Change.Restricts && len(s.replica.View().Branches) > 0 {
 		result.Warnings = append(result.Warnings, "the history has several branches, and this changes only that of this server; repeat it on a server of each other branch")
 	}
-	_, before := s.replica.View().Complete(r.Base)
+	v := s.replica.View()
+	before := v.Available(r.Base)
+	if l := lostDocuments(v, r.Base); l != nil {
+		before = l.available.Documents
+	}
+	result.Previous = refOf(v.LastComplete(r.Base))
 	afterStop := map[string]string{} // by service
 	for _, name := range slices.Sorted(maps.Keys(r.Change.Documents)) {
 		diff := api.DocumentDiff{Name: name, Old: before[name], New: r.Change.Documents[name]}

@@ -1,7 +1,6 @@
 package shared
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -12,7 +11,6 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config"
 	"srr/internal/config/document"
 )
@@ -230,41 +228,6 @@ func differences(from, to map[string]string) map[string]string {
 		}
 	}
 	return changes
-}
-
-// resolve ends a conflict with the branch of one server. The other branches stay readable.
-func (s *Shared) resolve(keep string) builder {
-	return func(v *cluster.View, x *situation, result *api.SharedResult) (*cluster.Change, error) {
-		tips, statuses := v.Tips(), s.statuses()
-		if len(tips) == 1 {
-			result.Text = "the history has no conflict"
-			return nil, nil
-		}
-		i := slices.IndexFunc(statuses, func(m cluster.Status) bool { return m.Name == keep && v.Entry(m.Head) != nil })
-		if i < 0 {
-			return nil, refuse("resolve", "srrctl config history shows the servers of each branch", "the branch of %.64q is not known", keep)
-		}
-		c := &cluster.Change{Summary: "resolve the conflict with the branch of " + keep}
-		c.Keep = tips[slices.IndexFunc(tips, func(e *history.Entry) bool { return v.Descends(e.ID, statuses[i].Head) })]
-		kept, err := v.DocumentsAt(c.Keep)
-		if err != nil {
-			return nil, refuse("resolve", "bring a server of that branch back, or keep another branch", "%v", err)
-		}
-		for _, tip := range slices.DeleteFunc(tips, func(e *history.Entry) bool { return e == c.Keep }) {
-			_, docs := v.Complete(tip)
-			changes := differences(docs, kept)
-			c.Affected = append(c.Affected, x.disagreeing(docs, kept)...)
-			result.Effects = append(result.Effects, fmt.Sprintf("the servers with revision %d (%s) follow: %s; srrctl config diff %s %[2]s shows what is abandoned",
-				tip.Number, tip.ID.Short(), cmp.Or(summary(docs, changes), "no definition changes"), c.Keep.ID.Short()))
-			for _, m := range v.Log.Trust(tip).Members {
-				if own := v.Log.Trust(c.Keep).Member(m.Name); !m.Vacant() && (own == nil || !bytes.Equal(own.TLSKey, m.TLSKey)) {
-					c.Revoked = append(c.Revoked, m) // Otherwise it could go on signing revisions in that branch.
-					result.Warnings = append(result.Warnings, m.Name+" is a member only in the abandoned branch: its keys are revoked, and it has to join again")
-				}
-			}
-		}
-		return c, nil
-	}
 }
 
 // importLocal shares definitions from the servers' files. They stay in force there until those files are deleted.

@@ -112,12 +112,17 @@ func (t *transition) isMistyped(id string) bool {
 	return t.change.Trust == nil && slices.ContainsFunc(t.after.services[id].Nodes, unknown)
 }
 
-// checkLastNodes refuses to leave a service without a node, unless the operator has written an empty list.
+// isSuspended reports whether the operator has given a service an empty list of nodes.
+func (t *transition) isSuspended(id string) bool {
+	nodes := t.after.services[id].Nodes
+	return t.change.Trust == nil && nodes != nil && len(nodes) == 0
+}
+
+// checkLastNodes refuses to leave a service without a node.
 func (t *transition) checkLastNodes() error {
 	for _, id := range slices.Sorted(maps.Keys(t.after.services)) {
 		d, had := t.after.services[id], t.before.staying(id)
-		deliberate := len(d.Nodes) == 0 && t.change.Trust == nil
-		if d.Nodes == nil || deliberate || t.isMistyped(id) || len(had) == 0 || len(t.after.staying(id)) > 0 {
+		if d.Nodes == nil || t.isSuspended(id) || t.isMistyped(id) || len(had) == 0 || len(t.after.staying(id)) > 0 {
 			continue
 		}
 		if t.change.Trust == nil {
@@ -132,7 +137,7 @@ func (t *transition) checkLastNodes() error {
 // checkReplicas refuses to take away the last up-to-date replica of a mirror that stays defined.
 func (t *transition) checkReplicas() error {
 	for _, id := range slices.Sorted(maps.Keys(t.after.services)) {
-		if !t.before.services[id].Mirror || !t.after.services[id].Mirror || t.isMistyped(id) {
+		if !t.before.services[id].Mirror || !t.after.services[id].Mirror || t.isMistyped(id) || t.isSuspended(id) {
 			continue
 		}
 		kept := t.after.hosts(id)

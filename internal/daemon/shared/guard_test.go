@@ -3,6 +3,7 @@ package shared
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -33,11 +34,11 @@ func leavingN3(x *situation) { x.trust.Steps = []history.Step{{Kind: stepRevoke,
 func n3Has(definition string) func(*situation) {
 	return func(x *situation) {
 		off("n3")(x)
-		x.mayHave = func(server string) []map[string]string {
+		x.mayHave = func(server string) iter.Seq[map[string]string] {
 			if server != "n3" {
-				return nil
+				return noDocumentsOf(server)
 			}
-			return []map[string]string{services(definition)}
+			return slices.Values([]map[string]string{services(definition)})
 		}
 	}
 }
@@ -61,6 +62,7 @@ func TestGuardOfEdits(t *testing.T) {
 		"a replica less":             {nil, services("disk: {nodes: [n1], " + device + "}"), ""},
 		"the last up-to-date one":    {given{ownReplicaStale}, services("disk: {nodes: [n1, n3], " + device + "}"), "last-replica"},
 		"the other one is off":       {given{off("n2")}, services("disk: {nodes: [n2, n3], " + device + "}"), "last-replica"},
+		"a mirror without nodes":     {nil, services("disk: {nodes: [], " + device + "}"), ""},
 		"without a record":           {given{noRecord}, services("disk: {nodes: [n1], " + device + "}"), "last-replica"},
 		"a mirror is removed":        {given{noRecord}, services("disk"), "n1 n2"},
 		"a rename without the ID":    {nil, services("disk", "data: {nodes: [n1, n2], "+device+"}"), "mirror-id"},

@@ -9,26 +9,32 @@ import (
 	"srr/internal/api"
 	"srr/internal/cluster"
 	"srr/internal/cluster/history"
+	"srr/internal/config/document"
 )
 
 // A witness stores revisions without their documents. So a server can have a head whose documents only absent servers
 // have. Once the operator declares these down, it continues from the latest documents that it has.
 
-// lost describes a head whose documents this server lacks.
+// lost describes a revision whose documents this server lacks.
 type lost struct {
 	head      *history.Entry
 	complete  *history.Entry // nil: it lacks even those of the root, as after it has joined
-	available *cluster.View  // with the documents of complete, adapted to the members of the head
+	available *cluster.View  // has the documents of complete, adapted to the members and, if they are known, the settings of the head
 }
 
-// lostDocuments returns nil if this server has all documents of its head.
-func lostDocuments(v *cluster.View) *lost {
-	if v.Documents != nil {
+// lostDocuments returns nil if this server has all documents of the tip of a branch.
+func lostDocuments(v *cluster.View, tip *history.Entry) *lost {
+	if tip == v.Head() && v.Documents != nil {
 		return nil
 	}
-	l, available := &lost{head: v.Head()}, *v
-	l.complete, available.Documents = v.Complete(v.Head())
-	available.Documents = fallback(available.Documents, v)
+	l, available := &lost{head: tip, complete: v.LastComplete(tip)}, *v
+	if l.complete == tip {
+		return nil
+	}
+	available.Documents = v.Available(tip)
+	if settings, known := settingsAt(v, tip); known {
+		setDocument(available.Documents, document.Settings, settings)
+	}
 	since := successions(v)
 	for name, text := range available.Documents {
 		available.Documents[name], _ = followSuccessions(since, text)
@@ -46,11 +52,17 @@ func (x *situation) absentServers() []string {
 func (l *lost) abandon(x *situation, c *cluster.Change, down []string, result *api.SharedResult) (*cluster.Change, error) {
 	absent := x.absentServers()
 	undeclared := slices.ContainsFunc(absent, func(name string) bool { return !slices.Contains(down, name) })
+	_, hasSettings := settingsAt(l.available, l.head)
+	restricts := c != nil && c.Restricts && hasSettings && (undeclared || len(absent) == 0)
+	if c != nil {
+		c.Restricts = restricts
+	}
 	switch {
 	case c != nil && c.Urgent: // The documents may still arrive, and would then only name a former member.
 		c.Documents = nil
 		return c, nil
-	case c != nil && c.Restricts:
+	case restricts: // The operator's other documents equal the available ones, and must not replace the lost ones.
+		c.Documents = map[string]string{document.Settings: c.Documents[document.Settings]}
 		return c, nil
 	case len(absent) == 0 || l.complete == nil:
 		return nil, refuse("behind", "try again in a few seconds, or on another server", "this node has not received all definitions of revision %d yet", l.head.Number)
@@ -73,7 +85,7 @@ func (l *lost) abandon(x *situation, c *cluster.Change, down []string, result *a
 	if c.Summary == "" {
 		c.Summary = fmt.Sprintf("continue from the definitions of revision %d", l.complete.Number)
 	}
-	for e := l.head; e != l.complete; e = e.Base() {
+	for _, e := range l.head.Branch(l.complete) {
 		if !keeps(documents, e) {
 			result.Warnings = append(result.Warnings, fmt.Sprintf("the definitions of revision %d (%s) have not reached this server, and are abandoned", e.Number, e.Summary))
 		}

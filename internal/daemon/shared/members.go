@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -47,11 +48,11 @@ func (s *Shared) situation(ctx context.Context, v *cluster.View) *situation {
 		}
 		return records[id]
 	}
-	x.mayHave = func(server string) []map[string]string {
+	x.mayHave = func(server string) iter.Seq[map[string]string] {
 		if x.responds(server) {
-			return nil
+			return noDocumentsOf(server)
 		}
-		return earlierDocuments(v, server, applied[server])
+		return documentsSince(v, oldestInForce(v, server, applied[server]))
 	}
 	return x
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/cluster"
 	"srr/internal/cluster/history"
 	"srr/internal/config"
 )
@@ -74,6 +75,9 @@ func (x *situation) planAddresses(c *api.SharedChange) (*plan, error) {
 		p.describeMove(&m)
 		p.change.Moved = append(p.change.Moved, m.Name)
 		*old = m
+	}
+	if summaries != nil && slices.ContainsFunc(x.reports, func(m cluster.Status) bool { return m.Format == 0 }) {
+		p.warnings = append(p.warnings, "not every member has reported its version; one that is too old to have this command cannot follow")
 	}
 	p.change.Summary = strings.Join(summaries, ", ")
 	if summaries == nil {

@@ -28,7 +28,7 @@ func threeVoters() *situation {
 	}
 	x.inspector = inspector{}
 	x.readRecord = func(string) *api.Mirror { return nil }
-	x.mayHave = func(string) []map[string]string { return nil }
+	x.mayHave = noDocumentsOf
 	for n := range byte(3) {
 		x.trust.Members = append(x.trust.Members, serverAt(n+1))
 	}

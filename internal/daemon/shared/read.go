@@ -85,7 +85,7 @@ func (s *Shared) documentsAt(word string) (*history.Entry, map[string]string, er
 	if err != nil {
 		return nil, nil, err
 	}
-	if l := lostDocuments(v); l != nil && word == "" && l.complete != nil { // These are the ones that a change starts from.
+	if l := lostDocuments(v, v.Head()); l != nil && word == "" && l.complete != nil { // These are the ones that a change starts from.
 		return e, l.available.Documents, nil
 	}
 	docs, err := v.DocumentsAt(e)

@@ -2,6 +2,7 @@ package shared
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -26,8 +27,8 @@ type situation struct {
 
 	// readRecord asks the voters about a mirror, by its ID. It returns nil without a quorum.
 	readRecord func(id string) *api.Mirror
-	// mayHave returns the earlierDocuments of a server; none for one that takes part in the commit.
-	mayHave func(server string) []map[string]string
+	// mayHave returns the documents that an absent server may have in force, as documentsSince does.
+	mayHave func(server string) iter.Seq[map[string]string]
 	// keepsDevices is a member whose replacement has its replicas, as the operator has stated.
 	keepsDevices string
 }

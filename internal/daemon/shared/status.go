@@ -131,9 +131,8 @@ func (s *Shared) lostAlarm(v *cluster.View) api.Alarm {
 	arriving := slices.ContainsFunc(x.reports, func(m cluster.Status) bool {
 		return !m.Tried || m.Name != x.self && m.Reachable && m.Seen == v.Head().ID
 	})
-	complete, _ := v.Complete(v.Head())
 	absent := x.absentServers()
-	if arriving || complete == nil || len(absent) == 0 {
+	if arriving || len(absent) == 0 || v.LastComplete(v.Head()) == nil {
 		return api.Alarm{}
 	}
 	a := api.NewAlarm(alarm.ConfigLost, api.Alarm{

@@ -162,6 +162,8 @@ func (x *situation) decideMirror(s history.Step) action {
 	responsible := x.first(mirrors[i].Nodes, s.Node)
 	if svc, err := x.snapshot.FindService(name); err == nil && len(svc.Running()) > 0 {
 		primary = svc.Running()[0].Title()
+	}
+	if x.responds(primary) {
 		responsible = primary
 	}
 	if responsible == "" && x.first(x.trust.Servers()) == x.self {
@@ -183,6 +185,8 @@ func (x *situation) decideMirror(s history.Step) action {
 		return action{done: true} // The reinstalled host has kept its device.
 	case s.Kind == stepDrop && x.hasLastReplica(s.Node, &mirrors[i]):
 		return action{operator: s.Node + " has the only up-to-date replica of " + name + "; " + withoutReplica(s.Node, m, &mirrors[i])}
+	case primary != "" && !x.responds(primary):
+		return action{waits: "the primary, " + primary + ", does not receive or cannot store the history; repair it, or run srrctl move " + name + " NODE"}
 	case s.Kind == stepDrop:
 		return action{done: true, mirror: &api.MirrorChange{Service: name, Do: api.MirrorRemove, Node: s.Node}}
 	case !x.responds(s.Node):

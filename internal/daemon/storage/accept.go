@@ -125,6 +125,8 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 			Rule: "mirror", Text: "the voters have no record of " + c.Service + ", and no replica was found on " + api.Truncate(c.Node, 64), List: lines,
 			Advice: "name a node that has a replica; only if there never was one: srrctl mirror create " + c.Service,
 		}
+	case !has && s.found[c.Node] != nil:
+		return "", &api.Refusal{Rule: "mirror", Text: c.Node + " has no readable replica of " + c.Service, List: lines, Advice: "repair its device, or name a node that has a replica"}
 	case r.Demote(c.Node, h.Generation):
 		loss = "the replica of " + c.Node + " was restored from a snapshot or backup. What was written since then is not on it; the other replicas are set aside"
 		err = r.Accept(c.Node, time.Now())

@@ -293,7 +293,7 @@ var Kinds = []Kind{
 	{
 		Code: Membership, Severity: Warning,
 		Advice: "remove the stated cause; the membership change then continues by itself",
-		Means:  "A step of adding, replacing or removing a member cannot proceed, or a voter was removed and no member could take its vote. SRR never runs `quorum recover`, `mirror accept` or `mirror add --overwrite` by itself.",
+		Means:  "A step of adding, replacing or removing a member cannot proceed, a voter was removed and no member could take its vote, or a member is not at its address. SRR never runs `quorum recover`, `mirror accept` or `mirror add --overwrite` by itself.",
 		Do:     "Run the command that the alarm names, or remove or replace the node that the step waits for. The next member that joins takes a vacant vote.",
 	},
 	{

@@ -85,7 +85,13 @@ func (s *Service) Strict() bool {
 }
 
 // IsWitness reports whether a voter is none of the cluster's nodes.
-func (s *Snapshot) IsWitness(v *Voter) bool { return s.NodeNamed(v.Name) == nil }
+func (s *Snapshot) IsWitness(v *Voter) bool {
+	if s.Shared != nil { // A removed server keeps its seat until another member takes it.
+		m := s.Shared.Member(v.Name)
+		return m != nil && m.Witness
+	}
+	return s.NodeNamed(v.Name) == nil
+}
 
 // LeaseOf returns the lease of a service's unit, or nil if the unit is not strict.
 func (s *Snapshot) LeaseOf(svc *Service) *Lease {

@@ -89,16 +89,17 @@ func (a *attendance) check(q Request, c *Change) error {
 	if len(blockers) == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("only %d of %d servers are reachable, and a change needs a majority", len(a.present), len(a.present)+len(a.absent))
+	able, condition := "are reachable", "are powered off"
+	if len(a.unwritable) > 0 {
+		able, condition = "are reachable and can store the history", "are powered off or cannot store the history"
+	}
+	text := fmt.Sprintf("only %d of %d servers %s, and a change needs a majority", len(a.present), len(a.present)+len(a.absent), able)
 	if len(a.present) > len(a.absent) {
 		text = "this change needs " + strings.Join(blockers, ", ") + ": a server that misses it could run a strict service beside another"
 	}
-	condition := "are powered off"
-	if len(a.unwritable) > 0 {
-		condition += " or cannot store the history"
+	advice := "bring the servers back; or, only if they " + condition + ", add --down " + strings.Join(blockers, " --down ")
+	if len(c.Moved) > 0 {
+		advice = "if they have moved too, name all new addresses in one command; otherwise " + advice
 	}
-	return &api.Refusal{
-		Rule: "majority", Text: text + "; nothing was changed", List: a.reasons, Down: blockers,
-		Advice: "bring the servers back; or, only if they " + condition + ", add --down " + strings.Join(blockers, " --down "),
-	}
+	return &api.Refusal{Rule: "majority", Text: text + "; nothing was changed", List: a.reasons, Down: blockers, Advice: advice}
 }

@@ -42,7 +42,7 @@ func TestSharedFullDiskAtReturn(t *testing.T) {
 		return "  web: {addresses: [" + a.String() + "], per-node: {n2: {preference: 200}}}\n"
 	}
 	old, next := netip.MustParseAddr(convergentSubnet+"1"), netip.MustParseAddr(convergentSubnet+"2")
-	n1.change(applying(web(old)))
+	n1.change(applying(web(old) + "  dns: {addresses: [203.0.113.3]}\n"))
 	n2.halt()
 	n1.change(applying(web(next), "n2"))
 	n1.halt()
@@ -50,6 +50,7 @@ func TestSharedFullDiskAtReturn(t *testing.T) {
 	repair := n2.failWrites()
 	n1.start()
 	n2.awaitAlarm("store the history")
+	n2.await("the activation of the unchanged service", func(*api.Snapshot) bool { return n2.instance("dns").State != service.Inactive.String() })
 	for end := time.Now().Add(time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		if state := n2.instance("web").State; state != service.Inactive.String() {
 			t.Fatalf("the old definition is %s", state)

@@ -20,7 +20,10 @@ func (m *Manager) SetConfigured(now time.Duration, file []Member) {
 }
 
 // Dissolve forgets the set, after the cluster has given up its voters. No lease may be held anywhere.
-func (m *Manager) Dissolve(now time.Duration) { m.bootstrapAgain(now) }
+func (m *Manager) Dissolve(now time.Duration) {
+	m.proposer.newestReported = Set{}
+	m.bootstrapAgain(now)
+}
 
 func (m *Manager) bootstrapAgain(now time.Duration) {
 	p := m.proposer

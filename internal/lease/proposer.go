@@ -138,7 +138,8 @@ func (p *Proposer) trusts(from string, s *Set) bool {
 			n++
 		}
 	}
-	if p.set.Version == 0 && s.Version > p.newestReported.Version {
+	dissolved := len(p.set.Members) == 0 // A late response must not bring the former set back.
+	if p.set.Version == 0 && !dissolved && s.Version > p.newestReported.Version {
 		p.newestReported = *s
 	}
 	return n >= majority(p.set.Members)

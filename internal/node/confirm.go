@@ -11,6 +11,9 @@ import (
 
 // confirm distributes an operator's confirmation that a service is stopped on a node.
 func (n *Node) confirm(c Command) (string, error) {
+	if c.Node != n.opt.RouterID && n.peers.ConfirmFormerBoot(c.Node, c.Subject) {
+		return fmt.Sprintf("%s is now considered stopped on the former boot of %s; repeat this on each node that still waits for it", c.Subject, c.Node), nil
+	}
 	conf, err := n.toConfirm(c)
 	if err != nil || conf.Node == 0 {
 		return "", err

@@ -46,3 +46,29 @@ func TestRebootedBeforeItsRecords(t *testing.T) {
 		t.Errorf("all records of the rebooted host are here, and nobody else spoke, still %s", b)
 	}
 }
+
+// TestConfirmFormerBoot: the rebooted host runs the service again, and the hold of its former boot never expires.
+func TestConfirmFormerBoot(t *testing.T) {
+	const other = routerid.ID(0x0a000002)
+	n, at := joined(t)
+	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: reach(other)}}, seen(nodeOf(other, 1)))
+	started := stranger(other, 1, "web")
+	started.Instance.DeadAfter = 0
+	at.Boot += 10 * time.Second
+	n.Step(at, seen(started))
+	n.Step(at, gone(started))
+	again, restarted := nodeOf(other, 2), stranger(other, 2, "web")
+	again.Boot, restarted.Boot = discovery.BootID{3}, discovery.BootID{3}
+	restarted.Instance.DeadAfter = 0
+	n.Step(at, seen(again), seen(restarted))
+	at.Boot += time.Minute
+	n.Step(at, node.Tick{})
+
+	confirm := node.Command{Verb: node.ConfirmedStopped, Subject: "web", Node: other}
+	if _, err := n.Command(at, confirm); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := n.Command(at, confirm); err == nil {
+		t.Error("the running instance is confirmed as stopped")
+	}
+}

@@ -76,8 +76,8 @@ func (c *converger) run(ctx context.Context) {
 func (c *converger) pass(ctx context.Context) (busy bool) {
 	cfg, statuses, v := c.host.Config(), c.replica.Statuses(), c.view() // The view has what those exchanges have brought.
 	if !c.caughtUp {
-		// A node that cannot store a later revision is not alone: it knows that its definitions are outdated.
-		behind := isBehind(c.replica.View(), statuses)
+		// A node that cannot take a later revision is not alone: it knows that its definitions are outdated.
+		behind := isBehind(c.replica.Latest(), statuses)
 		alone := clock.SinceBoot()-c.started >= cfg.Join.AloneAfter && (!behind || len(c.replica.Faults()) == 0)
 		c.caughtUp = !cfg.OptedIn || alone || v != nil && !behind && hasAskedAll(statuses)
 	}

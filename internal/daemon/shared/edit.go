@@ -199,15 +199,19 @@ func rollback(word string, names []string) builder {
 
 // keepOnly reduces the documents of an earlier revision to the named ones. Services have their current names.
 func (a *adaptation) keepOnly(words []string) error {
-	earlier := a.inspector.catalog(a.docs)
+	earlier, renamed := a.inspector.catalog(a.docs), map[string]string{}
 	for _, id := range slices.Sorted(maps.Keys(earlier)) {
 		if now, exists := a.current[id]; exists && now.Name != earlier[id].Name {
 			a.rename(earlier[id].Name, now.Name)
+			renamed[earlier[id].Name] = now.Name
 		}
 	}
 	kept := map[string]string{}
 	for _, word := range words {
 		name, err := findDocument(a.docs, word)
+		if err != nil && renamed[word] != "" {
+			name, err = findDocument(a.docs, renamed[word])
+		}
 		if err != nil {
 			return fmt.Errorf("there was no service or group %.64q", word)
 		}

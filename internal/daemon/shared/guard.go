@@ -175,10 +175,14 @@ func (t *transition) checkLoss(id string, lost, kept []string) error {
 	if len(lost) == 0 || slices.ContainsFunc(good, t.responds) || len(good) > 0 && !slices.ContainsFunc(lost, t.responds) {
 		return nil
 	}
-	advice := "wait for the resync; if that replica is lost: srrctl config remove " + name
-	if i := slices.IndexFunc(kept, func(node string) bool { return m.Of(node) != nil }); i >= 0 {
-		advice = "wait for the resync; if that replica is lost: srrctl mirror accept " + name + " " + kept[i]
+	advice, lastResort := "wait for the resync", "srrctl config remove "+name
+	if !t.responds(lost[0]) {
+		advice = "bring " + lost[0] + " back"
 	}
+	if i := slices.IndexFunc(kept, func(node string) bool { return m.Of(node) != nil }); i >= 0 {
+		lastResort = "srrctl mirror accept " + name + " " + kept[i]
+	}
+	advice += "; if that replica is lost: " + lastResort
 	if t.after.trust.Member(lost[0]) != nil && t.addsVacancy() {
 		advice += "; if the reinstalled host still has that device, add --keep-devices"
 	}

@@ -10,6 +10,7 @@ import (
 	"srr/internal/cluster"
 	"srr/internal/cluster/history"
 	"srr/internal/config"
+	"srr/internal/routing/subnet"
 )
 
 // parseAddresses returns the members with the addresses of NAME=ADDRESS[+ADDRESS…]. They keep their ports.
@@ -76,6 +77,11 @@ func (x *situation) planAddresses(c *api.SharedChange) (*plan, error) {
 		p.change.Moved = append(p.change.Moved, m.Name)
 		*old = m
 	}
+	members := p.change.Trust.Members
+	onLoopback := func(m history.Member) bool { return m.Address().Addr().IsLoopback() }
+	if slices.ContainsFunc(moved, onLoopback) && slices.ContainsFunc(members, func(m history.Member) bool { return !onLoopback(m) }) {
+		return nil, refuse("member", "name the address at which the other members reach it", "no other host can reach a member at a loopback address")
+	}
 	if summaries != nil && slices.ContainsFunc(x.reports, func(m cluster.Status) bool { return m.Format == 0 }) {
 		p.warnings = append(p.warnings, "not every member has reported its version; one that is too old to have this command cannot follow")
 	}
@@ -89,12 +95,24 @@ func (x *situation) planAddresses(c *api.SharedChange) (*plan, error) {
 func (p *plan) describeMove(m *history.Member) {
 	switch {
 	case p.responds(m.Name):
-		p.effects = append(p.effects, m.Name+" keeps its services, vote and replicas; if its srr.yaml has the former address in console.listen, change that")
+		p.effects = append(p.effects, m.Name+" keeps its services, vote and replicas")
 	case m.Witness():
 		p.warnings = append(p.warnings, m.Name+" does not respond; once its host has the new address, restart srr-witness there")
 	default:
 		p.warnings = append(p.warnings, m.Name+" does not respond; unless it can still reach this server, give the same command there")
 	}
+}
+
+// addressFault describes a server that reaches no other, and whose host lacks its address; empty for any other.
+func (x *situation) addressFault() string {
+	self := x.trust.Member(x.self)
+	if self == nil || len(x.reachable) > 1 || len(x.reports) == 1 || self.Peer.Addr().IsLoopback() {
+		return ""
+	}
+	if subnet.HasAny(append([]netip.Addr{self.Peer.Addr()}, self.Links...)) {
+		return ""
+	}
+	return fmt.Sprintf("no interface of this host has %s; restore that address, or name all members that have moved in srrctl node address %s=ADDRESS", self.Peer.Addr(), x.self)
 }
 
 // relocation returns the change that gives the voter set the current addresses; nil if none is due. Until then the nodes

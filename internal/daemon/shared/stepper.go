@@ -60,6 +60,9 @@ func (r *stepper) pass(ctx context.Context, v *cluster.View) (text string, pause
 	if step != r.step || r.since == 0 {
 		r.step, r.since, r.executed = step, now, false
 	}
+	if fault := x.addressFault(); fault != "" {
+		return fault, time.Second
+	}
 	if len(v.Trust.Steps) == 0 {
 		return r.idle(ctx, x, now), time.Second
 	}

@@ -38,6 +38,9 @@ type Service struct {
 	Avoid                []string `json:"avoid,omitempty"`
 	CheckIntervalSeconds float64  `json:"check_interval_seconds,omitempty"`
 	Primitives           []string `json:"primitives,omitempty"`
+	// Settings are the keys of the definition that user interfaces list. They are missing in the responses of older
+	// versions.
+	Settings []Setting `json:"settings,omitempty"`
 	// File is the position of the definition: file, line and column. OwnFile: the file defines no other service, so the
 	// console can edit it.
 	File    string `json:"file,omitempty"`

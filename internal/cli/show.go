@@ -98,8 +98,11 @@ func (p *printer) printService(s *api.Snapshot, svc *api.Service) {
 	if svc.CheckIntervalSeconds > 0 {
 		interval = "every " + short(time.Duration(svc.CheckIntervalSeconds*float64(time.Second)))
 	}
-	p.facts("kind", kind, "addresses", strings.Join(svc.Addresses, ", "), "DNS record", svc.DNSRecord, "group", svc.Group,
-		"depends on", strings.Join(svc.DependsOn, ", "), "avoids", strings.Join(svc.Avoid, ", "), "scope", svc.Scope, "agent", svc.Agent,
+	p.facts("kind", kind, "addresses", strings.Join(svc.Addresses, ", "))
+	for _, setting := range svc.ShownSettings() {
+		p.facts(setting.Label, setting.Value)
+	}
+	p.facts("group", svc.Group, "depends on", strings.Join(svc.DependsOn, ", "), "avoids", strings.Join(svc.Avoid, ", "), "scope", svc.Scope, "agent", svc.Agent,
 		"checked", interval, "actions", strings.Join(svc.Primitives, " "))
 	for i := range s.Units {
 		if u := &s.Units[i]; slices.Contains(u.Members, svc.Name) {

@@ -193,6 +193,8 @@ func (v *validator) service(name string) Service {
 		Preflight:     s.Preflight,
 		OutsideProbes: s.ProbeFromStandbys,
 		Where:         v.where(s),
+		Settings:      v.settings(s),
+		plain:         s.plainValues(),
 	}
 	out.setAddresses(v.file.addressesOf(s))
 	if g := v.file.Groups[s.Group]; g != nil {

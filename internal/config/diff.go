@@ -14,39 +14,10 @@ import (
 	"srr/internal/identity"
 )
 
-// Change is one difference between two configurations.
-type Change struct {
-	Service  string // "" for the node itself
-	Property string // the key, such as "check.interval"; "added" and "removed" for whole services
-	From, To string
-	Why      string     // why the change is blocked; empty: it is not
-	Taken    netip.Addr // the address, in use on another node, that blocks the change
-	Where    Position   // in the new configuration; of a removed service in the old one
-}
-
-// String describes the change in one line.
-func (c Change) String() string {
-	s := "node: "
-	if c.Service != "" {
-		s = "service " + c.Service + ": "
-	}
-	if c.Property == added || c.Property == removed {
-		s += c.Property
-	} else {
-		s += fmt.Sprintf("%s %q → %q", c.Property, c.From, c.To)
-	}
-	if c.Why != "" {
-		s += " (" + c.Why + ")"
-	}
-	return s
-}
-
-const (
-	added   = "added"
-	removed = "removed"
-
-	whileInactive = "only while it is inactive on this node"
-	atStart       = "only when srrd starts"
+var (
+	atOnce        = Block{}
+	whileInactive = Block{Reason: ServiceActive}
+	atStart       = Block{Reason: NeedsRestart}
 )
 
 // Diff compares two configurations for a reload (docs/configuration.md, Reload). The live changes may be applied at
@@ -56,21 +27,21 @@ func Diff(old, next *Config, now Running) (live, blocked []Change) {
 	d.properties(nil, nodeIdentity(old), nodeIdentity(next), atStart)
 	d.properties(nil, nodeFixed(old), nodeFixed(next), atStart)
 	d.properties(nil, peerList(old), peerList(next), peersBlocked(old, next))
-	d.properties(nil, linkList(old), linkList(next), "")
+	d.properties(nil, linkList(old), linkList(next), atOnce)
 	d.quorum(old, next)
-	d.properties(nil, nodeLive(old), nodeLive(next), "")
+	d.properties(nil, nodeLive(old), nodeLive(next), atOnce)
 	before, after := old.byName(), next.byName()
 	for i := range next.Services {
 		s := &next.Services[i]
 		if was := before[s.Name]; was != nil {
 			d.service(was, s)
 		} else {
-			d.add(Change{Service: s.Name, Property: added, Why: d.unlessLeased(s), Where: s.Where})
+			d.add(Change{Service: s.Name, Property: added, Block: d.unlessLeased(s), Where: s.Where})
 		}
 	}
 	for i := range old.Services {
 		if s := &old.Services[i]; after[s.Name] == nil {
-			d.add(Change{Service: s.Name, Property: removed, Why: d.unlessInactive(s.Name), Where: s.Where})
+			d.add(Change{Service: s.Name, Property: removed, Block: d.unlessInactive(s.Name), Where: s.Where})
 		}
 	}
 	return d.live, d.blocked
@@ -99,26 +70,26 @@ type diff struct {
 }
 
 func (d *diff) add(c Change) {
-	if c.Why == "" {
+	if c.Reason == Unblocked {
 		d.live = append(d.live, c)
 	} else {
 		d.blocked = append(d.blocked, c)
 	}
 }
 
-func (d *diff) unlessInactive(name string) string {
+func (d *diff) unlessInactive(name string) Block {
 	if d.now.Inactive(name) {
-		return ""
+		return atOnce
 	}
 	return whileInactive
 }
 
 // unlessLeased blocks a strict service while there are no voters.
-func (d *diff) unlessLeased(s *Service) string {
+func (d *diff) unlessLeased(s *Service) Block {
 	if s.Strict && !d.leases {
 		return atStart
 	}
-	return ""
+	return atOnce
 }
 
 // reloadedQuorum is the section that is in force after a reload. Once there are voters, a restart is needed to remove
@@ -142,48 +113,48 @@ func (d *diff) quorum(old, next *Config) {
 		return []property{{"quorum.voters", formatVoters(q.Voters)}, {"quorum.lease", DurationText(q.Lease)}}
 	}
 	reloaded := properties(reloadedQuorum(old, next))
-	d.properties(nil, properties(old.Quorum), reloaded, "")
+	d.properties(nil, properties(old.Quorum), reloaded, atOnce)
 	d.properties(nil, reloaded, properties(next.Quorum), atStart)
 }
 
 func (d *diff) service(old, next *Service) {
-	why, whyAddresses, taken := d.unlessInactive(old.Name), "", netip.Addr{}
-	if old.Resource() != next.Resource() { // another kind of service
-		whyAddresses = why
-	} else if why != "" {
-		whyAddresses, taken = d.taken(old, next)
-	}
-	before := len(d.blocked)
-	d.properties(next, addresses(old), addresses(next), whyAddresses)
-	for i := range d.blocked[before:] {
-		d.blocked[before+i].Taken = taken
-	}
-	d.properties(next, fixed(old), fixed(next), cmp.Or(d.unlessLeased(next), why))
-	d.properties(next, serviceID(old), serviceID(next), why)
-	d.properties(next, local(old), local(next), why)
-	d.properties(next, live(old), live(next), "")
+	active := d.unlessInactive(old.Name)
+	d.properties(next, addresses(old), addresses(next), d.addressesBlocked(old, next))
+	d.properties(next, fixed(old), fixed(next), cmp.Or(d.unlessLeased(next), active))
+	d.properties(next, serviceID(old), serviceID(next), active)
+	d.properties(next, local(old), local(next), active)
+	d.properties(next, old.plain.inactive, next.plain.inactive, active)
+	d.properties(next, old.plain.live, next.plain.live, atOnce)
+	d.properties(next, live(old), live(next), atOnce)
 }
 
-// taken returns the first new address of a service that is in use elsewhere, and its user; "": none.
-func (d *diff) taken(old, next *Service) (by string, a netip.Addr) {
+// addressesBlocked keeps an active service from becoming another kind of service, and from adding an address that is
+// in use elsewhere.
+func (d *diff) addressesBlocked(old, next *Service) Block {
+	switch {
+	case d.now.Inactive(old.Name):
+		return atOnce
+	case old.Resource() != next.Resource():
+		return whileInactive
+	}
 	for _, a := range next.Addresses {
 		if d.now.Taken == nil || slices.Contains(old.Addresses, a) {
 			continue
 		}
 		if by := d.now.Taken(next.Name, a); by != "" {
-			return by, a
+			return Block{Reason: AddressTaken, Taken: a, Other: by}
 		}
 	}
-	return "", netip.Addr{}
+	return atOnce
 }
 
 // properties compares two lists with the same names in the same order.
-func (d *diff) properties(s *Service, old, next []property, why string) {
+func (d *diff) properties(s *Service, old, next []property, b Block) {
 	for i, p := range next {
 		if p.value == old[i].value {
 			continue
 		}
-		c := Change{Property: p.name, From: withoutArguments(old[i].value), To: withoutArguments(p.value), Why: why}
+		c := Change{Property: p.name, From: withoutArguments(old[i].value), To: withoutArguments(p.value), Block: b}
 		if s != nil {
 			c.Service, c.Where = s.Name, s.Where
 		}
@@ -223,16 +194,16 @@ func peerList(c *Config) []property { return []property{{"peers", formatPeers(c.
 
 func linkList(c *Config) []property { return []property{{"redundant links", formatLinks(c.Links)}} }
 
-// peersBlocked returns why the list of peers cannot change now; "": it can. The medium and this node's own entry, or
+// peersBlocked returns what keeps the list of peers from changing now. The medium and this node's own entry, or
 // its absence, are fixed, unless a shared cluster renumbers this node.
-func peersBlocked(old, next *Config) string {
+func peersBlocked(old, next *Config) Block {
 	before, _ := old.Peer(old.Name)
 	after, _ := next.Peer(next.Name)
 	_, renumbered := next.Renumbered(next.Name)
 	if before.Address != after.Address && !renumbered || old.Direct != next.Direct {
 		return atStart
 	}
-	return ""
+	return atOnce
 }
 
 func nodeFixed(c *Config) []property {
@@ -304,28 +275,4 @@ func formatAccess(rules []identity.Rule) string {
 		words[i] = fmt.Sprintf("%s %s:%s", r.Role, r.Field, r.Value)
 	}
 	return strings.Join(words, ", ")
-}
-
-// ReloadRule says when a reload may change the key of the main file at path, such as
-// "node.name" or "services.*.hooks[].on": live, inactive or restart, as
-// docs/configuration.md explains them.
-func ReloadRule(path string) string {
-	zero := Service{}
-	key, ofService := strings.CutPrefix(path, "services.*.")
-	first, _, _ := strings.Cut(key, ".")
-	first = strings.TrimSuffix(first, "[]") // the keys of a list's entries have the rule of the list
-	switch {
-	case has(nodeLive(&Config{}), path), first == "peers":
-		return "live"
-	case has(nodeIdentity(&Config{}), path), has(nodeFixed(&Config{}), path), first == "medium", first == "paths", path == "quorum.lease":
-		return "restart"
-	case !ofService, has(live(&zero), key), has(live(&zero), first), has(addresses(&zero), key), first == "anycast", first == "check", first == "dns-update", first == "on-medium-loss", first == "per-node":
-		return "live"
-	default:
-		return "inactive"
-	}
-}
-
-func has(list []property, name string) bool {
-	return slices.ContainsFunc(list, func(p property) bool { return p.name == name })
 }

@@ -73,7 +73,7 @@ func local(s *Service) []property {
 	return []property{{"scope.link", s.Scope.Link}, {"mirror.device", s.Agent.Mirror.Device}, {"per-node.parameters", s.Agent.NodeText()}}
 }
 
-// live are the properties that a reload changes at once.
+// live are the properties that a reload changes at once, besides those of plainKeys.
 func live(s *Service) []property {
 	c := &s.Check
 	out := []property{
@@ -81,7 +81,6 @@ func live(s *Service) []property {
 		{"priority", fmt.Sprint(s.Priority)},
 		{"avoid", list(s.Avoid)},
 		{"anycast.min", fmt.Sprint(s.Anycast)},
-		{"activate", [...]string{"auto", "manual", "disabled"}[s.Activation]},
 		{"check", checkText(c)},
 		{"check.interval", DurationText(c.Interval)},
 		{"check.timeout", DurationText(c.Timeout)},
@@ -93,22 +92,16 @@ func live(s *Service) []property {
 		{"check.unknown-timeout", DurationText(s.UnknownTimeout)},
 		{"restarts.max", fmt.Sprint(s.Restarts)},
 		{"restarts.within", DurationText(s.RestartWindow)},
-		{"failure-timeout", DurationText(s.FailureTimeout)},
 		{"failure-timeout-max", DurationText(s.FailureMax)},
 		{"dead-after", DurationText(s.DeadAfter)},
 		{"on-medium-loss", mediumLossText(s.OnMediumLoss)},
-		{"on-stop-failure", map[bool]string{false: "block", true: "fence"}[s.FenceOnStopFailure]},
 		{"overlap", fmt.Sprint(s.Overlap)},
 		{"drain-for", DurationText(max(s.DrainFor, s.StayFor))},
-		{"publish", quoted(s.Publish)},
 		{"publish-every", DurationText(s.PublishEvery)},
 		{"dns-update", s.dnsUpdateText()},
 		{"interfaces", list(s.interfaces())},
 		{"creates-interface", list(s.createdInterfaces())},
 		{"announce-every", DurationText(s.announceEvery())},
-		{"failback-delay", FailbackDelay(s.FailbackDelay).String()},
-		{"probe-from-standbys", fmt.Sprint(s.OutsideProbes)},
-		{"preflight", quoted(s.Preflight)},
 		{"hooks", entries(s.Hooks)},
 		{"weights", entries(s.Weights)},
 		{"routes", entries(s.Routes)},

@@ -37,6 +37,11 @@ type DNSUpdateSection struct {
 
 const maxDNSAddresses = 16
 
+// String describes the record for operators.
+func (d DNSUpdateSection) String() string {
+	return fmt.Sprintf("%s at %s; %v while this node is active", domain(d.Name), dnsServer(d.Server), d.Addresses)
+}
+
 // Publishes reports whether the service has a publish action.
 func (s *Service) Publishes() bool { return len(s.Publish) > 0 || s.DNSUpdate != nil }
 

@@ -160,6 +160,9 @@ type Service struct {
 	Own           bool     // it has its own conf.d/NAME.yaml, so SaveService can replace it
 	ID            string   // keys its lease, epoch and mirror; by default the name
 	Document      string   // the shared document that defines it; "" for a local service
+	Settings      []Setting
+
+	plain plainValues
 }
 
 // Address describes how an address of a service is announced.

@@ -15,12 +15,18 @@ import (
 //	oneof:"a|b"        one of these words
 //	min:"1" max:"9"    bounds of a number or a duration, inclusive
 //	is:"name|path"     a name, or an absolute path
+//
+// Three more tags say how srrd treats the key; see keys.go:
+//
+//	reload:"inactive"  its ReloadClass; the default is that of its section, or else live
+//	pernode:"yes"      per-node accepts it
+//	show:"DNS record"  srrctl show and the console list this key of a service, with that label
 
 // File is one configuration file of a node: srr.yaml. Files in conf.d beside
 // it hold the sections groups and services only.
 type File struct {
 	// Name of the cluster. Nodes that have the same name and use the same medium form one cluster. Every record carries a hash of the name.
-	Cluster string `yaml:"cluster" need:"required" is:"name"`
+	Cluster string `yaml:"cluster" need:"required" is:"name" reload:"restart"`
 	// Settings of this node.
 	Node NodeSection `yaml:"node" need:"required"`
 	// All nodes, at most 32, each with the address at which the others reach it, such as `{n1: 192.0.2.1, n2: 192.0.2.2}`. Without `medium`, the nodes communicate directly and need no routing daemon. The default port is 8446 (TCP and UDP); write `192.0.2.2:9000` for another. A list, such as `n1: [192.0.2.1, 198.51.100.1]`, gives a node up to 8 [redundant links](networks.md#redundant-links). A change of the first address of this node, and adding or removing the whole key, need a restart.
@@ -28,17 +34,17 @@ type File struct {
 	// Whether this node takes part in a shared configuration, which `srrctl cluster enable` starts. **Root on any server of a shared cluster is root on all of them.** Needs `peers`, except on a witness. Once the cluster is shared, `peers` and `quorum.voters` in this file are only seeds, and a service, group or section that is defined locally overrides the shared one.
 	Shared bool `yaml:"shared"`
 	// The longest [stall](stalls.md) of hosts, disks or links that must have no consequence, such as `3s` on virtual machines. Every timer that stops or moves a service grows with it, and so does the failover time. Use the same value on every node. A change needs a restart of srrd, which leaves the services running.
-	Tolerance time.Duration `yaml:"tolerance" min:"0s" max:"2m"`
+	Tolerance time.Duration `yaml:"tolerance" min:"0s" max:"2m" reload:"restart"`
 	// Exchange cluster state through this host's ospfd. This is the default if there are no `peers`.
-	Medium *MediumSection `yaml:"medium"`
+	Medium *MediumSection `yaml:"medium" reload:"restart"`
 	// How host routes are announced.
 	Routing RoutingSection `yaml:"routing"`
 	// Directories that the daemon uses.
-	Paths PathsSection `yaml:"paths"`
+	Paths PathsSection `yaml:"paths" reload:"restart"`
 	// Roles of users whose certificates come from another CA (paths.pki/users/*.crt). Each entry is a full name: `email:`, `dns:` or `uri:` followed by a subject alternative name, or `subject:` followed by the subject (RFC 2253). Users with a certificate from the cluster's CA (srrctl ca issue user) are not listed here.
 	Access AccessSection `yaml:"access"`
 	// The web console and its API, served over TLS to users with a certificate. Without this section the node has no web console.
-	Console *ConsoleSection `yaml:"console"`
+	Console *ConsoleSection `yaml:"console" reload:"restart"`
 	// Notifications by mail, webhook or command. Use the same settings on every node; only one node sends each notification.
 	Notify []*NotifySection `yaml:"notify"`
 	// The voters that grant leases to strict services (`exclusion: strict`). Use the same settings on every node. A node whose file has only `cluster`, `node.name`, this section and optionally `paths`, `shared` and `tolerance` is a witness: it votes, and runs no services.
@@ -60,11 +66,11 @@ type File struct {
 // NodeSection is the section node.
 type NodeSection struct {
 	// Name of the node in messages and tables. Default: the host name up to its first dot.
-	Name string `yaml:"name" is:"name"`
+	Name string `yaml:"name" is:"name" reload:"restart"`
 	// Identity of the node: the router ID of its ospfd, unique in the network. Required, except for a witness (see `quorum`) and for `peers` that communicate directly.
-	RouterID RouterIDText `yaml:"router-id"`
+	RouterID RouterIDText `yaml:"router-id" reload:"restart"`
 	// Interval between heartbeats to the `peers`. They take over when three heartbeats are missing and this node's kernel does not respond either, and `tolerance` has passed.
-	Heartbeat time.Duration `yaml:"heartbeat" min:"10ms" max:"10s"`
+	Heartbeat time.Duration `yaml:"heartbeat" min:"10ms" max:"10s" reload:"restart"`
 	// Maximum number of services and groups that start at the same time. `priority` decides which ones wait.
 	ParallelStarts int `yaml:"parallel-starts" min:"1" max:"1000"`
 	// Delay between telling the other nodes that a service is leaving and running its deactivate action.
@@ -84,13 +90,13 @@ type MediumSection struct {
 	// How other hosts are blocked from the OSPF API: `nftables` installs the table `inet srr`; with `none` you must block it yourself.
 	APIFilter string `yaml:"api-filter" oneof:"nftables|none"`
 	// Whether records must be signed with a certificate of the cluster's CA. `require` ignores records without a valid signature; `warn` uses them and raises an alarm. When you add a CA to a running cluster, set `warn` on all nodes first.
-	Signatures string `yaml:"signatures" oneof:"off|warn|require"`
+	Signatures string `yaml:"signatures" oneof:"off|warn|require" reload:"live"`
 }
 
 // RoutingSection is the section routing.
 type RoutingSection struct {
 	// How host routes are announced. With `frr`, srrd configures FRR and verifies the result. With `connected`, srrd only adds and removes the address on `lo`, and [any routing daemon](connected.md) exports it. Must be the same on all nodes. Default: frr.
-	Mode string `yaml:"mode" oneof:"frr|connected"`
+	Mode string `yaml:"mode" oneof:"frr|connected" reload:"restart"`
 	// Announce host routes through FRR on this host.
 	FRR FRRSection `yaml:"frr"`
 }
@@ -98,9 +104,9 @@ type RoutingSection struct {
 // FRRSection is the section routing.frr.
 type FRRSection struct {
 	// Routing protocol for host routes: `ospf` uses ospfd for IPv4 and ospf6d for IPv6, and `bgp` uses bgpd for both. Must be the same on all nodes. Default: ospf; `peers` that communicate directly have no host routes unless this key is set.
-	Protocol string `yaml:"protocol" oneof:"ospf|bgp"`
+	Protocol string `yaml:"protocol" oneof:"ospf|bgp" reload:"restart"`
 	// Directory of the vty sockets of FRR's daemons; with a pathspace (-N NAME): /run/frr/NAME.
-	VTY string `yaml:"vty" is:"path"`
+	VTY string `yaml:"vty" is:"path" reload:"restart"`
 	// The value of `timers lsa min-arrival` on all routers of the OSPF domain; the default is FRR's. An address that left this node can return to it only after this time plus 0.1 s, or immediately with 0s. Set 0s only if every router has 0. If this node's own ospfd has a higher value, this setting is ignored.
 	MinArrival time.Duration `yaml:"min-arrival" min:"0s" max:"5s"`
 }
@@ -142,7 +148,7 @@ type QuorumSection struct {
 	// The voters by node name, each with the address at which the others reach it, such as `{n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}`. There must be three, five or seven; a strict service needs a majority. The default port is 8444 (TCP); write `192.0.2.10:9000` for another. A list gives a voter [redundant links](networks.md#redundant-links), in addition to those in `peers`. If all voters are `peers`, a list of their names is enough. Required, except on a server with `shared`.
 	Voters Voters `yaml:"voters"`
 	// Lease duration: how long a node may run a strict service after its last renewal by a majority. If the node loses power, the others wait this long before they take over. With a `tolerance`, the lease is at least 10s plus twice the tolerance.
-	Lease time.Duration `yaml:"lease" min:"2s" max:"5m"`
+	Lease time.Duration `yaml:"lease" min:"2s" max:"5m" reload:"restart"`
 }
 
 // JoinSection is the section join.
@@ -156,9 +162,9 @@ type JoinSection struct {
 // GroupSection is one entry of groups.
 type GroupSection struct {
 	// The node with the highest preference runs the group. With equal preferences the group stays where it is, so there is no failback.
-	Preference int `yaml:"preference" min:"0" max:"65535"`
+	Preference int `yaml:"preference" min:"0" max:"65535" pernode:"yes"`
 	// Start order when more services and groups are due than `node.parallel-starts` allows: the highest priority starts first.
-	Priority int `yaml:"priority" min:"0" max:"65535"`
+	Priority int `yaml:"priority" min:"0" max:"65535" pernode:"yes"`
 	// Values of `preference` and `priority` for individual nodes, such as `{n1: {preference: 200}}`.
 	PerNode map[string]*GroupOverride `yaml:"per-node"`
 }
@@ -167,78 +173,78 @@ type GroupSection struct {
 // one the service is an address without processes.
 type ServiceSection struct {
 	// The group that the service belongs to. It must be defined in `groups`.
-	Group string `yaml:"group" is:"name"`
+	Group string `yaml:"group" is:"name" reload:"inactive"`
 	// The service's addresses, at most 16. `10.71.100.1` and `2001:db8:f::1` are announced as host routes. `192.0.2.80/24` and `2001:db8::80/64` are virtual IPs on the LAN with that subnet. `192.0.2.80/24@bond0` names the interface, `192.0.2.80@eth0` uses that interface regardless of its subnets, and `192.0.2.80/24@eth0:vip` adds a label. A service without addresses is a resource.
-	Addresses []ServiceAddress `yaml:"addresses"`
+	Addresses []ServiceAddress `yaml:"addresses" pernode:"yes"`
 	// Interval at which the active node repeats the gratuitous ARP or neighbor advertisement of each virtual IP, from 1s to 24h, for switches and routers that forget it. Default, and with 0: none after the first 35 s, or 20s on an interface that a service creates.
-	AnnounceEvery time.Duration `yaml:"announce-every" min:"0s" max:"24h"`
+	AnnounceEvery time.Duration `yaml:"announce-every" min:"0s" max:"24h" pernode:"yes"`
 	// Whether standbys [probe the addresses](protection.md#probes-from-standbys) with a ping and with the service's TCP, HTTP or DNS check. The results start and stop nothing.
 	ProbeFromStandbys bool `yaml:"probe-from-standbys"`
 	// Kernel routes to install on the node that has the addresses, such as `{to: default, via: 203.0.113.1}`.
-	Routes []*RouteSection `yaml:"routes"`
+	Routes []*RouteSection `yaml:"routes" pernode:"yes"`
 	// Services of the same group that must start before this one, at most 8.
-	DependsOn []string `yaml:"depends-on"`
+	DependsOn []string `yaml:"depends-on" reload:"inactive"`
 	// A network interface that this service creates when it starts. It may be missing on a standby if only addresses of this service, or of services that depend on it, name it. Default: the interface that the parameters of the OCF agent iface-macvlan, iface-vlan or iface-bridge name.
 	CreatesInterface string `yaml:"creates-interface"`
 	// Whether the whole group fails over when this member stops or fails.
-	Critical bool `yaml:"critical"`
+	Critical bool `yaml:"critical" reload:"inactive"`
 	// The node with the highest preference runs the service. For a member of a group, the group's preference applies.
-	Preference int `yaml:"preference" min:"0" max:"65535"`
+	Preference int `yaml:"preference" min:"0" max:"65535" pernode:"yes"`
 	// Services that should run on another node than this one (anti-affinity). A node that runs one of them gets preference 0 for this service, or for its group. They share a node if there is no other, and the avoided services never move for it.
 	Avoid []string `yaml:"avoid" is:"name"`
 	// Run the service on every node, and announce its addresses from all of them ([anycast](anycast.md)). Write `true`, or `{min: 2}`. Only for host routes.
 	Anycast AnycastValue `yaml:"anycast"`
 	// Probes that raise or lower this node's preference. In a group, the weights of all members are added.
-	Weights []*WeightSection `yaml:"weights"`
+	Weights []*WeightSection `yaml:"weights" pernode:"yes"`
 	// How long this node must have been ready before its higher preference makes the service fail back from a healthy node, at most 24h. With `never`, the service stays on a healthy node, and the preferences only decide where it starts and where it fails over to. In a group, the longest delay applies.
-	FailbackDelay FailbackDelay `yaml:"failback-delay"`
+	FailbackDelay FailbackDelay `yaml:"failback-delay" pernode:"yes"`
 	// Start order, as for groups. For a member of a group, the group's priority applies.
-	Priority int `yaml:"priority" min:"0" max:"65535"`
+	Priority int `yaml:"priority" min:"0" max:"65535" pernode:"yes"`
 	kinds.Keys
 	// Program, with arguments, that registers this node as the service's location in DNS, a registry or a cloud API. It runs when the service starts serving, and again whenever another node may have run the stop action since.
-	Publish []string `yaml:"publish"`
+	Publish []string `yaml:"publish" pernode:"yes"`
 	// Interval at which the active node repeats `publish` or `dns-update`, to repair an entry that something else has changed. With 0 they run only on events. Default: 0 for publish, 30s for dns-update.
-	PublishEvery time.Duration `yaml:"publish-every" min:"0s" max:"24h"`
+	PublishEvery time.Duration `yaml:"publish-every" min:"0s" max:"24h" pernode:"yes"`
 	// [DNS failover](dns.md): the active node points a name at its own addresses, by dynamic updates (RFC 2136) that are signed with a TSIG key.
-	DNSUpdate DNSUpdateSection `yaml:"dns-update"`
+	DNSUpdate DNSUpdateSection `yaml:"dns-update" pernode:"yes" show:"DNS record"`
 	// Programs to run when this node becomes master or backup, has a fault, or stops. srrd does not wait for them.
-	Hooks []*HookSection `yaml:"hooks"`
+	Hooks []*HookSection `yaml:"hooks" pernode:"yes"`
 	// The service's health check. The default is the check action for make and exec, the monitor action for ocf, and for a container its own health check or else whether it is running.
-	Check CheckSection `yaml:"check"`
+	Check CheckSection `yaml:"check" pernode:"yes"`
 	// Program, with arguments, that tests the application's own configuration, such as `[/usr/sbin/nginx, -t]`. It runs as root every 30 s while this node is a standby, and must exit with 0 within 10 s. A failure is [reported](protection.md#testing-the-applications-configuration), and does not prevent a start.
-	Preflight []string `yaml:"preflight"`
+	Preflight []string `yaml:"preflight" pernode:"yes"`
 	// How long each action may take before it is killed.
-	Timeouts TimeoutsSection `yaml:"timeouts"`
+	Timeouts TimeoutsSection `yaml:"timeouts" pernode:"yes"`
 	// Restarts on the same node before the service fails over. The first is immediate; the second waits 1 s, the third 2 s, and any further one 4 s.
-	Restarts RestartsSection `yaml:"restarts"`
+	Restarts RestartsSection `yaml:"restarts" pernode:"yes"`
 	// Time after a failure until this node may run the service again, if no other node runs it. The time doubles with each failure.
-	FailureTimeout time.Duration `yaml:"failure-timeout" min:"1s" max:"168h"`
+	FailureTimeout time.Duration `yaml:"failure-timeout" min:"1s" max:"168h" pernode:"yes"`
 	// Upper limit for the doubling of `failure-timeout`.
-	FailureTimeoutMax time.Duration `yaml:"failure-timeout-max" min:"1s" max:"168h"`
+	FailureTimeoutMax time.Duration `yaml:"failure-timeout-max" min:"1s" max:"168h" pernode:"yes"`
 	// What to do when this node loses the medium that connects it to the cluster: stop the service immediately, or keep it running for a time (`keep: 10s`) at the risk of a split brain.
-	OnMediumLoss MediumLoss `yaml:"on-medium-loss"`
+	OnMediumLoss MediumLoss `yaml:"on-medium-loss" pernode:"yes"`
 	// For a strict service that cannot be stopped: `block` starts it nowhere until an operator confirms the stop. With `fence`, the node is [fenced](fencing.md) or reset by its watchdog if a standby is ready; without either device, it blocks.
-	OnStopFailure string `yaml:"on-stop-failure" oneof:"block|fence"`
+	OnStopFailure string `yaml:"on-stop-failure" oneof:"block|fence" pernode:"yes"`
 	// When another node may start the service: after its address is withdrawn (`address`), or after its stop is verified (`verified`). Default: verified for a container that is not anycast, a resource and a service that depends on a resource; otherwise address.
-	Release string `yaml:"release" oneof:"address|verified"`
+	Release string `yaml:"release" oneof:"address|verified" reload:"inactive"`
 	// Whether the service may run on two nodes during a planned move, so that no packet is lost: the next node starts and announces it before this node stops it. Only for host routes and for services without addresses that have `publish` or `dns-update`, and for all members of a group or none. Default: true for a service with addresses and without agent, group, publish or dns-update, and for one with dns-update and without addresses, unless another setting forbids it.
-	Overlap bool `yaml:"overlap"`
+	Overlap bool `yaml:"overlap" pernode:"yes"`
 	// With `overlap`: once the next node is ready, the addresses stay on this node until no TCP connection to them is open, but at most for this time (up to 1h). Connections that are still open then are reset. A service without addresses keeps running for this time after the next node has published it, and with `dns-update` for at least the TTL. In a group, the longest time applies.
-	DrainFor time.Duration `yaml:"drain-for" min:"0s" max:"1h"`
+	DrainFor time.Duration `yaml:"drain-for" min:"0s" max:"1h" pernode:"yes"`
 	// How long the other nodes wait before they take over if srrd on this node stops responding while the host is still reachable. With 0 they wait until an operator confirms that the service has stopped. Default: 7s, or 0 if release is verified; see [DNS failover](dns.md#when-the-service-fails-over) for an exception. With a `tolerance`, a value other than 0 is at least 7s plus the tolerance.
-	DeadAfter time.Duration `yaml:"dead-after" min:"0s" max:"24h"`
+	DeadAfter time.Duration `yaml:"dead-after" min:"0s" max:"24h" pernode:"yes"`
 	// Whether srrd activates the service at startup: `auto` does, `manual` waits for srrctl activate, and `disabled` also requires srrctl enable first.
-	Activate string `yaml:"activate" oneof:"auto|manual|disabled"`
+	Activate string `yaml:"activate" oneof:"auto|manual|disabled" pernode:"yes"`
 	// OSPF flooding scope of the service's state: `as` or `area: 0.0.0.1`. Default: as. If all nodes of the service are in one NSSA, name that area.
-	Scope ScopeValue `yaml:"scope"`
+	Scope ScopeValue `yaml:"scope" reload:"inactive"`
 	// Split-brain protection. `convergent` is best effort: the service can run twice during a network partition. With `strict`, the service and its group run only while a majority of the voters in `quorum` grants the node a lease, and are released only after a verified stop.
-	Exclusion string `yaml:"exclusion" oneof:"convergent|strict"`
+	Exclusion string `yaml:"exclusion" oneof:"convergent|strict" reload:"inactive"`
 	// The nodes that can run the service; the others ignore it. Default: all. All members of a group need the same nodes, and a shared mirror must list the nodes that have a replica. A change affects only the nodes that are added or removed.
-	Nodes []string `yaml:"nodes" is:"name"`
-	// Values for individual nodes, such as `{n2: {preference: 200, mirror: {device: /dev/sdb}}}`. Accepted are `activate`, `announce-every`, `check`, `dead-after`, `dns-update`, `drain-for`, `failback-delay`, `failure-timeout`, `failure-timeout-max`, `hooks`, `on-medium-loss`, `on-stop-failure`, `overlap`, `parameters`, `preference`, `preflight`, `priority`, `publish`, `publish-every`, `restarts`, `routes`, `timeouts`, `weights`, the `device`, `timeout` and `verify-every` of `mirror`, and `addresses` that differ only in their interfaces. Sections and `parameters` are merged key by key; a list or a kind of check replaces the service's. Each value is reloaded as the key that it overrides.
+	Nodes []string `yaml:"nodes" is:"name" reload:"inactive"`
+	// Values for individual nodes, such as `{n2: {preference: 200, mirror: {device: /dev/sdb}}}`. Accepted are {keys}, the `device`, `timeout` and `verify-every` of `mirror`, and `addresses` that differ only in their interfaces. Sections and `parameters` are merged key by key; a list or a kind of check replaces the service's. Each value is reloaded as the key that it overrides.
 	PerNode map[string]*ServiceOverride `yaml:"per-node"`
 	// The identity of the service, which keys its lease, epoch and mirror. Default: its name. When you rename a service, set this to the old name, as `srrctl config rename` does. It must differ from the names and IDs of all other services.
-	ID string `yaml:"id" is:"name"`
+	ID string `yaml:"id" is:"name" reload:"inactive"`
 }
 
 // TimeoutsSection is the section timeouts of a service. The primitive check

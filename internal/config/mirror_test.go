@@ -21,7 +21,7 @@ services:
 	write(t, "srr.yaml", strings.Replace(text, "/dev/a", "/dev/b", 1))
 	next := mustLoad(t)
 	const change = `service disk: mirror.device "/dev/a" → "/dev/b"`
-	for inactive, want := range map[bool][2]string{true: {change, ""}, false: {"", change + " (" + whileInactive + ")"}} {
+	for inactive, want := range map[bool][2]string{true: {change, ""}, false: {"", change + " (" + whileInactive.explain() + ")"}} {
 		live, blocked := Diff(old, next, Running{Inactive: func(string) bool { return inactive }})
 		if got := [2]string{lines(live), lines(blocked)}; got != want {
 			t.Errorf("inactive %v: %q, want %q", inactive, got, want)

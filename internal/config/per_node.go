@@ -10,29 +10,17 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// The keys that per-node accepts. None of them enters the digest, except addresses, of which only the interfaces may
-// differ.
-var (
-	serviceOverrides = []string{
-		"activate", "announce-every", "addresses", "check", "dead-after", "dns-update", "drain-for", "failback-delay", "failure-timeout", "failure-timeout-max",
-		"hooks", "mirror", "on-medium-loss", "on-stop-failure", "overlap", "parameters", "preference", "preflight", "priority", "publish", "publish-every",
-		"restarts", "routes", "timeouts", "weights",
-	}
-	mirrorOverrides = []string{"device", "timeout", "verify-every"}
-	groupOverrides  = []string{"preference", "priority"}
-)
-
 // ServiceOverride is one entry of a service's per-node.
 type ServiceOverride struct{ section ServiceSection }
 
 func (o *ServiceOverride) decodeYAML(d *decoder, n ast.Node) {
 	o.section.setDefaults()
-	for _, p := range d.overridePairs(n, &o.section, serviceOverrides) {
+	for _, p := range d.overridePairs(n, &o.section) {
 		if p.key != "mirror" {
 			d.field(&o.section, p)
 		} else if mirror := &o.section.Mirror; !d.unsupported(p.value) {
 			d.remember(mirror, p)
-			for _, p := range d.overridePairs(p.value, mirror, mirrorOverrides) {
+			for _, p := range d.overridePairs(p.value, mirror) {
 				d.field(mirror, p)
 			}
 		}
@@ -43,13 +31,14 @@ func (o *ServiceOverride) decodeYAML(d *decoder, n ast.Node) {
 type GroupOverride struct{ section GroupSection }
 
 func (o *GroupOverride) decodeYAML(d *decoder, n ast.Node) {
-	for _, p := range d.overridePairs(n, &o.section, groupOverrides) {
+	for _, p := range d.overridePairs(n, &o.section) {
 		d.field(&o.section, p)
 	}
 }
 
 // overridePairs returns the entries of a mapping that may differ between nodes, and reports the others.
-func (d *decoder) overridePairs(n ast.Node, section any, allowed []string) []pair {
+func (d *decoder) overridePairs(n ast.Node, section any) []pair {
+	allowed := PerNodeKeys(section)
 	pairs, _ := d.pairs(n, "")
 	return slices.DeleteFunc(pairs, func(p pair) bool {
 		hint := "per-node accepts " + strings.Join(allowed, ", ")
@@ -154,7 +143,7 @@ func (v *validator) checkOverride(s *ServiceSection, node string) {
 		v.failAt(v.where(&o.Addresses), "list the service's addresses, and change only what follows the @",
 			"only the interfaces of addresses can be set per node: all nodes must agree on the addresses and their prefix lengths")
 	}
-	for _, key := range groupOverrides {
+	for _, key := range PerNodeKeys(&GroupSection{}) {
 		if s.Group != "" && v.has(field(o, key)) {
 			v.failAt(v.where(field(o, key)), "set it in groups."+s.Group+".per-node", "a member of a group has no %s of its own", key)
 		}

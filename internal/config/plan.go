@@ -37,7 +37,7 @@ func PlanReload(old, next *Config, now Running) Plan {
 	var live []Change
 	for _, c := range p.Live {
 		if with := held[c.Service]; with != "" {
-			c.Why = "together with " + with
+			c.Block = Block{Reason: RelatedBlocked, Other: with}
 			p.Blocked = append(p.Blocked, c)
 			continue
 		}
@@ -54,7 +54,7 @@ func (p *Plan) awaitRouting(old, next *Config) {
 		if s == nil || !old.Direct || len(old.ByOSPFd(s)) == 0 {
 			return false
 		}
-		c.Why = "its host routes cannot be announced until srrd is restarted"
+		c.Reason = NoAnnouncer
 		p.Blocked = append(p.Blocked, c)
 		return true
 	})
@@ -66,7 +66,7 @@ func mix(old, next *Config, held map[string]string) *Config {
 	c.Routing.VTY, c.Console, c.Paths, c.Quorum = old.Routing.VTY, old.Console, old.Paths, reloadedQuorum(old, next)
 	c.Routing.BGP, c.Direct, c.Heartbeat = old.Routing.BGP, old.Direct, old.Heartbeat
 	c.Routing.Connected, c.Tolerance = old.Routing.Connected, old.Tolerance
-	if peersBlocked(old, next) != "" {
+	if peersBlocked(old, next) != atOnce {
 		c.Peers = old.Peers
 	}
 	c.Medium = old.Medium
@@ -140,6 +140,3 @@ func (s *Service) ties() []string {
 	}
 	return ties
 }
-
-// NeedsInactive reports whether a change is blocked only because its service is active.
-func (c Change) NeedsInactive() bool { return c.Why == whileInactive }

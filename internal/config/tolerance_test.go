@@ -52,7 +52,7 @@ func TestToleranceWithSharedVoters(t *testing.T) {
 func TestToleranceNeedsRestart(t *testing.T) {
 	old, next := reload(t, "cluster: shop\n", "cluster: shop\ntolerance: 3s\n")
 	live, blocked := Diff(old, next, Running{Inactive: func(string) bool { return true }})
-	if got := lines(blocked); len(live) > 0 || !strings.Contains(got, "tolerance") || !strings.Contains(got, atStart) {
+	if got := lines(blocked); len(live) > 0 || !strings.Contains(got, "tolerance") || !strings.Contains(got, atStart.explain()) {
 		t.Errorf("applied: %s; blocked: %s", lines(live), got)
 	}
 }

@@ -194,29 +194,3 @@ func (b *backend) Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Ev
 		}
 	}
 }
-
-// fileOf returns the position of a service's definition, whether the file defines only that service, and whether it is shared.
-func (d *Daemon) fileOf(name string) (place string, own, shared bool) {
-	if s := d.config.Load().Service(name); s != nil {
-		return s.Where.String(), s.Own, s.Document != ""
-	}
-	return "", false, false
-}
-
-// agentName returns the short description of a service's agent.
-func (d *Daemon) agentName(name string) string {
-	s := d.config.Load().Service(name)
-	if s == nil {
-		return ""
-	}
-	return s.Agent.Short()
-}
-
-// dnsRecord describes the record that a service's dns-update maintains.
-func (d *Daemon) dnsRecord(name string) string {
-	s := d.config.Load().Service(name)
-	if s == nil || s.DNSUpdate == nil {
-		return ""
-	}
-	return fmt.Sprintf("%s at %s; %v while this node is active", s.DNSUpdate.Name, s.DNSUpdate.Server, s.DNSUpdate.Addresses)
-}

@@ -74,7 +74,7 @@ func (c *editor) Save(ctx context.Context, name, text string) (api.Reply, error)
 	}
 	if blocked := plan.Of(name); len(blocked) > 0 {
 		r := &api.Refusal{Rule: "active", Text: "the service is active on this node; nothing was changed", List: changeList(blocked), Advice: "srrctl deactivate " + name}
-		if blocked[0].Taken.IsValid() { // deactivating the service would not free the address
+		if blocked[0].Reason == config.AddressTaken { // deactivating the service would not free the address
 			r.Rule, r.Text, r.Advice = "address", "an address still belongs to another service; nothing was changed", "first remove the address from the other service, on each node"
 		}
 		return api.Reply{}, r

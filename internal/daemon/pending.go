@@ -76,7 +76,7 @@ func (p *pending) awaited() map[string]bool {
 func (p *pending) due(inactive func(string) bool, taken func(service string, a netip.Addr) string) bool {
 	if p != nil {
 		for _, c := range p.blocked {
-			if c.Taken.IsValid() && p.waitsFor(c.Service) && taken(c.Service, c.Taken) == "" {
+			if c.Reason == config.AddressTaken && p.waitsFor(c.Service) && taken(c.Service, c.Taken) == "" {
 				return true
 			}
 		}
@@ -115,7 +115,7 @@ func (p *pending) reply(live []config.Change) (api.Reply, error) {
 	r := &api.Refusal{Rule: "active", Text: "some changes need an inactive service", List: changeList(refused), Advice: p.advice(refused)}
 	if slices.ContainsFunc(refused, isNodeChange) {
 		r.Rule, r.Text = "start", "some changes need a restart of srrd"
-	} else if refused[0].Taken.IsValid() {
+	} else if refused[0].Reason == config.AddressTaken {
 		r.Rule, r.Text = "address", "an address still belongs to another service"
 	}
 	if len(live) == 0 {
@@ -128,7 +128,7 @@ func (p *pending) reply(live []config.Change) (api.Reply, error) {
 
 // pendingCondition describes when deferred changes will be applied.
 func pendingCondition(blocked []config.Change) string {
-	if slices.ContainsFunc(blocked, func(c config.Change) bool { return c.Taken.IsValid() }) {
+	if slices.ContainsFunc(blocked, func(c config.Change) bool { return c.Reason == config.AddressTaken }) {
 		return "when no other service has their addresses"
 	}
 	return "when their services are inactive"
@@ -152,7 +152,7 @@ func (p *pending) advice(blocked []config.Change) string {
 	if isNodeChange(c) {
 		return "systemctl restart srrd; services keep running"
 	}
-	if c.Taken.IsValid() {
+	if c.Reason == config.AddressTaken {
 		if p.waitsFor(c.Service) {
 			return "srrctl reload-config, on each node whose file has changed"
 		}

@@ -141,13 +141,26 @@ func (d *Daemon) build() api.Snapshot {
 	v.core = v.builder.Snapshot(&status.Source{
 		Core: d.core.Snapshot(), Cluster: d.config.Load().Cluster, RouterID: d.config.Load().RouterID, Name: d.config.Load().Name,
 		Software: d.opt.Software, Console: d.config.Load().Console.Advertised, Now: time.Now(), Boot: v.coreAt,
-		Addresses: d.network.States(), Agent: d.agentName, DNSRecord: d.dnsRecord, File: d.fileOf, Disk: d.storage.Disk, Expected: d.expectedNodes(),
+		Addresses: d.network.States(), Describe: d.describe, Disk: d.storage.Disk, Expected: d.expectedNodes(),
 	})
 	d.saveRoster()
 	d.services.ObserveHolders(&v.core)
 	d.quorum.Observe(&v.core)
 	d.fencing.Observe(&v.core)
 	return d.complete(v.core)
+}
+
+// describe returns the definition of a service for the snapshot.
+func (d *Daemon) describe(name string) api.Definition {
+	s := d.config.Load().Service(name)
+	if s == nil {
+		return api.Definition{}
+	}
+	def := api.Definition{Agent: s.Agent.Short(), File: s.Where.String(), OwnFile: s.Own, Shared: s.Document != ""}
+	for _, setting := range s.Settings {
+		def.Settings = append(def.Settings, api.Setting(setting))
+	}
+	return def
 }
 
 // reuse makes a snapshot with the core's part of the previous one.

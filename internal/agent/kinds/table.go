@@ -22,27 +22,27 @@ import (
 // follow the conventions of package config, which decodes them.
 type Keys struct {
 	// Makefile whose targets are the actions (start, stop, check and so on). To list the targets, make runs as user nobody, who must be able to read all included files.
-	Make string `yaml:"make" is:"path"`
+	Make string `yaml:"make" is:"path" reload:"inactive"`
 	// Executable that is called with the name of the action as its only argument.
-	Exec string `yaml:"exec" is:"path"`
+	Exec string `yaml:"exec" is:"path" reload:"inactive"`
 	// Program, with arguments, that stays in the foreground while the service runs. It counts as started when it listens for TCP on all of the service's addresses, or else after it has run for 100 ms.
-	Run []string `yaml:"run"`
+	Run []string `yaml:"run" reload:"inactive"`
 	// The systemd unit that runs the service. It must not be enabled at boot.
-	Unit string `yaml:"unit"`
+	Unit string `yaml:"unit" reload:"inactive"`
 	// The Podman or Docker container that runs the service.
-	Container container.Spec `yaml:"container"`
+	Container container.Spec `yaml:"container" reload:"inactive"`
 	// OCF resource agent, such as `ocf:heartbeat:nginx`. Its metadata provides the defaults for `timeouts` and for the health check, which is its monitor action.
-	OCF string `yaml:"ocf"`
+	OCF string `yaml:"ocf" reload:"inactive"`
 	// For ocf: the agent's parameters, such as `{configfile: /etc/nginx/nginx.conf, port: 80}`. Must be the same on all nodes; set those that differ in `per-node`.
-	Parameters ocf.Parameters `yaml:"parameters"`
+	Parameters ocf.Parameters `yaml:"parameters" reload:"inactive" pernode:"yes"`
 	// For ocf: the agent runs on every node, and the service is active on the node where it is promoted. See [roles](leader.md#promotable-agents).
-	Promotable bool `yaml:"promotable"`
+	Promotable bool `yaml:"promotable" reload:"inactive"`
 	// Mirrored disk that moves with the service. Each node that configures it has a replica. It makes the service strict.
-	Mirror mirrored.Spec `yaml:"mirror"`
+	Mirror mirrored.Spec `yaml:"mirror" reload:"inactive" pernode:"yes"`
 	// For make, exec and ocf: the PID file of the service's main process. srrd then detects the exit of that process immediately, instead of at the next check.
-	PIDFile string `yaml:"pid-file" is:"path"`
+	PIDFile string `yaml:"pid-file" is:"path" reload:"inactive"`
 	// For exec: the actions that the executable implements. The others succeed without a call. Default: all eleven.
-	Primitives []string `yaml:"primitives" oneof:"activate|deactivate|start|stop|reload|restart|join|leave|failed|status|check"`
+	Primitives []string `yaml:"primitives" oneof:"activate|deactivate|start|stop|reload|restart|join|leave|failed|status|check" reload:"inactive"`
 }
 
 // every primitive that an agent can have.

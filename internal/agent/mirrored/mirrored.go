@@ -20,21 +20,21 @@ import (
 // Spec is the mirror of a service.
 type Spec struct {
 	// Block device or file that holds the replica of this node. Nothing else on the host may use it.
-	Device string `yaml:"device" need:"required" is:"path"`
+	Device string `yaml:"device" need:"required" is:"path" pernode:"yes"`
 	// Directory at which the disk is mounted on the active node. Without it, the disk is the block device /dev/srr/NAME.
 	Mount string `yaml:"mount" is:"path"`
 	// Options of that mount, as for mount -o, such as noatime,nodev.
 	MountOptions string `yaml:"mount-options"`
 	// Further arguments of mkfs for `srrctl mirror create --ext4` or `--xfs`, such as [-m, "0"].
-	MkfsOptions []string `yaml:"mkfs-options"`
+	MkfsOptions []string `yaml:"mkfs-options" reload:"live"`
 	// Instead of mount: Unix socket at which the disk is served by NBD, for programs such as qemu.
 	Socket string `yaml:"socket" is:"path"`
 	// When another node may take over from an unreachable primary. With lease, after the primary's lease has expired. With fast, earlier: no write is lost either, but the service may run twice until the lease expires.
 	Takeover string `yaml:"takeover" oneof:"lease|fast"`
 	// How long another replica may take to respond before writes continue without it and it needs a resync. With a `tolerance`, it is at least the tolerance plus 2s. The value on the primary applies.
-	Timeout time.Duration `yaml:"timeout" min:"500ms" max:"30s"`
+	Timeout time.Duration `yaml:"timeout" min:"500ms" max:"30s" reload:"live" pernode:"yes"`
 	// Time from the start of one verification of the replicas to the next: at least 1h, or 0s for none. The value on the primary applies.
-	VerifyEvery time.Duration `yaml:"verify-every" min:"0s" max:"3650d"`
+	VerifyEvery time.Duration `yaml:"verify-every" min:"0s" max:"3650d" reload:"live" pernode:"yes"`
 }
 
 // Defaults is a Spec in which no key is given.

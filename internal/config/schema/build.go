@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,10 +35,18 @@ func build() (*jsonschema.Schema, error) {
 			return nil, fmt.Errorf("read comments: %w", err)
 		}
 	}
+	const perNode = "srr/internal/config.ServiceSection.PerNode"
+	r.CommentMap[perNode] = strings.Replace(r.CommentMap[perNode], "{keys}", perNodeKeys(), 1)
 	s := r.Reflect(&config.File{})
 	s.Title = "Configuration of an SRR node"
 	annotate(s, reflect.TypeFor[config.File](), reflect.ValueOf(config.DefaultFile()).Elem())
 	return s, nil
+}
+
+// perNodeKeys lists the keys that per-node accepts, except the two whose restrictions its description explains.
+func perNodeKeys() string {
+	keys := slices.DeleteFunc(config.PerNodeKeys(&config.ServiceSection{}), func(key string) bool { return key == "addresses" || key == "mirror" })
+	return "`" + strings.Join(keys, "`, `") + "`"
 }
 
 // leaf maps the types that are written as text.

@@ -41,7 +41,7 @@ func TestEntriesReloadLikeTheirList(t *testing.T) {
 			continue
 		}
 		lists++
-		want := config.ReloadRule(strings.ReplaceAll(path, "NAME", "*"))
+		want := string(config.ReloadRule(strings.ReplaceAll(path, "NAME", "*")))
 		for key, row := range rows {
 			if row.reload != want {
 				t.Errorf("%s.%s is %s, but its list is %s", title, key, row.reload, want)

@@ -43,14 +43,8 @@ func newCatalog(src *Source, peers map[routerid.ID]*peer) *catalog {
 		c.local[i.Spec.Name] = i
 		s := c.service(i.Spec.Name, i.Spec.Group, i.Spec.DependsOn, i.Spec.Addresses, i.Spec.Critical, i.Spec.Scope)
 		s.Local, s.CheckIntervalSeconds, s.Avoid = true, i.Spec.CheckInterval.Seconds(), i.Spec.Avoid
-		if src.Agent != nil {
-			s.Agent = src.Agent(i.Spec.Name)
-		}
-		if src.DNSRecord != nil {
-			s.DNSRecord = src.DNSRecord(i.Spec.Name)
-		}
-		if src.File != nil {
-			s.File, s.OwnFile, s.Shared = src.File(i.Spec.Name)
+		if src.Describe != nil {
+			s.Define(src.Describe(i.Spec.Name))
 		}
 		if src.Disk != nil {
 			s.Mirror = src.Disk(i.Spec.Name).View(src.Name)

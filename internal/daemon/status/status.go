@@ -23,11 +23,8 @@ type Source struct {
 	Now       time.Time
 	Boot      time.Duration // the same moment on the core's clock
 	Addresses map[netip.Addr]routing.State
-	Agent     func(service string) string // the kind of a service's agent; nil: unknown
-	// DNSRecord describes the dns-update of a service, or returns ""; nil: unknown.
-	DNSRecord func(service string) string
-	// File is where a service is configured, whether it has the file for itself, and whether it is shared; nil: not known.
-	File func(service string) (place string, own, shared bool)
+	// Describe returns the definition of a service of this node; nil: unknown.
+	Describe func(service string) api.Definition
 	// Disk returns the state of a mirrored disk, or nil if the service is not one.
 	Disk func(service string) *Disk
 	// Expected are the nodes that the configuration names, whether they are heard or not.

@@ -34,7 +34,7 @@ func TestImport(t *testing.T) {
 			t.Errorf("%s: want %q in:\n%s", step.line, step.want, &out)
 		}
 	}
-	if c, err := config.Load("srr-import/n2/srr.yaml", nil); err != nil || c.Cluster != "shop" || c.Name != "n2" || len(c.Services) != 1 {
+	if c, err := config.Load(t.Context(), "srr-import/n2/srr.yaml", config.Source{}); err != nil || c.Cluster != "shop" || c.Name != "n2" || len(c.Services) != 1 {
 		t.Errorf("%+v, %v", c, err)
 	}
 }

@@ -263,9 +263,9 @@ Otherwise it is a warning, because the file may be meant for another host.`,
 			if startup {
 				return daemon.CheckStartup(cmd.Context(), file, inspectKernel)
 			}
-			return config.Check(file, services.Prober{}, cmd.OutOrStdout(),
+			return config.Check(cmd.Context(), file, services.Prober{}, cmd.OutOrStdout(),
 				func(c *config.Config) error { return checkPlatform(cmd.Context(), c) },
-				func(*config.Config) error { return pki.Check(file) },
+				pki.Check,
 				func(c *config.Config) error { return network.CheckRouter(cmd.Context(), c) })
 		},
 	}

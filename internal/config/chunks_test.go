@@ -62,7 +62,7 @@ func BenchmarkServices(b *testing.B) {
 		}
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			for b.Loop() {
-				if _, err := Load(file, nil); err != nil {
+				if _, err := Load(b.Context(), file, Source{}); err != nil {
 					b.Fatal(err)
 				}
 			}

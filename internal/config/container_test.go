@@ -55,7 +55,7 @@ func TestContainerIsRefusedDiscreetly(t *testing.T) {
 		`"-e PASSWORD=hidden1"`:        "want a list",
 	} {
 		inDir(t, strings.Replace(withContainer, "[-e, PASSWORD=hidden1]", options, 1))
-		_, err := Load("srr.yaml", noImage)
+		_, err := Load(t.Context(), "srr.yaml", Source{Prober: noImage})
 		problems, _ := errors.AsType[Problems](err)
 		if len(problems) == 0 || !strings.Contains(err.Error(), want) || strings.Contains(err.Error()+problems[0].Excerpt, "hidden") {
 			t.Errorf("%s: %v", options, err)

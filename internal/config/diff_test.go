@@ -235,7 +235,7 @@ func TestHalfWrittenFile(t *testing.T) {
 	inDir(t, base)
 	for n := range len(base) {
 		write(t, "srr.yaml", base[:n])
-		c, err := Load("srr.yaml", nil)
+		c, err := Load(t.Context(), "srr.yaml", Source{})
 		if (c == nil) == (err == nil) {
 			t.Fatalf("%d bytes: config %v, error %v", n, c, err)
 		}

@@ -58,7 +58,7 @@ type Config struct {
 	DetachFor      time.Duration // lifetime of addresses that a detached daemon leaves
 	ResyncRate     Rate
 	Services       []Service // sorted by name
-	Unvalidated    Problems  // see LoadAtStart
+	Unvalidated    Problems  // see Source.AtStart
 	Warnings       Problems  // settings that are accepted but probably unintended
 	// OptedIn means that the main file has shared: true.
 	OptedIn bool
@@ -157,7 +157,7 @@ type Service struct {
 	Weights       []Weight
 	Routes        []routing.Route
 	Where         Position // of its definition
-	Own           bool     // it has its own conf.d/NAME.yaml, so SaveService can replace it
+	Own           bool     // it has its own conf.d/NAME.yaml, so an Edit can replace it
 	ID            string   // keys its lease, epoch and mirror; by default the name
 	Document      string   // the shared document that defines it; "" for a local service
 	Settings      []Setting

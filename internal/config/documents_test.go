@@ -64,7 +64,7 @@ func loadText(t *testing.T, from string, files map[string]string) *Config {
 			t.Fatal(err)
 		}
 	}
-	c, err := Load(filepath.Join(dir, "srr.yaml"), nil)
+	c, err := Load(t.Context(), filepath.Join(dir, "srr.yaml"), Source{})
 	if err != nil {
 		t.Errorf("%s:\n%v", from, err)
 	}

@@ -42,7 +42,7 @@ func TestMirrorDevices(t *testing.T) {
 	}
 	for second, want := range map[string]string{"b": "", "link": "is the same device as " + at("a") + " of the mirror one", ".": "is a directory"} {
 		inDir(t, head+fmt.Sprintf("quorum: {voters: {n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3}}\nservices:\n  one: {mirror: {device: %s}}\n  two: {mirror: {device: %s}}\n", at("a"), at(second)))
-		c, err := Load("srr.yaml", prober(func(context.Context, kinds.Spec) error { return nil }))
+		c, err := Load(t.Context(), "srr.yaml", Source{Prober: prober(func(context.Context, kinds.Spec) error { return nil })})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,7 +60,7 @@ func TestHintsAmongPeersTypedBack(t *testing.T) {
 		{"node: {name: n1, heartbeat: %s}\n", "2", "2s"},
 	} {
 		inDir(t, peers+fmt.Sprintf(c.file, c.wrong))
-		_, err := Load("srr.yaml", nil)
+		_, err := Load(t.Context(), "srr.yaml", Source{})
 		ps, _ := errors.AsType[Problems](err)
 		if len(ps) == 0 {
 			t.Fatalf("%s: %v", c.wrong, err)

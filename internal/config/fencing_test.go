@@ -22,7 +22,7 @@ func TestFencingErrors(t *testing.T) {
 		n2 + "  - {node: n3, agent: fence_x, options-file: /f/2}": "n3 has the options file of n2",
 	} {
 		inDir(t, fencedCluster+section)
-		if _, err := Load("srr.yaml", nil); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Load(t.Context(), "srr.yaml", Source{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", section, err, want)
 		}
 	}
@@ -38,13 +38,13 @@ func TestFenceFilesDoNotPreventStart(t *testing.T) {
 	inDir(t, "cluster: c\nnode: {name: n1, router-id: 10.0.0.1}\nquorum: {voters: {n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3}}\nfencing:\n"+
 		"  - {node: n1, agent: fence_absent, options-file: /absent}\n  - {node: n2, agent: fence_absent, options-file: "+options+"}\n")
 	host := prober(func(context.Context, kinds.Spec) error { return nil })
-	_, err := Load("srr.yaml", host)
+	_, err := Load(t.Context(), "srr.yaml", Source{Prober: host})
 	for _, want := range []string{"srr.yaml:6:23: the fence agent /usr/sbin/fence_absent does not exist", "chmod 600 " + options} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
-	if c, err := LoadAtStart("srr.yaml", host); err != nil || len(c.Unvalidated) != 2 || len(c.Fencing) != 2 {
+	if c, err := Load(t.Context(), "srr.yaml", Source{Prober: host, AtStart: true}); err != nil || len(c.Unvalidated) != 2 || len(c.Fencing) != 2 {
 		t.Errorf("at the start: %v", err)
 	}
 }

@@ -29,7 +29,7 @@ func FuzzLoad(f *testing.F) {
 	f.Add("a: &a [*a]\nb: *a\n")
 	f.Add("# the parser counts a return as a line\r\r: x")
 	f.Fuzz(func(t *testing.T, text string) {
-		c, err := load(t.Context(), "/nowhere/srr.yaml", nil, Overlay{"/nowhere/srr.yaml": []byte(text)})
+		c, err := Load(t.Context(), "/nowhere/srr.yaml", Source{Overlay: Overlay{"/nowhere/srr.yaml": []byte(text)}})
 		if err == nil {
 			checkConfig(t, c)
 			return
@@ -73,7 +73,7 @@ func TestDeepNesting(t *testing.T) {
 		strings.Repeat("- ", 2000) + "x", strings.Repeat("? ", 2000), ladder(2000),
 	} {
 		inDir(t, text)
-		_, err := Load("srr.yaml", nil)
+		_, err := Load(t.Context(), "srr.yaml", Source{})
 		if err == nil || !strings.Contains(err.Error(), "nested more than") && !strings.Contains(err.Error(), "longer than") {
 			t.Errorf("%.20q…: %v", text, err)
 		}
@@ -82,7 +82,7 @@ func TestDeepNesting(t *testing.T) {
 	if err := os.WriteFile("srr.yaml", make([]byte, maxFileSize+1), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Load("srr.yaml", nil); err == nil || !strings.Contains(err.Error(), "larger than") {
+	if _, err := Load(t.Context(), "srr.yaml", Source{}); err == nil || !strings.Contains(err.Error(), "larger than") {
 		t.Error(err)
 	}
 }

@@ -53,7 +53,7 @@ func TestHintsTypedBack(t *testing.T) {
 				addresses = ""
 			}
 			inDir(t, head+"groups: {g: {}}\nservices:\n  web: {addresses: [198.51.100.1]}\n  app: {addresses: [198.51.100.5]}\n  a:\n    "+addresses+fmt.Sprintf(c.line, value)+"\n")
-			loaded, err := Load("srr.yaml", looks)
+			loaded, err := Load(t.Context(), "srr.yaml", Source{Prober: looks})
 			if ps, bad := errors.AsType[Problems](err); bad {
 				return ps
 			}

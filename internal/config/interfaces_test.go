@@ -24,7 +24,7 @@ services:
   typo: {group: g, depends-on: [script], addresses: [198.18.0.6@absent5]}
   unordered: {group: g, addresses: [198.18.0.7@absent3]}
 `)
-	c, err := LoadAtStart("srr.yaml", prober(func(context.Context, kinds.Spec) error { return nil }))
+	c, err := Load(t.Context(), "srr.yaml", Source{Prober: prober(func(context.Context, kinds.Spec) error { return nil }), AtStart: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 func loadMembers(t *testing.T, text string) (*Config, error) {
 	t.Helper()
 	inDir(t, "cluster: shop\nnode: {name: n1}\n"+text)
-	return Load("srr.yaml", nil)
+	return Load(t.Context(), "srr.yaml", Source{})
 }
 
 func TestLinks(t *testing.T) {

@@ -15,38 +15,40 @@ import (
 	"srr/internal/base/redact"
 )
 
+// Source says how Load reads and validates a configuration. The zero value reads the files as they are, and validates
+// nothing against the host.
+type Source struct {
+	Overlay Overlay // substitutes files
+	Prober  Prober  // validates against the host; nil: no host checks
+	// AtStart loads as a starting srrd does. The host checks get one second, even if the context ends. What they could
+	// not examine, and the files, units and images that the host lacks, are no errors, but are listed in
+	// Config.Unvalidated. See Recheck.
+	AtStart bool
+}
+
 // Load reads the main file at path and the conf.d directory beside it, and the shared configuration if the node has
-// opted in. The error is of type Problems and holds all errors; there is no Config then. With a nil prober, nothing is
-// validated against the host.
-func Load(path string, prober Prober) (*Config, error) {
-	return LoadContext(context.Background(), path, prober)
-}
-
-// LoadContext is Load, but returns soon after ctx ends. Unfinished host checks are errors.
-func LoadContext(ctx context.Context, path string, prober Prober) (*Config, error) {
-	return load(ctx, path, prober, nil)
-}
-
-// LoadOverlay is Load without a prober, for a configuration whose files have not all been written yet.
-func LoadOverlay(ctx context.Context, path string, over Overlay) (*Config, error) {
-	return load(ctx, path, nil, over)
-}
-
-func load(ctx context.Context, path string, prober Prober, over Overlay) (*Config, error) {
-	c, err := loadUntil(ctx, path, prober, over)
+// opted in. It returns soon after ctx ends; unfinished host checks are then errors. The error is of type Problems and
+// holds all errors; there is no Config then.
+func Load(ctx context.Context, path string, s Source) (*Config, error) {
+	if s.AtStart {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), startValidationTimeout)
+		defer cancel()
+		return tolerate(s.load(ctx, path))
+	}
+	c, err := s.load(ctx, path)
 	if err != nil {
 		return nil, err
 	}
 	return c, nil
 }
 
-// loadUntil runs host checks until ctx ends. It may return a Config together with an error.
-func loadUntil(ctx context.Context, path string, prober Prober, over Overlay) (*Config, error) {
+// load may return a Config together with an error.
+func (s Source) load(ctx context.Context, path string) (*Config, error) {
 	l := newLoader()
 	local := &localFiles{texts: map[string]string{}}
-	local.files, l.problems, local.warnings = listFiles(path, over)
+	local.files, l.problems, local.warnings = listFiles(path, s.Overlay)
 	for _, name := range local.files {
-		text, replaced := over[name]
+		text, replaced := s.Overlay[name]
 		if !replaced {
 			var problem *Problem
 			if text, problem = readFile(name); problem != nil {
@@ -56,7 +58,7 @@ func loadUntil(ctx context.Context, path string, prober Prober, over Overlay) (*
 		}
 		local.texts[name] = string(text)
 	}
-	return l.load(ctx, local, l.applied, prober)
+	return l.load(ctx, local, l.applied, s.Prober)
 }
 
 // localFiles are the files of a node as they were read. They are not modified.

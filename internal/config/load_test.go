@@ -42,7 +42,7 @@ func TestLoad(t *testing.T) {
 			freshDir(t)
 			want := unpack(t, archive)
 			var got strings.Builder
-			if err := Check("srr.yaml", nil, &got); err != nil {
+			if err := Check(t.Context(), "srr.yaml", nil, &got); err != nil {
 				fmt.Fprintln(&got, "error:", err)
 			}
 			if *update {
@@ -107,7 +107,7 @@ func inDir(t *testing.T, main string) {
 
 func mustLoad(t *testing.T) *Config {
 	t.Helper()
-	c, err := Load("srr.yaml", nil)
+	c, err := Load(t.Context(), "srr.yaml", Source{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func mustLoad(t *testing.T) *Config {
 }
 
 func TestExampleIsValid(t *testing.T) {
-	c, err := Load("../../docs/examples/srr.yaml", nil)
+	c, err := Load(t.Context(), "../../docs/examples/srr.yaml", Source{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,12 +128,12 @@ func TestProberErrorsHavePositions(t *testing.T) {
 	inDir(t, head+"services:\n  web:\n    addresses: [10.1.0.1]\n    make: /etc/srr/web/Makefile\n"+
 		"  dns: {addresses: [10.1.0.2], check: {command: [/bin/nothing]}}\n"+
 		"notify:\n  - command: [/bin/tell]\n  - webhook: {url: https://h, token-file: /t}\n  - mail: {server: \"h:25\", from: a@b.c, to: [a@b.c], user: u, password-file: /p}\n")
-	_, err := Load("srr.yaml", prober(func(_ context.Context, a kinds.Spec) error {
+	_, err := Load(t.Context(), "srr.yaml", Source{Prober: prober(func(_ context.Context, a kinds.Spec) error {
 		if a.Kind == "make" {
 			return errors.Join(errors.New("no target join"), errors.New("no target leave"))
 		}
 		return fmt.Errorf("no program %s", a.Run)
-	}))
+	})})
 	want := []string{
 		"srr.yaml:7:11: no target join", "srr.yaml:7:11: no target leave", "srr.yaml:8:40: no program [/bin/nothing]",
 		"srr.yaml:10:5: no program [/bin/tell]", "srr.yaml:11:43: no secret in /t", "srr.yaml:12:78: no secret in /p",
@@ -168,12 +168,12 @@ notify:
 `)
 	var mu sync.Mutex
 	var got []string
-	_, err := Load("srr.yaml", prober(func(_ context.Context, a kinds.Spec) error {
+	_, err := Load(t.Context(), "srr.yaml", Source{Prober: prober(func(_ context.Context, a kinds.Spec) error {
 		mu.Lock()
 		defer mu.Unlock()
 		got = append(got, a.Make+a.Exec+strings.Join(a.Run, " "))
 		return nil
-	}))
+	})})
 	slices.Sort(got)
 	if want := []string{"/good", "/lonely", "/tell/good"}; err == nil || !slices.Equal(got, want) {
 		t.Errorf("looked at %q, want %q; %v", got, want, err)
@@ -190,7 +190,7 @@ notify:
   - webhook: {url: "https://h", ca-file: /etc/srr/a.crt}
   - mail: {server: "h:25", from: a@h, to: [b@h], ca-file: /etc/srr/b.crt}
 `)
-	c, err := Load("srr.yaml", prober(func(context.Context, kinds.Spec) error { return nil }))
+	c, err := Load(t.Context(), "srr.yaml", Source{Prober: prober(func(context.Context, kinds.Spec) error { return nil })})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ func TestMissingDevice(t *testing.T) {
 services:
   disk: {mirror: {device: `+device+`, socket: /run/disk}}
 `)
-	c, err := Load("srr.yaml", prober(func(ctx context.Context, s kinds.Spec) error { return s.Validate(ctx) }))
+	c, err := Load(t.Context(), "srr.yaml", Source{Prober: prober(func(ctx context.Context, s kinds.Spec) error { return s.Validate(ctx) })})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestResyncRate(t *testing.T) {
 		"50": 0, "50MiB": 0, "50Mb/s": 0, "0MiB/s": 0, "-1MiB/s": 0, "1kB/s": 0, "[1]": 0, strings.Repeat("9", 400) + "GB/s": 0,
 	} {
 		inDir(t, "cluster: shop\nnode: {name: n1, router-id: 10.0.0.1, resync-rate: "+text+"}\n")
-		c, err := Load("srr.yaml", prober(func(context.Context, kinds.Spec) error { return nil }))
+		c, err := Load(t.Context(), "srr.yaml", Source{Prober: prober(func(context.Context, kinds.Spec) error { return nil })})
 		if (err != nil) != (want == 0) || err == nil && c.ResyncRate != want {
 			t.Errorf("%s: want %d: %v", text, want, err)
 		}
@@ -102,7 +102,7 @@ func TestMountOptions(t *testing.T) {
 		", socket: /run/disk, mkfs-options: [-q]":     "behind a socket",
 	} {
 		write(t, "srr.yaml", text(more))
-		if _, err := Load("srr.yaml", nil); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Load(t.Context(), "srr.yaml", Source{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", more, err)
 		}
 	}

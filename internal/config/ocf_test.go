@@ -46,7 +46,7 @@ func loadOCF(t *testing.T, services string) (*Config, error) {
 	if err := os.WriteFile("srr.yaml", []byte("cluster: c\nnode: {name: n1, router-id: 10.0.0.1}\n"+services), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	return Load("srr.yaml", prober(func(ctx context.Context, s kinds.Spec) error { return s.Validate(ctx) }))
+	return Load(t.Context(), "srr.yaml", Source{Prober: prober(func(ctx context.Context, s kinds.Spec) error { return s.Validate(ctx) })})
 }
 
 // webWith is a service whose keys begin in line 5.
@@ -114,7 +114,7 @@ func TestOCFTimes(t *testing.T) {
 func TestOCFAdviceIsNoEdit(t *testing.T) {
 	installOCF(t)
 	running := mustLoadOCF(t, webWith(thing, "parameters: {device: x}"))
-	again, err := Load("srr.yaml", nil)
+	again, err := Load(t.Context(), "srr.yaml", Source{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +128,7 @@ func TestOCFDigest(t *testing.T) {
 	installOCF(t)
 	old := mustLoadOCF(t, webWith(thing, "parameters: {device: x, password: hidden1}"))
 	next := mustLoadOCF(t, webWith(thing, "parameters: {device: x, password: hidden2}"))
-	blind, err := Load("srr.yaml", nil)
+	blind, err := Load(t.Context(), "srr.yaml", Source{})
 	if err != nil || blind.Services[0].Digest != next.Services[0].Digest || old.Services[0].Digest == next.Services[0].Digest {
 		t.Errorf("digests: %v", err)
 	}

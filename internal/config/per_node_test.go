@@ -10,7 +10,7 @@ import (
 func loadOn(t *testing.T, node, text string) (*Config, error) {
 	t.Helper()
 	inDir(t, "cluster: shop\npeers: {n1: 127.0.0.1, n2: 127.0.0.2, n3: 127.0.0.3}\nquorum: {voters: [n1, n2, n3]}\nnode: {name: "+node+"}\n"+text)
-	return Load("srr.yaml", nil)
+	return Load(t.Context(), "srr.yaml", Source{})
 }
 
 func mustLoadOn(t *testing.T, node, text string) *Config {

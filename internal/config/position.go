@@ -36,7 +36,7 @@ type Problem struct {
 	Message string
 	Hint    string // how to fix it; may be empty
 	Excerpt string // the line, shortened, and a mark; may be empty
-	// Unvalidated means that it is unknown whether there is an error, see LoadAtStart.
+	// Unvalidated means that it is unknown whether there is an error, see Source.AtStart.
 	Unvalidated bool
 	// Awaits is the node or service address whose interface is missing; zero for other problems.
 	Awaits netip.Addr

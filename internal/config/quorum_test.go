@@ -66,7 +66,7 @@ func TestStrictRefused(t *testing.T) {
 		"said twice": {voters, ", release: verified, dead-after: 0", ""},
 	} {
 		inDir(t, head+c.quorum+"services:\n  ledger: {addresses: [10.1.0.1], exclusion: strict"+c.keys+"}\n")
-		_, err := Load("srr.yaml", nil)
+		_, err := Load(t.Context(), "srr.yaml", Source{})
 		problems, _ := errors.AsType[Problems](err)
 		switch {
 		case c.want == "" && err != nil, c.want != "" && (len(problems) != 1 || problems[0].Hint == ""):

@@ -61,7 +61,7 @@ func (r *Recheck) Validate(ctx context.Context) (remaining, warnings Problems) {
 	return l.problems, l.warnings
 }
 
-// PreventStart reports whether LoadAtStart fails for any of the problems.
+// PreventStart reports whether a load with Source.AtStart fails for any of the problems.
 func (ps Problems) PreventStart() bool {
 	return slices.ContainsFunc(ps, func(p Problem) bool { return !p.Unvalidated })
 }

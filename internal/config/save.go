@@ -13,53 +13,74 @@ import (
 	"srr/internal/base/atomicfile"
 )
 
-// SaveService makes text the content of conf.d/NAME.yaml beside the main file
-// at path. The text must define the service name and no other; it may define
-// groups. The whole configuration is checked with it first: if that fails, the
-// error is of type Problems and nothing is written. No other file is touched.
-func SaveService(path, name string, text []byte, prober Prober) (*Config, error) {
-	c, err := CheckService(context.Background(), path, name, text, prober)
+// Edit replaces or deletes the own file of a service, conf.d/NAME.yaml. It touches no other file.
+type Edit struct {
+	Path    string // of the main file
+	Service string
+	// Text must define the service and no other; it may define groups. Nil deletes the file.
+	Text []byte
+}
+
+// Load returns the configuration as it would be after the edit. It writes nothing.
+func (e Edit) Load(ctx context.Context, prober Prober) (*Config, error) {
+	file, err := ServiceFile(e.Path, e.Service)
 	if err != nil {
 		return nil, err
 	}
-	err = WithConfDirLocked(path, func(root *os.Root) error {
-		var file string
-		if c, file, err = checkService(context.Background(), path, name, text, nil); err != nil {
+	if _, err := os.Lstat(file); e.Text == nil && errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("delete service %s: there is no %s; if another file defines it, edit that", e.Service, file)
+	}
+	c, err := Load(ctx, e.Path, Source{Overlay: Overlay{file: e.Text}, Prober: prober})
+	if err != nil || e.Text == nil {
+		return c, err
+	}
+	if err := c.definesOnly(file, e.Service); err != nil {
+		return nil, fmt.Errorf("save service %s: %w", e.Service, err)
+	}
+	return c, nil
+}
+
+// definesOnly checks that a file defines one service of this node, and no other.
+func (c *Config) definesOnly(file, name string) error {
+	if _, foreign := c.foreignIDs[name]; foreign {
+		return fmt.Errorf("its nodes do not include this node, %s", c.Name)
+	}
+	if s := c.Service(name); s == nil || s.Where.File != file {
+		return errors.New("the text does not define it")
+	}
+	for _, s := range c.Services {
+		if s.Where.File == file && s.Name != name {
+			return fmt.Errorf("the text defines %s, too", s.Name)
+		}
+	}
+	return nil
+}
+
+// Save carries out the edit, unless Load fails, and returns the resulting configuration. It runs no host checks, since
+// it holds the lock on conf.d.
+func (e Edit) Save() (c *Config, err error) {
+	err = WithConfDirLocked(e.Path, func(conf *os.Root) error {
+		c, err = e.Load(context.Background(), nil)
+		if err != nil {
 			return err
 		}
-		if err := atomicfile.WriteFile(root, filepath.Base(file), text, confFileMode(path)); err != nil {
-			return fmt.Errorf("save service %s: %w", name, err)
-		}
-		return nil
+		return e.write(conf)
 	})
 	return c, err
 }
 
-// CheckService is SaveService without writing anything. It validates agents until ctx ends.
-func CheckService(ctx context.Context, path, name string, text []byte, prober Prober) (*Config, error) {
-	c, _, err := checkService(ctx, path, name, text, prober)
-	return c, err
-}
-
-func checkService(ctx context.Context, path, name string, text []byte, prober Prober) (c *Config, file string, err error) {
-	if file, err = ServiceFile(path, name); err != nil {
-		return nil, "", err
-	}
-	if c, err = load(ctx, path, prober, Overlay{file: text}); err != nil {
-		return nil, "", err
-	}
-	if _, foreign := c.foreignIDs[name]; foreign {
-		return nil, "", fmt.Errorf("save service %s: its nodes do not include this node, %s", name, c.Name)
-	}
-	if s := c.Service(name); s == nil || s.Where.File != file {
-		return nil, "", fmt.Errorf("save service %s: the text does not define it", name)
-	}
-	for _, s := range c.Services {
-		if s.Where.File == file && s.Name != name {
-			return nil, "", fmt.Errorf("save service %s: the text defines %s, too", name, s.Name)
+func (e Edit) write(conf *os.Root) error {
+	name := e.Service + ".yaml"
+	if e.Text == nil {
+		if err := conf.Remove(name); err != nil {
+			return fmt.Errorf("delete service %s: %w", e.Service, err)
 		}
+		return atomicfile.Sync(conf)
 	}
-	return c, file, nil
+	if err := atomicfile.WriteFile(conf, name, e.Text, confFileMode(e.Path)); err != nil {
+		return fmt.Errorf("save service %s: %w", e.Service, err)
+	}
+	return nil
 }
 
 // ServiceText is conf.d/NAME.yaml. The error wraps fs.ErrNotExist if there is none:
@@ -77,43 +98,6 @@ func ServiceText(path, name string) ([]byte, error) {
 		return nil, problem
 	}
 	return text, nil
-}
-
-// DeleteService removes conf.d/NAME.yaml. The configuration without it is
-// checked first.
-func DeleteService(path, name string, prober Prober) (*Config, error) {
-	c, err := CheckDelete(context.Background(), path, name, prober)
-	if err != nil {
-		return nil, err
-	}
-	err = WithConfDirLocked(path, func(root *os.Root) error {
-		var file string
-		if c, file, err = checkDelete(context.Background(), path, name, nil); err != nil {
-			return err
-		}
-		if err := root.Remove(filepath.Base(file)); err != nil {
-			return fmt.Errorf("delete service %s: %w", name, err)
-		}
-		return atomicfile.Sync(root)
-	})
-	return c, err
-}
-
-// CheckDelete is DeleteService without removing anything. It validates agents until ctx ends.
-func CheckDelete(ctx context.Context, path, name string, prober Prober) (*Config, error) {
-	c, _, err := checkDelete(ctx, path, name, prober)
-	return c, err
-}
-
-func checkDelete(ctx context.Context, path, name string, prober Prober) (c *Config, file string, err error) {
-	if file, err = ServiceFile(path, name); err != nil {
-		return nil, "", err
-	}
-	if _, err := os.Lstat(file); errors.Is(err, fs.ErrNotExist) {
-		return nil, "", fmt.Errorf("delete service %s: there is no %s; if another file defines it, edit that", name, file)
-	}
-	c, err = load(ctx, path, prober, Overlay{file: nil})
-	return c, file, err
 }
 
 // ValidName reports whether name is valid for a service, group, node or cluster.

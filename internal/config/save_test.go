@@ -17,7 +17,7 @@ func dns(address string) []byte {
 func TestSaveAndDelete(t *testing.T) {
 	inDir(t, commented)
 	for _, address := range []string{"10.1.0.53", "10.1.0.54"} {
-		c, err := SaveService("srr.yaml", "dns", dns(address), nil)
+		c, err := (Edit{Path: "srr.yaml", Service: "dns", Text: dns(address)}).Save()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -31,7 +31,7 @@ func TestSaveAndDelete(t *testing.T) {
 			t.Error("the configuration read again is another one")
 		}
 	}
-	if _, err := DeleteService("srr.yaml", "dns", nil); err != nil {
+	if _, err := (Edit{Path: "srr.yaml", Service: "dns"}).Save(); err != nil {
 		t.Fatal(err)
 	}
 	if mustLoad(t).Service("dns") != nil {
@@ -45,7 +45,7 @@ func TestSaveAndDelete(t *testing.T) {
 	}
 }
 
-// TestOwnFile: only services that SaveService accepts count as editable.
+// TestOwnFile: only services that an Edit accepts count as editable.
 func TestOwnFile(t *testing.T) {
 	inDir(t, commented)
 	write(t, "conf.d/dns.yaml", string(dns("10.1.0.53")))
@@ -56,7 +56,7 @@ func TestOwnFile(t *testing.T) {
 	for _, s := range mustLoad(t).Services {
 		text, err := ServiceText("srr.yaml", s.Name)
 		if err == nil {
-			_, err = SaveService("srr.yaml", s.Name, text, nil)
+			_, err = (Edit{Path: "srr.yaml", Service: s.Name, Text: text}).Save()
 		}
 		if s.Own != (err == nil) || s.Own != (s.Name == "dns") {
 			t.Errorf("%s: own %t, saved: %v", s.Name, s.Own, err)
@@ -70,7 +70,7 @@ func TestSaveFollowsModeOfMainFile(t *testing.T) {
 		if err := os.Chmod("srr.yaml", main); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := SaveService("srr.yaml", "dns", dns("10.1.0.53"), nil); err != nil {
+		if _, err := (Edit{Path: "srr.yaml", Service: "dns", Text: dns("10.1.0.53")}).Save(); err != nil {
 			t.Fatal(err)
 		}
 		if st, _ := os.Stat("conf.d/dns.yaml"); st.Mode().Perm() != want {
@@ -117,7 +117,7 @@ func TestSaveRefuses(t *testing.T) {
 				c.prepare(t)
 			}
 			before := tree(t)
-			_, err := SaveService("srr.yaml", c.service, []byte(c.text), nil)
+			_, err := (Edit{Path: "srr.yaml", Service: c.service, Text: []byte(c.text)}).Save()
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("error %v, want %q", err, c.want)
 			}
@@ -131,11 +131,11 @@ func TestSaveRefuses(t *testing.T) {
 func TestDeleteRefuses(t *testing.T) {
 	inDir(t, head+"groups: {shop: {}}\nservices:\n  web: {group: shop, addresses: [10.1.0.1], depends-on: [data]}\n")
 	write(t, "conf.d/data.yaml", "services:\n  data: {group: shop, unit: data.mount}\n")
-	_, err := DeleteService("srr.yaml", "data", nil)
+	_, err := (Edit{Path: "srr.yaml", Service: "data"}).Save()
 	if _, ok := errors.AsType[Problems](err); !ok || !strings.Contains(err.Error(), `"data" is not defined`) {
 		t.Errorf("a service that another depends on: %v", err)
 	}
-	if _, err := DeleteService("srr.yaml", "web", nil); err == nil || !strings.Contains(err.Error(), "another file") {
+	if _, err := (Edit{Path: "srr.yaml", Service: "web"}).Save(); err == nil || !strings.Contains(err.Error(), "another file") {
 		t.Errorf("a service of the main file: %v", err)
 	}
 }
@@ -168,7 +168,7 @@ func TestReadRefusesWhatOthersMayPutThere(t *testing.T) {
 			if err := os.Chmod(c.dir, c.mode); err != nil {
 				t.Fatal(err)
 			}
-			_, err := Load("srr.yaml", nil)
+			_, err := Load(t.Context(), "srr.yaml", Source{})
 			if (err == nil) != (c.want == nil) {
 				t.Errorf("got %v, want %q", err, c.want)
 			}
@@ -189,7 +189,7 @@ func TestDanglingLinks(t *testing.T) {
 			write(t, "conf.d/a.yaml", "services: {}\n")
 		}
 		link(t, "/nonexistent", name)
-		if _, err := Load("srr.yaml", nil); err == nil || !strings.Contains(err.Error(), "is a dangling link") {
+		if _, err := Load(t.Context(), "srr.yaml", Source{}); err == nil || !strings.Contains(err.Error(), "is a dangling link") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -202,7 +202,7 @@ func TestReadRefusesWhatOthersMayWrite(t *testing.T) {
 		if err := os.Chmod(name, 0o666); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Load("srr.yaml", nil); err == nil || !strings.Contains(err.Error(), "written by others; chmod go-w "+name) {
+		if _, err := Load(t.Context(), "srr.yaml", Source{}); err == nil || !strings.Contains(err.Error(), "written by others; chmod go-w "+name) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if err := os.Chmod(name, 0o644); err != nil {

@@ -14,7 +14,7 @@ import (
 var errNotLoaded = errors.New("the configuration was not loaded from files")
 
 // WithShared returns the configuration that this node has with s in place of its shared configuration. The local files
-// are not read again. Origins, from Split, may be nil. Like LoadAtStart it lists what is missing on this host, or could
+// are not read again. Origins, from Split, may be nil. Like Source.AtStart it lists what is missing on this host, or could
 // not be checked before ctx ended, in Config.Unvalidated. A witness ignores s.
 func (c *Config) WithShared(ctx context.Context, s *Shared, origins map[string]Position, p Prober) (*Config, error) {
 	switch {

@@ -97,7 +97,7 @@ func TestSharedKeyRequirements(t *testing.T) {
 		sharedHead + "node: {name: n1}\nquorum: {lease: 20s}\nservices: {a: {unit: a.service, exclusion: strict}}": "needs voters",
 	} {
 		inDir(t, text)
-		_, err := Load("srr.yaml", nil)
+		_, err := Load(t.Context(), "srr.yaml", Source{})
 		wantError(t, err, want)
 	}
 }
@@ -114,7 +114,7 @@ func TestDamagedAppliedFile(t *testing.T) {
 	}
 	wantError(t, c.Warnings, "its copy is used instead")
 	write(t, SharedPath(pki)+".copy", "{}")
-	_, err := LoadAtStart("srr.yaml", nil)
+	_, err := Load(t.Context(), "srr.yaml", Source{AtStart: true})
 	wantError(t, err, "applied.json: is damaged")
 	write(t, SharedPath(pki), `{"format": 2}`)
 	_, err = ReadShared(pki)
@@ -201,7 +201,7 @@ func TestJoinFileLoads(t *testing.T) {
 }
 
 func BenchmarkWithShared(b *testing.B) {
-	c, err := LoadOverlay(b.Context(), "/none/srr.yaml", Overlay{"/none/srr.yaml": []byte(sharedHead + "node: {name: n1}\nrouting: {frr: {protocol: bgp}}\n")})
+	c, err := Load(b.Context(), "/none/srr.yaml", Source{Overlay: Overlay{"/none/srr.yaml": []byte(sharedHead + "node: {name: n1}\nrouting: {frr: {protocol: bgp}}\n")}})
 	if err != nil {
 		b.Fatal(err)
 	}

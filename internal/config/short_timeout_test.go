@@ -19,7 +19,7 @@ func TestShortTimeout(t *testing.T) {
 		"{activate: 1s, start: 2m}": {"unlimited time"},
 	} {
 		inDir(t, head+"services:\n  db:\n    unit: mariadb.service\n    timeouts: "+timeouts+"\n")
-		c, err := Load("srr.yaml", fine)
+		c, err := Load(t.Context(), "srr.yaml", Source{Prober: fine})
 		if err != nil {
 			t.Fatal(err)
 		}

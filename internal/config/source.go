@@ -27,6 +27,19 @@ func ConfDir(path string) string { return filepath.Join(filepath.Dir(path), "con
 // Overlay substitutes file contents during a load, by path. A nil value hides the file.
 type Overlay map[string][]byte
 
+// Replacing returns the overlay with text in place of one file of the configuration at path: the file of that name in
+// conf.d if it exists, or else the main file.
+func Replacing(path, name string, text []byte) Overlay {
+	if name == "" || name != filepath.Base(name) || strings.HasPrefix(name, ".") {
+		return Overlay{path: text}
+	}
+	file := filepath.Join(ConfDir(path), name)
+	if _, err := os.Lstat(file); errors.Is(err, fs.ErrNotExist) {
+		return Overlay{path: text}
+	}
+	return Overlay{file: text}
+}
+
 // listFiles returns the main file and the files of conf.d, sorted by name.
 // Names that begin with a dot and files that do not end in .yaml are left
 // alone: editors and package managers leave such things behind.

@@ -124,7 +124,7 @@ func FuzzSplit(f *testing.F) {
 
 // TestLocalDocuments: importing the services of the example changes none of them.
 func TestLocalDocuments(t *testing.T) {
-	local, err := Load("../../docs/examples/srr.yaml", nil)
+	local, err := Load(t.Context(), "../../docs/examples/srr.yaml", Source{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func TestStandbyCheck(t *testing.T) {
 		"check: {tcp: 80, standby: false, required: true}":  "remove one of the two keys",
 	} {
 		inDir(t, head+"services:\n  a: {addresses: [10.1.0.1], "+keys+"}\n")
-		if _, err := Load("srr.yaml", nil); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Load(t.Context(), "srr.yaml", Source{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("with %s: %v", keys, err)
 		}
 	}

@@ -15,7 +15,7 @@ func TestToleranceBounds(t *testing.T) {
 	}
 	for _, text := range []string{"-1s", "121s", "3", "soon"} {
 		inDir(t, head+"tolerance: "+text+"\n")
-		_, err := Load("srr.yaml", nil)
+		_, err := Load(t.Context(), "srr.yaml", Source{})
 		wantError(t, err, "srr.yaml:4:12: ")
 	}
 }

@@ -22,15 +22,6 @@ const startValidationTimeout = time.Second
 // validationGrace lets checks that have noticed the timeout report their own error.
 const validationGrace = 100 * time.Millisecond
 
-// LoadAtStart is Load for daemon startup. A check that was impossible or timed out is not an error, but is listed in
-// Config.Unvalidated: if the service cannot run, it fails later without delaying other services. Files, units and
-// images that the host lacks are listed there too. See Recheck.
-func LoadAtStart(path string, prober Prober) (*Config, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), startValidationTimeout)
-	defer cancel()
-	return tolerate(loadUntil(ctx, path, prober, nil))
-}
-
 // tolerate moves the problems that do not prevent a start to Config.Unvalidated.
 func tolerate(c *Config, err error) (*Config, error) {
 	problems, _ := errors.AsType[Problems](err)

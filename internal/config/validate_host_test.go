@@ -69,7 +69,7 @@ func TestLoadAtStart(t *testing.T) {
 			var err error
 			synctest.Test(t, func(t *testing.T) {
 				start := time.Now()
-				got, err = LoadAtStart("srr.yaml", prober(sleepy))
+				got, err = Load(t.Context(), "srr.yaml", Source{Prober: prober(sleepy), AtStart: true})
 				if took := time.Since(start); took != c.takes {
 					t.Errorf("it took %s, want %s", took, c.takes)
 				}
@@ -100,10 +100,10 @@ func TestCheckRefusesWhatCouldNotBeValidated(t *testing.T) {
 	inDir(t, services("/a"))
 	busy := prober(func(context.Context, kinds.Spec) error { return &agent.Unvalidated{Why: "no answer"} })
 	var out strings.Builder
-	if err := Check("srr.yaml", busy, &out); !errors.Is(err, ErrInvalid) || !strings.Contains(out.String(), "srr.yaml:5:37: could not be examined: no answer; try again") {
+	if err := Check(t.Context(), "srr.yaml", busy, &out); !errors.Is(err, ErrInvalid) || !strings.Contains(out.String(), "srr.yaml:5:37: could not be examined: no answer; try again") {
 		t.Errorf("%v: %s", err, out.String())
 	}
-	if c, err := Load("srr.yaml", busy); err == nil || c != nil {
+	if c, err := Load(t.Context(), "srr.yaml", Source{Prober: busy}); err == nil || c != nil {
 		t.Errorf("a reload takes it: %v, %v", c, err)
 	}
 }

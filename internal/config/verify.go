@@ -1,6 +1,7 @@
 package config
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -17,8 +18,8 @@ var ErrInvalid = errors.New("the configuration is not valid")
 // Check implements check-config: it prints a summary of the configuration at path to out, or prints every problem and
 // returns ErrInvalid. Others are further checks of a valid configuration against the host; their errors are returned,
 // and they may add warnings.
-func Check(path string, prober Prober, out io.Writer, others ...func(*Config) error) error {
-	c, err := Load(path, prober)
+func Check(ctx context.Context, path string, prober Prober, out io.Writer, others ...func(*Config) error) error {
+	c, err := Load(ctx, path, Source{Prober: prober})
 	if err != nil {
 		fmt.Fprintln(out, err)
 		n := 1

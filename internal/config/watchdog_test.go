@@ -16,7 +16,7 @@ func TestWatchdog(t *testing.T) {
 	inDir(t, head+voters+"watchdog: off\n")
 	off := mustLoad(t)
 	write(t, "srr.yaml", head+voters+"watchdog: required\nwatchdog-device: /nonexistent/dog\n")
-	c, err := Load("srr.yaml", unusedProber)
+	c, err := Load(t.Context(), "srr.yaml", Source{Prober: unusedProber})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,11 +40,11 @@ func TestWatchdogRefused(t *testing.T) {
 		{voters + "watchdog: true\n", "one of off, observe, required", false},
 	} {
 		inDir(t, head+c.text)
-		_, err := Load("srr.yaml", unusedProber)
+		_, err := Load(t.Context(), "srr.yaml", Source{Prober: unusedProber})
 		if got := fmt.Sprint(err); !strings.Contains(got, "srr.yaml:") || !strings.Contains(got, c.want) {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
-		if _, err := LoadAtStart("srr.yaml", unusedProber); (err == nil) != c.starts {
+		if _, err := Load(t.Context(), "srr.yaml", Source{Prober: unusedProber, AtStart: true}); (err == nil) != c.starts {
 			t.Errorf("%s: at the start: %v", c.want, err)
 		}
 	}

@@ -15,7 +15,6 @@ import (
 	"srr/internal/daemon/fencing"
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/quorum"
-	"srr/internal/daemon/services"
 	"srr/internal/daemon/status"
 	"srr/internal/daemon/storage"
 	"srr/internal/daemon/subsystem"
@@ -56,7 +55,7 @@ func (b *backend) Do(ctx context.Context, c api.Command) (api.Reply, error) {
 		return b.d.reload(ctx, c.Pending)
 	}
 	if c.Verb == api.Detach {
-		return b.d.detach(ctx, c, b.d.checkStatePaths)
+		return b.d.detach(ctx, c, checkStatePaths)
 	}
 	if c.Verb == api.ConfirmStopped {
 		return b.d.confirmStopped(ctx, c)
@@ -96,23 +95,22 @@ func (d *Daemon) execute(ctx context.Context, c api.Command) (reply api.Reply, e
 // Detach ends the daemon and leaves everything running, because systemd is about to start the next one.
 func (d *Daemon) Detach(ctx context.Context) error {
 	d.quorum.ExpectRestart()
-	_, err := d.detach(ctx, api.Command{Verb: api.Detach, Author: "systemd"}, d.checkSuccessor)
+	_, err := d.detach(ctx, api.Command{Verb: api.Detach, Author: "systemd"}, checkSuccessor)
 	return err
 }
 
-// checkSuccessor returns why a srrd with this configuration could not adopt the running services. It runs in the loop.
-func (d *Daemon) checkSuccessor(next *config.Config) error {
-	if config.PlanReload(d.config.Load().Config, next, d.running()).Now == nil {
+// checkSuccessor returns why a srrd with the planned configuration could not adopt the running services.
+func checkSuccessor(plan config.Plan) error {
+	if plan.Now == nil {
 		return errors.New("the configuration now names a different node or cluster")
 	}
-	return d.checkStatePaths(next)
+	return checkStatePaths(plan)
 }
 
-// checkStatePaths is the part of checkSuccessor that also applies to an operator's detach. It runs in the loop.
-func (d *Daemon) checkStatePaths(next *config.Config) error {
-	blocked := config.PlanReload(d.config.Load().Config, next, d.running()).Blocked
-	if i := slices.IndexFunc(blocked, movesState); i >= 0 {
-		return fmt.Errorf("with a different %s, the next srrd would not find the running services", blocked[i].Property)
+// checkStatePaths is the part of checkSuccessor that also applies to an operator's detach.
+func checkStatePaths(plan config.Plan) error {
+	if i := slices.IndexFunc(plan.Blocked, movesState); i >= 0 {
+		return fmt.Errorf("with a different %s, the next srrd would not find the running services", plan.Blocked[i].Property)
 	}
 	return nil
 }
@@ -123,17 +121,19 @@ func movesState(c config.Change) bool {
 }
 
 // detach ends the daemon only if its successor can start: otherwise the addresses would not be renewed.
-func (d *Daemon) detach(ctx context.Context, c api.Command, more func(next *config.Config) error) (api.Reply, error) {
+func (d *Daemon) detach(ctx context.Context, c api.Command, check func(config.Plan) error) (api.Reply, error) {
 	d.reloading.Lock()
 	defer d.reloading.Unlock()
-	next, err := config.LoadAtStart(d.opt.Config, services.Prober{})
+	next, err := config.Load(ctx, d.opt.Config, atStart)
 	if err == nil {
 		err = pki.CanSign(next, d.pki.Store())
 	}
 	if err == nil {
-		if loopErr := d.inLoop(ctx, func() { err = more(next) }); loopErr != nil {
+		plan, loopErr := d.preview(ctx, next)
+		if loopErr != nil {
 			return api.Reply{}, loopErr
 		}
+		err = check(plan)
 	}
 	if err != nil {
 		return api.Reply{}, &api.Refusal{

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -9,7 +10,6 @@ import (
 	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/daemon/services"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/routing"
 	"srr/internal/routing/subnet"
@@ -33,7 +33,7 @@ func (e *WitnessConfig) Error() string { return "node " + e.Config.Name + " is a
 // promptly even on an overloaded host.
 func (d *Daemon) openConfig() error {
 	d.files.stamp = config.Stamp(d.opt.Config)
-	c, err := config.LoadAtStart(d.opt.Config, services.Prober{})
+	c, err := config.Load(context.Background(), d.opt.Config, atStart)
 	if err != nil {
 		return &ConfigError{Path: d.opt.Config, Err: err}
 	}

@@ -45,7 +45,7 @@ func TestOpenConfig(t *testing.T) {
 		t.Errorf("alarms %+v", alarms)
 	}
 	put("Makefile", "%:\n")
-	next, err := config.Load(path, services.Prober{}) // as a reload does
+	next, err := config.Load(t.Context(), path, config.Source{Prober: services.Prober{}}) // as a reload does
 	if err != nil {
 		t.Fatal(err)
 	}

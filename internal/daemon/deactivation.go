@@ -17,9 +17,8 @@ func (d *Daemon) awaitDeactivation(ctx context.Context, next *config.Config) {
 	defer cancel()
 	var leaving []string
 	err := d.inLoop(ctx, func() {
-		_, blocked := config.Diff(d.config.Load().Config, next, d.running())
-		for _, c := range blocked {
-			if d.core.Deactivating(c.Service) {
+		for _, c := range d.plan(next).Blocked {
+			if c.Reason != config.RelatedBlocked && d.core.Deactivating(c.Service) {
 				leaving = append(leaving, c.Service)
 			}
 		}

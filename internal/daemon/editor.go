@@ -45,19 +45,19 @@ func (c *editor) Check(ctx context.Context, name, text string) (api.Draft, error
 
 // plan returns the changes that the text would cause, or refuses it.
 func (c *editor) plan(ctx context.Context, name, text string) (config.Plan, error) {
-	next, err := c.validate(ctx, name, text)
+	next, err := c.edit(name, text).Load(ctx, services.Prober{})
+	if ctx.Err() != nil {
+		return config.Plan{}, fmt.Errorf("validate the configuration; nothing was changed: %w", ctx.Err())
+	}
+	if err != nil {
+		return config.Plan{}, configRefusal(err)
+	}
+	c.d.awaitDeactivation(ctx, next)
+	plan, err := c.d.preview(ctx, next)
 	if err != nil {
 		return config.Plan{}, err
 	}
-	c.d.awaitDeactivation(ctx, next)
-	var plan config.Plan
-	var known config.Problems
-	if err := c.d.inLoop(ctx, func() {
-		plan, known = config.PlanReload(c.d.config.Load().Config, next, c.d.running()), c.d.config.Load().Warnings
-	}); err != nil {
-		return config.Plan{}, err
-	}
-	if list := newWarnings(next, name, known); len(list) > 0 {
+	if list := newWarnings(next, name, c.d.config.Load().Warnings); len(list) > 0 {
 		return config.Plan{}, &api.Refusal{Rule: "configuration", Text: "the configuration has errors", List: list}
 	}
 	return plan, nil
@@ -85,19 +85,19 @@ func (c *editor) Save(ctx context.Context, name, text string) (api.Reply, error)
 			return api.Reply{}, err
 		}
 	}
-	next, err := c.write(name, text)
+	next, err := c.edit(name, text).Save()
 	if err != nil {
 		return api.Reply{}, configRefusal(err)
 	}
-	var live []config.Change
-	if loopErr := c.d.inLoop(context.WithoutCancel(ctx), func() { live, err = c.d.applyChanges(next, false) }); loopErr != nil {
-		return api.Reply{}, fmt.Errorf("the file was written and takes effect when srrd next starts: %w", loopErr)
-	}
-	if err != nil {
-		_, undone := c.write(name, string(old))
+	o, err := c.d.adopt(context.WithoutCancel(ctx), next, refuseBlocked)
+	if _, refused := errors.AsType[*api.Refusal](err); refused {
+		_, undone := c.edit(name, string(old)).Save()
 		return api.Reply{}, errors.Join(err, undone)
 	}
-	return api.Reply{Text: inForce(len(live)), Warnings: changeList(live), Changes: changeList(live)}, nil
+	if err != nil {
+		return api.Reply{}, fmt.Errorf("the file was written and takes effect when srrd next starts: %w", err)
+	}
+	return api.Reply{Text: inForce(len(o.applied)), Warnings: changeList(o.applied), Changes: changeList(o.applied)}, nil
 }
 
 // newWarnings returns the warnings about the file of a service, and any others that are new. A newly written definition
@@ -112,25 +112,13 @@ func newWarnings(next *config.Config, name string, known config.Problems) (list 
 	return list
 }
 
-// validate loads the configuration as it would be with the text, or without the service if the text is empty.
-func (c *editor) validate(ctx context.Context, name, text string) (next *config.Config, err error) {
-	if text == "" {
-		next, err = config.CheckDelete(ctx, c.d.opt.Config, name, services.Prober{})
-	} else {
-		next, err = config.CheckService(ctx, c.d.opt.Config, name, []byte(text), services.Prober{})
+// edit returns the edit that gives a service the text, or deletes it if the text is empty.
+func (c *editor) edit(name, text string) config.Edit {
+	e := config.Edit{Path: c.d.opt.Config, Service: name}
+	if text != "" {
+		e.Text = []byte(text)
 	}
-	if ctx.Err() != nil {
-		return nil, fmt.Errorf("validate the configuration; nothing was changed: %w", ctx.Err())
-	}
-	return next, configRefusal(err)
-}
-
-// write saves or deletes the file of a service. The agents must have been validated.
-func (c *editor) write(name, text string) (*config.Config, error) {
-	if text == "" {
-		return config.DeleteService(c.d.opt.Config, name, nil)
-	}
-	return config.SaveService(c.d.opt.Config, name, []byte(text), nil)
+	return e
 }
 
 // configRefusal converts a configuration error into a refusal. It returns nil for nil.

@@ -39,7 +39,7 @@ func (d *Daemon) checkEdits(ctx context.Context, w *editWatch) {
 	if w.last = stamp; stamp != last && !w.invalid || stamp == w.parsed {
 		return
 	}
-	next, err := config.Load(d.opt.Config, nil)
+	next, err := config.Load(ctx, d.opt.Config, config.Source{})
 	if config.Stamp(d.opt.Config) != stamp {
 		return
 	}

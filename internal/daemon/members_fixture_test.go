@@ -97,7 +97,7 @@ func accepts(at netip.AddrPort) bool {
 
 func (m *member) startWitness() {
 	t := m.cluster.t
-	c, err := config.LoadAtStart(filepath.Join(m.dir, "srr.yaml"), nil)
+	c, err := config.Load(t.Context(), filepath.Join(m.dir, "srr.yaml"), config.Source{AtStart: true})
 	if err == nil {
 		err = os.MkdirAll(c.Paths.Run, 0o700)
 	}

@@ -7,7 +7,6 @@ import (
 	"srr/internal/config"
 	"srr/internal/daemon/notices"
 	"srr/internal/daemon/pki"
-	"srr/internal/daemon/services"
 	"srr/internal/platform"
 )
 
@@ -15,7 +14,7 @@ import (
 
 // CheckStartup returns the error in the configuration or the platform with which New would fail. It changes nothing.
 func CheckStartup(ctx context.Context, path string, inspectKernel platform.Inspector) error {
-	c, err := config.LoadAtStart(path, services.Prober{})
+	c, err := config.Load(ctx, path, atStart)
 	if err == nil && !c.Witness() {
 		err = pki.CheckStartup(c)
 	}
@@ -30,7 +29,7 @@ func CheckStartup(ctx context.Context, path string, inspectKernel platform.Inspe
 
 // TestNotices sends a test notice through every sink, and prints the results.
 func TestNotices(ctx context.Context, path string, out io.Writer) error {
-	c, err := config.Load(path, services.Prober{})
+	c, err := config.Load(ctx, path, atReload)
 	if err != nil {
 		return &ConfigError{Path: path, Err: err}
 	}

@@ -110,7 +110,7 @@ func (d *Daemon) startRechecks(ctx context.Context, turn chan struct{}) {
 // recheckPassed clears the alarm, applies an agent's timeouts, and lets a service that waited for the item be activated.
 func (d *Daemon) recheckPassed(p config.Problem) {
 	if p.Recheck.Advises() {
-		if err := d.activate(d.config.Load().Config, d.files.pending); err != nil {
+		if err := d.activate(d.config.Load().Config, d.files.pending, refuseBlocked); err != nil {
 			d.log.Warn("the timeouts of an agent cannot be applied; run srrctl reload-config", "service", p.Recheck.Service, "err", err)
 		}
 	}

@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 
 	"srr/internal/api"
-	"srr/internal/base/routerid"
 	"srr/internal/base/sdnotify"
 	"srr/internal/config"
-	"srr/internal/daemon/services"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/keepalived/switchover"
 )
@@ -22,8 +19,6 @@ type files struct {
 	errors   config.Problems // of the last reload, if it was refused
 	edits    edits
 	rechecks map[*config.Recheck]*recheck
-	// switching: the reload in progress takes over from keepalived.
-	switching bool
 }
 
 // Reload reloads the configuration, as SIGHUP does.
@@ -34,42 +29,43 @@ func (d *Daemon) Reload(ctx context.Context) error {
 
 // reload reads the configuration and applies the changes that are possible now. With pending, the others are applied
 // automatically as soon as their services are inactive.
-func (d *Daemon) reload(ctx context.Context, pending bool) (reply api.Reply, err error) {
+func (d *Daemon) reload(ctx context.Context, pending bool) (api.Reply, error) {
 	d.reloading.Lock()
 	defer d.reloading.Unlock()
 	if switchover.InProgress(d.config.Load().Paths.Run) {
 		return d.switchOver(ctx)
 	}
-	next, err := config.LoadContext(ctx, d.opt.Config, services.Prober{})
-	if ctx.Err() != nil { // the client has gone
-		return api.Reply{}, fmt.Errorf("read the configuration; nothing was changed: %w", ctx.Err())
-	}
+	next, err := d.readFiles(ctx)
 	if err != nil {
-		problems, _ := errors.AsType[config.Problems](err)
-		if loopErr := d.inLoop(ctx, func() { d.setFileErrors(problems) }); loopErr != nil {
-			return api.Reply{}, loopErr
-		}
-		return api.Reply{}, &api.Refusal{Rule: "configuration", Text: "the new configuration has errors", List: problemList(err), Advice: config.HowToCheck(d.opt.Config)}
+		return api.Reply{}, err
 	}
+	p := deferBlocked
 	if !pending {
+		p = refuseBlocked
 		d.awaitDeactivation(ctx, next)
 	}
-	if loopErr := d.inLoop(ctx, func() { reply, err = d.applyConfig(next, pending) }); loopErr != nil {
-		return api.Reply{}, loopErr
-	}
-	return reply, err
-}
-
-// applyConfig is applyChanges with a reply for the client. It runs in the loop.
-func (d *Daemon) applyConfig(next *config.Config, all bool) (api.Reply, error) {
-	live, err := d.applyChanges(next, all)
+	o, err := d.adopt(ctx, next, p)
 	if err != nil {
 		return api.Reply{}, err
 	}
 	d.logWarnings()
-	reply, err := d.files.pending.reply(live)
-	reply.Warnings = append(reply.Warnings, problemTexts(next.Warnings)...)
-	return reply, err
+	return o.reply()
+}
+
+// readFiles loads the candidate of a reload. It keeps the errors for an alarm.
+func (d *Daemon) readFiles(ctx context.Context) (*config.Config, error) {
+	next, err := config.Load(ctx, d.opt.Config, atReload)
+	if ctx.Err() != nil { // the client has gone
+		return nil, fmt.Errorf("read the configuration; nothing was changed: %w", ctx.Err())
+	}
+	if err == nil {
+		return next, nil
+	}
+	problems, _ := errors.AsType[config.Problems](err)
+	if loopErr := d.inLoop(ctx, func() { d.setFileErrors(problems) }); loopErr != nil {
+		return nil, loopErr
+	}
+	return nil, invalidCandidate(err, config.HowToCheck(d.opt.Config))
 }
 
 // setFileErrors stores the errors of the last reload, and schedules a snapshot.
@@ -78,26 +74,8 @@ func (d *Daemon) setFileErrors(problems config.Problems) {
 	d.view.schedule(bootTime())
 }
 
-// applyChanges applies the changes that are possible now. With all, it defers all others; otherwise only those that
-// were deferred before. After an error the configuration is unchanged.
-func (d *Daemon) applyChanges(next *config.Config, all bool) (live []config.Change, err error) {
-	d.setFileErrors(nil)
-	plan := config.PlanReload(d.config.Load().Config, next, d.running())
-	if plan.Now == nil {
-		return nil, &api.Refusal{
-			Rule: "start", Text: "this is the configuration of another node or cluster; nothing was changed", List: changeList(plan.Blocked),
-			Advice: "if that is intended: run systemctl stop srrd, which moves services to other nodes, then start srrd again",
-		}
-	}
-	if err := d.activate(plan.Now, newPending(d.files.pending, next, &plan, all, d.host.Inactive)); err != nil {
-		return nil, &api.Refusal{Rule: "configuration", Text: err.Error()}
-	}
-	d.files.edits = edits{}
-	return plan.Live, nil
-}
-
 // activate brings a configuration into force; left are the changes that it lacks. After an error nothing has changed.
-func (d *Daemon) activate(next *config.Config, left *pending) error {
+func (d *Daemon) activate(next *config.Config, left *pending, p policy) error {
 	next = next.WithLateAdvice()
 	commit, err := d.prepare(next)
 	if err != nil {
@@ -105,7 +83,7 @@ func (d *Daemon) activate(next *config.Config, left *pending) error {
 	}
 	d.config.Store(subsystem.Index(next))
 	d.files.pending = left
-	if d.files.switching {
+	if p == takeOver {
 		d.inheritAddresses()
 	}
 	commit()
@@ -164,7 +142,8 @@ func (d *Daemon) retryPending() {
 	now := config.Running{Taken: d.core.Others().NamedBy} // not AnnouncedBy: an address is not announced during a move
 	now.Inactive = func(name string) bool { return waits(name) && d.host.Inactive(name) }
 	plan := config.PlanReload(d.config.Load().Config, d.files.pending.next, now)
-	if err := d.activate(plan.Now, newPending(d.files.pending, d.files.pending.next, &plan, false, d.host.Inactive)); err != nil {
+	left := newPending(d.files.pending, d.files.pending.next, &plan, false, d.host.Inactive)
+	if err := d.activate(plan.Now, left, refuseBlocked); err != nil {
 		d.log.Error("the pending configuration cannot be applied", "err", err)
 		d.files.pending = nil
 		d.reconfigure() // releases the services that were kept inactive
@@ -173,13 +152,6 @@ func (d *Daemon) retryPending() {
 	for _, c := range plan.Live {
 		d.log.Info("a change that had waited is in force", "change", c.String())
 	}
-}
-
-// running describes the active services and announced addresses, which a reload must not disturb.
-func (d *Daemon) running() config.Running {
-	return config.Running{Inactive: d.host.Inactive, Taken: func(service string, a netip.Addr) string {
-		return routerid.Name(d.core.Others().AnnouncedBy(service, a), d.core.Others().NameOf)
-	}}
 }
 
 func changeList(cs []config.Change) []string {

@@ -23,19 +23,12 @@ func (s sharedDaemon) Reconfigure(ctx context.Context, edit func(*config.Config)
 	if err != nil || next == nil {
 		return err
 	}
-	if loopErr := d.inLoop(ctx, func() {
-		errs, edits := d.files.errors, d.files.edits // The local files were not read, so their alarms stay.
-		_, err = d.applyChanges(next, false)
-		d.files.errors, d.files.edits = errs, edits
-	}); loopErr != nil {
-		return loopErr
-	}
+	_, err = d.adopt(ctx, next, sharedOnly)
 	return err
 }
 
-func (s sharedDaemon) Plan(ctx context.Context, next *config.Config) (plan config.Plan, err error) {
-	err = s.d.inLoop(ctx, func() { plan = config.PlanReload(s.d.config.Load().Config, next, s.d.running()) })
-	return plan, err
+func (s sharedDaemon) Plan(ctx context.Context, next *config.Config) (config.Plan, error) {
+	return s.d.preview(ctx, next)
 }
 
 func (s sharedDaemon) AwaitedChanged() { s.d.reconfigure() }

@@ -59,12 +59,13 @@ func (s *simulator) Survives(ctx context.Context) (api.Survives, error) {
 
 // configuration loads the proposed configuration and lists its changes. It fails if a reload would refuse it.
 func (s *simulator) configuration(ctx context.Context, q api.WhatIfQuery) (next *config.Config, changes []string, err error) {
-	next, err = config.Try(s.d.opt.Config, q.ConfigFile, []byte(q.Config))
+	path := s.d.opt.Config
+	next, err = config.Load(ctx, path, config.Source{Overlay: config.Replacing(path, q.ConfigFile, []byte(q.Config))})
 	if err != nil {
-		return nil, nil, &api.Refusal{Rule: "configuration", Text: "the new configuration has errors", List: problemList(err)}
+		return nil, nil, invalidCandidate(err, "")
 	}
-	var plan config.Plan
-	if err := s.d.inLoop(ctx, func() { plan = config.PlanReload(s.d.config.Load().Config, next, s.d.running()) }); err != nil {
+	plan, err := s.d.preview(ctx, next)
+	if err != nil {
 		return nil, nil, err
 	}
 	if len(plan.Blocked) > 0 {

@@ -42,7 +42,7 @@ func TestOwnLAN(t *testing.T) {
 		"check-config": func(d *reloadable) string {
 			d.put("srr.yaml", main1+there+service)
 			var out strings.Builder
-			if err := config.Check(d.opt.Config, services.Prober{}, &out); err != nil {
+			if err := config.Check(t.Context(), d.opt.Config, services.Prober{}, &out); err != nil {
 				t.Error(err)
 			}
 			return out.String()

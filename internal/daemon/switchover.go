@@ -7,7 +7,6 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/daemon/services"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/keepalived/switchover"
 	"srr/internal/routing/address"
@@ -17,30 +16,35 @@ import (
 
 // switchOver is the reload that `srrd switch-over` requests while keepalived is frozen. It applies the whole
 // configuration or nothing, because after an error keepalived resumes.
-func (d *Daemon) switchOver(ctx context.Context) (reply api.Reply, err error) {
-	next, err := config.LoadAtStart(d.opt.Config, services.Prober{})
+func (d *Daemon) switchOver(ctx context.Context) (api.Reply, error) {
+	next, err := config.Load(ctx, d.opt.Config, atStart)
 	if err == nil && len(next.Unvalidated.Missing()) > 0 {
 		err = next.Unvalidated.Missing()
 	}
 	if err != nil {
-		return reply, &api.Refusal{Rule: "configuration", Text: "the new configuration has errors", List: problemList(err), Advice: config.HowToCheck(d.opt.Config)}
+		return api.Reply{}, invalidCandidate(err, config.HowToCheck(d.opt.Config))
 	}
 	next.Unvalidated = nil // the command has found nothing but keepalived's addresses
-	loopErr := d.inLoop(ctx, func() {
-		if blocked := config.PlanReload(d.config.Load().Config, next, d.running()).Blocked; len(blocked) > 0 {
-			err = &api.Refusal{Rule: "configuration", Text: "the configuration has changes that a reload cannot apply", List: changeList(blocked)}
-			return
-		}
-		d.network.Renew() // so that the announcer reads the interfaces again
-		d.files.switching = true
-		reply, err = d.applyConfig(next, false)
-		d.files.switching = false
-		d.apply() // before a renewal removes the addresses as unwanted
-	})
-	if loopErr != nil {
+	var o outcome
+	if loopErr := d.inLoop(ctx, func() { o, err = d.replaceKeepalived(next) }); loopErr != nil {
 		return api.Reply{}, loopErr
 	}
-	return reply, err
+	if err != nil {
+		return api.Reply{}, err
+	}
+	d.logWarnings()
+	return o.reply()
+}
+
+// replaceKeepalived is the part of switchOver that runs in the loop.
+func (d *Daemon) replaceKeepalived(next *config.Config) (outcome, error) {
+	if blocked := d.plan(next).Blocked; len(blocked) > 0 {
+		return outcome{}, &api.Refusal{Rule: "configuration", Text: "the configuration has changes that a reload cannot apply", List: changeList(blocked)}
+	}
+	d.network.Renew() // so that the announcer reads the interfaces again
+	o, err := d.applyChanges(next, takeOver)
+	d.apply() // before a renewal removes the addresses as unwanted
+	return o, err
 }
 
 // inheritAddresses makes this node the holder of the new services whose addresses keepalived has set here.

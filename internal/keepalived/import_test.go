@@ -57,7 +57,7 @@ func load(t *testing.T, r *Result) (dir string, all []*config.Config) {
 		t.Fatal(err)
 	}
 	for _, n := range r.Nodes {
-		c, err := config.Load(filepath.Join(dir, n.Name, "srr.yaml"), nil)
+		c, err := config.Load(t.Context(), filepath.Join(dir, n.Name, "srr.yaml"), config.Source{})
 		if err != nil {
 			t.Fatalf("%v\n%v", err, n.Files)
 		}

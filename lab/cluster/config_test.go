@@ -36,7 +36,7 @@ func TestRender(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		loaded, err := config.Load(path, nil)
+		loaded, err := config.Load(t.Context(), path, config.Source{})
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", name, err, text)
 		}

@@ -74,7 +74,7 @@ func TestRequiredKeys(t *testing.T) {
 			if isList {
 				value = "[" + value + "]"
 			}
-			_, err := config.Load(save(t, "cluster: c\nnode: {router-id: 10.0.0.1}\nservices: {w: {addresses: [10.71.100.1], "+name+": "+value+"}}"), nil)
+			_, err := config.Load(t.Context(), save(t, "cluster: c\nnode: {router-id: 10.0.0.1}\nservices: {w: {addresses: [10.71.100.1], "+name+": "+value+"}}"), config.Source{})
 			if row := all["services.NAME."+section][omitted]; (row.defaultValue == "required") != (err != nil) {
 				t.Errorf("%s.%s has the default %q; without it, srrd says: %v", section, omitted, row.defaultValue, err)
 			}

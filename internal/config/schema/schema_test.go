@@ -115,7 +115,7 @@ func TestAgreesWithTheLoader(t *testing.T) {
 		head + "medium:\nnotify: [{webhook: {url: \"https://h.example/\"}}]": true,
 		head + "medium:\nnotify: [{webhook: }]":                              false,
 	} {
-		_, err := config.Load(save(t, text), nil)
+		_, err := config.Load(t.Context(), save(t, text), config.Source{})
 		why := readSchema(t, "srr.schema.json").fits(parseYAML(t, text), "")
 		if (why == "") != want || (err == nil) != want {
 			t.Errorf("%s\nwant %t, the schema says %q, srrd %v", text, want, why, err)

@@ -33,7 +33,7 @@ func write(t *testing.T, name, text string) {
 
 func mustLoad(t *testing.T) *config.Config {
 	t.Helper()
-	c, err := config.Load("srr.yaml", nil)
+	c, err := config.Load(t.Context(), "srr.yaml", config.Source{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -91,7 +91,7 @@ func initPeers(ctx context.Context, o Options, env Env) (err error) {
 		}
 	}
 	var files config.Overlay
-	c, err := config.LoadOverlay(ctx, o.File, nil)
+	c, err := config.Load(ctx, o.File, config.Source{})
 	if err != nil && checkOverwrite(o.File, o.Force) != nil { // the peers of an invalid file are unknown
 		return fmt.Errorf("%s has errors; fix them, or replace it with --force:\n%w", o.File, err)
 	}
@@ -157,7 +157,7 @@ func (d *draft) keep(ctx context.Context, c *config.Config, o Options, env Env) 
 	}
 	d.serviceFile = file
 	files := config.Overlay{file: d.serviceText()}
-	if _, err := config.LoadOverlay(ctx, o.File, files); err != nil {
+	if _, err := config.Load(ctx, o.File, config.Source{Overlay: files}); err != nil {
 		return nil, fmt.Errorf("write %s: it would not be valid:\n%w", file, err)
 	}
 	return files, nil

@@ -75,7 +75,7 @@ func parseRouterIDs(o Options, peers []config.Peer) (map[string]routerid.ID, err
 
 // composeShared keeps an existing file of this cluster, or composes one. The first service is validated as a local file.
 func (d *draft) composeShared(ctx context.Context, o Options, env Env) (c *config.Config, files config.Overlay, err error) {
-	if c, err = config.LoadOverlay(ctx, o.File, nil); err == nil && c.OptedIn && !o.Force && (c.Shared != nil || d.hasPeersOf(c)) {
+	if c, err = config.Load(ctx, o.File, config.Source{}); err == nil && c.OptedIn && !o.Force && (c.Shared != nil || d.hasPeersOf(c)) {
 		if files, err = d.keep(ctx, c, o, env); files == nil {
 			d.Service, d.Kind = "", ""
 		}

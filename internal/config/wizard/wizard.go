@@ -135,7 +135,7 @@ func (d *draft) compose(ctx context.Context, o Options, env Env) (*config.Config
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := config.LoadOverlay(ctx, o.File, files)
+	c, err := config.Load(ctx, o.File, config.Source{Overlay: files})
 	if err != nil {
 		return nil, nil, fmt.Errorf("write %s: it would not be valid:\n%w", o.File, err)
 	}

@@ -189,7 +189,7 @@ func checkInitialised(t *testing.T, want kinds.Spec) {
 	for _, s := range loaded.Services { // the console can change it
 		text, err := config.ServiceText("srr.yaml", s.Name)
 		if err == nil {
-			_, err = config.SaveService("srr.yaml", s.Name, append(text, "    preference: 7\n"...), nil)
+			_, err = (config.Edit{Path: "srr.yaml", Service: s.Name, Text: append(text, "    preference: 7\n"...)}).Save()
 		}
 		if err != nil || !s.Own || mustLoad(t).Services[0].Preference != 7 {
 			t.Errorf("%s cannot be changed alone: %v", s.Name, err)

@@ -42,7 +42,7 @@ notify:
 `, server.URL, put("token", "abc\n", 0o600), put("ca.crt", string(ca), 0o644), put("tell", "#!/bin/sh\necho it says no; exit $1\n", 0o700)), 0o600)
 
 	var out strings.Builder
-	c, err := config.Load(path, nil)
+	c, err := config.Load(t.Context(), path, config.Source{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ notify:
 	}
 	for _, e := range notify.Events() { // the configuration accepts the name of every event
 		text := fmt.Sprintf("cluster: c\nnode: {name: n, router-id: 10.0.0.1}\nmedium: {}\nnotify: [{command: [/bin/true], on: [%s]}]\n", e)
-		if _, err := config.Load(put("event.yaml", text, 0o600), nil); err != nil {
+		if _, err := config.Load(t.Context(), put("event.yaml", text, 0o600), config.Source{}); err != nil {
 			t.Errorf("event %s: %v", e, err)
 		}
 	}

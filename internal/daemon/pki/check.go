@@ -14,11 +14,7 @@ import (
 )
 
 // Check reports whether this host's certificates suffice for a valid configuration.
-func Check(path string) error {
-	c, err := config.Load(path, nil)
-	if err != nil {
-		return err
-	}
+func Check(c *config.Config) error {
 	s := identity.New(storeOptions(c))
 	if err := s.Reload(); err != nil && !errors.Is(err, identity.ErrNoPKI) {
 		return err

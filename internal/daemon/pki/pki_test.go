@@ -21,13 +21,17 @@ func TestLostCertificateIsNamed(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := Check(file); err != nil {
+		c, err := config.Load(t.Context(), file, config.Source{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := Check(c); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.Remove(filepath.Join(pki, name)); err != nil {
 			t.Fatal(err)
 		}
-		if err := Check(file); err == nil || !strings.Contains(err.Error(), name+" is missing") {
+		if err := Check(c); err == nil || !strings.Contains(err.Error(), name+" is missing") {
 			t.Errorf("without %s: %v", name, err)
 		}
 		host, _ := subsystemtest.New(t, &config.Config{Cluster: "main", Name: "n1", RouterID: 0xc0000201, Paths: config.Paths{PKI: pki}})

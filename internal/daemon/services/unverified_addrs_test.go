@@ -30,7 +30,7 @@ func newServices(t *testing.T, services string) (*Services, *subsystemtest.Loop)
 	if err := os.WriteFile(path, []byte("cluster: c\nnode: {name: n1, router-id: 10.0.0.1}\nservices:\n"+services), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c, err := config.Load(path, nil)
+	c, err := config.Load(t.Context(), path, config.Source{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -106,7 +106,7 @@ func (o *Options) handOver(ctx context.Context, k *keepalived) (*config.Config, 
 
 // load loads the configuration, and tolerates one kind of problem: an address that keepalived holds.
 func (o *Options) load() (*config.Config, []Holding, error) {
-	c, err := config.LoadAtStart(o.Config, o.Prober)
+	c, err := config.Load(context.Background(), o.Config, config.Source{Prober: o.Prober, AtStart: true})
 	if err != nil {
 		return nil, nil, fmt.Errorf("load %s:\n%w", o.Config, err)
 	}

@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// TestTry: a text stands for the file of its name in conf.d, or for the main file;
+// TestReplacing: a text stands for the file of its name in conf.d, or for the main file;
 // nothing is written, and no other file can be meant.
-func TestTry(t *testing.T) {
+func TestReplacing(t *testing.T) {
 	inDir(t, commented)
-	if _, err := SaveService("srr.yaml", "dns", dns("10.1.0.53"), nil); err != nil {
+	if _, err := (Edit{Path: "srr.yaml", Service: "dns", Text: dns("10.1.0.53")}).Save(); err != nil {
 		t.Fatal(err)
 	}
 	main := []byte(head + "services:\n  web: {addresses: [10.1.0.9]}\n")
@@ -30,7 +30,7 @@ func TestTry(t *testing.T) {
 		"a file that hides":  {".dns.yaml", main, "10.1.0.9 10.1.0.53"},
 		"one without an end": {"dns", main, "10.1.0.9 10.1.0.53"},
 	} {
-		got, err := Try("srr.yaml", c.file, c.text)
+		got, err := Load(t.Context(), "srr.yaml", Source{Overlay: Replacing("srr.yaml", c.file, c.text)})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -43,7 +43,7 @@ func TestTry(t *testing.T) {
 		t.Error("the main file was written")
 	}
 	var problems Problems
-	if _, err := Try("srr.yaml", "srr.yaml", []byte("cluster: {")); !errors.As(err, &problems) || !strings.Contains(err.Error(), "srr.yaml") {
+	if _, err := Load(t.Context(), "srr.yaml", Source{Overlay: Replacing("srr.yaml", "srr.yaml", []byte("cluster: {"))}); !errors.As(err, &problems) || !strings.Contains(err.Error(), "srr.yaml") {
 		t.Errorf("a text with a mistake: %v", err)
 	}
 }

@@ -14,12 +14,12 @@ func TestRecoveryKeysAreLive(t *testing.T) {
 		inDir(t, head+quorum+"services:\n  a: {addresses: [10.1.0.1], exclusion: strict, "+keys+"}\n")
 		return &mustLoad(t).Services[0]
 	}
-	plain, s := load(""), load("on-stop-failure: fence, failback-delay: never, preflight: [/bin/true, -t]")
-	if plain.FenceOnStopFailure || !s.FenceOnStopFailure || s.FailbackDelay != service.NeverFailBack || s.Digest != plain.Digest {
+	without, s := load(""), load("on-stop-failure: fence, failback-delay: never, preflight: [/bin/true, -t]")
+	if without.FenceOnStopFailure || !s.FenceOnStopFailure || s.FailbackDelay != service.NeverFailBack || s.Digest != without.Digest {
 		t.Errorf("got %+v", s.Spec)
 	}
-	changed := slices.DeleteFunc(live(s), func(p property) bool { return slices.Contains(live(plain), p) })
-	want := []property{{"on-stop-failure", "fence"}, {"failback-delay", "never"}, {"preflight", `"/bin/true" "-t"`}}
+	changed := slices.DeleteFunc(s.plain.live, func(p property) bool { return slices.Contains(without.plain.live, p) })
+	want := []property{{"failback-delay", "never"}, {"preflight", `"/bin/true" "-t"`}, {"on-stop-failure", "fence"}}
 	if !slices.Equal(changed, want) {
 		t.Errorf("a reload changes %v", changed)
 	}

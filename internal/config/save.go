@@ -58,7 +58,11 @@ func (c *Config) definesOnly(file, name string) error {
 
 // Save carries out the edit, unless Load fails, and returns the resulting configuration. It runs no host checks, since
 // it holds the lock on conf.d.
-func (e Edit) Save() (c *Config, err error) {
+func (e Edit) Save() (*Config, error) {
+	c, err := e.Load(context.Background(), nil) // before the lock, which creates conf.d
+	if err != nil {
+		return nil, err
+	}
 	err = WithConfDirLocked(e.Path, func(conf *os.Root) error {
 		c, err = e.Load(context.Background(), nil)
 		if err != nil {

@@ -190,42 +190,45 @@ func (l *loader) agentChecks(c *Config, f *File, prober Prober) (out []hostCheck
 		if l.broken[section] {
 			continue
 		}
-		if s.Agent.Kind != "" {
-			timeouts := l.where(&section.Timeouts, section)
-			var advise func(*Service)
-			if s.Agent.Traits().Advice != nil {
-				advise = func(s *Service) { l.applyAdvice(s, section) }
-			}
-			out = append(out, hostCheck{
-				at: l.where(s.Agent.Traits().Value(&section.Keys), section),
-				run: func(ctx context.Context) error {
-					err := prober.CheckAgent(ctx, s.Agent)
-					for _, h := range s.ShortTimeouts(ctx, prober) {
-						h.at, err = timeouts, errors.Join(err, h)
-					}
-					return err
-				},
-				missing:      missingHint(s.Agent.Run),
-				mayBeMissing: !section.mirrored(),
-				service:      s.Name,
-				advise:       advise,
-				parameters:   &section.Parameters,
-				warnOnly:     section.mirrored(), // A node with a dead disk still votes, and one without nbd keeps its replica.
-			})
+		need := func(q hostCheck) {
+			q.service = s.Name
+			out = append(out, q)
 		}
-		program := func(at Position, command []string) {
-			spec := kinds.Program(s.Name, command)
-			out = append(out, hostCheck{
-				at: at, run: func(ctx context.Context) error { return prober.CheckAgent(ctx, spec) },
-				missing: missingHint(command), mayBeMissing: true, service: s.Name,
-			})
+		if s.Agent.Kind != "" {
+			need(l.agentCheck(s, section, prober))
 		}
 		if s.Check.Kind == CheckCommand {
-			program(l.where(&section.Check.Command, section), s.Check.Command)
+			need(programCheck(prober, l.where(&section.Check.Command, section), s.Check.Command, required))
 		}
 		if len(s.Publish) > 0 {
-			program(l.where(&section.Publish, section), s.Publish)
+			need(programCheck(prober, l.where(&section.Publish, section), s.Publish, required))
 		}
 	}
 	return out
+}
+
+// agentCheck returns the host check of a service's agent and of its timeouts.
+func (l *loader) agentCheck(s *Service, section *ServiceSection, prober Prober) hostCheck {
+	timeouts := l.where(&section.Timeouts, section)
+	q := hostCheck{
+		at:         l.where(s.Agent.Traits().Value(&section.Keys), section),
+		policy:     required,
+		missing:    missingHint(s.Agent.Run),
+		parameters: &section.Parameters,
+		run: func(ctx context.Context) error {
+			err := prober.CheckAgent(ctx, s.Agent)
+			for _, h := range s.ShortTimeouts(ctx, prober) {
+				h.at = timeouts
+				err = errors.Join(err, h)
+			}
+			return err
+		},
+	}
+	if section.mirrored() { // A node with a dead disk still votes, and one without nbd keeps its replica.
+		q.policy = advisory
+	}
+	if s.Agent.Traits().Advice != nil {
+		q.advise = func(s *Service) { l.applyAdvice(s, section) }
+	}
+	return q
 }

@@ -201,7 +201,7 @@ func (l *loader) keyFileChecks(c *Config, f *File) (out []hostCheck) {
 		if r == nil || l.broken[section] {
 			continue
 		}
-		out = append(out, hostCheck{at: l.where(&section.DNSUpdate.KeyFile, section), warnOnly: true, run: func(context.Context) error {
+		out = append(out, hostCheck{at: l.where(&section.DNSUpdate.KeyFile, section), policy: advisory, run: func(context.Context) error {
 			public, err := dnsupdate.CheckKeyFile(r.KeyFile)
 			if public {
 				return &agent.Warning{Why: "every user can read " + r.KeyFile + ", and so change the record", Hint: "chmod o-r " + r.KeyFile}

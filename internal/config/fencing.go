@@ -82,8 +82,8 @@ func (l *loader) fenceChecks(c *Config, f *File) (out []hostCheck) {
 	for _, s := range f.Fencing {
 		if d := s.device(); !l.broken[s] && s.Node != c.Name && f.mayBeServer(s.Node) && d.Agent != "" && d.OptionsFile != "" {
 			out = append(out,
-				hostCheck{at: l.where(&s.Agent, s), dispensable: true, fencing: true, run: func(context.Context) error { return d.CheckAgent() }},
-				hostCheck{at: l.where(&s.OptionsFile, s), dispensable: true, fencing: true, run: func(context.Context) error { return d.CheckOptions() }})
+				hostCheck{at: l.where(&s.Agent, s), policy: fenceDevice, run: func(context.Context) error { return d.CheckAgent() }},
+				hostCheck{at: l.where(&s.OptionsFile, s), policy: fenceDevice, run: func(context.Context) error { return d.CheckOptions() }})
 		}
 	}
 	return out

@@ -1,11 +1,5 @@
 package config
 
-import (
-	"context"
-
-	"srr/internal/agent/kinds"
-)
-
 // HookSection is one entry of hooks.
 type HookSection struct {
 	// The states of this node in which the hook runs: the node has the addresses (`master`), could take them (`backup`), cannot take them (`fault`), or has left the service (`stop`). Default: all.
@@ -40,14 +34,10 @@ func (h Hook) String() string {
 // hookChecks returns the host checks for the programs of hooks, weights and preflight. They only warn: a service runs
 // without them.
 func (l *loader) hookChecks(f *File, prober Prober) (out []hostCheck) {
-	for name, s := range f.Services {
+	for _, s := range f.Services {
 		program := func(command *[]string) {
 			if len(*command) > 0 && !l.broken[s] {
-				spec := kinds.Program(name, *command)
-				out = append(out, hostCheck{
-					at: l.where(command, s), warnOnly: true, mayBeMissing: true,
-					run: func(ctx context.Context) error { return prober.CheckAgent(ctx, spec) },
-				})
+				out = append(out, programCheck(prober, l.where(command, s), *command, awaited))
 			}
 		}
 		program(&s.Preflight)

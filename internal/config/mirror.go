@@ -65,7 +65,7 @@ func (l *loader) deviceChecks(f *File) (out []hostCheck) {
 			continue
 		}
 		mirrors = append(mirrors, name)
-		out = append(out, hostCheck{at: l.where(&s.Mirror.Device), warnOnly: true, run: func(context.Context) error {
+		out = append(out, hostCheck{at: l.where(&s.Mirror.Device), policy: advisory, run: func(context.Context) error {
 			own, _ := os.Stat(s.Mirror.Device)
 			if own != nil && own.IsDir() {
 				return fmt.Errorf("%s is a directory: a replica needs a block device or a regular file", s.Mirror.Device)

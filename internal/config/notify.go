@@ -11,7 +11,6 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 
-	"srr/internal/agent/kinds"
 	"srr/internal/base/redact"
 )
 
@@ -216,11 +215,11 @@ func validPort(port string) bool {
 // notifyChecks returns the host checks for the programs, secrets and CA files of the sinks.
 func (l *loader) notifyChecks(f *File, prober Prober) (out []hostCheck) {
 	secret := func(at Position, path string) {
-		out = append(out, hostCheck{at: at, run: func(context.Context) error { return prober.CheckSecret(path) }, missing: missingHint(nil), mayBeMissing: true})
+		out = append(out, hostCheck{at: at, run: func(context.Context) error { return prober.CheckSecret(path) }, missing: missingHint(nil), policy: required})
 	}
 	authority := func(at Position, path string) {
 		if path != "" {
-			out = append(out, hostCheck{at: at, run: func(context.Context) error { return prober.CheckAuthority(path) }, warnOnly: true, mayBeMissing: true})
+			out = append(out, hostCheck{at: at, run: func(context.Context) error { return prober.CheckAuthority(path) }, policy: awaited})
 		}
 	}
 	for _, s := range f.Notify {
@@ -228,9 +227,7 @@ func (l *loader) notifyChecks(f *File, prober Prober) (out []hostCheck) {
 			continue
 		}
 		if s.Command != nil {
-			out = append(out, hostCheck{at: l.where(&s.Command, s), missing: missingHint(s.Command), mayBeMissing: true, run: func(ctx context.Context) error {
-				return prober.CheckAgent(ctx, kinds.Program("", s.Command))
-			}})
+			out = append(out, programCheck(prober, l.where(&s.Command, s), s.Command, required))
 		}
 		if s.Webhook.TokenFile != "" {
 			secret(l.where(&s.Webhook.TokenFile, s), s.Webhook.TokenFile)

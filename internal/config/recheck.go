@@ -2,11 +2,7 @@ package config
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"slices"
-
-	"srr/internal/agent"
 )
 
 // Recheck repeats the validation of a file, unit or image that this host lacked, or that could not be examined in time.
@@ -18,14 +14,8 @@ type Recheck struct {
 	document string // see Problem.Document
 }
 
-// lacks reports whether err means that the subject of the check is not on this host.
-func (q *hostCheck) lacks(err error) bool {
-	_, absent := errors.AsType[*agent.Absent](err)
-	return absent || q.dispensable || q.mayBeMissing && errors.Is(err, fs.ErrNotExist)
-}
-
 // Fencing reports whether a fence device needs it.
-func (r *Recheck) Fencing() bool { return r.check.fencing }
+func (r *Recheck) Fencing() bool { return r.check.policy == fenceDevice }
 
 // Advises reports whether the subject is an agent whose metadata supplies timeouts.
 func (r *Recheck) Advises() bool { return r.check.advise != nil }
@@ -55,7 +45,7 @@ func (r *Recheck) Validate(ctx context.Context) (remaining, warnings Problems) {
 			ps[i].Document = r.document
 		}
 	}
-	if r.check.warnOnly {
+	if r.check.policy.warns() {
 		return l.warnings, nil
 	}
 	return l.problems, l.warnings

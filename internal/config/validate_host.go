@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
+	"srr/internal/agent/kinds"
 	"srr/internal/agent/ocf"
 )
 
@@ -41,20 +42,47 @@ type hostCheck struct {
 	run func(context.Context) error
 	// missing is the hint to show if the file does not exist.
 	missing string
-	// mayBeMissing lets srrd start although the file does not exist, and wait for it.
-	mayBeMissing bool
-	// dispensable treats every failure like a missing file: srrd starts, and waits for the repair.
-	dispensable bool
-	// fencing marks the check of a fence device.
-	fencing bool
+	policy  policy
 	// service is the service that cannot start without it; empty: none.
 	service string
-	// warnOnly makes a failure a warning, since srrd has always started despite it.
-	warnOnly bool
 	// advise applies the timeouts from the metadata of the service's agent; nil if it has none. See WithLateAdvice.
 	advise func(*Service)
 	// parameters are the agent's, if the check concerns an agent.
 	parameters *ocf.Parameters
+}
+
+// policy says what the failure of a host check means. Whatever is awaited, or could not be examined in time, gets a
+// Recheck.
+type policy int
+
+const (
+	// required makes a failure an error. If the subject is only missing, srrd still starts and awaits it, and holds the
+	// activation of the service that needs it.
+	required policy = iota
+	// fenceDevice is required, but srrd starts after any failure, and awaits the repair.
+	fenceDevice
+	// awaited makes a failure a warning, and awaits a missing file.
+	awaited
+	// advisory makes a failure a warning.
+	advisory
+)
+
+func (p policy) warns() bool { return p == awaited || p == advisory }
+
+// awaits reports whether err means that the host lacks the subject of the check, and srrd waits for it.
+func (p policy) awaits(err error) bool {
+	if _, absent := errors.AsType[*agent.Absent](err); absent || p == fenceDevice {
+		return true
+	}
+	return p != advisory && errors.Is(err, fs.ErrNotExist)
+}
+
+// programCheck returns the host check of a command's program.
+func programCheck(prober Prober, at Position, command []string, p policy) hostCheck {
+	return hostCheck{
+		at: at, policy: p, missing: missingHint(command),
+		run: func(ctx context.Context) error { return prober.CheckAgent(ctx, kinds.Program("", command)) },
+	}
 }
 
 // validateHost runs the host checks of all sections that are otherwise valid.
@@ -78,7 +106,7 @@ func runChecks(ctx context.Context, checks []hostCheck) []error {
 			select {
 			case slots <- struct{}{}:
 				err := q.run(ctx)
-				if q.warnOnly && ctx.Err() != nil {
+				if q.policy.warns() && ctx.Err() != nil {
 					err = nil // interrupted, such as a modprobe on a busy host
 				}
 				results[i] <- err
@@ -99,7 +127,7 @@ func runChecks(ctx context.Context, checks []hostCheck) []error {
 		select {
 		case out[i] = <-results[i]:
 		default:
-			if !checks[i].warnOnly {
+			if !checks[i].policy.warns() {
 				out[i] = &agent.Unvalidated{Why: "timed out"}
 			}
 		}
@@ -130,12 +158,12 @@ func (l *loader) report(q *hostCheck, err error) {
 		l.reportOCF(q, m)
 		return
 	}
-	p := Problem{Position: q.at, Message: fmt.Sprint(err), Missing: q.lacks(err)}
+	p := Problem{Position: q.at, Message: fmt.Sprint(err), Missing: q.policy.awaits(err)}
 	_, unexamined := errors.AsType[*agent.Unvalidated](err)
 	if p.Missing || unexamined {
 		p.Recheck = &Recheck{Service: q.service, check: *q}
 	}
-	if q.warnOnly {
+	if q.policy.warns() {
 		l.warnings = append(l.warnings, p)
 		return
 	}

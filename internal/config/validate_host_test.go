@@ -137,7 +137,7 @@ func TestLateWarning(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	killed := func(context.Context) error { cancel(); return errors.New("signal: killed") }
 	hangs := func(context.Context) error { <-t.Context().Done(); return nil }
-	for i, err := range runChecks(ctx, []hostCheck{{run: killed, warnOnly: true}, {run: hangs, warnOnly: true}}) {
+	for i, err := range runChecks(ctx, []hostCheck{{run: killed, policy: advisory}, {run: hangs, policy: advisory}}) {
 		if err != nil {
 			t.Errorf("question %d: %v", i, err)
 		}

@@ -4,13 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 
 	"srr/internal/agent"
 )
-
-// noImage matches the errors of Docker and Podman for a missing image.
-var noImage = regexp.MustCompile(`(?i)no such image|image not known`)
 
 // Validate reports what this host lacks for the container; an *agent.Unvalidated if the engine does not respond. Path
 // is the search path for the engine; empty: the PATH of primitives.
@@ -26,11 +22,11 @@ func Validate(ctx context.Context, o Options, path string) error {
 		return errors.New("a Docker container cannot be strict, or in a group with a strict service: " +
 			"nothing would stop it when its lease expires while srrd is down; use the package podman")
 	}
-	_, err = e.run(ctx, "image", "inspect", "--format", "{{.Id}}", o.Image)
+	err = e.inspectImages(ctx, o.Image)
 	switch {
 	case err == nil:
 		return nil
-	case noImage.MatchString(err.Error()):
+	case errors.Is(err, errNoImage):
 		return &agent.Absent{Why: fmt.Sprintf("the image %s is not on this node, and srrd never pulls; as root: %s pull %[1]s", o.Image, e.name)}
 	}
 	return &agent.Unvalidated{Why: err.Error()}

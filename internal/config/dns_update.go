@@ -37,6 +37,11 @@ type DNSUpdateSection struct {
 
 const maxDNSAddresses = 16
 
+// String describes the record for operators.
+func (d DNSUpdateSection) String() string {
+	return fmt.Sprintf("%s at %s; %v while this node is active", domain(d.Name), dnsServer(d.Server), d.Addresses)
+}
+
 // Publishes reports whether the service has a publish action.
 func (s *Service) Publishes() bool { return len(s.Publish) > 0 || s.DNSUpdate != nil }
 
@@ -196,7 +201,7 @@ func (l *loader) keyFileChecks(c *Config, f *File) (out []hostCheck) {
 		if r == nil || l.broken[section] {
 			continue
 		}
-		out = append(out, hostCheck{at: l.where(&section.DNSUpdate.KeyFile, section), warnOnly: true, run: func(context.Context) error {
+		out = append(out, hostCheck{at: l.where(&section.DNSUpdate.KeyFile, section), policy: advisory, run: func(context.Context) error {
 			public, err := dnsupdate.CheckKeyFile(r.KeyFile)
 			if public {
 				return &agent.Warning{Why: "every user can read " + r.KeyFile + ", and so change the record", Hint: "chmod o-r " + r.KeyFile}

@@ -15,7 +15,7 @@ func TestToleranceBounds(t *testing.T) {
 	}
 	for _, text := range []string{"-1s", "121s", "3", "soon"} {
 		inDir(t, head+"tolerance: "+text+"\n")
-		_, err := Load("srr.yaml", nil)
+		_, err := Load(t.Context(), "srr.yaml", Source{})
 		wantError(t, err, "srr.yaml:4:12: ")
 	}
 }
@@ -52,7 +52,7 @@ func TestToleranceWithSharedVoters(t *testing.T) {
 func TestToleranceNeedsRestart(t *testing.T) {
 	old, next := reload(t, "cluster: shop\n", "cluster: shop\ntolerance: 3s\n")
 	live, blocked := Diff(old, next, Running{Inactive: func(string) bool { return true }})
-	if got := lines(blocked); len(live) > 0 || !strings.Contains(got, "tolerance") || !strings.Contains(got, atStart) {
+	if got := lines(blocked); len(live) > 0 || !strings.Contains(got, "tolerance") || !strings.Contains(got, atStart.explain()) {
 		t.Errorf("applied: %s; blocked: %s", lines(live), got)
 	}
 }

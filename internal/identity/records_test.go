@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/identitytest"
+	"srr/internal/members"
 )
 
 // Record keys work end to end, from the CA's files to verification.
@@ -166,7 +168,7 @@ func TestCRLsSpread(t *testing.T) {
 	}
 }
 
-// RequestNode reaches only the intended node, over TLS, and follows no redirect.
+// A request reaches only the intended node, over TLS, and follows no redirect.
 func TestFetchCRLs(t *testing.T) {
 	p := identitytest.New(t, "main")
 	dir := p.Node("n1", 1)
@@ -185,7 +187,8 @@ func TestFetchCRLs(t *testing.T) {
 		return s.Listener.Addr().String()
 	}
 	fetch := func(id routerid.ID, address string) (bool, error) {
-		resp, err := n2.RequestNode(t.Context(), id, address, http.MethodGet, identity.CRLPath, nil)
+		e := members.Endpoint{RouterID: id, Addresses: []netip.AddrPort{netip.MustParseAddrPort(address)}}
+		resp, err := e.Request(t.Context(), e.TLS(n2), http.MethodGet, identity.CRLPath, nil)
 		if err != nil {
 			return false, err
 		}

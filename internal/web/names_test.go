@@ -12,7 +12,7 @@ import (
 // other nodes, and where a token is good.
 func TestConsolesAreCalledByTheirCertificates(t *testing.T) {
 	p := identitytest.New(t, "prod")
-	n1, n2 := members(t, p)
+	n1, n2 := twoMembers(t, p)
 	d := entryPoints{site: n1.site, T: t, pki: p}
 	admin := d.client(p.User("anna", identity.Administrator))
 	name := func(m *member) string {

@@ -15,7 +15,7 @@ import (
 // TestNodesInABrowser: a user with a session moves from node to node by the menu, and confirms once per node.
 func TestNodesInABrowser(t *testing.T) {
 	p := identitytest.New(t, "prod")
-	n1, n2 := members(t, p)
+	n1, n2 := twoMembers(t, p)
 	admin := (&entryPoints{site: n1.site, T: t, pki: p}).client(p.User("ada", 3))
 	token := n1.makeToken(admin, `{"name":"olga","role":"administrator","valid_seconds":60,"session_seconds":3600}`)
 	at1, _ := n2.server.names.page(&n1.fake.Snapshot().Nodes[0])

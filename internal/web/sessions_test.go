@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"html"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"regexp"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"srr/internal/identity/ca"
 	"srr/internal/identity/identitytest"
 	"srr/internal/identity/login"
+	"srr/internal/members"
 )
 
 // member is a node of a cluster with real certificates.
@@ -26,8 +28,8 @@ type member struct {
 	dir   string
 }
 
-// members are n1 and n2, which know each other.
-func members(t *testing.T, p *identitytest.PKI) (n1, n2 *member) {
+// twoMembers are n1 and n2, which know each other.
+func twoMembers(t *testing.T, p *identitytest.PKI) (n1, n2 *member) {
 	t.Helper()
 	open := func(name string, id routerid.ID) *member {
 		m := &member{site: newSite(t), dir: p.Issue(ca.Node{Name: name, RouterID: id, DNS: []string{name + ".localhost"}}, time.Hour)}
@@ -61,8 +63,9 @@ func members(t *testing.T, p *identitytest.PKI) (n1, n2 *member) {
 // tell replicates this node's sessions to another, as srrd does.
 func (m *member) tell(to *member, id routerid.ID) {
 	m.Helper()
+	e := members.Endpoint{RouterID: id, Addresses: []netip.AddrPort{netip.MustParseAddrPort(strings.TrimPrefix(to.url, "https://"))}}
 	for _, p := range console.New(m.back).Sessions(id) {
-		resp, err := m.store.RequestNode(m.Context(), id, strings.TrimPrefix(to.url, "https://"), http.MethodPost, console.SessionsPath, p)
+		resp, err := e.Request(m.Context(), e.TLS(m.store), http.MethodPost, console.SessionsPath, p)
 		if err != nil {
 			m.Fatal(err)
 		}
@@ -114,7 +117,7 @@ func TestSessionOnAnotherNode(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := identitytest.New(t, "prod")
-			n1, n2 := members(t, p)
+			n1, n2 := twoMembers(t, p)
 			first := n1.logIn(p, "ada", "administrator")
 			n1.tell(n2, apitest.N2)
 			page := n1.get(n1.browser(p), "/nodes?x=1", "Cookie", first)

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,13 +24,14 @@ import (
 	"srr/internal/identity/ca"
 	"srr/internal/identity/certsync"
 	"srr/internal/identity/enrol"
+	"srr/internal/members"
 )
 
 type member struct {
 	*identity.Store
 	*Replicator
-	name, dir, address string
-	unshared           atomic.Bool
+	name, dir string
+	unshared  atomic.Bool
 }
 
 // cluster has the servers n1, which has the CA, n2 and n3, and the witness pi. None runs before start.
@@ -38,7 +40,7 @@ type cluster struct {
 	n1, n2, n3, pi *member
 	cas            CAs
 	pins           identity.Pins
-	endpoints      []certsync.Endpoint
+	endpoints      members.Directory
 	partitioned    atomic.Bool // no member reaches another
 	requests       atomic.Int64
 }
@@ -86,7 +88,7 @@ func newCluster(t *testing.T, years int) *cluster {
 func (c *cluster) listen(m *member) {
 	m.Replicator = New(Options{
 		Dir: m.dir, Name: m.name, Identity: m.Store, CAs: func() (CAs, bool) { return CAs{}, !m.unshared.Load() },
-		Servers: func() []certsync.Endpoint { return c.endpoints }, Alarm: func(string) {}, Log: slog.New(slog.DiscardHandler),
+		Servers: func() members.Directory { return c.endpoints }, Alarm: func(string) {}, Log: slog.New(slog.DiscardHandler),
 	})
 	mux := enrol.ForVoters(m.Store, m.dir, slog.New(slog.DiscardHandler)).(*http.ServeMux)
 	m.Register(mux)
@@ -99,8 +101,8 @@ func (c *cluster) listen(m *member) {
 	s.TLS, s.Config.ErrorLog = m.ServerTLS(), log.New(io.Discard, "", 0)
 	s.StartTLS()
 	c.Cleanup(s.Close)
-	m.address = s.Listener.Addr().String()
-	c.endpoints = append(c.endpoints, certsync.Endpoint{Node: m.name, Address: m.address})
+	at := netip.MustParseAddrPort(s.Listener.Addr().String())
+	c.endpoints = append(c.endpoints, members.Endpoint{Member: m.name, Port: members.PeerPort, Addresses: []netip.AddrPort{at}})
 }
 
 func (c *cluster) install(members ...*member) {
@@ -111,13 +113,13 @@ func (c *cluster) install(members ...*member) {
 }
 
 // start runs members, none of which may raise a renewal alarm.
-func (c *cluster) start(members ...*member) {
+func (c *cluster) start(started ...*member) {
 	ctx, stop := context.WithCancel(c.Context())
 	var running sync.WaitGroup
 	c.Cleanup(func() { stop(); running.Wait() })
-	for _, m := range members {
+	for _, m := range started {
 		syncer := certsync.New(certsync.Options{
-			Identity: m.Store, Dir: m.dir, Node: m.name, Directory: func() []certsync.Endpoint { return slices.Clone(c.endpoints) },
+			Identity: m.Store, Dir: m.dir, Node: m.name, Directory: func() members.Directory { return c.endpoints },
 			Alarm: func(subject, text string) { c.Errorf("alarm %s on %s: %s", subject, m.name, text) }, Log: slog.New(slog.DiscardHandler),
 		})
 		running.Go(func() { syncer.Run(ctx) })
@@ -219,7 +221,7 @@ func TestSilentAtRest(t *testing.T) {
 		if now := c.requests.Load(); now != last {
 			last, since = now, time.Now()
 		}
-		return time.Since(since) > 3*tick
+		return time.Since(since) > 3*time.Second
 	}, c.n1)
 }
 
@@ -268,7 +270,7 @@ func TestCertificatesTenYearsOffAreReissued(t *testing.T) {
 func TestOnlyPinnedServersGetTheKey(t *testing.T) {
 	c := newCluster(t, 0)
 	gets := func(config *tls.Config) bool {
-		response, err := identity.Request(t.Context(), config, c.n1.address, http.MethodGet, keyPath+ca.ID(c.n1.Issuer()), nil)
+		response, err := c.endpoints[0].Request(t.Context(), config, http.MethodGet, keyPath+ca.ID(c.n1.Issuer()), nil)
 		c.must(err)
 		defer response.Body.Close()
 		return response.StatusCode == http.StatusOK

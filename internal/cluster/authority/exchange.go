@@ -14,7 +14,7 @@ import (
 
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
-	"srr/internal/identity/certsync"
+	"srr/internal/members"
 )
 
 // The routes of the peer port. Each is followed by the ca.ID of an accepted CA.
@@ -131,7 +131,7 @@ func serveRegister(dir string, q *http.Request) ([]byte, error) {
 var errAbsent = errors.New("the server does not have this CA")
 
 // exchange fetches the missing keys from a server, and merges the registers in both directions.
-func (r *Replicator) exchange(ctx context.Context, e certsync.Endpoint) (failure error) {
+func (r *Replicator) exchange(ctx context.Context, e members.Endpoint) (failure error) {
 	accepted, err := installed(r.o.Dir)
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func (r *Replicator) exchange(ctx context.Context, e certsync.Endpoint) (failure
 	return failure
 }
 
-func (r *Replicator) pullKey(ctx context.Context, e certsync.Endpoint, c *x509.Certificate) error {
+func (r *Replicator) pullKey(ctx context.Context, e members.Endpoint, c *x509.Certificate) error {
 	key, err := r.request(ctx, e, http.MethodGet, keyPath+ca.ID(c), nil)
 	if err != nil {
 		return err
@@ -162,7 +162,7 @@ func (r *Replicator) pullKey(ctx context.Context, e certsync.Endpoint, c *x509.C
 	return importKey(r.o.Dir, c, key)
 }
 
-func (r *Replicator) mergeWith(ctx context.Context, e certsync.Endpoint, c *x509.Certificate, dir string) error {
+func (r *Replicator) mergeWith(ctx context.Context, e members.Endpoint, c *x509.Certificate, dir string) error {
 	ours, err := merge(dir, nil)
 	if err != nil {
 		return err
@@ -182,7 +182,7 @@ func (r *Replicator) mergeWith(ctx context.Context, e certsync.Endpoint, c *x509
 	return err
 }
 
-func (r *Replicator) offer(ctx context.Context, e certsync.Endpoint, c *x509.Certificate, ours register) (theirs register, _ error) {
+func (r *Replicator) offer(ctx context.Context, e members.Endpoint, c *x509.Certificate, ours register) (theirs register, _ error) {
 	body, err := json.Marshal(ours)
 	if err != nil {
 		return theirs, err
@@ -193,10 +193,11 @@ func (r *Replicator) offer(ctx context.Context, e certsync.Endpoint, c *x509.Cer
 	return theirs, err
 }
 
-func (r *Replicator) request(ctx context.Context, e certsync.Endpoint, method, path string, body []byte) ([]byte, error) {
+func (r *Replicator) request(ctx context.Context, e members.Endpoint, method, path string, body []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	response, err := identity.Request(ctx, r.o.Identity.ClientTLSByName(e.Node), e.Address, method, path, body)
+	// Unlike e.TLS, this accepts no console certificate.
+	response, err := e.Request(ctx, r.o.Identity.ClientTLSByName(e.Member), method, path, body)
 	if err != nil {
 		return nil, err
 	}

@@ -6,21 +6,18 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
-	"sync"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
-	"srr/internal/identity/certsync"
+	"srr/internal/members"
 )
 
 const (
-	// tick is how often local state is examined; that needs no network.
-	tick = time.Second
-	// retryInterval follows a failed exchange.
+	// retryInterval follows a failed exchange or maintenance.
 	retryInterval = 2 * time.Second
-	// pollInterval is that of exchanges without a local change. The other servers push theirs.
+	// pollInterval is that of maintenance, and of the exchanges with each server, without a local change.
+	// The other servers push theirs.
 	pollInterval = 10 * time.Minute
 	// requestTimeout bounds one request.
 	requestTimeout = 4 * time.Second
@@ -35,8 +32,8 @@ type Options struct {
 	// CAs reports whether this node is shared. The CAs in force are those that Install has written, so that a key
 	// never travels ahead of the pins of its revision. It is called concurrently.
 	CAs func() (CAs, bool)
-	// Servers lists the peer ports of the servers; this one may be among them.
-	Servers func() []certsync.Endpoint
+	// Servers lists the servers; this one may be among them. Only their peer ports are used.
+	Servers func() members.Directory
 	// Address returns the address of this server if it has been renumbered, and otherwise an invalid one. It may be nil.
 	Address func() netip.Addr
 	// Alarm reports each change of a fault; an empty text ends it.
@@ -47,19 +44,29 @@ type Options struct {
 // Replicator gives a server the keys of the accepted CAs, and merges their registers with those of the other servers.
 type Replicator struct {
 	o    Options
-	wake chan struct{}
+	loop *members.Loop
+
+	// The loop owns these.
+	maintained string    // the stamp at the last maintenance
+	maintainBy time.Time // when the next is due, even if the stamp is unchanged
+	fault      fault
 }
 
 // New returns a Replicator that is idle until Run.
-func New(o Options) *Replicator { return &Replicator{o, make(chan struct{}, 1)} }
+func New(o Options) *Replicator {
+	r := &Replicator{o: o, fault: fault{raise: o.Alarm}}
+	r.loop = members.NewLoop(members.Job{
+		Prepare: r.prepare, Exchange: r.exchange, Retry: retryInterval,
+		Log: o.Log, Failure: "cannot replicate the CA; retrying",
+	})
+	return r
+}
+
+// Run works until ctx ends.
+func (r *Replicator) Run(ctx context.Context) { r.loop.Run(ctx) }
 
 // Wake reports a change of the CAs or servers, which Run would otherwise notice within a second.
-func (r *Replicator) Wake() {
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
-}
+func (r *Replicator) Wake() { r.loop.Wake() }
 
 // HasKey reports whether this server has the key of the issuing CA.
 func (r *Replicator) HasKey() bool {
@@ -81,71 +88,29 @@ func (r *Replicator) stamp() string {
 	return stamp
 }
 
-// job is repeated when the stamp changes, and at its next time.
-type job struct {
-	stamp string
-	next  time.Time
-	busy  bool
+// prepare maintains the local CAs, and has them exchanged with every other server.
+func (r *Replicator) prepare() (members.Round, bool) {
+	if !r.shared() {
+		r.maintained = ""
+		r.fault.set(nil)
+		return members.Round{}, false
+	}
+	stamp := r.stamp()
+	r.maintainIfDue(stamp, time.Now())
+	servers := r.o.Servers().On(members.PeerPort).Without(r.o.Name)
+	return members.Round{Targets: servers, Version: stamp, Poll: pollInterval / time.Duration(max(len(servers), 1))}, true
 }
 
-func (j job) due(stamp string, now time.Time) bool {
-	return !j.busy && (j.stamp != stamp || !now.Before(j.next))
-}
-
-func finished(stamp string, err error) job {
+func (r *Replicator) maintainIfDue(stamp string, now time.Time) {
+	if stamp == r.maintained && now.Before(r.maintainBy) {
+		return
+	}
+	err := r.maintain(now)
+	r.fault.set(err)
+	r.maintained = stamp
+	r.maintainBy = now.Add(pollInterval)
 	if err != nil {
-		return job{stamp: stamp, next: time.Now().Add(retryInterval)}
-	}
-	return job{stamp: stamp, next: time.Now().Add(pollInterval)}
-}
-
-// Run works until ctx ends. It exchanges with each server independently, so that an unreachable one delays nothing.
-func (r *Replicator) Run(ctx context.Context) {
-	type result struct {
-		server certsync.Endpoint
-		job
-	}
-	var exchanges sync.WaitGroup
-	defer exchanges.Wait()
-	jobs, results, local, fault := map[certsync.Endpoint]job{}, make(chan result), job{}, fault{raise: r.o.Alarm}
-	for next := clock.Next(tick); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case done := <-results:
-			jobs[done.server] = done.job
-			continue
-		case <-r.wake:
-		case <-next:
-			next = clock.Next(tick)
-		}
-		if !r.shared() {
-			local = job{}
-			fault.set(nil)
-			continue
-		}
-		stamp, now := r.stamp(), time.Now()
-		if local.due(stamp, now) {
-			err := r.maintain(now)
-			local = finished(stamp, err)
-			fault.set(err)
-		}
-		for _, e := range r.o.Servers() {
-			if e.Node == r.o.Name || !jobs[e].due(stamp, now) {
-				continue
-			}
-			jobs[e] = job{busy: true}
-			exchanges.Go(func() {
-				err := r.exchange(ctx, e)
-				if err != nil {
-					r.o.Log.Debug("cannot replicate the CA; retrying", "node", e.Node, "err", err)
-				}
-				select {
-				case results <- result{e, finished(stamp, err)}:
-				case <-ctx.Done():
-				}
-			})
-		}
+		r.maintainBy = now.Add(retryInterval)
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/identity"
-	"srr/internal/identity/certsync"
+	"srr/internal/members"
 )
 
 // Daemon is how the subsystem changes the node.
@@ -75,7 +75,7 @@ func New(host subsystem.Host, opt Options) *Shared {
 	c := host.Config()
 	s.awaited = sharedServices(c.Config) // until the node has caught up
 	s.ca = authority.New(authority.Options{
-		Dir: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, CAs: s.cas, Servers: s.otherServers, Address: s.renumberedAddress, Log: host.Log,
+		Dir: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, CAs: s.cas, Servers: s.servers, Address: s.renumberedAddress, Log: host.Log,
 		Alarm: func(text string) {
 			host.Raise(&s.alarms, string(alarm.Renewal)+" ca", api.NewAlarm(alarm.Renewal, api.Alarm{Text: text}))
 		},
@@ -139,11 +139,11 @@ func (s *Shared) view() *cluster.View {
 	return nil
 }
 
-func (s *Shared) seeds() (members []history.Member) {
+func (s *Shared) seeds() (seeds []history.Member) {
 	for _, p := range s.host.Config().Peers {
-		members = append(members, history.Member{Name: p.Name, RouterID: p.RouterID(), Peer: p.Address})
+		seeds = append(seeds, history.Member{Name: p.Name, RouterID: p.RouterID(), Peer: p.Address})
 	}
-	return members
+	return seeds
 }
 
 // state lacks HasCA, which is read from the disk, so the loop may call it.
@@ -179,15 +179,11 @@ func (s *Shared) renumberedAddress() netip.Addr {
 	return netip.Addr{}
 }
 
-func (s *Shared) otherServers() (all []certsync.Endpoint) {
+func (s *Shared) servers() members.Directory {
 	if v := s.view(); v != nil {
-		for _, name := range v.Trust.Servers() {
-			if m := v.Trust.Member(name); name != s.host.Config().Name {
-				all = append(all, certsync.Endpoint{Node: name, RouterID: m.RouterID, Address: m.Peer.String()})
-			}
-		}
+		return members.OfServers(v.Trust)
 	}
-	return all
+	return nil
 }
 
 // configOf returns what package config needs of the shared state.

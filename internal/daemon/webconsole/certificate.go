@@ -1,14 +1,17 @@
 package webconsole
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"math/rand/v2"
 	"time"
 
 	"srr/internal/base/clock"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/frr/doctor"
 	"srr/internal/identity/enrol"
+	"srr/internal/members"
 )
 
 // The pause after a failed request for the console's certificate doubles between these bounds: the
@@ -44,7 +47,7 @@ func (c *Console) keepConsoleCertified(ctx context.Context) {
 
 var errNoConsoleIssuer = errors.New("no reachable node has the CA and issues console certificates")
 
-// certifyConsole tries this host's CA, then one node after the other.
+// certifyConsole tries this host's CA, then the other nodes in random order.
 func (c *Console) certifyConsole(ctx context.Context) error {
 	err := c.issuer.CertifyOwn(c.certificate)
 	if err == nil {
@@ -53,18 +56,15 @@ func (c *Console) certifyConsole(ctx context.Context) error {
 	if errors.Is(err, enrol.ErrNotCAHost) {
 		err = errNoConsoleIssuer
 	}
-	for _, n := range c.consoles() {
-		if n.Self {
-			continue
-		}
-		switch e := enrol.CertifyConsole(ctx, c.identity, c.certificate, n.RouterID, n.Console); {
-		case e == nil:
-			return nil
-		case !errors.Is(e, enrol.ErrNotCAHost):
-			err = e
-		}
+	nodes := c.reachableNodes()
+	rand.Shuffle(len(nodes), func(i, k int) { nodes[i], nodes[k] = nodes[k], nodes[i] })
+	search := enrol.FindIssuer(nodes, func(e members.Endpoint) error {
+		return enrol.CertifyConsole(ctx, c.identity, c.certificate, e)
+	})
+	if search.Found {
+		return nil
 	}
-	return err
+	return cmp.Or(search.Failure, err)
 }
 
 // Diagnose implements subsystem.Subsystem. It reports which key the console uses. Use of the node's key is a notice,

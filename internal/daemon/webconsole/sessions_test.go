@@ -3,68 +3,46 @@ package webconsole
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"slices"
+	"net/netip"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
-	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/console"
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/subsystem/subsystemtest"
 	"srr/internal/identity/identitytest"
+	"srr/internal/lease"
 )
 
-// TestWhoIsToldOfSessions: each other node gets one push per change, and another after a failure, an absence or a
-// restart.
+// TestWhoIsToldOfSessions: each other node that is up, on its peer port or else at its console, and never on its vote port.
 func TestWhoIsToldOfSessions(t *testing.T) {
-	node := func(id routerid.ID, incarnation uint64) *api.Node {
-		return &api.Node{RouterID: id, Incarnation: incarnation, Self: id == 1}
+	at := netip.MustParseAddrPort
+	host, loop := subsystemtest.New(t, &config.Config{
+		Name: "n1", Paths: config.Paths{PKI: t.TempDir()}, Peers: []config.Peer{{Name: "n2", ID: 2, Address: at("192.0.2.2:8446")}},
+	})
+	loop.SetSnapshot(&api.Snapshot{Nodes: []api.Node{
+		{Name: "n1", RouterID: 1, State: api.NodeUp, Console: "192.0.2.1:8443", Self: true},
+		{Name: "n2", RouterID: 2, State: api.NodeUp, Console: "192.0.2.2:8443", Incarnation: 20},
+		{Name: "n3", RouterID: 3, State: api.NodeUp, Console: "192.0.2.3:8443", Incarnation: 30},
+		{Name: "n4", RouterID: 4, State: api.NodeSuspect, Console: "192.0.2.4:8443"},
+		{Name: "n5", RouterID: 5, State: api.NodeUp},
+	}})
+	voters := func() []lease.Member { return []lease.Member{{Node: "n5", Address: at("192.0.2.5:8444")}} }
+	c := &Console{host: host, directory: pki.New(host, voters).Directory}
+	got := ""
+	for _, e := range c.reachableNodes() {
+		got += fmt.Sprintln(e.Member, e.Addresses, e.Incarnation)
 	}
-	known, now := peerStates{}, time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
-	for _, step := range []struct {
-		why    string
-		after  time.Duration
-		nodes  []*api.Node
-		state  uint64
-		fails  bool
-		pushed []routerid.ID
-	}{
-		{"somebody logs in", 0, []*api.Node{node(1, 9), node(2, 9), node(3, 9)}, 1, false, []routerid.ID{2, 3}},
-		{"nothing has changed", time.Second, []*api.Node{node(1, 9), node(2, 9), node(3, 9)}, 1, false, nil},
-		{"n3 was restarted", time.Second, []*api.Node{node(1, 9), node(2, 9), node(3, 10)}, 1, false, []routerid.ID{3}},
-		{"n2 is away", time.Second, []*api.Node{node(1, 9), node(3, 10)}, 1, false, nil},
-		{"n2 is back, and does not answer", time.Second, []*api.Node{node(1, 9), node(2, 9), node(3, 10)}, 1, true, []routerid.ID{2}},
-		{"it is not asked at once", time.Second, []*api.Node{node(1, 9), node(2, 9), node(3, 10)}, 1, false, nil},
-		{"but soon", sessionsRetry, []*api.Node{node(1, 9), node(2, 9), node(3, 10)}, 1, false, []routerid.ID{2}},
-		{"a session ends", time.Second, []*api.Node{node(1, 9), node(2, 9), node(3, 10)}, 2, false, []routerid.ID{2, 3}},
-	} {
-		now = now.Add(step.after)
-		var mu sync.Mutex
-		var pushed []routerid.ID
-		known = known.sync(step.nodes, step.state, now, func(n *api.Node) error {
-			mu.Lock()
-			defer mu.Unlock()
-			pushed = append(pushed, n.RouterID)
-			if step.fails {
-				return errors.New("no answer")
-			}
-			return nil
-		})
-		slices.Sort(pushed)
-		if fmt.Sprint(pushed) != fmt.Sprint(step.pushed) {
-			t.Errorf("%s: %v are told, want %v", step.why, pushed, step.pushed)
-		}
+	if want := "n2 [192.0.2.2:8446] 20\nn3 [192.0.2.3:8443] 30\n"; got != want {
+		t.Errorf("%q, want %q", got, want)
 	}
 }
 

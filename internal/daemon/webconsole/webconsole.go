@@ -22,6 +22,7 @@ import (
 	"srr/internal/identity"
 	"srr/internal/identity/enrol"
 	"srr/internal/identity/login"
+	"srr/internal/members"
 	"srr/internal/web"
 )
 
@@ -41,6 +42,7 @@ type Console struct {
 	subsystem.Base
 	host        subsystem.Host
 	identity    *identity.Store
+	directory   func() members.Directory
 	server      *console.Server
 	certificate *identity.Console
 	issuer      *enrol.ConsoleIssuer
@@ -50,7 +52,7 @@ type Console struct {
 // New returns the subsystem.
 func New(host subsystem.Host, opt Options) *Console {
 	h, o := opt.PKI.Handlers(), opt.Backend
-	c := &Console{host: host, identity: opt.PKI.Store(), certificate: identity.NewConsole(opt.PKI.Store()), issuer: h.Certify}
+	c := &Console{host: host, identity: opt.PKI.Store(), directory: opt.PKI.Directory, certificate: identity.NewConsole(opt.PKI.Store()), issuer: h.Certify}
 	o.Identity, o.Credentials, o.Sessions, o.Log = c.identity, c.certificate, new(login.SessionStore), host.Log
 	o.Enrol, o.Renew, o.Certify, o.ServeCRLs, o.ReceiveCRLs = h.Enrol, h.Renew, h.Certify, h.ServeCRLs, h.ReceiveCRLs
 	c.server = console.New(o)

@@ -5,15 +5,13 @@ package certsync
 
 import (
 	"context"
-	"crypto/tls"
 	"log/slog"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
-	"srr/internal/base/routerid"
 	"srr/internal/identity"
+	"srr/internal/members"
 )
 
 const (
@@ -23,13 +21,6 @@ const (
 	requestTimeout = 4 * time.Second
 )
 
-// Endpoint is an address at which a member answers HTTP. A member may have several.
-type Endpoint struct {
-	Node     string
-	RouterID routerid.ID // 0: the member is authenticated by its name
-	Address  string      // HOST:PORT
-}
-
 // Options of New. All are required.
 type Options struct {
 	Identity *identity.Store
@@ -37,7 +28,7 @@ type Options struct {
 	Node     string // this member's name
 	// Directory lists the endpoints of all members, reachable or not. If this member has none, it cannot receive pushed
 	// CRLs and polls instead. It is called concurrently.
-	Directory func() []Endpoint
+	Directory func() members.Directory
 	// Alarm reports each change of a fault; an empty text ends it. It is called concurrently.
 	Alarm func(subject, text string)
 	Log   *slog.Logger
@@ -46,16 +37,24 @@ type Options struct {
 // Syncer does the work of this package for one member.
 type Syncer struct {
 	Options
-	notified chan string // members that announce a CRL without sending it
+	crls  *members.Loop
+	saved uint64 // the version of the store whose CRLs were saved last; that loop owns it
 }
 
 // New returns a Syncer that is idle until Run.
-func New(o Options) *Syncer { return &Syncer{Options: o, notified: make(chan string, 32)} }
+func New(o Options) *Syncer {
+	s := &Syncer{Options: o}
+	s.crls = members.NewLoop(members.Job{
+		Prepare: s.prepareCRLs, Exchange: s.exchange, Retry: retryInterval, Retention: retention,
+		Log: o.Log, Failure: "cannot exchange CRLs with a member; retrying",
+	})
+	return s
+}
 
 // Run works until ctx ends. The three jobs are independent, so that no slow renewal delays a revocation.
 func (s *Syncer) Run(ctx context.Context) {
 	var jobs sync.WaitGroup
-	jobs.Go(func() { s.syncCRLs(ctx) })
+	jobs.Go(func() { s.crls.Run(ctx) })
 	jobs.Go(func() { s.keepRenewed(ctx) })
 	jobs.Go(func() { s.keepCRLSigned(ctx) })
 	jobs.Wait()
@@ -63,16 +62,7 @@ func (s *Syncer) Run(ctx context.Context) {
 
 func (s *Syncer) caDir() string { return filepath.Join(s.Dir, identity.DirCA) }
 
-func (s *Syncer) others() []Endpoint {
-	return slices.DeleteFunc(s.Directory(), func(e Endpoint) bool { return e.Node == s.Node })
-}
-
-func (s *Syncer) clientTLS(e Endpoint) *tls.Config {
-	if e.RouterID != 0 {
-		return s.Identity.ClientTLS(e.RouterID)
-	}
-	return s.Identity.ClientTLSByName(e.Node)
-}
+func (s *Syncer) others() members.Directory { return s.Directory().Without(s.Node) }
 
 // reporter returns a function that passes the changes of one fault to Alarm; nil ends the fault.
 func (s *Syncer) reporter(subject string) func(error) {

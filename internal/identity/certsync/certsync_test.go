@@ -7,6 +7,7 @@ import (
 	"log"
 	"log/slog"
 	"net/http/httptest"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,6 +21,7 @@ import (
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/enrol"
+	"srr/internal/members"
 )
 
 // member is a store, a Syncer and, if it listens, the HTTP side of a vote port.
@@ -66,14 +68,14 @@ func newClusterSince(t *testing.T, created, issued time.Time) *cluster {
 		c.must(ca.WriteNode(filepath.Join(root, name), authority.Certificate, list, certs, &keys))
 		known = append(known, certs.TLS)
 	}
-	var endpoints []Endpoint
+	var endpoints members.Directory
 	for name, id := range ids {
 		m := &member{dir: filepath.Join(root, name)}
 		c.must(os.WriteFile(filepath.Join(m.dir, identity.FileMembers), identity.EncodeCertificates(known...), 0o644))
 		m.Store, err = identity.Open(identity.StoreOptions{Dir: m.dir, Cluster: "main", Node: name, RouterID: id, Remember: true})
 		c.must(err)
 		if c.members[name] = m; name != "n3" {
-			endpoints = append(endpoints, Endpoint{Node: name, Address: c.listen(m)})
+			endpoints = append(endpoints, members.Endpoint{Member: name, Port: members.VotePort, Addresses: c.listen(m)})
 		}
 	}
 	ctx, stop := context.WithCancel(t.Context())
@@ -81,7 +83,7 @@ func newClusterSince(t *testing.T, created, issued time.Time) *cluster {
 	t.Cleanup(func() { stop(); running.Wait() })
 	for name, m := range c.members {
 		s := New(Options{
-			Identity: m.Store, Dir: m.dir, Node: name, Directory: func() []Endpoint { return slices.Clone(endpoints) },
+			Identity: m.Store, Dir: m.dir, Node: name, Directory: func() members.Directory { return endpoints },
 			Alarm: func(subject, text string) { m.alarms.Store(subject, text) }, Log: slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", name),
 		})
 		running.Go(func() { s.Run(ctx) })
@@ -90,12 +92,14 @@ func newClusterSince(t *testing.T, created, issued time.Time) *cluster {
 	return c
 }
 
-func (c *cluster) listen(m *member) string {
+// listen returns the addresses of a member whose first link is lost.
+func (c *cluster) listen(m *member) []netip.AddrPort {
 	s := httptest.NewUnstartedServer(enrol.ForVoters(m.Store, m.dir, slog.New(slog.DiscardHandler)))
 	s.TLS, s.Config.ErrorLog = m.ServerTLS(), log.New(io.Discard, "", 0)
 	s.StartTLS()
 	c.Cleanup(s.Close)
-	return s.Listener.Addr().String()
+	working := netip.MustParseAddrPort(s.Listener.Addr().String())
+	return []netip.AddrPort{netip.AddrPortFrom(netip.MustParseAddr("127.0.0.2"), working.Port()), working}
 }
 
 // await waits until a condition holds on the members named, or on all. It is shorter than pollInterval.
@@ -195,37 +199,6 @@ func TestReplaceCA(t *testing.T) {
 		c.must(m.Reload())
 		if p := m.TrustBundle(); len(p.Authorities) != 1 || len(identity.StoredCRLs(m.dir)) != 1 || len(m.Warnings(time.Now())) != 0 {
 			t.Errorf("%s: %d CAs, %d CRLs, warnings %v", name, len(p.Authorities), len(identity.StoredCRLs(m.dir)), m.Warnings(time.Now()))
-		}
-	}
-}
-
-func TestSchedule(t *testing.T) {
-	a, b := Endpoint{Node: "a"}, Endpoint{Node: "b"}
-	began := time.Now()
-	s := schedule{remotes: map[Endpoint]*remote{}, polled: began}
-	for _, step := range []struct {
-		why     string
-		at      time.Duration
-		listed  []Endpoint
-		version uint64
-		fails   string
-		want    string
-	}{
-		{"the start", 0, []Endpoint{a, b}, 1, "b", "ab"},
-		{"a pause after a failure", time.Second, []Endpoint{a, b}, 1, "", ""},
-		{"the retry", retryInterval, []Endpoint{a, b}, 1, "", "b"},
-		{"idle", pollInterval / 2, []Endpoint{a, b}, 1, "", ""},
-		{"a poll of one", pollInterval, []Endpoint{a, b}, 1, "", "a"},
-		{"b has left the directory", pollInterval + time.Second, []Endpoint{a}, 2, "", "ab"},
-		{"b is forgotten", 2 * retention, []Endpoint{a}, 3, "", "a"},
-	} {
-		var got []string
-		for _, e := range s.due(began.Add(step.at), step.listed, step.version, pollInterval) {
-			got = append(got, e.Node)
-			s.done(e, e.Node == step.fails)
-		}
-		if slices.Sort(got); strings.Join(got, "") != step.want {
-			t.Errorf("%s: %v, want %q", step.why, got, step.want)
 		}
 	}
 }

@@ -9,12 +9,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
-	"sync"
+	"strconv"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/identity"
+	"srr/internal/members"
 )
 
 const (
@@ -27,116 +26,23 @@ const (
 	retention = time.Hour
 )
 
-// remote is the state of the exchange with one endpoint.
-type remote struct {
-	version uint64    // of the store before the last successful exchange; 0: none, or it is to be repeated
-	listed  time.Time // when the directory had it last
-	began   time.Time // of the last exchange
-	failed  bool
-	busy    bool
-}
-
-// schedule decides when to exchange CRLs: with every endpoint after each change of the store, until that has
-// succeeded, and with one endpoint per poll interval.
-type schedule struct {
-	remotes map[Endpoint]*remote
-	polled  time.Time
-}
-
-// due returns the endpoints to contact now, and marks them busy.
-func (s *schedule) due(now time.Time, listed []Endpoint, version uint64, poll time.Duration) (start []Endpoint) {
-	for _, e := range listed {
-		if s.remotes[e] == nil {
-			s.remotes[e] = &remote{}
-		}
-		s.remotes[e].listed = now
+// prepareCRLs saves changed CRLs, and has them exchanged with every other member.
+func (s *Syncer) prepareCRLs() (members.Round, bool) {
+	if !s.Identity.HasNodeCertificate() {
+		return members.Round{}, false
 	}
-	var oldest *remote
-	for _, e := range listed {
-		if r := s.remotes[e]; !r.busy && !r.failed && (oldest == nil || r.began.Before(oldest.began)) {
-			oldest = r
+	if s.Identity.Version() != s.saved {
+		if err := s.Identity.SaveCRLs(); err != nil {
+			s.Log.Warn("cannot restore revocations that the CRL file has lost", "err", err)
 		}
+		s.saved = s.Identity.Version()
 	}
-	if oldest != nil && now.Sub(s.polled) >= poll {
-		s.polled, oldest.version = now, 0
+	all := s.Directory()
+	round := members.Round{Targets: all.Without(s.Node), Version: strconv.FormatUint(s.saved, 10), Poll: pollInterval}
+	if len(all.Of(s.Node)) == 0 {
+		round.Poll = retryInterval
 	}
-	for e, r := range s.remotes {
-		switch {
-		case r.busy:
-		case now.Sub(r.listed) > retention:
-			delete(s.remotes, e)
-		case r.version != version && (!r.failed || now.Sub(r.began) >= retryInterval):
-			r.busy, r.began, r.version = true, now, version
-			start = append(start, e)
-		}
-	}
-	return start
-}
-
-// done records the end of an exchange.
-func (s *schedule) done(e Endpoint, failed bool) {
-	r := s.remotes[e]
-	if r.busy, r.failed = false, failed; failed {
-		r.version = 0
-	}
-}
-
-// repeat makes the exchange with a member due.
-func (s *schedule) repeat(node string) {
-	for e, r := range s.remotes {
-		if e.Node == node {
-			r.version, r.failed = 0, false
-		}
-	}
-}
-
-// syncCRLs owns the schedule.
-func (s *Syncer) syncCRLs(ctx context.Context) {
-	type result struct {
-		Endpoint
-		err error
-	}
-	var exchanges sync.WaitGroup
-	defer exchanges.Wait()
-	plan, results, saved := schedule{remotes: map[Endpoint]*remote{}}, make(chan result), uint64(0)
-	for next := clock.Next(tick); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case r := <-results:
-			if r.err != nil && !plan.remotes[r.Endpoint].failed {
-				s.Log.Debug("cannot exchange CRLs with a member; retrying", "node", r.Node, "err", r.err)
-			}
-			plan.done(r.Endpoint, r.err != nil)
-			continue
-		case node := <-s.notified:
-			plan.repeat(node)
-		case <-next:
-			next = clock.Next(tick)
-		}
-		if !s.Identity.HasNodeCertificate() {
-			continue
-		}
-		if s.Identity.Version() != saved {
-			if err := s.Identity.SaveCRLs(); err != nil {
-				s.Log.Warn("cannot restore revocations that the CRL file has lost", "err", err)
-			}
-			saved = s.Identity.Version()
-		}
-		poll, all := retryInterval, s.Directory()
-		self := func(e Endpoint) bool { return e.Node == s.Node }
-		if slices.ContainsFunc(all, self) {
-			poll = pollInterval
-		}
-		for _, e := range plan.due(time.Now(), slices.DeleteFunc(all, self), saved, poll) {
-			exchanges.Go(func() {
-				select {
-				case results <- result{e, s.exchange(ctx, e)}:
-				case <-ctx.Done():
-				}
-			})
-		}
-	}
+	return round, true
 }
 
 // Receive answers POST identity.CRLPath of an authenticated member. A request without a body asks this
@@ -148,14 +54,11 @@ func (s *Syncer) Receive(w http.ResponseWriter, r *http.Request, node string) {
 		s.Identity.ReceiveCRLs(w, r)
 		return
 	}
-	select {
-	case s.notified <- node:
-	default: // the pending exchanges bring the same CRL
-	}
+	s.crls.Repeat(node)
 }
 
 // exchange fetches the CRLs of an endpoint, and pushes ours if it lacks any.
-func (s *Syncer) exchange(ctx context.Context, e Endpoint) error {
+func (s *Syncer) exchange(ctx context.Context, e members.Endpoint) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	text, err := s.fetch(ctx, e, s.lenientTLS(e))
@@ -165,7 +68,7 @@ func (s *Syncer) exchange(ctx context.Context, e Endpoint) error {
 	news, err := s.Identity.Offer(text)
 	if news {
 		// A newer list need not revoke anything: the CA signs one whenever it issues a certificate.
-		s.Log.Info("fetched a newer certificate revocation list", "node", e.Node)
+		s.Log.Info("fetched a newer certificate revocation list", "node", e.Member)
 	}
 	theirs, _ := identity.ParseCRLs(text) // Offer has reported any error
 	ours := s.Identity.CRLs()
@@ -175,7 +78,7 @@ func (s *Syncer) exchange(ctx context.Context, e Endpoint) error {
 	return err
 }
 
-func (s *Syncer) fetch(ctx context.Context, e Endpoint, config *tls.Config) ([]byte, error) {
+func (s *Syncer) fetch(ctx context.Context, e members.Endpoint, config *tls.Config) ([]byte, error) {
 	status, text, err := request(ctx, e, config, http.MethodGet, nil)
 	if err == nil && status != http.StatusOK {
 		err = fmt.Errorf("fetch CRLs: status %d", status)
@@ -183,7 +86,7 @@ func (s *Syncer) fetch(ctx context.Context, e Endpoint, config *tls.Config) ([]b
 	return text, err
 }
 
-func (s *Syncer) push(ctx context.Context, e Endpoint, lists []byte) error {
+func (s *Syncer) push(ctx context.Context, e members.Endpoint, lists []byte) error {
 	body, err := json.Marshal(identity.CRLPush{Lists: lists})
 	if err != nil {
 		return err
@@ -201,8 +104,8 @@ func (s *Syncer) push(ctx context.Context, e Endpoint, lists []byte) error {
 
 // lenientTLS also accepts a revoked server, which must learn of its revocation and can no longer connect as a client.
 // That is safe for CRLs only: they are public, and verified by their signatures.
-func (s *Syncer) lenientTLS(e Endpoint) *tls.Config {
-	config := s.clientTLS(e)
+func (s *Syncer) lenientTLS(e members.Endpoint) *tls.Config {
+	config := e.TLS(s.Identity)
 	verify := config.VerifyConnection
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		if err := verify(state); !errors.Is(err, identity.ErrRevoked) {
@@ -213,8 +116,8 @@ func (s *Syncer) lenientTLS(e Endpoint) *tls.Config {
 	return config
 }
 
-func request(ctx context.Context, e Endpoint, config *tls.Config, method string, body []byte) (status int, text []byte, _ error) {
-	response, err := identity.Request(ctx, config, e.Address, method, identity.CRLPath, body)
+func request(ctx context.Context, e members.Endpoint, config *tls.Config, method string, body []byte) (status int, text []byte, _ error) {
+	response, err := e.Request(ctx, config, method, identity.CRLPath, body)
 	if err != nil {
 		return 0, nil, err
 	}

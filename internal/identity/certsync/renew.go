@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"srr/internal/base/atomicfile"
@@ -13,6 +14,7 @@ import (
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/enrol"
+	"srr/internal/members"
 )
 
 const (
@@ -164,10 +166,10 @@ func (s *Syncer) install(certs ca.NodeCertificates, host string) error {
 func (s *Syncer) distrusting(ctx context.Context, successor *x509.Certificate) string {
 	for _, e := range s.others() {
 		limited, cancel := context.WithTimeout(ctx, requestTimeout)
-		text, err := s.fetch(limited, e, s.clientTLS(e))
+		text, err := s.fetch(limited, e, e.TLS(s.Identity))
 		cancel()
 		if lists, _ := identity.ParseCRLs(text); err == nil && !ca.SignedAny(successor, lists) {
-			return e.Node
+			return e.Member
 		}
 	}
 	return ""
@@ -189,44 +191,36 @@ func (s *Syncer) obtain(ctx context.Context, known string) (certs ca.NodeCertifi
 	return certs, s.Node, err
 }
 
-func (s *Syncer) obtainRemotely(ctx context.Context, known string) (_ ca.NodeCertificates, host string, failure error) {
-	var first, rest []Endpoint
-	for _, e := range s.others() {
-		if e.Node == known {
-			first = append(first, e)
-		} else {
-			rest = append(rest, e)
-		}
-	}
-	answered := map[string]bool{s.Node: true}
-	for _, e := range append(first, rest...) {
-		if answered[e.Node] {
-			continue
-		}
-		limited, cancel := context.WithTimeout(ctx, requestTimeout)
-		certs, err := enrol.RequestRenewal(limited, s.Identity, s.clientTLS(e), e.Address)
-		cancel()
-		switch {
-		case err == nil:
-			return certs, e.Node, nil
-		case errors.Is(err, enrol.ErrNotCAHost):
-			answered[e.Node] = true
-		case errors.Is(err, enrol.ErrFailed):
-			host, failure = e.Node, fmt.Errorf("on %s: %w", e.Node, err)
-		default:
-			s.Log.Debug("cannot request a renewal", "node", e.Node, "err", err)
-		}
-	}
+// obtainRemotely asks the known CA host first.
+func (s *Syncer) obtainRemotely(ctx context.Context, known string) (certs ca.NodeCertificates, host string, err error) {
+	others := s.others()
+	search := enrol.FindIssuer(slices.Concat(others.Of(known), others.Without(known)), func(e members.Endpoint) (err error) {
+		certs, err = s.requestRenewal(ctx, e)
+		return err
+	})
 	switch {
-	case failure != nil:
+	case search.Found:
+		return certs, search.Host, nil
+	case search.Refusal != nil:
+		err = search.Refusal
 	case known == "":
-		failure = errNoCA
-	case answered[known]:
-		failure = fmt.Errorf("%w, which was on %s: restore it", errNoCA, known)
+		err = errNoCA
+	case known == s.Node || search.Lacking[known]:
+		err = fmt.Errorf("%w, which was on %s: restore it", errNoCA, known)
 	default:
-		failure = fmt.Errorf("%w (%s), or refuses this member", errHostAway, known)
+		err = fmt.Errorf("%w (%s), or refuses this member", errHostAway, known)
 	}
-	return ca.NodeCertificates{}, host, failure
+	return ca.NodeCertificates{}, search.Host, err
+}
+
+func (s *Syncer) requestRenewal(ctx context.Context, e members.Endpoint) (ca.NodeCertificates, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	certs, err := enrol.RequestRenewal(ctx, s.Identity, e)
+	if err != nil && !errors.Is(err, enrol.ErrNotCAHost) {
+		s.Log.Debug("cannot request a renewal", "node", e.Member, "err", err)
+	}
+	return certs, err
 }
 
 func (s *Syncer) recordHost(name string) {

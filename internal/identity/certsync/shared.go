@@ -1,6 +1,7 @@
 package certsync
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -9,6 +10,7 @@ import (
 
 	"srr/internal/identity/ca"
 	"srr/internal/identity/enrol"
+	"srr/internal/members"
 )
 
 // toleratedShared replaces tolerated in a shared cluster: after a rotation the servers first fetch the new key.
@@ -54,19 +56,20 @@ func (s *Syncer) renewLocally(own ca.NodeCertificates) error {
 
 // renewAtVoter asks one member after the other, since any of them may be behind or have a wrong clock.
 func (s *Syncer) renewAtVoter(ctx context.Context, issuer *x509.Certificate) error {
-	failure := errNoCA
-	for _, e := range s.others() {
-		limited, cancel := context.WithTimeout(ctx, requestTimeout)
-		certs, err := enrol.RequestRenewal(limited, s.Identity, s.clientTLS(e), e.Address)
-		cancel()
-		switch {
-		case errors.Is(err, enrol.ErrFailed):
-			failure = fmt.Errorf("on %s: %w", e.Node, err)
-		case err == nil && certs.TLS.CheckSignatureFrom(issuer) == nil:
-			if failure = s.install(certs, e.Node); failure == nil {
-				return nil
-			}
+	var unusable error
+	search := enrol.FindIssuer(s.others(), func(e members.Endpoint) error {
+		certs, err := s.requestRenewal(ctx, e)
+		if err != nil {
+			return err
 		}
+		if certs.TLS.CheckSignatureFrom(issuer) != nil {
+			return enrol.ErrNotCAHost // it still issues with a former CA
+		}
+		unusable = s.install(certs, e.Member)
+		return unusable
+	})
+	if search.Found {
+		return nil
 	}
-	return failure
+	return cmp.Or(unusable, search.Refusal, errNoCA)
 }

@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/base/routerid"
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
+	"srr/internal/members"
 )
 
 // ConsoleIssuer answers POST identity.ConsolePath on the CA host: a node gets a certificate for its console.
@@ -106,9 +106,10 @@ func (h *ConsoleIssuer) CertifyOwn(c *identity.Console) error {
 	return c.Install(cert)
 }
 
-// CertifyConsole requests the certificate of this node's console from a node, at HOST:PORT of its
-// console or peer port. The error is ErrNotCAHost if that node has no CA, or is too old to know the path.
-func CertifyConsole(ctx context.Context, s *identity.Store, c *identity.Console, node routerid.ID, address string) error {
+// CertifyConsole requests the certificate of this node's console at the console or peer port of another node.
+// The error is ErrNotCAHost if that node has no CA, or is too old to know the path.
+func CertifyConsole(ctx context.Context, s *identity.Store, c *identity.Console, e members.Endpoint) error {
+	node := e.RouterID
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	q, _, err := c.Request()
@@ -119,7 +120,7 @@ func CertifyConsole(ctx context.Context, s *identity.Store, c *identity.Console,
 	if err != nil {
 		return err
 	}
-	response, err := s.RequestNode(ctx, node, address, http.MethodPost, identity.ConsolePath, body)
+	response, err := e.Request(ctx, e.TLS(s), http.MethodPost, identity.ConsolePath, body)
 	if err != nil {
 		return fmt.Errorf("request the console's certificate from node %s: %w", node, err)
 	}

@@ -22,8 +22,8 @@ func TestConsoleIsCertified(t *testing.T) {
 	server.TLS = n1.ServerTLS()
 	server.StartTLS()
 	defer server.Close()
-	at, own, other := server.Listener.Addr().String(), identity.NewConsole(n1), identity.NewConsole(n2)
-	for _, err := range []error{issuer.CertifyOwn(own), CertifyConsole(t.Context(), n2, other, 1, at)} {
+	at, own, other := endpointOf(1, server), identity.NewConsole(n1), identity.NewConsole(n2)
+	for _, err := range []error{issuer.CertifyOwn(own), CertifyConsole(t.Context(), n2, other, at)} {
 		if !errors.Is(err, ErrNotCAHost) {
 			t.Errorf("without a CA: %v", err)
 		}
@@ -31,11 +31,11 @@ func TestConsoleIsCertified(t *testing.T) {
 	issuer.mu.Lock()
 	issuer.Dir = p.Release()
 	issuer.mu.Unlock()
-	if err := errors.Join(issuer.CertifyOwn(own), own.Err(), CertifyConsole(t.Context(), n2, other, 1, at), other.Err()); err != nil {
+	if err := errors.Join(issuer.CertifyOwn(own), own.Err(), CertifyConsole(t.Context(), n2, other, at), other.Err()); err != nil {
 		t.Fatal(err)
 	}
 	first := other.TrustBundle().Own[0]
-	if err := CertifyConsole(t.Context(), n2, other, 1, at); err != nil || string(other.TrustBundle().Own[0]) != string(first) {
+	if err := CertifyConsole(t.Context(), n2, other, at); err != nil || string(other.TrustBundle().Own[0]) != string(first) {
 		t.Errorf("a repeated request makes another certificate: %v", err)
 	}
 
@@ -45,7 +45,7 @@ func TestConsoleIsCertified(t *testing.T) {
 		t.Fatal(err)
 	}
 	body, _ := json.Marshal(q)
-	response, err := n3.RequestNode(t.Context(), 1, at, http.MethodPost, identity.ConsolePath, body)
+	response, err := at.Request(t.Context(), at.TLS(n3), http.MethodPost, identity.ConsolePath, body)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,7 @@ import (
 
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
+	"srr/internal/members"
 )
 
 // Renewer answers POST identity.RenewPath on the CA host: a member gets current certificates for the keys
@@ -127,9 +128,9 @@ var ErrNotCAHost = errors.New("the CA is not there")
 // ErrFailed is wrapped by the error of RequestRenewal at a member that answers, but issues nothing.
 var ErrFailed = errors.New("the renewal failed")
 
-// RequestRenewal asks the member at HOST:PORT for current certificates of the store's keys. The CA issues new
+// RequestRenewal asks a member for current certificates of the store's keys. The CA issues new
 // ones only if the last are due, so the request also serves to locate the CA.
-func RequestRenewal(ctx context.Context, s *identity.Store, config *tls.Config, address string) (ca.NodeCertificates, error) {
+func RequestRenewal(ctx context.Context, s *identity.Store, e members.Endpoint) (ca.NodeCertificates, error) {
 	none := ca.NodeCertificates{}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -141,7 +142,7 @@ func RequestRenewal(ctx context.Context, s *identity.Store, config *tls.Config, 
 	if err != nil {
 		return none, err
 	}
-	response, err := identity.Request(ctx, config, address, http.MethodPost, identity.RenewPath, body)
+	response, err := e.Request(ctx, e.TLS(s), http.MethodPost, identity.RenewPath, body)
 	if err != nil {
 		return none, err
 	}

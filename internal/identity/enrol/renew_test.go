@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"srr/internal/identity"
 	"srr/internal/identity/ca"
 	"srr/internal/identity/identitytest"
+	"srr/internal/members"
 )
 
 // renewalHost is the CA host n1, which serves renewals.
@@ -50,9 +52,13 @@ func newRenewalHost(t *testing.T) *renewalHost {
 
 func (b *renewalHost) address() string { return b.server.Listener.Addr().String() }
 
+func endpointOf(id routerid.ID, server *httptest.Server) members.Endpoint {
+	return members.Endpoint{RouterID: id, Addresses: []netip.AddrPort{netip.MustParseAddrPort(server.Listener.Addr().String())}}
+}
+
 // renew has a member ask the node with a router ID, and installs the result.
 func (b *renewalHost) renew(s *identity.Store, id routerid.ID) error {
-	certs, err := RequestRenewal(b.Context(), s, s.ClientTLS(id), b.address())
+	certs, err := RequestRenewal(b.Context(), s, endpointOf(id, b.server))
 	if err != nil {
 		return err
 	}

@@ -4,18 +4,20 @@ import (
 	"context"
 
 	"srr/internal/identity/certsync"
+	"srr/internal/members"
 )
 
 // syncCertificates exchanges CRLs with the other voters and renews the certificate there, until ctx ends.
 func (w *witness) syncCertificates(ctx context.Context) {
 	certsync.New(certsync.Options{
-		Identity: w.identity, Dir: w.config.Paths.PKI, Node: w.config.Name, Log: w.log,
-		Directory: func() (all []certsync.Endpoint) {
-			for _, m := range w.renewers() {
-				all = append(all, certsync.Endpoint{Node: m.Node, Address: m.Address.String()})
-			}
-			return all
-		},
-		Alarm: w.noteRenewal,
+		Identity: w.identity, Dir: w.config.Paths.PKI, Node: w.config.Name, Log: w.log, Directory: w.directory, Alarm: w.noteRenewal,
 	}).Run(ctx)
+}
+
+// directory returns the vote ports of the current servers, or without a history those of the voters.
+func (w *witness) directory() members.Directory {
+	if w.history == nil || w.history.View().Trust == nil {
+		return members.OfVoters(w.voter.Set().Members, w.links, nil)
+	}
+	return members.OfServers(w.history.View().Trust).On(members.VotePort)
 }

@@ -72,18 +72,6 @@ func (w *witness) followHistory(ctx context.Context) {
 	}
 }
 
-// renewers returns the vote addresses of the current servers, or without a history those of the voters.
-func (w *witness) renewers() (all []lease.Member) {
-	if w.history == nil || w.history.View().Trust == nil {
-		return w.voter.Set().Members
-	}
-	t := w.history.View().Trust
-	for _, name := range t.Servers() {
-		all = append(all, lease.Member{Node: name, Address: t.Member(name).Vote})
-	}
-	return all
-}
-
 // links implements transport.Links, from the history if there is one.
 func (w *witness) links(member string) []netip.Addr {
 	m := w.member(member)

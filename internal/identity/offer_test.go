@@ -3,42 +3,13 @@ package identity_test
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
-	"srr/internal/base/tlsalert"
 	"srr/internal/identity"
 	"srr/internal/identity/identitytest"
 )
-
-// TestRequestNodeReportsRefusal: a rejected node gets the TLS alert as its error, whenever that arrives, rather than a closed
-// connection.
-func TestRequestNodeReportsRefusal(t *testing.T) {
-	p := identitytest.New(t, "main")
-	dir, n2 := p.Node("n1", 1), p.Store("n2", 2)
-	p.Revoke("node/n2", dir)
-	n1, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "n1", RouterID: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := httptest.NewUnstartedServer(http.HandlerFunc(n1.ServeCRLs))
-	server.TLS = n1.ServerTLS()
-	server.StartTLS()
-	t.Cleanup(server.Close)
-	for range 20 {
-		resp, err := n2.RequestNode(t.Context(), 1, server.Listener.Addr().String(), http.MethodGet, identity.CRLPath, nil)
-		if err == nil {
-			resp.Body.Close()
-		}
-		if !errors.As(err, new(*tlsalert.Refused)) {
-			t.Fatalf("%v", err)
-		}
-	}
-}
 
 // TestOfferUndoesNoRevocation: the CA has just written a list, which this node has not read yet, and
 // another node offers the one before it.

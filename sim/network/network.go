@@ -128,9 +128,6 @@ func (n *Network) Routers() []*Router { return n.routers }
 // Wrapped returns when a router last exhausted or restarted its sequence numbers.
 func (n *Network) Wrapped() time.Duration { return n.wrapped }
 
-// Timers returns the timers of all links.
-func (n *Network) Timers() Timers { return n.timers }
-
 // between is a random duration.
 func (n *Network) between(low, high time.Duration) time.Duration {
 	return low + time.Duration(n.random.Int64N(int64(high-low)+1))

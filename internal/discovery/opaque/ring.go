@@ -80,9 +80,3 @@ func (r *ring) next(now time.Time) (uint32, error) {
 
 // LSAs returns how many LSAs with valid or rejected records are in the medium.
 func (c *Core) LSAs() int { return len(c.db.lsas) }
-
-// IDs returns how many opaque IDs this router's known LSAs use, and how many are in quarantine.
-func (c *Core) IDs(now time.Time) (held, resting int) {
-	c.ring.prune(now)
-	return len(c.ring.copies), len(c.ring.freed)
-}

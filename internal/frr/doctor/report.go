@@ -37,18 +37,6 @@ type Report struct {
 	Findings []Finding `json:"findings"`
 }
 
-// Worst is the most severe level in the report.
-func (r Report) Worst() Level {
-	worst := OK
-	rank := map[Level]int{OK: 0, Unknown: 1, Warn: 2, Fail: 3}
-	for _, f := range r.Findings {
-		if rank[f.Level] > rank[worst] {
-			worst = f.Level
-		}
-	}
-	return worst
-}
-
 // Expect is srrd's configuration of this node.
 type Expect struct {
 	RouterID routerid.ID  // zero: not configured

@@ -52,13 +52,13 @@ func (c labClient) next(t *testing.T, what string, ok func(ospfapi.Notification)
 
 // snapshot requests a sync, and reports whether an expected notification with its sequence number came before the
 // barrier.
-func snapshot(t *testing.T, c labClient, sync func(context.Context) (uint32, error)) bool {
+func snapshot(t *testing.T, c labClient, request ospfapi.Request) bool {
 	t.Helper()
-	seq, err := sync(t.Context())
+	seq, err := c.Call(t.Context(), request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	barrier, err := c.SyncRouterID(t.Context())
+	barrier, err := c.Call(t.Context(), ospfapi.RouterIDRequest())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,8 +127,8 @@ func TestRealOSPFD(t *testing.T) {
 	})
 
 	t.Run("snapshots", func(t *testing.T) {
-		for i, sync := range []func(context.Context) (uint32, error){c1.SyncReachable, c1.SyncISM, c1.SyncNSM, c1.SyncRouterID} {
-			l.Wait(fmt.Sprintf("snapshot %d", i), 30*time.Second, func() bool { return snapshot(t, c1, sync) })
+		for i, request := range []ospfapi.Request{ospfapi.ReachableRequest(), ospfapi.ISMRequest(), ospfapi.NSMRequest(), ospfapi.RouterIDRequest()} {
+			l.Wait(fmt.Sprintf("snapshot %d", i), 30*time.Second, func() bool { return snapshot(t, c1, request) })
 		}
 	})
 

@@ -75,7 +75,7 @@ func TestRequestsAndNotifications(t *testing.T) {
 	if d := recv[ospfapi.LSADelete](t, notes); d.LSA.OpaqueID() != 7 {
 		t.Errorf("%+v", d)
 	}
-	seq, err := c.SyncRouterID(ctx)
+	seq, err := c.Call(ctx, ospfapi.RouterIDRequest())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +171,7 @@ func TestLossIsSeenAtOnce(t *testing.T) {
 		if err := c.Err(); err == nil || !strings.Contains(err.Error(), "closed the connection") {
 			t.Errorf("%s: %v", name, err)
 		}
-		if _, err := c.SyncNSM(t.Context()); err == nil {
+		if _, err := c.Call(t.Context(), ospfapi.NSMRequest()); err == nil {
 			t.Errorf("%s: request on a lost connection", name)
 		}
 	}
@@ -181,16 +181,16 @@ func TestSilentServer(t *testing.T) {
 	s := ospfapitest.New(t, self)
 	c, _ := dial(t, s, 0)
 	s.Silence(true)
-	if _, err := c.SyncNSM(t.Context()); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := c.Call(t.Context(), ospfapi.NSMRequest()); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("time-out: %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := c.SyncNSM(ctx); !errors.Is(err, context.Canceled) {
+	if _, err := c.Call(ctx, ospfapi.NSMRequest()); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancel: %v", err)
 	}
 	s.Silence(false)
-	if _, err := c.SyncNSM(t.Context()); err != nil {
+	if _, err := c.Call(t.Context(), ospfapi.NSMRequest()); err != nil {
 		t.Errorf("after the silence: %v", err)
 	}
 }
@@ -203,10 +203,10 @@ func TestRequestsInParallel(t *testing.T) {
 	for range 8 {
 		wg.Go(func() {
 			for range 20 {
-				if _, err := c.SyncRouterID(t.Context()); err != nil {
+				if _, err := c.Call(t.Context(), ospfapi.RouterIDRequest()); err != nil {
 					t.Error(err)
 				}
-				if _, err := c.SyncNSM(t.Context()); !errors.Is(err, ospfapi.ErrError) {
+				if _, err := c.Call(t.Context(), ospfapi.NSMRequest()); !errors.Is(err, ospfapi.ErrError) {
 					t.Error(err)
 				}
 			}

@@ -100,7 +100,7 @@ func localAddr(server netip.AddrPort) netip.Addr {
 }
 
 // accept waits for ospfd to connect back. Connections from other addresses are rejected; a local process that is
-// quicker than ospfd fails the first barrier (see SyncRouterID).
+// quicker than ospfd fails the first barrier (see RouterIDRequest).
 func accept(ctx context.Context, l *net.TCPListener, from netip.Addr) (*net.TCPConn, error) {
 	stop := context.AfterFunc(ctx, func() { l.SetDeadline(time.Unix(1, 0)) })
 	defer stop()

@@ -31,9 +31,6 @@ type LSA struct {
 // OpaqueType returns the opaque type of a type 9, 10 or 11 LSA.
 func (l *LSA) OpaqueType() uint8 { return uint8(l.ID >> 24) }
 
-// OpaqueID returns the opaque ID of a type 9, 10 or 11 LSA.
-func (l *LSA) OpaqueID() uint32 { return l.ID & 0xffffff }
-
 // Payload returns what follows the header.
 func (l *LSA) Payload() []byte { return l.Raw[HeaderSize:] }
 

@@ -46,13 +46,13 @@ type DelIf struct{ IfAddr uint32 }
 
 // ISMChange (MSG_ISM_CHANGE): the state of an interface.
 type ISMChange struct {
-	Seq    uint32 // of the SyncISM that asked for it, or 0
+	Seq    uint32 // of the ISMRequest that asked for it, or 0
 	IfAddr uint32
 	Area   uint32
 	State  ISMState
 }
 
-// NSMChange (MSG_NSM_CHANGE): the state of a neighbor. SyncNSM also lists the
+// NSMChange (MSG_NSM_CHANGE): the state of a neighbor. NSMRequest also lists the
 // router itself, under its own ID.
 type NSMChange struct {
 	Seq      uint32
@@ -72,7 +72,7 @@ type ReachableChange struct {
 
 // RouterIDChange (MSG_ROUTER_ID_CHANGE): the router ID of ospfd.
 type RouterIDChange struct {
-	Seq      uint32 // of the SyncRouterID that asked for it, or 0
+	Seq      uint32 // of the RouterIDRequest that asked for it, or 0
 	RouterID routerid.ID
 }
 

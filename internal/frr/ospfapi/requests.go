@@ -47,7 +47,7 @@ func (c *Client) RegisterEvent(ctx context.Context, f Filter) error {
 
 // SyncLSDB asks for an LSAUpdate of everything that f selects. They carry the
 // returned sequence number, and may arrive before or after the call returns;
-// see SyncRouterID for how to know that all have.
+// see RouterIDRequest for how to know that all have.
 func (c *Client) SyncLSDB(ctx context.Context, f Filter) (seq uint32, err error) {
 	r, err := LSDBRequest(f)
 	if err != nil {
@@ -56,37 +56,17 @@ func (c *Client) SyncLSDB(ctx context.Context, f Filter) (seq uint32, err error)
 	return c.request(ctx, r.kind, r.body)
 }
 
-// SyncReachable asks for a ReachableChange that adds every reachable router.
-func (c *Client) SyncReachable(ctx context.Context) (seq uint32, err error) {
-	return c.request(ctx, MsgSyncReachable, nil)
-}
-
-// SyncISM asks for an ISMChange of every interface.
-func (c *Client) SyncISM(ctx context.Context) (seq uint32, err error) {
-	return c.request(ctx, MsgSyncISM, nil)
-}
-
-// SyncNSM asks for an NSMChange of every neighbor.
-func (c *Client) SyncNSM(ctx context.Context) (seq uint32, err error) {
-	return c.request(ctx, MsgSyncNSM, nil)
-}
-
-// SyncRouterID asks for a RouterIDChange with the returned sequence number. Notifications are in order among
+// RouterIDRequest asks for a RouterIDChange with the request's sequence number. Notifications are in order among
 // themselves, so this one comes after all that earlier requests caused: it serves as a barrier.
-func (c *Client) SyncRouterID(ctx context.Context) (seq uint32, err error) {
-	return c.request(ctx, MsgSyncRouterID, nil)
-}
-
-// RouterIDRequest returns the request of SyncRouterID.
 func RouterIDRequest() Request { return Request{kind: MsgSyncRouterID} }
 
-// ReachableRequest returns the request of SyncReachable.
+// ReachableRequest asks for a ReachableChange that adds every reachable router.
 func ReachableRequest() Request { return Request{kind: MsgSyncReachable} }
 
-// ISMRequest returns the request of SyncISM.
+// ISMRequest asks for an ISMChange of every interface.
 func ISMRequest() Request { return Request{kind: MsgSyncISM} }
 
-// NSMRequest returns the request of SyncNSM.
+// NSMRequest asks for an NSMChange of every neighbor.
 func NSMRequest() Request { return Request{kind: MsgSyncNSM} }
 
 // OpaqueTypeRequest returns the request of RegisterOpaqueType.

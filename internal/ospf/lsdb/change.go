@@ -25,6 +25,3 @@ const (
 var kindNames = [...]string{"unchanged", "added", "refreshed", "changed", "flushed", "expired", "removed"}
 
 func (k Kind) String() string { return kindNames[int(k)%len(kindNames)] }
-
-// Matters reports whether routes may have changed.
-func (c Change) Matters() bool { return c.Kind != Unchanged && c.Kind != Refreshed }

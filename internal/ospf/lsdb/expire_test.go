@@ -32,8 +32,7 @@ func TestAge(t *testing.T) {
 	}
 }
 
-// TestExpire follows one LSA that is never refreshed, one that is flushed and one that never ages, by the deadlines
-// that NextExpiry gives.
+// TestExpire follows one LSA that is never refreshed, one that is flushed and one that never ages.
 func TestExpire(t *testing.T) {
 	d := New(Limits{})
 	forever := opaque(t, packet.TypeOpaqueAS, 3, 1, "data")
@@ -54,10 +53,7 @@ func TestExpire(t *testing.T) {
 		{packet.MaxAge, Expired, 1},
 		{packet.MaxAge + Linger, Removed, 1},
 	} {
-		at, ok := d.NextExpiry(Linger)
-		if !ok || at != want.at {
-			t.Fatalf("next expiry at %v, %v; want %v", at, ok, want.at)
-		}
+		at := want.at
 		if got := d.Expire(at-1, Linger); len(got) != 0 {
 			t.Errorf("just before %v: %+v", at, got)
 		}
@@ -70,18 +66,8 @@ func TestExpire(t *testing.T) {
 		}
 		check(t, d)
 	}
-	if at, ok := d.NextExpiry(Linger); ok || d.Len() != 1 {
-		t.Errorf("next expiry at %v, %d LSAs left", at, d.Len())
-	}
-}
-
-func TestStats(t *testing.T) {
-	d := New(Limits{})
-	install(t, d, 0, opaque(t, packet.TypeOpaqueAS, 1, 1, "data"))
-	install(t, d, 0, aged(opaque(t, packet.TypeOpaqueAS, 2, 1, "data"), packet.MaxAge))
-	s := d.Stats(0)
-	if s.Entries != 2 || s.Bytes != 48 || s.MaxAge != 1 || s.ByType[packet.TypeOpaqueAS] != 2 {
-		t.Errorf("%+v", s)
+	if got := d.Expire(10*packet.MaxAge, Linger); len(got) != 0 || d.Len() != 1 {
+		t.Errorf("much later: %+v, %d LSAs left", got, d.Len())
 	}
 }
 

@@ -27,8 +27,8 @@ func FuzzDB(f *testing.F) {
 			}
 			step(t, d, now, ops[0]&3, l)
 			now += time.Duration(ops[0]) * time.Second
-			if d.Len() > limits.Entries || d.Bytes() > limits.Bytes {
-				t.Errorf("%d LSAs, %d bytes", d.Len(), d.Bytes())
+			if d.Len() > limits.Entries || d.bytes > limits.Bytes {
+				t.Errorf("%d LSAs, %d bytes", d.Len(), d.bytes)
 			}
 			check(t, d)
 		}

@@ -34,11 +34,6 @@ func (b *bucket) put(e *Entry) {
 	b.sorted = nil
 }
 
-// reported reports whether MaxAge of an LSA was reported.
-func (d *DB) reported(k Key) bool {
-	return d.bucket(k.bucket()).byID[id{k.ID, k.AdvRouter}].reported
-}
-
 // markReported notes that MaxAge of an entry was reported, and returns whether it was before.
 func (b *bucket) markReported(e *Entry) (before bool) {
 	k := id{e.Key.ID, e.Key.AdvRouter}

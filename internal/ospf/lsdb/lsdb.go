@@ -49,7 +49,6 @@ type DB struct {
 	routers    map[routerid.ID]int // LSAs per advertising router
 	entries    int
 	bytes      int
-	dropped    uint64
 }
 
 // New returns an empty database.
@@ -63,12 +62,6 @@ func New(l Limits) *DB {
 
 // Len returns the number of LSAs, those of age MaxAge included.
 func (d *DB) Len() int { return d.entries }
-
-// Bytes returns the encoded size of all LSAs.
-func (d *DB) Bytes() int { return d.bytes }
-
-// Dropped counts the LSAs that did not fit, ever.
-func (d *DB) Dropped() uint64 { return d.dropped }
 
 // Get returns the LSA with key k.
 func (d *DB) Get(k Key) (*Entry, bool) {
@@ -102,7 +95,6 @@ func (d *DB) Install(now time.Duration, w Where, l packet.LSA) (Change, error) {
 		return Change{Kind: Unchanged, Old: old, New: old}, nil
 	}
 	if err := d.room(e, old); err != nil {
-		d.dropped++
 		if !ok {
 			return Change{Kind: Unchanged}, err
 		}

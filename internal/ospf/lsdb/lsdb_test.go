@@ -54,9 +54,9 @@ func check(t testing.TB, d *DB) {
 			t.Errorf("Get(%s) = %v, %v", e.Key, got, ok)
 		}
 	}
-	if n != d.Len() || bytes != d.Bytes() || len(routers) != len(d.routers) {
+	if n != d.Len() || bytes != d.bytes || len(routers) != len(d.routers) {
 		t.Errorf("counted %d LSAs, %d bytes, %d routers; the database says %d, %d, %d",
-			n, bytes, len(routers), d.Len(), d.Bytes(), len(d.routers))
+			n, bytes, len(routers), d.Len(), d.bytes, len(d.routers))
 	}
 	for r, n := range routers {
 		if d.routers[r] != n {
@@ -98,9 +98,6 @@ func TestInstallNewest(t *testing.T) {
 		}
 		if e, ok := d.Get(got.New.Key); !ok || e != got.New {
 			t.Errorf("%s: stored %v, change says %v", name, e, got.New)
-		}
-		if got.Matters() != (c.want != Unchanged && c.want != Refreshed) {
-			t.Errorf("%s: matters %v", name, got.Matters())
 		}
 		check(t, d)
 	}
@@ -191,11 +188,11 @@ func TestLimits(t *testing.T) {
 		d := New(l)
 		install(t, d, 0, lsa(1, 1, 4))
 		install(t, d, 0, lsa(2, 1, 4))
-		if c, err := d.Install(0, Where{}, lsa(3, 1, 4)); !errors.Is(err, ErrFull) || c.Kind != Unchanged || c.Matters() {
+		if c, err := d.Install(0, Where{}, lsa(3, 1, 4)); !errors.Is(err, ErrFull) || c.Kind != Unchanged {
 			t.Errorf("%s: one too many: %s, %v", name, c.Kind, err)
 		}
-		if d.Dropped() != 1 || d.Len() != 2 {
-			t.Errorf("%s: dropped %d, %d stored", name, d.Dropped(), d.Len())
+		if d.Len() != 2 {
+			t.Errorf("%s: %d stored", name, d.Len())
 		}
 		if c := install(t, d, 0, lsa(2, 2, 4)); c.Kind != Refreshed {
 			t.Errorf("%s: a refresh must fit: %s", name, c.Kind)

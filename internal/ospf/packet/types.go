@@ -40,9 +40,6 @@ func (t Type) String() string {
 // MarshalText writes String.
 func (t Type) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
-// Opaque reports whether t is one of the three opaque types.
-func (t Type) Opaque() bool { return t >= TypeOpaqueLink && t <= TypeOpaqueAS }
-
 // Scope is how far an LSA is flooded.
 type Scope uint8
 

@@ -153,8 +153,8 @@ func (n *network) topology() *Topology { return NewTopology(n.db(), 0) }
 func wantRoute(t *testing.T, table *Table, prefix, want string) {
 	t.Helper()
 	got := ""
-	if r, ok := table.Route(netip.MustParsePrefix(prefix)); ok {
-		got = routeLine(r)
+	if r, ok := table.routes[netip.MustParsePrefix(prefix)]; ok {
+		got = routeLine(*r)
 	}
 	if got != want {
 		t.Errorf("%s at %s:\n got %s\nwant %s", prefix, table.Root, got, want)

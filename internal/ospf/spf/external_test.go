@@ -135,7 +135,7 @@ func TestForwardingAddress(t *testing.T) {
 	table := build("192.168.7.99").Compute(rid(1))
 	wantRoute(t, table, "10.9.0.0/16", `N E2 10.9.0.0/16 cost 3/5 area  via ["192.168.7.99"]`)
 	table = build("192.168.7.3").Compute(rid(1))
-	if r, _ := table.Lookup(netip.MustParseAddr("10.9.1.1")); len(r.NextHops) != 1 || r.NextHops[0].Router != rid(3) {
+	if r := table.lookup(netip.MustParseAddr("10.9.1.1")); r == nil || len(r.NextHops) != 1 || r.NextHops[0].Router != rid(3) {
 		t.Errorf("forwarding address of router 3: %+v", r)
 	}
 	wantRoute(t, build("192.168.7.1").Compute(rid(1)), "10.9.0.0/16", "") // its own
@@ -186,7 +186,7 @@ func TestNSSA(t *testing.T) {
 	wantRoute(t, topo.Compute(rid(2)), "10.9.0.0/16", `N E2 10.9.0.0/16 cost 10/5 area  via ["10.1.2.1"]`)
 	wantRoute(t, topo.Compute(rid(3)), "10.9.0.0/16", `N E2 10.9.0.0/16 cost 20/5 area  via ["10.2.3.1"]`)
 	wantRoute(t, topo.Compute(rid(1)), "10.9.0.0/16", "")
-	if r, _ := topo.Compute(rid(2)).Route(mustPrefix("10.9.0.0/16")); !r.NSSA || r.Origin != rid(1) {
+	if r := topo.Compute(rid(2)).routes[mustPrefix("10.9.0.0/16")]; !r.NSSA || r.Origin != rid(1) {
 		t.Errorf("the border router takes the type 7 LSA: %+v", r)
 	}
 }
@@ -232,7 +232,7 @@ func TestTranslations(t *testing.T) {
 		n.nssa(2, 1, "10.9.0.0/16", metric).Header.Options = c.options
 		n.external(2, "10.9.0.0/16", metric)
 		n.external(4, "10.9.0.0/16", metric)
-		if r, _ := n.topology().Compute(rid(c.at)).Route(mustPrefix("10.9.0.0/16")); r.Origin != rid(c.want) {
+		if r := n.topology().Compute(rid(c.at)).routes[mustPrefix("10.9.0.0/16")]; r.Origin != rid(c.want) {
 			t.Errorf("options %s at %d: from %s, want router %d", c.options, c.at, r.Origin, c.want)
 		}
 	}

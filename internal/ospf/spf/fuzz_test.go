@@ -39,14 +39,14 @@ func FuzzCompute(f *testing.F) {
 			}
 			table := topo.Compute(root)
 			checkTable(t, table)
-			topo.Trace(root, netip.AddrFrom4([4]byte{10, 73, 6, 1}))
+			topo.Traces(root, netip.AddrFrom4([4]byte{10, 73, 6, 1}))
 		}
 	})
 }
 
 func checkTable(t *testing.T, table *Table) {
 	t.Helper()
-	for r := range table.Routes() {
+	for _, r := range sortedRoutes(table) {
 		if len(r.NextHops) == 0 || len(r.NextHops) > MaxNextHops || r.Prefix != r.Prefix.Masked() {
 			t.Errorf("at %s: %+v", table.Root, r)
 		}

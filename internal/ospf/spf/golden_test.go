@@ -101,7 +101,7 @@ func differences(t testing.TB, db *lsdb.DB, root routerid.ID, answer []byte) str
 	topo := NewTopology(db, 0)
 	table := topo.Compute(root)
 	var got []string
-	for r := range table.Routes() {
+	for _, r := range sortedRoutes(table) {
 		got = append(got, routeLine(r))
 	}
 	for id := range table.routers {
@@ -167,7 +167,7 @@ func routeLine(r Route) string {
 // borderLines are the paths to a router as FRR lists them: border routers only.
 func borderLines(table *Table, id routerid.ID) []string {
 	var lines []string
-	for _, p := range table.Paths(id) {
+	for _, p := range table.routers[id] {
 		if p.Flags&(packet.RouterB|packet.RouterE) == 0 {
 			continue
 		}
@@ -191,4 +191,13 @@ func vias(hops []NextHop) []string {
 	}
 	slices.Sort(out)
 	return out
+}
+
+// sortedRoutes returns all routes, by rising address, then length.
+func sortedRoutes(table *Table) (routes []Route) {
+	for _, r := range table.routes {
+		routes = append(routes, *r)
+	}
+	slices.SortFunc(routes, func(a, b Route) int { return a.Prefix.Compare(b.Prefix) })
+	return routes
 }

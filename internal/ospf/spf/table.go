@@ -1,12 +1,8 @@
 package spf
 
 import (
-	"cmp"
 	"fmt"
-	"iter"
-	"maps"
 	"net/netip"
-	"slices"
 	"time"
 
 	"srr/internal/base/routerid"
@@ -128,18 +124,7 @@ func (b *Table) Router(id routerid.ID) (Path, bool) {
 	return best, true
 }
 
-// Paths returns all paths to a router, one per area.
-func (b *Table) Paths(id routerid.ID) []Path { return slices.Clone(b.routers[id]) }
-
-// Lookup finds the route with the longest prefix that holds addr.
-func (b *Table) Lookup(addr netip.Addr) (Route, bool) {
-	r := b.lookup(addr)
-	if r == nil {
-		return Route{}, false
-	}
-	return *r, true
-}
-
+// lookup finds the route with the longest prefix that holds addr.
 func (b *Table) lookup(addr netip.Addr) *Route {
 	if !addr.Is4() {
 		return nil
@@ -151,27 +136,4 @@ func (b *Table) lookup(addr netip.Addr) *Route {
 		}
 	}
 	return nil
-}
-
-// Route returns the route to exactly this prefix.
-func (b *Table) Route(p netip.Prefix) (Route, bool) {
-	if r := b.routes[p]; r != nil {
-		return *r, true
-	}
-	return Route{}, false
-}
-
-// Routes yields all routes, by rising address, then length.
-func (b *Table) Routes() iter.Seq[Route] {
-	return func(yield func(Route) bool) {
-		for _, p := range slices.SortedFunc(maps.Keys(b.routes), comparePrefix) {
-			if !yield(*b.routes[p]) {
-				return
-			}
-		}
-	}
-}
-
-func comparePrefix(p, q netip.Prefix) int {
-	return cmp.Or(p.Addr().Compare(q.Addr()), cmp.Compare(p.Bits(), q.Bits()))
 }

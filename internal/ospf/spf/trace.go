@@ -43,12 +43,8 @@ func (e End) String() string {
 // maxHops is the largest TTL.
 const maxHops = 255
 
-// Trace follows packets from a router to an address, by the table of each
-// router on the way. It costs one Compute per hop.
-func (t *Topology) Trace(from routerid.ID, to netip.Addr) Trace { return t.Traces(from, to)[0] }
-
-// Traces follows packets from a router to several addresses. It costs one Compute for each router that is on any of the
-// paths.
+// Traces follows packets from a router to several addresses, by the table of each router on the way. It costs one
+// Compute for each router that is on any of the paths.
 func (t *Topology) Traces(from routerid.ID, to ...netip.Addr) []Trace {
 	tables := map[routerid.ID]*Table{}
 	table := func(id routerid.ID) *Table {

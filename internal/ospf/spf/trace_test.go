@@ -34,7 +34,7 @@ func TestTrace(t *testing.T) {
 		{9, "10.44.1.1", "9: no route"},
 		{3, "10.11.0.9", "3: leaves the known areas"}, // no summary, but a border router
 	} {
-		if got := traceLine(n.topology().Trace(rid(c.from), netip.MustParseAddr(c.to))); got != c.want {
+		if got := traceLine(n.topology().Traces(rid(c.from), netip.MustParseAddr(c.to))[0]); got != c.want {
 			t.Errorf("from %d to %s: %s, want %s", c.from, c.to, got, c.want)
 		}
 	}
@@ -45,7 +45,7 @@ func TestTraceWithinOneArea(t *testing.T) {
 	n := threeAreas(t)
 	delete(n.routers, 0)
 	delete(n.routers, 2)
-	if got := traceLine(n.topology().Trace(rid(1), netip.MustParseAddr("10.44.1.1"))); got != "1 2: leaves the known areas" {
+	if got := traceLine(n.topology().Traces(rid(1), netip.MustParseAddr("10.44.1.1"))[0]); got != "1 2: leaves the known areas" {
 		t.Error(got)
 	}
 }
@@ -60,7 +60,7 @@ func TestTraceStopsAtAHalfKnownBorder(t *testing.T) {
 	n.flag(3, packet.RouterB)
 	n.summary(1, 2, "10.44.0.0/16", 5)
 	n.summary(1, 3, "10.44.0.0/16", 5)
-	if got := traceLine(n.topology().Trace(rid(1), netip.MustParseAddr("10.44.1.1"))); got != "1 2: leaves the known areas" {
+	if got := traceLine(n.topology().Traces(rid(1), netip.MustParseAddr("10.44.1.1"))[0]); got != "1 2: leaves the known areas" {
 		t.Error(got)
 	}
 }
@@ -71,7 +71,7 @@ func TestTraceThroughTranslator(t *testing.T) {
 	metric := packet.ExternalMetric{Type2: true, Metric: 5, Forwarding: 0x0a0b0001}
 	n.nssa(2, 1, "10.9.0.0/16", metric).Header.Options = packet.OptionNP
 	n.external(2, "10.9.0.0/16", metric)
-	if got := traceLine(n.topology().Trace(rid(3), netip.MustParseAddr("10.9.0.1"))); got != "3 2 1: delivered" {
+	if got := traceLine(n.topology().Traces(rid(3), netip.MustParseAddr("10.9.0.1"))[0]); got != "3 2 1: delivered" {
 		t.Error(got)
 	}
 }
@@ -85,7 +85,7 @@ func TestTraceLoop(t *testing.T) {
 	n.flag(2, packet.RouterB)
 	n.summary(0, 1, "10.9.0.0/16", 1)
 	n.summary(0, 2, "10.9.0.0/16", 1)
-	got := n.topology().Trace(rid(1), netip.MustParseAddr("10.9.0.1"))
+	got := n.topology().Traces(rid(1), netip.MustParseAddr("10.9.0.1"))[0]
 	if got.End != LeavesView && got.End != Loop || len(got.Hops) > 3 {
 		t.Error(traceLine(got))
 	}
@@ -101,7 +101,7 @@ func TestTraceToNeighbor(t *testing.T) {
 		"192.168.7.2":  "1 2: delivered",
 		"192.168.7.77": "1 2: delivered",
 	} {
-		if got := traceLine(n.topology().Trace(rid(1), netip.MustParseAddr(to))); got != want {
+		if got := traceLine(n.topology().Traces(rid(1), netip.MustParseAddr(to))[0]); got != want {
 			t.Errorf("to %s: %s, want %s", to, got, want)
 		}
 	}
@@ -109,7 +109,7 @@ func TestTraceToNeighbor(t *testing.T) {
 	if len(ways) != 3 || traceLine(ways[0]) != "1 2 3: delivered" || ways[1].End != NoRoute || traceLine(ways[2]) != "1 2: delivered" {
 		t.Errorf("several: %v", ways)
 	}
-	if got := n.topology().Trace(rid(1), netip.MustParseAddr("::1")); got.End != NoRoute {
+	if got := n.topology().Traces(rid(1), netip.MustParseAddr("::1"))[0]; got.End != NoRoute {
 		t.Errorf("IPv6: %s", traceLine(got))
 	}
 }

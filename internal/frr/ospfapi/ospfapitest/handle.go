@@ -251,13 +251,6 @@ func (s *Server) CloseAsync() {
 	}
 }
 
-// Clients returns the number of connections.
-func (s *Server) Clients() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return len(s.clients)
-}
-
 // Close stops listening and closes all connections.
 func (s *Server) Close() {
 	s.listener.Close()

@@ -64,9 +64,16 @@ type Event struct {
 	Result    service.Result
 	Took      time.Duration
 	// Died is set when the service's main process or unit ended by itself
-	// outside of any call. Text says how.
+	// outside of any call. Exit says how.
 	Died bool
-	Text string
+	Exit
+}
+
+// Exit says how a service has ended by itself.
+type Exit struct {
+	Text string // for operators
+	// Expired is set if it has terminated itself at its lease deadline, which is no fault of the service.
+	Expired bool
 }
 
 // Found is the result of a probe.
@@ -89,8 +96,8 @@ type Agent interface {
 	// Kill forcibly ends the remains of the service, and reports whether nothing is left.
 	Kill(ctx context.Context) bool
 	// Watch blocks until the service's current main process or unit ends by itself, and returns the cause. It returns
-	// "" when ctx ends.
-	Watch(ctx context.Context) string
+	// the zero value when ctx ends.
+	Watch(ctx context.Context) Exit
 }
 
 // SlowProber is an agent whose probe has a timeout of its own.

@@ -222,7 +222,7 @@ func (r *Runner) arm(name string, l *lane) {
 	l.watching = w
 	r.wg.Go(func() {
 		defer cancel()
-		text := a.Watch(ctx)
+		exit := a.Watch(ctx)
 		r.mu.Lock()
 		current := l.watching == w && ctx.Err() == nil
 		if l.watching == w {
@@ -230,7 +230,7 @@ func (r *Runner) arm(name string, l *lane) {
 		}
 		r.mu.Unlock()
 		if current {
-			r.sink(Event{Service: name, Died: true, Text: text})
+			r.sink(Event{Service: name, Died: true, Exit: exit})
 		}
 	})
 }

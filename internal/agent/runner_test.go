@@ -39,14 +39,14 @@ func (s *script) Call(ctx context.Context, req Request) service.Result {
 
 func (s *script) Probe(context.Context) (Found, error) { return Found{}, nil }
 func (s *script) Kill(context.Context) bool            { return true }
-func (s *script) Watch(ctx context.Context) string {
+func (s *script) Watch(ctx context.Context) Exit {
 	s.log.add("%s watched", s.name)
 	select {
 	case text := <-s.death:
-		return text
+		return Exit{Text: text}
 	case <-ctx.Done():
 		s.log.add("%s unwatched", s.name)
-		return ""
+		return Exit{}
 	}
 }
 

@@ -101,6 +101,8 @@ type Refusal struct {
 	Phrase string `json:"phrase,omitempty"`
 	// Down are unreachable servers. The same change is accepted if the operator declares them to be powered off.
 	Down []string `json:"down,omitempty"`
+	// NeedsOverwrite: a device has data on it, which the same mirror change erases with Overwrite.
+	NeedsOverwrite bool `json:"needs_overwrite,omitempty"`
 }
 
 func (r *Refusal) Error() string { return "refused: " + r.Text }

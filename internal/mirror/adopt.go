@@ -3,11 +3,9 @@ package mirror
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 )
 
 // Adoption rebuilds a record from the headers of replicas, after all voters lost their state or the
@@ -18,12 +16,6 @@ import (
 //
 // The record needs no field for that, which an older primary would drop: the new ID of a replica is a hash
 // of the new mirror and its old header, so each node recognizes by itself that its header is to be relabeled.
-
-// ErrUnrecorded: a device holds a replica, and the voters have no record of the service.
-var ErrUnrecorded = errors.New("holds a replica of which the voters have no record")
-
-// Unrecorded recognizes ErrUnrecorded in the text that the mirror process reports.
-func Unrecorded(problem string) bool { return strings.Contains(problem, ErrUnrecorded.Error()) }
 
 // originLength is how much of its identity a mirror keeps through adoptions.
 const originLength = 8

@@ -1,9 +1,6 @@
 package mirror
 
-import (
-	"fmt"
-	"strings"
-)
+import "fmt"
 
 // A resync covers only the regions in the dirty bitmaps. That is enough as long as no replica goes back
 // in time, and generations prove that none did: each header has one, and the voters record the last one
@@ -20,17 +17,14 @@ const MaxGeneration = 1 << 33
 // StaleError reports a replica whose generation is older than the recorded one.
 type StaleError struct{ Header, Recorded uint64 }
 
-const restored = "its device was restored from a snapshot or backup"
-
-// Stale recognizes a StaleError in the text that the mirror process reports.
-func Stale(problem string) bool { return strings.Contains(problem, restored) }
+func (*StaleError) faultCode() FaultCode { return FaultStale }
 
 func (e *StaleError) Error() string {
 	has := fmt.Sprintf("generation %d", e.Header)
 	if e.Header == 0 {
 		has = "a header from before the upgrade of its format"
 	}
-	return fmt.Sprintf("the replica has %s, but had reached generation %d: %s, and needs a full resync", has, e.Recorded, restored)
+	return fmt.Sprintf("the replica has %s, but had reached generation %d: its device was restored from a snapshot or backup, and needs a full resync", has, e.Recorded)
 }
 
 // checkGeneration returns a StaleError if a replica connects with an older generation than it had reached.

@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -206,7 +205,7 @@ func (h *Primary) End(now time.Duration, why error) {
 func (h *Primary) Renew(until time.Duration) { h.until = until }
 
 // ErrLease reports that the lease was not renewed in time.
-var ErrLease = errors.New("the lease ends, and no majority of the voters has renewed it")
+var ErrLease = FaultLease.Errorf("the lease ends, and no majority of the voters has renewed it")
 
 // Tick handles timeouts and periodic work.
 func (h *Primary) Tick(now time.Duration) {

@@ -131,7 +131,7 @@ func (h *Primary) LocalFault() error {
 	return deviceFault(h.local.cause)
 }
 
-func deviceFault(cause error) error { return fmt.Errorf("the device of this node: %w", cause) }
+func deviceFault(cause error) error { return FaultDevice.Errorf("the device of this node: %w", cause) }
 
 // ReadSources returns the other nodes that have every acknowledged write, are connected, and serve reads.
 func (h *Primary) ReadSources() []string {

@@ -142,7 +142,7 @@ func TestSilentEngine(t *testing.T) {
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			defer cancel()
-			if how := b.Watch(ctx); how != "" {
+			if how := b.Watch(ctx).Text; how != "" {
 				t.Errorf("it has died: %s", how)
 			}
 			b.write("all", "")
@@ -269,7 +269,7 @@ func TestWatch(t *testing.T) {
 	b.write("container", fmt.Sprintf("echo 'exit 1' >all; kill %d", first.Process.Pid))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if how := b.Watch(ctx); how != "the first process of the container ended" {
+	if how := b.Watch(ctx).Text; how != "the first process of the container ended" {
 		t.Errorf("Watch: %q", how)
 	}
 }

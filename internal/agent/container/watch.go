@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/agent"
 	"srr/internal/agent/process"
 	"srr/internal/base/clock"
 	"srr/internal/service"
@@ -17,7 +18,7 @@ const (
 
 // Watch blocks until the container has exited. The kernel reports the exit of its first process at once, even if the
 // engine is dead; the engine only supplies the PID.
-func (a *Agent) Watch(ctx context.Context) string {
+func (a *Agent) Watch(ctx context.Context) agent.Exit {
 	for {
 		queryCtx, cancel := context.WithTimeout(ctx, queryTimeout)
 		f, err := a.find(queryCtx)
@@ -25,12 +26,12 @@ func (a *Agent) Watch(ctx context.Context) string {
 		switch {
 		case err != nil:
 		case !f.own.alive():
-			return f.own.describe()
+			return agent.Exit{Text: f.own.describe()}
 		case f.own.State.Pid > 0 && process.WaitExit(ctx, f.own.State.Pid, 0) == nil:
-			return a.exitReason(ctx)
+			return agent.Exit{Text: a.exitReason(ctx)}
 		}
 		if !clock.Pause(ctx, 4*retryInterval) {
-			return ""
+			return agent.Exit{}
 		}
 	}
 }

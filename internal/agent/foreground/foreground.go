@@ -124,22 +124,22 @@ func (a *Agent) Kill(ctx context.Context) bool {
 }
 
 // Watch blocks until the process ends.
-func (a *Agent) Watch(ctx context.Context) string {
+func (a *Agent) Watch(ctx context.Context) agent.Exit {
 	a.mu.Lock()
 	m, noted := a.main, a.noted
 	a.mu.Unlock()
 	if m == nil && noted {
-		return "the main process exited while srrd was not running"
+		return agent.Exit{Text: "the main process exited while srrd was not running"}
 	}
 	if m == nil {
 		<-ctx.Done()
-		return ""
+		return agent.Exit{}
 	}
 	if err := m.Wait(ctx); err != nil {
 		<-ctx.Done() // a failure to watch is not a death
-		return ""
+		return agent.Exit{}
 	}
-	return m.ExitReason()
+	return agent.Exit{Text: m.ExitReason()}
 }
 
 // aliveMain returns the main process if it is alive.

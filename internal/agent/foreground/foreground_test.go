@@ -182,7 +182,7 @@ func TestWatchAndReadopt(t *testing.T) {
 	}
 	how := make(chan string, 2)
 	for _, a := range []agent.Agent{first, again} {
-		go func() { how <- a.Watch(t.Context()) }()
+		go func() { how <- a.Watch(t.Context()).Text }()
 	}
 	at := time.Now()
 	syscall.Kill(first.main.PID, syscall.SIGKILL)
@@ -196,7 +196,7 @@ func TestWatchAndReadopt(t *testing.T) {
 		t.Errorf("%q", texts)
 	}
 	late := shell(t, h, `exec sleep 60`, Options{})
-	if text := late.Watch(t.Context()); text == "" {
+	if text := late.Watch(t.Context()).Text; text == "" {
 		t.Error("a death between two lives of srrd was not seen")
 	}
 }
@@ -214,13 +214,13 @@ func TestWatchEndsWithContext(t *testing.T) {
 	a := shell(t, host(t), `exec sleep 60`, Options{})
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if text := a.Watch(ctx); text != "" {
+	if text := a.Watch(ctx).Text; text != "" {
 		t.Error(text)
 	}
 	mustCall(t, a, service.Start)
 	ctx, cancel = context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if text := a.Watch(ctx); text != "" {
+	if text := a.Watch(ctx).Text; text != "" {
 		t.Error(text)
 	}
 }

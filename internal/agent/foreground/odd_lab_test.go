@@ -77,7 +77,7 @@ func TestDeathUnderADebugger(t *testing.T) {
 	n, _ := out.Read(said)
 	t.Logf("%s", said[:n])
 	how := make(chan string, 1)
-	go func() { how <- a.Watch(t.Context()) }()
+	go func() { how <- a.Watch(t.Context()).Text }()
 	syscall.Kill(a.main.PID, syscall.SIGKILL)
 	select {
 	case text := <-how:

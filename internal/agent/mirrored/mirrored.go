@@ -141,17 +141,17 @@ func (a *Agent) Kill(ctx context.Context) bool { return a.mirrors.Release(ctx, a
 // Watch returns when programs can no longer use the disk, even if one of them still prevents its release. While the
 // mirror process is replaced, their I/O only blocks. It also returns when the local replica has failed and another node
 // would take over; the disk then works until it is stopped.
-func (a *Agent) Watch(ctx context.Context) string {
-	why := ""
+func (a *Agent) Watch(ctx context.Context) agent.Exit {
+	var exit agent.Exit
 	if a.mirrors.Wait(ctx, a.id, func(s *server.State) bool {
 		if s.Diskless && a.mirrors.HasStandby(a.id) {
-			why = s.Problem
+			exit = agent.Exit{Text: s.Problem}
 			return true
 		}
-		why = s.Ended
-		return why != "" && s.Serving == 0 && !s.Busy
+		exit = agent.Exit{Text: s.Ended, Expired: s.EndedCode == mirror.FaultLease}
+		return s.Ended != "" && s.Serving == 0 && !s.Busy
 	}) != nil {
-		return ""
+		return agent.Exit{}
 	}
-	return why
+	return exit
 }

@@ -29,7 +29,7 @@ func (Agent) Probe(context.Context) (agent.Found, error) {
 func (Agent) Kill(context.Context) bool { return true }
 
 // Watch waits for the end of ctx: nothing can die.
-func (Agent) Watch(ctx context.Context) string {
+func (Agent) Watch(ctx context.Context) agent.Exit {
 	<-ctx.Done()
-	return ""
+	return agent.Exit{}
 }

@@ -206,21 +206,21 @@ var probeDelays = []time.Duration{0, 250 * time.Millisecond, time.Second, 4 * ti
 
 // Watch returns when the processes have exited and monitor confirms that the service is down. Otherwise they were not
 // the service, and only health checks can detect a failure from then on.
-func (a *Agent) Watch(ctx context.Context) string {
-	how := a.Service.Watch(ctx)
+func (a *Agent) Watch(ctx context.Context) agent.Exit {
+	how := a.Service.Watch(ctx).Text
 	if how == "" {
-		return ""
+		return agent.Exit{}
 	}
 	for _, pause := range probeDelays {
 		if !clock.Pause(ctx, pause) {
-			return ""
+			return agent.Exit{}
 		}
 		if found := a.probeNow(ctx); found.Code != NoCode && !found.Code.running() {
-			return process.OneLine(how + ", and " + found.text())
+			return agent.Exit{Text: process.OneLine(how + ", and " + found.text())}
 		}
 	}
 	<-ctx.Done()
-	return ""
+	return agent.Exit{}
 }
 
 // Outputs redacts parameter values, because viewers can read them.

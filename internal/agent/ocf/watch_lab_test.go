@@ -31,7 +31,7 @@ func TestLabWatch(t *testing.T) {
 		asked := filepath.Join(StateDir, "asked")
 		must(t, os.Remove(asked))
 		ctx, cancel := context.WithTimeout(t.Context(), map[string]time.Duration{"": 2 * time.Second, dead: time.Minute}[want])
-		how := a.Watch(ctx)
+		how := a.Watch(ctx).Text
 		cancel()
 		if _, err := os.Stat(asked); how != want || err != nil {
 			t.Errorf("monitor says %s: %q, %v; want %q", code, how, err, want)

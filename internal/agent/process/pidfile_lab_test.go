@@ -105,7 +105,7 @@ func TestMainProcessEndsUnwatched(t *testing.T) {
 	do(t, s, service.Start, time.Minute, `sleep 1000 & sleep 1000 & echo $! >`+pidFile)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan string)
-	go func() { ended <- s.Watch(ctx) }()
+	go func() { ended <- s.Watch(ctx).Text }()
 	main := s.awaitMain(t)
 	cancel()
 	if text := <-ended; text != "" {

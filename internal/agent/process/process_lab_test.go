@@ -176,7 +176,7 @@ func TestActivateMayKeepProcessesUntilDeactivate(t *testing.T) {
 
 func watch(t *testing.T, s *Service) chan string {
 	how := make(chan string, 1)
-	go func() { how <- s.Watch(t.Context()) }()
+	go func() { how <- s.Watch(t.Context()).Text }()
 	return how
 }
 
@@ -257,7 +257,7 @@ func TestServiceWithoutProcessesIsNotDead(t *testing.T) {
 	do(t, s, service.Start, 10*time.Second, `exit 0`)
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
-	if text := s.Watch(ctx); text != "" {
+	if text := s.Watch(ctx).Text; text != "" {
 		t.Error(text)
 	}
 }

@@ -3,15 +3,18 @@ package process
 import (
 	"context"
 	"fmt"
+
+	"srr/internal/agent"
 )
 
 // Watch blocks until the processes of a started service, or the main one that the PID file names, have exited, and
-// returns the cause. A service without processes (a mount) is never found dead. It returns "" when ctx ends.
-func (s *Service) Watch(ctx context.Context) string {
+// returns the cause. A service without processes (a mount) is never found dead. It returns the zero value
+// when ctx ends.
+func (s *Service) Watch(ctx context.Context) agent.Exit {
 	g := s.Group()
 	if g == nil || !s.expected() {
 		<-ctx.Done()
-		return ""
+		return agent.Exit{}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -34,8 +37,8 @@ func (s *Service) Watch(ctx context.Context) string {
 	}
 	select {
 	case text := <-how:
-		return text
+		return agent.Exit{Text: text}
 	case <-ctx.Done():
-		return ""
+		return agent.Exit{}
 	}
 }

@@ -64,7 +64,7 @@ func TestStartThroughSu(t *testing.T) {
 			t.Fatalf("%s: %+v", text, res)
 		}
 		how := make(chan string, 1)
-		go func() { how <- s.Watch(t.Context()) }()
+		go func() { how <- s.Watch(t.Context()).Text }()
 		// A Watch that begins after the stop has no process to expect, and reports nothing.
 		eventually(t, "Watch does not note the main process", func() bool {
 			_, noted := s.FindMain()
@@ -112,7 +112,7 @@ func TestReloadFromASession(t *testing.T) {
 		t.Fatalf("%+v: %s", res, text)
 	}
 	how := make(chan string, 1)
-	go func() { how <- s.Watch(t.Context()) }()
+	go func() { how <- s.Watch(t.Context()).Text }()
 	for _, reload := range []string{
 		haproxy + " -sf $(cat PID)",
 		// The same slowly: it empties the file, and ends the old process, before it knows its own ID.

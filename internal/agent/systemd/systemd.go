@@ -13,11 +13,11 @@ import (
 	"sync"
 	"time"
 
+	sd "github.com/coreos/go-systemd/v22/dbus"
+
 	"srr/internal/agent"
 	"srr/internal/base/clock"
 	"srr/internal/service"
-
-	sd "github.com/coreos/go-systemd/v22/dbus"
 )
 
 // Agent implements agent.Agent.
@@ -249,7 +249,7 @@ const autoRestartWindow = 5 * time.Second
 
 // Watch blocks until the unit has ended. A restart (by an operator, a package upgrade or systemd itself) is not an end.
 // While systemd is unresponsive the state is unknown, and no death is reported.
-func (a *Agent) Watch(ctx context.Context) string {
+func (a *Agent) Watch(ctx context.Context) agent.Exit {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	go a.follow(ctx)
@@ -262,10 +262,10 @@ func (a *Agent) Watch(ctx context.Context) string {
 			if how != "" { // it may have failed right after a start that succeeded
 				a.markFailure(service.Start)
 			}
-			return how
+			return agent.Exit{Text: how}
 		}
 		if !pause(ctx, redialAfter) {
-			return ""
+			return agent.Exit{}
 		}
 	}
 }

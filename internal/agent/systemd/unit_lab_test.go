@@ -69,7 +69,7 @@ func (b *bench) call(a *Agent, p service.Primitive, o service.Outcome, verified 
 
 func (b *bench) watch(a *Agent) <-chan string {
 	how := make(chan string, 1)
-	go func() { how <- a.Watch(b.t.Context()) }()
+	go func() { how <- a.Watch(b.t.Context()).Text }()
 	return how
 }
 

@@ -5,12 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"srr/internal/agent"
 	"srr/internal/agent/kinds"
 	"srr/internal/config"
-	"srr/internal/mirror"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -68,7 +66,7 @@ func (sv *Services) handleAgentEvent(e agent.Event) {
 		sv.host.Send(node.Done{Service: e.Service, ID: e.ID, Result: e.Result})
 	}
 	if e.Died {
-		sv.host.Send(node.Died{Service: e.Service, Text: e.Text, Expired: strings.Contains(e.Text, mirror.ErrLease.Error())})
+		sv.host.Send(node.Died{Service: e.Service, Text: e.Text, Expired: e.Expired})
 	}
 }
 

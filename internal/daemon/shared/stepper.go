@@ -72,7 +72,7 @@ func (r *stepper) pass(ctx context.Context, v *cluster.View) (text string, pause
 	}
 	if err := r.execute(ctx, a); err != nil {
 		pause, a.waits = stepRetry, failureText(err)
-		if a.mirror != nil && a.mirror.Do == api.MirrorAdd && strings.Contains(a.waits, "--overwrite") {
+		if a.mirror != nil && a.mirror.Do == api.MirrorAdd && needsOverwrite(err) {
 			a.operator = a.waits + "; to erase that device, run srrctl " + a.mirror.CommandLine() + " --overwrite on " + x.self
 		}
 	}
@@ -85,6 +85,11 @@ func (r *stepper) pass(ctx context.Context, v *cluster.View) (text string, pause
 		return "cannot " + describeStep(step) + " yet: " + a.waits, pause
 	}
 	return "", pause
+}
+
+func needsOverwrite(err error) bool {
+	refusal, ok := errors.AsType[*api.Refusal](err)
+	return ok && refusal.NeedsOverwrite
 }
 
 func failureText(err error) string {

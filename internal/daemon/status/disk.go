@@ -22,6 +22,7 @@ type Disk struct {
 	Primary string                // the node from which these were polled; empty: this node is the primary
 	Problem string                // why the copy of this node cannot be used
 
+	ProblemCode mirror.FaultCode
 	VerifyEvery time.Duration
 	Reconnects  uint64 // of the kernel's device on this node
 }
@@ -74,7 +75,7 @@ func (d *Disk) View(node string) *api.Mirror {
 	m := &api.Mirror{Holder: d.Copies != nil && d.Primary == "", ProgressFrom: d.Primary, Reconnects: d.Reconnects, Copies: []api.MirrorCopy{}}
 	r, err := mirror.Parse(d.Data)
 	if m.SizeBytes = r.Size; err != nil {
-		m.Unrecorded = mirror.Unrecorded(d.Problem)
+		m.Unrecorded = d.ProblemCode == mirror.FaultUnrecorded
 		m.Unheard = !d.Heard && !m.Unrecorded
 		return m
 	}
@@ -92,7 +93,7 @@ func (d *Disk) View(node string) *api.Mirror {
 	}
 	if own := m.Of(node); own != nil && d.Problem != "" {
 		own.Problem = d.Problem
-		if own.State == api.CopyGood && mirror.Stale(d.Problem) { // the voters hear of that only from the next primary
+		if own.State == api.CopyGood && d.ProblemCode == mirror.FaultStale { // the voters hear of that only from the next primary
 			own.State = api.CopyOutOfDate
 		}
 	}

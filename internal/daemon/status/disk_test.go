@@ -96,12 +96,10 @@ func TestExplainOldCopy(t *testing.T) {
 // TestRestoredReplicaIsNotGood: the record still calls a restored replica good, and its node knows better.
 func TestRestoredReplicaIsNotGood(t *testing.T) {
 	r := mirror.Record{Mirror: "m", Size: 1 << 30, Copies: []mirror.Replica{{Node: "n1", Good: true}, {Node: "n2", Good: true}}}
-	for problem, want := range map[string]string{
-		(&mirror.StaleError{Header: 3, Recorded: 9}).Error(): "[U_]",
-		"there are files at the mount point":                 "[UU]",
-	} {
-		if got := (&Disk{Heard: true, Data: r.String(), Problem: problem}).View("n2").Marks(); got != want {
-			t.Errorf("%s: %s, want %s", problem, got, want)
+	for code, want := range map[mirror.FaultCode]string{mirror.FaultStale: "[U_]", mirror.FaultOther: "[UU]"} {
+		d := Disk{Heard: true, Data: r.String(), Problem: "unusable", ProblemCode: code}
+		if got := d.View("n2").Marks(); got != want {
+			t.Errorf("%s: %s, want %s", code, got, want)
 		}
 	}
 }

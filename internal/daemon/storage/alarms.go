@@ -22,7 +22,10 @@ func (st *Storage) Disk(service string) *status.Disk {
 		return nil
 	}
 	state := st.client.State(st.id(service))
-	v := &status.Disk{Copies: state.Copies, Verify: state.Verify, Problem: state.Problem, VerifyEvery: s.Agent.Mirror.VerifyEvery, Reconnects: state.Reconnects}
+	v := &status.Disk{
+		Copies: state.Copies, Verify: state.Verify, Problem: state.Problem, ProblemCode: state.ProblemCode,
+		VerifyEvery: s.Agent.Mirror.VerifyEvery, Reconnects: state.Reconnects,
+	}
 	if p := st.polled[service]; p.current(clock.SinceBoot()) != nil && state.Copies == nil {
 		v.Primary, v.Copies, v.Verify = p.from, p.progress.Copies, p.progress.Verify
 	}
@@ -91,17 +94,17 @@ func (st *Storage) checkMirror(service string) {
 		raise(alarm.Growth, "the growth of the disk is incomplete: "+s.Growth.Problem)
 	}
 	if s.Faulty() {
-		st.raise(alarm.Copy, service, "the replica of this node cannot be used: "+s.Problem, replicaAdvice(service, self, s.Problem))
+		st.raise(alarm.Copy, service, "the replica of this node cannot be used: "+s.Problem, replicaAdvice(service, self, s.ProblemCode))
 	}
 }
 
 // replicaAdvice returns advice for a problem that is not the device's fault. The alarm's default advice is to repair or
 // overwrite the device.
-func replicaAdvice(service, node, problem string) string {
-	switch {
-	case mirror.Stale(problem):
+func replicaAdvice(service, node string, problem mirror.FaultCode) string {
+	switch problem {
+	case mirror.FaultStale:
 		return "start a node with an up-to-date replica, which resyncs this one: srrctl show " + service
-	case mirror.Unrecorded(problem):
+	case mirror.FaultUnrecorded:
 		return "compare the replicas: srrctl mirror accept " + service + " " + node
 	}
 	return ""

@@ -193,15 +193,20 @@ func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
 // gets its replica later.
 func checkDevices(service string, nodes []string, answers []server.Response, failed []error) (warnings []string, err error) {
 	var list []string
+	occupied := false
 	for i, node := range nodes {
 		if failed[i] != nil {
 			warnings = append(warnings, fmt.Sprintf("%s could not be asked whether its device can be used (%v); srrctl show %s reports the state of its replica", node, failed[i], service))
 		} else if answers[i].Unfit != "" {
 			list = append(list, "on "+node+", "+answers[i].Unfit)
+			occupied = occupied || answers[i].UnfitCode == mirror.FaultOccupied
 		}
 	}
 	if list != nil {
-		return nil, &api.Refusal{Rule: "mirror", Text: "a device cannot be used; nothing was changed", List: list, Advice: "fix that, and give the command again"}
+		return nil, &api.Refusal{
+			Rule: "mirror", Text: "a device cannot be used; nothing was changed", List: list, Advice: "fix that, and give the command again",
+			NeedsOverwrite: occupied,
+		}
 	}
 	return warnings, nil
 }

@@ -57,7 +57,8 @@ func (p *participant) Step(now time.Duration, m *lease.Manager, busy bool) {
 		if proposed := p.client.SetRecord(id, record, server.Lease{Epoch: v.Epoch, Until: v.At.Kill, Recorded: v.Committed}); proposed != "" {
 			m.SetValue(now, id, proposed)
 		}
-		obstacle := p.obstacle(name, p.client.State(id).Problem, record)
+		state := p.client.State(id)
+		obstacle := p.obstacle(name, &state, record)
 		if was, ok := p.reported[name]; !ok || was != obstacle {
 			p.reported[name] = obstacle
 			p.host.Send(node.ReplicaStatus{Service: name, Lacks: obstacle})
@@ -75,20 +76,20 @@ func mirrorData(k lease.Value) string {
 }
 
 // obstacle says what the disk waits for on this node, as in "disk waits for n1"; empty: nothing.
-func (p *participant) obstacle(service, problem, data string) string {
+func (p *participant) obstacle(service string, s *server.State, data string) string {
 	r, err := mirror.Parse(data)
 	self := p.host.Config().Name
 	switch {
-	case errors.Is(err, mirror.ErrNotCreated) && mirror.Unrecorded(problem):
-		return "cannot start: " + problem
+	case errors.Is(err, mirror.ErrNotCreated) && s.ProblemCode == mirror.FaultUnrecorded:
+		return "cannot start: " + s.Problem
 	case errors.Is(err, mirror.ErrNotCreated):
 		return "was never created: srrctl mirror create " + service
 	case err != nil:
 		return "cannot start: " + err.Error()
 	case r.Of(self) == nil:
 		return fmt.Sprintf("has no replica on %s: srrctl mirror add %s %s", self, service, self)
-	case problem != "":
-		return "cannot use its replica on " + self + ": " + problem
+	case s.Problem != "":
+		return "cannot use its replica on " + self + ": " + s.Problem
 	}
 	return r.Lacks(self, time.Now())
 }

@@ -3,7 +3,6 @@ package leasetest
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"srr/internal/mirror"
@@ -158,7 +157,7 @@ func (u *user) checkTimeouts() {
 			w.fail("no-better-replica", "%s outdates its replica, and no other up-to-date one has responded", self.name)
 		}
 	}
-	if err := h.Ended(); err != nil && strings.Contains(err.Error(), "the device of this node") && !u.yielded {
+	if err := h.Ended(); mirror.CodeOf(err) == mirror.FaultDevice && !u.yielded {
 		w.fail("no-better-replica", "%s fails all requests without a failover: %v", self.name, err)
 	}
 	if h.Waiting() && slices.ContainsFunc(h.Replicas(self.clock()), func(c mirror.ReplicaState) bool { return c.Stalled }) {

@@ -108,7 +108,7 @@ func checkEmpty(f *os.File, path string, size int64, device bool) error {
 	if device {
 		what = nameOf(path, what)
 	}
-	return fmt.Errorf("%s has %s on it: if that data is not needed, create the mirror or add the replica with --overwrite", path, what)
+	return mirror.FaultOccupied.Errorf("%s has %s on it: if that data is not needed, create the mirror or add the replica with --overwrite", path, what)
 }
 
 // Plan returns the geometry of a mirror of that size.

@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"fmt"
 
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
@@ -57,7 +56,7 @@ func (u *unit) withoutRecord(w *DesiredMirror) error {
 	if _, err := disk.ReadHead(w.Device); err != nil {
 		return errNoRecordYet
 	}
-	return fmt.Errorf("%s %w: srrctl mirror accept %s %s", w.Device, mirror.ErrUnrecorded, w.name(), node)
+	return mirror.FaultUnrecorded.Errorf("%s holds a replica of which the voters have no record: srrctl mirror accept %s %s", w.Device, w.name(), node)
 }
 
 // relabel gives an adopted replica its new identity. It closes the disk if that fails.

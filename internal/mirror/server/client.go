@@ -238,6 +238,8 @@ func (c *Client) handleStatus(n *Status) {
 	defer c.mu.Unlock()
 	states := map[string]State{}
 	for _, s := range n.States {
+		s.EndedCode = receivedCode(s.Ended, s.EndedCode)
+		s.ProblemCode = receivedCode(s.Problem, s.ProblemCode)
 		states[s.Service] = s
 		if w := c.desired.of(s.Service); w != nil && !c.hasStatus && s.Used != 0 {
 			w.Serve, w.Attempt = true, c.attempts.Add(1)

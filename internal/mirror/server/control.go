@@ -94,6 +94,9 @@ type State struct {
 	Verify  mirror.VerifyState // only with Copies
 	Growth  Growth             // only while Serving
 
+	// EndedCode and ProblemCode classify Ended and Problem. The Client supplies them for older versions.
+	EndedCode, ProblemCode mirror.FaultCode
+
 	Diskless   bool   // the local replica has failed, and applications are served by the others
 	Reconnects uint64 // of the kernel's device, since it was opened
 
@@ -105,7 +108,7 @@ type State struct {
 }
 
 // Faulty reports whether Problem needs an operator. A missing record does not: the process gets it later than srrd.
-func (s *State) Faulty() bool { return s.Problem != "" && s.Problem != errNoRecordYet.Error() }
+func (s *State) Faulty() bool { return s.Problem != "" && s.ProblemCode != mirror.FaultNoRecordYet }
 
 // Examine is disk.Examine for a device that the process may have open for this very mirror.
 func (s *State) Examine(device string, overwrite bool) (int64, error) {

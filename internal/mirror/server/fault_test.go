@@ -286,7 +286,7 @@ func TestStandbyErrorIsNamed(t *testing.T) {
 	c.eventually("the connection has ended", func() bool {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		return f.links["n2"].fault() != ""
+		return f.links["n2"].fault() != nil
 	})
 	if _, copies := f.state(); !strings.Contains(copies[1].Problem, c.nodes["n2"].path) {
 		t.Errorf("the problem is %q", copies[1].Problem)

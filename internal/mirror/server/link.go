@@ -76,13 +76,13 @@ func (l *link) hangUp() {
 }
 
 // fault returns why there is no connection; empty: there is one, or none was tried yet.
-func (l *link) fault() string {
+func (l *link) fault() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.raw != nil || l.lastErr == nil {
-		return ""
+	if l.raw != nil {
+		return nil
 	}
-	return l.lastErr.Error()
+	return l.lastErr
 }
 
 const (

@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"time"
 
+	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
 	"srr/internal/transport"
 )
@@ -30,6 +30,9 @@ type Request struct {
 // Response is the mirror process's reply to a Request.
 type Response struct {
 	Unfit string `json:"unfit,omitempty"` // why the device cannot be used; empty: it can
+	// UnfitCode classifies Unfit. Send supplies it for older versions.
+	UnfitCode mirror.FaultCode `json:"unfit_code,omitempty"`
+
 	Room  int64  `json:"room,omitempty"`  // bytes of data that fit on it; older versions leave it 0
 	// Format is the latest on-disk format that the process supports; older versions leave it 0.
 	Format int `json:"format,omitempty"`
@@ -60,6 +63,7 @@ func (q Request) Send(ctx context.Context, id Identity, node string, at ...netip
 	case r.Error != "":
 		return Response{}, errors.New(r.Error)
 	}
+	r.UnfitCode = receivedCode(r.Unfit, r.UnfitCode)
 	return r.Response, err
 }
 
@@ -83,7 +87,7 @@ func (p *process) handleRequest(q *Request) reply {
 	}
 	room, err := examine(q)
 	if err != nil {
-		return reply{Response: Response{Unfit: err.Error()}}
+		return reply{Response: Response{Unfit: err.Error(), UnfitCode: mirror.CodeOf(err)}}
 	}
 	return reply{Response: Response{Room: room}}
 }
@@ -98,13 +102,13 @@ func (u *unit) examine(q *Request) (int64, error) {
 	u.mu.Unlock()
 	s := u.state()
 	if s.Device == device && !q.Overwrite {
-		return 0, fmt.Errorf("%s already holds a replica of this disk: an out-of-date replica is resynced automatically, and --overwrite rebuilds it", device)
+		return 0, mirror.FaultOccupied.Errorf("%s already holds a replica of this disk: an out-of-date replica is resynced automatically, and --overwrite rebuilds it", device)
 	}
 	room, err := s.Examine(device, q.Overwrite)
 	if _, is := errors.AsType[*disk.ReplicaError](err); is {
 		err = fmt.Errorf("%w. To compare it with the others, or continue from it: srrctl mirror accept %s %s", err, name, node)
 		if recorded { // The disk has other replicas, and nothing else gives this node one.
-			err = fmt.Errorf("%w. If nobody needs it, --overwrite erases it", err)
+			err = mirror.FaultOccupied.Errorf("%w. If nobody needs it, --overwrite erases it", err)
 		}
 	}
 	if err == nil && q.Primary {

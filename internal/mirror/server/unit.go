@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 	"sync"
 	"time"
 
@@ -37,7 +36,7 @@ type unit struct {
 	desired       DesiredMirror
 	mirror        string // its identity in the last record
 	record        string // the last non-empty DesiredMirror.Data: a new srrd sends none until the voters respond
-	problem       string // of the replica
+	problem       error // of the replica
 	replica       *Replica
 	unfit         bool // the replica is open, but its generation is too low or its device too small
 	growth        Growth
@@ -47,7 +46,7 @@ type unit struct {
 	busy          bool
 	suspended     bool   // as in State
 	leftoverEpoch uint64 // the epoch of a device left by a killed process; 0: there is none
-	endReason     string // why serving ended, or did not start
+	endReason     error // why serving ended, or did not start
 	tried         uint64 // the last attempt that was handled
 }
 
@@ -131,15 +130,19 @@ func (u *unit) replicaFor(id, node string) (*Replica, error) {
 		return nil, nil
 	case r.Of(node) == nil:
 		return nil, fmt.Errorf("it knows of no replica of this mirror on %s, and serves only nodes that have one", node)
+	case u.replica == nil && u.problem != nil:
+		return nil, u.problem
 	case u.replica == nil:
-		return nil, errors.New(cmp.Or(u.problem, "its replica is being opened"))
+		return nil, errors.New("its replica is being opened")
 	}
 	return u.replica, nil
 }
 
 func (u *unit) state() State {
 	u.mu.Lock()
-	s := State{Service: u.service, Serving: u.serving, Used: u.leftoverEpoch, Busy: u.busy, Tried: u.tried, Ended: u.endReason, Problem: u.problem, Suspended: u.suspended}
+	s := State{Service: u.service, Serving: u.serving, Used: u.leftoverEpoch, Busy: u.busy, Tried: u.tried, Suspended: u.suspended}
+	s.Ended, s.EndedCode = describe(u.endReason)
+	s.Problem, s.ProblemCode = describe(u.problem)
 	s.Hangs = u.stalled.Load() > 0 || u.replica != nil && u.replica.stalled.Load() > 0
 	if u.replica != nil {
 		s.Device, s.CanResync = u.replica.disk.Path(), !s.Hangs && !u.unfit
@@ -152,7 +155,7 @@ func (u *unit) state() State {
 		s.Reconnects = d.reconnects.Load()
 	}
 	if s.Hangs && u.volume == nil { // step may be what hangs
-		s.Problem = errHangs(u.desired.Device).Error()
+		s.Problem, s.ProblemCode = describe(errHangs(u.desired.Device))
 	}
 	volume, epoch := u.volume, &s.Used
 	if u.frontend == nil {
@@ -164,7 +167,8 @@ func (u *unit) state() State {
 		s.Asked, s.Copies = volume.state()
 		s.Verify = volume.verifyState()
 		if err := volume.localFault(); err != nil {
-			s.Diskless, s.Problem = true, err.Error()
+			s.Diskless = true
+			s.Problem, s.ProblemCode = describe(err)
 		}
 	}
 	return s
@@ -272,21 +276,16 @@ func (u *unit) setBusy(busy bool) {
 func (u *unit) finish(attempt uint64, err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.tried, u.endReason = attempt, ""; err != nil {
-		u.endReason = err.Error()
-	}
+	u.tried, u.endReason = attempt, err
 }
 
 func (u *unit) setProblem(err error) {
-	text := ""
-	if err != nil {
-		text = err.Error()
-	}
 	u.mu.Lock()
-	changed := u.problem != text
-	u.problem = text
+	was := u.problem
+	u.problem = err
 	u.mu.Unlock()
-	if changed && err != nil && !errors.Is(err, errNoRecordYet) {
+	isNew := err != nil && (was == nil || was.Error() != err.Error())
+	if isNew && !errors.Is(err, errNoRecordYet) {
 		u.log.Warn("the replica of this node cannot be used; it is tried again", "err", err)
 	}
 }
@@ -362,8 +361,11 @@ func (u *unit) leave(f *Volume) {
 		if err == nil {
 			break
 		}
+		if fault != nil {
+			err = fmt.Errorf("%w; %w", fault, err)
+		}
 		u.mu.Lock()
-		u.endReason = strings.TrimPrefix(fault+"; "+err.Error(), "; ")
+		u.endReason = err
 		u.mu.Unlock()
 		u.process.changed()
 		time.Sleep(retryDelay)
@@ -377,5 +379,5 @@ func (u *unit) leave(f *Volume) {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.volume, u.frontend, u.endReason = f, nil, ""
+	u.volume, u.frontend, u.endReason = f, nil, nil
 }

@@ -14,7 +14,7 @@ import (
 
 // errNoRecordYet is not a fault. After each boot the process runs before the voters have responded, and it cannot
 // distinguish that from a mirror that was never created; srrd can, and reports it.
-var errNoRecordYet = errors.New("the voters have not told of the mirror yet")
+var errNoRecordYet = mirror.FaultNoRecordYet.Errorf("the voters have not told of the mirror yet")
 
 // openReplica opens the local replica, and returns why no service can start from it, if so. A stale replica stays open
 // for its resync.

@@ -454,8 +454,9 @@ func (f *Volume) state() (proposed string, copies []mirror.ReplicaState) {
 	for i := range copies {
 		if c := &copies[i]; !c.Good && !c.Connected && f.links[c.Node] != nil {
 			// The primary's reason for closing a connection is more useful than the fact that it closed.
-			if fault := f.links[c.Node].fault(); fault != errDisconnected.Error() || c.Problem == "" {
-				c.Problem = cmp.Or(fault, c.Problem)
+			fault := f.links[c.Node].fault()
+			if fault != nil && (c.Problem == "" || !errors.Is(fault, errDisconnected)) {
+				c.Problem = fault.Error()
 			}
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 )
@@ -42,7 +41,11 @@ func (s *Store) Warnings(now time.Time) []Warning {
 	if err := s.damage.Load(); err != nil {
 		text := "cannot be used: " + (*err).Error()
 		if m.cluster != nil {
-			text = "has changed and cannot be used, so the next start fails: " + strings.Replace((*err).Error(), ErrNoPKI.Error(), "it is missing", 1)
+			cause := (*err).Error()
+			if errors.Is(*err, ErrNoPKI) { // whose advice, to create a CA or to join, is wrong for a member
+				cause = s.path(FileCA) + ": it is missing"
+			}
+			text = "has changed and cannot be used, so the next start fails: " + cause
 		}
 		ws = append(ws, Warning{s.o.Dir, text, now, "restore or repair the file; until srrd is restarted, it uses what it has read before"})
 	}

@@ -56,8 +56,7 @@ type Command struct {
 	Stop bool // for drain and shutdown: stop the services that cannot move
 }
 
-// ErrRefused is wrapped by the error of a command that a rule forbids; its
-// text names the rule.
+// ErrRefused is wrapped by every Refusal.
 var ErrRefused = errors.New("refused")
 
 // ErrUnknown is wrapped by the error of a command that names an unknown service, unit, node or verb.

@@ -125,10 +125,11 @@ func returnsEarly(n *Node, i *instance) objection {
 	return objection{reason: service.Outranked, detail: v.holder.String() + " has taken over, and keeps it for failback-delay"}
 }
 
-const awaitsTrial = "its health check must first succeed on this node"
-
 func notTried(n *Node, u *unit) objection {
-	return objectIf(u.view.first() && slices.ContainsFunc(u.members, n.needsTrial), awaitsTrial)
+	if u.view.first() && slices.ContainsFunc(u.members, n.needsTrial) {
+		return objection{detail: "its health check must first succeed on this node", trial: true}
+	}
+	return objection{}
 }
 
 // advanceTrial begins a trial if the unit waits for one, or if an unhealthy standby needs one to detect its recovery.

@@ -36,7 +36,18 @@ type Event struct {
 	To      service.State
 	Reason  service.Reason
 	Detail  string
+	Peer    PeerChange // of EventPeer
 }
+
+// PeerChange says whether an event changes the reachability of another node.
+type PeerChange uint8
+
+// The changes.
+const (
+	PeerUnchanged PeerChange = iota
+	PeerLost
+	PeerFound
+)
 
 func (n *Node) event(e Event) {
 	e.At = n.now
@@ -55,6 +66,12 @@ func (n *Node) TakeEvents() []Event {
 	return e
 }
 
+// Refusal is the error of a command that a rule forbids. It wraps ErrRefused.
+type Refusal struct{ Why string }
+
+func (r *Refusal) Error() string { return "refused: " + r.Why }
+func (r *Refusal) Unwrap() error { return ErrRefused }
+
 func refuse(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", ErrRefused, fmt.Sprintf(format, args...))
+	return &Refusal{fmt.Sprintf(format, args...)}
 }

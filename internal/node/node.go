@@ -58,6 +58,8 @@ type Options struct {
 	Tolerance time.Duration
 	// Lease is the length of the leases of strict units.
 	Lease time.Duration
+	// TerseHints omits the arguments of a suggested confirm-stopped command, as in the traces of the simulator.
+	TerseHints bool
 }
 
 // Found is the state in which a service was found at startup.

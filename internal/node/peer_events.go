@@ -23,6 +23,10 @@ func (n *Node) handlePeerEvent(e *membership.Event) {
 	switch e.Kind {
 	case membership.Noted:
 		n.event(Event{Kind: EventPeer, Subject: e.Node.String(), Detail: e.Text})
+	case membership.NodeLost:
+		n.event(Event{Kind: EventPeer, Subject: e.Node.String(), Peer: PeerLost, Detail: "cannot be reached any more"})
+	case membership.NodeFound:
+		n.event(Event{Kind: EventPeer, Subject: e.Node.String(), Peer: PeerFound, Detail: "can be reached"})
 	case membership.RecordAccepted:
 		n.learnIntents(e.Record)
 		n.markAliased(e.Record.Instance)

@@ -112,7 +112,7 @@ func (n *Node) collectPeerFacts(u *unit, p *membership.Node) {
 		}
 		if told && f.Reachable {
 			if who, unknown := n.peers.ReportedUnknown(r); unknown {
-				v.block(blocker{who, name, membership.Hold{}, p.ID})
+				v.block(blocker{node: who, service: name, reportedBy: p.ID})
 			}
 		}
 		if !h.Blocked() {
@@ -122,7 +122,7 @@ func (n *Node) collectPeerFacts(u *unit, p *membership.Node) {
 			v.unclear = p.ID
 		}
 		n.wakeAt(u, h.Until)
-		v.block(blocker{p.ID, name, h, 0})
+		v.block(blocker{node: p.ID, service: name, hold: h, terse: n.opt.TerseHints})
 		if h.Until == never && p.FellSilent(name) {
 			v.unknown = append(v.unknown, discovery.Key{Author: p.ID, Service: name})
 		}

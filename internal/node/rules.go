@@ -19,6 +19,7 @@ type objection struct {
 	reason service.Reason // of a stop
 	detail string         // for display
 	until  time.Duration  // when to reevaluate, even if the objection is empty; 0: on the next input
+	trial  bool           // a trial of the health check would lift it; see advanceTrial
 }
 
 func (o *objection) applies() bool { return o.reason != "" || o.detail != "" }

@@ -30,6 +30,7 @@ type readiness struct {
 // standby tracks whether the agent or the check has put this node on standby.
 type standby struct {
 	why     string        // empty if the node is not on standby
+	pending bool          // only because the check has not reported the role yet
 	byCheck bool          // the check has returned "standby" before, so it can report the role
 	retryAt time.Duration // `start` returned "standby", and is not retried before this time
 }
@@ -53,7 +54,7 @@ func (n *Node) standBy(i *instance, why string) {
 	if (why == "") != (i.standby.why == "") {
 		i.changed, i.unit.rankMoved = true, n.now.Boot
 	}
-	i.standby.why = why
+	i.standby.why, i.standby.pending = why, false
 	n.mark(i.unit)
 }
 
@@ -63,6 +64,7 @@ const unanswered = "its health check has not returned a result yet"
 func (n *Node) forgetRole(i *instance) {
 	if i.checksRole() && i.standby.why == "" {
 		n.standBy(i, unanswered)
+		i.standby.pending = true
 	}
 }
 
@@ -126,9 +128,9 @@ func onStandby(_ *Node, u *unit) objection { return u.standsBy(true) }
 // stopping the others.
 func becameStandby(_ *Node, u *unit) objection { return u.standsBy(!holdsStarted(u)) }
 
-func (u *unit) standsBy(alsoUnanswered bool) objection {
+func (u *unit) standsBy(alsoPending bool) objection {
 	for _, i := range u.members {
-		if why := i.standby.why; why != "" && i.state.Active() && (alsoUnanswered || why != unanswered) {
+		if i.standby.why != "" && i.state.Active() && (alsoPending || !i.standby.pending) {
 			return objection{reason: service.NotItsTurn, detail: i.spec.Name + ": " + i.standby.why}
 		}
 	}

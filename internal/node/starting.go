@@ -108,7 +108,7 @@ func (n *Node) claimIfFirst(i *instance) {
 		n.set(i, service.EvRankFirst, service.RanksFirst, n.whyFirst(i.unit))
 		return
 	}
-	n.advanceTrial(i, o.detail == awaitsTrial)
+	n.advanceTrial(i, o.trial)
 }
 
 func (n *Node) startDone(i *instance, r service.Result) {

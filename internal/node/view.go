@@ -1,6 +1,7 @@
 package node
 
 import (
+	"fmt"
 	"slices"
 
 	"srr/internal/base/routerid"
@@ -74,13 +75,21 @@ type blocker struct {
 	service    string
 	hold       membership.Hold
 	reportedBy routerid.ID // the node that reported the hold; 0: observed directly
+	terse      bool        // as Options.TerseHints
 }
 
 func (b *blocker) String() string {
 	if b.reportedBy != 0 {
 		return b.service + " is unknown on " + b.node.String() + ", according to " + b.reportedBy.String() + " (srrctl status there)"
 	}
-	return b.service + " is " + b.hold.String()
+	text := b.service + " is " + b.hold.String()
+	switch {
+	case !b.hold.SuggestsConfirmation():
+		return text
+	case b.terse:
+		return text + " (srrctl confirm-stopped)"
+	}
+	return fmt.Sprintf("%s (srrctl confirm-stopped %s %s)", text, b.node, b.service)
 }
 
 // transient reports whether the hold ends without intervention. A secondhand one does not, since peers report only holds
@@ -139,12 +148,12 @@ func (v *view) blockerFor(node routerid.ID) (first *blocker) {
 func (n *Node) blockerFor(u *unit, node routerid.ID) *blocker {
 	for _, i := range u.members {
 		if i.state == service.FailedHeld && !i.released() && node != n.opt.RouterID {
-			return &blocker{n.opt.RouterID, i.spec.Name, membership.Reported(n.opt.RouterID, i.state), 0}
+			return &blocker{node: n.opt.RouterID, service: i.spec.Name, hold: membership.Reported(n.opt.RouterID, i.state)}
 		}
 	}
 	for _, b := range n.orphansIn(u) {
 		if b.State == service.FailedHeld && node != n.opt.RouterID {
-			return &blocker{n.opt.RouterID, b.Service, membership.Reported(n.opt.RouterID, b.State), 0}
+			return &blocker{node: n.opt.RouterID, service: b.Service, hold: membership.Reported(n.opt.RouterID, b.State)}
 		}
 	}
 	return u.view.blockerFor(node)

@@ -247,7 +247,7 @@ func (h *host) startDaemon() {
 func (h *host) options() node.Options {
 	return node.Options{
 		Cluster: "test", Name: h.name, RouterID: h.id, Boot: h.bootID(), Seed: uint64(h.id)*7919 + uint64(h.clone),
-		ParallelStarts: h.w.parallel, Tolerance: h.w.tolerance[h.name],
+		ParallelStarts: h.w.parallel, Tolerance: h.w.tolerance[h.name], TerseHints: true,
 		Services: slices.SortedFunc(maps.Values(h.w.specs[h.name]), func(a, b service.Spec) int { return strings.Compare(a.Name, b.Name) }),
 	}
 }

@@ -126,7 +126,7 @@ func (d *daemon) options() node.Options {
 		Cluster: h.env.Cluster, Name: h.Name, RouterID: h.ID, Boot: h.bootID(),
 		Seed: uint64(h.ID)*7919 + uint64(d.life)*104729, Software: "sim",
 		Services: slices.Clone(h.services), AloneAfter: h.config.AloneAfter, StartCutOff: h.config.StartCutOff,
-		Tolerance: h.env.Tolerance, Lease: h.env.Lease(),
+		Tolerance: h.env.Tolerance, Lease: h.env.Lease(), TerseHints: true,
 	}
 }
 

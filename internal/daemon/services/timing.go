@@ -11,7 +11,6 @@ import (
 	"srr/internal/daemon/status"
 	"srr/internal/journal"
 	"srr/internal/node"
-	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 
@@ -50,12 +49,12 @@ func (l *startTiming) observeHolders(s *api.Snapshot) {
 // observeEvent processes an event of the core.
 func (l *startTiming) observeEvent(e node.Event) {
 	switch {
-	case e.Kind == node.EventPeer && e.Detail == membership.NodeLost:
+	case e.Peer == node.PeerLost:
 		if l.lost == nil {
 			l.lost = map[string]time.Duration{}
 		}
 		l.lost[e.Subject] = e.At.Boot
-	case e.Kind == node.EventPeer && e.Detail == membership.NodeFound:
+	case e.Peer == node.PeerFound:
 		delete(l.lost, e.Subject)
 	case e.Kind != node.EventState:
 	case e.To == service.Starting:

@@ -9,7 +9,6 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/node"
-	"srr/internal/node/membership"
 	"srr/internal/service"
 )
 
@@ -19,7 +18,7 @@ func TestStartTiming(t *testing.T) {
 	state := func(at time.Duration, to service.State) node.Event {
 		return node.Event{Kind: node.EventState, Subject: "web", To: to, At: node.Now{Boot: at}}
 	}
-	lost := node.Event{Kind: node.EventPeer, Subject: "10.0.0.1", Detail: membership.NodeLost, At: node.Now{Boot: time.Second}}
+	lost := node.Event{Kind: node.EventPeer, Subject: "10.0.0.1", Peer: node.PeerLost, At: node.Now{Boot: time.Second}}
 	address := []netip.Addr{netip.MustParseAddr("192.0.2.1")}
 	// whose returns a snapshot in which web runs on the given node; 0: nowhere.
 	whose := func(id routerid.ID) *api.Snapshot {

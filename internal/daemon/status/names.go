@@ -3,8 +3,6 @@ package status
 import (
 	"errors"
 	"fmt"
-	"regexp"
-	"strings"
 
 	"srr/internal/api"
 	"srr/internal/base/routerid"
@@ -14,24 +12,14 @@ import (
 
 // The core's texts identify nodes by router ID; operators know them by name.
 
-// Named replaces router IDs in a text of the core by node names, and completes a suggested confirm-stopped command
-// with its arguments.
-func Named(s *api.Snapshot, text string) string {
-	text = routerid.Name(text, s.NodeTitle)
-	if !strings.Contains(text, " is unknown on ") { // fast path, since the regular expression is slow
-		return text
-	}
-	return unclear.ReplaceAllString(text, "$1 is unknown on $2: $3 (srrctl confirm-stopped $2 $1)")
-}
-
-// unclear matches the core's text for a service whose state on a node is unknown.
-var unclear = regexp.MustCompile(`(\S+) is unknown on (\S+): ([^()]*) \(srrctl confirm-stopped\)`)
+// Named replaces router IDs in a text of the core by node names.
+func Named(s *api.Snapshot, text string) string { return routerid.Name(text, s.NodeTitle) }
 
 // verbatimReasons are the reasons whose detail comes from a program or a person, and is left unchanged.
 var verbatimReasons = map[string]bool{
 	string(service.PrimitiveFailed): true, string(service.ProcessDied): true, string(service.CheckDown): true,
 	string(service.CheckUnknownLong): true, string(service.AddressFailed): true, string(service.StrayFound): true,
-	string(service.Adopted): true, "command": true,
+	string(service.Adopted): true,
 }
 
 // Event puts the names of nodes into an entry of the journal.
@@ -44,10 +32,10 @@ func Event(s *api.Snapshot, e api.Event) api.Event {
 
 // Refused converts the core's error for a command to an API error, with node names.
 func Refused(s *api.Snapshot, err error) error {
-	switch {
-	case errors.Is(err, node.ErrRefused):
-		return &api.Refusal{Rule: "rule", Text: Named(s, strings.TrimPrefix(err.Error(), "refused: "))}
-	case errors.Is(err, node.ErrUnknown):
+	if refusal, ok := errors.AsType[*node.Refusal](err); ok {
+		return &api.Refusal{Rule: "rule", Text: Named(s, refusal.Why)}
+	}
+	if errors.Is(err, node.ErrUnknown) {
 		return fmt.Errorf("%s: %w", Named(s, err.Error()), api.ErrNotFound)
 	}
 	return err
@@ -69,10 +57,7 @@ func nameNodes(s *api.Snapshot) {
 		for k := range s.Services[i].Instances {
 			inst := &s.Services[i].Instances[k]
 			inst.Stays = named(inst.Stays)
-			if inst.HoldReason != "" { // the node and the command are displayed separately
-				inst.HoldReason = strings.TrimPrefix(named(inst.HoldReason), "unknown on "+inst.Title()+": ")
-				inst.HoldReason = strings.TrimSuffix(inst.HoldReason, " (srrctl confirm-stopped)")
-			}
+			inst.HoldReason = named(inst.HoldReason)
 			if !verbatimReasons[inst.Reason] {
 				inst.Detail = named(inst.Detail)
 			}

@@ -23,10 +23,10 @@ func TestSuspectedBy(t *testing.T) {
 	}
 }
 
-// TestConfirmCanBeTyped: the command that the core suggests is completed with its arguments.
+// TestConfirmCanBeTyped: the command that the core suggests gets the name of the node.
 func TestConfirmCanBeTyped(t *testing.T) {
 	s := api.Snapshot{Nodes: []api.Node{{RouterID: 2, Name: "n2"}}}
-	got := Named(&s, "could not start: disk is unknown on 0.0.0.2: srrd there is silent (srrctl confirm-stopped)")
+	got := Named(&s, "could not start: disk is unknown on 0.0.0.2: srrd there is silent (srrctl confirm-stopped 0.0.0.2 disk)")
 	if want := "could not start: disk is unknown on n2: srrd there is silent (srrctl confirm-stopped n2 disk)"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}

@@ -75,7 +75,7 @@ func (l *link) hangUp() {
 	}
 }
 
-// fault returns why there is no connection; empty: there is one, or none was tried yet.
+// fault returns why there is no connection; nil: there is one, or none was tried yet.
 func (l *link) fault() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

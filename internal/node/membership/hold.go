@@ -39,12 +39,12 @@ const (
 
 var texts = [...]string{
 	noNodeRecord:       "it reports %s, but some of its records are missing",
-	sharedID:           "two machines use its router ID (srrctl confirm-stopped)",
-	rebootedNow:        "its host was rebooted, or another machine uses its router ID (srrctl confirm-stopped)",
+	sharedID:           "two machines use its router ID",
+	rebootedNow:        "its host was rebooted, or another machine uses its router ID",
 	returnedNow:        "it has only just become reachable again, and its srrd may still report the service",
 	noLongerListed:     "srrd there stopped reporting it a moment ago",
-	silentForever:      "srrd there is silent, so an operator must confirm that the service has stopped (srrctl confirm-stopped)",
-	confirmationTooOld: "srrd there is silent, and was restarted after the service had been confirmed as stopped: confirm it on this node, too (srrctl confirm-stopped)",
+	silentForever:      "srrd there is silent, so an operator must confirm that the service has stopped",
+	confirmationTooOld: "srrd there is silent, and was restarted after the service had been confirmed as stopped: confirm it on this node, too",
 	incomplete:         "srrd there runs, but some of its records are missing",
 	silent:             "srrd there is silent",
 	untrusted:          "srrd runs there and last held the service, but the TLS connection fails (alarm peer-link): repair it, or stop srrd there",
@@ -71,8 +71,26 @@ func (h Hold) Transient() bool {
 	return h.Until != Never
 }
 
+// SuggestsConfirmation reports whether an operator should be told to confirm that the service has stopped.
+func (h Hold) SuggestsConfirmation() bool {
+	switch h.why {
+	case sharedID, rebootedNow, silentForever, confirmationTooOld:
+		return true
+	}
+	return false
+}
+
 // String describes the hold, or returns "" if the service is free.
 func (h Hold) String() string {
+	switch h.why {
+	case free, reportedHeld, handsOver, stray:
+		return h.cause()
+	}
+	return fmt.Sprintf("unknown on %s: %s", h.Node, h.cause())
+}
+
+// cause says what the node reports or, if the state of the service there is unknown, why.
+func (h Hold) cause() string {
 	switch h.why {
 	case free:
 		return ""
@@ -81,9 +99,9 @@ func (h Hold) String() string {
 	case stray:
 		return fmt.Sprintf("running on %s, where srrd has not started it", h.Node)
 	case noNodeRecord:
-		return fmt.Sprintf("unknown on %s: "+texts[h.why], h.Node, h.state)
+		return fmt.Sprintf(texts[h.why], h.state)
 	}
-	return fmt.Sprintf("unknown on %s: %s", h.Node, texts[h.why])
+	return texts[h.why]
 }
 
 // Hold determines whether a node may hold a service, and until when. No other node may start a held service. The

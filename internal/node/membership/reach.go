@@ -9,12 +9,6 @@ import (
 	"srr/internal/discovery"
 )
 
-// Details of the events for a node that becomes unreachable or reachable.
-const (
-	NodeLost  = "cannot be reached any more"
-	NodeFound = "can be reached"
-)
-
 // Reach sets the current reachability of all routers.
 func (v *View) Reach(routers map[routerid.ID]discovery.Reach) {
 	before := v.net.reach
@@ -49,9 +43,9 @@ func (v *View) reachChanged(id routerid.ID, up bool) {
 	if p == nil {
 		return
 	}
-	text, what := NodeLost, Left
+	change, what := NodeLost, Left
 	if up {
-		text, what = NodeFound, Joined
+		change, what = NodeFound, Joined
 		v.returned(p)
 	} else {
 		p.watches = false
@@ -62,7 +56,7 @@ func (v *View) reachChanged(id routerid.ID, up bool) {
 			}
 		}
 	}
-	v.emit(Event{Kind: Noted, Node: id, Text: text})
+	v.emit(Event{Kind: change, Node: id})
 	var shared []string
 	for name, s := range p.instances {
 		if s.Record != nil && v.local[name] != nil {

@@ -46,7 +46,7 @@ func (v *View) Show() []NodeView {
 				continue
 			}
 			if h := v.Hold(p, name); h.Blocked() {
-				w.Unknown[name] = Unclear{h.String(), !h.Transient()}
+				w.Unknown[name] = Unclear{h.cause(), !h.Transient()}
 			}
 		}
 		slices.SortFunc(said, func(a, b named) int { return strings.Compare(a.name, b.name) })

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/compat"
 )
 
 // Event is an entry of a node's journal.
@@ -20,6 +21,40 @@ type Event struct {
 	Reason      string    `json:"reason,omitempty"`
 	Detail      string    `json:"detail,omitempty"`
 	TookSeconds float64   `json:"took_seconds,omitempty"`
+	Kind string `json:"kind,omitempty"` // "alarm", "alarm-over", "command" or "takeover"; absent in other entries, and in those of 1.0.0
+	Peer string `json:"peer,omitempty"` // the other node that the entry is about; absent in entries of 1.0.0
+}
+
+// The values of Event.Kind. They are stored in the journal.
+const (
+	EventAlarm     = "alarm"
+	EventAlarmOver = "alarm-over"
+	EventCommand   = "command"
+	EventTakeover  = "takeover"
+)
+
+// Is reports whether the event is of a kind. It also recognizes the alarms, commands and takeovers of older versions.
+func (e *Event) Is(kind string) bool {
+	if e.Kind != "" {
+		return e.Kind == kind
+	}
+	switch kind {
+	case EventAlarm:
+		return compat.AlarmEvent(e.Reason)
+	case EventCommand:
+		return compat.CommandEvent(e.Reason)
+	case EventTakeover:
+		return compat.TakeoverEvent(e.Reason)
+	}
+	return false
+}
+
+// AboutPeer returns the other node that the event is about, if any, also for an entry of an older version.
+func (e *Event) AboutPeer() (node string, ok bool) {
+	if e.Peer != "" {
+		return e.Peer, true
+	}
+	return compat.PeerEvent(e.Reason)
 }
 
 // EventQuery selects events. The zero value selects all retained events.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/compat"
 	"srr/internal/discovery"
 )
 
@@ -151,4 +152,14 @@ type Pending struct {
 	Action   string    `json:"action"` // "primitive start", "ospfd to flood its record", …
 	Since    time.Time `json:"since,omitzero"`
 	Deadline time.Time `json:"deadline,omitzero"`
+	// Primitive is set if the action is the call of that primitive. Version 1.0.0 omits it.
+	Primitive string `json:"primitive,omitempty"`
+}
+
+// Call returns the primitive whose call is pending, if any, also for a node of an older version.
+func (p *Pending) Call() (primitive string, ok bool) {
+	if p.Primitive != "" {
+		return p.Primitive, true
+	}
+	return compat.PendingPrimitive(p.Action)
 }

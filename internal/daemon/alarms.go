@@ -32,7 +32,7 @@ func (d *Daemon) syncAlarms() (all []api.Alarm) {
 		}
 		if a.Text != was.Text {
 			d.log.Warn("alarm", "what", key, "why", a.Text)
-			d.record(journal.Event{Service: a.Service, Reason: "alarm " + key, Detail: a.Text})
+			d.record(journal.Event{Kind: api.EventAlarm, Service: a.Service, Reason: "alarm " + key, Detail: a.Text})
 			d.view.schedule(bootTime())
 		}
 		next[key], all = a, append(all, a)
@@ -40,7 +40,7 @@ func (d *Daemon) syncAlarms() (all []api.Alarm) {
 	for _, key := range slices.Sorted(maps.Keys(d.alarms)) {
 		if _, raised := next[key]; !raised {
 			d.log.Info("alarm is over", "what", key)
-			d.record(journal.Event{Service: d.alarms[key].Service, Reason: "alarm " + key + " is over"})
+			d.record(journal.Event{Kind: api.EventAlarmOver, Service: d.alarms[key].Service, Reason: "alarm " + key + " is over"})
 			d.view.schedule(bootTime())
 		}
 	}

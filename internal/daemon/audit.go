@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/base/clock"
 	"srr/internal/journal"
@@ -46,7 +47,7 @@ func (a *auditor) shareOf(c apiserver.Caller) string {
 // audit records a requested change. It is called by the API's goroutines. Refused commands are rate-limited per user in
 // the log and the journal, and the excess is only counted, so that they cannot displace other events.
 func (d *Daemon) audit(a apiserver.AuditEntry) {
-	e := journal.Event{Time: time.Now(), Node: d.snapshot.Load().Node, Service: a.Service, Reason: auditReason, Detail: a.String()}
+	e := journal.Event{Time: time.Now(), Node: d.snapshot.Load().Node, Kind: api.EventCommand, Service: a.Service, Reason: auditReason, Detail: a.String()}
 	share := d.auditor.shareOf(a.Caller)
 	d.auditor.trail.Add(share, a.Caller.Name+"\x00"+a.What+"\x00"+a.Result, e)
 	if !a.Accepted() {

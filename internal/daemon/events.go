@@ -21,7 +21,7 @@ func (d *Daemon) logEvent(e node.Event) {
 		j.Service, j.From, j.To = e.Subject, e.From.String(), e.To.String()
 		d.log.Info("action", "service", e.Subject, "why", j.Reason, "detail", e.Detail)
 	case node.EventPeer:
-		j.Reason = "node " + e.Subject
+		j.Peer, j.Reason = e.Subject, "node "+e.Subject
 		d.log.Info("peer", "neighbor", e.Subject, "why", e.Detail)
 	case node.EventNode:
 		d.log.Info("node", "node", e.Subject, "why", j.Reason, "detail", e.Detail)
@@ -32,9 +32,9 @@ func (d *Daemon) logEvent(e node.Event) {
 		j.Detail = e.Subject + ": " + e.Detail
 		d.log.Info("intent", "service", e.Subject, "why", j.Reason, "detail", e.Detail)
 	case node.EventAlarm:
-		j.Reason = "alarm " + e.Subject
+		j.Kind, j.Reason = api.EventAlarm, "alarm "+e.Subject
 		if e.Detail == "" {
-			j.Reason += " is over"
+			j.Kind, j.Reason = api.EventAlarmOver, j.Reason+" is over"
 			d.log.Info("alarm is over", "what", e.Subject)
 		} else {
 			d.log.Warn("alarm", "what", e.Subject, "why", e.Detail)

@@ -22,13 +22,15 @@ type Event struct {
 	Reason      string    `json:"reason,omitempty"`
 	Detail      string    `json:"detail,omitempty"`
 	TookSeconds float64   `json:"took_seconds,omitempty"`
+	Kind string `json:"kind,omitempty"` // as in api.Event
+	Peer string `json:"peer,omitempty"`
 }
 
 // maxText bounds each text of an event, in bytes, and so the length of a line.
 const maxText = 1024
 
 func (e *Event) bound() {
-	for _, s := range []*string{&e.Node, &e.Service, &e.From, &e.To, &e.Reason, &e.Detail} {
+	for _, s := range []*string{&e.Node, &e.Service, &e.From, &e.To, &e.Reason, &e.Detail, &e.Peer} {
 		if len(*s) > maxText {
 			n := maxText
 			for n > 0 && !utf8.RuneStart((*s)[n]) {

@@ -95,8 +95,8 @@ func flagLabels(flags []string) (labels []string) {
 
 // activity describes an instance's pending action.
 func activity(p *api.Pending) string {
-	if action, ok := strings.CutPrefix(p.Action, "primitive "); ok {
-		return action + " in progress"
+	if primitive, ok := p.Call(); ok {
+		return primitive + " in progress"
 	}
 	return "waiting for: " + p.Action
 }

@@ -80,7 +80,7 @@ func (c *latestEvents) add(e api.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.events++
-	if e.Reason == "command" {
+	if e.Is(api.EventCommand) {
 		c.commands++
 	}
 	t := transition{e.Service, e.To}

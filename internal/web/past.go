@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/url"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -114,7 +113,8 @@ func (d *pastData) step(snap *api.Snapshot, pasts []api.Past) {
 		d.Now = append(d.Now, pasts[i].Now...)
 		for _, e := range pasts[i].Heard {
 			of := e.Reason
-			if n, err := snap.FindNode(strings.TrimPrefix(of, "node ")); err == nil {
+			peer, _ := e.AboutPeer()
+			if n, err := snap.FindNode(peer); err == nil {
 				of = n.Title()
 			}
 			d.Heard = append(d.Heard, pastHeard{pasts[i].Node, of, e})

@@ -184,13 +184,13 @@ func mentions(e *api.Event, text string) bool {
 
 func eventClass(e api.Event) string {
 	switch {
-	case strings.HasPrefix(e.Reason, "alarm") && !strings.HasSuffix(e.Reason, "is over"):
+	case e.Is(api.EventAlarm):
 		return "bad"
 	case e.To != "":
 		return stateClass(&api.Instance{State: e.To})
-	case e.Reason == "took over":
+	case e.Is(api.EventTakeover):
 		return "ok"
-	case strings.HasPrefix(e.Reason, "command"):
+	case e.Is(api.EventCommand):
 		return "note"
 	}
 	return "off"

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"srr/internal/api"
@@ -18,9 +17,6 @@ const pastWindow = 24 * time.Hour
 
 // maxNow bounds Past.Now.
 const maxNow = 64
-
-// peerReason is the prefix of Event.Reason in entries about another node.
-const peerReason = "node "
 
 // Past returns the state at an earlier time according to this node's journal.
 func (s *Server) Past(ctx context.Context, at time.Time) (api.Past, error) {
@@ -105,8 +101,8 @@ func (m *pastBuilder) addEvent(e api.Event) {
 	if change {
 		m.states[e.Service] = api.PastState{Service: e.Service, State: e.To, Since: e.Time, Reason: e.Reason, Detail: e.Detail}
 	}
-	if strings.HasPrefix(e.Reason, peerReason) {
-		m.heard[routerid.Name(e.Reason, m.title)] = e
+	if peer, ok := e.AboutPeer(); ok {
+		m.heard[routerid.Name(peer, m.title)] = e
 	}
 }
 

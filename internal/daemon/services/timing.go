@@ -140,7 +140,7 @@ func (sv *Services) logTakeover(service string, t *takeover) {
 	t.lost = status.Named(sv.host.Snapshot(), t.lost) // Searching the whole text would cost a failover 15 µs for each service.
 	detail := t.String()
 	sv.host.Log.Info("took over", "service", service, "detail", detail)
-	sv.host.Record(journal.Event{Service: service, Reason: "took over", Detail: detail})
+	sv.host.Record(journal.Event{Kind: api.EventTakeover, Service: service, Reason: "took over", Detail: detail})
 }
 
 // Starting reports whether a start is in progress. It is called in the loop.

@@ -27,6 +27,7 @@ func Event(s *api.Snapshot, e api.Event) api.Event {
 	if !verbatimReasons[e.Reason] {
 		e.Reason, e.Detail = Named(s, e.Reason), Named(s, e.Detail)
 	}
+	e.Peer = Named(s, e.Peer)
 	return e
 }
 

@@ -216,7 +216,7 @@ func (c *catalog) localInstance(i *node.InstanceView) api.Instance {
 	}
 	switch {
 	case i.Pending != "":
-		v.Pending = &api.Pending{Action: "primitive " + i.Pending}
+		v.Pending = &api.Pending{Action: "primitive " + i.Pending, Primitive: i.Pending}
 	case i.Waits != "" && (i.State == service.Starting || i.State == service.Stopping || i.State == service.Injected):
 		v.Pending = &api.Pending{Action: i.Waits}
 	}

@@ -21,8 +21,8 @@ type Event struct {
 	Reason      string    `json:"reason,omitempty"`
 	Detail      string    `json:"detail,omitempty"`
 	TookSeconds float64   `json:"took_seconds,omitempty"`
-	Kind string `json:"kind,omitempty"` // "alarm", "alarm-over", "command" or "takeover"; absent in other entries, and in those of 1.0.0
-	Peer string `json:"peer,omitempty"` // the other node that the entry is about; absent in entries of 1.0.0
+	Kind        string    `json:"kind,omitempty"` // "alarm", "alarm-over", "command" or "takeover"; absent in other entries, and in those of 1.0.0
+	Peer        string    `json:"peer,omitempty"` // the other node that the entry is about; absent in entries of 1.0.0
 }
 
 // The values of Event.Kind. They are stored in the journal.

@@ -22,8 +22,8 @@ type Event struct {
 	Reason      string    `json:"reason,omitempty"`
 	Detail      string    `json:"detail,omitempty"`
 	TookSeconds float64   `json:"took_seconds,omitempty"`
-	Kind string `json:"kind,omitempty"` // as in api.Event
-	Peer string `json:"peer,omitempty"`
+	Kind        string    `json:"kind,omitempty"` // as in api.Event
+	Peer        string    `json:"peer,omitempty"`
 }
 
 // maxText bounds each text of an event, in bytes, and so the length of a line.

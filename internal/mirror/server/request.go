@@ -33,7 +33,7 @@ type Response struct {
 	// UnfitCode classifies Unfit. Send supplies it for older versions.
 	UnfitCode mirror.FaultCode `json:"unfit_code,omitempty"`
 
-	Room  int64  `json:"room,omitempty"`  // bytes of data that fit on it; older versions leave it 0
+	Room int64 `json:"room,omitempty"` // bytes of data that fit on it; older versions leave it 0
 	// Format is the latest on-disk format that the process supports; older versions leave it 0.
 	Format int `json:"format,omitempty"`
 

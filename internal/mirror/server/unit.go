@@ -36,7 +36,7 @@ type unit struct {
 	desired       DesiredMirror
 	mirror        string // its identity in the last record
 	record        string // the last non-empty DesiredMirror.Data: a new srrd sends none until the voters respond
-	problem       error // of the replica
+	problem       error  // of the replica
 	replica       *Replica
 	unfit         bool // the replica is open, but its generation is too low or its device too small
 	growth        Growth
@@ -46,7 +46,7 @@ type unit struct {
 	busy          bool
 	suspended     bool   // as in State
 	leftoverEpoch uint64 // the epoch of a device left by a killed process; 0: there is none
-	endReason     error // why serving ended, or did not start
+	endReason     error  // why serving ended, or did not start
 	tried         uint64 // the last attempt that was handled
 }
 

@@ -111,8 +111,8 @@ type EventKind uint8
 // The kinds.
 const (
 	Noted          EventKind = iota // for the journal: Text says what happened to Node
-	NodeLost // Node has become unreachable
-	NodeFound // Node has become reachable
+	NodeLost                        // Node has become unreachable
+	NodeFound                       // Node has become reachable
 	RecordAccepted                  // Record is valid from now on
 	Joined                          // Service is active on Node, which can be reached
 	Left                            // Service is no longer active on Node, or Node is unreachable

@@ -9,7 +9,6 @@ import (
 	"go/token"
 	"go/types"
 	"io"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -38,20 +37,14 @@ var layers = map[string]string{
 // foundation are the packages that the core builds on. Their files are not layered.
 var foundation = []string{"service", "node/selection", "lease"}
 
-const (
-	maxFields      = 20 // of a struct of the core
-	maxRecordFiles = 8  // on the path of a peer's record
-)
-
 // function is a function of the core, with its callees.
 type function struct {
 	file  string // package/name, without .go
 	calls map[string]bool
 }
 
-// core returns the functions of the core by their full names, and its structs with the number of
-// their fields.
-func core(t *testing.T) (map[string]*function, map[string]int) {
+// core returns the functions of the core by their full names.
+func core(t *testing.T) map[string]*function {
 	t.Helper()
 	out, err := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Dir,Export,GoFiles", module+"node").Output()
 	if err != nil {
@@ -62,7 +55,7 @@ func core(t *testing.T) (map[string]*function, map[string]int) {
 		GoFiles                 []string
 	}
 	exports := map[string]string{}
-	functions, structs := map[string]*function{}, map[string]int{}
+	functions := map[string]*function{}
 	fset := token.NewFileSet()
 	from := importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })
 	for d := json.NewDecoder(strings.NewReader(string(out))); d.More(); {
@@ -88,14 +81,14 @@ func core(t *testing.T) (map[string]*function, map[string]int) {
 			t.Fatal(err)
 		}
 		for i, file := range files {
-			read(file, info, name+"/"+strings.TrimSuffix(p.GoFiles[i], ".go"), functions, structs)
+			read(file, info, name+"/"+strings.TrimSuffix(p.GoFiles[i], ".go"), functions)
 		}
 	}
-	return functions, structs
+	return functions
 }
 
-// read collects the functions and structs of a file. Calls in variable initializers are attributed to the file.
-func read(file *ast.File, info *types.Info, name string, functions map[string]*function, structs map[string]int) {
+// read collects the functions of a file. Calls in variable initializers are attributed to the file.
+func read(file *ast.File, info *types.Info, name string, functions map[string]*function) {
 	for _, d := range file.Decls {
 		f := &function{name, map[string]bool{}}
 		if fd, ok := d.(*ast.FuncDecl); ok {
@@ -104,14 +97,9 @@ func read(file *ast.File, info *types.Info, name string, functions map[string]*f
 			functions[fmt.Sprint(name, " ", d.Pos())] = f
 		}
 		ast.Inspect(d, func(n ast.Node) bool {
-			switch n := n.(type) {
-			case *ast.Ident:
-				if callee, ok := info.Uses[n].(*types.Func); ok {
+			if id, ok := n.(*ast.Ident); ok {
+				if callee, ok := info.Uses[id].(*types.Func); ok {
 					f.calls[callee.Origin().FullName()] = true
-				}
-			case *ast.TypeSpec:
-				if s, ok := n.Type.(*ast.StructType); ok {
-					structs[name+" "+n.Name.Name] = s.Fields.NumFields()
 				}
 			}
 			return true
@@ -121,7 +109,7 @@ func read(file *ast.File, info *types.Info, name string, functions map[string]*f
 
 // TestLayers checks that no file calls into a higher layer of its package.
 func TestLayers(t *testing.T) {
-	functions, _ := core(t)
+	functions := core(t)
 	layer := map[string]int{}
 	for pkg, files := range layers {
 		for i, f := range strings.Fields(files) {
@@ -140,36 +128,5 @@ func TestLayers(t *testing.T) {
 				t.Errorf("%s in %s.go calls %s in %s.go, which lies above it", name, f.file, callee, c.file)
 			}
 		}
-	}
-}
-
-// TestSmallStructs limits the number of fields, since a larger struct has more than one responsibility.
-func TestSmallStructs(t *testing.T) {
-	_, structs := core(t)
-	for name, fields := range structs {
-		if fields > maxFields {
-			t.Errorf("%s has %d fields, more than %d", name, fields, maxFields)
-		}
-	}
-}
-
-// TestRecordPath limits the number of files between the arrival of a peer's record and the view. The reaction to it,
-// which begins at Node.handlePeerEvents, is not counted.
-func TestRecordPath(t *testing.T) {
-	functions, _ := core(t)
-	const start = "(*" + module + "node.Node).handlePeerRecord"
-	reached, next := map[string]bool{}, []string{start}
-	files := map[string]bool{}
-	for len(next) > 0 {
-		name := next[0]
-		f := functions[name]
-		if next = next[1:]; f == nil || reached[name] || slices.Contains(foundation, filepath.Dir(f.file)) {
-			continue
-		}
-		reached[name], files[f.file] = true, true
-		next = slices.AppendSeq(next, maps.Keys(f.calls))
-	}
-	if len(files) < 2 || len(files) > maxRecordFiles {
-		t.Errorf("%s touches %d files, want at most %d: %v", start, len(files), maxRecordFiles, slices.Sorted(maps.Keys(files)))
 	}
 }

@@ -48,6 +48,16 @@ const (
 )
 
 // Claim acquires, renews and releases the lease of some services.
+//
+// Invariants:
+//   - until rises only when a majority has accepted a Write or a Renew, and only to spec.Length after those requests
+//     were sent. A voter counts from their arrival, so the lease ends here before any of these reservations does.
+//   - No response extends a lease that has expired. The claim ends instead.
+//   - While the claim is Held, the epoch of each service stays the same, also under a new ballot. If a Prepare finds
+//     another epoch, the claim ends as Overtaken.
+//   - Every change of a record in proposal clears written. Only responses to Writes that were sent afterwards set it.
+//   - taken and releasing are never cleared, and a releasing claim is not Held.
+//   - phase is over exactly if end is set. That is final, and until is 0 then.
 type Claim struct {
 	proposer *Proposer
 	number   uint64

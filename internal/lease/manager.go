@@ -53,6 +53,12 @@ type Change struct {
 
 // Manager keeps one claim for each unit that the node wants to run, and reports their status. It also bootstraps the
 // voter set. It is not safe for concurrent use.
+//
+// Invariants:
+//   - units and sorted contain the same leases. One is removed only when it is no longer wanted and its claims have
+//     ended, so a release is always carried through.
+//   - A unit is reported as Held only while it is wanted, and only for the services of its claim. Those of added count
+//     once that claim is held too, and has been joined.
 type Manager struct {
 	proposer      *Proposer
 	file          []Member          // the configured voters, for the bootstrap

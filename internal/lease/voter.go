@@ -32,6 +32,18 @@ type Save struct {
 }
 
 // Voter is a Paxos acceptor that grants leases. It is not safe for concurrent use.
+//
+// Invariants:
+//   - Within one set, neither the promised ballot nor the record of a service ever goes back, and the promise is at
+//     least the ballot of the record.
+//   - No ballot is promised for a service before quiet, nor while it is reserved for another node, unless the proposer
+//     names the holder's epoch as stopped.
+//   - A reservation ends early only if a record with another holder is accepted, or its holder was fenced.
+//   - head.Longest is at least the length of each lease that is still reserved. Reservations are not stored, so after a
+//     restart quiet takes their place.
+//   - Every change of head or of an Entry raises head.Saves, and is returned as a Save. Response.Saves names the last
+//     one on which a response depends.
+//   - A sealed voter grants nothing until it joins another set, and an outdated one never again.
 type Voter struct {
 	head     Head
 	services map[string]*slot

@@ -42,6 +42,11 @@ func (e *SupersededError) Error() string {
 }
 
 // Gate lets one connection at a time write to a replica: the newest connection of the newest primary.
+//
+// Invariants:
+//   - The pair of head.Epoch and number rises with each admitted connection, so one that was superseded is never
+//     admitted again.
+//   - last counts only ops of the current epoch.
 type Gate struct {
 	head   Head
 	boot   string // the host's current boot ID

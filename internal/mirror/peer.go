@@ -6,7 +6,21 @@ import (
 	"time"
 )
 
-// peer is a replica as the primary sees it.
+// peer is a replica as the primary sees it. It goes through these states:
+//
+//	state      condition               writes of applications
+//	--------   ---------------------   -----------------------------------------------------
+//	outdated   !counts(), no resync    go to backlog
+//	resyncing  !counts(), a resync     go to resync.behind; awaited once it is synchronous
+//	counting   counts()                are awaited, also while it is disconnected
+//	evicting   counts(), evicting      are awaited but not sent, until it is outdated
+//
+// Invariants:
+//   - good is as in the primary's stored record, and proposed as in its proposal; without a proposal it is false.
+//   - An outdated replica counts again only after a complete resync. A good one has no resync.
+//   - A replica stops counting only when the voters have stored a record in which it is not up to date. Failure alone
+//     only sets evicting, after which its responses are ignored.
+//   - index never changes, and is not reused.
 type peer struct {
 	node  string
 	index int

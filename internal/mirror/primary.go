@@ -28,6 +28,18 @@ type Response struct {
 }
 
 // Primary is the replication state machine of the node that serves the disk. It is not safe for concurrent use.
+//
+// Invariants:
+//   - A write is acknowledged only when each replica that is up to date in record or in proposed has completed it.
+//     Whichever of the two the voters end up with, the next primary has every acknowledged write.
+//   - Each write that begins is either awaited from a replica or noted for that replica's resync. If the primary stops
+//     waiting for the replica, the write moves to its backlog.
+//   - record changes only in Recorded, and to proposed. At most one proposal is pending, and each has at least one
+//     up-to-date replica.
+//   - An op begins only when no earlier op that overlaps it is in flight or queued, so all replicas apply them in the
+//     same order. The one exception is in pending.bypasses.
+//   - generation, last and phase never go back.
+//   - ended is final. From then on every request fails, and nothing new is proposed.
 type Primary struct {
 	geometry Geometry
 	settings Settings

@@ -10,6 +10,14 @@ import (
 )
 
 // instance is one service on this node.
+//
+// Invariants:
+//   - state changes only in set, and only along service.Table. entry and phase always belong to the current state.
+//   - starting.called implies starting.owns: the addresses are requested before `start` is called.
+//   - Once `start` was called or the service was adopted, the instance stays in a held state until it has passed
+//     through Stopping. From FailedHeld it leaves only when its stop is verified or confirmed.
+//   - The start of a strict service stores the current epoch in lease.ranUnder, which stays when lease.epoch changes.
+//     If the two differ, the lease under which the service was started is over, even if this node has a newer one.
 type instance struct {
 	spec  service.Spec
 	unit  *unit

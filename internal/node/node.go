@@ -71,6 +71,14 @@ type Found struct {
 }
 
 // Node is the core. Not safe for concurrent use: one goroutine owns it.
+//
+// Invariants:
+//   - instances, order and the members of units contain the same instances. Only an idle instance is ever removed or
+//     replaced, so a reload cannot lose track of a service that may run.
+//   - An instance has at most one call in progress: its call.id is nonzero exactly if calls.all has an entry for it,
+//     and is the ID of that entry. No ID is used twice, so the result of a canceled call matches nothing.
+//   - A unit is in schedule.due exactly if its due flag is set. Only such a unit is evaluated, so whatever may change a
+//     decision must call mark, or wakeAt if it is the passing of time.
 type Node struct {
 	opt Options
 	now Now

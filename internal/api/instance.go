@@ -98,8 +98,8 @@ type Instance struct {
 	// Preflight is missing if srrd on that node is an older version.
 	Preflight *Preflight `json:"preflight,omitempty"`
 	// Evidence is the input to the verdicts.
-	Evidence  discovery.InstanceEvidence `json:"-"`
-	Testimony discovery.Testimony        `json:"-"`
+	Evidence     discovery.InstanceEvidence `json:"-"`
+	ProbeResults discovery.ProbeResults     `json:"-"`
 	// Split: the active node does not respond to this one on a LAN of the service.
 	Split bool `json:"-"`
 	// CheckDiffers: its health check differs from the responding node's.

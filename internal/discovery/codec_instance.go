@@ -78,7 +78,7 @@ func (w *writer) instance(i *Instance) {
 	}
 	w.lanReport(&i.LAN)
 	w.instanceEvidence(&i.Evidence)
-	w.testimony(&i.Testimony)
+	w.probeResults(&i.ProbeResults)
 }
 
 func appendInstance(b []byte, i *Instance) []byte {
@@ -138,8 +138,8 @@ func (d *decoder) instanceField(t tag, v []byte) (known bool, err error) {
 		i.Evidence, err = parseInstanceEvidence(v)
 	case tagAnycast:
 		i.Anycast, err = parseAnycast(v)
-	case tagTestimony:
-		i.Testimony, err = parseTestimony(v)
+	case tagProbeResults:
+		i.ProbeResults, err = parseProbeResults(v)
 	case tagLAN:
 		i.LAN, err = parseLANReport(v)
 	case tagPaused:

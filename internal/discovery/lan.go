@@ -16,11 +16,11 @@ type LANReport struct {
 	Heard AddressSet
 	// Split are the addresses whose holder no longer responds to the author on their LAN.
 	Split AddressSet
-	// Meshed are the addresses on whose LAN the nodes have reached each other. A new standby cannot know that.
-	Meshed AddressSet
-	// StandsIn is set while the author announces the addresses beside that holder.
-	StandsIn  bool
-	Neighbors Neighbors
+	// WasConnected are the addresses on whose LAN the nodes have reached each other. A new standby cannot know that.
+	WasConnected AddressSet
+	// CoAnnounces is set while the author announces the addresses beside that holder.
+	CoAnnounces bool
+	Neighbors   Neighbors
 }
 
 // Neighbors are hosts of a LAN that are worth probing. Unused entries are invalid, and come last.
@@ -72,11 +72,11 @@ func (s AddressSet) Translate(from, to []netip.Addr) (translated AddressSet) {
 	return translated
 }
 
-// The LAN TLV: silent u16, heard u16, split u16, meshed u16, bits u8, 3 reserved bytes, then each neighbor in 16 bytes.
+// The LAN TLV: silent u16, heard u16, split u16, was connected u16, bits u8, 3 reserved bytes, then each neighbor in 16 bytes.
 const (
-	lanFixed    = 12
-	lanNeighbor = 16
-	bitStandsIn = 1 << 0
+	lanFixed       = 12
+	lanNeighbor    = 16
+	bitCoAnnounces = 1 << 0
 )
 
 // lanReport writes as many neighbors as fit.
@@ -85,12 +85,12 @@ func (w *writer) lanReport(r *LANReport) {
 		return
 	}
 	var b []byte
-	for _, set := range []AddressSet{r.Silent, r.Heard, r.Split, r.Meshed} {
+	for _, set := range []AddressSet{r.Silent, r.Heard, r.Split, r.WasConnected} {
 		b = binary.BigEndian.AppendUint16(b, uint16(set))
 	}
 	b = append(b, 0, 0, 0, 0)
-	if r.StandsIn {
-		b[8] |= bitStandsIn
+	if r.CoAnnounces {
+		b[8] |= bitCoAnnounces
 	}
 	for _, a := range r.Neighbors {
 		if raw := a.As16(); a.IsValid() && len(b)+lanNeighbor <= w.room() {
@@ -107,8 +107,8 @@ func parseLANReport(v []byte) (r LANReport, err error) {
 	r.Silent = AddressSet(binary.BigEndian.Uint16(v))
 	r.Heard = AddressSet(binary.BigEndian.Uint16(v[2:]))
 	r.Split = AddressSet(binary.BigEndian.Uint16(v[4:]))
-	r.Meshed = AddressSet(binary.BigEndian.Uint16(v[6:]))
-	r.StandsIn = v[8]&bitStandsIn != 0
+	r.WasConnected = AddressSet(binary.BigEndian.Uint16(v[6:]))
+	r.CoAnnounces = v[8]&bitCoAnnounces != 0
 	for raw := range slices.Chunk(v[lanFixed:], lanNeighbor) {
 		r.Neighbors.Add(netip.AddrFrom16([lanNeighbor]byte(raw)).Unmap())
 	}

@@ -113,7 +113,7 @@ func (m maker) instance() *Instance {
 		State: service.State(m.IntN(states)), Flags: InstanceFlags(m.Uint32()), Claim: m.Uint64N(MaxNumber + 1),
 		DeadAfter: m.duration(), CheckInterval: m.duration(), CheckedAt: m.time(),
 		Health: service.Health(m.IntN(3)), Evidence: m.instanceEvidence(),
-		Testimony: Testimony{Claim: uint64(m.IntN(2)), Silent: Probes{Check: AddressSet(m.IntN(2))}, Rival: routerid.ID(m.IntN(2))},
+		ProbeResults: ProbeResults{Claim: uint64(m.IntN(2)), Silent: Probes{Check: AddressSet(m.IntN(2))}, Rival: routerid.ID(m.IntN(2))},
 	}
 	for k := range i.Digest {
 		i.Digest[k] = byte(m.Uint32())

@@ -218,10 +218,10 @@ type Instance struct {
 	Unknown []routerid.ID
 	// Attributes is data that the agents of a promotable service share, in their own format. At most MaxAttributes
 	// bytes.
-	Attributes string
-	Evidence   InstanceEvidence
-	Testimony  Testimony
-	Anycast    Anycast
+	Attributes   string
+	Evidence     InstanceEvidence
+	ProbeResults ProbeResults
+	Anycast      Anycast
 	// Colocated is set if the author has lowered Preference because it runs a service that this one avoids.
 	Colocated bool
 	// Stray is set while the service runs on the author although srrd has not started it.

@@ -29,22 +29,22 @@ const (
 	tagFencing      tag = 25
 	tagTolerance    tag = 26
 
-	tagInstance   tag = 32 // everything of fixed size
-	tagService    tag = 33
-	tagGroup      tag = 34
-	tagDependsOn  tag = 35 // repeated
-	tagAddress    tag = 36 // repeated
-	tagScopeLink  tag = 37
-	tagFailure    tag = 38
-	tagIntent     tag = 39
-	tagUnknown    tag = 40
-	tagEpoch      tag = 41
-	tagAttributes tag = 42
-	tagEvidence   tag = 43
-	tagAnycast    tag = 44
-	tagPaused     tag = 45
-	tagLAN        tag = 46
-	tagTestimony  tag = 47
+	tagInstance     tag = 32 // everything of fixed size
+	tagService      tag = 33
+	tagGroup        tag = 34
+	tagDependsOn    tag = 35 // repeated
+	tagAddress      tag = 36 // repeated
+	tagScopeLink    tag = 37
+	tagFailure      tag = 38
+	tagIntent       tag = 39
+	tagUnknown      tag = 40
+	tagEpoch        tag = 41
+	tagAttributes   tag = 42
+	tagEvidence     tag = 43
+	tagAnycast      tag = 44
+	tagPaused       tag = 45
+	tagLAN          tag = 46
+	tagProbeResults tag = 47
 
 	tagCertificate tag = 48
 
@@ -59,14 +59,14 @@ var tagNames = map[tag]string{
 	tagInstanceSet: "set of instances", tagNodeEvidence: "evidence", tagEvidence: "evidence", tagFencing: "fencing",
 	tagInstance: "instance", tagService: "service name", tagGroup: "group name", tagDependsOn: "dependencies",
 	tagAddress: "addresses", tagScopeLink: "scope's interface", tagFailure: "failure", tagIntent: "intent", tagUnknown: "unknown on", tagEpoch: "epoch",
-	tagAttributes:  "attributes",
-	tagAnycast:     "anycast",
-	tagPaused:      "pause",
-	tagLAN:         "LAN report",
-	tagTestimony:   "testimony",
-	tagTolerance:   "tolerance",
-	tagCertificate: "certificate",
-	tagSignature:   "signature",
+	tagAttributes:   "attributes",
+	tagAnycast:      "anycast",
+	tagPaused:       "pause",
+	tagLAN:          "LAN report",
+	tagProbeResults: "probe results",
+	tagTolerance:    "tolerance",
+	tagCertificate:  "certificate",
+	tagSignature:    "signature",
 }
 
 func (t tag) String() string {

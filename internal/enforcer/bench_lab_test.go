@@ -34,10 +34,10 @@ func renewed(length time.Duration) lease.Deadlines {
 	return lease.Deadlines{Stop: now + length/2, Kill: now + length*85/100, Reset: now + length*95/100, End: now + length}
 }
 
-// The stand-in uses the enforcer as srrd does: it sets the units that it is given, and renews their leases until it
+// The fake srrd uses the enforcer as srrd does: it sets the units that it is given, and renews their leases until it
 // exits.
 func init() {
-	standIn = func(args []string) error {
+	fakeSrrd = func(args []string) error {
 		var units []Unit
 		length, err := time.ParseDuration(args[4])
 		if err := errors.Join(err, json.Unmarshal([]byte(args[2]), &units)); err != nil {
@@ -84,7 +84,7 @@ type bench struct {
 	t     *testing.T
 	dir   string
 	root  *cgroup.Root
-	group string // name of the control group of the enforcer and the stand-ins
+	group string // name of the control group of the enforcer and the fake srrds
 	// length is the lease length. It is long in tests where no lease may expire, since the machine may be busy.
 	length time.Duration
 }
@@ -124,7 +124,7 @@ func newBench(t *testing.T, length time.Duration) *bench {
 	return b
 }
 
-// srrd is a stand-in.
+// srrd is a running fakeSrrd.
 type srrd struct {
 	t     *testing.T
 	group string
@@ -132,7 +132,7 @@ type srrd struct {
 	lines chan string
 }
 
-// start starts a stand-in in its own control group, and waits until its list is guarded.
+// start starts a fake srrd in its own control group, and waits until its list is guarded.
 func (b *bench) start(software string, units ...Unit) *srrd {
 	b.t.Helper()
 	text, err := json.Marshal(units)
@@ -152,7 +152,7 @@ func (b *bench) start(software string, units ...Unit) *srrd {
 		b.t.Fatal(err)
 	}
 	defer group.Close()
-	s := &srrd{b.t, path, exec.Command("/proc/self/exe", "stand-in", b.dir, b.group, string(text), software, b.length.String()), make(chan string, 100)}
+	s := &srrd{b.t, path, exec.Command("/proc/self/exe", "fake-srrd", b.dir, b.group, string(text), software, b.length.String()), make(chan string, 100)}
 	s.cmd.Stderr = os.Stderr
 	out, err := s.cmd.StdoutPipe()
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// standIn is the fake srrd of the tests with the tag lab.
-var standIn func(args []string) error
+// fakeSrrd is the fake srrd of the tests with the tag lab.
+var fakeSrrd func(args []string) error
 
 // TestMain also acts as the enforcer and as srrd.
 func TestMain(m *testing.M) {
@@ -16,8 +16,8 @@ func TestMain(m *testing.M) {
 	switch {
 	case len(os.Args) > 3 && os.Args[1] == Command:
 		err = Run(os.Args[2], os.Args[3], slog.New(slog.NewTextHandler(os.Stderr, nil)))
-	case len(os.Args) > 1 && os.Args[1] == "stand-in":
-		err = standIn(os.Args[2:])
+	case len(os.Args) > 1 && os.Args[1] == "fake-srrd":
+		err = fakeSrrd(os.Args[2:])
 	default:
 		os.Exit(m.Run())
 	}

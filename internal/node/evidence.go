@@ -35,27 +35,27 @@ type Fencing struct {
 	Unusable []string
 }
 
-// Testified reports what this node observes of a service from outside.
-type Testified struct {
-	Service   string
-	Testimony discovery.Testimony
+// ProbedOutside reports what this node observes of a service from outside.
+type ProbedOutside struct {
+	Service      string
+	ProbeResults discovery.ProbeResults
 }
 
-func (Testified) isInput() {}
-func (Fencing) isInput()   {}
-func (Report) isInput()    {}
-func (Preflight) isInput() {}
-func (Voters) isInput()    {}
+func (ProbedOutside) isInput() {}
+func (Fencing) isInput()       {}
+func (Report) isInput()        {}
+func (Preflight) isInput()     {}
+func (Voters) isInput()        {}
 
 // evidence is the status evidence of one instance.
 type evidence struct {
-	preflight discovery.Preflight
-	fault     string
-	testimony discovery.Testimony
-	blocked   string        // a hold that needs an operator, and of which only this node may know
-	checkedAt time.Duration // time of the last health check result; 0: none yet
-	failing   bool          // that result was neither up nor standby
-	overdue   bool          // as of the last report
+	preflight    discovery.Preflight
+	fault        string
+	probeResults discovery.ProbeResults
+	blocked      string        // a hold that needs an operator, and of which only this node may know
+	checkedAt    time.Duration // time of the last health check result; 0: none yet
+	failing      bool          // that result was neither up nor standby
+	overdue      bool          // as of the last report
 }
 
 func (n *Node) stepReport() {
@@ -87,9 +87,9 @@ func (n *Node) stepPreflight(in Preflight) {
 	}
 }
 
-func (n *Node) stepTestified(in Testified) {
-	if i := n.instances[in.Service]; i != nil && i.evidence.testimony != in.Testimony {
-		i.evidence.testimony = in.Testimony
+func (n *Node) stepProbedOutside(in ProbedOutside) {
+	if i := n.instances[in.Service]; i != nil && i.evidence.probeResults != in.ProbeResults {
+		i.evidence.probeResults = in.ProbeResults
 		i.changed, n.stale = true, true
 	}
 }

@@ -198,8 +198,8 @@ func TestNeedsNeighbor(t *testing.T) {
 // A standby publishes a probe result only when it changes, so a reload must not forget it.
 func TestReloadKeepsProbeResults(t *testing.T) {
 	s := newStandby(node.Options{}, func(*service.Spec) {})
-	want := discovery.Testimony{Claim: 1, Rival: 9}
-	s.step(node.Testified{Service: "web", Testimony: want})
+	want := discovery.ProbeResults{Claim: 1, Rival: 9}
+	s.step(node.ProbedOutside{Service: "web", ProbeResults: want})
 	command := func(verb node.Verb) {
 		if _, err := s.Command(s.now, node.Command{Verb: verb, Subject: "web"}); err != nil {
 			t.Fatal(err)
@@ -213,7 +213,7 @@ func TestReloadKeepsProbeResults(t *testing.T) {
 	s.Reconfigure(s.now, s.options)
 	command(node.Activate)
 	for _, r := range s.Output().Records {
-		if r.Instance != nil && r.Instance.Testimony == want {
+		if r.Instance != nil && r.Instance.ProbeResults == want {
 			return
 		}
 	}

@@ -150,8 +150,8 @@ func (n *Node) handleInput(in Input) {
 		n.stepReport()
 	case Preflight:
 		n.stepPreflight(in)
-	case Testified:
-		n.stepTestified(in)
+	case ProbedOutside:
+		n.stepProbedOutside(in)
 	case Fencing:
 		n.stepFencing(in)
 	case Voters:

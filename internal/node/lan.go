@@ -17,24 +17,24 @@ import (
 // LANReports is the sum of the other nodes' reports about the LANs of a service.
 type LANReports struct {
 	Holder routerid.ID // the other node that announces its addresses; 0: none
-	// Silent, Heard and Meshed are as in discovery.LANReport, for the addresses as they are configured here.
-	Silent, Heard, Meshed discovery.AddressSet
-	Neighbors             discovery.Neighbors
+	// Silent, Heard and WasConnected are as in discovery.LANReport, for the addresses as they are configured here.
+	Silent, Heard, WasConnected discovery.AddressSet
+	Neighbors                   discovery.Neighbors
 }
 
 // lanState is the state of an instance with an address on a LAN.
 type lanState struct {
-	reports  LANReports
-	standsIn bool
-	split    string // the text of the alarm, or ""
+	reports     LANReports
+	coAnnounces bool
+	split       string // the text of the alarm, or ""
 }
 
-// noteLANs collects the reports of the other nodes, and decides whether this node stands in or yields.
+// noteLANs collects the reports of the other nodes, and decides whether this node co-announces or yields.
 func (n *Node) noteLANs(u *unit) {
 	for _, i := range u.members {
 		if i.spec.OnLAN {
 			i.address.lan.reports = i.collectLANReports()
-			i.address.lan.standsIn = n.standsIn(i)
+			i.address.lan.coAnnounces = n.coAnnounces(i)
 			i.address.lan.split = n.describeSplit(i)
 		}
 	}
@@ -52,20 +52,20 @@ func (i *instance) collectLANReports() (r LANReports) {
 		}
 		r.Silent |= m.LAN.Silent.Translate(m.Addresses, i.spec.Addresses)
 		r.Heard |= m.LAN.Heard.Translate(m.Addresses, i.spec.Addresses)
-		r.Meshed |= (m.LAN.Meshed | m.LAN.Split).Translate(m.Addresses, i.spec.Addresses)
+		r.WasConnected |= (m.LAN.WasConnected | m.LAN.Split).Translate(m.Addresses, i.spec.Addresses)
 		r.Neighbors.Add(m.LAN.Neighbors[:]...)
 	}
 	return r
 }
 
-// standsIn reports whether a standby announces a bare address beside its holder, because the LAN is split and nothing
+// coAnnounces reports whether a standby announces a bare address beside its holder, because the LAN is split and nothing
 // shows which part has the clients. It claims nothing, so no other node has to react. If the holder
 // is lost meanwhile, the address stays until the service has started here.
-func (n *Node) standsIn(i *instance) bool {
+func (n *Node) coAnnounces(i *instance) bool {
 	u, v := i.unit, &i.unit.view
 	lan := &i.address.lan
 	split := i.address.LAN.Split == discovery.AllOf(i.spec.Addresses) && lan.reports.Holder != 0 && i.state == service.Stopped
-	takesOver := lan.standsIn && lan.reports.Holder == 0 && v.self == 0 && (i.state == service.Stopped || i.state == service.Starting)
+	takesOver := lan.coAnnounces && lan.reports.Holder == 0 && v.self == 0 && (i.state == service.Stopped || i.state == service.Starting)
 	if !split && !takesOver {
 		return false
 	}
@@ -82,7 +82,7 @@ func (n *Node) standsIn(i *instance) bool {
 func (n *Node) describeSplit(i *instance) string {
 	v := &i.unit.view
 	holder, standby := i.address.lan.reports.Holder, n.opt.RouterID
-	addrs, both := i.address.LAN.Split.Select(i.spec.Addresses), i.address.lan.standsIn
+	addrs, both := i.address.LAN.Split.Select(i.spec.Addresses), i.address.lan.coAnnounces
 	if i.address.Unreached {
 		return ""
 	}
@@ -96,7 +96,7 @@ func (n *Node) describeSplit(i *instance) string {
 		}
 		holder, standby = n.opt.RouterID, v.facts[1+k].Node
 		m := i.recordOn(standby)
-		addrs, both = m.LAN.Split.Select(m.Addresses), m.LAN.StandsIn
+		addrs, both = m.LAN.Split.Select(m.Addresses), m.LAN.CoAnnounces
 	}
 	if len(addrs) == 0 {
 		return ""

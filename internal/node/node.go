@@ -318,7 +318,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 			fresh.failure, fresh.staleReplica, fresh.attributes = i.failure, i.staleReplica, i.attributes
 			fresh.address.Route, fresh.weight = i.address.linkState(), i.weight
 			fresh.evidence.preflight, fresh.evidence.fault = i.evidence.preflight, i.evidence.fault
-			fresh.evidence.testimony = i.evidence.testimony
+			fresh.evidence.probeResults = i.evidence.probeResults
 			if s.Digest == i.spec.Digest {
 				fresh.probe = i.probe
 			}

@@ -184,9 +184,9 @@ func (n *Node) wantRoute(i *instance) (own, announce bool) {
 	}
 	switch i.state {
 	case service.Stopped:
-		return i.unit.onTrial || i.address.lan.standsIn, i.address.lan.standsIn
+		return i.unit.onTrial || i.address.lan.coAnnounces, i.address.lan.coAnnounces
 	case service.Starting:
-		return i.starting.owns || i.address.lan.standsIn, i.address.lan.standsIn
+		return i.starting.owns || i.address.lan.coAnnounces, i.address.lan.coAnnounces
 	case service.Started:
 		return true, i.serving.ready && n.mayAnnounce(i)
 	case service.Stopping:

@@ -107,16 +107,16 @@ func (n *Node) instanceBody(i *instance) *discovery.Instance {
 		State: i.state, Flags: n.instanceFlags(i), Failure: i.failure.Failure,
 		Claim: i.unit.claim, Epoch: i.lease.epoch, Intent: i.unit.intent, Attributes: i.attributes, Evidence: n.instanceEvidence(i),
 		DeadAfter: n.deadAfter(i), CheckInterval: s.CheckInterval, Health: i.floodedHealth(),
-		CheckedAt: i.checked.at.Truncate(time.Second),
-		Unknown:   i.record.unknown,
-		Anycast:   i.floodedAnycast(),
-		Colocated: i.unit.antiAffinity.colocated != "",
-		Stray:     i.strayText() != "",
-		Paused:    i.paused,
-		Faults:    i.unit.faults,
-		LAN:       i.lanReport(),
-		Testimony: i.evidence.testimony,
-		Confirmed: n.peers.Confirmations(func(name string) bool { return name == s.Name }),
+		CheckedAt:    i.checked.at.Truncate(time.Second),
+		Unknown:      i.record.unknown,
+		Anycast:      i.floodedAnycast(),
+		Colocated:    i.unit.antiAffinity.colocated != "",
+		Stray:        i.strayText() != "",
+		Paused:       i.paused,
+		Faults:       i.unit.faults,
+		LAN:          i.lanReport(),
+		ProbeResults: i.evidence.probeResults,
+		Confirmed:    n.peers.Confirmations(func(name string) bool { return name == s.Name }),
 	}
 	if i.state == service.Injected || i.state == service.Deactivated {
 		b.State = service.Stopped
@@ -248,10 +248,10 @@ func (n *Node) uncarriedIntents() (in []discovery.UnitIntent) {
 func (i *instance) lanReport() discovery.LANReport {
 	r := i.address.LAN
 	if len(i.address.withheld) > 0 {
-		for _, set := range []*discovery.AddressSet{&r.Silent, &r.Heard, &r.Split, &r.Meshed} {
+		for _, set := range []*discovery.AddressSet{&r.Silent, &r.Heard, &r.Split, &r.WasConnected} {
 			*set = set.Translate(i.spec.Addresses, i.offered())
 		}
 	}
-	r.StandsIn = i.state == service.Stopped && i.address.Announced
+	r.CoAnnounces = i.state == service.Stopped && i.address.Announced
 	return r
 }

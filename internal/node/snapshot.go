@@ -91,7 +91,7 @@ func (n *Node) instanceViews() []InstanceView {
 			Flags: n.instanceFlags(i), Restarts: len(i.restarts), Preference: i.preference(),
 			Obstacles: Obstacles{Waits: n.waits(i), Lacks: i.staleReplica, Stays: n.whyNotDrained(i), Stray: i.strayText() != "", Paused: i.paused},
 			Evidence:  n.instanceEvidence(i), Anycast: i.floodedAnycast(),
-			Outside: Outside{i.evidence.testimony, i.address.LAN.Split != 0},
+			Outside: Outside{i.evidence.probeResults, i.address.LAN.Split != 0},
 		}
 		if c, ok := n.calls.all[name]; ok {
 			v.Pending = c.Primitive.String()
@@ -143,6 +143,6 @@ func (s SelfView) Maintenance() bool { return s.Flags.Has(discovery.Maintenance)
 
 // Outside is what this node observes of a service on another node.
 type Outside struct {
-	Testimony discovery.Testimony
-	Split     bool // the holder does not respond on a LAN
+	ProbeResults discovery.ProbeResults
+	Split        bool // the holder does not respond on a LAN
 }

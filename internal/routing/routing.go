@@ -51,11 +51,11 @@ type Want struct {
 
 // LinkReports is what the other nodes report about the LAN of an address.
 type LinkReports struct {
-	Holder    routerid.ID // the other node that announces the address; 0: none
-	Silent    bool        // no host there responds to one of them
-	Heard     bool        // a host other than the holder responds to one of them
-	Meshed    bool        // the nodes have reached each other there
-	Neighbors discovery.Neighbors
+	Holder       routerid.ID // the other node that announces the address; 0: none
+	Silent       bool        // no host there responds to one of them
+	Heard        bool        // a host other than the holder responds to one of them
+	WasConnected bool        // the nodes have reached each other there
+	Neighbors    discovery.Neighbors
 }
 
 // LinkState is what probes on the LAN of an address have shown.

@@ -128,7 +128,7 @@ func TestBIRD(t *testing.T) {
 	}
 }
 
-func TestTestimony(t *testing.T) {
+func TestProbeResults(t *testing.T) {
 	b := newStar(t, "star", func(b *bed, c *cluster.Config) {
 		c.Peers = true
 		c.Services[0].Settings = append(c.Services[0].Settings,

@@ -183,7 +183,7 @@ var mutants = []mutant{
 		{"node/starting.go", "if r.Err != \"\" && !r.Owned {", "if r.Err == \"?\" {"},
 	}},
 	bug("announce before the service has started", "node/output.go",
-		"i.address.lan.standsIn, i.address.lan.standsIn\n\tcase service.Started", "i.address.lan.standsIn, i.starting.owns\n\tcase service.Started"),
+		"i.address.lan.coAnnounces, i.address.lan.coAnnounces\n\tcase service.Started", "i.address.lan.coAnnounces, i.starting.owns\n\tcase service.Started"),
 
 	bug("do not wait for what becomes of the addresses", "node/apply/apply.go",
 		"if a.world.Route(&o, again) {\n\t\t\tcontinue\n\t\t}", "a.world.Route(&o, again)"),

@@ -17,9 +17,9 @@ import (
 	"srr/internal/service"
 )
 
-// standIn is a fake engine for the responses that a real one cannot be made to give; lab/containers tests the real
+// fakeEngine gives the responses that a real one cannot be made to give; lab/containers tests the real
 // ones. Its container is the file "is". A file named after a command, or "all", runs before that command.
-const standIn = `#!/bin/sh
+const fakeEngine = `#!/bin/sh
 cd "${0%/*}"; PATH=/usr/bin:/bin
 echo "${0##*/} $*" >>calls
 [ ! -e all ] || . ./all
@@ -62,7 +62,7 @@ func newBench(t *testing.T, o Options) *bench {
 
 // install has another process write the program: a file that this process has open while it forks cannot be executed.
 func (b *bench) install(name string) {
-	b.write("text", standIn)
+	b.write("text", fakeEngine)
 	if out, err := exec.Command("install", filepath.Join(b.dir, "text"), filepath.Join(b.dir, name)).CombinedOutput(); err != nil {
 		b.Fatal(err, string(out))
 	}

@@ -72,7 +72,7 @@ type Network struct {
 	// The loop owns these.
 	applied     applied
 	remote      remoteRoutes
-	testimony   *testimony
+	prober      *prober
 	foreign     foreignRoutes
 	areaFaults  areaFaults
 	drains      drains
@@ -86,7 +86,7 @@ type Network struct {
 // after an error, too.
 func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err error) {
 	c := host.Config().Config
-	n = &Network{host: host, opt: opt, testimony: newTestimony(), linkIDs: linkIDs{}, vty: vty.New(vty.Options{RunDir: c.Routing.VTY})}
+	n = &Network{host: host, opt: opt, prober: newProber(), linkIDs: linkIDs{}, vty: vty.New(vty.Options{RunDir: c.Routing.VTY})}
 	if err := n.installFilter(ctx); err != nil {
 		return n, err
 	}
@@ -220,8 +220,8 @@ func (n *Network) handleMediumEvent(ctx context.Context, e discovery.Event) {
 	case discovery.Seen:
 		switch i := e.Record.Instance; {
 		case i == nil || !i.Flags.Has(discovery.OnLAN) || i.Flags.Has(discovery.Announced):
-		case i.LAN.StandsIn && e.Record.Author != n.host.Config().RouterID:
-			n.lan.StoodIn(i.Addresses)
+		case i.LAN.CoAnnounces && e.Record.Author != n.host.Config().RouterID:
+			n.lan.CoAnnounced(i.Addresses)
 		default:
 			n.lan.Reclaim(i.Addresses)
 		}
@@ -233,7 +233,7 @@ func (n *Network) Tick(now time.Duration) {
 	n.Renew()
 	n.lsdb.poll()
 	n.checkRemoteRoutes(now)
-	n.testify(now)
+	n.stepProbes(now)
 }
 
 // raise sets the alarm of a subject from outside the loop. An empty text clears it.
@@ -243,7 +243,7 @@ func (n *Network) raise(code alarm.Code, subject, text string) {
 
 // Alarms implements subsystem.Subsystem.
 func (n *Network) Alarms() []subsystem.Alarm {
-	return slices.Concat(n.filterAlarms(), n.restored.alarms(time.Now()), n.alarms.List(), n.testimony.alarms.List(), n.foreign.alarms.List())
+	return slices.Concat(n.filterAlarms(), n.restored.alarms(time.Now()), n.alarms.List(), n.prober.alarms.List(), n.foreign.alarms.List())
 }
 
 // VTY is the connection to FRR's daemons.

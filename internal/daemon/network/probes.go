@@ -47,7 +47,7 @@ func (n *Network) placements() map[string]placement {
 		}
 		p := all[i.Service]
 		if s := n.host.Config().Service(i.Service); s != nil && s.Digest == i.Digest && s.CheckDigest == i.Evidence.CheckDigest {
-			p.proven = p.proven.Or(i.Testimony.Proven)
+			p.proven = p.proven.Or(i.ProbeResults.Proven)
 		}
 		switch {
 		case i.State.Held():
@@ -119,9 +119,9 @@ func outsideTargets(s *config.Service) map[int]netip.AddrPort {
 	return all
 }
 
-// testify processes the results of the last second, begins the probes that are due, and publishes changes.
-func (n *Network) testify(now time.Duration) {
-	t := n.testimony
+// stepProbes processes the results of the last second, begins the probes that are due, and publishes changes.
+func (n *Network) stepProbes(now time.Duration) {
+	t := n.prober
 	// While this node owns the addresses, as in a trial, it would answer its own probes.
 	outside := func(name string) bool { return !n.applied.routes[name].Owned }
 	for len(t.results) > 0 {
@@ -178,16 +178,16 @@ func (n *Network) probeRound(s *config.Service, r roundResult) roundResult {
 // checkSilent raises an alarm for the addresses that used to respond to this node.
 func (n *Network) checkSilent() {
 	silent := map[routerid.ID][]netip.Addr{}
-	for name, o := range n.testimony.services {
+	for name, o := range n.prober.services {
 		if lost := o.current.Lost(); lost != 0 {
 			silent[o.holder] = append(silent[o.holder], lost.Select(n.host.Config().Service(name).Addresses)...)
 		}
 	}
-	n.testimony.alarms = subsystem.AlarmSet{}
+	n.prober.alarms = subsystem.AlarmSet{}
 	for _, id := range slices.Sorted(maps.Keys(silent)) {
 		a := api.NewAlarm(alarm.NoAnswer, api.Alarm{RouterID: id})
 		a.Text = fmt.Sprintf("%s announces %s, which no longer responds to probes from this node", n.host.Core().Others().NameOf(id), listAddresses(silent[id]))
-		n.testimony.alarms.Set(string(alarm.NoAnswer)+" "+id.String(), a)
+		n.prober.alarms.Set(string(alarm.NoAnswer)+" "+id.String(), a)
 	}
 }
 

@@ -46,7 +46,7 @@ func (n *Network) checkRemoteRoutes(now time.Duration) {
 		there, served := n.lsdb.HostRoutes(), n.remoteAddrs()
 		a.state = n.remoteState(there, served)
 		n.checkForeignRoutes(now, there, served)
-		n.testimony.setSubjects(n.subjects())
+		n.prober.setSubjects(n.subjects())
 		n.opt.RouteAgain() // the output's version does not cover which claim is the newest
 	}
 	a.unsent = true

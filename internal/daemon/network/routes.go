@@ -107,7 +107,7 @@ func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State, links link
 		r.LAN.Silent.Include(k, s.Link.Silent)
 		r.LAN.Heard.Include(k, s.Link.Heard)
 		r.LAN.Split.Include(k, s.Link.Split)
-		r.LAN.Meshed.Include(k, s.Link.Meshed)
+		r.LAN.WasConnected.Include(k, s.Link.WasConnected)
 		r.LAN.Neighbors.Add(s.Link.Neighbors[:]...)
 		r.Unconfirmed = r.Unconfirmed || s.Link.Unconfirmed
 		r.Contended = r.Contended || s.Link.Contended
@@ -117,7 +117,7 @@ func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State, links link
 
 // linkReports returns what the other nodes report about the LAN of the address at position k.
 func linkReports(r node.LANReports, k int) routing.LinkReports {
-	return routing.LinkReports{Holder: r.Holder, Silent: r.Silent.Has(k), Heard: r.Heard.Has(k), Meshed: r.Meshed.Has(k), Neighbors: r.Neighbors}
+	return routing.LinkReports{Holder: r.Holder, Silent: r.Silent.Has(k), Heard: r.Heard.Has(k), WasConnected: r.WasConnected.Has(k), Neighbors: r.Neighbors}
 }
 
 // Renew extends the lifetime of the announced addresses. It logs a lasting fault once; the core raises the alarm.

@@ -88,7 +88,7 @@ func newRouted(t *testing.T) *routed {
 	t.Helper()
 	host, loop := subsystemtest.New(t, &config.Config{Cluster: "c", Services: []config.Service{{Spec: service.Spec{Name: "web", Addresses: []netip.Addr{vip}}}}})
 	r := &routed{core: loop.Node, kernel: &fakeKernel{}}
-	r.Network = &Network{testimony: newTestimony(), host: host, opt: Options{RouteAgain: func() { r.again = true }}, lsdb: newLSDBCache(loop.Config().Config, nil, nil, host.Log)}
+	r.Network = &Network{prober: newProber(), host: host, opt: Options{RouteAgain: func() { r.again = true }}, lsdb: newLSDBCache(loop.Config().Config, nil, nil, host.Log)}
 	r.announcer = address.New(r.kernel, address.Options{Now: func() time.Duration { return r.kernel.clock }})
 	return r
 }

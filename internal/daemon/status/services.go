@@ -158,7 +158,7 @@ func (h *peer) instance(r *discovery.Record) api.Instance {
 		RouterID: h.ID, Node: h.name(), State: b.State.String(), Claim: b.Claim, Epoch: b.Epoch, Failure: failureView(b.Failure),
 		Flags: flagsOf(b), Preference: b.Preference, Hold: api.Released,
 		Digest: hexDigest(b.Digest), DeadAfterSeconds: b.DeadAfter.Seconds(), Attributes: b.Attributes,
-		Evidence: b.Evidence, Preflight: preflightView(&b.Evidence), Testimony: b.Testimony, Split: b.LAN.Split != 0,
+		Evidence: b.Evidence, Preflight: preflightView(&b.Evidence), ProbeResults: b.ProbeResults, Split: b.LAN.Split != 0,
 	}
 	markAnycast(&v, b.Anycast)
 	switch {
@@ -189,7 +189,7 @@ func (c *catalog) localInstance(i *node.InstanceView) api.Instance {
 		Reason: string(i.Reason), Detail: i.Detail, Claim: i.Claim, Epoch: i.Epoch, Failure: failureView(i.Failure),
 		Flags: flagsOf(&record), Preference: i.Preference, Hold: api.Released,
 		Digest: hexDigest(i.Spec.Digest), DeadAfterSeconds: i.Spec.DeadAfter.Seconds(), Stays: i.Stays, Lacks: i.Lacks,
-		Evidence: i.Evidence, Preflight: preflightView(&i.Evidence), Testimony: i.Outside.Testimony, Split: i.Outside.Split,
+		Evidence: i.Evidence, Preflight: preflightView(&i.Evidence), ProbeResults: i.Outside.ProbeResults, Split: i.Outside.Split,
 	}
 	markAnycast(&v, i.Anycast)
 	if record.Holds() {

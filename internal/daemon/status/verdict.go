@@ -50,7 +50,7 @@ func (a *assessor) assess() {
 			continue
 		}
 		if w.Runs == api.Running {
-			*svc.Served = withTestimony(a.served(w.On[0]), svc, w.On[0])
+			*svc.Served = withProbeResults(a.served(w.On[0]), svc, w.On[0])
 			*svc.Protected = a.protected(svc, w.On[0])
 			continue
 		}

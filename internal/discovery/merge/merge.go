@@ -2,7 +2,7 @@
 // daemon/network runs the two media.
 //
 // OSPF decides whether the medium is up, and whether a member is reachable. The peer links add a second path for
-// records, and stand in for members that OSPF cannot see at all.
+// records, and decide the reachability of members that OSPF cannot see at all.
 package merge
 
 import (
@@ -144,7 +144,7 @@ func (m *Merger) ospfDown() {
 		}
 	}
 	for _, p := range m.members {
-		p.inOSPFAt, p.standsIn = 0, false
+		p.inOSPFAt, p.byPeerLink = 0, false
 	}
 }
 

@@ -261,7 +261,7 @@ func TestStaleLSAsReviveNoMember(t *testing.T) {
 	b.want("9 by spf map[:1]")
 }
 
-func TestStandInUntilTheRouteArrives(t *testing.T) {
+func TestPeerLinkDecidesUntilTheRouteArrives(t *testing.T) {
 	b := newBench(t)
 	b.peers(seen("", 1), reaches(other))
 	b.ospf(reaches(router), discovery.Up{}, adjacent, seen("", 1))

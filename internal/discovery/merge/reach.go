@@ -46,8 +46,8 @@ type member struct {
 	untrusted bool
 	streamed  bool          // the peer link has delivered its node record, so it is no older version
 	inOSPFAt  time.Duration // when OSPF first reached it, or delivered one of its records; 0: never
-	// standsIn is set while the peer link decides whether it is reachable, because OSPF cannot tell.
-	standsIn bool
+	// byPeerLink is set while the peer link decides whether it is reachable, because OSPF cannot tell.
+	byPeerLink bool
 
 	missing      Missing
 	missingSince time.Duration
@@ -78,7 +78,7 @@ func (m *Merger) setLinked(reach map[routerid.ID]discovery.Reach) {
 	}
 }
 
-// reportReach emits the routers that OSPF reaches, and the members for which the peer links stand in.
+// reportReach emits the routers that OSPF reaches, and the members whose reachability the peer links decide.
 func (m *Merger) reportReach(now time.Duration) {
 	reach := map[routerid.ID]discovery.Reach{}
 	maps.Copy(reach, m.ospf.routes)
@@ -94,8 +94,8 @@ func (m *Merger) reportReach(now time.Duration) {
 		if p.inOSPFAt == 0 && (routed || node.floodedByOSPF()) {
 			p.inOSPFAt = now
 		}
-		p.standsIn = p.linked && !p.cutOff && !routed && m.ospfCannotTell(now, p, node.streamed())
-		if p.standsIn {
+		p.byPeerLink = p.linked && !p.cutOff && !routed && m.ospfCannotTell(now, p, node.streamed())
+		if p.byPeerLink {
 			// An older version refuses every stream. That proves nothing where its LSAs would arrive.
 			untrusted := p.untrusted && (p.streamed || m.ospf.opaqueless || m.closed)
 			reach[id] = discovery.Reach{State: discovery.ReachUp, Source: SourcePeerLink, Untrusted: untrusted}
@@ -117,9 +117,9 @@ func (m *Merger) ospfCannotTell(now time.Duration, p *member, streams bool) bool
 	case p.inOSPFAt == 0:
 		return true
 	case m.ospf.opaqueless:
-		return p.standsIn || streams
+		return p.byPeerLink || streams
 	}
-	return p.standsIn && streams && now < p.inOSPFAt+convergeWithin // its route follows its LSAs
+	return p.byPeerLink && streams && now < p.inOSPFAt+convergeWithin // its route follows its LSAs
 }
 
 // noteOpaqueless concludes that no neighbor supports opaque LSAs. The join gate opens on that, so the peer links must
@@ -163,7 +163,7 @@ func (m *Merger) missingFor(p *member, node *entry, routed bool) Missing {
 	switch {
 	case len(m.ospf.neighbors) == 0:
 		return Nothing // this node is cut off
-	case streams && p.cutOff, streams && !routed && !p.standsIn:
+	case streams && p.cutOff, streams && !routed && !p.byPeerLink:
 		return Route
 	case streams && (m.ospf.opaqueless || node.ospf.Less(node.peer.Version)):
 		return LSAs

@@ -153,7 +153,7 @@ func (s *site) assignment(v *server, network int) linkwatch.Assignment {
 		}
 		a.Silent = a.Silent || r.Silent != 0
 		a.Heard = a.Heard || r.Heard != 0
-		a.Meshed = a.Meshed || r.Meshed != 0
+		a.WasConnected = a.WasConnected || r.WasConnected != 0
 		a.Hints.Add(r.Neighbors[:]...)
 	}
 	return a
@@ -235,7 +235,7 @@ func (s *site) route(v *server) {
 		r.LAN.Silent.Include(0, link.Silent)
 		r.LAN.Heard.Include(0, link.Heard)
 		r.LAN.Split.Include(0, link.Split)
-		r.LAN.Meshed.Include(0, link.Meshed)
+		r.LAN.WasConnected.Include(0, link.WasConnected)
 		r.LAN.Neighbors = link.Neighbors
 		if r != v.routes[spec.Name] {
 			v.routes[spec.Name] = r

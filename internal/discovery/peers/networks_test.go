@@ -241,7 +241,7 @@ func TestNoFailbackToADeadPortAfterARestart(t *testing.T) {
 	}
 }
 
-func TestStandInKeepsTheAddressInAFailover(t *testing.T) {
+func TestCoAnnouncerKeepsTheAddressInAFailover(t *testing.T) {
 	s := newSite(t, 1, 2, 1, false, true)
 	s.servers[0].ports[1].dead = true
 	s.play(10*time.Second, nil)

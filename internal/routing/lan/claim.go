@@ -93,10 +93,10 @@ type claim struct {
 	takenAt  time.Duration // when the kernel got the address
 	expires  time.Duration // when the kernel drops it, unless srrd has renewed it by then
 
-	strandedAt time.Duration // when the host lost its own address in the subnet; 0: it has not
-	probedAt   time.Duration // when another host last probed for the announced address
-	probedFrom time.Duration // when its series of probes began
-	stoodIn    bool          // a standby announces it on another part of the LAN
+	strandedAt  time.Duration // when the host lost its own address in the subnet; 0: it has not
+	probedAt    time.Duration // when another host last probed for the announced address
+	probedFrom  time.Duration // when its series of probes began
+	coAnnounced bool          // a standby announces it on another part of the LAN
 }
 
 // never is later than everything.

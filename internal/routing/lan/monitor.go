@@ -100,7 +100,7 @@ func include(s *linkwatch.Assignment, w routing.Want, subnets []netip.Prefix) {
 	}
 	s.Silent = s.Silent || r.Silent
 	s.Heard = s.Heard || r.Heard
-	s.Meshed = s.Meshed || r.Meshed
+	s.WasConnected = s.WasConnected || r.WasConnected
 	s.Hints.Add(r.Neighbors[:]...)
 }
 

@@ -17,14 +17,14 @@ func (a *Announcer) Reclaim(addrs []netip.Addr) {
 	}
 }
 
-// StoodIn is called with addresses that a standby announces on another part of a split LAN. This node sees no conflict,
+// CoAnnounced is called with addresses that a standby announces on another part of a split LAN. This node sees no conflict,
 // but has to reclaim them from the clients there afterwards.
-func (a *Announcer) StoodIn(addrs []netip.Addr) {
+func (a *Announcer) CoAnnounced(addrs []netip.Addr) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, addr := range addrs {
 		if c := a.claims[addr]; c != nil {
-			c.stoodIn = true
+			c.coAnnounced = true
 		}
 	}
 }
@@ -32,9 +32,9 @@ func (a *Announcer) StoodIn(addrs []netip.Addr) {
 // reclaim restarts the announcements regardless of defendInterval, and reports whether it did.
 func (c *claim) reclaim(now time.Duration) bool {
 	contested := c.rivalAt != 0 && now < c.rivalAt+defendInterval
-	if c.phase != announced || !contested && !c.stoodIn {
+	if c.phase != announced || !contested && !c.coAnnounced {
 		return false
 	}
-	c.sent, c.next, c.stoodIn = 0, now, false
+	c.sent, c.next, c.coAnnounced = 0, now, false
 	return true
 }

@@ -52,7 +52,7 @@ type Assignment struct {
 	Held map[routerid.ID][]netip.Addr
 	// Silent, Heard and Hints sum up the other nodes' discovery.LANReport.
 	Silent, Heard bool
-	Meshed        bool // another node reports a split, or that the nodes have reached each other here
+	WasConnected  bool // another node reports a split, or that the nodes have reached each other here
 	Hints         discovery.Neighbors
 	// OnOtherLink reports whether this host knows a MAC address on another interface. It may be nil.
 	OnOtherLink func(MAC) bool
@@ -83,9 +83,9 @@ type State struct {
 	// Unconfirmed: the holder does not respond, or has only just begun to respond again.
 	Unconfirmed bool
 	Split       bool // the holder has not responded for seconds
-	// Meshed: the nodes have reached each other here. It is set only while another node has a doubt.
-	Meshed    bool
-	Neighbors discovery.Neighbors
+	// WasConnected: the nodes have reached each other here. It is set only while another node has a doubt.
+	WasConnected bool
+	Neighbors    discovery.Neighbors
 }
 
 // exchange tracks the probes to one destination.
@@ -162,7 +162,7 @@ func (w *Watch) Assign(now time.Duration, a Assignment) (due bool) {
 	}
 	hinted := a.Hints != w.Hints || a.Heard && !w.Heard
 	due = due || w.next == 0
-	w.Assignment, w.holderHeard = a, w.holderHeard || a.Meshed
+	w.Assignment, w.holderHeard = a, w.holderHeard || a.WasConnected
 	if hinted {
 		w.search = slices.DeleteFunc(slices.Clone(a.Hints[:]), w.foreign)
 	}
@@ -441,7 +441,7 @@ func (w *Watch) State(now time.Duration, id routerid.ID) State {
 	// must then respond.
 	expected := w.holderHeard || w.waited > 0 || w.dead
 	s.Unconfirmed = expected && h.waited > 0 || now < h.confirmedAt
-	s.Meshed = w.holderHeard && (w.Silent || w.Heard)
+	s.WasConnected = w.holderHeard && (w.Silent || w.Heard)
 	s.Split = w.holderHeard && h.waited >= splitAfter+w.patience
 	if w.Silent || h.waited >= silentAfter+w.patience {
 		s.Heard = slices.ContainsFunc(w.responses[:], func(r response) bool { return r.at != 0 && r.mac != h.mac && now < r.at+heardFor })

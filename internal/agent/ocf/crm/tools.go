@@ -37,7 +37,7 @@ func Install(dir string) error {
 		err = cmp.Or(err, os.Symlink(program, filepath.Join(dir, name)))
 	}
 	if err != nil {
-		return fmt.Errorf("make the stand-ins for Pacemaker's tools: %w", err)
+		return fmt.Errorf("make the substitutes for Pacemaker's tools: %w", err)
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ func Main(args []string, out, errs io.Writer) (code int, is bool) {
 		return 0, false
 	}
 	if run == nil {
-		fmt.Fprintf(errs, "%s: SRR has no stand-in for this tool of Pacemaker\n", name)
+		fmt.Fprintf(errs, "%s: SRR has no substitute for this tool of Pacemaker\n", name)
 		return exitUnimplemented, true
 	}
 	c, err := Read(os.Getenv(File))

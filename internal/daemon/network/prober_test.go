@@ -9,17 +9,17 @@ import (
 	"srr/internal/node"
 )
 
-// witness runs a testimony, and keeps what it has published.
+// witness runs a prober, and keeps what it has published.
 type witness struct {
-	*testimony
+	*prober
 	now       time.Duration
-	published map[string]discovery.Testimony
+	published map[string]discovery.ProbeResults
 	rounds    int
 	records   int
 }
 
 func newWitness() *witness {
-	return &witness{testimony: newTestimony(), now: time.Second, published: map[string]discovery.Testimony{}}
+	return &witness{prober: newProber(), now: time.Second, published: map[string]discovery.ProbeResults{}}
 }
 
 func (w *witness) run(seconds int, up, failed discovery.Probes) {
@@ -29,7 +29,7 @@ func (w *witness) run(seconds int, up, failed discovery.Probes) {
 			w.rounds++
 		}
 		for _, in := range w.changes() {
-			w.published[in.(node.Testified).Service] = in.(node.Testified).Testimony
+			w.published[in.(node.ProbedOutside).Service] = in.(node.ProbedOutside).ProbeResults
 			w.records++
 		}
 		w.now += time.Second
@@ -37,12 +37,12 @@ func (w *witness) run(seconds int, up, failed discovery.Probes) {
 }
 
 func (w *witness) lost(claim uint64) bool {
-	sum := discovery.Testimony{Claim: claim}
+	sum := discovery.ProbeResults{Claim: claim}
 	sum.Add(w.published["web"])
 	return sum.Lost() != 0
 }
 
-func TestTestimony(t *testing.T) {
+func TestProber(t *testing.T) {
 	none, ping, check, both := discovery.Probes{}, discovery.Probes{Ping: 1}, discovery.Probes{Check: 1}, discovery.Probes{Ping: 1, Check: 1}
 	w := newWitness()
 	for _, step := range []struct {
@@ -73,7 +73,7 @@ func TestTestimony(t *testing.T) {
 	w.run(10, none, both)
 	w.setSubjects(map[string]subject{"web": {claim: 2}})
 	if w.run(1, none, none); w.lost(2) {
-		t.Error("a node that no longer probes still testifies")
+		t.Error("a node that no longer probes still publishes results")
 	}
 }
 
@@ -85,7 +85,7 @@ func TestBaselineOutlastsARestart(t *testing.T) {
 	}
 }
 
-func TestTestimonyOfManyServices(t *testing.T) {
+func TestProberOfManyServices(t *testing.T) {
 	w := newWitness()
 	place := func(s subject) {
 		all := map[string]subject{}

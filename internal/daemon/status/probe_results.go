@@ -8,9 +8,9 @@ import (
 	"srr/internal/discovery"
 )
 
-// withTestimony adds to the holder's verdict what the other nodes observe, and sets svc.Outside.
-func withTestimony(v api.Verdict, svc *api.Service, holder *api.Instance) api.Verdict {
-	sum, standbys := discovery.Testimony{Claim: holder.Claim}, 0
+// withProbeResults adds to the holder's verdict what the other nodes observe, and sets svc.Outside.
+func withProbeResults(v api.Verdict, svc *api.Service, holder *api.Instance) api.Verdict {
+	sum, standbys := discovery.ProbeResults{Claim: holder.Claim}, 0
 	witness, separated := "", ""
 	for k := range svc.Instances {
 		i := &svc.Instances[k]
@@ -18,17 +18,17 @@ func withTestimony(v api.Verdict, svc *api.Service, holder *api.Instance) api.Ve
 			continue
 		}
 		if !i.LastKnown.IsZero() {
-			sum.Add(discovery.Testimony{Proven: i.Testimony.Proven})
+			sum.Add(discovery.ProbeResults{Proven: i.ProbeResults.Proven})
 			continue
 		}
-		sum.Add(i.Testimony)
+		sum.Add(i.ProbeResults)
 		if i != holder && i.Offered() {
 			standbys++
 		}
 		if i.Split && !i.Has(api.FlagUnreached) {
 			separated = i.Title()
 		}
-		if i.Testimony.Claim == holder.Claim && i.Testimony.Silent != (discovery.Probes{}) {
+		if i.ProbeResults.Claim == holder.Claim && i.ProbeResults.Silent != (discovery.Probes{}) {
 			witness = i.Title()
 		}
 	}

@@ -21,20 +21,20 @@ const (
 	silentAfter  = 3 // consecutive failures of a probe
 	// slowFailure is how long a check may take before its failure counts once more, so that a long timeout delays no verdict.
 	slowFailure = 4 * time.Second
-	// changesAtOnce limits the records per second that are flooded because of testimony.
+	// changesAtOnce limits the records per second that are flooded because of probe results.
 	changesAtOnce = 20
 )
 
-// testimony schedules the probes, and decides what to publish. It does no I/O, and the loop owns it.
-type testimony struct {
+// prober schedules the probes, and decides what to publish. It does no I/O, and the loop owns it.
+type prober struct {
 	services map[string]*observed
 	inFlight int
 	results  chan roundResult // buffered until the next tick, so that no result wakes the loop
 	alarms   subsystem.AlarmSet
 }
 
-func newTestimony() *testimony {
-	return &testimony{services: map[string]*observed{}, results: make(chan roundResult, maxInFlight)}
+func newProber() *prober {
+	return &prober{services: map[string]*observed{}, results: make(chan roundResult, maxInFlight)}
 }
 
 // subject is a service whose addresses may be probed.
@@ -57,7 +57,7 @@ type definition struct {
 // observed is the state of one service.
 type observed struct {
 	subject
-	current, published discovery.Testimony
+	current, published discovery.ProbeResults
 
 	begunAt  time.Duration // of the last round; 0: none for this holder
 	inFlight bool
@@ -74,7 +74,7 @@ type roundResult struct {
 }
 
 // setSubjects replaces the services, and keeps the state of those that remain.
-func (t *testimony) setSubjects(all map[string]subject) {
+func (t *prober) setSubjects(all map[string]subject) {
 	maps.DeleteFunc(t.services, func(name string, _ *observed) bool { _, stays := all[name]; return !stays })
 	for name, s := range all {
 		if t.services[name] == nil {
@@ -90,7 +90,7 @@ func (o *observed) follow(s subject) {
 		if s.definition != o.definition {
 			proven = discovery.Probes{}
 		}
-		*o = observed{published: o.published, inFlight: o.inFlight, current: discovery.Testimony{Claim: s.claim, Proven: proven}}
+		*o = observed{published: o.published, inFlight: o.inFlight, current: discovery.ProbeResults{Claim: s.claim, Proven: proven}}
 	}
 	o.subject, o.current.Rival = s, s.rival
 	o.current.Proven = o.current.Proven.Or(s.proven)
@@ -101,7 +101,7 @@ func (s subject) sameTarget(o subject) bool {
 }
 
 // due returns the services to probe now: the suspect ones first, then the least recently probed. may filters them.
-func (t *testimony) due(now time.Duration, may func(service string) bool) (names []string) {
+func (t *prober) due(now time.Duration, may func(service string) bool) (names []string) {
 	turn := func(o *observed) time.Duration {
 		if o.suspect {
 			return -1
@@ -125,7 +125,7 @@ func (t *testimony) due(now time.Duration, may func(service string) bool) (names
 	return names
 }
 
-func (t *testimony) record(r roundResult) {
+func (t *prober) record(r roundResult) {
 	t.inFlight--
 	o := t.services[r.service]
 	if o == nil {
@@ -159,7 +159,7 @@ func count(failures *[discovery.MaxAddresses]int, weight int, up, failed discove
 	return suspect
 }
 
-// outdated reports whether the published testimony says something that no longer holds. One about a former holder is
+// outdated reports whether the published results say something that no longer holds. Those about a former holder are
 // ignored by all nodes, and is left alone so that a failover floods nothing more.
 func (o *observed) outdated() bool {
 	c, p := o.current, o.published
@@ -169,8 +169,8 @@ func (o *observed) outdated() bool {
 	return c != p
 }
 
-// changes returns the testimony to publish now, outages first.
-func (t *testimony) changes() (inputs []node.Input) {
+// changes returns the results to publish now, outages first.
+func (t *prober) changes() (inputs []node.Input) {
 	var names []string
 	for name, o := range t.services {
 		if o.outdated() {
@@ -187,7 +187,7 @@ func (t *testimony) changes() (inputs []node.Input) {
 	for _, name := range names[:min(len(names), changesAtOnce)] {
 		o := t.services[name]
 		o.published = o.current
-		inputs = append(inputs, node.Testified{Service: name, Testimony: o.current})
+		inputs = append(inputs, node.ProbedOutside{Service: name, ProbeResults: o.current})
 	}
 	return inputs
 }

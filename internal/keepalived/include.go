@@ -84,7 +84,7 @@ const home = "/etc/keepalived/"
 
 func (r *reader) include(at Place, pattern string) error {
 	if strings.Contains(pattern, `"`) {
-		r.notes.add(Ignored, at, "include: keepalived treats the quotes as part of the file name, and finds no such file")
+		r.notes.addFailedInclude(Ignored, at, "keepalived treats the quotes as part of the file name, and finds no such file")
 		return nil
 	}
 	dir := filepath.Dir(at.File)
@@ -104,7 +104,7 @@ func (r *reader) include(at Place, pattern string) error {
 		return err
 	}
 	if len(names) == 0 {
-		r.notes.add(LeftOut, at, "include: no file matches %s: if the node has such files, copy them and import again", filepath.Join(dir, pattern))
+		r.notes.addFailedInclude(LeftOut, at, "no file matches "+filepath.Join(dir, pattern)+": if the node has such files, copy them and import again")
 	}
 	for _, name := range names {
 		if err := r.file(at, name); err != nil {

@@ -76,7 +76,7 @@ func (n *node) noInstancesError() error {
 	}
 	// No report is printed after an error, and a failed include may be the cause.
 	for _, note := range *n.notes {
-		if note.Kind != Changed && strings.HasPrefix(note.Text, "include:") {
+		if note.failedInclude {
 			why += "; " + note.Place.String() + ": " + note.Text
 			break
 		}

@@ -56,12 +56,18 @@ type Note struct {
 	Place
 	Kind Kind
 	Text string
+
+	failedInclude bool // it is about an include that has read nothing
 }
 
 type notes []Note
 
 func (n *notes) add(kind Kind, at Place, format string, args ...any) {
-	*n = append(*n, Note{at, kind, printable(fmt.Sprintf(format, args...))})
+	*n = append(*n, Note{Place: at, Kind: kind, Text: printable(fmt.Sprintf(format, args...))})
+}
+
+func (n *notes) addFailedInclude(kind Kind, at Place, why string) {
+	*n = append(*n, Note{Place: at, Kind: kind, Text: printable("include: " + why), failedInclude: true})
 }
 
 // sorted also drops duplicates: two nodes may share a file, and two instances a script.

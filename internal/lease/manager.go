@@ -55,8 +55,8 @@ type Change struct {
 // voter set. It is not safe for concurrent use.
 //
 // Invariants:
-//   - units and sorted contain the same leases. One is removed only when it is no longer wanted and its claims have
-//     ended, so a release is always carried through.
+//   - units and sorted contain the same leases. One is removed only when it is no longer wanted, and its claims have
+//     ended or were left to a loan, so a release is always carried through.
 //   - A unit is reported as Held only while it is wanted, and only for the services of its claim. Those of added count
 //     once that claim is held too, and has been joined.
 type Manager struct {

@@ -17,7 +17,7 @@ import (
 	"srr/internal/service"
 )
 
-// fakeEngine gives the responses that a real one cannot be made to give; lab/containers tests the real
+// fakeEngine gives the responses that a real engine cannot be made to give; lab/containers tests the real
 // ones. Its container is the file "is". A file named after a command, or "all", runs before that command.
 const fakeEngine = `#!/bin/sh
 cd "${0%/*}"; PATH=/usr/bin:/bin

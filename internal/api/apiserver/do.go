@@ -2,7 +2,6 @@ package apiserver
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"srr/internal/api"
@@ -57,7 +56,11 @@ func newAuditEntry(ctx context.Context, what, onBehalf, text string, err error) 
 	}
 	if err != nil {
 		_, e := classify(err)
-		d.Result = e.Kind + ": " + api.Truncate(strings.TrimPrefix(e.Text, "refused: "), api.MaxAuditText)
+		why := e.Text
+		if e.Refusal != nil {
+			why = e.Refusal.Text
+		}
+		d.Result = e.Kind + ": " + api.Truncate(why, api.MaxAuditText)
 	}
 	return d
 }

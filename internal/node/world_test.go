@@ -35,6 +35,8 @@ type world struct {
 	bad    []string                           // invariant violations
 	noise  bool                               // print also calls
 	same   int                                // events without any time passing
+	// fullHints: suggested commands have their arguments, as in srrd.
+	fullHints bool
 	// checked: checks run by themselves.
 	checked bool
 	// exact makes a starting daemon reach only routers that its own has exchanged databases with, and miss records
@@ -247,7 +249,7 @@ func (h *host) startDaemon() {
 func (h *host) options() node.Options {
 	return node.Options{
 		Cluster: "test", Name: h.name, RouterID: h.id, Boot: h.bootID(), Seed: uint64(h.id)*7919 + uint64(h.clone),
-		ParallelStarts: h.w.parallel, Tolerance: h.w.tolerance[h.name], TerseHints: true,
+		ParallelStarts: h.w.parallel, Tolerance: h.w.tolerance[h.name], TerseHints: !h.w.fullHints,
 		Services: slices.SortedFunc(maps.Values(h.w.specs[h.name]), func(a, b service.Spec) int { return strings.Compare(a.Name, b.Name) }),
 	}
 }

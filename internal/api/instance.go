@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/compat"
 	"srr/internal/discovery"
 )
 
@@ -100,8 +101,8 @@ type Instance struct {
 	// Preflight is missing if srrd on that node is an older version.
 	Preflight *Preflight `json:"preflight,omitempty"`
 	// Evidence is the input to the verdicts.
-	Evidence  discovery.InstanceEvidence `json:"-"`
-	Testimony discovery.Testimony        `json:"-"`
+	Evidence     discovery.InstanceEvidence `json:"-"`
+	ProbeResults discovery.ProbeResults     `json:"-"`
 	// Split: the active node does not respond to this one on a LAN of the service.
 	Split bool `json:"-"`
 	// CheckDiffers: its health check differs from the responding node's.
@@ -154,4 +155,14 @@ type Pending struct {
 	Action   string    `json:"action"` // "primitive start", "ospfd to flood its record", …
 	Since    time.Time `json:"since,omitzero"`
 	Deadline time.Time `json:"deadline,omitzero"`
+	// Primitive is set if the action is the call of that primitive. Version 1.0.0 omits it.
+	Primitive string `json:"primitive,omitempty"`
+}
+
+// Call returns the primitive whose call is pending, if any, also for a node of an older version.
+func (p *Pending) Call() (primitive string, ok bool) {
+	if p.Primitive != "" {
+		return p.Primitive, true
+	}
+	return compat.PendingPrimitive(p.Action)
 }

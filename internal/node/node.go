@@ -58,6 +58,8 @@ type Options struct {
 	Tolerance time.Duration
 	// Lease is the length of the leases of strict units.
 	Lease time.Duration
+	// TerseHints omits the arguments of a suggested confirm-stopped command, as in the traces of the simulator.
+	TerseHints bool
 }
 
 // Found is the state in which a service was found at startup.
@@ -69,6 +71,14 @@ type Found struct {
 }
 
 // Node is the core. Not safe for concurrent use: one goroutine owns it.
+//
+// Invariants:
+//   - instances, order and the members of units contain the same instances. Only an idle instance is ever removed or
+//     replaced, so a reload cannot lose track of a service that may run.
+//   - An instance has at most one call in progress: its call.id is nonzero exactly if calls.all has an entry for it,
+//     and is the ID of that entry. No ID is used twice, so the result of a canceled call matches nothing.
+//   - A unit is in schedule.due exactly if its due flag is set. Only such a unit is evaluated, so whatever may change a
+//     decision must call mark, or wakeAt if it is the passing of time.
 type Node struct {
 	opt Options
 	now Now
@@ -308,7 +318,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 			fresh.failure, fresh.staleReplica, fresh.attributes = i.failure, i.staleReplica, i.attributes
 			fresh.address.Route, fresh.weight = i.address.linkState(), i.weight
 			fresh.evidence.preflight, fresh.evidence.fault = i.evidence.preflight, i.evidence.fault
-			fresh.evidence.testimony = i.evidence.testimony
+			fresh.evidence.probeResults = i.evidence.probeResults
 			if s.Digest == i.spec.Digest {
 				fresh.probe = i.probe
 			}

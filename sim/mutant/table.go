@@ -183,7 +183,7 @@ var mutants = []mutant{
 		{"node/starting.go", "if r.Err != \"\" && !r.Owned {", "if r.Err == \"?\" {"},
 	}},
 	bug("announce before the service has started", "node/output.go",
-		"i.address.lan.standsIn, i.address.lan.standsIn\n\tcase service.Started", "i.address.lan.standsIn, i.starting.owns\n\tcase service.Started"),
+		"i.address.lan.coAnnounces, i.address.lan.coAnnounces\n\tcase service.Started", "i.address.lan.coAnnounces, i.starting.owns\n\tcase service.Started"),
 
 	bug("do not wait for what becomes of the addresses", "node/apply/apply.go",
 		"if a.world.Route(&o, again) {\n\t\t\tcontinue\n\t\t}", "a.world.Route(&o, again)"),
@@ -202,7 +202,7 @@ var mutants = []mutant{
 	bug("forget a deadline", "node/schedule.go",
 		"{\n\t\tn.schedule.timers.SetIfEarlier(u, t)", "&& n.schedule.timers.Len() == 0 {\n\t\tn.schedule.timers.SetIfEarlier(u, t)"),
 	bug("do not look when a node is gone", "node/membership/reach.go",
-		"v.emit(Event{Kind: Noted, Node: id, Text: text})", "if _ = text; !up {\n\t\treturn\n\t}"),
+		"v.emit(Event{Kind: change, Node: id})", "if _ = change; !up {\n\t\treturn\n\t}"),
 	bug("leave an expired failure failed", "node/stopping.go",
 		"n.expire(i, service.FailureExpired)", "_ = service.FailureExpired"),
 

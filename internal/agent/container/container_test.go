@@ -17,9 +17,9 @@ import (
 	"srr/internal/service"
 )
 
-// standIn is a fake engine for the responses that a real one cannot be made to give; lab/containers tests the real
+// fakeEngine gives the responses that a real engine cannot be made to give; lab/containers tests the real
 // ones. Its container is the file "is". A file named after a command, or "all", runs before that command.
-const standIn = `#!/bin/sh
+const fakeEngine = `#!/bin/sh
 cd "${0%/*}"; PATH=/usr/bin:/bin
 echo "${0##*/} $*" >>calls
 [ ! -e all ] || . ./all
@@ -62,7 +62,7 @@ func newBench(t *testing.T, o Options) *bench {
 
 // install has another process write the program: a file that this process has open while it forks cannot be executed.
 func (b *bench) install(name string) {
-	b.write("text", standIn)
+	b.write("text", fakeEngine)
 	if out, err := exec.Command("install", filepath.Join(b.dir, "text"), filepath.Join(b.dir, name)).CombinedOutput(); err != nil {
 		b.Fatal(err, string(out))
 	}
@@ -142,7 +142,7 @@ func TestSilentEngine(t *testing.T) {
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			defer cancel()
-			if how := b.Watch(ctx); how != "" {
+			if how := b.Watch(ctx).Text; how != "" {
 				t.Errorf("it has died: %s", how)
 			}
 			b.write("all", "")
@@ -269,7 +269,7 @@ func TestWatch(t *testing.T) {
 	b.write("container", fmt.Sprintf("echo 'exit 1' >all; kill %d", first.Process.Pid))
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if how := b.Watch(ctx); how != "the first process of the container ended" {
+	if how := b.Watch(ctx).Text; how != "the first process of the container ended" {
 		t.Errorf("Watch: %q", how)
 	}
 }

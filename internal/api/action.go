@@ -16,16 +16,21 @@ type Action struct {
 	Voters  *VoterChange  `json:"voters,omitempty"`
 }
 
-// Command is the action as a command line, to be run on the node On.
-func (a *Action) Command() string {
+// Change returns the request of the action; nil if it is of a kind that this version does not know.
+func (a *Action) Change() Change {
 	switch {
 	case a.Mirror != nil:
-		return "srrctl " + a.Mirror.CommandLine()
+		return a.Mirror
 	case a.Voters != nil:
-		return "srrctl " + a.Voters.CommandLine()
+		return a.Voters
+	case a.Request != nil:
+		return a.Request
 	}
-	return "srrctl " + a.Request.CommandLine()
+	return nil
 }
+
+// Command is the action as a command line, to be run on the node On.
+func (a *Action) Command() string { return "srrctl " + a.Change().CommandLine() }
 
 func RequestAction(title string, on routerid.ID, r Request) *Action {
 	return &Action{Title: title, On: on, Request: &r}

@@ -41,7 +41,10 @@ func (a *app) authority() *cobra.Command {
 		},
 	}
 	c.PersistentFlags().StringVar(&a.pki, "dir", identity.DefaultDir, "`DIRECTORY` of certificates and keys; the CA is in its subdirectory ca")
-	c.AddCommand(a.caInit(), a.caIssue(), a.caRenew(), a.caRevoke(), a.caList(), a.caCRL(), a.caReplace(), a.caRotate())
+	c.AddCommand(a.caInit(), a.caIssue(), a.caRenew(), a.caRevoke(), a.caList(), a.caCRL(), a.caReplace())
+	for _, sub := range a.declared("ca") {
+		c.AddCommand(online(sub))
+	}
 	for _, sub := range c.Commands() {
 		sub.DisableFlagsInUseLine = true
 	}

@@ -8,27 +8,25 @@ import (
 	"srr/internal/api"
 )
 
+func (a *app) node() *cobra.Command {
+	return a.parent(&cobra.Command{
+		Use: "node COMMAND", Short: "Add, replace or remove a member of a shared cluster",
+		Long: `Changes the servers and witnesses of a shared cluster, from any server. Voters and
+replicas follow; srrctl status shows the remaining steps. Confirmation, --down and exit
+codes are those of the config commands. srrctl nodes lists the nodes.`,
+		Example: `  srrctl node add n4=10.0.0.4
+  srrctl node replace n2
+  srrctl node remove n3`,
+	})
+}
+
 func (a *app) cluster() *cobra.Command {
 	return a.parent(&cobra.Command{
 		Use: "cluster COMMAND", Short: "Enable the shared configuration, back the cluster up, and restore it",
 		Long: "These commands concern the cluster as a whole.",
 		Example: `  srrctl cluster enable
   srrctl cluster backup shop.backup`,
-	}, a.clusterEnable(), a.clusterBackup(), a.clusterRestore())
-}
-
-func (a *app) clusterEnable() *cobra.Command {
-	return a.changing(&cobra.Command{
-		Use: "enable", Short: "Make the servers share their configuration, members and CA",
-		Long: `Creates the first revision of the shared history. Run it on the CA's host, after you have
-set shared: true in srr.yaml of every member. Services stay in their local files until
-srrctl config import shares them.
-
-From then on, root on one server, or an administrator at a web console with edit: true,
-is root on all servers.`,
-		Example: "  srrctl cluster enable",
-		Args:    args(),
-	}, &api.SharedChange{Do: api.SharedEnable}, nil)
+	}, a.clusterBackup(), a.clusterRestore())
 }
 
 func (a *app) clusterBackup() *cobra.Command {
@@ -51,20 +49,4 @@ passwords in definitions. It does not contain the data on mirrored disks.`,
 			return a.printReply(api.Reply{Text: "wrote " + given[0] + "; it contains secrets, so keep it in a safe place outside the cluster"})
 		},
 	}
-}
-
-func (a *app) caRotate() *cobra.Command {
-	c := &api.SharedChange{Do: api.SharedRotateCA}
-	cmd := &cobra.Command{
-		Use: "rotate [--finish]", Short: "Replace the CA of a shared cluster",
-		Long: `Creates a new CA, which issues all certificates from then on. The former CA is still
-accepted, so that you can reissue the users' certificates and give them the new ca.crt.
-With --finish, the former CA is no longer accepted. Unlike the other ca commands, this one
-needs the daemon.`,
-		Example: `  srrctl ca rotate
-  srrctl ca rotate --finish`,
-		Args: args(),
-	}
-	cmd.Flags().BoolVar(&c.Finish, "finish", false, "stop accepting the former CA")
-	return online(a.changing(cmd, c, nil))
 }

@@ -58,13 +58,6 @@ func (a *app) completeServices(_ *cobra.Command, given []string, _ string) ([]st
 	return a.complete(func(s *api.Snapshot) []string { return serviceNames(s, false) })
 }
 
-func (a *app) completeLocalServices(_ *cobra.Command, given []string, _ string) ([]string, cobra.ShellCompDirective) {
-	if len(given) > 0 {
-		return nil, cobra.ShellCompDirectiveNoFileComp
-	}
-	return a.complete(func(s *api.Snapshot) []string { return serviceNames(s, true) })
-}
-
 func (a *app) completeUnits(_ *cobra.Command, given []string, _ string) ([]string, cobra.ShellCompDirective) {
 	if len(given) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
@@ -94,20 +87,6 @@ func nodeNames(s *api.Snapshot) []string {
 		words = append(words, s.Nodes[i].Title())
 	}
 	return words
-}
-
-func (a *app) completeUnitThenNode(cmd *cobra.Command, given []string, word string) ([]string, cobra.ShellCompDirective) {
-	if len(given) == 1 {
-		return a.completeNodes(cmd, given, word)
-	}
-	return a.completeUnits(cmd, given, word)
-}
-
-func (a *app) completeNodeThenService(cmd *cobra.Command, given []string, word string) ([]string, cobra.ShellCompDirective) {
-	if len(given) == 0 {
-		return a.completeNodes(cmd, given, word)
-	}
-	return a.completeServices(cmd, given[1:], word)
 }
 
 func serviceNames(s *api.Snapshot, localOnly bool) []string {

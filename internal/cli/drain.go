@@ -13,11 +13,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 	"srr/internal/api/diagnosis"
 )
 
 // drainWaits makes drain wait until no service is left on the node, because operators run "drain && reboot".
-func (a *app) drainWaits(drain *cobra.Command) {
+func (a *app) drainWaits(_ *command.Spec, drain *cobra.Command) {
 	var noWait bool
 	drain.Flags().BoolVar(&noWait, "no-wait", false, "return immediately, without waiting for the services to move")
 	timeout := timeoutFlag(drain)

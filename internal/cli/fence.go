@@ -8,57 +8,25 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 )
 
-func (a *app) fence() *cobra.Command {
-	var r api.FenceRequest
-	cmd := &cobra.Command{
-		Use: "fence [NODE [--yes | --on]]", Short: "Power a node off through its fence device, or list the devices",
-		Long: `Cuts the power of NODE without a shutdown, and waits until its fence device reports
-"off". The command first shows the consequences and asks for confirmation. Run it on
-another server than NODE.
-
-If NODE was running and goes silent, the device is verified. Only a verified device is
-used in a failover. So drain each node, fence it once, and power it on again with --on.
-
-Without NODE, the command lists the devices that this node would use. The exit code is
-then 5 if one of them is not ready.`,
-		Example: `  srrctl fence
-  srrctl fence n2
-  srrctl fence n2 --on`,
-		Args: args("[NODE]"), ValidArgsFunction: a.completeFenced,
-		RunE: func(cmd *cobra.Command, given []string) error {
-			switch {
-			case len(given) == 1:
-				r.Node, r.OnBehalf = given[0], a.onBehalf()
-				return a.switchPower(cmd.Context(), r)
-			case r.On || r.Confirmed:
-				return a.usage(errors.New("name the node"))
-			}
-			return a.listFenceDevices(cmd.Context())
-		},
-	}
-	cmd.Flags().BoolVarP(&r.Confirmed, "yes", "y", false, "do not ask for confirmation")
-	cmd.Flags().BoolVar(&r.On, "on", false, "power the node on")
-	return cmd
-}
-
-func (a *app) switchPower(ctx context.Context, r api.FenceRequest) error {
-	reply, err := a.client.Fence(ctx, r)
-	if refusal, ok := errors.AsType[*api.Refusal](err); ok && refusal.NeedsYes && !r.Confirmed && a.InTerminal {
-		if !a.confirm(refusal) {
-			return errors.New("not confirmed; nothing was done")
+// fenceLists makes fence list the devices if no node is named.
+func (a *app) fenceLists(spec *command.Spec, cmd *cobra.Command) {
+	send := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, given []string) error {
+		if len(given) > 0 {
+			return send(cmd, given)
 		}
-		r.Confirmed = true
-		reply, err = a.client.Fence(ctx, r)
+		flags, err := a.values(spec, cmd, given)
+		if err != nil {
+			return err
+		}
+		if len(flags) > 0 {
+			return a.usage(errors.New("name the node"))
+		}
+		return a.listFenceDevices(cmd.Context())
 	}
-	if err != nil && ctx.Err() != nil {
-		return errors.New("interrupted before the response; srrctl fence shows the state of the power")
-	}
-	if err != nil {
-		return err
-	}
-	return a.printReply(reply)
 }
 
 func (a *app) fenceDevices(ctx context.Context) ([]api.FenceDevice, error) {
@@ -87,17 +55,6 @@ func (a *app) listFenceDevices(ctx context.Context) error {
 		}
 	}
 	return err
-}
-
-func (a *app) completeFenced(_ *cobra.Command, given []string, _ string) ([]string, cobra.ShellCompDirective) {
-	return a.complete(func(s *api.Snapshot) (nodes []string) {
-		if len(given) == 0 && s.Quorum != nil {
-			for _, d := range s.Quorum.Fencing {
-				nodes = append(nodes, d.Node)
-			}
-		}
-		return nodes
-	})
 }
 
 func fenceState(d *api.FenceDevice) cell {

@@ -12,57 +12,25 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 )
 
-func (a *app) mirrorVerify() *cobra.Command {
-	var keep string
-	var stop bool
-	cmd := &cobra.Command{
-		Use: "verify SERVICE", Short: "Compare the replicas, and repair differences",
-		Long: `Compares all replicas block by block while the disk is in use, and rewrites those that
-differ from the majority. Where there is none, as with two replicas, it changes nothing
-and lists the ranges; --keep then says whose data overwrite the others. With --wait on a
-terminal it asks for that. After a verification that found differences, --keep compares
-only their extent. All replicas must be up to date.
-
-If a verification is running, --wait follows that one. Interrupting the wait stops
-nothing. With --wait the exit code is 5 if differences remain, and -o json prints only
-the final state.`,
-		Example: `  srrctl mirror verify disk --wait
-  srrctl mirror verify disk --keep n1 --wait`,
-		Args: args("SERVICE"),
-	}
-	flags := addWaitFlags(cmd, "it is complete")
-	cmd.Flags().StringVar(&keep, "keep", "", "where no majority decides, overwrite the other replicas with the data of `NODE`")
-	cmd.Flags().BoolVar(&stop, "stop", false, "cancel the running verification")
+// verifyWaits lets mirror verify wait for the result.
+func (a *app) verifyWaits(spec *command.Spec, cmd *cobra.Command) {
+	a.addWait(spec, cmd, "it is complete", func(ctx context.Context, given command.Values, limit time.Duration) error {
+		return a.verifyAndWait(ctx, spec, given, limit)
+	})
 	for _, other := range []string{"keep", "wait", "timeout"} {
 		cmd.MarkFlagsMutuallyExclusive("stop", other)
 	}
-	_ = cmd.RegisterFlagCompletionFunc("keep", a.completeNodes)
-	cmd.RunE = func(cmd *cobra.Command, given []string) error {
-		c := api.MirrorChange{Service: given[0], Do: api.MirrorVerify, Keep: keep}
-		if stop {
-			c.Do = api.MirrorStopVerify
-		}
-		wait, limit, err := flags.limit(cmd)
-		switch {
-		case err != nil:
-			return a.usage(err)
-		case keep == "" && cmd.Flags().Changed("keep"):
-			return a.usage(errors.New("--keep needs the name of a node"))
-		case !wait:
-			return a.changeMirror(cmd, c)
-		}
-		return a.verifyAndWait(cmd, c, limit)
-	}
-	return cmd
 }
 
-func (a *app) verifyAndWait(cmd *cobra.Command, c api.MirrorChange, limit time.Duration) error {
-	if err := a.changeBeforeWait(cmd, c); err != nil {
+func (a *app) verifyAndWait(ctx context.Context, spec *command.Spec, given command.Values, limit time.Duration) error {
+	if err := a.sendBeforeWait(ctx, spec, given); err != nil {
 		return err
 	}
-	m, err := a.awaitMirror(cmd.Context(), mirrorWait{service: c.Service, what: "verification", limit: limit, pending: pendingVerification()})
+	service := given.Get("service")
+	m, err := a.awaitMirror(ctx, mirrorWait{service: service, what: "verification", limit: limit, pending: pendingVerification()})
 	if err != nil {
 		return err
 	}
@@ -82,12 +50,13 @@ func (a *app) verifyAndWait(cmd *cobra.Command, c api.MirrorChange, limit time.D
 		return nil
 	case a.format == formatJSON:
 		return errDegraded
-	case c.Keep == "" && a.InTerminal && a.OutTerminal:
-		if c.Keep = a.askKeep(cmd.Context(), m); c.Keep != "" {
-			return a.verifyAndWait(cmd, c, limit)
+	case !given.Has("keep") && a.InTerminal && a.OutTerminal:
+		if keep := a.askKeep(ctx, m); keep != "" {
+			given.Set("keep", keep)
+			return a.verifyAndWait(ctx, spec, given, limit)
 		}
 	}
-	a.print.printKeepCommands(c.Service, m)
+	a.print.printKeepCommands(service, m)
 	return errDegraded
 }
 

@@ -9,24 +9,28 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 )
 
-// waitFlags are --wait and --timeout.
-type waitFlags struct {
-	wait    bool
-	timeout *string
-}
-
-func addWaitFlags(cmd *cobra.Command, until string) *waitFlags {
-	f := &waitFlags{timeout: timeoutFlag(cmd)}
-	cmd.Flags().BoolVar(&f.wait, "wait", false, "show the progress, and return when "+until)
-	return f
-}
-
-// limit reports whether the command is to wait, and for how long at most; 0: without a limit.
-func (f *waitFlags) limit(cmd *cobra.Command) (wait bool, limit time.Duration, err error) {
-	limit, err = parseSpan(*f.timeout)
-	return f.wait || cmd.Flags().Changed("timeout"), limit, err
+// addWait adds --wait and --timeout to a command. With either, wait runs instead of the command; a limit of 0 is none.
+func (a *app) addWait(spec *command.Spec, cmd *cobra.Command, until string, wait func(context.Context, command.Values, time.Duration) error) {
+	timeout := timeoutFlag(cmd)
+	waits := cmd.Flags().Bool("wait", false, "show the progress, and return when "+until)
+	send := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, given []string) error {
+		limit, err := parseSpan(*timeout)
+		if err != nil {
+			return a.usage(err)
+		}
+		if !*waits && !cmd.Flags().Changed("timeout") {
+			return send(cmd, given)
+		}
+		v, err := a.values(spec, cmd, given)
+		if err != nil {
+			return err
+		}
+		return wait(cmd.Context(), v, limit)
+	}
 }
 
 // mirrorWait is a wait for a resync or a verification.
@@ -87,13 +91,10 @@ func (a *app) awaitMirror(ctx context.Context, w mirrorWait) (m *api.Mirror, err
 	return nil, errors.New("interrupted; the " + w.what + " goes on")
 }
 
-// changeBeforeWait is changeMirror for a command whose JSON output is the mirror after the wait.
-func (a *app) changeBeforeWait(cmd *cobra.Command, c api.MirrorChange) error {
-	c.OnBehalf = a.onBehalf()
-	reply, err := a.client.ChangeMirror(cmd.Context(), c)
+// sendBeforeWait sends a command whose JSON output is the mirror after the wait.
+func (a *app) sendBeforeWait(ctx context.Context, spec *command.Spec, v command.Values) error {
+	reply, err := a.send(ctx, spec, v)
 	switch {
-	case err != nil && cmd.Context().Err() != nil:
-		return errors.New("interrupted before the answer; srrctl show " + c.Service + " shows whether it was done")
 	case err != nil:
 		return err
 	case a.format != formatJSON:
@@ -105,19 +106,23 @@ func (a *app) changeBeforeWait(cmd *cobra.Command, c api.MirrorChange) error {
 	return nil
 }
 
-// changeAndResync makes a change after which the replica of a node is resynced; without a node, all are.
-func (a *app) changeAndResync(cmd *cobra.Command, c api.MirrorChange, f *waitFlags, node string) error {
-	wait, limit, err := f.limit(cmd)
-	switch {
-	case err != nil:
-		return a.usage(err)
-	case !wait:
-		return a.changeMirror(cmd, c)
+// resyncWaits lets a command wait for the resync of the replica that its argument names; without one, of all replicas.
+func (a *app) resyncWaits(spec *command.Spec, cmd *cobra.Command) {
+	ofOne := spec.Param("node").Arg != ""
+	until := "all replicas are up to date"
+	if ofOne {
+		until = "the replica is up to date"
 	}
-	if err := a.changeBeforeWait(cmd, c); err != nil {
-		return err
-	}
-	return a.awaitResync(cmd.Context(), resyncWait{service: c.Service, node: node, limit: limit, current: true})
+	a.addWait(spec, cmd, until, func(ctx context.Context, v command.Values, limit time.Duration) error {
+		if err := a.sendBeforeWait(ctx, spec, v); err != nil {
+			return err
+		}
+		w := resyncWait{service: v.Get("service"), limit: limit, current: true}
+		if ofOne {
+			w.node = v.Get("node")
+		}
+		return a.awaitResync(ctx, w)
+	})
 }
 
 // resyncWait holds the parameters of awaitResync.

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 	"srr/internal/api/diagnosis"
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
@@ -19,7 +20,7 @@ import (
 )
 
 // moveWaits adds --wait and --or-back to move, for scripts that continue only after the move.
-func (a *app) moveWaits(move *cobra.Command) {
+func (a *app) moveWaits(_ *command.Spec, move *cobra.Command) {
 	var wait, orBack bool
 	move.Flags().BoolVar(&wait, "wait", false, "wait until the service runs on that node and responds to the standbys, or the move has failed")
 	move.Flags().BoolVar(&orBack, "or-back", false, "like --wait, and move the service back if the move fails or times out")

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -44,102 +43,8 @@ cannot write does not count. On a witness, the command also shows the alarms.`,
 			return err
 		},
 	}
-	cmd.AddCommand(a.quorumSet(), a.quorumReplace(), a.quorumRecover())
+	cmd.AddCommand(a.declared("quorum")...)
 	return cmd
-}
-
-const howVotersChange = `Give a new voter as NODE=ADDRESS. The address is optional if this node's quorum.voters
-has it, and the default port is 8444. srrd must be running on the new voter, with a
-certificate of this cluster and the same quorum.voters.
-
-Run the command on any server, but not on a witness. It needs a majority of the current
-voters and a response from each new one. It waits up to 30 s; after that it changes
-nothing and reports what it was waiting for. Running services are not interrupted. Also
-update quorum.voters in the configuration files, although that key only sets the initial
-voters.`
-
-func (a *app) quorumReplace() *cobra.Command {
-	return &cobra.Command{
-		Use: "replace OLD NEW", Short: "Replace a voter, even one that has failed",
-		Long: `Replaces the voter OLD with NEW. A node that has lost its state counts as a new voter,
-even under the same name: "replace pi pi" admits it again.
-
-` + howVotersChange,
-		Example: `  srrctl quorum replace pi pi2=192.0.2.11
-  srrctl quorum replace pi pi         after it got a new disk`,
-		Args: args("OLD", "NEW"),
-		RunE: func(cmd *cobra.Command, given []string) error {
-			return a.changeVoters(cmd, api.VoterChange{Old: given[0], New: given[1]})
-		},
-	}
-}
-
-func (a *app) quorumSet() *cobra.Command {
-	return &cobra.Command{
-		Use: "set NODE[=ADDRESS]...", Short: "Set the list of voters, for example to go from three to five",
-		Long:    "Makes exactly these 3, 5 or 7 nodes the voters.\n\n" + howVotersChange,
-		Example: `  srrctl quorum set n1 n2 pi n4=10.0.0.4 n5=10.0.0.5`,
-		Args:    cobra.MinimumNArgs(1),
-		RunE: func(cmd *cobra.Command, given []string) error {
-			return a.changeVoters(cmd, api.VoterChange{Voters: given})
-		},
-	}
-}
-
-func (a *app) quorumRecover() *cobra.Command {
-	c := api.VoterChange{Recover: true}
-	var longest time.Duration
-	cmd := &cobra.Command{
-		Use: "recover [NODE[=ADDRESS]...]", Short: "Recover after the permanent loss of a majority of the voters",
-		Long: `Forces a new list of 1, 3, 5 or 7 voters, made of surviving and new nodes. Without
-arguments this node becomes the only voter, until "srrctl quorum set" adds others. No
-majority has to agree, so use this command only if the lost voters will never return. If
-a majority remains, or will be powered on again, use "replace".
-
-If the lost voters are merely behind a network partition, they keep their own quorum,
-and strict services run twice (split brain) until the partition heals. The command
-therefore lists the voters that it considers lost, and asks you to type that list.
-Scripts pass the same words with --confirm.
-
-No strict service starts until the longest lease that a lost voter could have granted
-has expired. That takes 5 min 15 s. To shorten the wait, pass the longest quorum.lease
-of all nodes with --longest-lease.
-
-A lost voter that returns is told of the recovery and grants no leases. Afterward,
-unless the cluster is shared, update quorum.voters in the configuration files, and run
-"srrctl reload-config" on each server.`,
-		Example: `  srrctl quorum recover --longest-lease 10s
-  srrctl quorum recover n1 n4=10.0.4.1 pi2=192.0.2.11
-  srrctl quorum recover n1 n4 pi2 --confirm "n2, pi are lost for ever"`,
-		RunE: func(cmd *cobra.Command, given []string) error {
-			c.Voters, c.LongestLeaseSeconds = given, longest.Seconds()
-			err := a.changeVoters(cmd, c)
-			refusal, refused := errors.AsType[*api.Refusal](err)
-			if !refused || refusal.Phrase == "" || c.Confirmed != "" || !a.InTerminal {
-				return err
-			}
-			if !a.confirm(refusal) {
-				return errors.New("not confirmed; nothing was done")
-			}
-			c.Confirmed = refusal.Phrase
-			return a.changeVoters(cmd, c)
-		},
-	}
-	cmd.Flags().StringVar(&c.Confirmed, "confirm", "", "the `WORDS` that name the lost voters, exactly as the prompt asks for them")
-	cmd.Flags().DurationVar(&longest, "longest-lease", 5*time.Minute, "longest quorum.lease in the files of all nodes")
-	return cmd
-}
-
-func (a *app) changeVoters(cmd *cobra.Command, c api.VoterChange) error {
-	c.OnBehalf = a.onBehalf()
-	reply, err := a.client.ChangeVoters(cmd.Context(), c)
-	if err != nil && cmd.Context().Err() != nil {
-		return fmt.Errorf("interrupted; the change continues, and srrctl quorum shows the result")
-	}
-	if err != nil {
-		return err
-	}
-	return a.printReply(reply)
 }
 
 // idleWitness reports whether the response comes from a witness that is not one of the voters.

@@ -89,12 +89,11 @@ func (a *app) root() *cobra.Command {
 		}
 	}
 	add(groupInspect, a.status(), a.nodes(), a.services(), a.groups(), a.show(), a.explain(), a.whatIf(), a.survives(), a.watch(), a.events(), a.availability(), a.output(), a.lsdb(), a.doctor(), a.quorum(), a.mirror())
-	add(groupService, a.unitVerbs()...)
-	add(groupService, a.serviceVerbs()...)
+	for _, c := range a.declared("") {
+		add(c.GroupID, c)
+	}
 	add(groupService, a.configure())
 	add(groupShared, a.config(), a.node(), a.cluster())
-	add(groupNode, a.nodeVerbs()...)
-	add(groupNode, a.fence())
 	add(groupCluster, a.authority(), a.token(), a.join(), a.login())
 	add(groupOther, a.completion(), a.versionCommand(), a.support(), a.genDocs())
 	root.SetHelpCommandGroupID(groupOther)

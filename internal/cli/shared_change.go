@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 	"srr/internal/api/diagnosis"
 	"srr/internal/base/clock"
 	"srr/internal/base/textdiff"
@@ -34,21 +35,26 @@ func (a *app) changeFlags(cmd *cobra.Command) *changeOptions {
 	return o
 }
 
-// changing makes cmd send the change c, after fill has completed it from the arguments.
-func (a *app) changing(cmd *cobra.Command, c *api.SharedChange, fill func(given []string) error) *cobra.Command {
+// sendsShared makes cmd send its change of a shared cluster.
+func (a *app) sendsShared(spec *command.Spec, cmd *cobra.Command) {
 	o := a.changeFlags(cmd)
-	if cmd.ValidArgsFunction == nil {
-		cmd.ValidArgsFunction = cobra.NoFileCompletions
-	}
 	cmd.RunE = func(cmd *cobra.Command, given []string) error {
-		if fill != nil {
-			if err := fill(given); err != nil {
+		v, err := a.values(spec, cmd, given)
+		if err != nil {
+			return err
+		}
+		change, err := a.request(spec, v)
+		if err != nil {
+			return err
+		}
+		c := change.(*api.SharedChange)
+		if v.Has("files") {
+			if c.Files, err = a.readDefinitions(v["files"]); err != nil {
 				return err
 			}
 		}
 		return a.changeShared(cmd.Context(), *c, o)
 	}
-	return cmd
 }
 
 var errNeedsYes = &api.Refusal{Rule: "confirmation", Text: "the change needs confirmation; nothing was changed", Advice: "repeat the command with --yes"}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/base/routerid"
 	"srr/internal/base/tlsalert"
 	"srr/internal/identity"
@@ -110,7 +111,7 @@ func (s *Server) forwarded(w http.ResponseWriter, r *http.Request) (*http.Reques
 	user, path := requesterOf(r.Context()), "/"+api.Version+"/"+r.PathValue("path")
 	nodes := s.opt.Snapshot().Nodes
 	i := slices.IndexFunc(nodes, func(n api.Node) bool { return n.RouterID.String() == r.PathValue("node") && n.Console != "" })
-	switch needs := Roles[r.Method+" "+path]; {
+	switch needs := apiserver.RoleOf(r.Method + " " + path); {
 	case needs == identity.Nobody:
 		return nil, 0, fmt.Errorf("no path %q of the API: %w", api.Truncate(path, 64), api.ErrNotFound)
 	case i < 0:

@@ -2,7 +2,6 @@ package console
 
 import (
 	"net/http"
-	"strings"
 
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
@@ -10,43 +9,7 @@ import (
 	"srr/internal/identity/enrol"
 )
 
-// This file is the complete list of the routes that srrd serves to the console, with their roles.
-
-// Roles is the minimum role for each route of the API.
-var Roles = map[string]identity.Role{
-	"GET /v1/snapshot":     identity.Viewer,
-	"GET /v1/watch":        identity.Viewer,
-	"GET /v1/events":       identity.Viewer,
-	"GET /v1/past":         identity.Viewer,
-	"GET /v1/availability": identity.Viewer,
-	"GET /v1/about":        identity.Viewer,
-	"GET /v1/checks":       identity.Viewer,
-	"GET /v1/explain":      identity.Viewer,
-	"GET /v1/lsdb":         identity.Viewer,
-	"GET /v1/doctor":       identity.Viewer,
-	"GET /v1/outputs":      identity.Viewer,
-	"GET /v1/status":       identity.Viewer,
-	"GET /v1/quorum":       identity.Viewer,
-	"POST /v1/commands":    identity.Operator,
-	"POST /v1/what-if":     identity.Operator, // each occupies a CPU for a while
-	"GET /v1/survives":     identity.Operator,
-
-	"GET /v1/logins":      identity.Administrator,
-	"POST /v1/logins":     identity.Administrator,
-	"POST /v1/end-logins": identity.Administrator,
-	"POST /v1/drafts":     identity.Administrator,
-	"POST /v1/services":   identity.Administrator,
-	"POST /v1/quorum":     identity.Administrator,
-	"POST /v1/fence":      identity.Administrator,
-	"POST /v1/mirrors":    identity.Administrator,
-
-	// These also need console.edit.
-	"GET /v1/shared/history":   identity.Administrator,
-	"GET /v1/shared/documents": identity.Administrator,
-	"GET /v1/shared/diff":      identity.Administrator,
-	"GET /v1/shared/backup":    identity.Administrator,
-	"POST /v1/shared/change":   identity.Administrator,
-}
+// This file lists the routes that srrd serves to the console besides those of the API, with their roles.
 
 // route is a handler with its minimum role.
 type route struct {
@@ -74,13 +37,13 @@ func (s *Server) routes() []route {
 	}
 	for _, a := range s.opt.API.Routes() {
 		handle := a.Handle
-		if a.Pattern == "POST /v1/logins" {
+		if a.NeedsCertificate {
 			handle = s.byCertificate(handle)
 		}
-		if strings.Contains(a.Pattern, " /v1/shared/") {
+		if a.NeedsEdit {
 			handle = s.whenEditing(handle)
 		}
-		rs = append(rs, route{a.Pattern, Roles[a.Pattern], handle})
+		rs = append(rs, route{a.Pattern, a.Role, handle})
 	}
 	return rs
 }

@@ -15,6 +15,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/api/command"
 	"srr/internal/cli"
 )
 
@@ -92,9 +93,9 @@ func (s *adminSite) submit(page answer, entered string) answer {
 	return s.send(s.client, http.MethodPost, "/admin", form)
 }
 
-func (s *adminSite) form(command string) answer {
+func (s *adminSite) form(name string) answer {
 	s.Helper()
-	return s.get(s.client, "/admin?service=disk&command="+command)
+	return s.get(s.client, "/admin?service=disk&command="+name)
 }
 
 // TestAdminCommandsEqualSrrctl: each form asks srrd for the same change as the command of srrctl, only after
@@ -120,8 +121,11 @@ func TestAdminCommandsEqualSrrctl(t *testing.T) {
 		"quorum-set":     {"voters=n1+n2++n3", "", "quorum set n1 n2 n3"},
 		"quorum-recover": {"voters=n1&lease=10s", lostVoters, "quorum recover n1 --longest-lease 10s"},
 	}
-	for i := range adminCommands {
-		name := adminCommands[i].Name
+	for f := range command.Forms() {
+		if f.Scope != command.ForDisk && f.Scope != command.ForQuorum {
+			continue
+		}
+		name := f.Name
 		c, known := cases[name]
 		if !known {
 			t.Fatalf("%s has no case", name)

@@ -1,11 +1,13 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 
@@ -17,26 +19,24 @@ import (
 // Every change of a shared cluster has the same steps: a form, a dry run, and the commit of exactly what the dry run has
 // shown.
 
-// changeData is the form of a changeCommand with its preview, or its result.
-type changeData struct {
-	*changeCommand
-	Do, Subject, Title string
-	Token              string
-	Fields             []adminInput
-
-	Service string      // the name in Form
-	Form    *sketchForm // of a new service
-	Text    string
-	Loaded  string // digest of the definition with which the editor was opened
-
-	Down    []downServer
-	Refusal *api.Refusal
-	Failure string // an error after which the outcome is unknown
-	Anew    bool   // the preview differs from the one that the user has confirmed
+// sharedChange is the part of a form that only a change of a shared cluster has.
+type sharedChange struct {
+	Editor *definitionEditor // nil: the command is not config apply
+	Down   []downServer
+	Anew   bool // the preview differs from the one that the user has confirmed
 
 	Preview, Result *api.SharedResult
 	Diffs           []documentDiff
 	Shown           string // digest of the change in Preview, or of the pending one in Result
+}
+
+// definitionEditor has the text of one definition.
+type definitionEditor struct {
+	document string      // "": a new service
+	Service  string      // the name in Form
+	Form     *sketchForm // of a new service
+	Text     string
+	Loaded   string // digest of the definition with which the editor was opened
 }
 
 // downServer is an unreachable server that the user can declare, or has declared, to be powered off.
@@ -56,108 +56,83 @@ func (s *Server) requireSharedEdit(v *visit) error {
 	return nil
 }
 
-func (s *Server) changeForm(v *visit) (page, error) {
-	return s.openChange(v, v.r.URL.Query().Get("do"), v.r.URL.Query().Get("subject"))
+// openEditor shows the editor for a shared definition, or without one for a new service.
+func (s *Server) openEditor(v *visit, document string) (page, error) {
+	return s.openForm(v, changePage, url.Values{changePage.key: {api.SharedApply}, "subject": {document}})
 }
 
-// openChange changes nothing. A link chooses the command and its subject, but fills in no field.
-func (s *Server) openChange(v *visit, do, subject string) (page, error) {
-	d, err := s.newChange(v, url.Values{"do": {do}, "subject": {subject}})
-	switch {
-	case err != nil:
-	case d.immediate:
-		err = d.keep(s.preview(v, d))
-	case d.Edits():
-		err = s.loadDefinition(v, d)
+// beginChange admits the user, and reads the servers that are declared down. A link cannot declare any.
+func (s *Server) beginChange(v *visit, d *commandForm, q url.Values) error {
+	if d.Name == api.SharedEnable && s.opt.Settings.Edit { // the one change of a cluster that is not shared yet
+		return nil
 	}
-	if err != nil {
-		return page{}, err
-	}
-	return d.page(), nil
-}
-
-// newChange reads only the fields of the command, so that no other command's flag gets into it.
-func (s *Server) newChange(v *visit, q url.Values) (*changeData, error) {
 	if err := s.requireSharedEdit(v); err != nil {
-		return nil, err
+		return err
 	}
-	d := &changeData{changeCommand: changeCommands[q.Get("do")], Do: q.Get("do"), Subject: q.Get("subject"), Token: s.token(v.user)}
-	switch {
-	case d.changeCommand == nil:
-		return nil, invalid("there is no such command")
-	case d.Do == api.SharedAddNode:
-		d.Subject, d.Title = "", d.title
-	case d.Subject == "" && d.Edits():
-		d.Title = "New service"
-	case d.Subject == "":
-		return nil, invalid("the command has no subject")
-	case d.Do == api.SharedRollback:
-		d.Title = d.title + " " + shortID(d.Subject)
-	default:
-		d.Title = d.title + " " + documentTitle(d.Subject)
-	}
-	for _, f := range d.fields {
-		d.Fields = append(d.Fields, adminInput{adminField: f, Value: strings.TrimSpace(q.Get(f.Name))})
+	if d.Name == api.SharedApply {
+		d.Editor = &definitionEditor{document: q.Get("subject")}
 	}
 	for _, m := range v.snap.Shared.Members {
-		if slices.Contains(q["down"], m.Name) {
+		if slices.Contains(v.r.PostForm["down"], m.Name) {
 			d.Down = append(d.Down, downServer{m.Name, true})
 		}
 	}
-	return d, nil
+	return nil
+}
+
+// offerDown lets the user declare servers down.
+func (c *sharedChange) offerDown(names []string) {
+	for _, name := range names {
+		if !slices.Contains(c.Down, downServer{name, true}) {
+			c.Down = append(c.Down, downServer{Name: name})
+		}
+	}
 }
 
 // loadDefinition fills the editor with the latest text, or with the draft of a new service.
-func (s *Server) loadDefinition(v *visit, d *changeData) error {
-	if d.Subject == "" {
-		d.Form = s.sharedSketch(v, url.Values{})
-		d.Text, d.Loaded = d.Form.write("", true), digest(nil)
+func (s *Server) loadDefinition(v *visit, e *definitionEditor) error {
+	if e.document == "" {
+		e.Form = s.sharedSketch(v, url.Values{})
+		e.Text, e.Loaded = e.Form.write("", true), digest(nil)
 		return nil
 	}
 	all, err := s.documents(v)
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(all.Documents, func(doc api.Document) bool { return doc.Name == d.Subject })
+	i := slices.IndexFunc(all.Documents, func(doc api.Document) bool { return doc.Name == e.document })
 	if i < 0 {
 		return &api.Refusal{
-			Rule: "not-shared", Text: api.Truncate(documentTitle(d.Subject), 80) + " has no shared definition",
+			Rule: "not-shared", Text: api.Truncate(documentTitle(e.document), 80) + " has no shared definition",
 			Advice: "if another node defines it in its own files, change it there, or share it with: srrctl config import",
 		}
 	}
-	d.Text = all.Documents[i].Text
-	d.Loaded = digest([]byte(d.Text))
+	e.Text = all.Documents[i].Text
+	e.Loaded = digest([]byte(e.Text))
 	return nil
 }
 
-// changeSubmit previews a change, commits it if the user has confirmed the preview, or continues a pending one.
-func (s *Server) changeSubmit(v *visit) (page, error) {
-	if err := s.readForm(v); err != nil {
-		return page{}, err
-	}
+// submitChange previews a change, commits it if the user has confirmed the preview, or continues a pending one.
+func (s *Server) submitChange(v *visit, d *commandForm) error {
 	form := v.r.PostForm
-	d, err := s.newChange(v, form)
-	if err != nil {
-		return page{}, err
-	}
-	if d.Edits() {
-		d.Service, d.Text, d.Loaded = form.Get("service"), strings.ReplaceAll(form.Get("text"), "\r\n", "\n"), form.Get("loaded")
-		if d.Subject == "" && form.Has("made") {
-			d.Form = s.sharedSketch(v, form)
-			d.Text = d.Form.write(d.Text, form.Get("anew") != "")
+	if e := d.Editor; e != nil {
+		e.Service, e.Loaded = form.Get("service"), form.Get("loaded")
+		e.Text = strings.ReplaceAll(form.Get("text"), "\r\n", "\n")
+		if e.document == "" && form.Has("made") {
+			e.Form = s.sharedSketch(v, form)
+			e.Text = e.Form.write(e.Text, form.Get("anew") != "")
 		}
 	}
 	switch {
 	case form.Get("write") != "": // only the text is wanted
+		return nil
 	case form.Get("save") != "":
-		err = s.commit(v, d, form.Get("base"), form.Get("shown"))
-	default:
-		err = s.preview(v, d)
+		return s.commit(v, d, form.Get("base"), form.Get("shown"))
 	}
-	return d.page(), d.keep(err)
+	return s.preview(v, d)
 }
 
-func (s *Server) preview(v *visit, d *changeData) error {
+func (s *Server) preview(v *visit, d *commandForm) error {
 	c, err := d.change()
 	if err != nil {
 		return err
@@ -170,14 +145,14 @@ func (s *Server) preview(v *visit, d *changeData) error {
 	}
 	c.Base = result.Base
 	d.Preview, d.Diffs, d.Shown = &result, documentDiffs(result.Diff), changeDigest(c)
-	if d.Edits() {
-		result.Warnings = append(d.editWarnings(result.Diff), result.Warnings...)
+	if d.Editor != nil {
+		result.Warnings = append(d.Editor.warnings(result.Diff), result.Warnings...)
 	}
 	return nil
 }
 
 // commit shows a new preview instead if the input or the history has changed. The base is empty for a pending change.
-func (s *Server) commit(v *visit, d *changeData, base, shown string) error {
+func (s *Server) commit(v *visit, d *commandForm, base, shown string) error {
 	c, err := d.change()
 	if err != nil {
 		return err
@@ -210,96 +185,63 @@ func changeDigest(c api.SharedChange) string {
 	return digest(b)
 }
 
-func (d *changeData) change() (api.SharedChange, error) {
-	c := api.SharedChange{Do: d.Do}
-	for _, f := range d.Fields {
-		if f.Required && f.Value == "" {
-			return c, invalid("a required field is empty: " + f.Label)
-		}
+// change adds the declared servers and the editor's text to the request.
+func (d *commandForm) change() (api.SharedChange, error) {
+	request, err := d.request()
+	if err != nil {
+		return api.SharedChange{}, err
 	}
+	c := *request.(*api.SharedChange)
 	for _, server := range d.Down {
 		c.Down = append(c.Down, server.Name)
 	}
-	err := d.fill(&c, d)
-	return c, err
-}
-
-func (d *changeData) value(name string) string {
-	if i := slices.IndexFunc(d.Fields, func(f adminInput) bool { return f.Name == name }); i >= 0 {
-		return d.Fields[i].Value
+	if e := d.Editor; e != nil {
+		if strings.TrimSpace(e.Text) == "" {
+			return c, invalid("the definition is empty; to remove it, use Remove")
+		}
+		c.Files = []api.SharedFile{{Name: path.Base(cmp.Or(e.document, "new")) + ".yaml", Text: e.Text}}
 	}
-	return ""
+	return c, nil
 }
 
-// editWarnings point out what a user of the editor is unlikely to intend.
-func (d *changeData) editWarnings(diff []api.DocumentDiff) (warnings []string) {
+// warnings point out what a user of the editor is unlikely to intend.
+func (e *definitionEditor) warnings(diff []api.DocumentDiff) (warnings []string) {
 	for _, doc := range diff {
 		name := documentTitle(doc.Name)
 		switch {
-		case doc.Name == d.Subject && digest([]byte(doc.Old)) != d.Loaded:
+		case doc.Name == e.document && digest([]byte(doc.Old)) != e.Loaded:
 			warnings = append(warnings, name+" was changed since you opened the editor, and your text replaces that change")
-		case doc.Name != d.Subject && doc.Old != "":
+		case doc.Name != e.document && doc.Old != "":
 			warnings = append(warnings, name+" already exists, and your text replaces its definition")
-		case len(diff) == 1 && strings.HasPrefix(doc.Name, document.ServicePrefix) && doc.Name != d.Subject && d.Subject != "":
-			warnings = append(warnings, fmt.Sprintf("this adds %s and keeps %s; to change a name, use Rename", name, documentTitle(d.Subject)))
+		case len(diff) == 1 && strings.HasPrefix(doc.Name, document.ServicePrefix) && doc.Name != e.document && e.document != "":
+			warnings = append(warnings, fmt.Sprintf("this adds %s and keeps %s; to change a name, use Rename", name, documentTitle(e.document)))
 		}
 	}
 	return warnings
 }
 
-// keep puts an error on the form, so that the user's input is not lost. It returns only a lack of permission.
-func (d *changeData) keep(err error) error {
-	known, fromSrrd := errors.AsType[*api.Error](err)
-	_, malformed := errors.AsType[*invalidError](err)
-	switch {
-	case err == nil:
-	case errors.As(err, &d.Refusal):
-		for _, name := range d.Refusal.Down {
-			if !slices.Contains(d.Down, downServer{name, true}) {
-				d.Down = append(d.Down, downServer{Name: name})
-			}
-		}
-	case fromSrrd && known.Kind == api.KindForbidden:
-		return err
-	case malformed, fromSrrd && known.Kind == api.KindInvalid:
-		d.Refusal = &api.Refusal{Text: err.Error()}
-	default:
-		d.Failure = err.Error()
-	}
-	return nil
-}
-
-// Edits reports whether the page is the editor.
-func (d *changeData) Edits() bool { return d.Do == api.SharedApply }
-
 // Confirmable reports whether the preview has something to commit.
-func (d *changeData) Confirmable() bool {
+func (d *commandForm) Confirmable() bool {
 	return d.Preview != nil && (d.Preview.Changed || d.Preview.Pending)
 }
 
 // HasInput reports whether another preview can differ.
-func (d *changeData) HasInput() bool { return !d.immediate || d.Down != nil || d.Preview == nil }
+func (d *commandForm) HasInput() bool {
+	return d.Editor != nil || len(d.Fields) > 0 || d.Down != nil || d.Preview == nil
+}
 
 // Related are the other commands for the definition in the editor.
-func (d *changeData) Related() []verbLink {
-	if !d.Edits() || d.Subject == "" {
+func (e *definitionEditor) Related() []verbLink {
+	if e.document == "" {
 		return nil
 	}
-	return documentLinks(d.Subject)
+	return documentLinks(e.document)
 }
 
 // Undo is the path that rolls a change of definitions back; "": it is another kind of change.
-func (d *changeData) Undo() string {
-	if len(d.Result.Diff) == 0 || !slices.Contains([]string{api.SharedApply, api.SharedRemove, api.SharedRename, api.SharedRollback}, d.Do) {
+func (d *commandForm) Undo() string {
+	if len(d.Result.Diff) == 0 || !slices.Contains([]string{api.SharedApply, api.SharedRemove, api.SharedRename, api.SharedRollback}, d.Name) {
 		return ""
 	}
 	return changePath(api.SharedRollback, d.Result.Base)
-}
-
-func (d *changeData) page() page {
-	name := "change"
-	if d.Result != nil {
-		name = "changed"
-	}
-	return page{Title: d.Title, Name: name, Data: d, Help: "shared"}
 }

@@ -168,6 +168,12 @@ func TestFormsOfSharedCommands(t *testing.T) {
 		{"n2", []string{"compromised", "true"}, api.SharedChange{Do: api.SharedResolve, Node: "n2"}},
 		{"n2", []string{"compromised", "true"}, api.SharedChange{Do: api.SharedRemoveNode, Node: "n2", Compromised: true}},
 		{"n2", []string{"replicas", "a=/dev/a b=/dev/b"}, api.SharedChange{Do: api.SharedReplaceNode, Node: "n2", Replicas: map[string]string{"a": "/dev/a", "b": "/dev/b"}}},
+		{"n2", []string{"address", "10.1.0.2"}, api.SharedChange{Do: api.SharedAddressNode, Addresses: []string{"n2=10.1.0.2"}}},
+		{"n2", []string{"links", "10.1.0.2  10.2.0.2"}, api.SharedChange{Do: api.SharedLinkNode, Node: "n2", Links: []string{"10.1.0.2", "10.2.0.2"}}},
+		{"n2", []string{"none", "true"}, api.SharedChange{Do: api.SharedLinkNode, Node: "n2"}},
+		{"", nil, api.SharedChange{Do: api.SharedRotateCA}},
+		{"", []string{"finish", "true"}, api.SharedChange{Do: api.SharedRotateCA, Finish: true}},
+		{"", nil, api.SharedChange{Do: api.SharedEnable}},
 		{"", []string{"name", "w", "address", "10.0.0.9", "witness", "true"}, api.SharedChange{Do: api.SharedAddNode, New: "w=10.0.0.9", Witness: true}},
 	} {
 		s := newSharedSite(t)
@@ -180,9 +186,9 @@ func TestFormsOfSharedCommands(t *testing.T) {
 	s := newSharedSite(t)
 	form := s.shows(s.get(s.admin, changePath(api.SharedReplaceNode, "n2")+"&address=10.9.9.9"), "!10.9.9.9")
 	s.shows(s.submit(form, "name", "n4"), "give both", `value="n4"`)
-	s.shows(s.submit(form, "replicas", "disk"), "write SERVICE=DEVICE")
-	if got := s.submit(form, "do", api.SharedEnable); got.status != http.StatusBadRequest || len(s.shared.Changes()) > 0 {
-		t.Errorf("a command without a form: %d, %+v", got.status, s.shared.Changes())
+	s.shows(s.submit(form, "replicas", "disk"), "want SERVICE=DEVICE")
+	if got := s.submit(form, "do", "format"); got.status != http.StatusBadRequest || len(s.shared.Changes()) > 0 {
+		t.Errorf("an unknown command: %d, %+v", got.status, s.shared.Changes())
 	}
 }
 

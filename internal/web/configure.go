@@ -48,7 +48,7 @@ func (s *Server) configure(v *visit) (page, error) {
 		if subject != "" {
 			subject = document.ServicePrefix + subject
 		}
-		return s.openChange(v, api.SharedApply, subject)
+		return s.openEditor(v, subject)
 	}
 	d := configureData{Service: v.r.URL.Query().Get("service"), Delete: v.r.URL.Query().Get("delete") != "", Token: s.token(v.user)}
 	text, err := s.textOf(v, d.Service)

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,10 +49,7 @@ func (s *Server) guard(role identity.Role, next http.HandlerFunc) http.HandlerFu
 			s.refuse(w, r, user, err)
 			return
 		}
-		limit := int64(maxBodyBytes)
-		if r.Pattern == "POST /v1/shared/change" {
-			limit = apiserver.MaxSharedChange
-		}
+		limit := cmp.Or(apiserver.Described()[r.Pattern].MaxBody, maxBodyBytes)
 		r.Body = http.MaxBytesReader(w, r.Body, limit)
 		v.user, v.snap = user, s.opt.Snapshot()
 		next(w, r)

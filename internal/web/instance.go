@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
-	"srr/internal/identity"
+	"srr/internal/api/command"
 )
 
 // instanceData is one service on one node.
@@ -63,22 +62,7 @@ func (s *Server) instance(v *visit) (page, error) {
 			d.Unit = u
 		}
 	}
-	if v.user.Role >= identity.Operator {
-		for _, verb := range diagnosis.InstanceVerbs(svc, inst) {
-			if n.State == api.NodeDown && verb != api.ConfirmStopped {
-				continue // no node could run it
-			}
-			r := api.Request{Verb: verb, Service: svc.Name}
-			link := linkTo(r)
-			if verb == api.ConfirmStopped {
-				r.Node = n.RouterID.String()
-				link = linkTo(r)
-			} else {
-				link.Path += "&at=" + n.RouterID.String()
-			}
-			d.Verbs = append(d.Verbs, link)
-		}
-	}
+	d.Verbs = offered(v, command.ForInstance, command.Target{Service: svc, Instance: inst, Node: n})
 	live := onChange
 	if d.CanAsk {
 		live = everySecond // for the output of `status`

@@ -12,11 +12,17 @@ import (
 	"srr/internal/console"
 )
 
+// routerChoice is a router from which a path can be traced.
+type routerChoice struct {
+	ID, Title string
+	Chosen    bool
+}
+
 // mapData is the network map with the placement of services.
 type mapData struct {
 	From, To string
 	Ways     []mapWay // paths from there to one address, or to each
-	Routers  []target
+	Routers  []routerChoice
 	Targets  []mapTarget
 	Width    int
 	Height   int
@@ -152,7 +158,7 @@ func withAbsent(snap *api.Snapshot, survey api.Survey) api.Survey {
 func (d *mapData) choices(v *visit, survey *api.Survey) {
 	for _, p := range survey.Points {
 		if p.RouterID != 0 {
-			d.Routers = append(d.Routers, target{ID: p.ID, Title: v.snap.NodeTitle(p.RouterID), Chosen: p.ID == d.From})
+			d.Routers = append(d.Routers, routerChoice{ID: p.ID, Title: v.snap.NodeTitle(p.RouterID), Chosen: p.ID == d.From})
 		}
 	}
 	for k := range min(len(d.Ways), len(survey.Ways)) {

@@ -4,17 +4,20 @@ import (
 	"cmp"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 )
 
 type membersData struct {
 	*api.Shared
-	Rows []memberRow
-	Edit bool
+	Rows  []memberRow
+	Edit  bool
+	Verbs []verbLink
 }
 
 type memberRow struct {
 	api.SharedMember
 	ID, Class string
+	Verbs     []verbLink
 }
 
 var memberClasses = map[string]string{
@@ -27,8 +30,11 @@ func (s *Server) members(v *visit) (page, error) {
 		return page{}, errNoPage
 	}
 	d := membersData{Shared: v.snap.Shared, Edit: s.mayEdit(v)}
+	d.Verbs = offered(v, command.ForCluster, command.Target{})
 	for _, m := range d.Members {
-		d.Rows = append(d.Rows, memberRow{m, partID("member", m.Name), cmp.Or(memberClasses[m.State], "warn")})
+		row := memberRow{SharedMember: m, ID: partID("member", m.Name), Class: cmp.Or(memberClasses[m.State], "warn")}
+		row.Verbs = offered(v, command.ForMember, command.Target{Member: &m})
+		d.Rows = append(d.Rows, row)
 	}
 	return page{Title: "Members", Name: "members", Data: d, Live: onChange, Help: "members"}, nil
 }

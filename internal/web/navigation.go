@@ -47,7 +47,7 @@ var below = map[string]string{"/past": "/events", "/availability": "/events", "/
 // nodeLinks lead to the consoles of the other nodes.
 func (s *Server) nodeLinks(v *visit) []nodeLink {
 	here := v.r.URL.RequestURI()
-	if v.r.Method != "GET" || v.r.URL.Path == "/act" || v.r.URL.Path == "/admin" {
+	if v.r.Method != "GET" || v.r.URL.Path == verbPage.Path || v.r.URL.Path == adminPage.Path {
 		here = "/"
 	}
 	var out []nodeLink

@@ -4,8 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
-	"srr/internal/identity"
+	"srr/internal/api/command"
 )
 
 // nodeRow is one node.
@@ -90,12 +89,7 @@ func (s *Server) node(v *visit) (page, error) {
 	for _, id := range n.Suspects {
 		d.Suspects = append(d.Suspects, v.snap.NodeTitle(id))
 	}
-	if v.user.Role >= identity.Operator {
-		d.Verbs = nodeVerbs(n)
-		if diagnosis.MayForget(&v.snap, n) == nil {
-			d.Verbs = append(d.Verbs, linkTo(api.Request{Verb: api.Forget, Node: n.RouterID.String()}))
-		}
-	}
+	d.Verbs = offered(v, command.ForNode, command.Target{Node: n})
 	groups := groupMarks(&v.snap)
 	for i := range v.snap.Services {
 		svc := &v.snap.Services[i]
@@ -118,22 +112,4 @@ func (s *Server) node(v *visit) (page, error) {
 		}
 	}
 	return page{Title: "Node " + n.Title(), Name: "node", Data: d, Live: live, Help: "nodes"}, nil
-}
-
-func nodeVerbs(n *api.Node) []verbLink {
-	var out []verbLink
-	for _, verb := range diagnosis.NodeVerbs(n) {
-		link := linkTo(api.Request{Verb: verb, Node: ""})
-		link.Path += "&at=" + n.RouterID.String()
-		if verb == api.Maintenance {
-			link.Title = "Begin maintenance"
-			if n.Has(api.FlagMaintenance) {
-				link.Title = "End maintenance"
-			} else {
-				link.Path += "&on=true"
-			}
-		}
-		out = append(out, link)
-	}
-	return out
 }

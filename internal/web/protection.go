@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 )
 
 // verdictClass colors a verdict. Only a yes is green; v is nil if an older srrd has answered.
@@ -108,7 +109,7 @@ func quorumOf(v *visit) *quorumView {
 	if q == nil {
 		return nil
 	}
-	out := &quorumView{Quorum: q, Class: "ok", Word: "healthy", Verbs: quorumLinks(v)}
+	out := &quorumView{Quorum: q, Class: "ok", Word: "healthy", Verbs: offered(v, command.ForQuorum, command.Target{})}
 	switch {
 	case q.Set == 0:
 		out.Class, out.Word = "bad", "not formed"
@@ -150,7 +151,7 @@ func diskOf(v *visit, svc *api.Service) *diskView {
 	if m == nil {
 		return nil
 	}
-	d := &diskView{Mirror: m, Name: svc.Name, Path: "/services/" + svc.Name + "/" + v.snap.RouterID.String(), Class: "ok", Verbs: mirrorLinks(v, svc)}
+	d := &diskView{Mirror: m, Name: svc.Name, Path: "/services/" + svc.Name + "/" + v.snap.RouterID.String(), Class: "ok", Verbs: offered(v, command.ForDisk, command.Target{Service: svc})}
 	if len(m.Copies) == 0 || m.Good() < len(m.Copies) || m.Differences() != "" {
 		d.Class = "warn"
 	}

@@ -133,7 +133,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	v := visitOf(r)
 	path := r.PathValue("path")
 	n, err := v.snap.FindNode(r.PathValue("node"))
-	needs := console.Roles[r.Method+" /"+api.Version+"/"+path]
+	needs := apiserver.RoleOf(r.Method + " /" + api.Version + "/" + path)
 	switch {
 	case v.user.Node != "":
 		err = errors.New("a forwarded request is not forwarded again")

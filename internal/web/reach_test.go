@@ -45,7 +45,7 @@ var reaches = []struct {
 	{"Changes to the voters", []string{"POST /v1/quorum"}},
 	{"Powering other nodes off and on", []string{"POST /v1/fence"}},
 	{"Mirror commands, some of which overwrite replicas", []string{"POST /v1/mirrors"}},
-	{"The forms for quorum and mirror commands", []string{"GET /admin", "POST /admin"}},
+	{"The forms for quorum, mirror and fence commands", []string{"GET /admin", "POST /admin"}},
 	{"With `console.edit`, changes to local services, which is equivalent to root on the node", []string{"GET /configure", "POST /configure", "POST /v1/drafts", "POST /v1/services"}},
 	{"With `console.edit` on this node, the shared configuration and its secrets, which is equivalent to root on every server", []string{
 		"GET /change", "POST /change", "GET /definitions", "GET /history", "GET /history/{id}",

@@ -12,8 +12,8 @@ import (
 	"srr/internal/identity/enrol"
 )
 
-// This file is the complete list of the console's routes, with their roles. Those of the API and of requests to srrd
-// are in package console.
+// This file is the complete list of the console's routes, with their roles. Those of the API are in package apiserver,
+// and those of other requests to srrd in package console.
 
 // pageRoute is a page: its pattern, minimum role and handler.
 type pageRoute struct {
@@ -38,8 +38,8 @@ var pageRoutes = []pageRoute{
 	{"GET /configuration", identity.Viewer, (*Server).configuration},
 	{"GET /configure", identity.Administrator, (*Server).configure},
 	{"POST /configure", identity.Administrator, (*Server).configureSubmit},
-	{"GET /change", identity.Administrator, (*Server).changeForm},
-	{"POST /change", identity.Administrator, (*Server).changeSubmit},
+	{"GET /change", identity.Administrator, changePage.show},
+	{"POST /change", identity.Administrator, changePage.submit},
 	{"GET /definitions", identity.Administrator, (*Server).definitions},
 	{"GET /history", identity.Administrator, (*Server).history},
 	{"GET /history/{id}", identity.Administrator, (*Server).revision},
@@ -50,10 +50,10 @@ var pageRoutes = []pageRoute{
 	{"POST /routing/set", identity.Administrator, (*Server).routingSet},
 	{"GET /what-if", identity.Operator, (*Server).future},
 	{"POST /what-if", identity.Operator, (*Server).whatIfSubmit},
-	{"GET /act", identity.Operator, (*Server).confirm},
-	{"POST /act", identity.Operator, (*Server).act},
-	{"GET /admin", identity.Administrator, (*Server).adminForm},
-	{"POST /admin", identity.Administrator, (*Server).adminSubmit},
+	{"GET /act", identity.Operator, verbPage.show},
+	{"POST /act", identity.Operator, verbPage.submit},
+	{"GET /admin", identity.Administrator, adminPage.show},
+	{"POST /admin", identity.Administrator, adminPage.submit},
 }
 
 // route is a handler with its minimum role.
@@ -85,7 +85,7 @@ func (s *Server) routes() []route {
 		if a.Pattern == "GET /v1/watch" || a.Pattern == "GET /v1/events" {
 			handle = s.watching(handle)
 		}
-		rs = append(rs, route{a.Pattern, console.Roles[a.Pattern], handle})
+		rs = append(rs, route{a.Pattern, a.Role, handle})
 	}
 	return rs
 }

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"srr/internal/api/apitest"
-	"srr/internal/console"
 	"srr/internal/identity"
 )
 
@@ -86,23 +85,6 @@ func (s *site) walk(role identity.Role, c *http.Client) {
 			got.status == http.StatusForbidden && !strings.Contains(got.body, "Please try again") && !strings.Contains(got.body, "cannot create tokens")
 		if refused == (role >= r.role) {
 			s.Errorf("%s as %s: %d", r.pattern, role, got.status)
-		}
-	}
-}
-
-// TestEveryPathOfTheAPIHasARole: a new route is refused to all users until it is given a role.
-func TestEveryPathOfTheAPIHasARole(t *testing.T) {
-	s := newSite(t)
-	served := map[string]bool{}
-	for _, r := range s.back.API.Routes() {
-		served[r.Pattern] = true
-		if console.Roles[r.Pattern] == identity.Nobody {
-			t.Errorf("%s has no role", r.Pattern)
-		}
-	}
-	for p := range console.Roles {
-		if !served[p] {
-			t.Errorf("%s has a role and does not exist", p)
 		}
 	}
 }

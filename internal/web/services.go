@@ -2,12 +2,12 @@ package web
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 	"srr/internal/api/diagnosis"
-	"srr/internal/identity"
+	"srr/internal/service"
 )
 
 // servicesData is the global state of every service, by unit.
@@ -44,14 +44,6 @@ type instanceView struct {
 	Stale             bool
 }
 
-// verbLink links to the confirmation page of a verb.
-type verbLink struct {
-	Verb  api.Verb
-	Title string
-	Path  string
-	Risky bool
-}
-
 func (s *Server) services(v *visit) (page, error) {
 	d := servicesData{Snap: &v.snap}
 	byUnit := map[string][]problemRow{}
@@ -86,14 +78,12 @@ func unitViewOf(v *visit, u *api.Unit, where map[string]diagnosis.Where) unitVie
 	if move := u.Moved(); move != nil {
 		out.Target = v.snap.NodeTitle(move.Node)
 	}
-	if n := diagnosis.NodeFor(&v.snap, u.Key()); n != nil && v.user.Role >= identity.Operator {
-		for _, verb := range diagnosis.UnitVerbs(&v.snap, u) {
-			link := linkTo(api.Request{Verb: verb, Unit: u.Word()})
-			if !n.Self {
-				link.Path += "&at=" + n.RouterID.String()
-			}
-			out.Verbs = append(out.Verbs, link)
-		}
+	switch n := diagnosis.NodeFor(&v.snap, u.Key()); {
+	case n == nil:
+	case n.Self:
+		out.Verbs = offered(v, command.ForUnit, command.Target{Unit: u})
+	default:
+		out.Verbs = offered(v, command.ForUnit, command.Target{Unit: u, Node: n})
 	}
 	depths := map[string]int{}
 	for _, name := range inStartOrder(&v.snap, u.Members) {
@@ -155,17 +145,9 @@ func inStartOrder(s *api.Snapshot, members []string) []string {
 	return out
 }
 
-// linkTo returns the link to a request's confirmation page.
-func linkTo(r api.Request) verbLink {
-	q := url.Values{"verb": {string(r.Verb)}}
-	for k, val := range map[string]string{"service": r.Service, "unit": r.Unit, "node": r.Node} {
-		if val != "" {
-			q.Set(k, val)
-		}
+func unitWord(u service.Unit) string {
+	if u.Group {
+		return "group/" + u.Name
 	}
-	if r.On {
-		q.Set("on", "true")
-	}
-	w := verbTexts[r.Verb]
-	return verbLink{Verb: r.Verb, Title: w.Title, Path: "/act?" + q.Encode(), Risky: w.Risky}
+	return u.Name
 }

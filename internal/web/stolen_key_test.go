@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/api/apiserver"
 	"srr/internal/console"
 	"srr/internal/identity"
 	"srr/internal/identity/enrol"
@@ -56,7 +57,7 @@ func TestKeyOfOneNode(t *testing.T) {
 		{"as the console speaks with srrd", false, http.Header{"Srr-Shown": {admin}, "Srr-Peer": {"127.0.0.1:1"}, "Cookie": {console.SessionCookie + "=x"}}},
 	} {
 		for _, r := range s.server.routes() {
-			_, api := console.Roles[r.pattern]
+			_, api := apiserver.Described()[r.pattern]
 			opens := c.brings && api && r.role <= identity.Operator
 			if strings.HasSuffix(r.pattern, " /v1/on/{node}/{path...}") || opens && endless[r.pattern] {
 				continue // a forwarded request is not forwarded again: TestAPIOfAnotherNode

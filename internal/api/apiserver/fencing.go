@@ -2,7 +2,6 @@ package apiserver
 
 import (
 	"context"
-	"net/http"
 
 	"srr/internal/api"
 )
@@ -13,23 +12,13 @@ type Fencer interface {
 	Fence(ctx context.Context, r api.FenceRequest) (api.Reply, error)
 }
 
-func (s *Server) fence(w http.ResponseWriter, r *http.Request) {
-	var request api.FenceRequest
-	err := readJSON(w, r, &request)
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	var reply api.Reply
+func (s *Server) fence(ctx context.Context, r *api.FenceRequest) (api.Reply, error) {
 	fencer, able := s.quorumAdmin.(Fencer)
 	switch {
-	case request.Node == "" || !api.Printable(request.Node) || len(request.Node) > api.MaxReason:
-		err = invalidf("name the node")
+	case r.Node == "" || !api.Printable(r.Node) || len(r.Node) > api.MaxReason:
+		return api.Reply{}, invalidf("name the node")
 	case !able || s.backend.Snapshot().Quorum == nil:
-		err = errNoQuorum
-	default:
-		reply, err = fencer.Fence(r.Context(), request)
+		return api.Reply{}, errNoQuorum
 	}
-	s.auditChange(r.Context(), request.CommandLine(), request.OnBehalf, reply.Text, err)
-	s.Respond(w, r, reply, err)
+	return fencer.Fence(ctx, *r)
 }

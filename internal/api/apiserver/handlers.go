@@ -85,20 +85,6 @@ func (s *Server) explain(w http.ResponseWriter, r *http.Request) {
 	s.respond(w, http.StatusOK, e)
 }
 
-func (s *Server) command(w http.ResponseWriter, r *http.Request) {
-	var req api.Request
-	if err := readJSON(w, r, &req); err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	reply, err := s.Do(r.Context(), req)
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	s.respond(w, http.StatusOK, reply)
-}
-
 // readJSON reads exactly one value. It requires the JSON content type, which a browser cannot send cross-site without a
 // CORS preflight.
 func readJSON(w http.ResponseWriter, r *http.Request, v any) error {

@@ -2,10 +2,11 @@ package apiserver
 
 import (
 	"context"
-	"net/http"
 	"slices"
+	"strings"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 )
 
 // MirrorAdmin changes mirrored disks.
@@ -14,27 +15,17 @@ type MirrorAdmin interface {
 	ChangeMirror(ctx context.Context, c api.MirrorChange) (api.Reply, error)
 }
 
-func (s *Server) changeMirror(w http.ResponseWriter, r *http.Request) {
-	var c api.MirrorChange
-	err := readJSON(w, r, &c)
-	if err != nil {
-		s.fail(w, r, err)
-		return
-	}
-	var reply api.Reply
-	m, able := s.quorumAdmin.(MirrorAdmin)
-	switch {
-	case !slices.Contains([]string{api.MirrorCreate, api.MirrorAdd, api.MirrorAccept, api.MirrorDiscard, api.MirrorRemove, api.MirrorUpgrade, api.MirrorGrow, api.MirrorVerify, api.MirrorStopVerify}, c.Do):
-		err = invalidf("do is create, add, accept, discard, remove, upgrade, grow, verify or stop-verify")
+func (s *Server) changeMirror(ctx context.Context, c *api.MirrorChange) (api.Reply, error) {
+	admin, able := s.quorumAdmin.(MirrorAdmin)
+	switch operations := command.MirrorOperations(); {
+	case !slices.Contains(operations, c.Do):
+		return api.Reply{}, invalidf("do is one of %s", strings.Join(operations, ", "))
 	case !api.Printable(c.Service) || !api.Printable(c.Node) || !api.Printable(c.Make) || !api.Printable(c.Keep) || c.Service == "" || len(c.Make) > 16:
-		err = invalidf("name the service, and the node of the replica")
+		return api.Reply{}, invalidf("name the service, and the node of the replica")
 	case c.SizeBytes < 0:
-		err = invalidf("size_bytes is negative")
+		return api.Reply{}, invalidf("size_bytes is negative")
 	case !able || s.backend.Snapshot().Quorum == nil:
-		err = errNoQuorum
-	default:
-		reply, err = m.ChangeMirror(r.Context(), c)
+		return api.Reply{}, errNoQuorum
 	}
-	s.auditChange(r.Context(), c.CommandLine(), c.OnBehalf, reply.Text, err)
-	s.Respond(w, r, reply, err)
+	return admin.ChangeMirror(ctx, *c)
 }

@@ -65,21 +65,13 @@ func (s *Server) quorum(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *Server) changeVoters(w http.ResponseWriter, r *http.Request) {
-	var c api.VoterChange
-	err := readJSON(w, r, &c)
-	if err != nil {
-		s.fail(w, r, err)
-		return
+func (s *Server) changeVoters(ctx context.Context, c *api.VoterChange) (api.Reply, error) {
+	if err := validateVoterChange(c); err != nil {
+		return api.Reply{}, err
 	}
-	var reply api.Reply
-	switch err = validateVoterChange(&c); {
-	case err != nil:
-	case s.quorumAdmin == nil || s.backend.Snapshot().Quorum == nil && s.backend.Snapshot().Shared == nil:
-		err = errNoQuorum
-	default:
-		reply, err = s.quorumAdmin.ChangeVoters(r.Context(), c)
+	snapshot := s.backend.Snapshot()
+	if s.quorumAdmin == nil || snapshot.Quorum == nil && snapshot.Shared == nil {
+		return api.Reply{}, errNoQuorum
 	}
-	s.auditChange(r.Context(), c.CommandLine(), c.OnBehalf, reply.Text, err)
-	s.Respond(w, r, reply, err)
+	return s.quorumAdmin.ChangeVoters(ctx, *c)
 }

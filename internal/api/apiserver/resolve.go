@@ -6,49 +6,9 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 	"srr/internal/service"
 )
-
-// takes is the set of arguments that a verb accepts. All others must be absent.
-type takes uint16
-
-const (
-	takesService takes = 1 << iota
-	takesUnit
-	takesNode
-	takesUntil
-	takesStopRest
-	takesMember
-	takesOn
-	takesPending
-	takesYes
-	onThisNode // the service or unit must be configured on the responding node
-)
-
-// verbs lists every verb with its arguments.
-var verbs = map[api.Verb]takes{
-	api.Activate:       takesService | onThisNode,
-	api.Deactivate:     takesService | onThisNode | takesYes,
-	api.Enable:         takesService | onThisNode,
-	api.Disable:        takesService | onThisNode,
-	api.Start:          takesUnit | takesUntil | onThisNode,
-	api.Move:           takesUnit | takesNode | takesUntil,
-	api.Unmove:         takesUnit,
-	api.Stop:           takesUnit | takesMember | takesYes,
-	api.Run:            takesUnit,
-	api.Restart:        takesService | onThisNode,
-	api.Reload:         takesService | onThisNode,
-	api.CheckNow:       takesService | onThisNode,
-	api.Clear:          takesService | onThisNode,
-	api.ConfirmStopped: takesService | takesNode | takesYes,
-	api.Forget:         takesNode,
-	api.Drain:          takesStopRest | takesYes,
-	api.Undrain:        0,
-	api.Maintenance:    takesOn,
-	api.ReloadConfig:   takesPending,
-	api.Detach:         takesYes,
-	api.Shutdown:       takesStopRest | takesYes,
-}
 
 // invalid is the error for a request that is malformed regardless of the state.
 type invalid struct{ text string }
@@ -60,11 +20,11 @@ func invalidf(format string, args ...any) error { return &invalid{fmt.Sprintf(fo
 // resolve validates a request and resolves its names in the snapshot. Its errors are *invalid or *api.Refusal, or wrap
 // api.ErrNotFound.
 func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api.Command, error) {
-	t, known := verbs[r.Verb]
-	if !known {
+	spec := command.OfVerb(r.Verb)
+	if spec == nil {
 		return api.Command{}, invalidf("unknown verb %q", r.Verb)
 	}
-	if err := checkForm(r, t, now); err != nil {
+	if err := checkForm(r, spec, now); err != nil {
 		return api.Command{}, err
 	}
 	c := api.Command{
@@ -77,7 +37,7 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 		if err != nil {
 			return api.Command{}, err
 		}
-		if t&onThisNode != 0 && !svc.Local {
+		if spec.Param("service").Local && !svc.Local {
 			return api.Command{}, notHere(s, r.Verb, svc)
 		}
 	}
@@ -91,7 +51,7 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 		if r.Member && c.Named == "" {
 			return api.Command{}, invalidf("--member needs the name of a service in a group, and %q is not one", r.Unit)
 		}
-		if member := anyMember(s, u); t&onThisNode != 0 && member != nil && !localUnit(s, u) {
+		if member := anyMember(s, u); spec.Param("unit").Local && member != nil && !localUnit(s, u) {
 			return api.Command{}, notHere(s, r.Verb, member)
 		}
 	}
@@ -120,27 +80,26 @@ func confirmStoppedRisk(svc, node string) error {
 }
 
 // checkForm rejects missing, superfluous and malformed arguments.
-func checkForm(r *api.Request, t takes, now time.Time) error {
+func checkForm(r *api.Request, spec *command.Spec, now time.Time) error {
 	fields := []struct {
-		name     string
-		given    bool
-		allowed  bool
-		required bool
+		param, name string
+		given       bool
 	}{
-		{"a service", r.Service != "", t&takesService != 0, true},
-		{"a service or group", r.Unit != "", t&takesUnit != 0, true},
-		{"a node", r.Node != "", t&takesNode != 0, true},
-		{"a time", !r.Until.IsZero(), t&takesUntil != 0, false},
-		{"stop_rest", r.StopRest, t&takesStopRest != 0, false},
-		{"member", r.Member, t&takesMember != 0, false},
-		{"on", r.On, t&takesOn != 0, false},
-		{"pending", r.Pending, t&takesPending != 0, false},
+		{"service", "a service", r.Service != ""},
+		{"unit", "a service or group", r.Unit != ""},
+		{"node", "a node", r.Node != ""},
+		{"until", "a time", !r.Until.IsZero()},
+		{"stop_rest", "stop_rest", r.StopRest},
+		{"member", "member", r.Member},
+		{"on", "on", r.On},
+		{"pending", "pending", r.Pending},
 	}
 	for _, f := range fields {
-		if f.given && !f.allowed {
+		p := spec.Param(f.param)
+		if f.given && p == nil {
 			return invalidf("%s does not take %s", r.Verb, f.name)
 		}
-		if !f.given && f.allowed && f.required {
+		if !f.given && p != nil && p.Mandatory() && p.Kind != command.Switch {
 			return invalidf("%s needs %s", r.Verb, f.name)
 		}
 	}

@@ -131,48 +131,6 @@ func readsEndWith(ctx context.Context, next http.Handler) http.Handler {
 	})
 }
 
-// Route is one path of the API.
-type Route struct {
-	Pattern string // method and path, as http.ServeMux takes it
-	Handle  http.HandlerFunc
-}
-
-// Routes returns all routes. A transport that serves them must authenticate and authorize the caller, and attach it
-// with WithCaller.
-func (s *Server) Routes() []Route {
-	return []Route{
-		{"GET /v1/snapshot", s.snapshot},
-		{"GET /v1/watch", s.watchSnapshots},
-		{"GET /v1/events", s.events},
-		{"GET /v1/past", s.inspect(s.past)},
-		{"GET /v1/availability", s.served},
-		{"GET /v1/about", s.inspect(s.about)},
-		{"GET /v1/checks", s.inspect(s.checks)},
-		{"GET /v1/explain", s.explain},
-		{"POST /v1/commands", s.command},
-		{"GET /v1/lsdb", s.inspect(s.lsdb)},
-		{"GET /v1/doctor", s.inspect(s.doctor)},
-		{"GET /v1/outputs", s.inspect(s.outputs)},
-		{"GET /v1/status", s.inspect(s.status)},
-		{"POST /v1/what-if", s.whatIf},
-		{"GET /v1/survives", s.survives},
-		{"GET /v1/quorum", s.quorum},
-		{"POST /v1/quorum", s.changeVoters},
-		{"POST /v1/fence", s.fence},
-		{"POST /v1/mirrors", s.changeMirror},
-		{"GET /v1/logins", s.logins},
-		{"POST /v1/logins", s.grant},
-		{"POST /v1/end-logins", s.endLogins},
-		{"POST /v1/drafts", s.Limit(s.drafts, s.check)},
-		{"POST /v1/services", s.Limit(s.drafts, s.save)},
-		{"GET /v1/shared/history", s.sharedRoute(s.sharedHistory, "limit")},
-		{"GET /v1/shared/documents", s.sharedRoute(s.sharedDocuments, "revision")},
-		{"GET /v1/shared/diff", s.sharedRoute(s.sharedDiff, "from", "to")},
-		{"GET /v1/shared/backup", s.sharedRoute(s.backup)},
-		{"POST /v1/shared/change", s.sharedRoute(s.changeShared)},
-	}
-}
-
 // Handler serves all routes without authorization.
 func (s *Server) Handler() http.Handler {
 	mux := http.NewServeMux()

@@ -30,8 +30,8 @@ type SharedAdmin interface {
 // SetShared enables the routes of the shared configuration. Call it before Serve.
 func (s *Server) SetShared(a SharedAdmin) { s.shared = a }
 
-// MaxSharedChange bounds the body of a request for a shared change, in bytes.
-const MaxSharedChange = 16 << 20
+// maxSharedChange bounds the body of a request for a shared change, in bytes.
+const maxSharedChange = 16 << 20
 
 var errNotShared = &api.Refusal{Rule: "not-shared", Text: "this node has no shared configuration"}
 
@@ -74,13 +74,13 @@ func (s *Server) backup(r *http.Request, _ url.Values) (any, error) {
 
 func (s *Server) changeShared(r *http.Request, _ url.Values) (any, error) {
 	var c api.SharedChange
-	if err := ReadJSON(MaxSharedChange, nil, r, &c); err != nil {
+	if err := ReadJSON(maxSharedChange, nil, r, &c); err != nil {
 		return nil, err
 	}
 	result, err := s.shared.ChangeShared(r.Context(), callerOf(r.Context()).author(c.OnBehalf), c)
 	polling := err == nil && result.Pending && !result.Changed // repeated each second
 	if !c.DryRun && !polling {
-		s.auditChange(r.Context(), api.Truncate(c.CommandLine(), api.MaxAuditText), c.OnBehalf, result.Text, withoutExcerpts(err))
+		s.audit(r.Context(), &c, api.Reply{Text: result.Text}, withoutExcerpts(err))
 	}
 	return result, err
 }

@@ -90,9 +90,14 @@ func (c *Client) Status(ctx context.Context, service string) (api.Output, error)
 	return Get[api.Output](ctx, c, "status", values("service", service))
 }
 
-// Do sends a command. If a rule forbids it, errors.As finds an *api.Refusal in the error.
+// Send sends a change other than a shared one. If a rule forbids it, errors.As finds an *api.Refusal in the error.
+func (c *Client) Send(ctx context.Context, change api.Change) (api.Reply, error) {
+	return Post[api.Reply](ctx, c, change.Path(), change)
+}
+
+// Do sends a verb.
 func (c *Client) Do(ctx context.Context, r api.Request) (api.Reply, error) {
-	return Post[api.Reply](ctx, c, "commands", r)
+	return c.Send(ctx, &r)
 }
 
 // Post sends a value to an API path and decodes the response.

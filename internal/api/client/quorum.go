@@ -13,15 +13,10 @@ func (c *Client) Quorum(ctx context.Context) (api.Quorum, error) {
 
 // ChangeVoters changes the voters, and returns when the change has completed or was abandoned.
 func (c *Client) ChangeVoters(ctx context.Context, v api.VoterChange) (api.Reply, error) {
-	return Post[api.Reply](ctx, c, "quorum", v)
+	return c.Send(ctx, &v)
 }
 
 // ChangeMirror performs an operation on a mirrored disk.
 func (c *Client) ChangeMirror(ctx context.Context, m api.MirrorChange) (api.Reply, error) {
-	return Post[api.Reply](ctx, c, "mirrors", m)
-}
-
-// Fence powers a node off or on, and returns when its device has confirmed that.
-func (c *Client) Fence(ctx context.Context, r api.FenceRequest) (api.Reply, error) {
-	return Post[api.Reply](ctx, c, "fence", r)
+	return c.Send(ctx, &m)
 }

@@ -24,7 +24,7 @@ func (c *Client) SharedDiff(ctx context.Context, from, to string) ([]api.Documen
 
 // ChangeShared changes a shared cluster, or describes the change if it is a dry run.
 func (c *Client) ChangeShared(ctx context.Context, change api.SharedChange) (api.SharedResult, error) {
-	return Post[api.SharedResult](ctx, c, "shared/change", change)
+	return Post[api.SharedResult](ctx, c, change.Path(), change)
 }
 
 // Backup returns the content of a backup file.

@@ -10,6 +10,7 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"srr/internal/api"
+	"srr/internal/api/apiserver"
 	"srr/internal/base/routerid"
 )
 
@@ -71,14 +72,14 @@ func (s *schemas) of(v any) any {
 
 func (s *schemas) paths() object {
 	out := object{}
-	for pattern, p := range paths {
+	for pattern, p := range apiserver.Described() {
 		method, route, _ := strings.Cut(pattern, " ")
-		op := object{"summary": p.summary, "operationId": operation(method, route), "responses": s.responses(&p)}
-		if len(p.query) > 0 {
-			op["parameters"] = parameters(p.query)
+		op := object{"summary": p.Summary, "operationId": operation(method, route), "responses": s.responses(&p)}
+		if len(p.Query) > 0 {
+			op["parameters"] = parameters(p.Query)
 		}
-		if p.body != nil {
-			op["requestBody"] = object{"required": true, "content": object{"application/json": object{"schema": s.of(p.body)}}}
+		if p.Body != nil {
+			op["requestBody"] = object{"required": true, "content": object{"application/json": object{"schema": s.of(p.Body)}}}
 		}
 		if out[route] == nil {
 			out[route] = object{}
@@ -93,21 +94,21 @@ func operation(method, route string) string {
 	return strings.ToLower(method) + "-" + strings.ReplaceAll(strings.TrimPrefix(route, "/v1/"), "/", "-")
 }
 
-func parameters(query []parameter) []object {
+func parameters(query []apiserver.Parameter) []object {
 	var out []object
 	for _, q := range query {
-		out = append(out, object{"name": q.name, "in": "query", "description": q.description, "required": q.required, "schema": object{"type": "string"}})
+		out = append(out, object{"name": q.Name, "in": "query", "description": q.Description, "required": q.Required, "schema": object{"type": "string"}})
 	}
 	return out
 }
 
-func (s *schemas) responses(p *path) object {
+func (s *schemas) responses(p *apiserver.Route) object {
 	ok := object{"description": "The answer", "content": object{}}
-	if p.answer != nil {
-		ok["content"] = object{"application/json": object{"schema": s.of(p.answer)}}
+	if p.Response != nil {
+		ok["content"] = object{"application/json": object{"schema": s.of(p.Response)}}
 	}
-	if p.stream != nil {
-		ok["content"] = object{"application/x-ndjson": object{"schema": s.of(p.stream)}, "text/event-stream": object{"schema": s.of(p.stream)}}
+	if p.Stream != nil {
+		ok["content"] = object{"application/x-ndjson": object{"schema": s.of(p.Stream)}, "text/event-stream": object{"schema": s.of(p.Stream)}}
 		ok["description"] = "Messages, one per line; as server-sent events if the client accepts them"
 	}
 	failed := object{"description": "It failed", "content": object{"application/json": object{"schema": s.of(api.ErrorBody{})}}}

@@ -3,13 +3,11 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"log/slog"
 	"os"
 	"strings"
 	"testing"
 
 	"srr/internal/api/apiserver"
-	"srr/internal/api/apitest"
 )
 
 func TestDocumentIsUpToDate(t *testing.T) {
@@ -21,23 +19,6 @@ func TestDocumentIsUpToDate(t *testing.T) {
 	got, err := os.ReadFile(output)
 	if err != nil || !bytes.Equal(got, want) {
 		t.Errorf("%s is out of date: make generate", output)
-	}
-}
-
-// TestEveryPathIsDescribed: the described paths are exactly the served ones.
-func TestEveryPathIsDescribed(t *testing.T) {
-	f := apitest.NewFake()
-	served := map[string]bool{}
-	for _, r := range apiserver.New(f, f, slog.New(slog.DiscardHandler)).Routes() {
-		served[r.Pattern] = true
-		if paths[r.Pattern].summary == "" {
-			t.Errorf("%s is not described", r.Pattern)
-		}
-	}
-	for p := range paths {
-		if !served[p] {
-			t.Errorf("%s is described and not served", p)
-		}
 	}
 }
 
@@ -62,6 +43,14 @@ func TestReferencesLeadSomewhere(t *testing.T) {
 		name, _, _ := strings.Cut(part, `"`)
 		if doc.Components.Schemas[name].Description == "" {
 			t.Errorf("%s is not described", name)
+		}
+	}
+}
+
+func TestEveryPathIsDescribed(t *testing.T) {
+	for pattern, r := range apiserver.Described() {
+		if r.Summary == "" || r.Response == nil && r.Stream == nil {
+			t.Errorf("%s is not described", pattern)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 	"srr/internal/api/diagnosis"
 	"srr/internal/service"
 )
@@ -50,7 +51,7 @@ func TestStoppedMemberIsNoOutage(t *testing.T) {
 	}
 	s := c.wantProblem(api.Notice, "db: stopped by an operator, together with web")
 	group := s.Unit(service.Unit{Name: "shop", Group: true})
-	if w := diagnosis.LocateUnit(&s, group); w.Titles() != "n1" || !slices.Contains(diagnosis.UnitVerbs(&s, group), api.Run) {
+	if w := diagnosis.LocateUnit(&s, group); w.Titles() != "n1" || !command.OfVerb(api.Run).Forms[0].Offered(&command.Target{Snapshot: &s, Unit: group}) {
 		t.Errorf("the group: %+v", w)
 	}
 	if web := must(s.FindService("web")); web.Why != api.WhyStopped || web.Served.Cause != api.CauseStopped || diagnosis.Assurance(&s) == "" {

@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"srr/internal/api"
+	"srr/internal/api/command"
+)
+
+// sends makes cmd send its command, and print the reply.
+func (a *app) sends(spec *command.Spec, cmd *cobra.Command) {
+	cmd.RunE = func(cmd *cobra.Command, given []string) error {
+		v, err := a.values(spec, cmd, given)
+		if err != nil {
+			return err
+		}
+		reply, err := a.send(cmd.Context(), spec, v)
+		if err != nil {
+			return err
+		}
+		if err := a.printReply(reply); err != nil {
+			return err
+		}
+		if reply.Pending {
+			return errDegraded
+		}
+		return nil
+	}
+}
+
+// send sends a command. If the daemon requires a confirmation, it prompts for one on a terminal, and sends it again.
+func (a *app) send(ctx context.Context, spec *command.Spec, v command.Values) (api.Reply, error) {
+	change, err := a.request(spec, v)
+	if err != nil {
+		return api.Reply{}, err
+	}
+	reply, err := a.client.Send(ctx, change)
+	if err != nil && ctx.Err() != nil {
+		return reply, interrupted(change)
+	}
+	refusal, refused := errors.AsType[*api.Refusal](err)
+	prompts := refused && (refusal.NeedsYes || refusal.Phrase != "") && spec.Confirmation(refusal) != nil
+	if !prompts || v.On(command.Confirmed) || !a.InTerminal {
+		return reply, err
+	}
+	if !a.confirm(refusal) {
+		return reply, errors.New("not confirmed; nothing was done")
+	}
+	v.Set(command.Confirmed, cmp.Or(refusal.Phrase, "true"))
+	return a.send(ctx, spec, v)
+}
+
+// interrupted is the error after Ctrl-C. It does not wrap the context's error, because the command must fail: the
+// daemon may or may not have carried it out.
+func interrupted(change api.Change) error {
+	const unknown = "interrupted before the response; "
+	switch c := change.(type) {
+	case *api.MirrorChange:
+		return errors.New(unknown + "srrctl show " + c.Service + " shows whether it was done")
+	case *api.FenceRequest:
+		return errors.New(unknown + "srrctl fence shows the state of the power")
+	case *api.VoterChange:
+		return errors.New("interrupted; the change continues, and srrctl quorum shows the result")
+	}
+	return errors.New(unknown + "srrctl status shows whether the command took effect")
+}
+
+// printReply prints the response to an accepted command.
+func (a *app) printReply(reply api.Reply) error {
+	if a.format == formatJSON {
+		return writeJSON(a.Out, reply, "  ")
+	}
+	a.print.line(text(reply.Text))
+	for _, w := range reply.Warnings {
+		if slices.Contains(reply.Changes, w) {
+			a.print.line(text("  " + w))
+		} else {
+			a.print.line(in(yellow, "warning: "), text(w))
+		}
+	}
+	return nil
+}
+
+// confirm shows the risk and requires "yes" or the refusal's phrase, because "y" is typed too easily.
+func (a *app) confirm(r *api.Refusal) bool {
+	fmt.Fprintln(a.Err, escape(r.Text))
+	for _, l := range r.List {
+		fmt.Fprintf(a.Err, "  - %s\n", escape(l))
+	}
+	want := cmp.Or(r.Phrase, "yes")
+	fmt.Fprintf(a.Err, "Type \"%s\" to continue: ", escape(want))
+	line, err := bufio.NewReader(io.LimitReader(a.In, 1024)).ReadString('\n')
+	return (err == nil || errors.Is(err, io.EOF)) && strings.TrimSpace(line) == want
+}

@@ -18,6 +18,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
+	"srr/internal/api/command"
 	"srr/internal/console"
 	"srr/internal/identity"
 	"srr/internal/identity/login"
@@ -310,8 +311,14 @@ func TestEveryVerb(t *testing.T) {
 			}
 		}
 	}
-	if done != len(verbTexts) {
-		t.Errorf("%d verbs of %d were tried", done, len(verbTexts))
+	declared := 0
+	for _, spec := range command.All {
+		if _, isVerb := spec.Request.(*api.Request); isVerb {
+			declared++
+		}
+	}
+	if done != declared {
+		t.Errorf("%d verbs of %d were tried", done, declared)
 	}
 	s.Goto("/act?verb=move&unit=group/shop")
 	s.Run(chromedp.Focus(`input[name=hours]`), chromedp.KeyEvent("0\r"))

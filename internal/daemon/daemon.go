@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"srr/internal/alarm/tracking"
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/base/cgroup"
@@ -71,7 +72,7 @@ type Daemon struct {
 	applier      *apply.Applier
 	files        files
 	view         publisher
-	alarms       alarms
+	alarms       tracking.Tracker
 	exit         exit
 	diskFault    string        // as last reported to the core
 	longestStall time.Duration // see lateness

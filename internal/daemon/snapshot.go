@@ -165,6 +165,6 @@ func (d *Daemon) complete(s api.Snapshot) api.Snapshot {
 	}
 	s.Shared = d.shared.View()
 	s.LongestStallSeconds = d.longestStall.Round(time.Millisecond).Seconds()
-	s.Alarms = slices.Concat(s.Alarms, d.configAlarms(), d.syncAlarms())
+	s.Alarms = slices.Concat(s.Alarms, d.syncAlarms())
 	return s
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/alarm/tracking"
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/config"
@@ -79,5 +80,5 @@ func (n *Network) filterAlarms() []subsystem.Alarm {
 	if n.filterFault == nil {
 		return nil
 	}
-	return []subsystem.Alarm{{Alarm: api.NewAlarm(alarm.OSPFAPI, api.Alarm{Text: "the OSPF API may be open to other hosts: " + n.filterFault.Error()})}}
+	return tracking.ByCode(api.NewAlarm(alarm.OSPFAPI, api.Alarm{Text: "the OSPF API may be open to other hosts: " + n.filterFault.Error()}))
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/alarm/tracking"
 	"srr/internal/api"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
@@ -129,5 +130,5 @@ func (r restoration) alarms(now time.Time) []subsystem.Alarm {
 	if r.at.IsZero() || now.Sub(r.at) > restorationShown {
 		return nil
 	}
-	return []subsystem.Alarm{{Alarm: api.NewAlarm(alarm.Redistribution, api.Alarm{Since: r.at, Text: r.String()})}}
+	return tracking.ByCode(api.NewAlarm(alarm.Redistribution, api.Alarm{Since: r.at, Text: r.String()}))
 }

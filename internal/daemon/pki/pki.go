@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"srr/internal/alarm"
+	"srr/internal/alarm/tracking"
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/config"
@@ -81,28 +82,14 @@ func (p *PKI) Run(ctx context.Context) {
 
 // Alarms implements subsystem.Subsystem.
 func (p *PKI) Alarms() []subsystem.Alarm {
-	all := p.alarms.List()
-	for _, a := range p.certificateAlarms(time.Now()) {
-		all = append(all, subsystem.Alarm{Alarm: a})
-	}
-	return all
-}
-
-// certificateAlarms reports current and imminent certificate problems, such as expiry.
-func (p *PKI) certificateAlarms(now time.Time) (out []api.Alarm) {
-	for _, w := range p.store.Warnings(now) {
-		a := api.Alarm{Text: w.Subject + " " + w.Text, Advice: w.Advice}
-		if !now.Before(w.At) {
-			a.Severity = api.Critical
-		}
-		out = append(out, api.NewAlarm(alarm.Certificate, a))
-	}
-	if len(out) == 0 && !p.store.HasNodeCertificate() { // the store does not warn of a file that was missing at startup
+	now := time.Now()
+	certificates := tracking.Certificates(p.store.Warnings(now), now)
+	if len(certificates) == 0 && !p.store.HasNodeCertificate() { // the store does not warn of a file that was missing at startup
 		if text := *p.lost.Load(); text != "" {
-			out = append(out, api.NewAlarm(alarm.Certificate, api.Alarm{Text: text}))
+			certificates = tracking.ByCode(api.NewAlarm(alarm.Certificate, api.Alarm{Text: text}))
 		}
 	}
-	return out
+	return append(certificates, p.alarms.List()...)
 }
 
 // findLostFile reads the disk, and so must not be called in the loop.

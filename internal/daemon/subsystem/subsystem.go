@@ -7,7 +7,7 @@ import (
 	"context"
 	"time"
 
-	"srr/internal/api"
+	"srr/internal/alarm/tracking"
 	"srr/internal/config"
 	"srr/internal/frr/doctor"
 )
@@ -53,42 +53,11 @@ func (Base) Alarms() []Alarm { return nil }
 // Diagnose implements Subsystem.
 func (Base) Diagnose(context.Context, *Report) error { return nil }
 
-// Alarm is a condition that needs an operator.
-type Alarm struct {
-	// Key identifies the alarm. The daemon logs when it begins, changes and ends, and sets Since.
-	// An alarm without a key is only shown.
-	Key string
-	api.Alarm
-}
+// Alarm is a condition that needs an operator. The daemon logs when it begins, changes and ends, and sets Since.
+type Alarm = tracking.Alarm
 
-// AlarmSet holds the alarms of a subsystem that raises and clears them on events. The zero value is empty.
-type AlarmSet struct{ byKey map[string]api.Alarm }
-
-// Set raises or changes an alarm, or clears it if it has no text. It reports whether the text has changed.
-func (s *AlarmSet) Set(key string, a api.Alarm) (changed bool) {
-	changed = s.byKey[key].Text != a.Text
-	if a.Text == "" {
-		delete(s.byKey, key)
-		return changed
-	}
-	if s.byKey == nil {
-		s.byKey = map[string]api.Alarm{}
-	}
-	s.byKey[key] = a
-	return changed
-}
-
-// Has reports whether an alarm is raised.
-func (s *AlarmSet) Has(key string) bool { return s.byKey[key].Text != "" }
-
-// List returns the alarms in no particular order.
-func (s *AlarmSet) List() []Alarm {
-	all := make([]Alarm, 0, len(s.byKey))
-	for key, a := range s.byKey {
-		all = append(all, Alarm{key, a})
-	}
-	return all
-}
+// AlarmSet holds the alarms of a subsystem that raises and clears them on events.
+type AlarmSet = tracking.Set
 
 // Report collects the findings of all subsystems, in their order.
 type Report struct {

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/api"
+	"srr/internal/alarm/tracking"
 	"srr/internal/api/apiserver"
 	"srr/internal/base/clock"
 	"srr/internal/base/sdnotify"
@@ -34,7 +34,8 @@ type witness struct {
 	revised  chan struct{}    // the history has changed
 
 	mu      sync.Mutex
-	renewal map[string]api.Alarm // by subject
+	renewal tracking.Set
+	tracker tracking.Tracker
 }
 
 // Run votes until ctx ends.
@@ -69,6 +70,7 @@ func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
 	running.Go(func() { w.voter.Run(ctx) })
 	running.Go(func() { w.identity.Run(ctx) })
 	running.Go(func() { w.syncCertificates(ctx) })
+	running.Go(func() { w.trackAlarms(ctx) })
 	running.Go(func() {
 		if err := w.serve(ctx, socket); err != nil { // voting continues without the socket
 			log.Error("the control socket no longer accepts requests", "err", err)

@@ -13,8 +13,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/identity"
+	"srr/internal/identity/identitytest"
 )
 
 // TestWatchWrites: a failing and a hung disk are each reported once, as is their recovery, with one write a minute.
@@ -66,12 +68,33 @@ func TestAlarms(t *testing.T) {
 	defer w.voter.Close(t.Context())
 	w.voter.noteWriteFault("full")
 	w.noteRenewal("certificate", "no member has the CA")
-	if got := w.alarms(time.Now()); len(got) != 2 || got[0].Text != "voter pi cannot write: full" || got[1].Code != "renewal" || got[1].Text != "no member has the CA" {
+	if got := w.alarms(time.Now()); len(got) != 2 || got[0].Code != "renewal" || got[0].Text != "no member has the CA" || got[1].Text != "voter pi cannot write: full" {
 		t.Errorf("%+v", got)
 	}
 	w.voter.noteWriteFault("")
 	w.noteRenewal("certificate", "")
 	if got := w.alarms(time.Now()); got != nil {
 		t.Errorf("%+v", got)
+	}
+}
+
+// TestCertificateAlarm: as on a server, a certificate that expires soon is a warning, and an expired one is critical.
+func TestCertificateAlarm(t *testing.T) {
+	const valid = 60 * 24 * time.Hour
+	c := &config.Config{Name: "pi", Paths: config.Paths{State: t.TempDir(), PKI: identitytest.New(t, "shop").NodeFor("pi", 0, valid)}}
+	w := &witness{config: c, log: slog.New(slog.DiscardHandler)}
+	w.identity = identity.New(identity.StoreOptions{Dir: c.Paths.PKI, Cluster: "shop", Node: "pi", Log: w.log})
+	err := w.identity.Reload()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if w.voter, err = OpenVoter(c, w.identity, nil, w.log); err != nil {
+		t.Fatal(err)
+	}
+	defer w.voter.Close(t.Context())
+	for after, want := range map[time.Duration]api.Severity{valid - 24*time.Hour: api.Warning, valid + 24*time.Hour: api.Critical} {
+		if got := w.alarms(time.Now().Add(after)); len(got) == 0 || got[0].Severity != want {
+			t.Errorf("after %v: %+v, want %s", after, got, want)
+		}
 	}
 }

@@ -1,99 +1,76 @@
-// Package alarm defines the persistent conditions of a node that need an operator's attention.
+// Package alarm declares the kinds of problems that need an operator's attention. An alarm is a lasting condition that
+// a node raises itself. Package diagnosis derives the other problems from the state of the cluster, and uses the code of
+// an alarm where both describe the same condition.
 package alarm
 
-// Code identifies an alarm in the API, in metrics and in the documentation. It never changes.
+import (
+	"cmp"
+	"strings"
+)
+
+// Code identifies a kind of problem in the API, in metrics and in the documentation. It never changes.
 type Code string
 
-// Alarms about this node.
+// Severity orders alarms and problems, worst first.
+type Severity string
+
+// The severities: an outage, a degradation that needs an operator, and information.
 const (
-	Medium           Code = "medium"
-	Notices          Code = "notices"
-	CutOff           Code = "cut off"
-	PeerLink         Code = "peer-link"
-	LinkLost         Code = "link-lost"
-	Routing          Code = "routing"
-	Unreached        Code = "cannot-announce"
-	Redistribution   Code = "redistribution"
-	Announcement     Code = "announcement" // also about another node
-	Zebra            Code = "zebra"
-	DuplicateID      Code = "duplicate-router-id" // also about another node
-	Unsettled        Code = "unsettled"
-	NotDurable       Code = "not-durable"
-	NotEnabled       Code = "not-enabled"
-	OSPFAPI          Code = "ospf-api"
-	Console          Code = "console"
-	Listen           Code = "listen"
-	Certificate      Code = "certificate"
-	Renewal          Code = "renewal"
-	ConfigConflict   Code = "config-conflict"
-	ConfigApply      Code = "config-apply"
-	ConfigLost       Code = "config-lost"
-	ConfigCopy       Code = "config-copy"
-	Membership       Code = "membership"
-	NotInForce       Code = "not-in-force"
-	Doubtful         Code = "doubtful"
-	Unexamined       Code = "unexamined"
-	TooMany          Code = "peers"
-	Quorum           Code = "quorum"
-	Voter            Code = "voter" // about one voter
-	Voters           Code = "voters"
-	Fence            Code = "fence"
-	Watchdog         Code = "watchdog"
-	WatchdogObserved Code = "watchdog-observed"
-	Mirrors          Code = "mirrors"
-	MirrorOutdated   Code = "mirror-outdated"
-	MirrorHung       Code = "mirror-hung"
+	Critical Severity = "critical"
+	Warning  Severity = "warning"
+	Notice   Severity = "notice"
 )
 
-// Alarms about another node.
-const (
-	NoAnswer      Code = "no-answer"
-	ForeignRoute  Code = "foreign-route"
-	MediumMissing Code = "medium-missing"
-	Record        Code = "record"
-	Signature     Code = "signature"
-	Tolerance     Code = "tolerance"
+// Kind holds the properties that all problems with one code share.
+type Kind struct {
+	Code     Code
+	Severity Severity // the default
+	Advice   string   // the default one-line remedy; may contain SERVICE or ROUTER-ID
+	Means    string   // the cause, for the documentation, in Markdown
+	Do       string   // the remedy of an alarm, for the documentation, in Markdown
 
-	FenceDevice   Code = "fence-device"
-	FencingFailed Code = "fencing-failed"
-)
+	// Explains lists the problems that are not shown beside this one, if they concern the same service and node.
+	Explains []Code
+	// Derived: no node raises it as an alarm.
+	Derived bool
 
-// Alarms about a service.
-const (
-	Failed     Code = "failed"
-	Refused    Code = "refused"
-	Check      Code = "check"
-	Last       Code = "last"
-	Stray      Code = "stray"
-	Probe      Code = "probe"
-	UnitAtBoot Code = "unit-at-boot"
-	Address    Code = "address"
-	LANSplit   Code = "lan-split"
-	Publish    Code = "publish"
-	Clash      Code = "clash"
-	Differs    Code = "differs"
-	NoWatchdog Code = "no-watchdog"
-	// Addresses: only the addresses differ, as during a rolling reload.
-	Addresses    Code = "addresses"
-	Lease        Code = "lease"
-	Copies       Code = "copies"
-	Copy         Code = "copy" // this node's replica
-	BadSector    Code = "bad-sector"
-	MirrorFormat Code = "mirror-format"
+	// The remaining fields apply to alarms.
 
-	ReplicasDiffer Code = "replicas-differ"
-	Growth         Code = "growth"
-	DiskStalled    Code = "disk-stalled"
-	SlowReplica    Code = "slow-replica"
-)
+	About   string // placeholder for the subject that follows the code in log and journal: "SERVICE", "ROUTER-ID" or ""
+	LogName string // replaces the code in log and journal
+	// AnyNode: the alarm concerns its service on all nodes, not the local instance.
+	AnyNode bool
+	// PreferAlarm: the alarm is shown instead of a derived problem with its code. By default it is the other way round.
+	PreferAlarm bool
+	// Doctor: srrctl doctor repeats the alarm, since a correctly configured node may be unable to take over.
+	Doctor bool
+}
+
+// Kinds lists all kinds in the order of their declarations.
+var Kinds []*Kind
+
+var byCode = map[Code]*Kind{}
+
+// declare registers a kind. Its result initializes the variable by which the code is used.
+func declare(k Kind) Code {
+	Kinds = append(Kinds, &k)
+	byCode[k.Code] = &k
+	return k.Code
+}
+
+// Of returns the Kind of a code, which must not be modified. A code of a later version is a warning.
+func Of(c Code) *Kind {
+	if k := byCode[c]; k != nil {
+		return k
+	}
+	return &Kind{Code: c, Severity: Warning}
+}
+
+// AdviceFor returns Advice with the service and the node filled in.
+func (k *Kind) AdviceFor(service, node string) string {
+	advice := strings.ReplaceAll(k.Advice, "ROUTER-ID", node)
+	return strings.ReplaceAll(advice, "SERVICE", service)
+}
 
 // LogName returns the alarm's name in log and journal.
-func (c Code) LogName() string {
-	switch c {
-	case DuplicateID:
-		return "duplicate"
-	case NotDurable:
-		return "state"
-	}
-	return string(c)
-}
+func (c Code) LogName() string { return cmp.Or(Of(c).LogName, string(c)) }

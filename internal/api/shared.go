@@ -14,6 +14,8 @@ type Shared struct {
 	Members  []SharedMember `json:"members"`
 	// Steps remain to be done for a change of the members. The first is in progress.
 	Steps []string `json:"steps,omitempty"`
+	// Changing names the members that Steps concern. It is missing in the responses of older versions.
+	Changing []string `json:"changing,omitempty"`
 	// Branches are the latest revisions of a history that has diverged; missing if it has not.
 	Branches []RevisionRef `json:"branches,omitempty"`
 	// Rotating: a former CA is still accepted, until srrctl ca rotate --finish.
@@ -31,6 +33,12 @@ func (s *Shared) Member(name string) *SharedMember {
 		return &s.Members[i]
 	}
 	return nil
+}
+
+// MayBeChanging reports whether the remaining steps concern a member. An older version does not name the members, so
+// that its steps may concern any. s may be nil.
+func (s *Shared) MayBeChanging(name string) bool {
+	return s != nil && len(s.Steps) > 0 && (len(s.Changing) == 0 || slices.Contains(s.Changing, name))
 }
 
 // RevisionRef identifies a revision. Numbers are unique within a branch, and IDs everywhere.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // printReplicas prints the replicas of a mirrored disk.
@@ -28,10 +29,7 @@ func (p *printer) printReplicas(s *api.Snapshot, svc *api.Service) {
 	rows := [][]cell{head("NODE", "COPY", "WHY")}
 	for i := range m.Copies {
 		c := &m.Copies[i]
-		words := in(green, c.Summary())
-		if !c.UpToDate() {
-			words.style = yellow
-		}
+		words := rated(diagnosis.ReplicaBadge(c).Level, c.Summary())
 		if c.State == api.CopyOutOfDate && !c.Since.IsZero() {
 			words.text += " since " + p.moment(c.Since, s.At)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // defaultEventLimit applies if neither --limit nor --since is given.
@@ -132,7 +133,7 @@ func (p *printer) printEvent(e *api.Event, now time.Time) {
 
 // transition formats a state change, or only the state if it has not changed.
 func transition(from, to string) []cell {
-	state := in(stateStyle(to), strings.TrimPrefix(to, "active/"))
+	state := rated(diagnosis.StateLevel(to), strings.TrimPrefix(to, "active/"))
 	if from == to {
 		return []cell{text("  "), state}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 func (a *app) explain() *cobra.Command {
@@ -74,7 +75,7 @@ func (p *printer) printCandidate(rank int, c *api.Candidate) {
 	case why != "":
 		mark = in(green, "may run it, but "+why)
 	}
-	p.line(textf("%2d. %s  ", rank, name), in(stateStyle(c.State), state), text(strings.Repeat(" ", min(1, len(state))*2)), mark)
+	p.line(textf("%2d. %s  ", rank, name), rated(diagnosis.StateLevel(c.State), state), text(strings.Repeat(" ", min(1, len(state))*2)), mark)
 	if len(c.Facts) > 0 {
 		p.line(in(faint, "      "+strings.Join(c.Facts, ", ")))
 	}

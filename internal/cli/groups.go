@@ -37,11 +37,12 @@ run the group now.`,
 
 func (p *printer) printGroups(s *api.Snapshot, groups []api.Unit) {
 	rows := [][]cell{head("GROUP", "MEMBERS", "RUNS ON", "CANDIDATES", "WANTED")}
+	badges := diagnosis.GroupBadges(s)
 	for i := range groups {
 		u := &groups[i]
 		w := diagnosis.LocateUnit(s, u)
 		rows = append(rows, []cell{
-			text(u.Name), text(strings.Join(memberLabels(s, u), " ")), placeCell(&w), text(candidates(u)), text(describeIntent(s, u.Intent, p)),
+			text(u.Name), text(strings.Join(memberLabels(s, u), " ")), rated(badges[u.Name].Level, place(&w)), text(candidates(u)), text(describeIntent(s, u.Intent, p)),
 		})
 	}
 	p.table(rows...)

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 func (a *app) nodes() *cobra.Command {
@@ -34,8 +35,6 @@ configuration that a member has in force.`,
 	}
 }
 
-var nodeStyle = map[string]style{api.NodeUp: green, api.NodeSuspect: yellow, api.NodeDown: red, api.NodeSilent: yellow}
-
 func (p *printer) printNodes(s *api.Snapshot) {
 	rows := [][]cell{head("NODE", "ROUTER ID", "STATE", "FOR", "BY", "RUNS", "FLAGS", "SOFTWARE")}
 	if s.Shared != nil {
@@ -48,7 +47,7 @@ func (p *printer) printNodes(s *api.Snapshot) {
 			name += " *"
 		}
 		rows = append(rows, []cell{
-			text(name), text(n.RouterID.String()), in(nodeStyle[n.State], n.State), text(age(n.Since, s.At)), text(n.Source),
+			text(name), text(n.RouterID.String()), rated(diagnosis.NodeLevel(n), n.State), text(age(n.Since, s.At)), text(n.Source),
 			text(strconv.Itoa(runningOn(s, n))), text(strings.Join(visibleFlags(n.Flags), ", ")), text(n.Software),
 		})
 		if s.Shared != nil {
@@ -75,7 +74,7 @@ func witnessRows(shared *api.Shared) (rows [][]cell) {
 		if !m.Voter {
 			role = "spare witness"
 		}
-		rows = append(rows, []cell{text(m.Name), text(""), in(nodeStyle[state], state), text(""), text(""), text(""), text(role), text(""), revisionCell(m)})
+		rows = append(rows, []cell{text(m.Name), text(""), rated(diagnosis.NodeLevel(&api.Node{State: state}), state), text(""), text(""), text(""), text(role), text(""), revisionCell(m)})
 	}
 	return rows
 }

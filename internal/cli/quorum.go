@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 func (a *app) quorum() *cobra.Command {
@@ -151,15 +152,9 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 	if idleWitness(q) {
 		p.line(in(yellow, q.Node+" does not vote"), text(": it was replaced, or has not been admitted yet"))
 	}
-	head1 := in(green, fmt.Sprintf("%d of %d voters answer %s", q.Healthy(), len(q.Voters), q.Node))
+	head1 := rated(diagnosis.QuorumBadge(q).Level, fmt.Sprintf("%d of %d voters answer %s", q.Healthy(), len(q.Voters), q.Node))
 	if q.Responding() > q.Healthy() {
 		head1.text += " and can write"
-	}
-	switch {
-	case q.Healthy() <= len(q.Voters)/2, q.Set == 0:
-		head1.style = red
-	case q.Healthy() < len(q.Voters):
-		head1.style = yellow
 	}
 	p.line(head1, text(": "+q.Loss))
 	if q.Set == 0 {
@@ -170,7 +165,7 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 	}
 	for i := range q.Alarms {
 		a := &q.Alarms[i]
-		p.line(in(yellow, "Alarm "+a.Code+": "), text(joinFact(a.Text, a.Advice)))
+		p.line(in(severityStyle[a.Severity], "Alarm "+a.Code+": "), text(joinFact(a.Text, a.Advice)))
 	}
 	if w := q.Watchdog; w != nil {
 		p.line(text("Watchdog: " + w.Summary()))
@@ -216,7 +211,7 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 
 // voterRow returns the table row of a voter. stops is shown if the voter lists no services.
 func voterRow(v *api.Voter, stops string, now time.Time) []cell {
-	name, answers := v.Name, in(green, "yes")
+	name, answers := v.Name, "yes"
 	if v.Self {
 		name += " *"
 	}
@@ -224,10 +219,13 @@ func voterRow(v *api.Voter, stops string, now time.Time) []cell {
 		stops = strings.Join(v.Stops, ", ")
 	}
 	if v.Fault != "" {
-		answers, stops = in(red, "no"), ""
+		stops = ""
 	}
-	if v.Unwritable {
-		answers = in(yellow, "yes")
+	if v.Fault != "" && !v.Unwritable {
+		answers = "no"
 	}
-	return []cell{text(name), text(v.Address), answers, text(age(v.Since, now)), text(took(v.RoundTripSeconds)), text(stops), text(v.Fault)}
+	return []cell{
+		text(name), text(v.Address), rated(diagnosis.VoterLevel(v), answers), text(age(v.Since, now)),
+		text(took(v.RoundTripSeconds)), text(stops), text(v.Fault),
+	}
 }

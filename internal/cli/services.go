@@ -43,12 +43,14 @@ func (p *printer) printServices(s *api.Snapshot) {
 	for i, w := range diagnosis.LocateAll(s) {
 		svc := &s.Services[i]
 		var since, health, elsewhere []string
+		var worstHealth diagnosis.Level
 		for j := range svc.Instances {
 			inst := &svc.Instances[j]
 			switch {
 			case inst.Runs() && slices.Contains(w.On, inst):
 				since = append(since, age(inst.Since, s.At))
 				health = append(health, healthWord(inst))
+				worstHealth = max(worstHealth, healthLevel(inst))
 			case inst.State == starting && inst.Pending != nil:
 				elsewhere = append(elsewhere, inst.Title()+" waits: "+inst.Pending.Action)
 			case inst.LastKnown.IsZero():
@@ -57,67 +59,50 @@ func (p *printer) printServices(s *api.Snapshot) {
 				elsewhere = append(elsewhere, inst.Title()+" "+inst.Word()+" for "+age(inst.LastKnown, s.At))
 			}
 		}
-		place, strict := placeCell(&w), ""
-		if place.style == green && !svc.Served.Yes() {
-			place.style = yellow
-		}
-		protected := protectedCell(svc.Protected, s.At)
+		runsOn, strict := place(&w), ""
 		if a := svc.Anycast; a != nil && w.Runs == api.Running {
-			place, protected = anycastCell(a), verdictCell(svc.Protected, s.At)
+			runsOn = a.Summary()
 			since, health, elsewhere = nil, slices.Compact(slices.Sorted(slices.Values(health))), []string{a.NotServing()}
+		}
+		healthCell := text("")
+		if len(health) > 0 {
+			healthCell = rated(worstHealth, strings.Join(health, ", "))
 		}
 		if svc.Strict() {
 			strict = "strict"
 		}
 		rows = append(rows, []cell{
-			text(svc.Name), text(svc.Group), place, text(strings.Join(since, ", ")), healthCell(strings.Join(health, ", ")),
+			text(svc.Name), text(svc.Group), rated(diagnosis.ServiceLevel(svc, &w), runsOn),
+			text(strings.Join(since, ", ")), healthCell,
 			text(strings.Join(svc.Addresses, ", ")), text(strings.Join(elsewhere, ", ")),
-			text(strict), servedCell(svc.Served, s.At), protected,
+			text(strict), servedCell(svc.Served, s.At), protectedCell(svc, s.At),
 		})
 	}
 	p.table(rows...)
-}
-
-func anycastCell(a *api.Anycast) cell {
-	switch {
-	case a.Serving == 0:
-		return in(red, a.Summary())
-	case a.BelowMin():
-		return in(yellow, a.Summary())
-	}
-	return in(green, a.Summary())
 }
 
 // printAnycast says of each node why it serves or does not.
 func (p *printer) printAnycast(a *api.Anycast) {
 	rows := [][]cell{head("NODE", "STATE", "WHY")}
 	for _, n := range a.Nodes {
-		state := in(yellow, string(n.State))
-		if n.Serves() && n.Unverified == "" {
-			state.style = green
-		}
-		rows = append(rows, []cell{text(n.Node), state, text(n.Reason)})
+		rows = append(rows, []cell{text(n.Node), rated(diagnosis.AnycastLevel(n), string(n.State)), text(n.Reason)})
 	}
 	p.table(rows...)
 }
 
-// placeCell shows where a service or group runs.
-func placeCell(w *diagnosis.Where) cell {
+// place says where a service or group runs.
+func place(w *diagnosis.Where) string {
 	switch {
-	case w.Runs == api.Running && len(w.On) > 1:
-		return in(red, w.Titles())
 	case w.Runs == api.Running:
-		return in(green, w.Titles())
+		return w.Titles()
 	case w.Runs == api.NotKnown && len(w.On) > 0:
-		return in(yellow, "not known, last "+w.Titles())
+		return "not known, last " + w.Titles()
 	case w.Runs == api.NotKnown:
-		return in(yellow, "not known")
+		return "not known"
 	case w.Why == api.WhyStopped:
-		return text("stopped")
-	case w.Outage():
-		return in(red, "nowhere")
+		return "stopped"
 	}
-	return text("nowhere")
+	return "nowhere"
 }
 
 func healthWord(i *api.Instance) string {
@@ -127,14 +112,10 @@ func healthWord(i *api.Instance) string {
 	return i.Health
 }
 
-func healthCell(h string) cell {
-	switch {
-	case strings.Contains(h, "down"):
-		return in(red, h)
-	case strings.Contains(h, "unknown"), strings.Contains(h, "recovering"):
-		return in(yellow, h)
-	case h == "up":
-		return in(green, h)
+// healthLevel is the level of healthWord.
+func healthLevel(i *api.Instance) diagnosis.Level {
+	if i.Has(api.FlagRecovering) {
+		return diagnosis.LevelBusy
 	}
-	return text(h)
+	return diagnosis.HealthLevel(i.Health)
 }

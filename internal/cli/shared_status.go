@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // printShared prints the state of the shared configuration in one line.
@@ -73,5 +74,5 @@ func revisionCell(m *api.SharedMember) cell {
 	if m.State == api.MemberCurrent {
 		return text(number)
 	}
-	return in(yellow, cmp.Or(number, "-")+" ("+m.State+")")
+	return rated(diagnosis.MemberLevel(m), cmp.Or(number, "-")+" ("+m.State+")")
 }

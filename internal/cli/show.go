@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 func (a *app) show() *cobra.Command {
@@ -92,8 +93,8 @@ func (p *printer) printService(s *api.Snapshot, svc *api.Service) {
 		kind += fmt.Sprintf(", anycast with a minimum of %d", a.Min)
 		served, protected = a.Summary(), "it survives the loss of any one node"
 	}
-	p.printVerdict("served", served, svc.Served, s.At)
-	p.printVerdict("protected", protected, svc.Protected, s.At)
+	p.printVerdict("served", served, svc.Served, diagnosis.ServedLevel(svc.Served), s.At)
+	p.printVerdict("protected", protected, svc.Protected, diagnosis.ProtectedLevel(svc.Protected), s.At)
 	interval := ""
 	if svc.CheckIntervalSeconds > 0 {
 		interval = "every " + short(time.Duration(svc.CheckIntervalSeconds*float64(time.Second)))
@@ -116,8 +117,8 @@ func (p *printer) printService(s *api.Snapshot, svc *api.Service) {
 	for i := range svc.Instances {
 		inst := &svc.Instances[i]
 		rows = append(rows, []cell{
-			text(inst.Title()), in(stateStyle(inst.State), inst.State), text(age(inst.Since, s.At)), text(inst.Hold),
-			text(strconv.Itoa(inst.Preference)), text(strconv.FormatUint(inst.Claim, 10)), healthCell(healthWord(inst)),
+			text(inst.Title()), rated(diagnosis.InstanceBadge(svc, inst).Level, inst.State), text(age(inst.Since, s.At)), text(inst.Hold),
+			text(strconv.Itoa(inst.Preference)), text(strconv.FormatUint(inst.Claim, 10)), rated(healthLevel(inst), healthWord(inst)),
 			text(strings.Join(visibleFlags(inst.Flags), ", ")),
 		})
 	}

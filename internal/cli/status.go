@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -121,8 +120,6 @@ func plural(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-var severityStyle = map[api.Severity]style{api.Critical: red, api.Warning: yellow, api.Notice: plain}
-
 func (p *printer) printProblems(s *api.Snapshot, problems []api.Problem) {
 	if len(problems) == 0 {
 		if evidence := diagnosis.Assurance(s); evidence != "" {
@@ -142,17 +139,4 @@ func (p *printer) printProblems(s *api.Snapshot, problems []api.Problem) {
 		}
 	}
 	p.table(rows...)
-}
-
-// stateStyle colors a state by its run state.
-func stateStyle(state string) style {
-	switch {
-	case strings.HasSuffix(state, "/started"):
-		return green
-	case strings.Contains(state, "failed"):
-		return red
-	case strings.HasSuffix(state, "/starting"), strings.HasSuffix(state, "/stopping"):
-		return yellow
-	}
-	return plain
 }

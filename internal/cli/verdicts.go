@@ -6,51 +6,49 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
-
-var answerStyle = map[api.Answer]style{api.AnswerYes: green, api.AnswerNo: red, api.AnswerUnknown: yellow}
 
 // servedCell is the short form of whether a service is served.
 func servedCell(v *api.Verdict, now time.Time) cell {
-	c := verdictCell(v, now)
 	if v != nil && v.Cause == api.CauseNotAnnounced {
-		c.text = "no, without its address"
+		return rated(diagnosis.ServedLevel(v), "no, without its address")
 	}
-	return c
+	return rated(diagnosis.ServedLevel(v), shortVerdict(v, now))
 }
 
 // protectedCell is the short form of whether a service is protected.
-func protectedCell(v *api.Verdict, now time.Time) cell {
-	c := verdictCell(v, now)
-	if v.Yes() {
-		c.text = "by " + v.Node
+func protectedCell(svc *api.Service, now time.Time) cell {
+	v := svc.Protected
+	if v.Yes() && svc.Anycast == nil {
+		return rated(diagnosis.ProtectedLevel(v), "by "+v.Node)
 	}
-	return c
+	return rated(diagnosis.ProtectedLevel(v), shortVerdict(v, now))
 }
 
-// verdictCell shows an answer with its cause. v is nil in the response of an older srrd.
-func verdictCell(v *api.Verdict, now time.Time) cell {
+// shortVerdict returns an answer with its cause. v is nil in the response of an older srrd.
+func shortVerdict(v *api.Verdict, now time.Time) string {
 	if v == nil {
-		return in(yellow, string(api.AnswerUnknown))
+		return string(api.AnswerUnknown)
 	}
-	c := in(answerStyle[v.Answer], string(v.Answer))
+	words := string(v.Answer)
 	switch {
 	case v.Answer == api.AnswerNotApplicable:
-		c.text = string(v.Cause)
+		words = string(v.Cause)
 	case v.Cause != "" && v.Cause != api.CauseNotRunning:
-		c.text += ", " + string(v.Cause)
+		words += ", " + string(v.Cause)
 	}
 	if v.Answer == api.AnswerUnknown && !v.ConfirmedAt.IsZero() {
-		c.text += " (" + age(v.ConfirmedAt, now) + " old)"
+		words += " (" + age(v.ConfirmedAt, now) + " old)"
 	}
-	return c
+	return words
 }
 
 // printVerdict prints the long form. yes is the detail of a positive verdict.
-func (p *printer) printVerdict(name, yes string, v *api.Verdict, now time.Time) {
+func (p *printer) printVerdict(name, yes string, v *api.Verdict, level diagnosis.Level, now time.Time) {
 	label := in(faint, fmt.Sprintf("%-12s", name))
 	if v == nil {
-		p.line(label, in(yellow, string(api.AnswerUnknown)), text(": this srrd is an older version, which does not verify it"))
+		p.line(label, rated(level, string(api.AnswerUnknown)), text(": this srrd is an older version, which does not verify it"))
 		return
 	}
 	why := v.Reason
@@ -60,7 +58,7 @@ func (p *printer) printVerdict(name, yes string, v *api.Verdict, now time.Time) 
 	if !v.ConfirmedAt.IsZero() {
 		why += "; confirmed at " + p.moment(v.ConfirmedAt, now)
 	}
-	p.line(label, in(answerStyle[v.Answer], string(v.Answer)), text(": "+why))
+	p.line(label, rated(level, string(v.Answer)), text(": "+why))
 }
 
 // printRedundancy has a line for the quorum, and one for each mirrored disk.
@@ -79,36 +77,26 @@ func (p *printer) printRedundancy(s *api.Snapshot) {
 		}
 		voters = append(voters, joinFact(name, v.Fault))
 	}
-	count := in(green, fmt.Sprintf("%d of %d voters count", q.Healthy(), len(q.Voters)))
-	switch {
-	case q.Healthy() <= len(q.Voters)/2, q.Set == 0:
-		count.style = red
-	case q.Healthy() < len(q.Voters):
-		count.style = yellow
-	}
+	count := rated(diagnosis.QuorumBadge(q).Level, fmt.Sprintf("%d of %d voters count", q.Healthy(), len(q.Voters)))
 	p.line(count, text(" ("+strings.Join(voters, ", ")+"); "+q.Loss))
 	p.printFencing(q.Fencing)
 	for i := range s.Services {
 		if m := s.Services[i].Mirror; m != nil {
-			p.line(text("Replicas of "+s.Services[i].Name+": "), replicasCell(m))
+			p.line(text("Replicas of "+s.Services[i].Name+": "), rated(diagnosis.MirrorLevel(m), replicaSummary(m)))
 		}
 	}
 }
 
-func replicasCell(m *api.Mirror) cell {
+func replicaSummary(m *api.Mirror) string {
 	switch {
 	case m.Unheard:
-		return in(yellow, "unknown, no majority of the voters has answered")
+		return "unknown, no majority of the voters has answered"
 	case len(m.Copies) == 0:
-		return in(yellow, "none recorded")
+		return "none recorded"
 	}
 	var all []string
 	for i := range m.Copies {
 		all = append(all, m.Copies[i].Node+" "+m.Copies[i].Summary())
 	}
-	c := in(green, m.Marks()+" "+strings.Join(all, ", "))
-	if m.Good() < len(m.Copies) {
-		c.style = yellow
-	}
-	return c
+	return m.Marks() + " " + strings.Join(all, ", ")
 }

@@ -46,3 +46,13 @@ func TestStatusIsGreenOnlyWithEvidence(t *testing.T) {
 		}
 	}
 }
+
+func TestReplicasThatDifferAreNotGreen(t *testing.T) {
+	snap := apitest.Healthy()
+	snap.Services[0].Mirror.Verification = &api.Verification{State: api.VerifyComplete, DifferingBytes: 4096}
+	var out strings.Builder
+	(&printer{w: &out, color: true}).printRedundancy(&snap)
+	if !strings.Contains(out.String(), "Replicas of disk: \x1b["+string(yellow)+"m") {
+		t.Errorf("%q", out.String())
+	}
+}

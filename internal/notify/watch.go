@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
@@ -70,8 +71,15 @@ type subject struct {
 	worst    api.Problem   // of the current level; if that is fine, the previous one
 }
 
+// draft is a notice before those that are alike are merged.
+type draft struct {
+	Notice
+	code  alarm.Code  // of the problem, if it reports one
+	about api.Subject // likewise
+}
+
 type unsure struct {
-	notice Notice
+	notice draft
 	at     time.Duration
 }
 
@@ -81,7 +89,10 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 		return nil
 	}
 	w.now = now
-	out := w.failovers(s)
+	var out []draft
+	for _, n := range w.failovers(s) {
+		out = append(out, draft{Notice: n})
+	}
 	w.follow(now, s)
 	w.unsure = slices.DeleteFunc(w.unsure, func(u unsure) bool { return now-u.at > detectionDelay })
 	out = append(out, w.elect(now, s)...)
@@ -108,16 +119,18 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 }
 
 // condense merges identical notices about many services into one.
-func condense(all []Notice) (out []Notice) {
+func condense(all []draft) (out []Notice) {
 	problems := make([]api.Problem, len(all))
 	for i := range all {
 		n := &all[i] // Only notices of the same event are alike.
-		problems[i] = api.Problem{Severity: api.Severity(n.Event), Subject: n.Subject, Text: n.Text, Advice: n.Advice, Since: n.At}
+		problems[i] = api.Problem{
+			Code: n.code, Severity: api.Severity(n.Event), Subject: n.Subject, About: n.about, Text: n.Text, Advice: n.Advice, Since: n.At,
+		}
 	}
 	for _, set := range diagnosis.Alike(problems) {
 		n, p := all[set[0]], diagnosis.Merge(problems, set)
 		n.Subject, n.Subjects, n.Text, n.Advice, n.At = p.Subject, p.Subjects, p.Text, p.Advice, p.Since
-		out = append(out, n)
+		out = append(out, n.Notice)
 	}
 	return out
 }
@@ -170,7 +183,7 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot) {
 		}
 	}
 	for _, p := range own {
-		note(key{own: true, name: ownSubject(p.Subject, s)}, p)
+		note(key{own: true, name: ownSubject(p.About, s)}, p)
 	}
 	unknown := notKnown(s)
 	for k := range worst {
@@ -228,15 +241,16 @@ func notKnown(s *api.Snapshot) map[string]bool {
 	return out
 }
 
-func ownSubject(subject string, s *api.Snapshot) string {
+// ownSubject names the subject of a problem that only this node knows, for a reader elsewhere.
+func ownSubject(about api.Subject, s *api.Snapshot) string {
 	node := "node " + cmp.Or(s.Node, s.RouterID.String())
-	if subject == "this node" || subject == "cluster" {
+	if about.Service == "" && about.RouterID == s.RouterID {
 		return node
 	}
-	return subject + " on " + node
+	return about.Title() + " on " + node
 }
 
-func (x *subject) notice() Notice {
+func (x *subject) notice() draft {
 	n := Notice{Subject: x.worst.Subject, At: x.at, Text: x.worst.Text, Advice: x.worst.Advice}
 	switch x.now {
 	case failed:
@@ -246,7 +260,7 @@ func (x *subject) notice() Notice {
 	default:
 		n.Event, n.Text, n.Advice = Return, "resolved: "+x.worst.Text, ""
 	}
-	return cleaned(n)
+	return draft{cleaned(n), x.worst.Code, x.worst.About}
 }
 
 func compareKeys(a, b key) int {
@@ -261,7 +275,7 @@ func compareKeys(a, b key) int {
 
 // elect selects the speaker. If the previous one has failed and this node succeeds it, it repeats the notices that may
 // have been lost.
-func (w *Watcher) elect(now time.Duration, s *api.Snapshot) (out []Notice) {
+func (w *Watcher) elect(now time.Duration, s *api.Snapshot) (out []draft) {
 	// The best of the nodes that joined a while ago, and the best of all as a fallback.
 	var next, young routerid.ID
 	lost := true

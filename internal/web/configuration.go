@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/identity"
 )
 
@@ -43,7 +44,9 @@ func (s *Server) configuration(v *visit) (page, error) {
 			if row.Instance = svc.On(v.snap.RouterID); row.Instance == nil {
 				row.Instance = &svc.Instances[0]
 			}
-			row.Class, row.Preference, row.Path = stateClass(row.Instance), row.Instance.Preference, instancePath(svc.Name, row.Instance)
+			row.Class = levelClass[diagnosis.InstanceLevel(row.Instance)]
+			row.Preference = row.Instance.Preference
+			row.Path = instancePath(svc.Name, row.Instance)
 		}
 		row.Scope, row.Area = splitScope(svc.Scope)
 		switch {

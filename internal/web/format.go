@@ -45,32 +45,6 @@ func secondsText(s float64) string {
 	return took(d)
 }
 
-// stateClass colors a state: ok, busy, bad, ready or off.
-func stateClass(i *api.Instance) string {
-	config, run, _ := strings.Cut(i.State, "/")
-	switch {
-	case !i.LastKnown.IsZero():
-		return "off"
-	case i.Has(api.FlagStray) && i.Has(api.FlagStrict):
-		return "bad"
-	case i.Hold == api.Unknown, i.Has(api.FlagStray), i.Has(api.FlagProbeFailed):
-		return "warn"
-	case i.Runs():
-		return "ok"
-	case strings.HasPrefix(run, "failed"), config == "failed":
-		return "bad"
-	case run == "starting", run == "stopping":
-		return "busy"
-	case config == "active" && run == "stopped":
-		return "ready"
-	}
-	return "off"
-}
-
-func healthClass(h string) string {
-	return map[string]string{"up": "ok", "down": "bad", "unknown": "warn"}[h]
-}
-
 // flagTerms are the labels of those flags whose names in the API are no operator's terms. An empty one is not shown.
 var flagTerms = map[string]string{
 	"settled": "", api.FlagReleased: "", api.FlagAnnounced: "", // the normal state, or shown in its own place

@@ -32,30 +32,6 @@ func TestGroupsSayHowTheyAre(t *testing.T) {
 	}
 }
 
-func TestGroupState(t *testing.T) {
-	one, two := []*api.Instance{{}}, []*api.Instance{{}, {}}
-	row := func(class string, critical bool, running []*api.Instance) serviceRow {
-		return serviceRow{Class: class, Running: running, Service: &api.Service{Critical: critical}}
-	}
-	up, off := row("ok", true, one), row("off", true, nil)
-	for _, c := range []struct {
-		want    string
-		members []serviceRow
-	}{
-		{"ok runs", []serviceRow{up, up}},
-		{"off stopped", []serviceRow{off, off}},
-		{"busy moving", []serviceRow{up, row("busy", true, nil)}},
-		{"bad down", []serviceRow{row("bad", true, nil), row("bad", false, nil)}},
-		{"bad partly running", []serviceRow{up, row("bad", true, nil)}},
-		{"warn partly running", []serviceRow{up, row("bad", false, nil)}},
-		{"bad runs twice", []serviceRow{up, row("bad", true, two)}},
-	} {
-		if g := groupStateOf(c.members); g.Class+" "+g.Word != c.want {
-			t.Errorf("%s %s, want %s", g.Class, g.Word, c.want)
-		}
-	}
-}
-
 // TestGroupInTrouble: a group's state is shown beside its problem.
 func TestGroupInTrouble(t *testing.T) {
 	s := newSite(t)

@@ -8,6 +8,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/client"
+	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
 	"srr/internal/console"
 )
@@ -231,15 +232,15 @@ func placeOf(v *visit, p *api.Point, at spot, onPath bool) place {
 		}
 		return out
 	}
-	out.Kind, out.Title, out.Class, out.Path = "node", shorten(n.Title(), nameLength), nodeClass(n), "/nodes/"+p.ID
+	out.Kind, out.Title, out.Class, out.Path = "node", shorten(n.Title(), nameLength), levelClass[diagnosis.NodeLevel(n)], "/nodes/"+p.ID
 	out.Note = n.Title()
 	for i := range v.snap.Services {
 		svc := &v.snap.Services[i]
 		for k := range svc.Instances {
 			inst := &svc.Instances[k]
-			class := stateClass(inst)
-			if inst.RouterID == n.RouterID && (class == "ok" || class == "busy") {
-				out.Services = append(out.Services, placeService{Name: shorten(svc.Name, serviceLength), Busy: class == "busy"})
+			level := diagnosis.InstanceLevel(inst)
+			if inst.RouterID == n.RouterID && (level == diagnosis.LevelGood || level == diagnosis.LevelBusy) {
+				out.Services = append(out.Services, placeService{Name: shorten(svc.Name, serviceLength), Busy: level == diagnosis.LevelBusy})
 				out.Note += ", " + svc.Name
 			}
 		}

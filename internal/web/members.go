@@ -1,9 +1,8 @@
 package web
 
 import (
-	"cmp"
-
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 type membersData struct {
@@ -17,10 +16,6 @@ type memberRow struct {
 	ID, Class string
 }
 
-var memberClasses = map[string]string{
-	api.MemberCurrent: "ok", api.MemberApplying: "busy", api.MemberBehind: "busy", api.MemberFailing: "bad", api.MemberDiverged: "bad",
-}
-
 // members shows the revision and state of each member of a shared cluster.
 func (s *Server) members(v *visit) (page, error) {
 	if v.snap.Shared == nil {
@@ -28,7 +23,7 @@ func (s *Server) members(v *visit) (page, error) {
 	}
 	d := membersData{Shared: v.snap.Shared, Edit: s.mayEdit(v)}
 	for _, m := range d.Members {
-		d.Rows = append(d.Rows, memberRow{m, partID("member", m.Name), cmp.Or(memberClasses[m.State], "warn")})
+		d.Rows = append(d.Rows, memberRow{m, partID("member", m.Name), levelClass[diagnosis.MemberLevel(&m)]})
 	}
 	return page{Title: "Members", Name: "members", Data: d, Live: onChange, Help: "members"}, nil
 }

@@ -1,8 +1,6 @@
 package web
 
 import (
-	"slices"
-
 	"srr/internal/api"
 	"srr/internal/api/diagnosis"
 	"srr/internal/identity"
@@ -26,25 +24,9 @@ func nodeRows(s *api.Snapshot) []nodeRow {
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
 		id := n.RouterID.String()
-		out = append(out, nodeRow{n, partID("node", id), nodeClass(n), "/nodes/" + id, runs[id]})
+		out = append(out, nodeRow{n, partID("node", id), levelClass[diagnosis.NodeLevel(n)], "/nodes/" + id, runs[id]})
 	}
 	return out
-}
-
-func nodeClass(n *api.Node) string {
-	switch n.State {
-	case api.NodeUp:
-		bad := []string{api.FlagCutOff, api.FlagNotDurable, api.FlagNoWatchdog, api.FlagSelfDoubt, api.FlagDuplicate, api.FlagDetached, api.FlagDrained, api.FlagMaintenance}
-		if slices.ContainsFunc(bad, n.Has) {
-			return "warn"
-		}
-		return "ok"
-	case api.NodeDown:
-		if !n.Awaited {
-			return "bad"
-		}
-	}
-	return "warn"
 }
 
 func (s *Server) nodes(v *visit) (page, error) {

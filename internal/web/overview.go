@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 
 	"srr/internal/api"
 	"srr/internal/api/diagnosis"
@@ -68,8 +67,6 @@ type problemRow struct {
 	Group           *groupMark // if it is about one
 }
 
-var severityClass = map[api.Severity]string{api.Critical: "bad", api.Warning: "warn", api.Notice: "note"}
-
 // serviceRow is one service with its placement.
 type serviceRow struct {
 	ID        string
@@ -79,9 +76,12 @@ type serviceRow struct {
 	Running   []*api.Instance
 	Moving    []*api.Instance // starting or stopping
 	Elsewhere []chip
-	Class     string
+	Level     diagnosis.Level
 	Place     string // instead of Running, in words
 }
+
+// Class is the color of the row.
+func (r serviceRow) Class() string { return levelClass[r.Level] }
 
 // chip is the badge of an instance.
 type chip struct {
@@ -98,15 +98,13 @@ func (s *Server) overview(v *visit) (page, error) {
 		if seen[id]++; seen[id] > 1 {
 			id = fmt.Sprintf("%s-%d", id, seen[id])
 		}
-		row := problemRow{Problem: p, ID: id, Class: severityClass[p.Severity], Link: subjectPath(&v.snap, p.Subject), Do: actionLink(v, p.Action)}
-		if name, is := strings.CutPrefix(p.Subject, "group "); is {
-			row.Group = groups[name]
-		}
+		row := problemRow{Problem: p, ID: id, Class: severityClass[p.Severity], Link: subjectPath(&v.snap, p.About), Do: actionLink(v, p.Action)}
+		row.Group = groups[p.About.Group]
 		d.Problems = append(d.Problems, row)
 	}
 	for i, w := range diagnosis.LocateAll(&v.snap) {
 		row := serviceRowOf(&v.snap.Services[i], w)
-		row.Group, row.Class = groups[row.Service.Group], withVerdicts(row.Class, row.Service)
+		row.Group = groups[row.Service.Group]
 		d.Services = append(d.Services, row)
 		if disk := diskOf(v, row.Service); disk != nil {
 			d.Disks = append(d.Disks, disk)
@@ -114,34 +112,23 @@ func (s *Server) overview(v *visit) (page, error) {
 	}
 	// Services that do not run come first; groups stay together.
 	slices.SortStableFunc(d.Services, func(a, b serviceRow) int {
-		return cmp.Or(cmp.Compare(rowOrder[a.Class], rowOrder[b.Class]), cmp.Compare(a.Unit, b.Unit))
+		return cmp.Or(worstFirst(a.Level, b.Level), cmp.Compare(a.Unit, b.Unit))
 	})
 	return page{Title: "Overview", Name: "overview", Data: d, Live: onChange, Help: "overview"}, nil
 }
 
-var rowOrder = map[string]int{"bad": -4, "warn": -3, "busy": -2, "note": -1}
-
 func serviceRowOf(svc *api.Service, w diagnosis.Where) serviceRow {
 	r := serviceRow{
-		ID: partID("service", svc.Name), Service: svc, Unit: svc.Unit().Name, Class: "ok",
+		ID: partID("service", svc.Name), Service: svc, Unit: svc.Unit().Name, Level: diagnosis.ServiceLevel(svc, &w),
 		Running: svc.Running(), Moving: svc.InTransition(), Place: string(w.Why),
 	}
 	switch {
-	case w.Runs == api.Running && w.Copies() > 1:
-		r.Class = "bad"
-	case w.Runs == api.Running && svc.Anycast != nil && svc.Anycast.Serving > 0 && svc.Anycast.BelowMin():
-		r.Class = "warn"
+	case w.Runs == api.NotKnown && len(w.On) > 0:
+		r.Place = "not known, last on " + w.Titles()
 	case w.Runs == api.NotKnown:
-		r.Class, r.Place = "warn", "not known"
-		if len(w.On) > 0 {
-			r.Place += ", last on " + w.Titles()
-		}
-	case w.Why == api.WhyChanging, w.Why == api.WhyJoining:
-		r.Class = "busy"
-	case w.Outage():
-		r.Class, r.Place = "bad", "nowhere"
-	case w.Runs == api.NotRunning:
-		r.Class = "off"
+		r.Place = "not known"
+	case w.Outage() && w.Why != api.WhyChanging:
+		r.Place = "nowhere"
 	}
 	idle := func(i *api.Instance) bool {
 		n := svc.Anycast.On(i.RouterID)
@@ -185,21 +172,20 @@ func unitID(svc *api.Service) string { return partID("unit", unitWord(svc.Unit()
 func unitPath(word string) string { return "/services#" + partID("unit", word) }
 
 // subjectPath returns the page of a problem's subject; "" if there is none.
-func subjectPath(s *api.Snapshot, subject string) string {
-	if _, name, ok := strings.Cut(subject, "node "); ok {
-		if n, err := s.FindNode(name); err == nil {
+func subjectPath(s *api.Snapshot, about api.Subject) string {
+	switch about.Kind {
+	case api.SubjectNode:
+		if n, err := s.FindNode(about.RouterID.String()); err == nil {
 			return "/nodes/" + n.RouterID.String()
 		}
-		return ""
-	}
-	if name, ok := strings.CutPrefix(subject, "group "); ok {
-		return unitPath("group/" + name)
-	}
-	if svc, err := s.FindService(subject); err == nil {
-		if svc.Group != "" {
-			return unitPath("group/" + svc.Group)
+	case api.SubjectGroup:
+		if about.Group != "" {
+			return unitPath("group/" + about.Group)
 		}
-		return unitPath(svc.Name)
+	case api.SubjectService:
+		if svc, err := s.FindService(about.Service); err == nil {
+			return unitPath(unitWord(svc.Unit()))
+		}
 	}
 	return ""
 }

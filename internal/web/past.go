@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // pastData is the cluster's state at a past moment, reconstructed from the nodes' journals.
@@ -175,7 +176,7 @@ func (s *pastService) add(p *api.Past, st api.PastState) {
 	if st.State == "" {
 		word = "not known"
 	}
-	s.Chips = append(s.Chips, chip{i.Title(), word, stateClass(&i), instancePath(st.Service, &i)})
+	s.Chips = append(s.Chips, chip{i.Title(), word, levelClass[diagnosis.InstanceLevel(&i)], instancePath(st.Service, &i)})
 	if i.Runs() {
 		s.Class, s.Since, s.Why = "ok", st.Since, st.Reason
 	}

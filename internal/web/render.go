@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 	"srr/internal/identity"
 	"srr/internal/version"
 )
@@ -22,10 +23,13 @@ var templateFiles embed.FS
 var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"part": beginPart, "endpart": endPart, "id": partID,
 	"when": when, "clock": timestamp, "seconds": secondsText, "segment": url.PathEscape, "article": article,
-	"stateClass": stateClass, "plural": plural, "titled": titled, "healthClass": healthClass, "eventClass": eventClass,
+	"plural": plural, "titled": titled, "eventClass": eventClass,
 	"iso": iso, "took": took, "timeOfDay": timeOfDay, "icon": func() string { return assetPath("srr.svg") },
-	"verdictClass": verdictClass, "servedClass": servedClass, "activity": activity, "strict": (*api.Service).Strict,
+	"activity": activity, "strict": (*api.Service).Strict,
 	"health": healthOf, "flags": flagLabels, "ownership": ownership, "bytes": api.ByteSize, "estimate": api.Estimate,
+	"stateClass": classBy(diagnosis.InstanceLevel), "healthClass": classBy(diagnosis.HealthLevel),
+	"servedClass": classBy(diagnosis.ServedLevel), "protectedClass": classBy(diagnosis.ProtectedLevel),
+	"voterClass": classBy(diagnosis.VoterLevel), "anycastClass": classBy(diagnosis.AnycastLevel),
 	"change": changePath, "short": shortID,
 	"instancePath": instancePath, "unitID": unitID, "add": func(a, b int) int { return a + b },
 	"moreAt": func(p place) int { return 34 + 15*len(p.Services) }, "editable": func(rows []configurationRow, edit, ospf bool) editableRows { return editableRows{rows, edit, ospf} }, "kindOf": func(name string, k sketchKind) namedKind { return namedKind{name, k} }, "lsaTypes": func() []string { return lsaTypes },

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"cmp"
 	"net/url"
 	"slices"
 
@@ -20,13 +19,16 @@ type servicesData struct {
 type unitView struct {
 	ID       string
 	Unit     *api.Unit
-	Class    string
+	Level    diagnosis.Level // of its worst member
 	Group    *groupMark
 	Members  []memberView
 	Verbs    []verbLink
 	Target   string // title of the node that an operator prefers
 	Problems []problemRow
 }
+
+// Class is the color of the unit.
+func (u unitView) Class() string { return levelClass[u.Level] }
 
 // memberView is a service in its unit.
 type memberView struct {
@@ -56,7 +58,7 @@ func (s *Server) services(v *visit) (page, error) {
 	d := servicesData{Snap: &v.snap}
 	byUnit := map[string][]problemRow{}
 	for _, p := range diagnosis.Problems(&v.snap) {
-		link := subjectPath(&v.snap, p.Subject)
+		link := subjectPath(&v.snap, p.About)
 		byUnit[link] = append(byUnit[link], problemRow{Problem: p, Class: severityClass[p.Severity], Do: actionLink(v, p.Action)})
 	}
 	where, groups := whereByName(&v.snap), groupMarks(&v.snap)
@@ -68,7 +70,7 @@ func (s *Server) services(v *visit) (page, error) {
 		u.Problems = byUnit[unitPath(u.Unit.Word())]
 		d.Units = append(d.Units, u)
 	}
-	slices.SortStableFunc(d.Units, func(a, b unitView) int { return cmp.Compare(rowOrder[a.Class], rowOrder[b.Class]) })
+	slices.SortStableFunc(d.Units, func(a, b unitView) int { return worstFirst(a.Level, b.Level) })
 	return page{Title: "Services", Name: "services", Data: d, Live: onChange, Help: "services"}, nil
 }
 
@@ -82,7 +84,7 @@ func whereByName(s *api.Snapshot) map[string]diagnosis.Where {
 }
 
 func unitViewOf(v *visit, u *api.Unit, where map[string]diagnosis.Where) unitView {
-	out := unitView{ID: partID("unit", u.Word()), Unit: u, Class: "ok"}
+	out := unitView{ID: partID("unit", u.Word()), Unit: u}
 	if move := u.Moved(); move != nil {
 		out.Target = v.snap.NodeTitle(move.Node)
 	}
@@ -102,11 +104,8 @@ func unitViewOf(v *visit, u *api.Unit, where map[string]diagnosis.Where) unitVie
 			continue
 		}
 		row := serviceRowOf(svc, where[name])
-		row.Class = withVerdicts(row.Class, svc)
-		if rowOrder[row.Class] < rowOrder[out.Class] || out.Class == "ok" && row.Class == "off" {
-			out.Class = row.Class
-		}
-		m := memberView{Service: svc, Class: row.Class, Depth: depthOf(svc, depths), Running: row.Running, Unreported: unreportedChips(svc)}
+		out.Level = max(out.Level, row.Level)
+		m := memberView{Service: svc, Class: row.Class(), Depth: depthOf(svc, depths), Running: row.Running, Unreported: unreportedChips(svc)}
 		for i := range svc.Instances {
 			inst := &svc.Instances[i]
 			m.Instances = append(m.Instances, viewOf(svc, inst))

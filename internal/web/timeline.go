@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // timeLineData is the timeline page, newest event first.
@@ -187,7 +188,7 @@ func eventClass(e api.Event) string {
 	case strings.HasPrefix(e.Reason, "alarm") && !strings.HasSuffix(e.Reason, "is over"):
 		return "bad"
 	case e.To != "":
-		return stateClass(&api.Instance{State: e.To})
+		return levelClass[diagnosis.StateLevel(e.To)]
 	case e.Reason == "took over":
 		return "ok"
 	case strings.HasPrefix(e.Reason, "command"):

@@ -28,7 +28,7 @@ import (
 const truths = 1000
 
 // TestOneTruth: status, services, explain, the console, metrics and notices say the same about
-// whether a service runs, and where, whatever state a cluster is in.
+// whether a service runs, where, and how healthy it is, whatever state a cluster is in.
 func TestOneTruth(t *testing.T) {
 	s := newSite(t)
 	_, socket := apitest.Serve(t, s.fake, s.fake)
@@ -92,11 +92,14 @@ func (m *mirror) compare(state string, h *host.Host, view *status.View) {
 	m.states++
 	snap := view.Snapshot(&status.Source{Core: h.Core().Snapshot(), Cluster: "sim", RouterID: h.ID, Name: h.Name, Now: h.Wall(), Boot: h.Now().Boot})
 	m.site.fake.SetSnapshot(snap)
+	page := m.site.get(m.client, "/").body
+	services := m.srrctl("services")
 	screens := map[string]map[string]string{
-		"status": table(m.srrctl("status"), &snap), "services": table(m.srrctl("services"), &snap),
-		"explain": explained(h, &snap), "console": overview(m.site.get(m.client, "/").body),
+		"status": table(m.srrctl("status"), &snap), "services": table(services, &snap),
+		"explain": explained(h, &snap), "console": overview(page),
 		"metrics": metered(m.site.get(m.client, "/metrics").body), "notices": noticed(&snap),
 	}
+	m.compareColors(state, services, page)
 	for i, w := range diagnosis.LocateAll(&snap) {
 		name := snap.Services[i].Name
 		m.seen[w.Runs]++
@@ -113,6 +116,26 @@ func (m *mirror) compare(state string, h *host.Host, view *status.View) {
 			if got, told := says[name]; told && got != want || !told && screen != "explain" && screen != "notices" {
 				m.Errorf("%s: %s says that %s is %q, and not %q (%s)", state, screen, name, got, want, w.Why)
 			}
+		}
+	}
+}
+
+var (
+	color      = regexp.MustCompile("\x1b\\[[0-9]+m")
+	placeColor = regexp.MustCompile("(?m)^(\\S+) +\\S+ +(?:\x1b\\[([0-9]+)m)?")
+	rowClass   = regexp.MustCompile(`<tr id="service-([^"]+)" class="([a-z]+)"`)
+)
+
+// compareColors checks that srrctl shows the place of each service in the color of its row in the console.
+func (m *mirror) compareColors(state, services, page string) {
+	sgr := map[string]string{"ok": "32", "note": "33", "busy": "33", "warn": "33", "bad": "31"}
+	printed := map[string]string{}
+	for _, found := range placeColor.FindAllStringSubmatch(services, -1) {
+		printed[found[1]] = found[2]
+	}
+	for _, found := range rowClass.FindAllStringSubmatch(page, -1) {
+		if name, class := found[1], found[2]; printed[name] != sgr[class] {
+			m.Errorf("%s: %s is %s in the console, and has the color %q in srrctl", state, name, class, printed[name])
 		}
 	}
 }
@@ -149,7 +172,7 @@ func briefAnycast(screen string, a *api.Anycast) string {
 func (m *mirror) srrctl(args ...string) string {
 	var out, errs bytes.Buffer
 	code := cli.Run(context.Background(), cli.Env{
-		Args: args, In: strings.NewReader(""), Out: &out, Err: &errs, Now: time.Now,
+		Args: args, In: strings.NewReader(""), Out: &out, Err: &errs, Now: time.Now, OutTerminal: true,
 		Getenv: func(k string) string { return map[string]string{"SRR_SOCKET": m.socket}[k] },
 	})
 	if code != 0 {
@@ -161,7 +184,7 @@ func (m *mirror) srrctl(args ...string) string {
 // table reads the column RUNS ON of the list of services.
 func table(text string, snap *api.Snapshot) map[string]string {
 	out := map[string]string{}
-	_, text, _ = strings.Cut("\n"+text, "\nSERVICE ")
+	_, text, _ = strings.Cut("\n"+color.ReplaceAllString(text, ""), "\nSERVICE ")
 	head, rows, _ := strings.Cut(text, "\n")
 	head = "SERVICE " + head
 	from, to := strings.Index(head, "RUNS ON"), strings.Index(head, "FOR ")

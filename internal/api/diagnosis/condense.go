@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 )
 
@@ -21,24 +22,33 @@ func Condense(problems []api.Problem) []api.Problem {
 // because it is a consequence that all members of a group share.
 const mergeThreshold = 4
 
-// Alike divides the indexes of problems into the sets that Condense merges, in the order of their first members.
+// Alike divides the indexes of problems into the sets that Condense merges, in the order of their first members. The
+// problems of a set have the same code and severity. Since one line stands for all, their texts must also be equal but
+// for the name of the service.
 func Alike(problems []api.Problem) (sets [][]int) {
 	type key struct {
+		code     alarm.Code
 		severity api.Severity
+		node     string // the problems of different nodes are never merged
 		text     string
+	}
+	keyOf := func(p *api.Problem) key {
+		k := key{code: p.Code, severity: p.Severity, text: p.Text}
+		if p.About.Kind == api.SubjectNode {
+			k.node = p.About.Node
+		}
+		return k
 	}
 	equal := map[key]int{}
 	for i := range problems {
-		equal[key{problems[i].Severity, problems[i].Text}]++
+		equal[keyOf(&problems[i])]++
 	}
 	keys, members := make([]key, len(problems)), map[key][]int{}
 	for i := range problems {
 		p := &problems[i]
-		if keys[i] = (key{p.Severity, p.Text}); equal[keys[i]] == 1 {
+		keys[i] = keyOf(p)
+		if equal[keys[i]] == 1 {
 			keys[i].text = anyService(p.Text, p.Subject)
-		}
-		if strings.HasPrefix(p.Subject, "node ") { // the problems of different nodes are never merged
-			keys[i].text += "\n" + p.Subject
 		}
 		members[keys[i]] = append(members[keys[i]], i)
 	}
@@ -60,6 +70,7 @@ func Merge(problems []api.Problem, set []int) api.Problem {
 		return first
 	}
 	all := first
+	all.About = api.Subject{Kind: first.About.Kind}
 	for _, i := range set {
 		p := &problems[i]
 		all.Subjects = append(all.Subjects, p.Subject)
@@ -73,7 +84,8 @@ func Merge(problems []api.Problem, set []int) api.Problem {
 			all.Since = p.Since
 		}
 	}
-	if all.Subject = strings.Join(all.Subjects, ", "); len(set) >= mergeThreshold {
+	all.Subject = strings.Join(all.Subjects, ", ")
+	if len(set) >= mergeThreshold {
 		all.Subject = fmt.Sprintf("%s and %d more", strings.Join(all.Subjects[:2], ", "), len(set)-2)
 	}
 	return all

@@ -32,7 +32,9 @@ func TestCondense(t *testing.T) {
 		add(name, "runs nowhere", false)
 	}
 	for i := range 4 {
-		add(fmt.Sprint("node n", i), "drained", false)
+		about := api.Subject{Kind: api.SubjectNode, Node: fmt.Sprint("n", i)}
+		add(about.Title(), "drained", false)
+		all[len(all)-1].About = about
 	}
 	got := diagnosis.Condense(all)
 	want := append([]string{

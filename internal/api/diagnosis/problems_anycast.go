@@ -2,39 +2,38 @@ package diagnosis
 
 import (
 	"fmt"
-	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 )
 
 // anycastProblems reports an anycast service that is below its minimum, and the faults of its instances that no other
 // problem covers.
-func (v *view) anycastProblems(svc *api.Service, w *Where) (p []problem) {
+func (v *view) anycastProblems(svc *api.Service, w *Where) (all []finding) {
 	a := svc.Anycast
 	if u := v.units[svc.Unit()]; a == nil || v.blind || u != nil && u.Stopped() {
 		return nil
 	}
-	add := func(severity api.Severity, text string) {
-		p = append(p, problem{Problem: newProblem(severity, svc.Name, text, time.Time{}, advise(v.adviceOnNodeFor(svc.Unit(), "srrctl explain "+svc.Name)))})
-	}
+	explain := v.inspect("explain", svc)
 	// A minimum of 1 is missed only in an outage, which has its own problem.
 	if a.Min > 1 && a.BelowMin() && (w.Runs == api.Running || w.Outage()) {
-		severity := api.Warning
+		f := found(alarm.BelowMin, aboutService(svc.Name), fmt.Sprintf("below the minimum of %d: %s", a.Min, a.Describe()))
+		f.BelowMin = true
 		if a.Serving+a.Pending >= a.Min {
-			severity = api.Notice
+			f = f.rated(api.Notice)
 		}
-		add(severity, fmt.Sprintf("below the minimum of %d: %s", a.Min, a.Describe()))
-		p[0].BelowMin = true
+		all = append(all, f.with(explain))
 	}
 	for _, n := range a.Nodes {
+		about := api.Subject{Kind: api.SubjectService, Service: svc.Name, Node: n.Node, RouterID: n.RouterID}
 		switch {
 		case n.State == api.AnycastNotAnnounced && a.Serving > 0 && !svc.On(n.RouterID).Has(api.FlagUnreached):
-			add(api.Warning, "on "+n.Node+": "+n.Reason)
+			all = append(all, found(alarm.NotAnnounced, about, "on "+n.Node+": "+n.Reason).with(explain))
 		case n.Unverified != "" && n.Unverified != api.CausePending && svc.Served.Yes():
-			add(api.Warning, "not known whether "+n.Node+" serves it: "+n.Reason)
+			all = append(all, found(alarm.Unverified, about, "not known whether "+n.Node+" serves it: "+n.Reason).with(explain))
 		}
 	}
-	return p
+	return all
 }
 
 // dependsOnInstance reports whether a fault of the instance is an outage of the service.

@@ -6,31 +6,32 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 )
 
 // replicaProblems returns the problems of a mirrored disk's replicas. The node that sends notifications may have no
 // replica; it then relies on the flag that each node advertises for its own.
-func (v *view) replicaProblems(svc *api.Service) (p []problem) {
-	m := svc.Mirror
-	add := func(text string, r remedy) {
-		p = append(p, problem{Problem: newProblem(api.Warning, svc.Name, text, time.Time{}, r)})
+func (v *view) replicaProblems(svc *api.Service) (p []finding) {
+	m, about := svc.Mirror, aboutService(svc.Name)
+	add := func(code alarm.Code, text string, r remedy) {
+		p = append(p, found(code, about, text).with(r))
 	}
 	if m == nil || m.Unheard {
 		if old := svc.Select(func(i *api.Instance) bool { return v.reachable(i) && i.Has(api.FlagOutOfDate) }); len(old) > 0 {
-			add("no up-to-date replica of the disk on "+titles(old, " and "), advise(v.adviceOnNodeFor(svc.Unit(), "srrctl show "+svc.Name)))
+			add(alarm.ReplicaOutdated, "no up-to-date replica of the disk on "+titles(old, " and "), v.inspect("show", svc))
 		}
 		return p
 	}
 	if len(m.Copies) == 0 {
 		if len(svc.Instances) == 1 && !m.Unrecorded {
-			add("configured on "+svc.Instances[0].Title()+" only: a mirrored disk needs a second node", advise("configure it there, too; then: srrctl mirror create "+svc.Name))
+			add(alarm.ReplicaMissing, "configured on "+svc.Instances[0].Title()+" only: a mirrored disk needs a second node", advise("configure it there, too; then: srrctl mirror create "+svc.Name))
 		}
 		return p
 	}
 	for i := range svc.Instances {
 		if inst := &svc.Instances[i]; v.reachable(inst) && m.Of(inst.Title()) == nil {
-			add("no replica on "+inst.Title()+", so it cannot run there", v.missingReplicaRemedy(svc, inst.Title()))
+			add(alarm.ReplicaMissing, "no replica on "+inst.Title()+", so it cannot run there", v.missingReplicaRemedy(svc, inst.Title()))
 		}
 	}
 	for i := range m.Copies {
@@ -40,20 +41,18 @@ func (v *view) replicaProblems(svc *api.Service) (p []problem) {
 			if v.Shared != nil {
 				r = advise("add it to nodes with srrctl config edit " + svc.Name + "; or srrctl mirror remove " + svc.Name + " " + n.Title())
 			}
-			add(n.Title()+" has a replica, but the service is not configured there, so that replica is not kept up to date", r)
+			add(alarm.ReplicaUnused, n.Title()+" has a replica, but the service is not configured there, so that replica is not kept up to date", r)
 		}
 	}
 	if len(svc.Running()) == 0 && !slices.ContainsFunc(m.Copies, mayHaveData) {
-		add("no replica is usable", advise("repair a device; "+Recreation(svc.Name, len(svc.Instances))))
+		add(alarm.ReplicasLost, "no replica is usable", advise("repair a device; "+Recreation(svc.Name, len(svc.Instances))))
 	}
-	if old := v.staleReplicaProblem(svc); old != nil {
-		p = append(p, *old)
-	}
+	p = append(p, v.staleReplicaProblems(svc)...)
 	if text := m.Differences(); text != "" && !m.Holder { // The primary has an alarm, of which it notifies itself.
-		p = append(p, problem{Problem: newProblem(api.Warning, svc.Name, text, m.Verification.Ended, advise("srrctl show "+svc.Name))})
+		p = append(p, found(alarm.ReplicasDiffer, about, text).rated(api.Warning).since(m.Verification.Ended))
 	}
 	if m.Verification.Active() {
-		p = append(p, problem{Problem: newProblem(api.Notice, svc.Name, "verification "+m.Verification.Words(), m.Verification.Began, advise("srrctl show "+svc.Name))})
+		p = append(p, found(alarm.Verifying, about, "verification "+m.Verification.Words()).since(m.Verification.Began))
 	}
 	return p
 }
@@ -75,8 +74,7 @@ func Recreation(name string, nodes int) string {
 // missingReplicaRemedy names the primary, because the other nodes refuse the command. During a change of the members, the
 // steps add the replica, or have just dropped it.
 func (v *view) missingReplicaRemedy(svc *api.Service, node string) remedy {
-	concernsNode := func(step string) bool { return slices.Contains(strings.Fields(step), node) }
-	if v.Shared != nil && slices.ContainsFunc(v.Shared.Steps, concernsNode) {
+	if v.Shared.MayBeChanging(node) {
 		return advise("wait for the remaining steps of the membership change")
 	}
 	a := addReplicaAction(svc.Name, node)
@@ -87,8 +85,8 @@ func (v *view) missingReplicaRemedy(svc *api.Service, node string) remedy {
 	return actionRemedy(a, "")
 }
 
-// staleReplicaProblem reports the replicas that are not up to date; nil if all are.
-func (v *view) staleReplicaProblem(svc *api.Service) *problem {
+// staleReplicaProblems returns one finding for all replicas that are not up to date.
+func (v *view) staleReplicaProblems(svc *api.Service) []finding {
 	m := svc.Mirror
 	var which []string
 	var since time.Time
@@ -109,5 +107,5 @@ func (v *view) staleReplicaProblem(svc *api.Service) *problem {
 	if m.Good() == 1 {
 		text = "only one replica is up to date; " + strings.Join(which, ", ")
 	}
-	return &problem{Problem: newProblem(api.Warning, svc.Name, text, since, advise("srrctl show "+svc.Name)), alarm: alarmKey{"copies", svc.Name}}
+	return []finding{found(alarm.Copies, aboutService(svc.Name), text).since(since)}
 }

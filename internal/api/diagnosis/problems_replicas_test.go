@@ -75,10 +75,12 @@ func TestCopyProblems(t *testing.T) {
 // TestMissingReplicaAdvice: the advised command is accepted, and does not undo a step of a membership change.
 func TestMissingReplicaAdvice(t *testing.T) {
 	for want, change := range map[string]func(*api.Snapshot){
-		"srrctl mirror add disk n2":        func(*api.Snapshot) {},
+		"srrctl mirror add disk n2": func(s *api.Snapshot) {
+			s.Shared = &api.Shared{Steps: []string{"drain n3"}, Changing: []string{"n3"}}
+		},
 		"on n1: srrctl mirror add disk n2": func(s *api.Snapshot) { s.RouterID, s.Node = 2, "n2" },
 		"wait for the remaining steps of the membership change": func(s *api.Snapshot) {
-			s.Shared = &api.Shared{Steps: []string{"remove n2 and revoke its keys"}}
+			s.Shared = &api.Shared{Steps: []string{"remove n2 and revoke its keys"}, Changing: []string{"n2"}}
 		},
 	} {
 		s := diskSnapshot()

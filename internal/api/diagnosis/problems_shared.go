@@ -1,44 +1,49 @@
 package diagnosis
 
 import (
-	"slices"
-	"time"
-
 	"srr/internal/alarm"
 	"srr/internal/api"
 )
 
 // sharedProblems returns the members that do not follow the shared configuration. One that is behind or applying
 // catches up by itself.
-func sharedProblems(s *api.Snapshot) (found []api.Problem) {
-	if s.Shared == nil {
+func (v *view) sharedProblems() (all []finding) {
+	if v.Shared == nil {
 		return nil
 	}
-	alarmed := slices.ContainsFunc(s.Alarms, func(a api.Alarm) bool { return a.Code == string(alarm.ConfigApply) })
-	for i := range s.Shared.Members {
-		m := &s.Shared.Members[i]
-		add := func(severity api.Severity, text, advice string) {
-			found = append(found, newProblem(severity, "node "+m.Name, text, time.Time{}, advise(advice)))
-		}
+	for i := range v.Shared.Members {
+		m := &v.Shared.Members[i]
+		about := v.aboutMember(m)
 		switch m.State {
 		case api.MemberFailing:
-			if !m.Self || !alarmed {
-				add(api.Warning, join("cannot apply the shared configuration", m.Detail), "repair the cause there, and it retries by itself; there: srrctl status")
-			}
+			f := found(alarm.ConfigApply, about, join("cannot apply the shared configuration", m.Detail))
+			all = append(all, f.advise("repair the cause there, and it retries by itself; there: srrctl status"))
 		case api.MemberDiverged:
-			add(api.Warning, "is on another branch of the shared configuration", "srrctl config history, then: srrctl config resolve --keep NODE")
+			all = append(all, found(alarm.Diverged, about, "is on another branch of the shared configuration"))
 		case api.MemberVacant:
-			add(api.Warning, "is a member, but no host has joined as it",
-				"run the join command on that host; for a new token: srrctl node replace "+m.Name+"; to cancel: srrctl node remove "+m.Name)
+			advice := "run the join command on that host; for a new token: srrctl node replace " + m.Name + "; to cancel: srrctl node remove " + m.Name
+			all = append(all, found(alarm.Vacant, about, "is a member, but no host has joined as it").advise(advice))
 		case api.MemberUnreachable: // A node that is not up, and a voter that does not respond, have their own problems.
-			if n, err := s.FindNode(m.Name); err == nil && n.State == api.NodeUp && m.Detail != "" {
-				add(api.Notice, join("is up, but does not receive the shared configuration", m.Detail), "there: srrctl status")
+			if n, err := v.FindNode(m.Name); err == nil && n.State == api.NodeUp && m.Detail != "" {
+				all = append(all, found(alarm.NotSynced, about, join("is up, but does not receive the shared configuration", m.Detail)))
 			} else if m.Witness && m.Detail != "" {
-				add(api.Notice, join("is a witness, and does not receive the shared configuration", m.Detail), "there: systemctl status srr-witness"+ifLost(m.Name))
+				f := found(alarm.NotSynced, about, join("is a witness, and does not receive the shared configuration", m.Detail))
+				all = append(all, f.advise("there: systemctl status srr-witness"+ifLost(m.Name)))
 			}
 		}
 	}
-	return found
+	return all
+}
+
+// aboutMember returns a subject without a router ID for a witness or a vacancy.
+func (v *view) aboutMember(m *api.SharedMember) api.Subject {
+	about := api.Subject{Kind: api.SubjectNode, Node: m.Name}
+	if m.Self {
+		about.RouterID = v.RouterID
+	} else if n := v.NodeNamed(m.Name); n != nil {
+		about.RouterID = n.RouterID
+	}
+	return about
 }
 
 // ifLost continues the advice for a member that does not respond.

@@ -2,43 +2,35 @@ package diagnosis
 
 import (
 	"cmp"
-	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 )
 
-// probeProblems reports a stray, or a probe that has failed. Only the instance's own node knows the details.
-func (v *view) probeProblems(svc *api.Service, i *api.Instance) []problem {
-	show := "srrctl show " + svc.Name
-	var p problem
+// probe reports a stray, or a probe that has failed.
+func (i instance) probe() []finding {
+	const stray = "it is running although srrd has not started it"
+	show := "there: srrctl show " + i.svc.Name
+	var f finding
 	switch {
-	case i.Has(api.FlagStray) && svc.StoppedMember != "" && v.runsGroup(svc, i):
-		p.Problem = api.Problem{Severity: api.Warning, Text: strayText, Advice: "stop it when the work is done, then: srrctl run " + svc.StoppedMember}
-		p.alarm.code = "stray"
+	case i.Has(api.FlagStray) && i.svc.StoppedMember != "" && i.view.runsGroup(i.svc, i.Instance):
+		f = i.detailed(alarm.Stray, stray).advise("stop it when the work is done, then: srrctl run " + i.svc.StoppedMember)
 	case i.Has(api.FlagStray) && i.Has(api.FlagStrict):
-		p.Problem = api.Problem{Severity: api.Critical, Text: strayText, Advice: "there: " + show + "; find out what has started it, and check its data"}
-		p.alarm.code = "stray"
+		f = i.detailed(alarm.Stray, stray).rated(api.Critical).advise(show + "; find out what has started it, and check its data")
 	case i.Has(api.FlagStray):
-		p.Problem = api.Problem{Severity: api.Warning, Text: strayText, Advice: "there: " + show + "; stop it, and find out what has started it"}
-		p.alarm.code = "stray"
-		p.cause = api.CauseStray
+		f = i.detailed(alarm.Stray, stray).because(api.CauseStray).advise(show + "; stop it, and find out what has started it")
 	case i.Has(api.FlagProbeFailed):
-		p.Problem = api.Problem{Severity: api.Warning, Text: "srrd cannot tell whether it runs on this standby", Advice: "there: " + show}
-		p.alarm.code = "probe"
-		p.cause = api.CauseProbeFailed
+		f = i.detailed(alarm.Probe, "srrd cannot tell whether it runs on this standby").because(api.CauseProbeFailed).advise(show)
 	default:
 		return nil
 	}
-	p.Subject, p.node = svc.Name, i.Title()
-	if i.RouterID == v.RouterID {
-		p.alarm.service = svc.Name
-		text, since := v.alarmAbout(p.alarm)
-		p.Text, p.Since = cmp.Or(text, p.Text), since
-	} else {
-		p.alarm = alarmKey{}
-	}
-	p.Text = "on " + i.Title() + ": " + p.Text
-	return []problem{p}
+	return []finding{f}
+}
+
+// detailed returns a finding with the text and the age of its alarm. Other nodes know only the summary.
+func (i instance) detailed(code alarm.Code, summary string) finding {
+	a := i.localAlarm(code)
+	return i.found(code, cmp.Or(a.Text, summary)).since(a.Since)
 }
 
 // runsGroup reports whether another member of the service's group runs on the node of an instance.
@@ -50,15 +42,4 @@ func (v *view) runsGroup(svc *api.Service, i *api.Instance) bool {
 		}
 	}
 	return false
-}
-
-const strayText = "it is running although srrd has not started it"
-
-func (v *view) alarmAbout(key alarmKey) (text string, since time.Time) {
-	for k := range v.Alarms {
-		if a := &v.Alarms[k]; (alarmKey{a.Code, a.Service}) == key {
-			return a.Text, a.Since
-		}
-	}
-	return "", time.Time{}
 }

@@ -66,3 +66,26 @@ func TestJoiningNodeReportsItsOwnOutage(t *testing.T) {
 		t.Errorf("want the outage and the notice of the join, got %+v", got)
 	}
 }
+
+// A node without a watchdog has one problem, which quotes the watchdog's alarm and no other.
+func TestWatchdogIsOneProblem(t *testing.T) {
+	s := api.Snapshot{
+		RouterID: 1, Medium: api.Medium{State: api.MediumUp},
+		Nodes: []api.Node{{RouterID: 1, Name: "n1", Self: true, State: api.NodeUp, Flags: []string{api.FlagNoWatchdog}}},
+		Alarms: []api.Alarm{
+			{Severity: api.Warning, Code: "not-durable", Text: "the disk is full"},
+			{Severity: api.Critical, Code: "watchdog", Text: "no such device"},
+		},
+	}
+	var got []string
+	for _, p := range Problems(&s) {
+		got = append(got, string(p.Severity)+" "+p.Subject+": "+p.Text)
+	}
+	want := []string{
+		"critical node n1: has no working watchdog, and starts no strict service: no such device",
+		"warning cluster: the disk is full",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}

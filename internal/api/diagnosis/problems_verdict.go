@@ -2,75 +2,88 @@ package diagnosis
 
 import (
 	"cmp"
+	"slices"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 )
 
-// verdictProblems ensures that no service is green without positive evidence. found are the service's
-// other problems, which may explain a verdict in more detail.
-func (v *view) verdictProblems(svc *api.Service, found []problem) (p []problem) {
-	if svc.Served == nil || svc.Protected == nil { // an older srrd has answered
-		return nil
-	}
-	add := func(severity api.Severity, text string) {
-		p = append(p, problem{Problem: api.Problem{Severity: severity, Subject: svc.Name, Text: text, Advice: v.adviceOnNodeFor(svc.Unit(), "srrctl show "+svc.Name)}})
-	}
-	if v.blind { // A lost medium and isolation are critical by themselves. Joining is only a notice.
-		if s := svc.Served; s.Cause == api.CauseNotAnnounced && s.Node == v.Node && v.Medium.State == api.MediumUp && v.Gate.State == api.GateJoining {
-			add(outageSeverity(svc), "not served: "+s.Reason)
-		}
-		return p
-	}
+// verdictProblems ensures that no service is green without positive evidence.
+func (v *view) verdictProblems(svc *api.Service) (all []finding) {
 	switch s := svc.Served; {
-	case s.Green(), s.Cause == api.CauseNotRunning, s.Cause == api.CauseNotSeen: // serviceProblems reports these
+	case s == nil, svc.Protected == nil: // an older srrd has answered
+	case !v.blind:
+		all = slices.Concat(servedProblems(svc), protectedProblems(svc), v.readinessProblems(svc))
+	// A lost medium and isolation are critical by themselves. Joining is only a notice.
+	case s.Cause == api.CauseNotAnnounced && s.Node == v.Node && v.Medium.State == api.MediumUp && v.Gate.State == api.GateJoining:
+		all = servedProblems(svc)
+	}
+	for k := range all {
+		all[k] = all[k].with(v.inspect("show", svc))
+	}
+	return all
+}
+
+// needsFinding reports whether a verdict is not green, for a reason that absenceProblems does not cover.
+func needsFinding(v *api.Verdict) bool {
+	return !v.Green() && v.Cause != api.CauseNotRunning && v.Cause != api.CauseNotSeen
+}
+
+func servedProblems(svc *api.Service) []finding {
+	s, about := svc.Served, aboutService(svc.Name)
+	switch {
+	case !needsFinding(s):
 	case s.Cause == api.CauseNotAnnounced, s.Cause == api.CauseForeignRoute,
 		s.Answer == api.AnswerNo && (s.Cause == api.CauseNoAnswer || svc.Anycast != nil):
-		add(outageSeverity(svc), "not served: "+s.Reason)
-	case s.Answer == api.AnswerNo && !degrades(found):
-		add(s.Severity(), "not served: "+s.Reason)
-	case s.Answer == api.AnswerUnknown && !degrades(found):
-		add(s.Severity(), "not known whether it is served: "+s.Reason)
+		return []finding{found(alarm.NotServed, about, "not served: "+s.Reason).rated(outageSeverity(svc))}
+	case s.Answer == api.AnswerNo:
+		return []finding{found(alarm.NotConfirmed, about, "not served: "+s.Reason).rated(s.Severity())}
+	case s.Answer == api.AnswerUnknown:
+		return []finding{found(alarm.NotConfirmed, about, "not known whether it is served: "+s.Reason).rated(s.Severity())}
 	}
-	served := len(p)
-	switch s := svc.Protected; {
-	case s.Green(), s.Cause == api.CauseNotRunning, s.Cause == api.CauseNotSeen, svc.Anycast != nil && svc.Anycast.Serving == 0:
-	default:
-		add(s.Severity(), unprotected(s)+s.Reason)
+	return nil
+}
+
+func protectedProblems(svc *api.Service) []finding {
+	p := svc.Protected
+	if !needsFinding(p) || svc.Anycast != nil && svc.Anycast.Serving == 0 {
+		return nil
 	}
+	about := aboutService(svc.Name)
+	about.Node = p.Node
+	if standby := svc.Select(func(i *api.Instance) bool { return i.Title() == p.Node }); len(standby) > 0 {
+		about.RouterID = standby[0].RouterID
+	}
+	effect := "not protected"
+	if p.Answer != api.AnswerNo {
+		effect = "not known whether it is protected"
+	}
+	f := found(alarm.NotProtected, about, effect+": "+p.Reason).rated(p.Severity()).because(p.Cause)
+	f.Protection = true
+	f.effect = effect
+	return []finding{f}
+}
+
+// readinessProblems reports the instances that would not start, or would be checked differently.
+func (v *view) readinessProblems(svc *api.Service) (all []finding) {
 	for k := range svc.Instances {
 		i := &svc.Instances[k]
 		if !v.reachable(i) || !i.Offered() || i.Has(api.FlagLeaving) { // an operator may have deactivated it to work on it
 			continue
 		}
-		told := svc.Protected.Cause == api.CausePreflight && svc.Protected.Node == i.Title()
-		if f := i.Preflight; f != nil && f.Result == api.PreflightFailed && !told {
-			add(api.Warning, "on "+i.Title()+": preflight failed: "+cmp.Or(f.Fault, "no reason was reported"))
+		if p := i.Preflight; p != nil && p.Result == api.PreflightFailed {
+			text := "on " + i.Title() + ": preflight failed: " + cmp.Or(p.Fault, "no reason was reported")
+			all = append(all, found(alarm.Preflight, aboutInstance(svc, i), text).because(api.CausePreflight))
 		}
 		if i.CheckDiffers {
-			add(api.Notice, "on "+i.Title()+": its health check differs from that on "+v.Node)
+			text := "on " + i.Title() + ": its health check differs from that on " + v.Node
+			all = append(all, found(alarm.CheckDiffers, aboutInstance(svc, i), text))
 		}
 	}
-	for k := served; k < len(p); k++ {
-		p[k].Protection = true
+	for k := range all {
+		all[k].Protection = true
 	}
-	return p
-}
-
-// unprotected introduces the reason of a protection verdict that is not green.
-func unprotected(v *api.Verdict) string {
-	if v.Answer == api.AnswerNo {
-		return "not protected: "
-	}
-	return "not known whether it is protected: "
-}
-
-func degrades(found []problem) bool {
-	for k := range found {
-		if found[k].Severity != api.Notice {
-			return true
-		}
-	}
-	return false
+	return all
 }
 
 // outageSeverity returns the severity of an outage of the service.

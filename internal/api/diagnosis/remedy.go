@@ -38,3 +38,8 @@ func (v *view) actionOnNodeFor(u service.Unit, a *api.Action) remedy {
 	}
 	return actionRemedy(a, "")
 }
+
+// inspect advises a command that shows details of a service, on a node that has the service.
+func (v *view) inspect(command string, svc *api.Service) remedy {
+	return advise(v.adviceOnNodeFor(svc.Unit(), "srrctl "+command+" "+svc.Name))
+}

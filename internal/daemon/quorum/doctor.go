@@ -36,8 +36,7 @@ func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
 // unable to take over.
 func strictFindings(alarms []api.Alarm) (all []doctor.Finding) {
 	for i := range alarms {
-		switch a := &alarms[i]; alarm.Code(a.Code) {
-		case alarm.Voter, alarm.Copy, alarm.Mirrors, alarm.Listen, alarm.NoWatchdog, alarm.WatchdogObserved:
+		if a := &alarms[i]; alarm.Of(alarm.Code(a.Code)).Doctor {
 			all = append(all, doctor.Finding{Name: a.Code, On: a.Service, Level: doctor.Warn, Is: a.Text, Want: a.Advice})
 		}
 	}

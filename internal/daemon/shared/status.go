@@ -37,6 +37,11 @@ func (s *Shared) View() *api.Shared {
 	out.Exposed = exposed(v)
 	for _, step := range v.Trust.Steps {
 		out.Steps = append(out.Steps, describeStep(step))
+		for _, name := range []string{step.Node, step.Other} {
+			if name != "" && !slices.Contains(out.Changing, name) {
+				out.Changing = append(out.Changing, name)
+			}
+		}
 	}
 	for _, tip := range v.Branches {
 		out.Branches = append(out.Branches, refOf(tip))

@@ -1,10 +1,9 @@
 package web
 
 import (
-	"cmp"
-
 	"srr/internal/api"
 	"srr/internal/api/command"
+	"srr/internal/api/diagnosis"
 )
 
 type membersData struct {
@@ -20,10 +19,6 @@ type memberRow struct {
 	Verbs     []verbLink
 }
 
-var memberClasses = map[string]string{
-	api.MemberCurrent: "ok", api.MemberApplying: "busy", api.MemberBehind: "busy", api.MemberFailing: "bad", api.MemberDiverged: "bad",
-}
-
 // members shows the revision and state of each member of a shared cluster.
 func (s *Server) members(v *visit) (page, error) {
 	if v.snap.Shared == nil {
@@ -32,7 +27,7 @@ func (s *Server) members(v *visit) (page, error) {
 	d := membersData{Shared: v.snap.Shared, Edit: s.mayEdit(v)}
 	d.Verbs = offered(v, command.ForCluster, command.Target{})
 	for _, m := range d.Members {
-		row := memberRow{SharedMember: m, ID: partID("member", m.Name), Class: cmp.Or(memberClasses[m.State], "warn")}
+		row := memberRow{SharedMember: m, ID: partID("member", m.Name), Class: levelClass[diagnosis.MemberLevel(&m)]}
 		row.Verbs = offered(v, command.ForMember, command.Target{Member: &m})
 		d.Rows = append(d.Rows, row)
 	}

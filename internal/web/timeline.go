@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/api/diagnosis"
 )
 
 // timeLineData is the timeline page, newest event first.
@@ -187,7 +188,7 @@ func eventClass(e api.Event) string {
 	case e.Is(api.EventAlarm):
 		return "bad"
 	case e.To != "":
-		return stateClass(&api.Instance{State: e.To})
+		return levelClass[diagnosis.StateLevel(e.To)]
 	case e.Is(api.EventTakeover):
 		return "ok"
 	case e.Is(api.EventCommand):

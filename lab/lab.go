@@ -79,7 +79,8 @@ func newLab(o Options) (*Lab, error) {
 		Processes: map[string]Process{}, Daemons: map[string]Daemon{}, Off: map[string]bool{},
 	}
 	if !o.Keep {
-		if st.Owner, err = identify(os.Getpid()); err != nil {
+		st.Owner, err = identify(os.Getpid())
+		if err != nil {
 			return nil, err
 		}
 	}

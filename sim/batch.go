@@ -47,7 +47,8 @@ func (b Batch) Run(ctx context.Context) bool {
 	began := time.Now()
 	var sum summary
 	for r := range b.reports(ctx) {
-		switch sum.add(r); {
+		sum.add(r)
+		switch {
 		case r.Failed() && sum.failed <= shownFailures:
 			b.show(ctx, r)
 		case r.Failed():
@@ -119,7 +120,8 @@ type tail struct {
 }
 
 func (t *tail) Write(line []byte) (int, error) {
-	if t.lines = append(t.lines, string(line)); len(t.lines) > t.keep {
+	t.lines = append(t.lines, string(line))
+	if len(t.lines) > t.keep {
 		t.lines = t.lines[1:]
 		t.dropped++
 	}

@@ -348,7 +348,8 @@ func (c *cluster) group(r *rand.Rand, n int) {
 	for i := range n {
 		d := definition{name: fmt.Sprintf("s%d", len(c.services)+1), unit: unit, hosts: hosts}
 		flags, deps := " group="+unit, ""
-		if d.resource = i == 0 && r.IntN(2) == 0; d.resource {
+		d.resource = i == 0 && r.IntN(2) == 0
+		if d.resource {
 			flags = " resource" + flags
 		}
 		// The dependencies of a critical member are critical; each member depends on the earlier ones.

@@ -92,7 +92,8 @@ func TestCrashAtEveryStep(t *testing.T) {
 					points++
 				}
 			}
-			if t.Logf("%d points", points); points == 0 {
+			t.Logf("%d points", points)
+			if points == 0 {
 				t.Error("there is nothing to crash at")
 			}
 		})

@@ -116,7 +116,8 @@ func (f *faults) schedule() []script.Step {
 func (f *faults) draw() {
 	n := f.random.IntN(allKinds)
 	for i, k := range kinds {
-		if n -= k.weight; n < 0 {
+		n -= k.weight
+		if n < 0 {
 			f.drawn = append(f.drawn, drawn{f.at, i})
 			k.draw(f)
 			return

@@ -124,7 +124,8 @@ func (p *Plan) repair(c *cluster, r *rand.Rand) {
 			say("check %s down", place)
 		}
 	}
-	if at += 40 * time.Second; c.slow {
+	at += 40 * time.Second
+	if c.slow {
 		at += time.Minute // until every host has been heard again
 	}
 	for _, h := range core {

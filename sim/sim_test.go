@@ -57,7 +57,8 @@ func TestDigests(t *testing.T) {
 	if len(one) != 12 || one[0] != "3" || one[10] != "8" {
 		t.Fatalf("these are not six seeds, each with its hash: %v", one)
 	}
-	if slices.Sort(one); len(slices.Compact(one)) != 12 {
+	slices.Sort(one)
+	if len(slices.Compact(one)) != 12 {
 		t.Error("two seeds have the same hash")
 	}
 }
@@ -162,7 +163,8 @@ func TestEndsWhenItIsTold(t *testing.T) {
 	var out strings.Builder
 	began := 0
 	r := Run(ctx, NewPlan(1), writer(func([]byte) {
-		if began++; began == 100 {
+		began++
+		if began == 100 {
 			cancel()
 		}
 	}))

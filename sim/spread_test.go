@@ -63,7 +63,8 @@ func TestSpread(t *testing.T) {
 			t.Errorf("%d services run nowhere", now[""])
 		}
 		var after [services]string
-		if after, on = run("power-on " + dies); after != where {
+		after, on = run("power-on " + dies)
+		if after != where {
 			t.Errorf("services moved when %s returned", dies)
 		}
 	}

@@ -67,7 +67,8 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 			env := wizard.Env{In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Hostname: host, PKI: identity.DefaultDir, ClusterAt: enrol.ClusterAt}
 			env.Virtual = isVirtual()
 			env.CheckOSPF = func() error { return checkServer(cmd.Context(), o, true) }
-			if env.Subnets, err = subnet.Read(); err != nil {
+			env.Subnets, err = subnet.Read()
+			if err != nil {
 				return err
 			}
 			if r := wizard.FindRouter(cmd.Context(), o.VTY); r != nil {

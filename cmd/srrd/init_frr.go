@@ -63,10 +63,12 @@ func (s *frrSetup) runIfRequested(ctx context.Context, o wizard.Options, out io.
 	if _, err := os.Lstat(o.File); err == nil && !o.Force && !s.only {
 		return fmt.Errorf("write %s: it exists already; --force replaces it", o.File)
 	}
-	if s.address, err = firstAddress(s.link); err != nil {
+	s.address, err = firstAddress(s.link)
+	if err != nil {
 		return err
 	}
-	if s.routerID, err = requiredID(o.RouterID); err != nil {
+	s.routerID, err = requiredID(o.RouterID)
+	if err != nil {
 		return err
 	}
 	s.out, s.run = out, func(argv ...string) (string, error) {
@@ -172,7 +174,8 @@ func withOSPFd(text string) (_ string, changes []string, _ error) {
 	}
 	options := "-A 127.0.0.1"
 	for _, m := range ospfdOptions.FindAllStringSubmatch(text, -1) { // the last one counts
-		if options = m[1] + m[2]; m[0] == "ospfd_options=" || strings.ContainsAny(m[2], "\"$`\\") || strings.ContainsAny(m[1], "\\\n") {
+		options = m[1] + m[2]
+		if m[0] == "ospfd_options=" || strings.ContainsAny(m[2], "\"$`\\") || strings.ContainsAny(m[1], "\\\n") {
 			return "", nil, errors.New("ospfd_options is not a plain quoted string: rewrite it as one that includes -a")
 		}
 	}

@@ -24,7 +24,8 @@ disabled. If srrd rejects the services, keepalived keeps running.`,
 		Example: "  srrd switch-over srr-import/lb2",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if o.Config, o.Out = *path, cmd.OutOrStdout(); len(args) > 0 {
+			o.Config, o.Out = *path, cmd.OutOrStdout()
+			if len(args) > 0 {
 				o.From = args[0]
 			}
 			return switchover.Run(cmd.Context(), o)

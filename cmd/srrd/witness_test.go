@@ -174,7 +174,8 @@ func (c *leaseClient) await(what string, ok func() bool) {
 	c.t.Helper()
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		done := false
-		if c.do(func() { c.proposer.Tick(clock.SinceBoot()); done = ok() }); done {
+		c.do(func() { c.proposer.Tick(clock.SinceBoot()); done = ok() })
+		if done {
 			return
 		}
 	}

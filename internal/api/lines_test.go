@@ -32,7 +32,8 @@ func TestLines(t *testing.T) {
 		var failed error
 		alive := 0
 		for e, err := range api.Lines[api.Event](io.MultiReader(strings.NewReader(c.text), iotest.ErrReader(c.end)), "n2", func() { alive++ }) {
-			if failed = err; err == nil {
+			failed = err
+			if err == nil {
 				got = append(got, e.Reason)
 			}
 		}

@@ -216,11 +216,13 @@ func TestEchoSocketsAreKept(t *testing.T) {
 		}
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
-		if c.Check(ended); len(sockets.idle) > 0 {
+		c.Check(ended)
+		if len(sockets.idle) > 0 {
 			t.Errorf("%s: that of a check which was ended is kept", a)
 		}
 		sockets.Close()
-		if expectCheck(t, c, service.Up, "echo from "+a); len(sockets.idle) > 0 {
+		expectCheck(t, c, service.Up, "echo from "+a)
+		if len(sockets.idle) > 0 {
 			t.Errorf("%s: one is kept after Close", a)
 		}
 	}

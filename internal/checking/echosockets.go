@@ -88,7 +88,8 @@ func openEchoSocket(ipv6 bool) (*echoSocket, error) {
 	}
 	// The socket stays blocking until package net takes it, so that package os does not register it with the poller.
 	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, protocol)
-	if s.raw = err != nil; s.raw {
+	s.raw = err != nil
+	if s.raw {
 		fd, err = unix.Socket(family, unix.SOCK_RAW|unix.SOCK_CLOEXEC, protocol)
 	}
 	if err != nil {

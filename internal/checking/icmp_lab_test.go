@@ -44,7 +44,8 @@ func behindFilter(t *testing.T, pingGroups string, target netip.Addr) {
 	c := &ICMP{Target: target, Sockets: &EchoSockets{}}
 	defer c.Sockets.Close()
 	for range 3 {
-		if expectCheck(t, c, service.Up, "echo from"); len(c.Sockets.idle) != 1 {
+		expectCheck(t, c, service.Up, "echo from")
+		if len(c.Sockets.idle) != 1 {
 			t.Fatal("no socket is kept")
 		}
 	}

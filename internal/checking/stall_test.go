@@ -16,7 +16,8 @@ import (
 type stalling struct{ runs int }
 
 func (s *stalling) Check(ctx context.Context) Result {
-	if s.runs++; s.runs > 1 {
+	s.runs++
+	if s.runs > 1 {
 		return Upf("responds")
 	}
 	if err := exec.Command("sh", "-c", `kill -STOP $0; sleep 0.6; kill -CONT $0`, strconv.Itoa(os.Getpid())).Run(); err != nil {

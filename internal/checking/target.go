@@ -87,7 +87,8 @@ func oneLine(s string) string {
 		}
 		return r
 	}, strings.ToValidUTF8(s, " "))
-	if s = strings.TrimSpace(s); len(s) > maxText {
+	s = strings.TrimSpace(s)
+	if len(s) > maxText {
 		s = strings.ToValidUTF8(s[:maxText], "")
 	}
 	return s

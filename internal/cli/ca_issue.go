@@ -54,7 +54,8 @@ func (f *nodeFlags) node(name string) (ca.Node, error) {
 	n := ca.Node{Name: name, DNS: f.dns}
 	if f.id != "" {
 		var err error
-		if n.RouterID, err = routerid.Parse(f.id); err != nil {
+		n.RouterID, err = routerid.Parse(f.id)
+		if err != nil {
 			return n, err
 		}
 	}

@@ -271,7 +271,8 @@ func TestRefusalNamesTheWayOut(t *testing.T) {
 		t.Errorf("%d %q, want %q", code, errOut, want)
 	}
 	s.fake.DoErr = errors.New("disk on fire")
-	if code, _, errOut = s.run(t.Context(), "drain"); code != exitFailed || !strings.Contains(errOut, "disk on fire") {
+	code, _, errOut = s.run(t.Context(), "drain")
+	if code != exitFailed || !strings.Contains(errOut, "disk on fire") {
 		t.Errorf("%d %q", code, errOut)
 	}
 }

@@ -49,7 +49,8 @@ passwords. Control characters are escaped; export writes the exact texts.`,
 		if len(given) > 0 {
 			named := make([]api.Document, len(given))
 			for i, word := range given {
-				if named[i], err = findDocument(all.Documents, word); err != nil {
+				named[i], err = findDocument(all.Documents, word)
+				if err != nil {
 					return err
 				}
 			}

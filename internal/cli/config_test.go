@@ -164,11 +164,13 @@ func TestPendingChange(t *testing.T) {
 			if c.DryRun {
 				return nil
 			}
-			if step++; step > 3 {
+			step++
+			if step > 3 {
 				r.Changed, r.Text = false, "done"
 				return last(r)
 			}
-			if r.Pending, r.Changed, r.Text = true, step == 1, "waiting"; step == 1 {
+			r.Pending, r.Changed, r.Text = true, step == 1, "waiting"
+			if step == 1 {
 				r.Join = "srrctl join TOKEN"
 			}
 			return nil
@@ -225,7 +227,8 @@ func TestConfigEdit(t *testing.T) {
 		_, _ = s.fake.ChangeShared(t.Context(), "bert", api.SharedChange{Do: api.SharedApply, Files: []api.SharedFile{{Name: "web.yaml", Text: "theirs"}}})
 	}
 	s.expect(t, "config edit web -y", exitRefused, "while you were editing")
-	if s.printed = nil; len(kept()) != 1 || s.latestRevision(t) != 3 {
+	s.printed = nil
+	if len(kept()) != 1 || s.latestRevision(t) != 3 {
 		t.Error("the text is lost, or has overwritten the other change")
 	}
 

@@ -150,7 +150,8 @@ func (a *app) consoles(ctx context.Context, names []string) ([]*configureResult,
 func (a *app) configureOn(ctx context.Context, nodes []*configureResult, f api.File, save bool) (err error) {
 	for _, n := range nodes {
 		d, failed := n.client.Check(ctx, f)
-		if n.Draft = &d; failed != nil {
+		n.Draft = &d
+		if failed != nil {
 			n.Draft, n.Problems = nil, problemsOf(failed)
 		}
 		if failed != nil || len(d.Blocked) > 0 {
@@ -162,7 +163,8 @@ func (a *app) configureOn(ctx context.Context, nodes []*configureResult, f api.F
 			break
 		}
 		reply, failed := n.client.Save(ctx, f)
-		if n.Saved = &reply; failed != nil { // its state has changed since the check, or it is unreachable
+		n.Saved = &reply
+		if failed != nil { // its state has changed since the check, or it is unreachable
 			n.Saved, n.Problems, err = nil, problemsOf(failed), errNotAccepted
 		}
 	}

@@ -33,7 +33,8 @@ func (a *app) readText(path string, limit int64) (string, error) {
 	}
 	text, number := string(b), 0
 	for line := range strings.Lines(text) {
-		if number++; !utf8.ValidString(line) {
+		number++
+		if !utf8.ValidString(line) {
 			return "", fmt.Errorf("%s, line %d: the text is not UTF-8; save it as UTF-8", name, number)
 		}
 	}

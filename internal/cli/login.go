@@ -79,10 +79,12 @@ func loginRequest(name, role, valid, session string) (api.LoginRequest, error) {
 	if err := identity.CheckUser(name, r); err != nil {
 		return req, err
 	}
-	if req.ValidSeconds, err = upToADay(valid); err != nil {
+	req.ValidSeconds, err = upToADay(valid)
+	if err != nil {
 		return req, fmt.Errorf("--valid %w", err)
 	}
-	if req.SessionSeconds, err = upToADay(session); err != nil {
+	req.SessionSeconds, err = upToADay(session)
+	if err != nil {
 		return req, fmt.Errorf("--session %w", err)
 	}
 	return req, nil

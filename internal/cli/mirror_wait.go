@@ -63,7 +63,8 @@ func (a *app) awaitMirror(ctx context.Context, w mirrorWait) (m *api.Mirror, err
 		if err != nil {
 			return true, err
 		}
-		if m = svc.Mirror; m == nil {
+		m = svc.Mirror
+		if m == nil {
 			return true, fmt.Errorf("%s is not a mirrored disk of %s", w.service, s.Node)
 		}
 		pending := []progress{{what: w.what, waits: "no majority of the voters has answered yet"}}

@@ -82,7 +82,8 @@ func (a *app) connect() (*client.Client, error) {
 	if a.socket != "" && r.server != "" {
 		return nil, a.usage(errors.New("give either --socket or --server, not both"))
 	}
-	if r.server = a.server(); r.server == "" {
+	r.server = a.server()
+	if r.server == "" {
 		if r.on != "" {
 			return nil, a.usage(errors.New("--on needs --server: only a web console forwards commands to other nodes"))
 		}
@@ -172,7 +173,8 @@ func (a *app) findFiles(r *remote) error {
 			continue
 		}
 		var err error
-		if *f, err = filepath.Abs(*f); err != nil {
+		*f, err = filepath.Abs(*f)
+		if err != nil {
 			return err
 		}
 	}

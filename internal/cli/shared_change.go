@@ -49,7 +49,8 @@ func (a *app) sendsShared(spec *command.Spec, cmd *cobra.Command) {
 		}
 		c := change.(*api.SharedChange)
 		if v.Has("files") {
-			if c.Files, err = a.readDefinitions(v["files"]); err != nil {
+			c.Files, err = a.readDefinitions(v["files"])
+			if err != nil {
 				return err
 			}
 		}

@@ -169,7 +169,8 @@ func (a *app) allCheckRuns(ctx context.Context) (map[string][]api.CheckRun, erro
 		if !s.Local {
 			continue
 		}
-		if all[s.Name], err = a.client.CheckRuns(ctx, s.Name); err != nil {
+		all[s.Name], err = a.client.CheckRuns(ctx, s.Name)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -71,7 +71,8 @@ func (a *app) whatIf() *cobra.Command {
 func (a *app) whatIfQuery(given []string) (q api.WhatIfQuery, err error) {
 	if len(given) == 2 && given[0] == "config" {
 		q.ConfigFile = filepath.Base(given[1])
-		if q.Config, err = a.readText(given[1], maxConfig); err == nil && q.Config == "" {
+		q.Config, err = a.readText(given[1], maxConfig)
+		if err == nil && q.Config == "" {
 			err = fmt.Errorf("%s is empty", given[1])
 		}
 		if err != nil {
@@ -79,7 +80,8 @@ func (a *app) whatIfQuery(given []string) (q api.WhatIfQuery, err error) {
 		}
 		return q, nil
 	}
-	if q.Line = strings.Join(given, " "); strings.HasPrefix(q.Line, "config ") {
+	q.Line = strings.Join(given, " ")
+	if strings.HasPrefix(q.Line, "config ") {
 		return a.whatIfQuery([]string{"config", strings.TrimSpace(strings.TrimPrefix(q.Line, "config"))})
 	}
 	return q, nil

@@ -97,7 +97,8 @@ func (r *Replica) tryCommit(ctx context.Context, q Request, build func(*View) (*
 	if c != nil && c.Keep != nil {
 		result.Base = c.Keep
 	}
-	if result.Change, err = reduce(v, result.Base, c); err != nil || result.Change == nil {
+	result.Change, err = reduce(v, result.Base, c)
+	if err != nil || result.Change == nil {
 		return result, err
 	}
 	c = result.Change
@@ -107,7 +108,8 @@ func (r *Replica) tryCommit(ctx context.Context, q Request, build func(*View) (*
 	}
 	present := a.present
 	result.Absent, result.Unwritable = a.absent, a.unwritable
-	if result.Verdicts, err = r.validateOn(ctx, v, present, result.Base, c); err != nil || q.DryRun {
+	result.Verdicts, err = r.validateOn(ctx, v, present, result.Base, c)
+	if err != nil || q.DryRun {
 		return result, err
 	}
 	signed, err := r.sign(v, q, result.Base, c, a)
@@ -253,7 +255,8 @@ func (r *Replica) validateOn(ctx context.Context, v *View, servers []string, bas
 			errs = []string{"it could not validate the change: " + failed[name].Error()}
 		}
 		for _, text := range errs {
-			if nodes[text] = append(nodes[text], name); len(nodes[text]) == 1 {
+			nodes[text] = append(nodes[text], name)
+			if len(nodes[text]) == 1 {
 				texts = append(texts, text)
 			}
 		}

@@ -81,7 +81,8 @@ type View struct {
 func (v *View) DocumentsAt(e *history.Entry) (map[string]string, error) {
 	docs := map[string]string{}
 	for name, id := range e.Manifest() {
-		if docs[name] = v.texts[id]; docs[name] == "" {
+		docs[name] = v.texts[id]
+		if docs[name] == "" {
 			return nil, fmt.Errorf("this node has not received %s of revision %d yet", name, e.Number)
 		}
 	}
@@ -246,7 +247,8 @@ func (r *Replica) install(v *View) {
 	if r.expected.Root == (history.ID{}) { // After a rotation, no accepted CA vouches for the root any more.
 		anchor := Anchor{Root: v.Entries()[0].ID}
 		err := WriteAnchor(r.opt.PKI, anchor)
-		if r.setFault("anchor", err); err == nil {
+		r.setFault("anchor", err)
+		if err == nil {
 			r.expected.Root = anchor.Root
 		}
 	}
@@ -259,7 +261,8 @@ func (r *Replica) install(v *View) {
 	if err == nil {
 		err = r.opt.Identity.Reload()
 	}
-	if r.setFault("keys", err); err == nil {
+	r.setFault("keys", err)
+	if err == nil {
 		r.installed = state
 	}
 	r.mu.Lock()

@@ -83,7 +83,8 @@ func (r *Replica) currentLinks() []*link {
 	next := map[string]*link{}
 	for i := range members {
 		if m := &members[i]; m.Name != r.opt.Name {
-			if next[m.Name] = r.links[m.Name]; !next[m.Name].leadsTo(m) {
+			next[m.Name] = r.links[m.Name]
+			if !next[m.Name].leadsTo(m) {
 				next[m.Name] = r.newLink(m)
 			}
 		}
@@ -168,7 +169,8 @@ func (r *Replica) sync(ctx context.Context, l *link) {
 		return
 	}
 	r.updateStatus(l, func(s *Status) {
-		if s.Tried, s.Reachable, s.Err = true, err == nil && status.OptedIn, err; err == nil {
+		s.Tried, s.Reachable, s.Err = true, err == nil && status.OptedIn, err
+		if err == nil {
 			s.State, s.Rejected = status.State, status.Rejected
 		}
 	})
@@ -197,7 +199,8 @@ func (r *Replica) rounds(ctx context.Context, l *link, asGuest bool) (status Sta
 			return status, err
 		}
 		if response.State != nil {
-			if status.State = *response.State; !status.OptedIn {
+			status.State = *response.State
+			if !status.OptedIn {
 				return status, nil
 			}
 		}
@@ -208,7 +211,8 @@ func (r *Replica) rounds(ctx context.Context, l *link, asGuest bool) (status Sta
 		}
 		received = received || r.View() != v // A concurrent exchange may have brought revisions without their documents.
 		sent := first || !slices.Equal(theirs, response.Have)
-		if theirs = response.Have; !received && !(sent && len(r.View().Missing(theirs, nil)) > 0) {
+		theirs = response.Have
+		if !received && !(sent && len(r.View().Missing(theirs, nil)) > 0) {
 			return status, nil
 		}
 	}

@@ -33,7 +33,8 @@ func (a *ServiceAddress) decodeYAML(d *decoder, n ast.Node) {
 	if !d.scalar(n, &text) {
 		return
 	}
-	if *a, hint = ParseServiceAddress(text); hint != "" {
+	*a, hint = ParseServiceAddress(text)
+	if hint != "" {
 		d.fail(n, hint, "want an IP address, got %q", Clip(text))
 		if p, err := netip.ParsePrefix(text); err == nil && p.IsSingleIP() {
 			d.l.singleIPs[d.position(n)] = ServiceAddress{Addr: p.Addr()}

@@ -26,7 +26,8 @@ func TestContainerDefaults(t *testing.T) {
 		t.Errorf("by default: %+v", s)
 	}
 	write(t, "srr.yaml", withContainer+"    release: address\n    check: {unknown-timeout: 1m}\n")
-	if s = mustLoad(t).Services[0]; s.Release != service.ReleaseAddress || s.UnknownTimeout != time.Minute {
+	s = mustLoad(t).Services[0]
+	if s.Release != service.ReleaseAddress || s.UnknownTimeout != time.Minute {
 		t.Errorf("as written: %+v", s)
 	}
 }

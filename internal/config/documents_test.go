@@ -28,7 +28,8 @@ func TestDocumentsAreValid(t *testing.T) {
 			n++
 			file := strings.ReplaceAll("\n"+m[2], "\n"+m[1], "\n")[1:] // in a list it is indented
 			if !strings.HasPrefix(file, "cluster:") {
-				if file = main + file; leased.MatchString(file) && !strings.Contains(file, "quorum:") {
+				file = main + file
+				if leased.MatchString(file) && !strings.Contains(file, "quorum:") {
 					file = quorum + file
 				}
 			}

@@ -21,7 +21,8 @@ func JoinFile(c *Config, self Member, routerID routerid.ID, s *Shared) string {
 	s = cmp.Or(s, &Shared{})
 	var b strings.Builder
 	section := func(name string, keys ...string) {
-		if keys = slices.DeleteFunc(keys, func(k string) bool { return k == "" }); len(keys) > 0 {
+		keys = slices.DeleteFunc(keys, func(k string) bool { return k == "" })
+		if len(keys) > 0 {
 			fmt.Fprintf(&b, "%s:\n  %s\n", name, strings.Join(keys, "\n  "))
 		}
 	}

@@ -23,14 +23,16 @@ func (a *MemberAddress) decode(d *decoder, n ast.Node, port uint16, hint string)
 	texts := make([]string, 1)
 	if _, list := n.(*ast.SequenceNode); list {
 		texts = nil
-		if d.into(n, &texts, ""); d.l.partial[&texts] {
+		d.into(n, &texts, "")
+		if d.l.partial[&texts] {
 			return
 		}
 	} else if !d.scalar(n, &texts[0]) {
 		return
 	}
 	var err error
-	if *a, err = parseMemberAddress(texts, port); err != nil {
+	*a, err = parseMemberAddress(texts, port)
+	if err != nil {
 		d.fail(n, hint, "%s", err)
 	}
 }

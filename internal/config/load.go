@@ -51,7 +51,8 @@ func (s Source) load(ctx context.Context, path string) (*Config, error) {
 		text, replaced := s.Overlay[name]
 		if !replaced {
 			var problem *Problem
-			if text, problem = readFile(name); problem != nil {
+			text, problem = readFile(name)
+			if problem != nil {
 				l.problems = append(l.problems, *problem)
 				continue
 			}

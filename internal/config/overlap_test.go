@@ -22,7 +22,8 @@ func TestWhatOverlaps(t *testing.T) {
 		if s.Overlap != want {
 			t.Errorf("with %q it overlaps: %t", keys, s.Overlap)
 		}
-		if s.Overlap, s.DrainFor = !s.Overlap, 0; digest(&s) != s.Digest {
+		s.Overlap, s.DrainFor = !s.Overlap, 0
+		if digest(&s) != s.Digest {
 			t.Errorf("with %q the digest tells of it", keys)
 		}
 	}

@@ -32,7 +32,8 @@ services:
 				failed = append(failed, s.Name)
 			}
 		}
-		if slices.Sort(failed); !slices.Equal(failed, want) {
+		slices.Sort(failed)
+		if !slices.Equal(failed, want) {
 			t.Errorf("layout %d: %q fail, want %q", layout, failed, want)
 		}
 	}

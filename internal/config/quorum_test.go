@@ -23,7 +23,8 @@ func TestQuorum(t *testing.T) {
 		t.Errorf("%s, witness: %t", got, c.Witness())
 	}
 	write(t, "srr.yaml", "cluster: shop\nnode: {name: pi}\n"+strings.Replace(voters, "}}", "}, lease: 2s}", 1))
-	if c = mustLoad(t); !c.Witness() || c.Quorum.Lease != 2*time.Second {
+	c = mustLoad(t)
+	if !c.Witness() || c.Quorum.Lease != 2*time.Second {
 		t.Errorf("%v, witness: %t", c.Quorum, c.Witness())
 	}
 }
@@ -98,7 +99,8 @@ func TestQuorumReload(t *testing.T) {
 			t.Errorf("voter %d moves: live %v, blocked %v", i, p.Live, p.Blocked)
 		}
 	}
-	if p = PlanReload(next, old, idle); len(p.Now.Quorum.Voters) != 3 || len(p.Now.Services) != 1 || p.Now.Services[0].Strict {
+	p = PlanReload(next, old, idle)
+	if len(p.Now.Quorum.Voters) != 3 || len(p.Now.Services) != 1 || p.Now.Services[0].Strict {
 		t.Errorf("and back: %+v", p.Now)
 	}
 }

@@ -86,7 +86,8 @@ func readApplied(pki string) (*Shared, *Problem) {
 	if problem == nil {
 		return s, nil
 	}
-	if s, _ = readSharedFile(spare); s != nil {
+	s, _ = readSharedFile(spare)
+	if s != nil {
 		problem.Hint = fmt.Sprintf("its copy is used instead; restore it with cp -p %s %s", sketch.ShellQuote(spare), sketch.ShellQuote(path))
 	}
 	return s, problem

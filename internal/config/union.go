@@ -45,7 +45,8 @@ const scopeHint = `write as or {area: 0.0.0.1}`
 
 func (s *ScopeValue) decodeYAML(d *decoder, n ast.Node) {
 	if word, ok := stringOf(n); ok {
-		if s.AS = word == "as"; !s.AS {
+		s.AS = word == "as"
+		if !s.AS {
 			d.fail(n, scopeHint, "unknown value %q", Clip(word))
 		}
 		return

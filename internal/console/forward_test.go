@@ -49,7 +49,8 @@ func TestOnlyUsersRequestsAreForwarded(t *testing.T) {
 	} {
 		method, path, _ := strings.Cut(c.request, " ")
 		q := httptest.NewRequestWithContext(t.Context(), method, forwardPath+path, http.NoBody)
-		if q.Header.Set(LoginHeader, "operator nobody made up"); c.shown != "" {
+		q.Header.Set(LoginHeader, "operator nobody made up")
+		if c.shown != "" {
 			q.Header.Set(peerHeader, "192.0.2.7:4711")
 			q.Header.Set(shownHeader, c.shown)
 		}

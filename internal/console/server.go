@@ -120,7 +120,8 @@ func (s *Server) streamSettings(w http.ResponseWriter, r *http.Request) {
 		if now == sent {
 			continue
 		}
-		if sent = now; out.Send("terms", sent, s.Settings()) != nil {
+		sent = now
+		if out.Send("terms", sent, s.Settings()) != nil {
 			return
 		}
 	}

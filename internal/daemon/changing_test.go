@@ -207,7 +207,8 @@ func TestPendingChange(t *testing.T) {
 		t.Errorf("refused: %+v", r)
 	}
 	expect("a stranger", nil, "b , web /bin/true", 1)
-	if d.retryPending(); d.files.pending.waitsFor("web") {
+	d.retryPending()
+	if d.files.pending.waitsFor("web") {
 		t.Error("it was refused, and waits")
 	}
 	reply, err := d.reload(t.Context(), true)
@@ -316,10 +317,12 @@ func TestPendingAddress(t *testing.T) {
 		t.Fatalf("%+v, %v", reply, err)
 	}
 	has := func() int { d.retryPending(); return len(d.config.Load().Service("web").Addresses) }
-	if seen(3, 0, "10.1.0.2", "10.1.0.9"); has() != 1 {
+	seen(3, 0, "10.1.0.2", "10.1.0.9")
+	if has() != 1 {
 		t.Error("taken while the other one is moved")
 	}
-	if seen(4, discovery.Announced, "10.1.0.2"); has() != 2 || d.files.pending != nil {
+	seen(4, discovery.Announced, "10.1.0.2")
+	if has() != 2 || d.files.pending != nil {
 		t.Errorf("%v is free, and does not come: %+v", "10.1.0.9", d.files.pending)
 	}
 }

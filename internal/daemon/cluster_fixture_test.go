@@ -142,7 +142,8 @@ func (c *cluster) awaitHolder(a netip.Addr, among ...*member) (holder *member) {
 func (m *member) writeConfig() {
 	var peers, voters []string
 	for _, o := range m.cluster.members {
-		if peers = append(peers, fmt.Sprintf("%s: %q", o.name, o.peer)); slices.Contains(m.cluster.voters, o.name) {
+		peers = append(peers, fmt.Sprintf("%s: %q", o.name, o.peer))
+		if slices.Contains(m.cluster.voters, o.name) {
 			voters = append(voters, fmt.Sprintf("%s: %q", o.name, o.vote))
 		}
 	}

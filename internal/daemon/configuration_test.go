@@ -49,7 +49,8 @@ func TestOpenConfig(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d.config.Store(subsystem.Index(next)); len(d.configAlarms()) != 0 {
+	d.config.Store(subsystem.Index(next))
+	if len(d.configAlarms()) != 0 {
 		t.Errorf("looked at, and still %+v", d.configAlarms())
 	}
 	put("srr.yaml", main+"  dns: {addresses: [10.1.0.2], exec: /nonexistent/dns}\n")

@@ -36,7 +36,8 @@ func (d *Daemon) watchEdits(ctx context.Context, w editWatch) {
 // checkEdits does not validate the agents: that would run programs from a file that has not been approved yet.
 func (d *Daemon) checkEdits(ctx context.Context, w *editWatch) {
 	stamp, last := config.Stamp(d.opt.Config), w.last
-	if w.last = stamp; stamp != last && !w.invalid || stamp == w.parsed {
+	w.last = stamp
+	if stamp != last && !w.invalid || stamp == w.parsed {
 		return
 	}
 	next, err := config.Load(ctx, d.opt.Config, config.Source{})
@@ -46,7 +47,8 @@ func (d *Daemon) checkEdits(ctx context.Context, w *editWatch) {
 	w.parsed, w.invalid = stamp, err != nil
 	_ = d.inLoop(ctx, func() { // fails only when srrd ends
 		d.files.edits = edits{}
-		if d.files.edits.errors, _ = errors.AsType[config.Problems](err); err == nil {
+		d.files.edits.errors, _ = errors.AsType[config.Problems](err)
+		if err == nil {
 			live, blocked := config.Diff(d.lastRead(), next, d.running())
 			d.files.edits.changes = len(live) + len(blocked)
 		}

@@ -71,7 +71,8 @@ func (a cloudAnnouncer) Set(wants []routing.Want) map[netip.Addr]routing.State {
 	}
 	states := map[netip.Addr]routing.State{}
 	for _, w := range wants {
-		if states[w.Addr] = (routing.State{Owned: !w.Prepare, Announced: w.Announce}); !w.Announce {
+		states[w.Addr] = (routing.State{Owned: !w.Prepare, Announced: w.Announce})
+		if !w.Announce {
 			continue
 		}
 		if w.Addr == c.forbidden {

@@ -133,7 +133,8 @@ func (d *Daemon) loop(ctx context.Context) error {
 			afterStall()
 		}
 		began := bootTime()
-		if deferred = began < rested && !d.applier.Due(began); deferred {
+		deferred = began < rested && !d.applier.Due(began)
+		if deferred {
 			continue
 		}
 		if exit := d.apply(); exit {

@@ -167,7 +167,8 @@ func TestRemovedServerReturns(t *testing.T) {
 	n2.startAsConfigured()
 	n1.finishRotation()
 	n3.startAsConfigured()
-	if n2.awaitIssuer(n1); n2.certificates(identity.FileCA)[0].Equal(old) {
+	n2.awaitIssuer(n1)
+	if n2.certificates(identity.FileCA)[0].Equal(old) {
 		t.Error("the CA is unchanged")
 	}
 	daemon.Eventually(t, "n3 learns of its removal", func() bool { return ca.Stamp(filepath.Join(n3.pki, identity.DirCA)) == "" })
@@ -208,7 +209,8 @@ func TestExpiredMembers(t *testing.T) {
 		keys := ca.NodeKeys{TLS: m.certificates(identity.FileNode)[0].PublicKey, Records: m.certificates(identity.FileRecords)[0].PublicKey.(ed25519.PublicKey)}
 		certs, err := authority.IssueNode(ca.Node{Name: m.name, RouterID: own.RouterID}, keys, time.Nanosecond, time.Now())
 		list, _ := authority.CRL(time.Now())
-		if authority.Close(); err == nil {
+		authority.Close()
+		if err == nil {
 			err = ca.WriteNode(m.pki, authority.Certificate, list, certs, nil)
 		}
 		if err != nil {

@@ -44,7 +44,8 @@ func New(ctx context.Context, opt Options) (_ *Daemon, err error) {
 			d.closers.close(d.log)
 		}
 	}()
-	if d.host.Boot, err = bootID(); err != nil {
+	d.host.Boot, err = bootID()
+	if err != nil {
 		return nil, err
 	}
 	if err := d.openConfig(); err != nil {
@@ -84,7 +85,8 @@ func (d *Daemon) lockRunDir(ctx context.Context, c *config.Config) (_ *process.H
 	}
 	processes := &process.Host{RunDir: filepath.Join(c.Paths.Run, "services")}
 	processes.Trim() // Output files have grown while no srrd ran, and the following needs room.
-	if d.listener, err = listen(ctx, filepath.Join(c.Paths.Run, "srrd.sock"), filepath.Join(c.Paths.Run, "srrd.pid"), d.log); err != nil {
+	d.listener, err = listen(ctx, filepath.Join(c.Paths.Run, "srrd.sock"), filepath.Join(c.Paths.Run, "srrd.pid"), d.log)
+	if err != nil {
 		return nil, err
 	}
 	d.closers.add("socket", d.listener.Close)
@@ -99,7 +101,8 @@ func (d *Daemon) openState(c *config.Config) (_ map[string]node.Saved, err error
 	}
 	d.store = store
 	d.closers.addContext("state", store.Close)
-	if d.events, err = journal.OpenLog(filepath.Join(c.Paths.State, "events"), journal.LogOptions{Log: d.log}); err != nil {
+	d.events, err = journal.OpenLog(filepath.Join(c.Paths.State, "events"), journal.LogOptions{Log: d.log})
+	if err != nil {
 		return nil, fmt.Errorf("open the journal: %w", err)
 	}
 	d.closers.addContext("journal", d.events.Close)
@@ -131,8 +134,10 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 		return err
 	}
 	d.closers.add("systemd", bus.Close)
-	if processes.Groups = replaced.Groups; processes.Groups == nil {
-		if processes.Groups, err = bus.Groups(c.Paths.Cgroup); err != nil {
+	processes.Groups = replaced.Groups
+	if processes.Groups == nil {
+		processes.Groups, err = bus.Groups(c.Paths.Cgroup)
+		if err != nil {
 			return fmt.Errorf("open the control groups of services: %w", err)
 		}
 	}

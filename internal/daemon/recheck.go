@@ -85,7 +85,8 @@ func (d *Daemon) startRechecks(ctx context.Context, turn chan struct{}) {
 		if r == nil {
 			r = &recheck{problems: config.Problems{p}}
 		}
-		if next[p.Recheck] = r; r.running || len(r.problems) == 0 {
+		next[p.Recheck] = r
+		if r.running || len(r.problems) == 0 {
 			continue
 		}
 		r.running = true
@@ -98,7 +99,8 @@ func (d *Daemon) startRechecks(ctx context.Context, turn chan struct{}) {
 			}
 			problems, warnings := p.Recheck.Validate(ctx)
 			_ = d.inLoop(ctx, func() {
-				if r.problems, r.warnings, r.running = problems, warnings, false; len(problems) == 0 {
+				r.problems, r.warnings, r.running = problems, warnings, false
+				if len(problems) == 0 {
 					d.recheckPassed(p)
 				}
 			})

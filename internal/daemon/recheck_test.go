@@ -27,7 +27,8 @@ func TestUnexaminedIsRechecked(t *testing.T) {
 		t.Helper()
 		Eventually(t, what, func() (done bool) {
 			_ = d.inLoop(context.Background(), func() {
-				if done = want(d.configAlarms()); !done {
+				done = want(d.configAlarms())
+				if !done {
 					d.startRechecks(t.Context(), turn)
 				}
 				if d.awaited()["a"] {

@@ -16,7 +16,8 @@ func TestReportsShareOneSnapshot(t *testing.T) {
 		return []node.Input{node.Medium{Event: discovery.Seen{Record: discovery.Record{Author: 2, Node: body}}}}
 	}
 	var p publisher
-	if p.observe(record(1, 0), time.Second); p.due == 0 {
+	p.observe(record(1, 0), time.Second)
+	if p.due == 0 {
 		t.Error("the first record of a node is not shown")
 	}
 	p.due, p.last = 0, 2*time.Second
@@ -27,10 +28,12 @@ func TestReportsShareOneSnapshot(t *testing.T) {
 	if p.due != 0 || p.idle(at+time.Second) {
 		t.Error("a snapshot is made for a single report")
 	}
-	if p.observe(record(3, 0), at+reportBatchDelay); !p.idle(at + reportBatchDelay) {
+	p.observe(record(3, 0), at+reportBatchDelay)
+	if !p.idle(at + reportBatchDelay) {
 		t.Error("further reports hold the snapshot up")
 	}
-	if p.observe(record(4, discovery.Drained), at+reportBatchDelay); p.due == 0 {
+	p.observe(record(4, discovery.Drained), at+reportBatchDelay)
+	if p.due == 0 {
 		t.Error("a change that comes with a report is not shown at once")
 	}
 }
@@ -44,7 +47,8 @@ func TestOwnReportEndsReuse(t *testing.T) {
 	if !p.reusable(discovery.ReportEvery, d.core.Output().Version) {
 		t.Fatal("the snapshot is not reused at rest")
 	}
-	if d.host.Step(node.Report{}); p.reusable(discovery.ReportEvery, d.core.Output().Version) {
+	d.host.Step(node.Report{})
+	if p.reusable(discovery.ReportEvery, d.core.Output().Version) {
 		t.Error("the snapshot is reused after a report")
 	}
 }

@@ -60,7 +60,8 @@ func (f *rosterFile) read() ([]status.Member, error) {
 func (f *rosterFile) put(members []status.Member) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.next = members; f.flusher {
+	f.next = members
+	if f.flusher {
 		return
 	}
 	f.flusher = true
@@ -198,10 +199,12 @@ func (d *Daemon) forget(ctx context.Context, c api.Command) (api.Reply, error) {
 		d.publish()
 		s := d.snapshot.Load()
 		var n *api.Node
-		if n, refused = s.FindNode(c.Node.String()); refused != nil {
+		n, refused = s.FindNode(c.Node.String())
+		if refused != nil {
 			return
 		}
-		if name, refused = n.Title(), diagnosis.MayForget(s, n); refused == nil {
+		name, refused = n.Title(), diagnosis.MayForget(s, n)
+		if refused == nil {
 			d.view.builder.Forget(c.Node)
 			d.publish()
 		}

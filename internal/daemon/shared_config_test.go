@@ -208,7 +208,8 @@ func TestSharedOptIn(t *testing.T) {
 	starts := c.starts("web")
 	reload := func(members ...*member) {
 		for _, m := range members {
-			if m.writeConfig(); m.daemon.Reload(t.Context()) != nil {
+			m.writeConfig()
+			if m.daemon.Reload(t.Context()) != nil {
 				t.Fatalf("reload of %s", m.name)
 			}
 		}

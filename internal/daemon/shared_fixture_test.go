@@ -28,7 +28,8 @@ const shortLease = 3 * time.Second
 func newSharedClusterWithLease(t testing.TB, size int, lease time.Duration) *cluster {
 	c := newCluster(t, min(size, 3), "")
 	c.lease = lease
-	if c.shared = true; size < 3 {
+	c.shared = true
+	if size < 3 {
 		c.voters = nil
 	}
 	c.giveCA(c.members[0])

@@ -125,7 +125,8 @@ func (d *decoder) instanceField(t tag, v []byte) (known bool, err error) {
 		i.Failure, err = parseFailure(v)
 	case tagIntent:
 		var rest []byte
-		if i.Intent, rest, err = parseIntent(v); err == nil {
+		i.Intent, rest, err = parseIntent(v)
+		if err == nil {
 			err = size(rest, 0)
 		}
 	case tagUnknown:

@@ -123,11 +123,13 @@ func (m maker) instance() *Instance {
 		code := service.FailureCode(m.IntN(256))
 		i.Failure = Failure{code, int(int32(m.Uint32())), m.text(maxFailure), m.Uint64(), m.IntN(1 << 31)}
 	}
-	if i.Stray = m.IntN(2) == 0; m.IntN(2) == 0 {
+	i.Stray = m.IntN(2) == 0
+	if m.IntN(2) == 0 {
 		i.Paused = Pause(m.Uint32())
 		i.Faults = m.IntN(MaxFaults + 1)
 	}
-	if i.Colocated = m.IntN(2) == 0; m.IntN(2) == 0 {
+	i.Colocated = m.IntN(2) == 0
+	if m.IntN(2) == 0 {
 		i.Anycast = Anycast{1 + m.IntN(MaxAnycast), Yield(m.IntN(256))}
 	}
 	for range m.IntN(4) {

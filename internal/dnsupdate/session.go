@@ -48,7 +48,8 @@ func (u *Updater) open(ctx context.Context, queue *semaphore.Weighted) (*session
 		return nil, s.unreachable(err)
 	}
 	dialer := net.Dialer{Timeout: responseTimeout}
-	if s.conn, err = dialer.DialContext(ctx, "tcp", r.Server); err != nil {
+	s.conn, err = dialer.DialContext(ctx, "tcp", r.Server)
+	if err != nil {
 		queue.Release(1)
 		return nil, s.unreachable(err)
 	}

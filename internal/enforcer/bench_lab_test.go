@@ -104,7 +104,8 @@ func newBench(t *testing.T, length time.Duration) *bench {
 		t.Fatalf("%v: %s", err, out)
 	}
 	// Not t.TempDir: socket paths must be short.
-	if b.dir, err = os.MkdirTemp("", "fence"); err != nil {
+	b.dir, err = os.MkdirTemp("", "fence")
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {

@@ -131,7 +131,8 @@ func (c *Client) Set(units []Unit) <-chan error {
 	for _, u := range units {
 		i, ok := c.cells[u.Name]
 		if !ok {
-			if i = len(c.cells); i == maxUnits {
+			i = len(c.cells)
+			if i == maxUnits {
 				answer <- fmt.Errorf("guard %s: srrd has reached its limit of %d strict services since it started: systemctl restart srrd", u.Name, maxUnits)
 				return answer
 			}

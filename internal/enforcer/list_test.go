@@ -109,7 +109,8 @@ func TestOver(t *testing.T) {
 		}
 	}
 	at = lease.Deadlines{}
-	if g.Done = Nothing; !(list{g}).over(0) {
+	g.Done = Nothing
+	if !(list{g}).over(0) {
 		t.Error("a unit without a lease needs an enforcer")
 	}
 }

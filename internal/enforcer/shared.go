@@ -79,7 +79,8 @@ func (b *sharedDeadlines) write(i int, at lease.Deadlines) {
 
 func (b *sharedDeadlines) read(i int) (at lease.Deadlines) {
 	c := &b.cells[i]
-	if at.Kill = time.Duration(c.kill.Load()); at.Kill != 0 {
+	at.Kill = time.Duration(c.kill.Load())
+	if at.Kill != 0 {
 		at.Stop = time.Duration(c.stop.Load())
 		at.Reset = time.Duration(c.reset.Load())
 		at.End = time.Duration(c.end.Load())

@@ -59,7 +59,8 @@ func TestExpectRestart(t *testing.T) {
 	f.Set([]Unit{{Name: "db", At: until(time.Second)}})
 	check := func(want lease.Deadlines) {
 		t.Helper()
-		if want.Stop = want.Kill; f.Deadlines("db") != want {
+		want.Stop = want.Kill
+		if f.Deadlines("db") != want {
 			t.Errorf("deadlines are %+v, want %+v", f.Deadlines("db"), want)
 		}
 	}

@@ -67,7 +67,8 @@ func TestWatchdogFollowsList(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.conn.Close()
-	if l.disarm(); armed() {
+	l.disarm()
+	if armed() {
 		t.Error("a dismissed enforcer leaves the device armed")
 	}
 }

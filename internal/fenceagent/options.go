@@ -53,7 +53,8 @@ func (d Device) readOptions() ([]option, error) {
 	}
 	var options []option
 	for i, line := range strings.Split(text, "\n") {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' && !strings.ContainsRune(line, '\r') {
+		line = strings.TrimSpace(line)
+		if line == "" || line[0] == '#' && !strings.ContainsRune(line, '\r') {
 			continue
 		}
 		name, value, found := strings.Cut(line, "=")

@@ -88,7 +88,8 @@ func (a *Agent) run(ctx context.Context, action string) (code int, output string
 }
 
 func (a *Agent) failure(action, what, output string) error {
-	if output = a.excerpt(output); output != "" {
+	output = a.excerpt(output)
+	if output != "" {
 		what += ": " + output
 	}
 	return fmt.Errorf("%s %s: %s", filepath.Base(a.program), action, what)

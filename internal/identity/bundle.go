@@ -103,10 +103,12 @@ func (s *Store) Adopt(p TrustBundle, sign Signer) error {
 
 func (p *TrustBundle) read(sign Signer) (_ *material, err error) {
 	m := &material{authorities: authorities{name: p.Cluster, revoked: map[revocation]bool{}, pins: p.Pins}}
-	if m.cluster, err = parseCertificates(p.Authorities); err != nil {
+	m.cluster, err = parseCertificates(p.Authorities)
+	if err != nil {
 		return nil, err
 	}
-	if m.users, err = parseCertificates(p.Users); err != nil {
+	m.users, err = parseCertificates(p.Users)
+	if err != nil {
 		return nil, err
 	}
 	for _, der := range p.Lists {

@@ -67,7 +67,8 @@ func (s *Store) Offer(text []byte) (bool, error) {
 	if trial := *s.current.Load(); !trial.add(offered) {
 		return false, nil
 	}
-	if s.refresh(); !s.Enforce(offered) { // the file may have changed since it was read
+	s.refresh()
+	if !s.Enforce(offered) { // the file may have changed since it was read
 		return false, nil
 	}
 	return true, s.SaveCRLs()

@@ -213,13 +213,15 @@ func TestUnwritableLists(t *testing.T) {
 			t.Fatalf("news %t, %v", news, err)
 		}
 		version := s.Version()
-		if runFor(t, s, 5*time.Second); !warns(s, "a restart can undo revocations") || s.UnsavedCRLs() == nil || s.Version() != version {
+		runFor(t, s, 5*time.Second)
+		if !warns(s, "a restart can undo revocations") || s.UnsavedCRLs() == nil || s.Version() != version {
 			t.Errorf("version %d after %d; %+v", s.Version(), version, s.Warnings(time.Now()))
 		}
 		if err := os.RemoveAll(path); err != nil {
 			t.Fatal(err)
 		}
-		if runFor(t, s, 5*time.Second); serials(identity.StoredCRLs(dir)) != 1 || s.UnsavedCRLs() != nil || len(s.Warnings(time.Now())) > 0 {
+		runFor(t, s, 5*time.Second)
+		if serials(identity.StoredCRLs(dir)) != 1 || s.UnsavedCRLs() != nil || len(s.Warnings(time.Now())) > 0 {
 			t.Errorf("it was not written: %+v", s.Warnings(time.Now()))
 		}
 	})
@@ -235,7 +237,8 @@ func TestReloadUndoesNoRevocation(t *testing.T) {
 		reloading.Go(func() { _ = s.Reload() })
 		time.Sleep(time.Duration(i) * 20 * time.Microsecond)
 		s.Enforce(lists)
-		if reloading.Wait(); serials(s.CRLs()) != int(i)+1 {
+		reloading.Wait()
+		if serials(s.CRLs()) != int(i)+1 {
 			t.Fatalf("CRL %d is lost", i)
 		}
 	}

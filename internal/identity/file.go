@@ -94,7 +94,8 @@ func parseAll[T any](path, typ string, parse func([]byte) (T, error)) ([]T, erro
 	}
 	out := make([]T, len(all))
 	for i, b := range all {
-		if out[i], err = parse(b); err != nil {
+		out[i], err = parse(b)
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 	}

@@ -95,7 +95,8 @@ func TestKnownKeysOutlastDates(t *testing.T) {
 				t.Errorf("%s: %+v", name, s.Warnings(time.Now()))
 			}
 		}
-		if runFor(t, s, 2*time.Minute); warns(s, "node n2") {
+		runFor(t, s, 2*time.Minute)
+		if warns(s, "node n2") {
 			t.Error("a member that has left still causes a warning")
 		}
 
@@ -136,13 +137,15 @@ func TestDamageIsReportedAtOnce(t *testing.T) {
 			if err := os.Rename(path, aside); err != nil {
 				t.Fatal(err)
 			}
-			if runFor(t, s, 5*time.Second); !warns(s, "the next start fails") || !s.HasNodeCertificate() {
+			runFor(t, s, 5*time.Second)
+			if !warns(s, "the next start fails") || !s.HasNodeCertificate() {
 				t.Errorf("without %s: %+v", file, s.Warnings(time.Now()))
 			}
 			if err := os.Rename(aside, path); err != nil {
 				t.Fatal(err)
 			}
-			if runFor(t, s, 5*time.Second); len(s.Warnings(time.Now())) > 0 {
+			runFor(t, s, 5*time.Second)
+			if len(s.Warnings(time.Now())) > 0 {
 				t.Errorf("with %s again: %+v", file, s.Warnings(time.Now()))
 			}
 		})
@@ -241,7 +244,8 @@ func TestRevokedAfterNewRouterID(t *testing.T) {
 	s.Node(certified(t, old, 2, newKeys(t), 0, year))
 	s.Node(certified(t, p, 22, newKeys(t), 0, year))
 	p.Revoke("node/n2", dir)
-	if trustOnly(t, s, dir, p.CA.Certificate); !s.MemberRevoked("n2") {
+	trustOnly(t, s, dir, p.CA.Certificate)
+	if !s.MemberRevoked("n2") {
 		t.Error("it does not count as revoked")
 	}
 }

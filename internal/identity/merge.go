@@ -31,7 +31,8 @@ func mergeCRLs(have, add []*x509.RevocationList, permanent func(*x509.Revocation
 				s.add(old)
 			}
 		}
-		if s.add(l); s.dropIfRedundant(l) {
+		s.add(l)
+		if s.dropIfRedundant(l) {
 			continue
 		}
 		all = append(slices.DeleteFunc(all, func(old *x509.RevocationList) bool { return sameScope(old, l) && s.dropIfRedundant(old) }), l)

@@ -217,7 +217,8 @@ func (s *Store) maintainMembers() {
 	if s.current.Load().cluster == nil || s.damage.Load() != nil {
 		return
 	}
-	if s.readMembers(); !s.o.Remember {
+	s.readMembers()
+	if !s.o.Remember {
 		return
 	}
 	if err := s.saveMembers(); err != nil {
@@ -276,7 +277,8 @@ func (s *Store) read(old *material, pins *Pins) (*material, error) {
 }
 
 func (m *material) readAuthorities(s *Store) (err error) {
-	if m.cluster, err = readAuthorities(s.path(FileCA)); err != nil {
+	m.cluster, err = readAuthorities(s.path(FileCA))
+	if err != nil {
 		return err
 	}
 	for _, c := range m.cluster {

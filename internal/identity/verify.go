@@ -54,7 +54,8 @@ func (a *authorities) verify(chain []*x509.Certificate, use x509.ExtKeyUsage, no
 	}
 	if err != nil {
 		var undatedErr error
-		if v, undatedErr = a.verifyAt(chain, use, time.Time{}); errors.Is(undatedErr, ErrRevoked) {
+		v, undatedErr = a.verifyAt(chain, use, time.Time{})
+		if errors.Is(undatedErr, ErrRevoked) {
 			return v, undatedErr
 		} else if undatedErr != nil || !isMember(&v) || !a.knows(&v, use) {
 			return verified{}, err

@@ -47,7 +47,8 @@ func (r *reader) seekNewest(ctx context.Context, n int, yield func(Event, error)
 	var last []uint64
 	ok = true
 	r.read(ctx, false, func(e Event, err error) bool {
-		if ok = err == nil; !ok {
+		ok = err == nil
+		if !ok {
 			yield(Event{}, err)
 		}
 		last = append(last[max(0, len(last)+1-n):], e.Sequence)

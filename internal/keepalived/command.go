@@ -81,7 +81,8 @@ func holdsPassword(words []string) bool { return passwords.MatchString(strings.J
 
 // runAs decides on the user, and reports whether the command can be kept.
 func (n *node) runAs(c *command, user []string) bool {
-	if c.user = user; len(user) == 0 {
+	c.user = user
+	if len(user) == 0 {
 		c.user = n.user
 	}
 	if len(c.user) > 2 {

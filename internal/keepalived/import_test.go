@@ -237,7 +237,8 @@ func TestWriteKeepsWhatExists(t *testing.T) {
 		t.Errorf("error %v, text %q, entries %v", err, text, entries)
 	}
 	err = r.Write(dir, true)
-	if text, _ = os.ReadFile(mine); err != nil || string(text) != r.Nodes[1].Files[0].Text {
+	text, _ = os.ReadFile(mine)
+	if err != nil || string(text) != r.Nodes[1].Files[0].Text {
 		t.Errorf("error %v, text %q", err, text)
 	}
 }

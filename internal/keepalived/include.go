@@ -48,7 +48,8 @@ func (Disk) Glob(pattern string) ([]string, error) {
 
 // file reads one file. at is the line that includes it.
 func (r *reader) file(at Place, name string) error {
-	switch r.read++; {
+	r.read++
+	switch {
 	case slices.Contains(r.including, filepath.Clean(name)):
 		return at.errorf("%s includes itself", name)
 	case len(r.including) > maxDepth:
@@ -60,7 +61,8 @@ func (r *reader) file(at Place, name string) error {
 	if bad, ok := errors.AsType[*fs.PathError](err); ok {
 		err = bad.Err
 	}
-	switch r.size += len(text); {
+	r.size += len(text)
+	switch {
 	case err != nil && at.Line == 0:
 		return at.errorf("cannot be read: %v", err)
 	case err != nil:
@@ -116,7 +118,8 @@ func (r *reader) include(at Place, pattern string) error {
 
 // glob adds the features of glob(3) that keepalived uses: {a,b}, [!a], and no hidden files for a star.
 func (r *reader) glob(at Place, dir, pattern string) (names []string, err error) {
-	if r.read++; r.read > maxFiles {
+	r.read++
+	if r.read > maxFiles {
 		return nil, at.errorf("more than %d files are included", maxFiles)
 	}
 	if m := alternatives.FindStringSubmatch(pattern); m != nil {

@@ -113,7 +113,8 @@ func TestUnweightedFile(t *testing.T) {
 	_, configs := load(t, r)
 	argv := configs[0].Services[0].Check.Command
 	for text, up := range map[string]bool{"missing": true, "": true, "0\n": true, "1\n": false, " -3": false, "010": false} {
-		if _ = os.Remove(file); text != "missing" {
+		_ = os.Remove(file)
+		if text != "missing" {
 			if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}

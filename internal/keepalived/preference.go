@@ -80,7 +80,8 @@ func (u *unit) priorities(n *node) (least, most int) {
 		if t.reverse {
 			w = -w
 		}
-		if least, most = least+min(w, 0), most+max(w, 0); t.probe.file != "" {
+		least, most = least+min(w, 0), most+max(w, 0)
+		if t.probe.file != "" {
 			least, most = least-ownerPriority, most+ownerPriority
 		}
 	}

@@ -40,7 +40,8 @@ func parseRoute(s *Statement) (r route, why string) {
 		switch word := s.Words[w]; {
 		case word == "to" || word == "no_track" || word == "unicast" || word == "inet" || word == "inet6":
 		case routeOption.MatchString(word):
-			if w++; s.word(w) == "inet" || s.word(w) == "inet6" {
+			w++
+			if s.word(w) == "inet" || s.word(w) == "inet6" {
 				w++
 			}
 			if !r.set(word, s.word(w)) {

@@ -140,7 +140,8 @@ func (n *node) script(p *probe, block []*Statement) {
 		switch s.keyword() {
 		case "script":
 			var rest []string
-			if p.command, rest = n.command(s); len(rest) > 0 {
+			p.command, rest = n.command(s)
+			if len(rest) > 0 {
 				n.add(Ignored, s.Place, "script: only the first word is used: arguments must be inside the same quotes as the program")
 			}
 		case "interval":

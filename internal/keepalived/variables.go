@@ -94,7 +94,8 @@ func (r *reader) replace(at Place, line string) (out string, changed bool, err e
 		default:
 			return use
 		}
-		if size += len(value); size > maxValue {
+		size += len(value)
+		if size > maxValue {
 			err = at.errorf("with its variables the line is longer than %d KiB", maxValue>>10)
 			return ""
 		}

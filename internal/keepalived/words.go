@@ -23,7 +23,8 @@ func uncomment(line string) string {
 			goesOn = true
 		case comment:
 		case c == '\\':
-			if i++; quoted || line[i] != '#' && line[i] != '!' {
+			i++
+			if quoted || line[i] != '#' && line[i] != '!' {
 				out = append(out, c)
 			}
 			out = append(out, line[i])
@@ -72,7 +73,8 @@ func words(text string) (all []string) {
 // is expanded.
 func arguments(text string) (all []string, err error) {
 	for {
-		if text = strings.TrimLeft(text, space); text == "" {
+		text = strings.TrimLeft(text, space)
+		if text == "" {
 			return all, nil
 		}
 		var word string

@@ -233,7 +233,8 @@ func (c *change) handleDiscovered(now time.Duration, voter int, resp *Response) 
 		return
 	}
 	c.problem = ""
-	if c.awaited = c.silent(); len(c.awaited) > 0 {
+	c.awaited = c.silent()
+	if len(c.awaited) > 0 {
 		c.problem = "no answer from " + nodes(c.awaited)
 		return
 	}

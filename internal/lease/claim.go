@@ -97,7 +97,8 @@ func (p *Proposer) Claim(now time.Duration, spec ClaimSpec) *Claim {
 // Refresh reads the records at once, because the holder may have stopped the services. stopped has the epochs for which
 // that is proven, as in ClaimSpec.
 func (c *Claim) Refresh(now time.Duration, stopped []uint64) {
-	if c.spec.Stopped, c.overtakes = stopped, false; c.phase <= ready {
+	c.spec.Stopped, c.overtakes = stopped, false
+	if c.phase <= ready {
 		c.read(now)
 	}
 }
@@ -313,7 +314,8 @@ func (c *Claim) emptyEntries() []Entry {
 func (c *Claim) queryEntries() []Entry {
 	es := c.emptyEntries()
 	for i, epoch := range c.spec.Stopped {
-		if es[i].Record.Epoch = epoch; c.overtakes {
+		es[i].Record.Epoch = epoch
+		if c.overtakes {
 			es[i].Record.Length = 2 * fastRenewal
 		}
 	}

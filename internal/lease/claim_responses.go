@@ -23,7 +23,8 @@ func (c *Claim) handleResponse(now time.Duration, voter int, resp *Response) {
 	v.answered, v.free = true, now+resp.Wait
 	switch c.phase {
 	case reading:
-		if c.merge(resp); resp.Verdict == Yes {
+		c.merge(resp)
+		if resp.Verdict == Yes {
 			c.evaluateRead(now)
 		}
 	case preparing:

@@ -86,7 +86,8 @@ func (c *coder) number(field string, v *uint64, most uint64) {
 
 func (c *coder) small(field string, v *uint8) {
 	n := uint64(*v)
-	if c.number(field, &n, math.MaxUint8); c.decode {
+	c.number(field, &n, math.MaxUint8)
+	if c.decode {
 		*v = uint8(n)
 	}
 }
@@ -96,14 +97,16 @@ func (c *coder) flag(field string, v *bool) {
 	if *v {
 		n = 1
 	}
-	if c.number(field, &n, 1); c.decode {
+	c.number(field, &n, 1)
+	if c.decode {
 		*v = n == 1
 	}
 }
 
 func (c *coder) duration(field string, v *time.Duration, most time.Duration) {
 	n := uint64(*v)
-	if c.number(field, &n, uint64(most)); c.decode {
+	c.number(field, &n, uint64(most))
+	if c.decode {
 		*v = time.Duration(n)
 	}
 }

@@ -79,7 +79,8 @@ func (s *StopConfirmation) Poll(now time.Duration) Outcome {
 	}
 	s.outcome = s.evaluate(now)
 	if s.outcome == Pending && now >= s.giveUp {
-		if s.outcome = NoQuorum; s.known {
+		s.outcome = NoQuorum
+		if s.known {
 			s.outcome = VotersRestarted
 		}
 	}

@@ -41,7 +41,8 @@ func TestStopConfirmation(t *testing.T) {
 			t.Errorf("left are %q", w.Left)
 		}
 		b.expect("n2", "waits for n1") // the other service of the unit
-		if w, took = b.confirm(on, "disk", "n1"); w.outcome != Freed || took > 50*time.Millisecond {
+		w, took = b.confirm(on, "disk", "n1")
+		if w.outcome != Freed || took > 50*time.Millisecond {
 			t.Errorf("on %s: %d after %s", on, w.outcome, took)
 		}
 		b.pass(1100 * time.Millisecond)

@@ -88,7 +88,8 @@ func (o *FenceOperation) finish(now time.Duration, err error) {
 		o.record.abandon(now)
 	}
 	d := o.device
-	if o.result.At, o.result.Err = now, cmp.Or(o.result.Err, err); o.active() {
+	o.result.At, o.result.Err = now, cmp.Or(o.result.Err, err)
+	if o.active() {
 		d.last = o.result
 	}
 	o.step, d.operation, d.retry = finished, nil, now+o.manager.length/10
@@ -112,7 +113,8 @@ func (o *FenceOperation) tick(now time.Duration) {
 	}
 	req := Request{Claim: o.number, Ballot: Ballot{Node: o.device.Node}}
 	interval := min(fenceInterval*time.Duration(1+len(o.leases)/100), slowFenceInterval)
-	switch o.next = now + interval; {
+	o.next = now + interval
+	switch {
 	case o.step == lockingOut:
 		req.Kind = Lockout
 	case o.step == endingLeases:
@@ -212,7 +214,8 @@ func (o *FenceOperation) chosen(now time.Duration, quorum int) bool {
 		if node == "" { // no response
 			continue
 		}
-		if votes[node]++; votes[node] > votes[best] || votes[node] == votes[best] && node < best {
+		votes[node]++
+		if votes[node] > votes[best] || votes[node] == votes[best] && node < best {
 			best = node
 		}
 	}
@@ -252,7 +255,8 @@ func (o *FenceOperation) agentExited(now time.Duration, code int) {
 }
 
 func (o *FenceOperation) handleProof(now time.Duration) {
-	switch o.result.Off, o.proven = true, now; {
+	o.result.Off, o.proven = true, now
+	switch {
 	case o.result.Manual:
 		o.enter(now, awaitingSilence, now+peerTimeout)
 	case o.device.verification() == Verified:

@@ -34,14 +34,17 @@ func newFenceCluster(t *testing.T) *fenceCluster {
 func (b *fenceCluster) run(d time.Duration) {
 	m := b.nodes["n2"]
 	for end := b.now + d; b.now < end; b.pass(10 * time.Millisecond) {
-		if m.SetPeers(map[string]PeerState{"n1": PeerPresent}); b.cut["n1"] {
+		m.SetPeers(map[string]PeerState{"n1": PeerPresent})
+		if b.cut["n1"] {
 			m.SetPeers(map[string]PeerState{"n1": b.lost})
 		}
 		for _, r := range m.AgentRuns() {
 			code := ExitSuccess
-			switch b.runs++; {
+			b.runs++
+			switch {
 			case r.Action == ActionOff:
-				if b.off = true; b.controls {
+				b.off = true
+				if b.controls {
 					b.cut["n1"], b.status["n1"] = true, map[string]Status{}
 					delete(b.nodes, "n1")
 				}
@@ -199,7 +202,8 @@ func TestFastUnitIsNotFenced(t *testing.T) {
 		}
 	}
 	b.cut["n1"] = true
-	if b.run(8 * time.Second); b.runs > 0 {
+	b.run(8 * time.Second)
+	if b.runs > 0 {
 		t.Errorf("%d runs of the agent", b.runs)
 	}
 }
@@ -213,7 +217,8 @@ func TestNetworkOutageFencesNobody(t *testing.T) {
 	b.cut["n2"] = false
 	b.run(500 * time.Millisecond)
 	b.cut["n1"] = false
-	if b.run(10 * time.Second); b.runs > 0 {
+	b.run(10 * time.Second)
+	if b.runs > 0 {
 		t.Errorf("%d runs of the agent", b.runs)
 	}
 	b.expect("n1", "held 1")
@@ -240,7 +245,8 @@ func TestFencingTrafficIsBounded(t *testing.T) {
 		}
 	}
 	b.voters["n2"].lockouts["n1"] = lockout{owner: "another", until: b.now + 5*time.Second}
-	if b.run(2 * time.Second); entries == 0 || entries > 12_000 {
+	b.run(2 * time.Second)
+	if entries == 0 || entries > 12_000 {
 		t.Errorf("a voter has sent %d entries in 2 s", entries)
 	}
 }

@@ -44,7 +44,8 @@ func (p *Proposer) Heartbeat(now time.Duration) {
 	p.heartbeatSent[p.heartbeat%rounds] = now
 	for _, m := range p.set.Members {
 		live := p.livenessOf(m.Node)
-		if live.missed++; live.missed == maxMissed+1 {
+		live.missed++
+		if live.missed == maxMissed+1 {
 			live.since = live.lastResponse
 		}
 		p.send(m, Request{Kind: Read, Round: p.heartbeat})

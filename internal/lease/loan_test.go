@@ -18,7 +18,8 @@ func TestLoan(t *testing.T) {
 		t.Fatalf("epoch %d, %+v, units %+v", epoch, k, b.status["n1"])
 	}
 	second := b.nodes["n2"].Borrow(b.now, "disk", nil)
-	if b.pass(time.Second); !second.Lost(b.now) || second.Epoch(b.now) != 0 {
+	b.pass(time.Second)
+	if !second.Lost(b.now) || second.Epoch(b.now) != 0 {
 		t.Error("two nodes have a loan")
 	}
 	second.Return(b.now)
@@ -73,7 +74,8 @@ func TestSharedLoan(t *testing.T) {
 			t.Errorf("the unit holds it: %v", held)
 		}
 		ends[1]()
-		if b.pass(2 * time.Second); !b.status["n2"]["db"].Held {
+		b.pass(2 * time.Second)
+		if !b.status["n2"]["db"].Held {
 			t.Errorf("it is not released: %+v", b.status["n2"]["db"])
 		}
 	}

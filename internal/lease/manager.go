@@ -202,7 +202,8 @@ func (m *Manager) step(now time.Duration) {
 		case u.claim == nil && u.wanted && u.added == nil && !u.want.NoReacquire && !u.want.Abandoned:
 			m.acquire(now, u)
 		case u.claim != nil && now >= u.nextPoll:
-			if u.nextPoll = now + pollInterval; u.want.Fast && u.want.Free && !u.claim.Held(now) {
+			u.nextPoll = now + pollInterval
+			if u.want.Fast && u.want.Free && !u.claim.Held(now) {
 				u.nextPoll = now + overtakeInterval
 				u.claim.Overtake(now)
 				break
@@ -273,7 +274,8 @@ func (m *Manager) Changes(now time.Duration) (cs []Change) {
 		if !u.dirty {
 			continue
 		}
-		if u.dirty = false; !u.wanted && u.claim == nil && u.added == nil {
+		u.dirty = false
+		if !u.wanted && u.claim == nil && u.added == nil {
 			delete(m.units, u.unit)
 			over = true
 		}

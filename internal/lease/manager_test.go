@@ -157,7 +157,8 @@ func TestManyLeases(t *testing.T) {
 			b.pass(2400 * time.Millisecond)
 			b.cut["n1"] = false
 			for range 31 {
-				if b.pass(100 * time.Millisecond); b.status["n1"]["s0"].Ending {
+				b.pass(100 * time.Millisecond)
+				if b.status["n1"]["s0"].Ending {
 					t.Fatalf("one of %d leases ends at %s", units, b.now)
 				}
 			}
@@ -174,7 +175,8 @@ func TestCutOff(t *testing.T) {
 	b.cut["n1"] = true
 	b.pass(4 * time.Second)
 	b.expect("n1", "held 1")
-	if b.nodes["n1"].HasQuorum(b.now); !b.nodes["n2"].HasQuorum(b.now) {
+	b.nodes["n1"].HasQuorum(b.now)
+	if !b.nodes["n2"].HasQuorum(b.now) {
 		t.Error("n2 reaches a majority")
 	}
 	b.pass(2 * time.Second)
@@ -428,7 +430,8 @@ func TestFilesDiffer(t *testing.T) {
 		t.Errorf("%q", why)
 	}
 	v.listed = file
-	if b.pass(time.Minute); b.nodes["n1"].BootstrapConflict() != "" {
+	b.pass(time.Minute)
+	if b.nodes["n1"].BootstrapConflict() != "" {
 		t.Error("the files agree, and nothing is founded")
 	}
 }

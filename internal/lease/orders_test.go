@@ -188,7 +188,8 @@ func TestEveryOrder(t *testing.T) {
 			todo = append(todo, next)
 		}
 	}
-	if t.Logf("%d scenes, somebody holds it in %d", len(seen), held); held == 0 {
+	t.Logf("%d scenes, somebody holds it in %d", len(seen), held)
+	if held == 0 {
 		t.Error("nobody ever holds it")
 	}
 }

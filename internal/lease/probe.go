@@ -63,7 +63,8 @@ func (p *Proposer) handleProbeResponse(now time.Duration, voter int, resp *Respo
 		return
 	}
 	p.livenessOf(p.set.Members[voter].Node).roundTrip = now - r.tally.sent[resp.Round%rounds]
-	if r.tally.agree(voter, resp.Round); r.tally.agreed() == len(p.set.Members) {
+	r.tally.agree(voter, resp.Round)
+	if r.tally.agreed() == len(p.set.Members) {
 		p.probe = nil
 	}
 }

@@ -88,7 +88,8 @@ func (u *unitLease) dropAdded(now time.Duration) {
 	if u.added == nil {
 		return
 	}
-	if u.added.Release(now); u.added.End() != NotOver {
+	u.added.Release(now)
+	if u.added.End() != NotOver {
 		u.added, u.dirty = nil, true
 	}
 }

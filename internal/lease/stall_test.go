@@ -90,7 +90,8 @@ func TestLostPrepareOfHolder(t *testing.T) {
 	b := newStallCluster(t)
 	c := b.nodes["n1"].units["db"].claim
 	c.spec.Length, c.until = time.Minute, b.now+40*time.Second
-	if c.prepare(b.now); c.next >= c.Deadlines().Stop {
+	c.prepare(b.now)
+	if c.next >= c.Deadlines().Stop {
 		t.Errorf("the next attempt is %v after the stop", c.next-c.Deadlines().Stop)
 	}
 }

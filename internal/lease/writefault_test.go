@@ -14,7 +14,8 @@ func TestWriteFaultOnTheWire(t *testing.T) {
 	}
 	for _, q := range []Request{{Kind: Read, Claim: 7}, {Kind: Seal}, {Kind: Read, Entries: []Entry{{Service: "web"}}}} {
 		var a Response
-		if a.ReportWriteFault(&q, "full"); a.Entries != nil {
+		a.ReportWriteFault(&q, "full")
+		if a.Entries != nil {
 			t.Errorf("%+v is answered with %+v", q, a.Entries)
 		}
 	}

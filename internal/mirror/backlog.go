@@ -69,7 +69,8 @@ func (b *backlog) take(from *backlog) {
 // copied removes the blocks of a range from the backlog.
 func (b *backlog) copied(off, length int64) {
 	chunks(off, length, func(chunk int64, mask uint64) {
-		if b.blocks[chunk] &^= mask; b.blocks[chunk] == 0 {
+		b.blocks[chunk] &^= mask
+		if b.blocks[chunk] == 0 {
 			delete(b.blocks, chunk)
 		}
 	})

@@ -148,7 +148,8 @@ func (b *bed) connect(node string) {
 // stall makes a replica stop responding until it resumes. With crash its process is restarted.
 func (b *bed) stall(node string, crash bool) {
 	r := b.replicas[node]
-	if r.up, r.connection = false, r.connection+1; crash {
+	r.up, r.connection = false, r.connection+1
+	if crash {
 		r.gate = mirror.NewGate(r.gate.Head(), "later boot")
 		r.crashes++
 	}
@@ -215,7 +216,8 @@ func (b *bed) send(node string, op mirror.Op) {
 			return
 		}
 		sums := b.do(r, &op)
-		if r.gate.Completed(hello, &op); op.Kind != mirror.Clear {
+		r.gate.Completed(hello, &op)
+		if op.Kind != mirror.Clear {
 			h.Done(b.now, node, op.Number, nil, sums...)
 			b.act()
 		}
@@ -243,7 +245,8 @@ func (b *bed) do(r *replica, op *mirror.Op) (sums []mirror.Sum) {
 		r.received += op.Length
 		from := b.replicas[append(op.Sources, "n1")[0]]
 		for off := op.Off; off < op.Off+op.Length; off += block {
-			if r.blocks[off] = op.Request; op.Kind != mirror.Write {
+			r.blocks[off] = op.Request
+			if op.Kind != mirror.Write {
 				r.blocks[off] = from.blocks[off]
 			}
 			if r.blocks[off] == 0 {

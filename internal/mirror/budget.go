@@ -127,7 +127,8 @@ func (b *Budget) grant(now time.Duration, s *stream) (cost int64, until time.Dur
 func (b *Budget) window(now time.Duration, s *stream) *window {
 	w := b.windows[s.target]
 	if w == nil {
-		if w = (&window{streams: map[*stream]time.Duration{}}); b.windows == nil {
+		w = (&window{streams: map[*stream]time.Duration{}})
+		if b.windows == nil {
 			b.windows = map[target]*window{}
 		}
 		b.windows[s.target] = w

@@ -24,7 +24,8 @@ type commits struct {
 
 // write reports whether a write that begins is expected to be flushed at once.
 func (c *commits) write(length int64) bool {
-	if c.since++; c.since > 1 || length > maxCommit {
+	c.since++
+	if c.since > 1 || length > maxCommit {
 		c.streak = 0
 	}
 	return c.streak >= commitStreak

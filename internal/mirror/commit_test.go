@@ -26,7 +26,8 @@ func TestCommitTakesOneRoundTrip(t *testing.T) {
 	if b.flush() == 0 {
 		t.Error("a flush is skipped after a write that was not durable")
 	}
-	if b.write(0, block); b.flush() == 0 {
+	b.write(0, block)
+	if b.flush() == 0 {
 		t.Error("writes stay durable for a program that does not flush each")
 	}
 	b.End(b.now, mirror.ErrLease)
@@ -53,7 +54,8 @@ func TestZero(t *testing.T) {
 		t.Errorf("%d ops, %d when it is repeated, and %d to allocate", first, again, allocating)
 	}
 	b.resume("n3")
-	if b.resynced("n3", 10*time.Second); len(b.replicas["n3"].blocks) != 1 || len(b.replicas["n2"].blocks) != 1 {
+	b.resynced("n3", 10*time.Second)
+	if len(b.replicas["n3"].blocks) != 1 || len(b.replicas["n2"].blocks) != 1 {
 		t.Errorf("the replicas have %v and %v", b.replicas["n2"].blocks, b.replicas["n3"].blocks)
 	}
 }
@@ -91,7 +93,8 @@ func TestZeroPiecesStartSmall(t *testing.T) {
 		t.Errorf("a GiB is freed in %d pieces, and allocated in %d", freeing, allocating)
 	}
 	b.resume("n3")
-	if b.resynced("n3", time.Minute); pieces(10*gib, gib, false) < 10 {
+	b.resynced("n3", time.Minute)
+	if pieces(10*gib, gib, false) < 10 {
 		t.Error("a replica that has joined is sent long pieces at once")
 	}
 }

@@ -110,7 +110,8 @@ func TestRestartedStandby(t *testing.T) {
 			delete(r.blocks, 5*mib)
 			r.marks.Unset(5)
 		}
-		if b.resume("n2"); b.good("n2") != inherited {
+		b.resume("n2")
+		if b.good("n2") != inherited {
 			t.Errorf("inherited %t: %s", inherited, b.record.String())
 		}
 		b.resynced("n2", time.Second)
@@ -129,11 +130,13 @@ func TestPrimaryWithoutAnyReplica(t *testing.T) {
 	b.stall("n2", false)
 	b.Write(b.now, 100, 0, block, false)
 	b.act()
-	if b.run(time.Minute); b.Ended() != nil || !b.Replicas(b.now)[0].Stalled {
+	b.run(time.Minute)
+	if b.Ended() != nil || !b.Replicas(b.now)[0].Stalled {
 		t.Errorf("while the standby is connected: %v, %+v", b.Ended(), b.Replicas(b.now))
 	}
 	b.Disconnected(b.now, "n2")
-	if b.run(time.Minute); b.Ended() != nil || !b.Replicas(b.now)[0].Stalled {
+	b.run(time.Minute)
+	if b.Ended() != nil || !b.Replicas(b.now)[0].Stalled {
 		t.Errorf("while no node would take over: %v, %+v", b.Ended(), b.Replicas(b.now))
 	}
 	b.Configure(mirror.Settings{Successors: mirror.Successors{Standby: true}})
@@ -159,7 +162,8 @@ func TestPrimaryLosesItsDevice(t *testing.T) {
 	}
 	b.Leave(b.now)
 	b.act()
-	if b.until(time.Second, b.Left); b.record.MayStart("n3") != nil {
+	b.until(time.Second, b.Left)
+	if b.record.MayStart("n3") != nil {
 		t.Error(b.record.String())
 	}
 }

@@ -33,7 +33,8 @@ func TestUpgradeWithoutWrites(t *testing.T) {
 	d := newDisk(t)
 	d.Connected(d.now, "n2", mirror.Welcome{Extended: true})
 	d.Edit(d.now, (*mirror.Record).Upgrade)
-	if d.wait(time.Second); len(d.Effects().Sends) != 0 {
+	d.wait(time.Second)
+	if len(d.Effects().Sends) != 0 {
 		t.Fatal("a header converts before the voters know")
 	}
 	d.Recorded(d.now)

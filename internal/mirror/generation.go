@@ -59,7 +59,8 @@ func (h *Primary) advance(then func()) {
 // keeps its generation: if that is stale, it has to stay so.
 func (h *Primary) advanceOf(c *peer, p *pending) Op {
 	op := p.Op
-	switch p.advanced |= c.bit(); {
+	p.advanced |= c.bit()
+	switch {
 	case c.extended && (c.good || c.resyncDone()):
 	case c.checkpoints():
 		op.Kind = Checkpoint

@@ -39,7 +39,8 @@ func (g Geometry) Touched(off, length int64) (first, after int) {
 
 // Covered is Touched for the regions that lie entirely in a range.
 func (g Geometry) Covered(off, length int64) (first, after int) {
-	if first, after = int((off+g.Region-1)/g.Region), int((off+length)/g.Region); off+length == g.Size {
+	first, after = int((off+g.Region-1)/g.Region), int((off+length)/g.Region)
+	if off+length == g.Size {
 		after = g.Regions()
 	}
 	return first, after

@@ -183,7 +183,8 @@ func (h *Primary) settle() {
 			}
 			return over
 		})
-		if h.ending = ended; len(ended) == 0 {
+		h.ending = ended
+		if len(ended) == 0 {
 			return
 		}
 		for _, p := range ended {

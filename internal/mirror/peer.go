@@ -154,7 +154,8 @@ func (h *Primary) Connected(now time.Duration, node string, w Welcome) {
 		return
 	}
 	stale, doubt := h.checkGeneration(p, w.Generation), p.doubt(&w)
-	if p.full = stale != nil; p.full {
+	p.full = stale != nil
+	if p.full {
 		p.cause = stale
 		h.donors.drop(node)
 	}
@@ -204,7 +205,8 @@ func (h *Primary) Disconnected(now time.Duration, node string) {
 		for _, o := range h.inFlight {
 			o.reading &^= p.bit()
 		}
-		if p.connected = false; !p.counts() {
+		p.connected = false
+		if !p.counts() {
 			h.outdate(p)
 		}
 		h.step()

@@ -131,7 +131,8 @@ func NewPrimary(now time.Duration, o Options) (*Primary, error) {
 	for i := range next.Copies {
 		c := &next.Copies[i]
 		p := h.addPeer(c.Node)
-		if p.excluded, p.good = c.Aside, c.Good; !c.Good {
+		p.excluded, p.good = c.Aside, c.Good
+		if !c.Good {
 			h.outdate(p)
 		}
 		h.generation = max(h.generation, c.Generation)
@@ -230,10 +231,12 @@ func (h *Primary) Tick(now time.Duration) {
 		return
 	}
 	h.expire()
-	if h.expireSources(); h.ended != nil {
+	h.expireSources()
+	if h.ended != nil {
 		return
 	}
-	if h.wake = 0; now >= h.sweep.due {
+	h.wake = 0
+	if now >= h.sweep.due {
 		h.sweep.due = now + sweepEvery
 		h.review()
 		h.beginSweep()
@@ -247,7 +250,8 @@ func (h *Primary) Tick(now time.Duration) {
 // review is the periodic part of resyncs and scrubs.
 func (h *Primary) review() {
 	for _, p := range h.peers {
-		if p.lag.age(); p.resync != nil {
+		p.lag.age()
+		if p.resync != nil {
 			h.retryUnreadable(p.resync)
 			p.resync.speed.sample(h.now, p.resync.done)
 		}
@@ -346,7 +350,8 @@ func (h *Primary) propose() {
 			continue
 		}
 		c.Good, c.Mixed, c.Full, changed = good, false, c.Full && !good, true
-		if c.New, c.Overwrite = false, false; !good {
+		c.New, c.Overwrite = false, false
+		if !good {
 			c.Since = h.wall.Add(h.now).Unix()
 		}
 	}

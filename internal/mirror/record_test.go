@@ -117,7 +117,8 @@ func TestDirtyBitmap(t *testing.T) {
 	}
 	var got []int
 	for i := m.Next(0); i >= 0; i = m.Next(i + 1) {
-		if got = append(got, i); i == 129 {
+		got = append(got, i)
+		if i == 129 {
 			break
 		}
 	}
@@ -166,7 +167,8 @@ func TestLossWarns(t *testing.T) {
 	if warns("n2") || !warns("n3") {
 		t.Errorf("%s\n%s", r.Loss("n2"), r.Loss("n3"))
 	}
-	if r.After(1); !warns("n2") {
+	r.After(1)
+	if !warns("n2") {
 		t.Error(r.Loss("n2"))
 	}
 	if err := r.Accept("n3", time.Unix(3e9, 0)); err != nil || r.Of("n3").Mixed || !warns("n2") {

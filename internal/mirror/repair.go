@@ -30,7 +30,8 @@ func (h *Primary) sources(among []string) (nodes []string) {
 
 // repaired handles the result of a Repair.
 func (h *Primary) repaired(p *pending, err error) {
-	if p.awaiting, p.failed = 0, err; err != nil && !p.Mismatch {
+	p.awaiting, p.failed = 0, err
+	if err != nil && !p.Mismatch {
 		h.unreadable = err
 	}
 }
@@ -47,10 +48,12 @@ func (h *Primary) ResyncRead(now time.Duration, node string, number uint64, sent
 		return false
 	}
 	p := h.inFlight[i]
-	if p.at, p.reading = now, p.reading&^c.bit(); err != nil {
+	p.at, p.reading = now, p.reading&^c.bit()
+	if err != nil {
 		p.awaiting, p.failed = p.awaiting&^c.bit(), err
 	}
-	if h.budget.send(now, sent-p.Length); p.resync != nil {
+	h.budget.send(now, sent-p.Length)
+	if p.resync != nil {
 		p.resync.sent += sent
 	}
 	return err == nil
@@ -61,7 +64,8 @@ func (h *Primary) ResyncRead(now time.Duration, node string, number uint64, sent
 func (h *Primary) repairPiece(r *resync, p piece) {
 	op := &pending{Op: Op{Kind: Repair, Off: p.Off, Length: p.Length}, targets: h.local.bit()}
 	h.enqueuePaced(&r.copying, op, p.Length, func() {
-		if p.kind, p.repaired = Resync, true; op.failed == nil {
+		p.kind, p.repaired = Resync, true
+		if op.failed == nil {
 			r.queue = slices.Insert(r.queue, 0, p)
 		} else if r.peer.resync == r {
 			r.postpone(op.failed)

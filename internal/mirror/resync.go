@@ -132,7 +132,8 @@ func (r *resync) take(length int64) piece {
 	head := &r.queue[0]
 	p := *head
 	p.Length = min(p.Length, length)
-	if head.Off, head.Length = head.Off+p.Length, head.Length-p.Length; head.Length == 0 {
+	head.Off, head.Length = head.Off+p.Length, head.Length-p.Length
+	if head.Length == 0 {
 		r.queue = r.queue[1:]
 	}
 	return p
@@ -142,7 +143,8 @@ func (r *resync) take(length int64) piece {
 func (r *resync) resolve(p piece) {
 	b := &r.peer.backlog
 	r.resolved += p.Length
-	if r.done = min(r.done+p.Length, r.total); p.blocks {
+	r.done = min(r.done+p.Length, r.total)
+	if p.blocks {
 		b.copied(p.Off, p.Length)
 		return
 	}
@@ -153,7 +155,8 @@ func (r *resync) resolve(p piece) {
 		if !begun {
 			left = region.Length
 		}
-		if left -= min(p.End(), region.End()) - max(p.Off, region.Off); left > 0 {
+		left -= min(p.End(), region.End()) - max(p.Off, region.Off)
+		if left > 0 {
 			r.left[i] = left
 			continue
 		}

@@ -42,7 +42,8 @@ func TestResyncAfterFailover(t *testing.T) {
 	n2 := b.replicas["n2"]
 	n2.blocks[5*mib], n2.blocks[900*mib], n2.received = 1<<40, 1<<40, 0 // writes of the last primary
 	n2.marks.Set(900)
-	if b.hold(nil).resynced("n2", time.Minute); n2.received != 2*block {
+	b.hold(nil).resynced("n2", time.Minute)
+	if n2.received != 2*block {
 		t.Errorf("it has received %d bytes", n2.received)
 	}
 }
@@ -66,7 +67,8 @@ func TestResyncResumes(t *testing.T) {
 		if now := b.Replicas(b.now)[1]; name == "stall" && now.Done < s.Done-mib { // a comparison that timed out is copied, too
 			t.Errorf("%s: %d bytes were done, and now %d", name, s.Done, now.Done)
 		}
-		if b.resynced("n2", time.Minute); r.received > 82*mib || r.compared > 110*mib || r.gate.Head().Resyncing {
+		b.resynced("n2", time.Minute)
+		if r.received > 82*mib || r.compared > 110*mib || r.gate.Head().Resyncing {
 			t.Errorf("%s: it has received %d MiB, and compared %d", name, r.received/mib, r.compared/mib)
 		}
 	}
@@ -80,7 +82,8 @@ func TestRestoredReplicaResumes(t *testing.T) {
 	b := n.mirror(64*mib, "n1", "n2").outdated()
 	clear(b.replicas["n2"].marks)
 	b.record.Of("n2").Generation = 7
-	if b.hold(nil).run(5 * time.Second); b.record.Of("n2").Full {
+	b.hold(nil).run(5 * time.Second)
+	if b.record.Of("n2").Full {
 		t.Errorf("the next primary would start over: %s", b.record.String())
 	}
 	b.hold(nil).resynced("n2", time.Minute)
@@ -109,7 +112,8 @@ func TestEmptyMirror(t *testing.T) {
 	for i := range int64(100) {
 		b.write(i*100*gib, block)
 	}
-	if b.resynced("n2", 30*time.Second); r.received > 200*block || r.compared > 110*b.geometry.Region {
+	b.resynced("n2", 30*time.Second)
+	if r.received > 200*block || r.compared > 110*b.geometry.Region {
 		t.Errorf("it has received %d bytes, and compared %d", r.received, r.compared)
 	}
 }
@@ -125,7 +129,8 @@ func TestResyncYields(t *testing.T) {
 		n.rate, n.roundTrip = link.rate, link.roundTrip
 		b := n.mirror(gib, "n1", "n2").outdated().hold(nil)
 		r := b.replicas["n2"]
-		if b.run(2 * time.Second); r.received < link.rate*2*7/10 {
+		b.run(2 * time.Second)
+		if r.received < link.rate*2*7/10 {
 			t.Errorf("%+v: %d bytes in 2 s without programs", link, r.received)
 		}
 		commits, began, had := 0, b.now, r.received
@@ -151,7 +156,8 @@ func TestSharedBudget(t *testing.T) {
 		}
 		began := n.now
 		for _, b := range beds {
-			if b.resynced("n2", 2*time.Minute); b.replicas["n2"].connection != 1 {
+			b.resynced("n2", 2*time.Minute)
+			if b.replicas["n2"].connection != 1 {
 				t.Errorf("limit %d: a replica was disconnected", limit)
 			}
 		}
@@ -183,7 +189,8 @@ func TestTimeout(t *testing.T) {
 	b.settings.Timeout = 5 * time.Second
 	b.hold(nil)
 	b.replicas["n2"].delay = 3 * time.Second
-	if b.write(0, block); b.Replicas(b.now)[1].Slow != 0 {
+	b.write(0, block)
+	if b.Replicas(b.now)[1].Slow != 0 {
 		t.Error("one late answer makes a replica slow")
 	}
 	b.write(0, block)
@@ -191,7 +198,8 @@ func TestTimeout(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 	b.replicas["n2"].delay = 0
-	if b.run(time.Minute); b.Replicas(b.now)[1].Slow != 0 {
+	b.run(time.Minute)
+	if b.Replicas(b.now)[1].Slow != 0 {
 		t.Error("it stays slow")
 	}
 	b.Configure(mirror.Settings{Timeout: time.Second})
@@ -226,7 +234,8 @@ func TestCopiesAfterComparisons(t *testing.T) {
 	for off := int64(512 * mib); off < 544*mib; off += block {
 		b.replicas["n1"].blocks[off] = 7
 	}
-	if b.hold(nil).resynced("n2", time.Minute); r.connection != 1 {
+	b.hold(nil).resynced("n2", time.Minute)
+	if r.connection != 1 {
 		t.Errorf("it has had %d connections", r.connection)
 	}
 }

@@ -69,7 +69,8 @@ func (h *Primary) Salvaged(now time.Duration, donor string, off int64) {
 		if p == h.local || p.node == donor {
 			continue
 		}
-		if p.backlog.add(off, BlockSize); h.active()&p.bit() != 0 {
+		p.backlog.add(off, BlockSize)
+		if h.active()&p.bit() != 0 {
 			h.evict(p, errSalvaged)
 		}
 	}

@@ -150,7 +150,8 @@ func (h *Primary) check(s *scrub, c *check) {
 			if verdicts[i].wrong == 0 {
 				continue
 			}
-			if c.differing = append(c.differing, run); c.round == 0 {
+			c.differing = append(c.differing, run)
+			if c.round == 0 {
 				c.found += run.Length / BlockSize
 			}
 			if verdicts[i].right != 0 && c.round < maxRounds {
@@ -174,7 +175,8 @@ func (h *Primary) vote(s *scrub, sums map[*peer][]Sum, block int) (v verdict) {
 		if c == nil {
 			continue
 		}
-		if all |= p.bit(); sums[p] == nil {
+		all |= p.bit()
+		if sums[p] == nil {
 			continue
 		}
 		same, votes := replicaSet(0), 0
@@ -222,12 +224,14 @@ func (h *Primary) beginRepairs(s *scrub) {
 			rest := &c.repairs[0]
 			p := *rest
 			p.Length = min(p.Length, cost)
-			if rest.Off, rest.Length = rest.Off+p.Length, rest.Length-p.Length; rest.Length == 0 {
+			rest.Off, rest.Length = rest.Off+p.Length, rest.Length-p.Length
+			if rest.Length == 0 {
 				c.repairs = c.repairs[1:]
 			}
 			c.open++
 			h.enqueuePaced(&c.streams.copying, &p, p.Length, func() {
-				if c.open--; c.open+len(c.repairs) == 0 && h.current(s, c) {
+				c.open--
+				if c.open+len(c.repairs) == 0 && h.current(s, c) {
 					h.check(s, c)
 				}
 			})

@@ -44,7 +44,8 @@ func (d *disk) write(regions ...int64) {
 // answer makes a replica respond to count ops.
 func (d *disk) answer(node string, count int) {
 	for range count {
-		if d.collect(); len(d.sent[node]) == 0 {
+		d.collect()
+		if len(d.sent[node]) == 0 {
 			d.Fatalf("%s has nothing to answer", node)
 		}
 		op := d.sent[node][0]
@@ -56,7 +57,8 @@ func (d *disk) answer(node string, count int) {
 // drain makes a replica respond until no op is left.
 func (d *disk) drain(node string) {
 	for d.answer(node, 1); ; d.answer(node, 1) {
-		if d.collect(); len(d.sent[node]) == 0 {
+		d.collect()
+		if len(d.sent[node]) == 0 {
 			return
 		}
 	}
@@ -133,23 +135,27 @@ func TestMixedIsRecorded(t *testing.T) {
 	d := newDisk(t)
 	mixed := func() bool { return d.Record().Copies[1].Mixed }
 	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.NewDirtyBitmap(64), CacheLost: true})
-	if d.Recorded(d.now); mixed() {
+	d.Recorded(d.now)
+	if mixed() {
 		t.Error("a copy is mixed that is only out of date")
 	}
 	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.NewDirtyBitmap(64), CacheLost: true})
-	if d.write(1); len(d.sent["n2"]) > 0 {
+	d.write(1)
+	if len(d.sent["n2"]) > 0 {
 		t.Fatalf("before the voters know, it gets %+v", d.sent["n2"])
 	}
 	d.Recorded(d.now)
 	d.answer("n2", 1)
 	d.Disconnected(d.now, "n2")
-	if d.Recorded(d.now); !mixed() {
+	d.Recorded(d.now)
+	if !mixed() {
 		t.Error("it was interrupted, and the voters do not know")
 	}
 	d.Effects()
 	d.Connected(d.now, "n2", mirror.Welcome{Bitmap: mirror.NewDirtyBitmap(64), CacheLost: true})
 	d.drain("n2")
-	if d.Recorded(d.now); mixed() || !d.other().Good {
+	d.Recorded(d.now)
+	if mixed() || !d.other().Good {
 		t.Errorf("it has caught up: %+v", d.other())
 	}
 }
@@ -227,7 +233,8 @@ func TestUnreadablePieceKeepsTargetOut(t *testing.T) {
 		t.Errorf("it sends %+v, and has ended with %v", sends, d.Ended())
 	}
 	d.wait(2 * time.Second)
-	if d.collect(); len(d.sent["n2"]) == 0 || d.sent["n2"][len(d.sent["n2"])-1].Kind != mirror.Resync {
+	d.collect()
+	if len(d.sent["n2"]) == 0 || d.sent["n2"][len(d.sent["n2"])-1].Kind != mirror.Resync {
 		t.Errorf("it does not try again: %+v", d.sent["n2"])
 	}
 }
@@ -246,7 +253,8 @@ func TestFullResyncIsRecorded(t *testing.T) {
 	d.Effects()
 	d.Connected(d.now, "n2", mirror.Welcome{})
 	d.drain("n2")
-	if d.Recorded(d.now); !d.other().Good || d.other().Full {
+	d.Recorded(d.now)
+	if !d.other().Good || d.other().Full {
 		t.Fatalf("%+v", d.other())
 	}
 	d.wait(20 * time.Second)

@@ -39,7 +39,8 @@ func (h *Primary) beginSweep() {
 			old.Remove(p.resync.behind.bitmap())
 		}
 	}
-	switch h.keepForAbsent(old); {
+	h.keepForAbsent(old)
+	switch {
 	case old.Count() > 0:
 		h.sweep.running = true
 		h.advance(func() { h.sweep.clearing = old })
@@ -66,7 +67,8 @@ func (h *Primary) endSweep() {
 	}
 	h.sweep.running, h.sweep.clearing = false, nil
 	old.Remove(h.written)
-	if h.keepForAbsent(old); old.Count() == 0 {
+	h.keepForAbsent(old)
+	if old.Count() == 0 {
 		return
 	}
 	h.dirty.Remove(old)

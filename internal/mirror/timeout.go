@@ -60,7 +60,8 @@ func (h *Primary) Settings() Settings { return h.settings }
 func (h *Primary) clock(now time.Duration) {
 	if pause := now - h.now; pause >= stallThreshold {
 		for _, p := range h.inFlight {
-			if p.at += pause; p.first != 0 {
+			p.at += pause
+			if p.first != 0 {
 				p.first += pause
 			}
 		}

@@ -94,7 +94,8 @@ func TestSharedStall(t *testing.T) {
 				d := newStallable(t, mirror.Settings{})
 				d.stalled["n1"], d.stalled["n2"] = true, true
 				returned := begin(d)
-				if d.run(time.Minute); !d.Replicas(d.now)[0].Stalled || !d.Waiting() {
+				d.run(time.Minute)
+				if !d.Replicas(d.now)[0].Stalled || !d.Waiting() {
 					t.Error("the stall is not reported")
 				}
 				d.stalled[first] = false
@@ -102,7 +103,8 @@ func TestSharedStall(t *testing.T) {
 				clear(d.stalled)
 				returned()
 				d.run(time.Minute)
-				if d.expect(true, true); !d.acked || d.Replicas(d.now)[0].Stalled || d.Waiting() {
+				d.expect(true, true)
+				if !d.acked || d.Replicas(d.now)[0].Stalled || d.Waiting() {
 					t.Errorf("acknowledged: %v; %+v", d.acked, d.Replicas(d.now)[0])
 				}
 			})
@@ -130,7 +132,8 @@ func TestStandbyFailsBeforeFailover(t *testing.T) {
 	d.expect(true, true)
 	d.stalled["n1"] = false
 	d.run(5 * time.Second)
-	if d.expect(true, false); !d.acked {
+	d.expect(true, false)
+	if !d.acked {
 		t.Error("the write still waits")
 	}
 }

@@ -59,11 +59,13 @@ func (r *Record) StartVerify(now time.Time, keep string) error {
 		if c == nil || !c.Good {
 			return fmt.Errorf("%s has no up-to-date replica", keep)
 		}
-		if v.Keep = c.ID; was.Differing > 0 && was.Ended != 0 {
+		v.Keep = c.ID
+		if was.Differing > 0 && was.Ended != 0 {
 			v.From, v.Next, v.To = was.First, was.First, was.After
 		}
 	}
-	if next.Verify = v; len(next.encode()) > MaxRecord {
+	next.Verify = v
+	if len(next.encode()) > MaxRecord {
 		return errRecordSize
 	}
 	r.Verify = v
@@ -98,7 +100,8 @@ func (r *Record) Grow(size int64) error {
 		return errors.New("it has on-disk format 1: srrctl mirror upgrade converts it")
 	}
 	next := *r
-	if next.grow(size); len(next.String()) > MaxRecord {
+	next.grow(size)
+	if len(next.String()) > MaxRecord {
 		return errRecordSize
 	}
 	*r = next
@@ -131,7 +134,8 @@ func (h *Primary) VerifyState(now time.Duration) VerifyState {
 	if !s.Running() {
 		return state
 	}
-	if state.Paused = h.scrubWaits(); state.Paused == "" && h.fresh.Running() {
+	state.Paused = h.scrubWaits()
+	if state.Paused == "" && h.fresh.Running() {
 		state.Paused = "the range added by the growth of the disk is being resynced"
 	}
 	if state.Paused == "" {
@@ -157,7 +161,8 @@ func (h *Primary) schedule() {
 // whether that is a change.
 func (h *Primary) proposeScrubs(next *Record) (changed bool) {
 	if s := h.verify; next.Verify != h.record.Verify {
-		if s.stop(); h.record.Verify.Running() && !next.Verify.Running() && next.Verify.Began == s.Began { // It is cancelled.
+		s.stop()
+		if h.record.Verify.Running() && !next.Verify.Running() && next.Verify.Began == s.Began { // It is cancelled.
 			s.interrupt()
 			next.Verify = s.Verify
 		} else {
@@ -167,7 +172,8 @@ func (h *Primary) proposeScrubs(next *Record) (changed bool) {
 		changed, next.Verify = next.Verify != s.Verify, s.Verify
 	}
 	if s := h.fresh; s.unsaved && next.Fresh != 0 && s.Next > next.Fresh {
-		if changed, next.Fresh = true, s.Next; s.Next >= next.Size {
+		changed, next.Fresh = true, s.Next
+		if s.Next >= next.Size {
 			next.Fresh = 0
 		}
 	}

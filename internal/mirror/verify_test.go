@@ -54,7 +54,8 @@ func TestVerifyContinues(t *testing.T) {
 	b.edit(mirror.Change{Verify: 1e9})
 	b.run(25 * time.Second)
 	b.stall("n2", true)
-	if b.run(5 * time.Second); !strings.Contains(b.VerifyState(b.now).Paused, "n2") {
+	b.run(5 * time.Second)
+	if !strings.Contains(b.VerifyState(b.now).Paused, "n2") {
 		t.Errorf("without n2: %+v", b.VerifyState(b.now))
 	}
 	b.resume("n2")
@@ -80,10 +81,12 @@ func TestVerifySchedule(t *testing.T) {
 		t.Errorf("it begins after %v", 40*time.Minute+took)
 	}
 	b.edit(mirror.Change{StopVerify: true})
-	if b.run(59 * time.Minute); b.record.Verify.Ended != 0 || b.replicas["n2"].compared > mib {
+	b.run(59 * time.Minute)
+	if b.record.Verify.Ended != 0 || b.replicas["n2"].compared > mib {
 		t.Errorf("after it was cancelled: %+v", b.record.Verify)
 	}
-	if b.run(2 * time.Minute); b.record.Verify.Ended == 0 {
+	b.run(2 * time.Minute)
+	if b.record.Verify.Ended == 0 {
 		t.Errorf("an hour later: %+v", b.record.Verify)
 	}
 }
@@ -96,7 +99,8 @@ func TestStoppedVerifyKeepsDifferences(t *testing.T) {
 	for began := range int64(2) {
 		b.edit(mirror.Change{Verify: 2e9 + began})
 	}
-	if b.edit(mirror.Change{StopVerify: true}); b.record.Verify.Differing != 1 {
+	b.edit(mirror.Change{StopVerify: true})
+	if b.record.Verify.Differing != 1 {
 		t.Errorf("%+v", b.record.Verify)
 	}
 	if s := b.verify("n1"); s.Repaired != 1 || s.Differing+s.Earlier != 0 {
@@ -112,7 +116,8 @@ func TestDifferencesEndWithTheReplica(t *testing.T) {
 			b.replicas["n1"].blocks[mib], b.replicas["n2"].blocks[mib] = 7, 8
 			b.verify("")
 			b.edit(change)
-			if b.run(time.Minute); b.record.Verify.Differing != want || b.verified().Differing != want {
+			b.run(time.Minute)
+			if b.record.Verify.Differing != want || b.verified().Differing != want {
 				t.Errorf("%d replicas, %+v: %+v", nodes, change, b.record.Verify)
 			}
 		}
@@ -126,7 +131,8 @@ func TestFreshRange(t *testing.T) {
 	if b.record.Grow(64*mib) == nil {
 		t.Error("a mirror of format 1 grows")
 	}
-	if b.record.Upgrade(); b.record.Grow(mib) == nil || b.record.Grow(64*mib) != nil {
+	b.record.Upgrade()
+	if b.record.Grow(mib) == nil || b.record.Grow(64*mib) != nil {
 		t.Fatal("it shrinks, or does not grow")
 	}
 	b.replicas["n1"].blocks[40*mib], b.replicas["n2"].blocks[50*mib], b.replicas["n3"].blocks[50*mib] = 7, 8, 8

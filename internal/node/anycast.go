@@ -72,7 +72,8 @@ func (n *Node) stepAnycast(i *instance) {
 	case was && !withdraws:
 		n.emitCall(i, service.Reannounced, tooFew(i, n.othersAssumed(i)))
 	}
-	if n.noteSince(&a.withdrawnAt, withdraws); n.rollingRestartDue(i) {
+	n.noteSince(&a.withdrawnAt, withdraws)
+	if n.rollingRestartDue(i) {
 		n.mark(i.unit)
 	}
 }

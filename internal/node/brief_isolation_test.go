@@ -90,7 +90,8 @@ func TestAdoptedOutlastsAMomentAlone(t *testing.T) {
 	if dark := darkFor(w, "isolate n1; isolate n2; run 100ms; heal; run 10s"); dark > 0 {
 		t.Errorf("dark for %s:\n%s", dark, out)
 	}
-	if w, out = play(given + "; isolate n1; run 300ms"); w.hosts["n1"].routes["web"].Announced {
+	w, out = play(given + "; isolate n1; run 300ms")
+	if w.hosts["n1"].routes["web"].Announced {
 		t.Errorf("it is cut off, and announces:\n%s", out)
 	}
 }

@@ -68,7 +68,8 @@ func (n *Node) echo(r discovery.Record) {
 	o := &n.flood.node
 	var i *instance
 	if r.Instance != nil {
-		if i = n.instances[r.Instance.Service]; i == nil {
+		i = n.instances[r.Instance.Service]
+		if i == nil {
 			return
 		}
 		o = &i.record.ownRecord

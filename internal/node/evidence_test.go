@@ -177,7 +177,8 @@ func TestNeedsNeighbor(t *testing.T) {
 	for bits := range 16 {
 		o, onLAN, verified := node.Options{Direct: bits&1 != 0, StartCutOff: bits&2 != 0}, bits&4 != 0, bits&8 != 0
 		s := newStandby(o, func(s *service.Spec) {
-			if s.OnLAN = onLAN; verified {
+			s.OnLAN = onLAN
+			if verified {
 				s.Release, s.Primitives[service.Start], s.Primitives[service.Stop] = service.ReleaseVerified, true, true
 			}
 		})

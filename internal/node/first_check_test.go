@@ -33,11 +33,13 @@ func TestFirstChecks(t *testing.T) {
 		}
 		w.run(every)
 		passed += every
-		if say(service.Down, service.Down); h.routes["web"].Announced {
+		say(service.Down, service.Down)
+		if h.routes["web"].Announced {
 			t.Fatalf("announced after %s, and no check said up", passed)
 		}
 	}
-	if say(service.Up, service.Up); !h.routes["web"].Announced || h.core.Output().Checks["web"].Every != 0 {
+	say(service.Up, service.Up)
+	if !h.routes["web"].Announced || h.core.Output().Checks["web"].Every != 0 {
 		t.Errorf("up, and it is %+v", h.routes["web"])
 	}
 }

@@ -70,7 +70,8 @@ func TestGateAfterLong(t *testing.T) {
 	if n.Self().GateOpen {
 		t.Error("it joins as soon as its neighbor can be reached")
 	}
-	if tell(10*time.Minute + 7*time.Second); !n.Self().GateOpen {
+	tell(10*time.Minute + 7*time.Second)
+	if !n.Self().GateOpen {
 		t.Errorf("it does not join: %s", n.Self().GateWhy)
 	}
 }

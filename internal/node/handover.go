@@ -13,7 +13,8 @@ import (
 // cannotMove lists the local units that no other node can take, each with the reason, sorted.
 func (n *Node) cannotMove() (names []string) {
 	for _, u := range n.units {
-		if n.rankNodes(u); !holdsAny(u) {
+		n.rankNodes(u)
+		if !holdsAny(u) {
 			continue
 		}
 		if why := n.whyStays(u); why != "" {

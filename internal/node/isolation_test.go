@@ -59,7 +59,8 @@ func TestFailbackDelayAfterALostLink(t *testing.T) {
 	if dark := darkFor(w, "heal; run 55s"); dark > 0 || !w.hosts["n2"].routes["web"].Announced {
 		t.Errorf("it has failed back early; dark for %s:\n%s", dark, out)
 	}
-	if w.command("run 15s"); !w.hosts["n1"].routes["web"].Announced {
+	w.command("run 15s")
+	if !w.hosts["n1"].routes["web"].Announced {
 		t.Errorf("it has not failed back:\n%s", out)
 	}
 }

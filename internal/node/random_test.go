@@ -40,7 +40,8 @@ func everySeed(t *testing.T, schedule func(seed int64) (why, out string)) {
 	t.Helper()
 	if *oneSeed >= 0 {
 		why, out := schedule(*oneSeed)
-		if t.Log(out); why != "" {
+		t.Log(out)
+		if why != "" {
 			t.Fatal(why)
 		}
 		return

@@ -99,7 +99,8 @@ func (n *Node) rankChecked(i *instance, in Checked, servedElsewhere bool) {
 	}
 	if p.trial {
 		p.trial, p.triedAt = false, n.now.Boot
-		if p.passed++; last != service.Up {
+		p.passed++
+		if last != service.Up {
 			p.passed = 0
 		}
 		n.mark(i.unit)
@@ -116,7 +117,8 @@ func (n *Node) setRankCheck(i *instance, health service.Health) {
 	if i.rankCheck.health == service.Down || health == service.Down || i.state != service.Started && i.spec.OnStandby {
 		i.unit.rankMoved = n.now.Boot
 	}
-	if i.rankCheck.health, i.changed = health, true; health == service.Down {
+	i.rankCheck.health, i.changed = health, true
+	if health == service.Down {
 		i.rankCheck.passed = 0
 	}
 	n.mark(i.unit)

@@ -128,7 +128,8 @@ func (c *reloaded) fault() string {
 	}
 	if c.r.IntN(5) == 0 {
 		for _, line := range []string{"kill-srrd ", "forget ", "start-srrd "} {
-			if line += h.name; strings.HasPrefix(line, "forget") {
+			line += h.name
+			if strings.HasPrefix(line, "forget") {
 				line += " " + name
 			}
 			fmt.Fprintf(c.out, "%s > %s\n", c.clock(), line)

@@ -21,7 +21,8 @@ func TestRollout(t *testing.T) {
 		}
 		w.command("reload " + c.last)
 		both(node.Rollout{})
-		if w.command("run 1s"); !w.hosts[c.holder].routes[c.service].Announced {
+		w.command("run 1s")
+		if !w.hosts[c.holder].routes[c.service].Announced {
 			t.Errorf("%s: %s does not serve:\n%s", name, c.holder, out)
 		}
 	}
@@ -32,7 +33,8 @@ func TestRollout(t *testing.T) {
 	} {
 		w, out := play(running)
 		w.hosts["n2"].step(node.Rollout{Active: true})
-		if darkFor(w, commands); !w.hosts["n2"].routes["web"].Announced {
+		darkFor(w, commands)
+		if !w.hosts["n2"].routes["web"].Announced {
 			t.Errorf("%s:\n%s", name, out)
 		}
 	}

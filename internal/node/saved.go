@@ -147,7 +147,8 @@ func (n *Node) TakeSaves() map[string]Saved {
 	}
 	out := make(map[string]Saved, len(s.changed))
 	for _, e := range s.changed {
-		if out[e.key], e.changed = e.value, false; !e.exists {
+		out[e.key], e.changed = e.value, false
+		if !e.exists {
 			delete(s.entries, e.key)
 		}
 	}

@@ -50,7 +50,8 @@ func runScenario(t *testing.T, file string) {
 		if isBlock {
 			out.Reset()
 			for _, line := range strings.Split(input, "\n") {
-				if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+				line = strings.TrimSpace(line)
+				if line != "" && !strings.HasPrefix(line, "#") {
 					w.command(line)
 				}
 			}
@@ -345,7 +346,8 @@ func (w *world) service(name string, opts []string) {
 		case "unit": // its start has 2 s, unless systemd knows better
 			s.Timeout[service.Start], s.OwnTimeout[service.Start] = 2*time.Second, v == "own"
 		case "overlap": // overlap[=DRAIN-FOR]
-			if s.Overlap = true; v != "" {
+			s.Overlap = true
+			if v != "" {
 				s.DrainFor = duration(v)
 			}
 		case "stay": // stay=DURATION: a resource that overlaps by its publish
@@ -390,7 +392,8 @@ func (w *world) service(name string, opts []string) {
 		case "joins":
 			s.Primitives[service.Join], s.Primitives[service.Leave] = true, true
 		case "publish": // publish[=EVERY]
-			if s.Primitives[service.Publish] = true; v != "" {
+			s.Primitives[service.Publish] = true
+			if v != "" {
 				s.PublishEvery = duration(v)
 			}
 		case "disabled":

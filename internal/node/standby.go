@@ -75,7 +75,8 @@ func (n *Node) roleChecked(i *instance, in Checked) bool {
 		return false
 	}
 	if stopped && i.spec.Promotable { // in maintenance this is all that happens
-		if i.check.fault = ""; in.Health == service.Down && n.maintenance() {
+		i.check.fault = ""
+		if in.Health == service.Down && n.maintenance() {
 			i.check.fault = "check says down: " + in.Text
 		}
 		n.mark(i.unit)

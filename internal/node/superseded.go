@@ -102,7 +102,8 @@ func (n *Node) discardFailure(i *instance) {
 	if !failed || f.Count == 0 || f.Code == service.FailNotVerified || n.now.Boot > f.at+discardFailureWithin {
 		return
 	}
-	if f.Count--; f.Count == 0 {
+	f.Count--
+	if f.Count == 0 {
 		f.Failure = discovery.Failure{}
 	}
 	f.heldOff = f.Count > 0 // as before this failure

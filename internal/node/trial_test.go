@@ -16,7 +16,8 @@ func TestTrialsCountRise(t *testing.T) {
 	w, out := play(given)
 	before := out.Len()
 	for _, c := range slices.Repeat(flaps, 3) {
-		if w.command(c); stateOf(w.hosts["n2"], "web") != service.Started {
+		w.command(c)
+		if stateOf(w.hosts["n2"], "web") != service.Started {
 			t.Fatalf("a node whose check flaps has taken the address:\n%s", out.String()[before:])
 		}
 	}
@@ -56,7 +57,8 @@ func TestTrialOwnsTheAddressesOfTheGroup(t *testing.T) {
 	if r := h.routes["other"]; !r.Owned || r.Announced {
 		t.Errorf("during the trial: %+v", r)
 	}
-	if h.step(node.Checked{Service: "web", Health: service.Down, Last: service.Down}); h.routes["other"].Owned {
+	h.step(node.Checked{Service: "web", Health: service.Down, Last: service.Down})
+	if h.routes["other"].Owned {
 		t.Error("the address is owned after the trial")
 	}
 }
@@ -64,10 +66,12 @@ func TestTrialOwnsTheAddressesOfTheGroup(t *testing.T) {
 // A check that began before the standby owned the address may have been answered by the holder.
 func TestTrialIgnoresAnEarlierCheck(t *testing.T) {
 	h := onTrial(t, "service web ranked=both pref=n1:200")
-	if h.step(node.Checked{Service: "web", Health: service.Up, Last: service.Up, Took: time.Minute}); stateOf(h, "web") != service.Stopped {
+	h.step(node.Checked{Service: "web", Health: service.Up, Last: service.Up, Took: time.Minute})
+	if stateOf(h, "web") != service.Stopped {
 		t.Error("an earlier check has ended the trial")
 	}
-	if h.step(node.Checked{Service: "web", Health: service.Up, Last: service.Up}); stateOf(h, "web") == service.Stopped {
+	h.step(node.Checked{Service: "web", Health: service.Up, Last: service.Up})
+	if stateOf(h, "web") == service.Stopped {
 		t.Error("a fresh check has not ended the trial")
 	}
 }
@@ -77,7 +81,8 @@ func TestUnchangedCheckChangesNoOutput(t *testing.T) {
 	w, _ := play("hosts n1 n2; checked; service web ranked; boot; run 20s")
 	for _, h := range w.hosts {
 		before := h.core.Output().Version
-		if h.step(node.Checked{Service: "web", Health: service.Up, Last: service.Up}); h.core.Output().Version != before {
+		h.step(node.Checked{Service: "web", Health: service.Up, Last: service.Up})
+		if h.core.Output().Version != before {
 			t.Errorf("%s has evaluated the service", h.name)
 		}
 	}

@@ -14,7 +14,8 @@ func play(commands string) (*world, *strings.Builder) {
 	w := newWorld(&out)
 	w.inOrder = true
 	for line := range strings.SplitSeq(commands, ";") {
-		if line = strings.TrimSpace(line); line != "" {
+		line = strings.TrimSpace(line)
+		if line != "" {
 			w.command(line)
 		}
 	}
@@ -64,7 +65,8 @@ func TestHolderOutlastsTheStartOfAThirdNode(t *testing.T) {
 			w, out := play(threeForWeb + "behave n3 web start " + start + "; " + n2Unrouted)
 			const step = 100 * time.Millisecond
 			for range 2 * time.Minute / step {
-				if w.run(step); !w.hosts["n1"].routes["web"].Announced && !w.hosts["n3"].routes["web"].Announced {
+				w.run(step)
+				if !w.hosts["n1"].routes["web"].Announced && !w.hosts["n3"].routes["web"].Announced {
 					t.Fatalf("no node has a route:\n%s", out)
 				}
 			}

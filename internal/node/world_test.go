@@ -159,7 +159,8 @@ func (w *world) run(d time.Duration) {
 	for len(w.queue) > 0 && w.queue[0].at <= end {
 		e := heap.Pop(&w.queue).(event)
 		if w.now == e.at {
-			if w.same++; w.same > 20000 {
+			w.same++
+			if w.same > 20000 {
 				panic("time stands still")
 			}
 		} else {
@@ -540,7 +541,8 @@ func (h *host) apply() {
 		}
 		o := h.core.Output()
 		for key, value := range node.Encode(h.core.TakeSaves()) {
-			if h.saved[key] = value; value == nil {
+			h.saved[key] = value
+			if value == nil {
 				delete(h.saved, key)
 			}
 		}

@@ -68,7 +68,8 @@ func (s *session) Data(r io.Reader) (err error) {
 	if s.office.busy != nil {
 		return s.office.busy
 	}
-	if s.letter.text, err = io.ReadAll(r); err != nil {
+	s.letter.text, err = io.ReadAll(r)
+	if err != nil {
 		return err
 	}
 	_, s.letter.tls = s.conn.TLSConnectionState()

@@ -202,7 +202,8 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot) {
 		if l := levels[p.Severity]; l != x.now {
 			x.now, x.since, x.at = l, now, s.At
 		}
-		if p.Subject = k.name; bad {
+		p.Subject = k.name
+		if bad {
 			x.worst = p
 		}
 	}

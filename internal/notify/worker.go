@@ -64,7 +64,8 @@ func (w *worker) queue(n Notice, id, cluster, node string) {
 	defer w.mu.Unlock()
 	m := &w.waiting
 	m.Version, m.ID, m.Cluster, m.Node = messageVersion, id, cluster, node
-	if m.Notices = append(m.Notices, n); len(m.Notices) > maxQueue {
+	m.Notices = append(m.Notices, n)
+	if len(m.Notices) > maxQueue {
 		m.Notices = m.Notices[1:]
 		m.Lost++
 	}
@@ -102,7 +103,8 @@ func (w *worker) run() {
 		}
 		w.sleep(gather)
 		for w.ctx.Err() == nil {
-			if under = w.take(); len(under.Notices) == 0 {
+			under = w.take()
+			if len(under.Notices) == 0 {
 				break
 			}
 			if !w.deliver(under) {

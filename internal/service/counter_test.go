@@ -18,7 +18,8 @@ func checkThrough(t Thresholds, interval, timeout, from, until time.Duration) ti
 		if !v.Tolerated && v.Last != Up {
 			return s.Ended
 		}
-		if now = s.Ended + interval; v.RetryAt != 0 {
+		now = s.Ended + interval
+		if v.RetryAt != 0 {
 			now = min(now, max(v.RetryAt, s.Ended))
 		}
 	}

@@ -79,7 +79,8 @@ func (s *Server) bind(ctx context.Context, address netip.AddrPort, release func(
 		at, grace := address, bindGrace
 		l, err := s.listen(ctx, at)
 		if errors.Is(err, syscall.EADDRNOTAVAIL) {
-			if grace = natAfter; time.Since(began) >= natAfter {
+			grace = natAfter
+			if time.Since(began) >= natAfter {
 				release()
 				at = wildcard(address)
 				l, err = s.listen(ctx, at)

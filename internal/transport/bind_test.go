@@ -43,12 +43,14 @@ func TestBind(t *testing.T) {
 			}
 			go s.Run(t.Context(), own)
 			for i, want := range c.want {
-				if time.Sleep(4 * time.Second); s.Binding() != want {
+				time.Sleep(4 * time.Second)
+				if s.Binding() != want {
 					t.Errorf("%s, after %d s: %+v, want %+v", name, 4*(i+1), s.Binding(), want)
 				}
 			}
 			freed.Store(true)
-			if time.Sleep(time.Second); s.Binding() != (Binding{Address: c.repaired}) {
+			time.Sleep(time.Second)
+			if s.Binding() != (Binding{Address: c.repaired}) {
 				t.Errorf("%s, once the port is free: %+v", name, s.Binding())
 			}
 		})

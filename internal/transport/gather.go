@@ -47,7 +47,8 @@ func (g *gathering) Read(p []byte) (int, error) { return g.r.Read(p) }
 func (g *gathering) cork() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.corked = true; g.buffer == nil {
+	g.corked = true
+	if g.buffer == nil {
 		g.buffer = bufio.NewWriterSize(g.w, maxGathered)
 	}
 }

@@ -42,7 +42,8 @@ func TestHandshakeLimiter(t *testing.T) {
 				t.Errorf("the node is closed: %v; %d others are open", node.closed, open)
 			}
 			h.remove(node)
-			if h.add(&conn{from: "10.0.0.2:1"}); len(h.pending) != maxPending {
+			h.add(&conn{from: "10.0.0.2:1"})
+			if len(h.pending) != maxPending {
 				t.Errorf("%d wait", len(h.pending))
 			}
 		})

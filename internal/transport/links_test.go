@@ -56,7 +56,8 @@ func TestRace(t *testing.T) {
 				loser, began := make(chan struct{}), time.Now()
 				conn, err := transport.Race(t.Context(), []netip.AddrPort{first, second}, 100*ms, func(_ context.Context, to netip.AddrPort) (net.Conn, error) {
 					o := map[netip.AddrPort]outcome{first: c.first, second: c.second}[to]
-					if time.Sleep(o.after); o.err != nil {
+					time.Sleep(o.after)
+					if o.err != nil {
 						return nil, o.err
 					}
 					return fakeConn{to: to, closed: loser}, nil

@@ -139,7 +139,8 @@ func (s *Server) serve(ctx context.Context, raw net.Conn) error {
 	if r.admits&c.Role == 0 || c.Role == Guest && (s.Guests == nil || !s.Guests()) {
 		return fmt.Errorf("the client's certificate does not permit %s", protocol)
 	}
-	if s.limiter.remove(raw); c.Role == Guest {
+	s.limiter.remove(raw)
+	if c.Role == Guest {
 		s.guests.add(raw)
 		defer s.guests.remove(raw)
 	} else {

@@ -109,7 +109,8 @@ func (f *Feeder) guard(now, end time.Duration) (again time.Duration) {
 	} else {
 		err = f.arm()
 	}
-	if f.note(err); err == nil {
+	f.note(err)
+	if err == nil {
 		f.fedAt, f.status.Feeding = now, true
 	}
 	return min(now+min(s.Timeout/4, time.Second), last-closeMargin)
@@ -127,7 +128,8 @@ func (f *Feeder) idle(now time.Duration) (again time.Duration) {
 	case f.tested && s.Fault == "":
 		f.note(f.device.Check(s.Settings.Device, s.Settings.Timeout))
 	default:
-		if f.note(f.arm()); f.open {
+		f.note(f.arm())
+		if f.open {
 			f.disarm()
 		}
 	}
@@ -179,14 +181,16 @@ func (f *Feeder) disarm() {
 	if err == nil {
 		err = f.device.Disarm()
 	}
-	if f.open = false; err == nil {
+	f.open = false
+	if err == nil {
 		f.status.Armed, f.fedAt = false, 0
 	}
 	f.note(err)
 }
 
 func (f *Feeder) note(err error) {
-	if f.status.Fault = ""; err != nil {
+	f.status.Fault = ""
+	if err != nil {
 		f.status.Fault = err.Error()
 	}
 }

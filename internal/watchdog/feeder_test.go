@@ -33,7 +33,8 @@ func (b *bench) renew() { b.end = b.now + 10*second }
 func (b *bench) run(d time.Duration) watchdog.Status {
 	for until := b.now + d; ; {
 		again := b.feeder.Step(b.now, b.settings, b.end)
-		if b.now = min(again, until); again > until {
+		b.now = min(again, until)
+		if again > until {
 			return b.feeder.Status()
 		}
 	}

@@ -167,7 +167,8 @@ func TestAdminFormRefuses(t *testing.T) {
 	} {
 		got := s.submit(s.form(c.command), c.entered)
 		_, alert, _ := strings.Cut(got.body, `role="alert"`)
-		if alert, _, _ = strings.Cut(alert, "</div>"); !strings.Contains(strings.ToLower(alert), strings.ToLower(c.want)) || strings.Contains(got.body, `name="confirmed"`) {
+		alert, _, _ = strings.Cut(alert, "</div>")
+		if !strings.Contains(strings.ToLower(alert), strings.ToLower(c.want)) || strings.Contains(got.body, `name="confirmed"`) {
 			t.Errorf("%s with %s: %d %s", c.command, c.entered, got.status, got.body)
 		}
 	}

@@ -157,7 +157,8 @@ func (s *Server) commit(v *visit, d *commandForm, base, shown string) error {
 	if err != nil {
 		return err
 	}
-	if c.Base = base; changeDigest(c) != shown {
+	c.Base = base
+	if changeDigest(c) != shown {
 		d.Anew = true
 		return s.preview(v, d)
 	}

@@ -179,7 +179,8 @@ func TestFormsOfSharedCommands(t *testing.T) {
 		s := newSharedSite(t)
 		preview := s.submit(s.get(s.admin, changePath(c.want.Do, c.subject)), c.fields...)
 		s.shows(s.submit(preview, "save", "true"), "Committed")
-		if c.want.Base = first; !reflect.DeepEqual(s.commits(), []api.SharedChange{c.want}) {
+		c.want.Base = first
+		if !reflect.DeepEqual(s.commits(), []api.SharedChange{c.want}) {
 			t.Errorf("%s: %+v", c.want.Do, s.commits())
 		}
 	}

@@ -40,7 +40,8 @@ func TestRate(t *testing.T) {
 			began := time.Now()
 			for range times {
 				w := httptest.NewRecorder()
-				if h.ServeHTTP(w, &http.Request{RemoteAddr: from + ":1"}); w.Code != http.StatusNotFound {
+				h.ServeHTTP(w, &http.Request{RemoteAddr: from + ":1"})
+				if w.Code != http.StatusNotFound {
 					t.Fatalf("%s: %d", from, w.Code)
 				}
 			}
@@ -52,7 +53,8 @@ func TestRate(t *testing.T) {
 		ask("192.0.2.1", 3*requestsPerSecond, 3*time.Second)
 		ask("192.0.2.2", requestBurst, 0)
 		time.Sleep(time.Minute)
-		if ask("192.0.2.1", requestBurst, 0); len(s.rates.buckets) != 1 {
+		ask("192.0.2.1", requestBurst, 0)
+		if len(s.rates.buckets) != 1 {
 			t.Errorf("%d clients are remembered, want 1", len(s.rates.buckets))
 		}
 	})
@@ -66,7 +68,8 @@ func TestWaitIsBounded(t *testing.T) {
 		var ok atomic.Int64
 		ask := func(ctx context.Context) {
 			w := httptest.NewRecorder()
-			if h.ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil)); w.Code == http.StatusOK {
+			h.ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil))
+			if w.Code == http.StatusOK {
 				ok.Add(1)
 			}
 		}
@@ -81,7 +84,8 @@ func TestWaitIsBounded(t *testing.T) {
 		}
 		giveUp()
 		began := time.Now()
-		if ask(t.Context()); time.Since(began) > 4*time.Second || ok.Load() > 0 {
+		ask(t.Context())
+		if time.Since(began) > 4*time.Second || ok.Load() > 0 {
 			t.Errorf("waited for %v; %d were answered with 200", time.Since(began), ok.Load())
 		}
 	})

@@ -41,7 +41,8 @@ func (s *Server) configuration(v *visit) (page, error) {
 		svc := &v.snap.Services[i]
 		row := configurationRow{ID: partID("service", svc.Name), Service: svc, Group: groups[svc.Group], Class: "off"}
 		if len(svc.Instances) > 0 {
-			if row.Instance = svc.On(v.snap.RouterID); row.Instance == nil {
+			row.Instance = svc.On(v.snap.RouterID)
+			if row.Instance == nil {
 				row.Instance = &svc.Instances[0]
 			}
 			row.Class = levelClass[diagnosis.InstanceLevel(row.Instance)]

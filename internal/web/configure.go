@@ -95,7 +95,8 @@ func (s *Server) earlier(v *visit, d *configureData) (err error) {
 	if d.Service == "" || d.Delete {
 		return nil
 	}
-	if d.Versions, err = s.versions(v, d.Service); err != nil {
+	d.Versions, err = s.versions(v, d.Service)
+	if err != nil {
 		return err
 	}
 	d.Chosen = v.r.URL.Query().Get("version")

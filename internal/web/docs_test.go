@@ -58,7 +58,8 @@ func TestManualIsRendered(t *testing.T) {
 	}
 	for name, body := range pages {
 		_, article, _ := strings.Cut(body, "<h1 id=")
-		if article, _, _ = strings.Cut(article, "</article>"); article == "" || strings.Contains(article, " style=") || strings.Contains(article, "<img") {
+		article, _, _ = strings.Cut(article, "</article>")
+		if article == "" || strings.Contains(article, " style=") || strings.Contains(article, "<img") {
 			t.Errorf("%s has no heading, or a style or image", name)
 		}
 		source, _ := docs.Files.ReadFile(name)

@@ -34,7 +34,8 @@ func TestActionLeadsToItsForm(t *testing.T) {
 		if body := s.get(client, c.want).body; !strings.Contains(body, "<code>"+c.action.Command()+"</code>") {
 			t.Errorf("%s does not show %s: %s", c.want, c.action.Command(), plain(body))
 		}
-		if v.user.Role--; actionLink(v, c.action) != nil {
+		v.user.Role--
+		if actionLink(v, c.action) != nil {
 			t.Errorf("%s is offered to %s", c.action.Command(), v.user.Role)
 		}
 	}

@@ -28,7 +28,8 @@ type formSubject struct {
 func (d *commandForm) findSubject(v *visit, at string) (err error) {
 	d.target.Snapshot, d.Heading = &v.snap, d.Title
 	if at != "" && d.Page == verbPage {
-		if d.At, err = v.snap.FindNode(at); err != nil {
+		d.At, err = v.snap.FindNode(at)
+		if err != nil {
 			return err
 		}
 		d.AtOther = !d.At.Self
@@ -146,7 +147,8 @@ func (s *Server) findPrimary(v *visit, d *commandForm) (err error) {
 	if len(on) != 1 || on[0].RouterID == v.snap.RouterID {
 		return nil
 	}
-	if d.Primary, err = v.snap.FindNode(on[0].RouterID.String()); err != nil {
+	d.Primary, err = v.snap.FindNode(on[0].RouterID.String())
+	if err != nil {
 		return err
 	}
 	if d.Primary.Console != "" {

@@ -65,7 +65,8 @@ func newAuthority(t testing.TB) *authority {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a.cert, err = x509.ParseCertificate(der); err != nil {
+	a.cert, err = x509.ParseCertificate(der)
+	if err != nil {
 		t.Fatal(err)
 	}
 	a.own = a.issue(t, "n1", "node")
@@ -307,7 +308,8 @@ func (s *site) loggedIn(role string) *http.Client {
 		s.Fatal(err)
 	}
 	c := s.as("")
-	if c.Jar, err = cookiejar.New(nil); err != nil {
+	c.Jar, err = cookiejar.New(nil)
+	if err != nil {
 		s.Fatal(err)
 	}
 	if got := s.send(c, http.MethodPost, "/login", url.Values{"token": {token}, "to": {"/nodes"}}); got.status != http.StatusSeeOther || got.header.Get("Location") != "/nodes" {

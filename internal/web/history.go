@@ -95,7 +95,8 @@ func (s *Server) revision(v *visit) (page, error) {
 	}
 	d, head := revisionData{Revision: all[i]}, headOf(all)
 	if d.State != "quarantined" { // Its documents were not accepted.
-		if d.Diffs, err = s.diff(v, d.ID, ""); err != nil {
+		d.Diffs, err = s.diff(v, d.ID, "")
+		if err != nil {
 			return page{}, err
 		}
 		if d.ID != head && d.State != "branch" {

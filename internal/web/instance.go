@@ -99,7 +99,8 @@ func (s *Server) fillInstance(v *visit, d *instanceData) (err error) {
 		return nil
 	}
 	ofService := func(e *api.Event) bool { return e.Service == d.Service.Name }
-	if d.Events, err = s.latestEvents.newest(v.ctx, recentEvents, ofService); err != nil {
+	d.Events, err = s.latestEvents.newest(v.ctx, recentEvents, ofService)
+	if err != nil {
 		return err
 	}
 	d.Outputs, err = limited(s, v, func(ctx context.Context) ([]api.Output, error) {

@@ -49,7 +49,8 @@ func (t *quota) leave(who string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.all--
-	if t.of[who]--; t.of[who] == 0 {
+	t.of[who]--
+	if t.of[who] == 0 {
 		delete(t.of, who)
 	}
 }

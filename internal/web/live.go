@@ -268,7 +268,8 @@ func (l *live) leave(k liveKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	v := l.views[k]
-	if v.watchers--; v.watchers == 0 {
+	v.watchers--
+	if v.watchers == 0 {
 		delete(l.views, k)
 	}
 }

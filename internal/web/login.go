@@ -35,7 +35,8 @@ type loginData struct {
 func (s *Server) loginPage(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	d := loginData{To: local(q.Get("to")), Out: q.Get("out") != "", Ticket: q.Get("ticket")}
-	if d.Name = login.TicketOf(d.Ticket); d.Name != "" {
+	d.Name = login.TicketOf(d.Ticket)
+	if d.Name != "" {
 		s.handleTicket(w, r, d)
 		return
 	}

@@ -100,7 +100,8 @@ func quorumMetrics(e *exposition, q *api.Quorum, now time.Time) {
 	for i := range q.Leases {
 		if l := &q.Leases[i]; l.Holder == q.Node {
 			left := l.Until.Sub(now).Seconds()
-			if held++; held == 1 || left < least {
+			held++
+			if held == 1 || left < least {
 				least = left
 			}
 		}

@@ -90,7 +90,8 @@ func (s *Server) node(v *visit) (page, error) {
 	live := onChange
 	if n.Self && v.r.URL.Query().Get("doctor") != "" {
 		d.Asked, live = true, still
-		if d.Checks, err = limited(s, v, s.srrd.Doctor); err != nil {
+		d.Checks, err = limited(s, v, s.srrd.Doctor)
+		if err != nil {
 			return page{}, err
 		}
 	}

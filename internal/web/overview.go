@@ -95,7 +95,8 @@ func (s *Server) overview(v *visit) (page, error) {
 	seen := map[string]int{}
 	for _, p := range problems {
 		id := partID("problem", p.Subject, p.Text)
-		if seen[id]++; seen[id] > 1 {
+		seen[id]++
+		if seen[id] > 1 {
 			id = fmt.Sprintf("%s-%d", id, seen[id])
 		}
 		row := problemRow{Problem: p, ID: id, Class: severityClass[p.Severity], Link: subjectPath(&v.snap, p.About), Do: actionLink(v, p.Action)}
@@ -134,7 +135,8 @@ func serviceRowOf(svc *api.Service, w diagnosis.Where) serviceRow {
 		n := svc.Anycast.On(i.RouterID)
 		return !i.Runs() || n != nil && !n.Serves()
 	}
-	if r.Running = slices.DeleteFunc(r.Running, idle); w.Runs == api.Running && len(r.Running) == 0 {
+	r.Running = slices.DeleteFunc(r.Running, idle)
+	if w.Runs == api.Running && len(r.Running) == 0 {
 		r.Place = "no instance serves"
 	}
 	for _, inst := range svc.Select(idle) {

@@ -102,7 +102,8 @@ func diskOf(v *visit, svc *api.Service) *diskView {
 		b := diagnosis.ReplicaBadge(c)
 		row := replicaRow{MirrorCopy: c, Class: levelClass[b.Level], Word: b.Label}
 		row.Primary = slices.ContainsFunc(svc.Running(), func(i *api.Instance) bool { return i.Node == c.Node })
-		if row.Resync = c.State == api.CopyCatchingUp && c.ToCopyBytes > 0; row.Resync {
+		row.Resync = c.State == api.CopyCatchingUp && c.ToCopyBytes > 0
+		if row.Resync {
 			row.Percent = api.Percent(c.CopiedBytes, c.ToCopyBytes)
 		}
 		d.Replicas = append(d.Replicas, row)

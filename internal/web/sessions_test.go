@@ -34,7 +34,8 @@ func twoMembers(t *testing.T, p *identitytest.PKI) (n1, n2 *member) {
 	open := func(name string, id routerid.ID) *member {
 		m := &member{site: newSite(t), dir: p.Issue(ca.Node{Name: name, RouterID: id, DNS: []string{name + ".localhost"}}, time.Hour)}
 		var err error
-		if m.store, err = identity.Open(identity.StoreOptions{Dir: m.dir, Cluster: p.Cluster, Node: name, RouterID: id}); err != nil {
+		m.store, err = identity.Open(identity.StoreOptions{Dir: m.dir, Cluster: p.Cluster, Node: name, RouterID: id})
+		if err != nil {
 			t.Fatal(err)
 		}
 		o := m.back

@@ -54,7 +54,8 @@ func TestSharedAPIAudit(t *testing.T) {
 	s := newSite(t)
 	s.back.API.SetShared(s.fake)
 	s.fake.Amend = func(c api.SharedChange, r *api.SharedResult) error {
-		if r.Join = "hidden"; c.Prune {
+		r.Join = "hidden"
+		if c.Prune {
 			return &api.Refusal{Rule: "configuration", Text: "hidden", List: []string{"hidden"}}
 		}
 		return nil

@@ -106,7 +106,8 @@ func chosen(kinds []sketchKind, q url.Values, name string) []sketchKind {
 
 // write returns the text of the form, unless text was changed by hand.
 func (f *sketchForm) write(text string, anew bool) string {
-	if f.ByHand = !anew && text != "" && digest([]byte(text)) != f.Made; f.ByHand {
+	f.ByHand = !anew && text != "" && digest([]byte(text)) != f.Made
+	if f.ByHand {
 		return text
 	}
 	s := sketch.Service{

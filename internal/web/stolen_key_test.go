@@ -107,7 +107,8 @@ func (d *entryPoints) madeUpSession(thief *http.Client) {
 	if err != nil {
 		d.Fatal(err)
 	}
-	if browser.Jar, err = cookiejar.New(nil); err != nil {
+	browser.Jar, err = cookiejar.New(nil)
+	if err != nil {
 		d.Fatal(err)
 	}
 	browser.Jar.SetCookies(u, []*http.Cookie{{Name: console.SessionCookie, Value: secret, Secure: true, Path: "/"}})

@@ -46,7 +46,8 @@ func TestMetadata(t *testing.T) {
 func TestAgents(t *testing.T) {
 	all := upAgents(t)
 	all = each("started", all, (*instance).started)
-	if all = each("broken", all, (*instance).broken); len(all) == 0 {
+	all = each("broken", all, (*instance).broken)
+	if len(all) == 0 {
 		return
 	}
 	p, _ := all[0].Lab.DaemonProcess("n1")

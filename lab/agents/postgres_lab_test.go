@@ -100,7 +100,8 @@ func (i *instance) survives() {
 func (i *instance) holder() (host string) {
 	i.Helper()
 	i.Retry(i.agent, func() error {
-		if host = i.Holder(i.Context(), i.name); host == "" {
+		host = i.Holder(i.Context(), i.name)
+		if host == "" {
 			return errors.New("no node has it")
 		}
 		return nil
@@ -212,7 +213,8 @@ func (i *instance) switchOver(next, address string) time.Duration {
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); <-time.After(50 * time.Millisecond) {
 		resp, err := client.Get("http://" + address + ":8008/primary")
 		i.Must(err)
-		if resp.Body.Close(); resp.StatusCode == http.StatusOK {
+		resp.Body.Close()
+		if resp.StatusCode == http.StatusOK {
 			elected := time.Now()
 			i.Must(i.WaitOn(i.Context(), i.name, next))
 			return time.Since(elected)

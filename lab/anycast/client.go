@@ -159,7 +159,8 @@ func lossOf(queries []query) loss {
 			l.answered[q.node]++
 			continue
 		}
-		if l.lost++; l.lost == 1 {
+		l.lost++
+		if l.lost == 1 {
 			first = q.at
 		}
 		l.span, affected[port] = q.at.Sub(first), true

@@ -90,7 +90,8 @@ func (s *show) start(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if s.cluster, err = cluster.Start(s.lab, s.clusterConfig()); err != nil {
+	s.cluster, err = cluster.Start(s.lab, s.clusterConfig())
+	if err != nil {
 		return err
 	}
 	if err := s.converged(ctx); err != nil {

@@ -123,7 +123,8 @@ func (s *show) openFlows(port int) (flows []flow, err error) {
 			}
 			f := flow{conn: &dns.Conn{Conn: conn}}
 			f.node, err = f.ask()
-			if flows = append(flows, f); err != nil {
+			flows = append(flows, f)
+			if err != nil {
 				return err
 			}
 		}

@@ -10,7 +10,8 @@ func record(lost func(node string, at time.Duration) bool) loss {
 	queries := make([]query, 2*time.Second/queryInterval)
 	for i := range queries {
 		at, node := time.Duration(i)*queryInterval, hosts[i%len(hosts)]
-		if queries[i].at = (time.Time{}).Add(at); !lost(node, at) {
+		queries[i].at = (time.Time{}).Add(at)
+		if !lost(node, at) {
 			queries[i].node = node
 		}
 	}

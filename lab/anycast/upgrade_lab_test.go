@@ -48,7 +48,8 @@ func TestAnycastUpgrade(t *testing.T) {
 		return nil
 	}}
 	seen, err := watch.Run(b.Ctx, b.Lab, 5*time.Minute)
-	if b.Must(err); seen["icmp"].Lost > 0 {
+	b.Must(err)
+	if seen["icmp"].Lost > 0 {
 		t.Errorf("%d probes were lost, during %v", seen["icmp"].Lost, seen["icmp"].Gap)
 	}
 }

@@ -85,7 +85,8 @@ func (n *network) start(e *env) (asked []netip.Addr, err error) {
 	if n.heartbeat != 0 {
 		// All hosts are peers, so the third one must run srrd too.
 		c.Services = append(c.Services, cluster.Service{Name: "idle", On: cluster.Equal("n1"), Settings: []string{"run: [/bin/sleep, infinity]"}})
-		if c.PKI, err = cluster.Certify(e.lab, "n1", "n2", "n3"); err != nil {
+		c.PKI, err = cluster.Certify(e.lab, "n1", "n2", "n3")
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -197,7 +197,8 @@ func (r *Rest) measure(ctx context.Context, l *lab.Lab, k *cluster.Cluster, d ti
 	}
 	before := map[string]float64{}
 	for _, host := range k.Live() {
-		if before[host], err = cpuSeconds(l, host); err != nil {
+		before[host], err = cpuSeconds(l, host)
+		if err != nil {
 			return err
 		}
 	}
@@ -290,13 +291,15 @@ func restConfig(l *lab.Lab, srrd string, of restKey) (cluster.Config, error) {
 		return c, fmt.Errorf("configure services: %w", err)
 	}
 	if of.strict {
-		if c.PKI, err = cluster.Certify(l, append(hosts, restWitness)...); err != nil {
+		c.PKI, err = cluster.Certify(l, append(hosts, restWitness)...)
+		if err != nil {
 			return c, err
 		}
 		c.Quorum, c.Witness = restVoters, restWitness
 	}
 	if of.lan {
-		if c.PKI, err = cluster.Certify(l, hosts...); err != nil {
+		c.PKI, err = cluster.Certify(l, hosts...)
+		if err != nil {
 			return c, err
 		}
 	}

@@ -37,7 +37,8 @@ func TestUndisturbed(t *testing.T) {
 	} {
 		r, trials := &runner{o: Options{MaxSteal: c.maxSteal, Log: io.Discard}}, 0
 		_, err := r.undisturbed(func() (map[string]trial.Sample, float64, error) {
-			if trials++; trials <= c.disturbed {
+			trials++
+			if trials <= c.disturbed {
 				return nil, 3, nil
 			}
 			return nil, 2, nil

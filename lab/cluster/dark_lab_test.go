@@ -178,7 +178,8 @@ func TestWithdrawnForAMoment(t *testing.T) {
 			}).Run(f.Ctx, f.Lab, time.Minute)
 			f.Must(err)
 			f.Logf("%s: dark for %s", name, got["icmp"].Gap)
-			if shortest = min(shortest, got["icmp"].Gap); shortest < 1500*time.Millisecond {
+			shortest = min(shortest, got["icmp"].Gap)
+			if shortest < 1500*time.Millisecond {
 				break
 			}
 		}

@@ -90,7 +90,8 @@ func (f *fixture) reaches(from, address string, want bool) (open bool) {
 	}
 	_ = lab.InNamespace(f.Lab.NodeNamespace(from), func() error {
 		c, err := net.DialTimeout("tcp", net.JoinHostPort(address, "2607"), patience)
-		if open = err == nil; open {
+		open = err == nil
+		if open {
 			c.Close()
 		}
 		return nil

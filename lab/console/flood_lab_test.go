@@ -69,7 +69,8 @@ func filled(route string) watchertest.Request {
 		"/v1/events": "service=nothing", "/v1/past": "at=2026-11-26T12:00:00Z", "/live": "view=/", "/nodes/n1": "doctor=now",
 	}
 	path := strings.NewReplacer("{$}", "", "{service}", "web", "{node}", "n1", "{path...}", "snapshot", "{file}", "operating.md").Replace(pattern)
-	if path = wildcard.ReplaceAllString(path, "x"); asks[path] != "" {
+	path = wildcard.ReplaceAllString(path, "x")
+	if asks[path] != "" {
 		path += "?" + asks[path]
 	}
 	r := watchertest.Request{Method: method, Path: path}

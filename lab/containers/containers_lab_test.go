@@ -136,7 +136,8 @@ func selfFenced(b *bed) {
 	first := b.process("n1", "ledger", "Pid")
 	b.Must(b.Lab.KillDaemon("n1"))
 	b.runsOn("ledger", "n2")
-	if b.containers("ledger"); first.Alive() {
+	b.containers("ledger")
+	if first.Alive() {
 		b.Error("the container has outlived its lease")
 	}
 }

@@ -138,7 +138,8 @@ func (s *show) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.cluster, err = cluster.Start(s.lab, c); err != nil {
+	s.cluster, err = cluster.Start(s.lab, c)
+	if err != nil {
 		return err
 	}
 	if err := s.cluster.Settled(ctx); err != nil {

@@ -77,10 +77,12 @@ func newBed(ctx context.Context, l *lab.Lab, o bedOptions) (b *bed, err error) {
 		c.Groups = append(c.Groups, cluster.Group{Name: group, On: cluster.Equal(name)})
 		c.Services = append(c.Services, more...)
 	}
-	if b.Cluster, err = cluster.Start(l, c); err != nil {
+	b.Cluster, err = cluster.Start(l, c)
+	if err != nil {
 		return nil, err
 	}
-	if b.guests, err = guest.Install(ctx, l, o.Options); err != nil {
+	b.guests, err = guest.Install(ctx, l, o.Options)
+	if err != nil {
 		return nil, err
 	}
 	if err := errors.Join(b.power(ctx, true, slices.Collect(maps.Keys(b.guests))...), l.WaitReady(ctx), b.create(ctx)); err != nil {

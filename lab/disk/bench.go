@@ -82,7 +82,8 @@ func newPair(ctx context.Context, l *lab.Lab, o BenchOptions) (*bed, error) {
 	if err != nil {
 		return nil, err
 	}
-	if b.guests, err = guest.Install(ctx, l, guest.Options{Files: o.Files, Data: 2 * dataSize}); err != nil {
+	b.guests, err = guest.Install(ctx, l, guest.Options{Files: o.Files, Data: 2 * dataSize})
+	if err != nil {
 		return nil, err
 	}
 	if err := errors.Join(b.power(ctx, true, first, second), l.WaitReady(ctx), b.make(ctx, 2), b.awaitInSync(ctx, 2)); err != nil {

@@ -71,7 +71,8 @@ func newGrowBed(t *testing.T) *growBed {
 func (g *growBed) run(fs, script string) string {
 	g.Helper()
 	out, err := g.guests["n1"].Run(g.Ctx, "sh", "-c", "fs="+fs+"\n"+growVerbs+script)
-	if g.Log(out); err != nil {
+	g.Log(out)
+	if err != nil {
 		g.Fatalf("%s: %s\n%v", fs, script, err)
 	}
 	return out

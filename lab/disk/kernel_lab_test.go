@@ -55,7 +55,8 @@ func (b *bed) expectNoLoss(ctx context.Context, t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if t.Log(out); out.Lost > 0 || !out.Clean || !out.Equal {
+	t.Log(out)
+	if out.Lost > 0 || !out.Clean || !out.Equal {
 		t.Error("the disk has lost something")
 	}
 }

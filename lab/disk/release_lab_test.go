@@ -62,7 +62,8 @@ grep precious /srv/web/c`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			out, err := b.guests["n1"].Run(ctx, "sh", "-c", releaseVerbs+c.script)
-			if t.Log(strings.TrimSpace(out)); err != nil {
+			t.Log(strings.TrimSpace(out))
+			if err != nil {
 				t.Error(err)
 			}
 		})

@@ -39,7 +39,8 @@ func TestReturn(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 	done, err := b.guests["n1"].Run(ctx, "sh", "-c", "kill $(pidof pgbench); sleep 1; cat /tmp/pgbench; kill -INT $(head -n 1 /srv/web/pg/postmaster.pid)")
-	if labtest.Must(t, err); !strings.Contains(done, "progress") {
+	labtest.Must(t, err)
+	if !strings.Contains(done, "progress") {
 		t.Errorf("the database was not busy: %s", done)
 	}
 }

@@ -42,7 +42,8 @@ func TestTakeover(t *testing.T) {
 			}
 			slices.Sort(took)
 			median := took[len(took)/2]
-			if t.Logf("median %.2f s", median.Seconds()); *times >= 5 && median > c.limit {
+			t.Logf("median %.2f s", median.Seconds())
+			if *times >= 5 && median > c.limit {
 				t.Errorf("want %v at most", c.limit)
 			}
 			b.expectNoLoss(ctx, t)

@@ -45,7 +45,8 @@ func topology() lab.Topology {
 // start leaves the small disks full of data, so that no read hits a hole. The caller must close the bed.
 func (b *bed) start(ctx context.Context) (err error) {
 	lab.Topologies[topology().Name] = topology
-	if b.lab, err = lab.Up(ctx, lab.Options{Topology: topology().Name, Timers: "hello"}); err != nil {
+	b.lab, err = lab.Up(ctx, lab.Options{Topology: topology().Name, Timers: "hello"})
+	if err != nil {
 		return err
 	}
 	for _, step := range []func(context.Context) error{b.makeDevices, b.startMirrors, b.startQemu} {
@@ -96,7 +97,8 @@ func (b *bed) startMirrors(ctx context.Context) error {
 			fmt.Sprintf("mirror: {device: %s, socket: %s}", b.path(device{srr, d, "{host}"}), b.socket(srr, d, "{host}")),
 		}})
 	}
-	if b.cluster, err = cluster.Start(b.lab, c); err != nil {
+	b.cluster, err = cluster.Start(b.lab, c)
+	if err != nil {
 		return err
 	}
 	for _, d := range disks {

@@ -96,7 +96,8 @@ func Run(ctx context.Context, o Options) (err error) {
 		}
 		rounds := make([]rates, o.Rounds)
 		for i := range rounds {
-			if rounds[i], err = r.round(b, ctx); err != nil {
+			rounds[i], err = r.round(b, ctx)
+			if err != nil {
 				return fmt.Errorf("measure %s: %w", r.name, err)
 			}
 		}

@@ -50,7 +50,8 @@ func (b *bed) path(d device) string {
 }
 
 func (b *bed) makeDevices(ctx context.Context) (err error) {
-	if b.dir, err = os.MkdirTemp(b.Dir, "srr-bench-"); err != nil {
+	b.dir, err = os.MkdirTemp(b.Dir, "srr-bench-")
+	if err != nil {
 		return err
 	}
 	b.stores = map[device]*os.File{}
@@ -74,7 +75,8 @@ func (b *bed) makeFile(d device) (err error) {
 			return err
 		}
 	}
-	if b.stores[d], err = os.Create(b.path(d)); err != nil {
+	b.stores[d], err = os.Create(b.path(d))
+	if err != nil {
 		return err
 	}
 	return b.stores[d].Truncate(d.offset() + d.disk.size)

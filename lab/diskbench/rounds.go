@@ -59,7 +59,8 @@ func (b *bed) timed(ctx context.Context, s subject, d disk, job string) (float64
 func load(d disk, job string) round {
 	return func(b *bed, ctx context.Context) (r rates, err error) {
 		for s := range floor + 1 {
-			if r[s], err = b.timed(ctx, s, d, job); err == nil && s == srr {
+			r[s], err = b.timed(ctx, s, d, job)
+			if err == nil && s == srr {
 				err = b.expect(ctx, d, api.CopyGood)
 			}
 			if err != nil {

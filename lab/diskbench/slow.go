@@ -88,7 +88,8 @@ func respond(f *os.File, op uint32, request []byte) []byte {
 	body, err := execute(f, op, request[requestHeader:])
 	errno, is := errors.AsType[unix.Errno](err)
 	if err != nil {
-		if body = nil; !is {
+		body = nil
+		if !is {
 			errno = unix.EIO
 		}
 	}

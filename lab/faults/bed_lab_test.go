@@ -66,7 +66,8 @@ func (b *bed) start(ctx context.Context) (err error) {
 		return err
 	}
 	b.config = b.configuration()
-	if b.k, err = cluster.Start(b.l, b.config); err != nil {
+	b.k, err = cluster.Start(b.l, b.config)
+	if err != nil {
 		return err
 	}
 	return b.k.Settled(ctx)

@@ -60,7 +60,8 @@ func (r *run) crash(ctx context.Context, host string) error {
 	var old lab.Process
 	err := wait(ctx, 10*time.Second, "srrd on "+host, func() string {
 		var ok bool
-		if old, ok = r.b.l.DaemonProcess(host); ok {
+		old, ok = r.b.l.DaemonProcess(host)
+		if ok {
 			return ""
 		}
 		return "it does not run"

@@ -49,7 +49,8 @@ func parse(file string) (*script, error) {
 	for i, line := range strings.Split(string(text), "\n") {
 		line = strings.TrimSpace(line)
 		comment, isComment := strings.CutPrefix(line, "#")
-		switch comment = strings.TrimSpace(comment); {
+		comment = strings.TrimSpace(comment)
+		switch {
 		case isComment && s.title == "":
 			s.title = comment
 		case isComment && comment == "slow":

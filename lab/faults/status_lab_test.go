@@ -48,7 +48,8 @@ func (r *run) exempt(_ context.Context, args []string, reason string) error {
 func (r *run) recovered(ctx context.Context) error {
 	done := r.monitor.Disturb()
 	err := r.b.clear(ctx)
-	if done(); err != nil {
+	done()
+	if err != nil {
 		return err
 	}
 	return r.awaitGreen(ctx)

@@ -250,7 +250,8 @@ func (b *lvsBed) servedBy(director string, servers ...string) {
 				return err
 			}
 			name, err := c.get()
-			if c.Close(); err != nil {
+			c.Close()
+			if err != nil {
 				return err
 			}
 			reached[name] = true

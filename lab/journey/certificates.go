@@ -109,7 +109,8 @@ func (c *certificates) restart(names ...string) task {
 			fmt.Fprintf(c.transcript, "%s restart of srrd on %s\n", time.Now().Format(time.TimeOnly), name)
 			done := c.disturb()
 			err := c.restartDaemon(ctx, name)
-			if done(); err != nil {
+			done()
+			if err != nil {
 				return err
 			}
 			if err := c.complete(ctx); err != nil {

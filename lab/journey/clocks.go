@@ -21,7 +21,8 @@ func Certificates(ctx context.Context, o Options, security string) (err error) {
 		writes:      func(ctx context.Context) error { return p.writer.more(ctx, 10) },
 		undisturbed: p.undisturbed,
 	}
-	if c.procedures, err = readProcedures(security); err != nil {
+	c.procedures, err = readProcedures(security)
+	if err != nil {
 		return err
 	}
 	sections, err := unsharedSections(o.Page)
@@ -31,7 +32,8 @@ func Certificates(ctx context.Context, o Options, security string) (err error) {
 	if err != nil {
 		return err
 	}
-	if p.site, err = newSite(ctx, o, topology("certificates", members, nil)); err != nil {
+	p.site, err = newSite(ctx, o, topology("certificates", members, nil))
+	if err != nil {
 		return err
 	}
 	p.tolerance = restartTolerance

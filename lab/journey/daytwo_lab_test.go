@@ -201,7 +201,8 @@ func (d *depot) changeService(ctx context.Context) error {
 				var all string
 				for _, name := range []string{"n1", "n2", "n3"} {
 					out, err := d.query(ctx, name, "ip -brief address")
-					if all += out; err != nil {
+					all += out
+					if err != nil {
 						return err
 					}
 				}

@@ -60,7 +60,8 @@ func NFS(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	if n.site, err = newSite(ctx, o, topology("nfs", nfsServers, witnesses, nfsClientHost)); err != nil {
+	n.site, err = newSite(ctx, o, topology("nfs", nfsServers, witnesses, nfsClientHost))
+	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.lab.SaveLogs(n.Logs), n.close()) }()

@@ -52,7 +52,8 @@ func Postgres(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	if p.site, err = newSite(ctx, o, topology("postgres", servers, witnesses)); err != nil {
+	p.site, err = newSite(ctx, o, topology("postgres", servers, witnesses))
+	if err != nil {
 		return err
 	}
 	p.tolerance = tolerance

@@ -56,7 +56,8 @@ func SharedDisk(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	if d.site, err = newSite(ctx, o, topology("shared-disk", sharedServers, witnesses)); err != nil {
+	d.site, err = newSite(ctx, o, topology("shared-disk", sharedServers, witnesses))
+	if err != nil {
 		return err
 	}
 	defer func() { d.stopAppenders(); err = errors.Join(err, d.lab.SaveLogs(d.Logs), d.close()) }()

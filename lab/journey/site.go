@@ -116,11 +116,13 @@ func newSite(ctx context.Context, o Options, t lab.Topology) (s *site, err error
 	if err := os.MkdirAll(o.Logs, 0o755); err != nil {
 		return nil, err
 	}
-	if s.transcript, err = os.Create(filepath.Join(o.Logs, "transcript")); err != nil {
+	s.transcript, err = os.Create(filepath.Join(o.Logs, "transcript"))
+	if err != nil {
 		return nil, err
 	}
 	lab.Topologies[t.Name] = func() lab.Topology { return t }
-	if s.lab, err = lab.Up(ctx, lab.Options{Topology: t.Name, Timers: "hello"}); err != nil {
+	s.lab, err = lab.Up(ctx, lab.Options{Topology: t.Name, Timers: "hello"})
+	if err != nil {
 		return nil, errors.Join(err, s.transcript.Close())
 	}
 	return s, nil
@@ -132,7 +134,8 @@ func (s *site) boot(ctx context.Context) (err error) {
 	if s.shared != nil {
 		system.Shared, system.Watchdog = s.shared.path, true
 	}
-	if s.guests, err = system.Install(ctx, s.lab); err != nil {
+	s.guests, err = system.Install(ctx, s.lab)
+	if err != nil {
 		return err
 	}
 	var booting errgroup.Group

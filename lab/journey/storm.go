@@ -54,7 +54,8 @@ func Faults(ctx context.Context, o Options, count int) error {
 	if err != nil {
 		return err
 	}
-	if s.site, err = newSite(ctx, o, topology("faults", servers, witnesses)); err != nil {
+	s.site, err = newSite(ctx, o, topology("faults", servers, witnesses))
+	if err != nil {
 		return err
 	}
 	s.tolerance = guestTolerance

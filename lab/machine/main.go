@@ -64,7 +64,8 @@ func again() (code int, err error) {
 	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
 		return 0, err
 	}
-	if code = cmd.ProcessState.ExitCode(); code < 0 {
+	code = cmd.ProcessState.ExitCode()
+	if code < 0 {
 		code = 1
 	}
 	return code, nil

@@ -151,7 +151,8 @@ func (n *node) pids() string {
 	n.Helper()
 	web := n.property("web.service", "MainPID")
 	mail, err := n.m.Run(n.Context(), "cat", mailGroup)
-	if mail = strings.TrimSpace(mail); err != nil || mail == "" || web == "0" {
+	mail = strings.TrimSpace(mail)
+	if err != nil || mail == "" || web == "0" {
 		return ""
 	}
 	return web + " " + mail

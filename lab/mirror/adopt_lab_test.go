@@ -50,7 +50,8 @@ func TestAdopt(t *testing.T) {
 	})
 	for _, c := range []string{"status", "show disk", "explain disk", "mirror create disk", "mirror accept disk n2"} {
 		out, _ := b.Srrctl(first, strings.Fields(c)...)
-		if t.Logf("srrctl %s\n%s", c, out); strings.Contains(out, "--overwrite") || strings.Contains(out, "mirror create") {
+		t.Logf("srrctl %s\n%s", c, out)
+		if strings.Contains(out, "--overwrite") || strings.Contains(out, "mirror create") {
 			t.Errorf("srrctl %s leads away from the data", c)
 		}
 	}

@@ -14,7 +14,8 @@ import (
 func (b *bed) grow(host, want string, refused bool, flags ...string) {
 	b.Helper()
 	out, code := b.Srrctl(host, append([]string{"mirror", "grow", service}, flags...)...)
-	if b.Log(out); (code != 0) != refused || !strings.Contains(out, want) {
+	b.Log(out)
+	if (code != 0) != refused || !strings.Contains(out, want) {
 		b.Fatalf("exit %d, want %q", code, want)
 	}
 }
@@ -38,7 +39,8 @@ func TestGrow(t *testing.T) {
 
 	client := p.client
 	b.grow(first, "disk has 72 MiB", false, "--size", "72M")
-	if p.write(50); p.client != client || !b.hasSize(first, 72<<20) || !b.hasSize(second, 72<<20) {
+	p.write(50)
+	if p.client != client || !b.hasSize(first, 72<<20) || !b.hasSize(second, 72<<20) {
 		t.Error("the client has lost its connection, or a replica has not grown")
 	}
 
@@ -64,7 +66,8 @@ func TestGrow(t *testing.T) {
 	if out, code := b.Srrctl(first, "start", service); code != 0 {
 		t.Fatalf("exit %d: %s", code, out)
 	}
-	if p.check(); p.client.Size() != room {
+	p.check()
+	if p.client.Size() != room {
 		t.Errorf("the client sees %d bytes", p.client.Size())
 	}
 	b.Must(p.client.WriteAt(make([]byte, block), room-block, true))

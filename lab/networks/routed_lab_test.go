@@ -112,7 +112,8 @@ func (b *bed) withoutLoss(a netip.Addr, happen func()) {
 		Fault: func(context.Context) error { happen(); return nil },
 	}
 	seen, err := watch.Run(b.Ctx, b.Lab, 2*time.Minute)
-	if b.Must(err); seen["icmp"].Lost > 0 {
+	b.Must(err)
+	if seen["icmp"].Lost > 0 {
 		b.Errorf("%d probes of %s were lost", seen["icmp"].Lost, a)
 	}
 }

@@ -36,7 +36,8 @@ func TestCheckOfTheVirtualIP(t *testing.T) {
 	keepsOff := func(host string, during func()) {
 		b.Helper()
 		before := b.starts(host)
-		if during(); b.starts(host) != before {
+		during()
+		if b.starts(host) != before {
 			t.Errorf("%s took the address:\n%s", host, b.NodeSrrctl(host, "events"))
 		}
 	}

@@ -355,7 +355,8 @@ func (n *network) writeDisk(ctx context.Context, m *machine.Machine) {
 				return
 			}
 			if c == nil {
-				if c, _ = nbdtest.Dial(m.Path(diskSocket), "disk"); c == nil {
+				c, _ = nbdtest.Dial(m.Path(diskSocket), "disk")
+				if c == nil {
 					continue
 				}
 				connections++

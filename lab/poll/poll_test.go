@@ -29,7 +29,8 @@ func TestCanceledAttempt(t *testing.T) {
 		defer cancel()
 		refused, attempts := errors.New("refused"), 0
 		err := Until(ctx, time.Second, func() error {
-			if attempts++; attempts == 1 {
+			attempts++
+			if attempts == 1 {
 				return refused
 			}
 			<-ctx.Done()

@@ -128,7 +128,8 @@ func (b *bed) restart(signal syscall.Signal, hosts ...string) {
 	var old []lab.Process
 	for _, host := range hosts {
 		p, running := b.Lab.DaemonProcess(host)
-		if old = append(old, p); !running {
+		old = append(old, p)
+		if !running {
 			b.Fatalf("srrd does not run on %s", host)
 		}
 		b.Must(p.Signal(signal))

@@ -103,7 +103,8 @@ func (w *writer) awaitWrites() {
 // requireUninterrupted fails unless the first connection still works.
 func (w *writer) requireUninterrupted(when string) {
 	w.Helper()
-	if w.awaitWrites(); w.connections.Load() != 1 {
+	w.awaitWrites()
+	if w.connections.Load() != 1 {
 		w.Fatalf("%s: the client of the mirror was disconnected", when)
 	}
 }

@@ -66,7 +66,8 @@ func (w *walk) followAdvice() {
 				if err != nil && time.Now().After(due[key]) {
 					entries := len(w.journal)
 					w.follow(w.addressee(on, &p), p.Text+"\n"+p.Advice, 3)
-					if due[key] = time.Now().Add(patience); len(w.journal) > entries {
+					due[key] = time.Now().Add(patience)
+					if len(w.journal) > entries {
 						return err // The other problems may be outdated by now.
 					}
 				}

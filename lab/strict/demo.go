@@ -69,7 +69,8 @@ func Demo(ctx context.Context, o DemoOptions) (out Outcome, err error) {
 	}
 	err = errors.Join(err, l.WaitReady(ctx), b.Settled(ctx)) // a node that was cut off may still misbehave
 	h, readErr := b.History(Strict)
-	if out = (Outcome{h.Overlaps(), h.LongestGap()}); out.Twice > 0 {
+	out = (Outcome{h.Overlaps(), h.LongestGap()})
+	if out.Twice > 0 {
 		err = errors.Join(err, errors.New("a strict service ran twice"))
 	}
 	if err = errors.Join(err, readErr); err != nil && o.Logs != "" {

@@ -66,7 +66,8 @@ func TestHungDisks(t *testing.T) {
 	time.Sleep(2 * length)
 	h, err := f.History(Strict)
 	f.Must(err)
-	if h = h.Since(since); len(h) != 1 || h.Last().Last < since+2*length-time.Second {
+	h = h.Since(since)
+	if len(h) != 1 || h.Last().Last < since+2*length-time.Second {
 		f.Fatalf("it was stopped, although no node could take over: %s", h)
 	}
 	thawWitness()

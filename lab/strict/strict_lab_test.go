@@ -104,7 +104,8 @@ func (f *fixture) signal(host string, sig syscall.Signal) error {
 
 // killDaemon leaves srrd dead, as systemd does with a unit that is masked.
 func (f *fixture) killDaemon(host string) (err error) {
-	if f.daemon, err = f.Lab.Daemon(host); err != nil {
+	f.daemon, err = f.Lab.Daemon(host)
+	if err != nil {
 		return err
 	}
 	return f.Lab.KillDaemon(host)
@@ -154,7 +155,8 @@ func TestGoesOn(t *testing.T) {
 			time.Sleep(7 * time.Second) // a lease that was lost half a lease ago has been noticed
 			f.Must(errors.Join(f.Lab.WaitReady(f.Ctx), f.Settled(f.Ctx)))
 			h, err := f.History(Strict)
-			if h = h.Since(since); err != nil || len(h) != 1 {
+			h = h.Since(since)
+			if err != nil || len(h) != 1 {
 				f.Errorf("it was interrupted: %v %s", err, h)
 			}
 		})

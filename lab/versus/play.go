@@ -60,14 +60,17 @@ func (b *bed) hasNotified(host string) bool { return b.recorded(host) != "" }
 
 // play builds the lab, plays the scenario and takes the lab down.
 func (b *bed) play(ctx context.Context) (o outcome) {
-	if o.err = b.up(ctx); o.err != nil {
+	o.err = b.up(ctx)
+	if o.err != nil {
 		return o
 	}
 	defer func() { o.err = errors.Join(o.err, b.close()) }()
-	if o.err = b.install(ctx); o.err != nil {
+	o.err = b.install(ctx)
+	if o.err != nil {
 		return o
 	}
-	if o.err = b.start(ctx); o.err != nil {
+	o.err = b.start(ctx)
+	if o.err != nil {
 		return o
 	}
 	o.outages, o.err = b.measure(ctx)

@@ -73,7 +73,8 @@ func TestSwitchOver(t *testing.T) {
 
 	for _, p := range pingers {
 		outage := outageBetween(p.Results()[0].Gaps, began, time.Now())
-		if t.Logf("outage: %v, in %d gaps", outage, len(p.Results()[0].Gaps)); outage >= 200*time.Millisecond {
+		t.Logf("outage: %v, in %d gaps", outage, len(p.Results()[0].Gaps))
+		if outage >= 200*time.Millisecond {
 			t.Errorf("the outage is %v, want less than 200ms", outage)
 		}
 	}

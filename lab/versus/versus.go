@@ -36,7 +36,8 @@ func Run(ctx context.Context, o Options, names ...string) error {
 			return fmt.Errorf("%w; make lab-keepalived installs it", err)
 		}
 	}
-	if o.Logs, err = filepath.Abs(o.Logs); err != nil {
+	o.Logs, err = filepath.Abs(o.Logs)
+	if err != nil {
 		return err
 	}
 	results := make([]result, len(chosen))

@@ -37,7 +37,8 @@ func (q *Queue) At(t time.Duration, do func()) {
 func (q *Queue) Run(end time.Duration, stop func() bool) bool {
 	for len(q.events) > 0 && q.events[0].at <= end {
 		e := q.pop()
-		if q.same++; e.at > q.now {
+		q.same++
+		if e.at > q.now {
 			q.same = 0
 		}
 		q.now = e.at

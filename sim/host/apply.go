@@ -29,7 +29,8 @@ type crashed struct{}
 // effect is called before each side effect. It is the point at which the process may crash.
 func (d *daemon) effect() {
 	if d.fuse > 0 {
-		if d.fuse--; d.fuse == 0 {
+		d.fuse--
+		if d.fuse == 0 {
 			d.host.end("crashed between two effects")
 		}
 	}
@@ -110,7 +111,8 @@ func (d *daemon) applyRoute(o *node.Output, s *service.Spec, round int) {
 		h.setRoute(s.Name, true, true)
 	case round == 2 && want.Announce && !r.announced:
 		if end, held := d.withdrawn[s.Name]; held && end+announceHold > h.now() {
-			if end += announceHold; d.holdUntil == 0 || end < d.holdUntil {
+			end += announceHold
+			if d.holdUntil == 0 || end < d.holdUntil {
 				d.holdUntil = end
 			}
 			return

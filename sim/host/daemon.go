@@ -154,7 +154,8 @@ func (h *Host) Freeze(frozen bool) {
 	if d == nil || d.frozen == frozen {
 		return
 	}
-	if d.frozen = frozen; frozen {
+	d.frozen = frozen
+	if frozen {
 		d.stall()
 		return
 	}
@@ -393,7 +394,8 @@ func (h *Host) end(how string) {
 }
 
 func (h *Host) comeBack(after time.Duration) {
-	if h.masked = after < 0; h.masked {
+	h.masked = after < 0
+	if h.masked {
 		return
 	}
 	lives := h.lives

@@ -82,7 +82,8 @@ func (d *daemon) evidence() (facts []node.Input) {
 		name := h.services[i].Name
 		if was, told := r.missing[name]; !told || was != h.LacksProgram(name) {
 			in := node.Preflight{Service: name, Result: discovery.PreflightPassed}
-			if r.missing[name] = h.LacksProgram(name); r.missing[name] {
+			r.missing[name] = h.LacksProgram(name)
+			if r.missing[name] {
 				in.Result, in.Fault = discovery.PreflightFailed, "no such file"
 			}
 			facts = append(facts, in)

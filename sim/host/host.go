@@ -379,7 +379,8 @@ func (h *Host) Mend() {
 		h.EndStray(s.Name)
 		h.FailProbes(s.Name, false)
 	}
-	if clear(h.refused); h.daemon != nil && h.on {
+	clear(h.refused)
+	if h.daemon != nil && h.on {
 		h.daemon.routesDueAtBeat()
 	}
 	h.disk.mode = DiskGood

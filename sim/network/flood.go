@@ -120,7 +120,8 @@ func (e *end) retransmit(x *lsdb.Entry) {
 	r := e.at.router
 	r.unacknowledged[x]++
 	r.after(r.network.timers.Retransmit, func() {
-		if r.unacknowledged[x]--; r.unacknowledged[x] == 0 {
+		r.unacknowledged[x]--
+		if r.unacknowledged[x] == 0 {
 			delete(r.unacknowledged, x)
 		}
 		if cur, ok := r.db.Get(x.Key); ok && cur == x && e.state != Down {

@@ -74,7 +74,8 @@ func (l *Link) Members() []*Router {
 func (l *Link) SetCarrier(r *Router, up bool) {
 	l.change(r, func(p *port) {
 		was := p.carrier
-		if p.carrier = up; up && !was {
+		p.carrier = up
+		if up && !was {
 			p.start()
 		}
 	})

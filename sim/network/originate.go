@@ -50,7 +50,8 @@ func (r *Router) routerLSA() *packet.Router {
 				body.Links = append(body.Links, l)
 				continue
 			}
-			if l.Type, l.ID = packet.LinkTransit, o.addr; p.dr {
+			l.Type, l.ID = packet.LinkTransit, o.addr
+			if p.dr {
 				l.ID = p.addr
 			} else if d := p.link.assumedDesignated(p.part); r.network.backups && d != nil {
 				l.ID = d.addr
@@ -143,7 +144,8 @@ func (r *Router) removed(x *lsdb.Entry) {
 
 func (r *Router) nextSequence(k lsdb.Key) int32 {
 	seq, ok := r.sequence[k]
-	if seq++; !ok {
+	seq++
+	if !ok {
 		seq = packet.InitialSeq
 	}
 	r.sequence[k] = seq

@@ -69,7 +69,8 @@ func TestCarousel(t *testing.T) {
 		p := watch.find("S16")
 		text := p.see(&e)
 		e.Kind = host.CallEnded
-		if e.Result.Outcome = service.Failure; recall {
+		e.Result.Outcome = service.Failure
+		if recall {
 			e.Result.Outcome = service.NotFinished
 		}
 		p.see(&e)

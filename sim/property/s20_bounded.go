@@ -16,7 +16,8 @@ func bounded(c *calm) (bad []string) {
 			if e.MaxAge(c.world.Queue.Now()) || r.Node != nil && awaitsFlush(r.Node, h.Core().Self().Evidence) {
 				continue
 			}
-			if copies[k]++; copies[k] == 2 {
+			copies[k]++
+			if copies[k] == 2 {
 				bad = append(bad, fmt.Sprintf("%s floods more than one record of %q", h.Name, k.Service))
 			}
 		}

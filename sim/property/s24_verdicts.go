@@ -315,7 +315,8 @@ func (p *verdicts) watchRest() {
 		if h == nil {
 			return
 		}
-		if p.protected(h, false); !p.anyHost((*host.Host).ReportsStopped) {
+		p.protected(h, false)
+		if !p.anyHost((*host.Host).ReportsStopped) {
 			return
 		}
 		at, lives := p.now(), p.incarnations()

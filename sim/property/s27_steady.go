@@ -30,7 +30,8 @@ func (p *steady) see(e *host.Effect) string {
 	}
 	const most = 3
 	key := process{e.Host, e.Service}
-	if p.announced[key]++; p.announced[key] <= most {
+	p.announced[key]++
+	if p.announced[key] <= most {
 		return ""
 	}
 	return fmt.Sprintf("%s has announced %s %d times since %.3f, and nothing else has happened", e.Host.Name, e.Service, p.announced[key], cause.Seconds())

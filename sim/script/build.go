@@ -97,7 +97,8 @@ func hostOption(c *host.Config, o Option) (err error) {
 		c.AloneAfter, err = duration(o.Value)
 	case "reports":
 		var known bool
-		if c.Reports, known = map[string]host.Reports{"never": host.ReportsNever, "once": host.ReportsOnce}[o.Value]; !known {
+		c.Reports, known = map[string]host.Reports{"never": host.ReportsNever, "once": host.ReportsOnce}[o.Value]
+		if !known {
 			err = fmt.Errorf("usage: reports=never|once")
 		}
 	case "wall":

@@ -10,7 +10,8 @@ func (w *World) process(l Line) (n node, srrd bool, err error) {
 	if n, err = w.node(l.Words[1]); err != nil {
 		return n, false, err
 	}
-	switch srrd = l.Words[2] == "srrd"; {
+	srrd = l.Words[2] == "srrd"
+	switch {
 	case l.Words[2] != "srrd" && l.Words[2] != "ospfd":
 		err = fmt.Errorf("no process %q: srrd or ospfd", l.Words[2])
 	case srrd && n.host == nil:

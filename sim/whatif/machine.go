@@ -126,10 +126,12 @@ func specOf(b *discovery.Instance, own *service.Spec) service.Spec {
 	s.Critical, s.Preference, s.Scope, s.Digest = b.Critical, b.Preference, b.Scope, b.Digest
 	s.DeadAfter, s.Activation = b.DeadAfter, service.ActivateAuto
 	s.Release, s.Overlap = service.ReleaseAddress, b.Flags.Has(discovery.Overlap)
-	if s.Anycast = b.Anycast.Min; s.Anycast == 0 && (b.DeadAfter == 0 || len(b.Addresses) == 0) {
+	s.Anycast = b.Anycast.Min
+	if s.Anycast == 0 && (b.DeadAfter == 0 || len(b.Addresses) == 0) {
 		s.Release = service.ReleaseVerified
 	}
-	if s.HasCheck = b.CheckInterval > 0; s.HasCheck {
+	s.HasCheck = b.CheckInterval > 0
+	if s.HasCheck {
 		s.CheckInterval = b.CheckInterval
 	} else {
 		s.StandbyCheck = service.StandbyCheck{}

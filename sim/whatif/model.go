@@ -168,7 +168,8 @@ func (m *Model) nameLinks() {
 		if !l.lan {
 			l.name = m.names[l.members[0]] + "-" + m.names[l.members[1]]
 		}
-		if used[l.name]++; used[l.name] > 1 {
+		used[l.name]++
+		if used[l.name] > 1 {
 			l.name += fmt.Sprintf("-%d", used[l.name])
 		}
 	}

@@ -126,7 +126,8 @@ func TestForesight(t *testing.T) {
 			t.Errorf("seed %d, %s on %s: %v", seed, line, on, err)
 			continue
 		}
-		if asked++; len(a.Differences) > 0 { // the answer admits to being unreliable
+		asked++
+		if len(a.Differences) > 0 { // the answer admits to being unreliable
 			unknown++
 			continue
 		}
@@ -224,7 +225,8 @@ func joined(list []string) string {
 func foreseen(before map[service.Unit]string, a *Answer) map[service.Unit]string {
 	out := maps.Clone(before)
 	for _, c := range a.Units {
-		if out[c.Unit] = joined(slices.Concat(c.After, c.Apart)); out[c.Unit] == "" {
+		out[c.Unit] = joined(slices.Concat(c.After, c.Apart))
+		if out[c.Unit] == "" {
 			delete(out, c.Unit)
 		}
 	}

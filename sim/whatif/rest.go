@@ -15,7 +15,8 @@ func throttled(stop func() bool) func() bool {
 	const every = 1024
 	n, stopped := 0, false
 	return func() bool {
-		if n++; n%every == 1 {
+		n++
+		if n%every == 1 {
 			stopped = stopped || stop()
 		}
 		return stopped

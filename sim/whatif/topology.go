@@ -46,7 +46,8 @@ func readTopology(p *Snapshot) (*topology, error) {
 		}
 	}
 	t := &topology{links: append(r.pointToPoint(), r.transit()...)}
-	if t.joined(p.RouterID); len(t.links) == 0 {
+	t.joined(p.RouterID)
+	if len(t.links) == 0 {
 		return nil, errNoTopology
 	}
 	return t, nil
@@ -102,7 +103,8 @@ func (r *reading) transit() (links []link) {
 				l.members = append(l.members, id)
 			}
 		}
-		if slices.Sort(l.members); len(l.members) > 1 {
+		slices.Sort(l.members)
+		if len(l.members) > 1 {
 			links = append(links, l)
 		}
 	}

@@ -21,7 +21,8 @@ func (w *world) wire() {
 		}
 		w.weight[id] += w.model.weight(id)
 		r := net.AddRouter(w.model.names[id], id, x != nil && w.has(x))
-		if runs[id] = x != nil; runs[id] {
+		runs[id] = x != nil
+		if runs[id] {
 			r.SetPriority(0)
 		}
 	}

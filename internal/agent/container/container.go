@@ -74,7 +74,8 @@ type lookup struct {
 // find queries the engine. An error means that the state is unknown.
 func (a *Agent) find(ctx context.Context) (f lookup, err error) {
 	noted, _ := os.ReadFile(a.engineFile())
-	if f.engine, err = findEngine(cmp.Or(string(noted), a.opts.Engine), a.path); err != nil {
+	f.engine, err = findEngine(cmp.Or(string(noted), a.opts.Engine), a.path)
+	if err != nil {
 		return f, err
 	}
 	c, err := f.inspect(ctx, a.name)

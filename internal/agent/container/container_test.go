@@ -54,7 +54,8 @@ func newBench(t *testing.T, o Options) *bench {
 	b.write("started", own(running))
 	o.Image, o.Cluster = "nginx", "shop"
 	var err error
-	if b.Agent, err = New(&process.Host{RunDir: t.TempDir(), Path: b.dir}, "web", o); err != nil {
+	b.Agent, err = New(&process.Host{RunDir: t.TempDir(), Path: b.dir}, "web", o)
+	if err != nil {
 		t.Fatal(err)
 	}
 	return b
@@ -87,7 +88,8 @@ func (b *bench) calls() string {
 func (b *bench) want(p service.Primitive, outcome service.Outcome, text string) service.Result {
 	b.Helper()
 	req := agenttest.Request(p)
-	if req.Timeout = time.Minute; p == service.Stop {
+	req.Timeout = time.Minute
+	if p == service.Stop {
 		req.Timeout = time.Millisecond
 	}
 	res := b.Call(b.Context(), req)

@@ -28,7 +28,8 @@ func (s Spec) String() string {
 		words = slices.Concat(words, []string{"--"}, s.Command)
 	}
 	text := fmt.Sprintf("%q", words)
-	if text = text[1 : len(text)-1]; s.Engine != "" {
+	text = text[1 : len(text)-1]
+	if s.Engine != "" {
 		text += " by " + s.Engine
 	}
 	return text

@@ -87,7 +87,8 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 		res = a.stop(ctx, deadline)
 	case service.Restart:
 		// A process that does not end by itself must leave time to start the next one.
-		if res = a.stop(ctx, deadline.Add(-req.Timeout/2)); res.Outcome == service.OK {
+		res = a.stop(ctx, deadline.Add(-req.Timeout/2))
+		if res.Outcome == service.OK {
 			left := max(time.Until(deadline), req.Timeout/2) // a stall may have outlasted the deadline
 			res = a.start(ctx, req, time.Now().Add(left))
 		}

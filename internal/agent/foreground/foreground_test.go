@@ -114,7 +114,8 @@ func TestDeathAtStartTellsWhy(t *testing.T) {
 func TestReadyIsAwaited(t *testing.T) {
 	asked := 0
 	a := shell(t, host(t), `exec sleep 60`, Options{Settle: time.Millisecond, Ready: func(context.Context) error {
-		if asked++; asked < 3 {
+		asked++
+		if asked < 3 {
 			return errors.New("refused")
 		}
 		return nil

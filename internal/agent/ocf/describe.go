@@ -134,7 +134,8 @@ type bounded struct {
 }
 
 func (b *bounded) Write(p []byte) (int, error) {
-	if b.text = append(b.text, p...); len(b.text) > maxMetadata {
+	b.text = append(b.text, p...)
+	if len(b.text) > maxMetadata {
 		b.full()
 		return 0, io.ErrShortWrite
 	}

@@ -118,7 +118,8 @@ func (r *Runner) Repeat(service string) {
 
 // request schedules a validation for as soon as possible.
 func (r *Runner) request(s *source) {
-	if s.again = s.running; !s.running {
+	s.again = s.running
+	if !s.running {
 		r.schedule(s, time.Until(s.began.Add(minGap)))
 	}
 }
@@ -161,7 +162,8 @@ func (r *Runner) run(s *source) {
 		if errs[i] != nil && ctx.Err() != nil { // the error may be due to the cancellation
 			res = timedOut(s.name)
 		}
-		if r.record(s, item, res); res != passed {
+		r.record(s, item, res)
+		if res != passed {
 			next = min(max(Retry, retryShare*time.Since(began)), Every)
 		}
 	}

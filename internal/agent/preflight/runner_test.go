@@ -118,7 +118,8 @@ func TestHungSource(t *testing.T) {
 		needs := map[string][]agent.Need{"a": {b.need("/nfs/a", "a")}, "b": {b.need("/bin/b", "b")}}
 		b.Set(needs)
 		began := time.Now()
-		if b.Await(time.Second); time.Since(began) != time.Second {
+		b.Await(time.Second)
+		if time.Since(began) != time.Second {
 			b.Errorf("Await took %v", time.Since(began))
 		}
 		const overdue = " overdue /nfs/a: no response within 10s"
@@ -153,7 +154,8 @@ func TestSetAndRepeatExamineEarly(t *testing.T) {
 		}
 		b.Set(needs)
 		began := time.Now()
-		if b.Await(time.Second); time.Since(began) != 0 {
+		b.Await(time.Second)
+		if time.Since(began) != 0 {
 			b.Errorf("Await took %v", time.Since(began))
 		}
 		for name := range needs {
@@ -180,7 +182,8 @@ func TestReport(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*discovery.ReportEvery+time.Second)
 		defer cancel()
 		reports := 0
-		if Report(ctx, func(node.Input) { reports++ }); reports != 10 {
+		Report(ctx, func(node.Input) { reports++ })
+		if reports != 10 {
 			t.Errorf("%d reports in ten intervals", reports)
 		}
 	})

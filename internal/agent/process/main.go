@@ -70,7 +70,8 @@ func (s *Service) FindMain() (m *Main, noted bool) {
 		return nil, noted
 	}
 	var err error
-	if m.p, err = os.FindProcess(m.PID); err != nil {
+	m.p, err = os.FindProcess(m.PID)
+	if err != nil {
 		return nil, noted
 	}
 	return m, noted

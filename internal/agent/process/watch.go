@@ -22,7 +22,8 @@ func (s *Service) Watch(ctx context.Context) agent.Exit {
 	go func() {
 		for g.WaitEmpty(ctx) == nil {
 			s.awaitPidFile(ctx)
-			if s.reclaim(); g.Empty() {
+			s.reclaim()
+			if g.Empty() {
 				how <- "no process of it is left"
 				return
 			}

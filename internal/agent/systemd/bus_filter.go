@@ -48,7 +48,8 @@ func newSignalFilter(c net.Conn, changed func(unit string)) *signalFilter {
 
 func (f *signalFilter) Read(p []byte) (n int, err error) {
 	for len(f.unread) == 0 {
-		if f.unread, err = f.next(); err != nil {
+		f.unread, err = f.next()
+		if err != nil {
 			return 0, err
 		}
 	}

@@ -84,7 +84,8 @@ func OpenScopes(bus *Bus, slice string) (*cgroup.Root, error) {
 		bus: bus, slice: slice, dir: filepath.Join(cgroup.Unified, top, slice+".slice"),
 		before: ownUnit(), byName: make(map[string]*scope),
 	}
-	if s.alive, err = newLifeline(); err != nil {
+	s.alive, err = newLifeline()
+	if err != nil {
 		return nil, fmt.Errorf("open scopes: %w", err)
 	}
 	return cgroup.New(s), nil

@@ -218,22 +218,26 @@ func eventQuery(r *http.Request) (api.EventQuery, error) {
 		return api.EventQuery{}, err
 	}
 	q := api.EventQuery{Node: v.Get("node"), Service: v.Get("service"), Follow: v.Get("follow") == "true", By: v.Get("by")}
-	if q.Commands = v.Get("commands") == "true" || q.By != ""; q.Commands && q.Follow {
+	q.Commands = v.Get("commands") == "true" || q.By != ""
+	if q.Commands && q.Follow {
 		return q, invalidf("commands and by cannot be combined with follow")
 	}
 	// A browser that reconnects names the last event that it has seen.
 	if after := firstOf(r.Header.Get("Last-Event-ID"), v.Get("after")); after != "" {
-		if q.After, err = strconv.ParseUint(after, 10, 64); err != nil {
+		q.After, err = strconv.ParseUint(after, 10, 64)
+		if err != nil {
 			return q, invalidf("after: want a number, got %q", api.Truncate(after, 32))
 		}
 	}
 	if since := v.Get("since"); since != "" {
-		if q.Since, err = time.Parse(time.RFC3339Nano, since); err != nil {
+		q.Since, err = time.Parse(time.RFC3339Nano, since)
+		if err != nil {
 			return q, invalidf("since: want a time such as %s, got %q", time.RFC3339, api.Truncate(since, 32))
 		}
 	}
 	if limit := v.Get("limit"); limit != "" {
-		if q.Limit, err = strconv.Atoi(limit); err != nil || q.Limit < 0 {
+		q.Limit, err = strconv.Atoi(limit)
+		if err != nil || q.Limit < 0 {
 			return q, invalidf("limit: want a number, got %q", api.Truncate(limit, 32))
 		}
 	}

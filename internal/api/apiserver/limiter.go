@@ -43,7 +43,8 @@ func (p *Limiter) Acquire(c Caller) (release func()) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.inUse[c.Priority]--
-		if p.byCaller[key]--; p.byCaller[key] == 0 {
+		p.byCaller[key]--
+		if p.byCaller[key] == 0 {
 			delete(p.byCaller, key)
 		}
 	})

@@ -20,7 +20,8 @@ func TestSocketDirectory(t *testing.T) {
 	l := &rebindingListener{path: filepath.Join(dir, "s"), active: first}
 	defer func() { l.active.Close() }()
 	must(os.Chmod(dir, 0o777))
-	if l.rebindIfRemoved(); l.active != first {
+	l.rebindIfRemoved()
+	if l.active != first {
 		t.Error("it listens in a directory that is open to all")
 	}
 	must(os.RemoveAll(dir))

@@ -166,7 +166,8 @@ func (s *Server) Limit(limiter *Limiter, answer func(*http.Request) (any, error)
 
 // Acquire takes a slot of the limiter, or responds with 503 and returns nil.
 func (s *Server) Acquire(w http.ResponseWriter, r *http.Request, limiter *Limiter) (release func()) {
-	if release = limiter.Acquire(callerOf(r.Context())); release == nil {
+	release = limiter.Acquire(callerOf(r.Context()))
+	if release == nil {
 		w.Header().Set("Retry-After", "1")
 		s.respondError(w, http.StatusServiceUnavailable, api.Error{Kind: api.KindBusy, Text: "too many requests at once, try again"})
 	}

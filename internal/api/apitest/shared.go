@@ -138,7 +138,8 @@ func (s *Shared) ChangeShared(_ context.Context, user string, c api.SharedChange
 	for _, d := range r.Diff {
 		changed, r.Text = append(changed, d.Name), r.Text+" "+path.Base(d.Name)
 	}
-	if r.Changed = !edits || changed != nil; !r.Changed {
+	r.Changed = !edits || changed != nil
+	if !r.Changed {
 		r.Text = "nothing to change"
 	}
 	if s.Amend != nil {

@@ -42,7 +42,8 @@ func TestActionOfAlarmIsItsAdvice(t *testing.T) {
 		s := apitest.Healthy()
 		s.Alarms = []api.Alarm{api.NewAlarm(k.Code, api.Alarm{Service: "web"})}
 		if p := diagnosis.Problems(&s)[0]; p.Action != nil {
-			if with++; !strings.Contains(p.Advice, p.Action.Command()) {
+			with++
+			if !strings.Contains(p.Advice, p.Action.Command()) {
 				t.Errorf("%s: the advice %q lacks %q", k.Code, p.Advice, p.Action.Command())
 			}
 		}
@@ -57,7 +58,8 @@ func TestDoctorFindsOwnFailedPreflight(t *testing.T) {
 	if got := diagnosis.PreflightChecks(&s); len(got) != 1 || got[0].Name != "preflight dns" || got[0].Result != api.CheckBad {
 		t.Errorf("on n1: %+v", got)
 	}
-	if s.RouterID = apitest.N2; len(diagnosis.PreflightChecks(&s)) > 0 {
+	s.RouterID = apitest.N2
+	if len(diagnosis.PreflightChecks(&s)) > 0 {
 		t.Errorf("on n2: %+v", diagnosis.PreflightChecks(&s))
 	}
 }

@@ -97,7 +97,8 @@ func placements(s *api.Snapshot) (all []placement) {
 				if n := svc.Anycast.On(on.RouterID); n != nil && !n.Essential {
 					continue
 				}
-				if p.holder, p.strict = v.nodes[on.RouterID], on.Has(api.FlagStrict); p.holder != nil {
+				p.holder, p.strict = v.nodes[on.RouterID], on.Has(api.FlagStrict)
+				if p.holder != nil {
 					all = append(all, p)
 				}
 			}
@@ -182,7 +183,8 @@ func summarize(v *api.Survives) {
 	v.Total, v.Survived, v.Unknown = len(v.Failures), 0, 0
 	for i := range v.Failures {
 		f := &v.Failures[i]
-		if f.Survived = len(f.Lost)+len(f.Unknown) == 0 && f.Error == ""; f.Survived {
+		f.Survived = len(f.Lost)+len(f.Unknown) == 0 && f.Error == ""
+		if f.Survived {
 			v.Survived++
 		} else if f.Undecided() {
 			v.Unknown++

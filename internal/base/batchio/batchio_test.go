@@ -21,7 +21,8 @@ func socketpair(t *testing.T) (conns [2]net.Conn) {
 	}
 	for i, fd := range fds {
 		f := os.NewFile(uintptr(fd), "")
-		if conns[i], err = net.FileConn(f); err != nil {
+		conns[i], err = net.FileConn(f)
+		if err != nil {
 			t.Fatal(err)
 		}
 		f.Close()
@@ -78,7 +79,8 @@ func TestDrain(t *testing.T) {
 	items <- 2
 	var batches [][]int
 	Drain(items, func(batch []int) {
-		if batches = append(batches, slices.Clone(batch)); len(batches) == 1 {
+		batches = append(batches, slices.Clone(batch))
+		if len(batches) == 1 {
 			items <- 3
 			close(items)
 		}

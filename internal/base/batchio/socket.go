@@ -45,7 +45,8 @@ func NewSocket(conn net.Conn) *Socket {
 func (t *transfer) call(trap, fd uintptr) (done bool) {
 	for {
 		n, _, errno := unix.RawSyscall(trap, fd, uintptr(unsafe.Pointer(&t.message)), unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL)
-		if t.n, t.errno = int(n), errno; errno != unix.EINTR {
+		t.n, t.errno = int(n), errno
+		if errno != unix.EINTR {
 			return errno != unix.EAGAIN
 		}
 	}
@@ -101,7 +102,8 @@ func (s *Socket) WriteAll(buffers [][]byte) (written int, err error) {
 		written += s.out.n
 		for left := s.out.n; left > 0; {
 			n := min(left, len(buffers[0]))
-			if buffers[0], left = buffers[0][n:], left-n; len(buffers[0]) == 0 {
+			buffers[0], left = buffers[0][n:], left-n
+			if len(buffers[0]) == 0 {
 				buffers = buffers[1:]
 			}
 		}

@@ -63,7 +63,8 @@ func TestFrozenGroup(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = StartIn(dir, exec.Command("/bin/true"))
-		if dir.Close(); err == nil || !strings.Contains(err.Error(), "frozen: systemctl thaw "+filepath.Base(frozen)) {
+		dir.Close()
+		if err == nil || !strings.Contains(err.Error(), "frozen: systemctl thaw "+filepath.Base(frozen)) {
 			t.Errorf("with %s frozen: %v", frozen, err)
 		}
 		freeze(frozen, "0")

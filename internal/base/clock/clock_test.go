@@ -13,7 +13,8 @@ func TestEvery(t *testing.T) {
 		defer cancel()
 		began, n := time.Now(), 0
 		for range Every(ctx, time.Second) {
-			if n++; time.Since(began) != time.Duration(n)*time.Second {
+			n++
+			if time.Since(began) != time.Duration(n)*time.Second {
 				t.Errorf("tick %d after %s", n, time.Since(began))
 			}
 		}

@@ -21,7 +21,8 @@ func TestTimeoutExpiresOnTime(t *testing.T) {
 			t.Errorf("%v after %v", ctx.Err(), took)
 		}
 		ctx, cancel = WithTimeout(t.Context(), time.Second)
-		if cancel(); !errors.Is(ctx.Err(), context.Canceled) {
+		cancel()
+		if !errors.Is(ctx.Err(), context.Canceled) {
 			t.Errorf("cancelled: %v", ctx.Err())
 		}
 	})

@@ -77,7 +77,8 @@ func TestSum(t *testing.T) {
 		t.Errorf("%s, then %s, and %s for another text", sum, Sum("hidden"), Sum("other"))
 	}
 	defer func(key []byte) { sumKey = key }(sumKey)
-	if sumKey = []byte("of another process"); sum == Sum("hidden") {
+	sumKey = []byte("of another process")
+	if sum == Sum("hidden") {
 		t.Error("the sum does not depend on the key")
 	}
 }

@@ -25,7 +25,8 @@ func Signals() <-chan os.Signal {
 
 // Release restores the signal's original action, for a command that is not the daemon.
 func Release() {
-	if signal.Stop(signals); ignored {
+	signal.Stop(signals)
+	if ignored {
 		signal.Ignore(syscall.SIGHUP)
 	} else if len(signals) > 0 {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGHUP) // cannot fail

@@ -22,7 +22,8 @@ func Child(ctx context.Context, args ...string) error {
 	if err == nil {
 		return nil
 	}
-	if out = bytes.TrimSpace(out); len(out) > 0 {
+	out = bytes.TrimSpace(out)
+	if len(out) > 0 {
 		return errors.New(string(bytes.TrimPrefix(out, []byte("srrd: "))))
 	}
 	return fmt.Errorf("run %s: %w", args[0], err)

@@ -60,7 +60,8 @@ func TestHelperWaitsForScope(t *testing.T) {
 	started := make(chan error, 1)
 	go func() { started <- r.Start(t.Context()) }()
 	respond(t, results, errors.New("the connection to systemd was lost"))
-	if time.Sleep(scopeTime + 500*time.Millisecond); exists(ran) {
+	time.Sleep(scopeTime + 500*time.Millisecond)
+	if exists(ran) {
 		t.Error("it runs without its scope")
 	}
 	respond(t, results, nil)
@@ -99,7 +100,8 @@ func TestAbandonedHelperExits(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.Close()
-	if <-l.ended; exists(ran) {
+	<-l.ended
+	if exists(ran) {
 		t.Error("it has run")
 	}
 }

@@ -90,7 +90,8 @@ func TestRights(t *testing.T) {
 		defer in.Close()
 		for s := bufio.NewScanner(out); s.Scan() && s.Text() != ""; {
 			key, value, _ := strings.Cut(s.Text(), ":")
-			if value = strings.Join(strings.Fields(value), " "); seen[key] != value {
+			value = strings.Join(strings.Fields(value), " ")
+			if seen[key] != value {
 				seen[key] += value
 			}
 		}

@@ -42,7 +42,8 @@ func Supervise(ctx context.Context, name string, log *slog.Logger, trouble func(
 			log.Warn("a helper process exited; restarting it", "what", name, "err", err)
 			since = time.Now()
 		}
-		if troubled = true; time.Since(since) >= Lasting {
+		troubled = true
+		if time.Since(since) >= Lasting {
 			trouble(true)
 		}
 		select {

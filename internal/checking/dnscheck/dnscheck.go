@@ -29,7 +29,8 @@ func (c *Check) Check(ctx context.Context) checking.Result {
 	kind := dns.TypeA
 	if c.Type != "" {
 		var ok bool
-		if kind, ok = dns.StringToType[strings.ToUpper(c.Type)]; !ok {
+		kind, ok = dns.StringToType[strings.ToUpper(c.Type)]
+		if !ok {
 			return checking.Unknownf("could not check: no DNS type %q", c.Type)
 		}
 	}

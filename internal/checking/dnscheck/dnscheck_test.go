@@ -62,7 +62,8 @@ func answer(w dns.ResponseWriter, q *dns.Msg) {
 	case "example.org.":
 		add("example.org. 60 IN MX 10 Mail.example.org.")
 	case "big.example.org.":
-		if m.Truncated = !stream; stream {
+		m.Truncated = !stream
+		if stream {
 			add("big.example.org. 60 IN A 192.0.2.3")
 		}
 	case "plain.example.org.", "ancient.example.org.": // servers that do not know EDNS

@@ -40,7 +40,8 @@ func TestCommand(t *testing.T) {
 func TestFile(t *testing.T) {
 	file := &File{filepath.Join(t.TempDir(), "f")}
 	for text, want := range map[string]int{"missing": 0, "": 0, "x": 0, "3\n": -60, " -2 why": 40, "0x10": -320, "99999999999999999999": -limit} {
-		if _ = os.Remove(file.Path); text != "missing" {
+		_ = os.Remove(file.Path)
+		if text != "missing" {
 			if err := os.WriteFile(file.Path, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}

@@ -48,7 +48,8 @@ func writeHelp(w io.Writer, c *cobra.Command) { fmt.Fprintf(w, "```\n%s\n```\n",
 func help(c *cobra.Command) string {
 	var parts []string
 	add := func(title, s string) {
-		if s = strings.TrimRight(s, "\n "); s != "" {
+		s = strings.TrimRight(s, "\n ")
+		if s != "" {
 			parts = append(parts, title+s)
 		}
 	}

@@ -93,7 +93,8 @@ func (c *cluster) listen(m *member) {
 	mux := enrol.ForVoters(m.Store, m.dir, slog.New(slog.DiscardHandler)).(*http.ServeMux)
 	m.Register(mux)
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if c.requests.Add(1); c.partitioned.Load() {
+		c.requests.Add(1)
+		if c.partitioned.Load() {
 			panic(http.ErrAbortHandler)
 		}
 		mux.ServeHTTP(w, r)
@@ -289,10 +290,12 @@ func TestOnlyPinnedServersGetTheKey(t *testing.T) {
 	if gets(c.n3.ClientTLSByName("n1")) || !gets(c.n2.ClientTLSByName("n1")) {
 		t.Error("a removal does not count before the store is reloaded")
 	}
-	if c.install(c.n3); ca.Stamp(c.n3.caDir()) != "" {
+	c.install(c.n3)
+	if ca.Stamp(c.n3.caDir()) != "" {
 		t.Error("a removed server keeps the key")
 	}
-	if c.n1.unshared.Store(true); gets(c.n2.ClientTLSByName("n1")) {
+	c.n1.unshared.Store(true)
+	if gets(c.n2.ClientTLSByName("n1")) {
 		t.Error("a node that is not shared sends the key")
 	}
 }

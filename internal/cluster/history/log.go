@@ -106,7 +106,8 @@ func (l *Log) verify(s Signed, trustRoot func(Signed) bool) (*Entry, error) {
 		}
 		highest = max(highest, l.byID[id].Number)
 	}
-	if e.base = l.byID[r.Parents[0]]; e.trust == nil {
+	e.base = l.byID[r.Parents[0]]
+	if e.trust == nil {
 		e.trust = e.base.trust
 	}
 	author := e.base.trust.Member(r.Author)
@@ -171,7 +172,8 @@ func (l *Log) ancestors(ids ...ID) map[ID]bool {
 	found := map[ID]bool{}
 	for next := slices.Clone(ids); len(next) > 0; {
 		id := next[len(next)-1]
-		if next = next[:len(next)-1]; !found[id] && l.byID[id] != nil {
+		next = next[:len(next)-1]
+		if !found[id] && l.byID[id] != nil {
 			found[id], next = true, append(next, l.byID[id].Parents...)
 		}
 	}

@@ -92,10 +92,12 @@ func (s Signed) Message() []byte {
 // Sign encodes a revision and signs it: the root with the key of the CA, any other with its author's record key.
 func Sign(r Revision, sign func(message []byte) ([]byte, error)) (s Signed, err error) {
 	r.Format = Format
-	if s.Body, err = json.Marshal(r); err != nil {
+	s.Body, err = json.Marshal(r)
+	if err != nil {
 		return s, fmt.Errorf("encode the revision: %w", err)
 	}
-	if s.Signature, err = sign(s.Message()); err != nil {
+	s.Signature, err = sign(s.Message())
+	if err != nil {
 		return s, fmt.Errorf("sign the revision: %w", err)
 	}
 	return s, nil

@@ -120,7 +120,8 @@ func (w *world) advance(c *commit) (over bool) {
 	n := w.nodes[c.present[c.written]]
 	w.accept(n, []Signed{c.signed})
 	n.reservation.Release(c.token)
-	if c.written++; c.written == len(c.present) && author.log.Entry(c.signed.ID()) != nil {
+	c.written++
+	if c.written == len(c.present) && author.log.Entry(c.signed.ID()) != nil {
 		w.acknowledged = append(w.acknowledged, author.log.Entry(c.signed.ID()))
 	}
 	return c.written == len(c.present)
@@ -196,7 +197,8 @@ func (w *world) verify() (forked bool) {
 	w.settle()
 	first := w.nodes[w.names[0]]
 	if tips := first.log.Tips(); len(tips) > 1 {
-		if forked = true; !w.reckless {
+		forked = true
+		if !w.reckless {
 			w.t.Fatal("the history has forked")
 		}
 		keep := tips[w.IntN(len(tips))]

@@ -26,7 +26,8 @@ func (l *Log) Missing(have []ID, upTo *Entry) (batch []Signed) {
 		if known[e.ID] || upTo != nil && !wanted[e.ID] {
 			continue
 		}
-		if batch, size = append(batch, e.Signed), size+len(e.Signed.Body); size >= MaxRevision {
+		batch, size = append(batch, e.Signed), size+len(e.Signed.Body)
+		if size >= MaxRevision {
 			break
 		}
 	}

@@ -47,7 +47,8 @@ func ReadBackup(text []byte) (*Saved, error) {
 	case err != nil || s.Format != backupFormat:
 		return nil, errors.New("this is not a complete backup of a shared cluster")
 	}
-	if s.Trust, s.Documents, err = cluster.ReadArchive(s.History, s.Head); err != nil {
+	s.Trust, s.Documents, err = cluster.ReadArchive(s.History, s.Head)
+	if err != nil {
 		return nil, fmt.Errorf("the backup is damaged: %w", err)
 	}
 	var root history.Revision

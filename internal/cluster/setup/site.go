@@ -40,7 +40,8 @@ func (s *Saved) MoveTo(site Site) (err error) {
 	case site.RouterID != "" && !usesOSPF:
 		return fmt.Errorf("--router-id: the cluster %s does not use OSPF", s.Cluster)
 	case site.RouterID != "":
-		if m.RouterID, err = routerid.Parse(site.RouterID); err != nil {
+		m.RouterID, err = routerid.Parse(site.RouterID)
+		if err != nil {
 			return fmt.Errorf("--router-id: %w", err)
 		}
 		file = routerIDLine.ReplaceAllLiteralString(file, "  router-id: "+m.RouterID.String()+"\n")

@@ -137,12 +137,14 @@ func (d *editor) remove(from, e *entry) {
 	default:
 		s := &scanner{text: d.text, pos: e.end}
 		start, end := e.start, e.end
-		if s.skip(); s.peek() == ',' {
+		s.skip()
+		if s.peek() == ',' {
 			end = s.pos + 1 + indentOf(d.text[s.pos+1:])
 		} else if i > 0 && strings.TrimSpace(d.text[from.entries[i-1].end:start]) == "," {
 			start = from.entries[i-1].end
 		}
-		if s.pos = end; s.peek() == '#' { // a comment needs the space before it
+		s.pos = end
+		if s.peek() == '#' { // a comment needs the space before it
 			end--
 		}
 		d.replace(start, end, "")

@@ -163,7 +163,8 @@ func (s *scanner) colon() bool {
 
 // block scans the value of a key or dash in column parent. The list of a key may start in that column.
 func (s *scanner) block(parent int, ofKey bool) *node {
-	if s.depth++; s.depth > maxDepth {
+	s.depth++
+	if s.depth > maxDepth {
 		s.fail()
 	}
 	defer func() { s.depth-- }()
@@ -219,7 +220,8 @@ func (s *scanner) collection(k kind) *node {
 
 // flow scans a value inside brackets, or one that starts with a bracket.
 func (s *scanner) flow() *node {
-	if s.depth++; s.depth > maxDepth {
+	s.depth++
+	if s.depth > maxDepth {
 		s.fail()
 	}
 	defer func() { s.depth-- }()
@@ -232,7 +234,8 @@ func (s *scanner) flow() *node {
 	s.pos++
 	for s.skip(); s.err == nil && s.peek() != closing; s.skip() {
 		n.entries = append(n.entries, s.flowEntry(n.kind))
-		if s.skip(); s.peek() == ',' {
+		s.skip()
+		if s.peek() == ',' {
 			s.pos++
 		} else if s.peek() != closing {
 			s.fail()
@@ -246,7 +249,8 @@ func (s *scanner) flow() *node {
 func (s *scanner) flowEntry(of kind) *entry {
 	first := s.flow()
 	e := &entry{key: first.value, start: first.start, keyEnd: first.end, node: &node{start: first.end, end: first.end}}
-	if s.skip(); s.peek() != ':' {
+	s.skip()
+	if s.peek() != ':' {
 		if of == list {
 			e.node = first
 		}
@@ -254,7 +258,8 @@ func (s *scanner) flowEntry(of kind) *entry {
 	}
 	s.pos++
 	e.node = &node{start: s.pos, end: s.pos}
-	if s.skip(); strings.IndexByte(",]}", s.peek()) < 0 {
+	s.skip()
+	if strings.IndexByte(",]}", s.peek()) < 0 {
 		e.node = s.flow()
 	}
 	return e
@@ -270,7 +275,8 @@ func (s *scanner) scalar(inFlow bool) *node {
 	case quote == '&', quote == '*', quote == '!', s.indicator('?'):
 		s.fail()
 	default:
-		if n.value = s.plain(inFlow); n.value == "~" || strings.EqualFold(n.value, "null") {
+		n.value = s.plain(inFlow)
+		if n.value == "~" || strings.EqualFold(n.value, "null") {
 			n.kind = null
 		}
 	}
@@ -304,7 +310,8 @@ func (s *scanner) plain(inFlow bool) string {
 			end = i + 1
 		}
 	}
-	if s.pos = end; end == start {
+	s.pos = end
+	if end == start {
 		s.fail()
 	}
 	return s.text[start:end]

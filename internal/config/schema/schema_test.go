@@ -191,7 +191,8 @@ func (s *node) fits(v any, path string) string {
 	if len(s.AnyOf) > 0 {
 		why := ""
 		for _, a := range s.AnyOf {
-			if why = a.fits(v, path); why == "" {
+			why = a.fits(v, path)
+			if why == "" {
 				return ""
 			}
 		}

@@ -48,7 +48,8 @@ func (d *draft) detectCA(env Env) (err error) {
 	if env.PKI == "" {
 		return nil
 	}
-	if d.caCluster, d.node, err = identity.LocalNode(env.PKI); err != nil {
+	d.caCluster, d.node, err = identity.LocalNode(env.PKI)
+	if err != nil {
 		return err
 	}
 	switch {

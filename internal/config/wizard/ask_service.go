@@ -74,7 +74,8 @@ func (d *draft) serviceProblem() error {
 		d.Address = ""
 	}
 	if d.Kind == "" {
-		if d.Kind = d.likelyKind(); d.Kind == "" {
+		d.Kind = d.likelyKind()
+		if d.Kind == "" {
 			return fmt.Errorf("--command %s needs --kind: %s", config.Clip(d.Command), kinds.List("or", kinds.HasForm))
 		}
 	}

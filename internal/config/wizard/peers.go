@@ -76,11 +76,13 @@ func caNode(p config.Peer) ca.Node {
 // import, is kept, and only the certificates are set up.
 func initPeers(ctx context.Context, o Options, env Env) (err error) {
 	d := newDraft(o)
-	if d.Peers, d.links, err = parsePeers(o.Peers); err != nil {
+	d.Peers, d.links, err = parsePeers(o.Peers)
+	if err != nil {
 		return err
 	}
 	if o.Join == "-" {
-		if o.Join, err = readToken(env); err != nil {
+		o.Join, err = readToken(env)
+		if err != nil {
 			return err
 		}
 	}

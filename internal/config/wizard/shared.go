@@ -24,10 +24,12 @@ func initShared(ctx context.Context, o Options, env Env) (err error) {
 		return errors.New("--shared requires --peers, and is for the first server: the others run the srrctl join that it prints")
 	}
 	d := newDraft(o)
-	if d.Peers, d.links, err = parsePeers(o.Peers); err != nil {
+	d.Peers, d.links, err = parsePeers(o.Peers)
+	if err != nil {
 		return err
 	}
-	if d.routerIDs, err = parseRouterIDs(o, d.Peers); err != nil {
+	d.routerIDs, err = parseRouterIDs(o, d.Peers)
+	if err != nil {
 		return err
 	}
 	c, files, err := d.composeShared(ctx, o, env)
@@ -101,11 +103,13 @@ func (d *draft) foundCluster(ctx context.Context, c *config.Config, docs map[str
 			m.Vote = at
 		}
 		if !c.Direct {
-			if m.RouterID = d.routerIDs[p.Name]; m.RouterID == 0 || p.Name == c.Name && m.RouterID != c.RouterID {
+			m.RouterID = d.routerIDs[p.Name]
+			if m.RouterID == 0 || p.Name == c.Name && m.RouterID != c.RouterID {
 				return fmt.Errorf("--router-ids: this cluster uses OSPF; give the router ID of each peer, with %s=%s", c.Name, c.RouterID)
 			}
 		}
-		if t.Members = append(t.Members, m); len(c.Peers) >= 3 && len(t.Voters) < 3 {
+		t.Members = append(t.Members, m)
+		if len(c.Peers) >= 3 && len(t.Voters) < 3 {
 			t.Voters = append(t.Voters, p.Name)
 		}
 	}

@@ -43,7 +43,8 @@ func (d *draft) askTolerance(q *prompter, o Options, env Env) (err error) {
 	if err := q.ask(&answer, "Tolerance, 0 for none", virtualTolerance, toleranceProblem); err != nil {
 		return err
 	}
-	if d.Tolerance, err = parseTolerance(answer); err != nil || d.Tolerance == 0 {
+	d.Tolerance, err = parseTolerance(answer)
+	if err != nil || d.Tolerance == 0 {
 		return err
 	}
 	if o.Yes && o.Tolerance == "" {

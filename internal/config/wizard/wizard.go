@@ -79,7 +79,8 @@ type Router interface {
 // two only with Force, and never a Makefile.
 func Run(ctx context.Context, o Options, env Env) error {
 	var err error
-	if o.File, err = filepath.Abs(cmp.Or(o.File, config.DefaultPath)); err != nil {
+	o.File, err = filepath.Abs(cmp.Or(o.File, config.DefaultPath))
+	if err != nil {
 		return err
 	}
 	if err := toleranceProblem(cmp.Or(o.Tolerance, "0")); err != nil {
@@ -121,7 +122,8 @@ func (d *draft) compose(ctx context.Context, o Options, env Env) (*config.Config
 	if o.Yes && o.Service.Name == "" && o.Service != (FirstService{}) {
 		return nil, nil, errors.New("--address, --kind and --command describe an initial service: name it with --service")
 	}
-	if d.subnets = env.Subnets; d.OSPF() {
+	d.subnets = env.Subnets
+	if d.OSPF() {
 		d.inspectRouter(env)
 	}
 	if err := d.detectCA(env); err != nil {

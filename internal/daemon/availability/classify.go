@@ -30,7 +30,8 @@ func classify(s *api.Snapshot) map[string]Kind {
 	}
 	for i, w := range diagnosis.LocateAll(s) {
 		svc := &s.Services[i]
-		if out[svc.Name] = Unknown; !blind {
+		out[svc.Name] = Unknown
+		if !blind {
 			out[svc.Name] = kindOf(svc, &w, nodes)
 		}
 	}

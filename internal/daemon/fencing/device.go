@@ -82,7 +82,8 @@ func (d *device) noteHostID(now time.Time, id uint64) {
 }
 
 func (d *device) notePower(now time.Duration, p fenceagent.Power) {
-	if d.power, d.fault, d.testedAt = p, "", now; p == fenceagent.On {
+	d.power, d.fault, d.testedAt = p, "", now
+	if p == fenceagent.On {
 		d.offWhileUp = 0
 	}
 }
@@ -120,7 +121,8 @@ func (f *Fencing) load(d *device) (*fenceagent.Agent, error) {
 
 func (f *Fencing) tested(d *device, power fenceagent.Power, err error) {
 	now, began := clock.SinceBoot(), d.testing
-	if d.testing = 0; d.testedAt > began || d.status.Active { // a power switch has overtaken the test
+	d.testing = 0
+	if d.testedAt > began || d.status.Active { // a power switch has overtaken the test
 		d.due = 0
 		return
 	}

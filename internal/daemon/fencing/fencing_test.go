@@ -63,12 +63,14 @@ func TestReplacedHost(t *testing.T) {
 		d := &device{agent: &fenceagent.Agent{}}
 		d.Node, f.devices = "n2", []*device{d}
 		f.Observe(&api.Snapshot{Nodes: []api.Node{former}})
-		if f.Observe(&api.Snapshot{Nodes: nodes}); d.hostID == 7 || d.peer != lease.PeerPresent {
+		f.Observe(&api.Snapshot{Nodes: nodes})
+		if d.hostID == 7 || d.peer != lease.PeerPresent {
 			t.Errorf("%s: host ID %d, state %d", name, d.hostID, d.peer)
 		}
 		last := &nodes[len(nodes)-1]
 		last.State, last.Since = api.NodeDown, time.Unix(2, 0)
-		if f.Observe(&api.Snapshot{Nodes: nodes}); d.hostID == 7 || d.peer != lease.PeerLost {
+		f.Observe(&api.Snapshot{Nodes: nodes})
+		if d.hostID == 7 || d.peer != lease.PeerLost {
 			t.Errorf("%s, after its failure: host ID %d, state %d", name, d.hostID, d.peer)
 		}
 	}
@@ -80,15 +82,18 @@ func TestUnidentifiedHost(t *testing.T) {
 	d := &device{agent: &fenceagent.Agent{}}
 	d.Node, f.devices = "n2", []*device{d}
 	s := &api.Snapshot{At: time.Unix(100, 0), Nodes: []api.Node{{Name: "n2", State: api.NodeUp}}}
-	if f.Observe(s); d.problem() != "" {
+	f.Observe(s)
+	if d.problem() != "" {
 		t.Errorf("a node that has just started: %s", d.problem())
 	}
 	s.At = s.At.Add(time.Minute)
-	if f.Observe(s); !strings.Contains(d.problem(), "fencing section") {
+	f.Observe(s)
+	if !strings.Contains(d.problem(), "fencing section") {
 		t.Errorf("after a minute: %q", d.problem())
 	}
 	s.Nodes[0].Evidence.HostID = 7
-	if f.Observe(s); d.problem() != "" {
+	f.Observe(s)
+	if d.problem() != "" {
 		t.Errorf("with an ID: %s", d.problem())
 	}
 }

@@ -23,7 +23,8 @@ func (f *Fencing) identify() {
 	go func() {
 		id, err := readHostID(dir)
 		f.host.Do(func() {
-			if f.hostID, f.identifying, f.hostFault = id, false, ""; err != nil {
+			f.hostID, f.identifying, f.hostFault = id, false, ""
+			if err != nil {
 				f.hostFault = err.Error()
 			}
 			f.report()

@@ -114,7 +114,8 @@ func (r *runner) startAgents(m *lease.Manager) {
 		go func() {
 			e := exit{run: run}
 			var err error
-			if e.code, err = runAgent(r.ctx, agent, run); err != nil {
+			e.code, err = runAgent(r.ctx, agent, run)
+			if err != nil {
 				e.code, e.fault = -1, err.Error()
 			}
 			select {

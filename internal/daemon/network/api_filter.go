@@ -50,7 +50,8 @@ func (n *Network) keepFilter(ctx context.Context, m config.Medium) {
 	}
 	for pause := filterInterval; clock.Pause(ctx, clock.Until(pause)); {
 		err := n.restoreFilter(ctx, m.OSPFAPI.Port())
-		if pause = filterInterval; err != nil {
+		pause = filterInterval
+		if err != nil {
 			pause = filterRetry
 		}
 		if ctx.Err() == nil {

@@ -100,7 +100,8 @@ func TestReadAgainWhileSomebodyLooks(t *testing.T) {
 		at   time.Duration
 		want int
 	}{{time.Second, 1}, {2 * time.Second, 1}, {time.Second + readEvery, 2}, {2*time.Second + readEvery, 2}} {
-		if b.refreshIfDue(c.at); read != c.want {
+		b.refreshIfDue(c.at)
+		if read != c.want {
 			t.Errorf("at %s it was read %d times, want %d", c.at, read, c.want)
 		}
 	}
@@ -125,7 +126,8 @@ func TestPolledDatabase(t *testing.T) {
 		{discovery.Polled{}, 2},
 	} {
 		d.handleMediumEvent(t.Context(), c.event)
-		if d.lsdb.poll(); read != c.want {
+		d.lsdb.poll()
+		if read != c.want {
 			t.Errorf("after %#v it was read %d times, want %d", c.event, read, c.want)
 		}
 	}

@@ -92,7 +92,10 @@ func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err
 	}
 	if opt.Kernel != nil {
 		n.driver = address.New(opt.Kernel, address.Options{})
-	} else if n.driver, err = address.Open(address.Options{}); err != nil {
+	} else {
+		n.driver, err = address.Open(address.Options{})
+	}
+	if err != nil {
 		return n, fmt.Errorf("open the routing driver: %w", err)
 	}
 	n.lsdb = newLSDBCache(c, n.vty, newSigners(opt.Identity), host.Log)

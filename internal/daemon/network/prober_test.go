@@ -72,7 +72,8 @@ func TestProber(t *testing.T) {
 	}
 	w.run(10, none, both)
 	w.setSubjects(map[string]subject{"web": {claim: 2}})
-	if w.run(1, none, none); w.lost(2) {
+	w.run(1, none, none)
+	if w.lost(2) {
 		t.Error("a node that no longer probes still publishes results")
 	}
 }
@@ -80,7 +81,8 @@ func TestProber(t *testing.T) {
 func TestBaselineOutlastsARestart(t *testing.T) {
 	w, ping := newWitness(), discovery.Probes{Ping: 1}
 	w.setSubjects(map[string]subject{"web": {holder: 2, claim: 1, every: probeEvery, proven: ping}})
-	if w.run(5, discovery.Probes{}, ping); !w.lost(1) {
+	w.run(5, discovery.Probes{}, ping)
+	if !w.lost(1) {
 		t.Errorf("%+v", w.published["web"])
 	}
 }
@@ -100,7 +102,8 @@ func TestProberOfManyServices(t *testing.T) {
 		t.Errorf("%d rounds and %d records in 100 s", w.rounds, w.records)
 	}
 	place(subject{}) // this node takes all over
-	if w.run(10, discovery.Probes{}, discovery.Probes{}); w.records != 1000 {
+	w.run(10, discovery.Probes{}, discovery.Probes{})
+	if w.records != 1000 {
 		t.Errorf("a failover has flooded %d records", w.records-1000)
 	}
 }

@@ -161,7 +161,8 @@ func (n *Network) wants(o *node.Output) (ws []routing.Want) {
 		for k, a := range r.Addresses {
 			w := n.want(name, a)
 			w.Reports = linkReports(o.LANs[name], k)
-			if w.Announce = r.Announce && !slices.Contains(r.Withheld, a); w.Announce {
+			w.Announce = r.Announce && !slices.Contains(r.Withheld, a)
+			if w.Announce {
 				w.Inherited, w.Newest, w.Claim = r.Inherited, n.host.Core().NewestClaim(name), n.host.Core().Claim(name)
 				w.Successor, w.Lifetime = r.Successor, r.Lifetime
 			} else {

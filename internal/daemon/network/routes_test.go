@@ -50,7 +50,8 @@ func (k *fakeKernel) Apply(ops []address.Op) []error {
 	for i, op := range ops {
 		switch op.Action {
 		case address.Withdraw:
-			if errs[i] = k.refuseWithdraw; errs[i] == nil {
+			errs[i] = k.refuseWithdraw
+			if errs[i] == nil {
 				k.ours = false
 			}
 		case address.Disown:
@@ -185,7 +186,8 @@ func TestRemoteRoutesAreCached(t *testing.T) {
 		r.checkRemoteRoutes(now)
 		was := r.remote.state
 		c.change()
-		if r.checkRemoteRoutes(now); (r.remote.state != was) != c.anew {
+		r.checkRemoteRoutes(now)
+		if (r.remote.state != was) != c.anew {
 			t.Errorf("%s has changed; worked out anew: %t", what, !c.anew)
 		}
 	}

@@ -32,7 +32,8 @@ func agentDigests(services []config.Service) node.Agents {
 // IdentifyAgents lets the core recognize a renamed strict service by its agent. The services are those of the
 // configuration file, including changes that are still pending. It is called in the loop.
 func (q *Quorum) IdentifyAgents(services []config.Service) {
-	if q.inFile = services; q.leases() != nil {
+	q.inFile = services
+	if q.leases() != nil {
 		q.host.Step(agentDigests(services))
 	}
 }

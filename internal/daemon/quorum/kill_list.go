@@ -56,7 +56,8 @@ func newKillList(services []config.Service, groups *cgroup.Root) *killList {
 		}
 		k.own(&one)
 		id := cmp.Or(s.ID, s.Name)
-		if k.ids[s.Name] = id; id != s.Name {
+		k.ids[s.Name] = id
+		if id != s.Name {
 			k.renamed[s.Name] = id
 		}
 		if strict[s.Unit()] {

@@ -227,7 +227,8 @@ func (l *leases) HasOrphans(unit string) bool {
 
 // armed handles the enforcer's response to the latest list.
 func (l *leases) armed(err error) {
-	if l.arming, l.armFault = nil, ""; err == nil {
+	l.arming, l.armFault = nil, ""
+	if err == nil {
 		l.acknowledged = true
 		l.releaseToCore()
 		return

@@ -87,7 +87,8 @@ func TestAwaitLease(t *testing.T) {
 	at := func(first, later time.Duration) func() lease.Deadlines {
 		asked = 0
 		return func() lease.Deadlines {
-			if asked++; asked < 3 {
+			asked++
+			if asked < 3 {
 				return lease.Deadlines{Stop: first}
 			}
 			return lease.Deadlines{Stop: later}

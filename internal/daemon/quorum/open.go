@@ -69,7 +69,8 @@ func (q *Quorum) Open(p Participant) error {
 func (q *Quorum) openLeases(c *config.Config) (*leases, error) {
 	l := newLeases(q.host, c.Quorum, q.opt.Disk)
 	l.tolerance = c.Tolerance
-	if l.enforcer = q.opt.Enforcer; l.enforcer != nil {
+	l.enforcer = q.opt.Enforcer
+	if l.enforcer != nil {
 		l.setWatchdog(c)
 		return l, nil
 	}

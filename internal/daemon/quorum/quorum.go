@@ -114,7 +114,8 @@ func fastUnits(services []config.Service) map[string]bool {
 
 // Want sets the leases that the core wants. It is called in the loop, and does not block.
 func (q *Quorum) Want(wanted map[service.Unit]node.WantLease) {
-	if q.wanted = wanted; wanted == nil {
+	q.wanted = wanted
+	if wanted == nil {
 		q.wanted = map[service.Unit]node.WantLease{}
 	}
 	if l := q.leases(); l != nil {

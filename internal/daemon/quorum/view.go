@@ -85,7 +85,8 @@ func (q *Quorum) voterView(a *lease.VoterStatus, all []lease.VoterStatus) api.Vo
 func readmitAdvice(node string, voters []lease.VoterStatus) string {
 	var all, kept []string
 	for i := range voters {
-		if all = append(all, voters[i].Node); !voters[i].StorageLost {
+		all = append(all, voters[i].Node)
+		if !voters[i].StorageLost {
 			kept = append(kept, voters[i].Node)
 		}
 	}

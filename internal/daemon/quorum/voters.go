@@ -25,7 +25,10 @@ func (q *Quorum) ChangeVoters(ctx context.Context, c api.VoterChange) (reply api
 		change.before = m.Voters()
 		if c.Recover {
 			change.want, err = l.recover(now, q.host.Config().Name, &c)
-		} else if change.want, err = nextVoters(&change.before, l.candidates, &c); err == nil {
+		} else {
+			change.want, err = nextVoters(&change.before, l.candidates, &c)
+		}
+		if err == nil && !c.Recover {
 			err = m.Change(now, change.want)
 		}
 		if err != nil {

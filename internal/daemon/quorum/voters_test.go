@@ -62,7 +62,8 @@ func TestOtherVoters(t *testing.T) {
 	if got := strings.Join(voterDifferences(file, &set, "srr.yaml"), "|"); got != want {
 		t.Error(got)
 	}
-	if set.Version = 0; voterDifferences(file, &set, "srr.yaml") != nil {
+	set.Version = 0
+	if voterDifferences(file, &set, "srr.yaml") != nil {
 		t.Error("a file differs from voters that do not exist")
 	}
 }

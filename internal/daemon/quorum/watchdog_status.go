@@ -52,7 +52,8 @@ func (w *watchdogState) update(now time.Duration, configured watchdog.Settings, 
 func (q *Quorum) tickWatchdog(now time.Duration) {
 	w, configured, s := &q.watchdog, q.host.Config().WatchdogSettings(), q.leases().enforcer.Watchdog()
 	before := w.view
-	if w.update(now, configured, &s); w.view != before {
+	w.update(now, configured, &s)
+	if w.view != before {
 		q.host.Changed()
 	}
 	fault := ""

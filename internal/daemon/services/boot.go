@@ -100,7 +100,8 @@ func (sv *Services) bootFindings() (all []doctor.Finding) {
 	}
 	if own := sv.boot.own; own != "" {
 		f := doctor.Finding{Name: "srrd-at-boot", Level: doctor.OK, Is: "enabled"}
-		if f.Lines = remedies[""]; f.Lines != nil {
+		f.Lines = remedies[""]
+		if f.Lines != nil {
 			f.Level, f.Is, f.Want, f.Gain = doctor.Warn, "disabled", "enabled", "this node rejoins the cluster after a reboot"
 		}
 		all = append(all, f)
@@ -111,7 +112,8 @@ func (sv *Services) bootFindings() (all []doctor.Finding) {
 			continue
 		}
 		f := doctor.Finding{Name: "unit-at-boot", On: services[i].Agent.Unit, Level: doctor.OK, Is: "disabled"}
-		if f.Lines = remedies[services[i].Name]; f.Lines != nil {
+		f.Lines = remedies[services[i].Name]
+		if f.Lines != nil {
 			f.Level, f.Is, f.Want, f.Gain = doctor.Fail, "enabled", "disabled: srrd starts it", "the service does not run on two nodes after a reboot"
 		}
 		all = append(all, f)

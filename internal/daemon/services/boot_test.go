@@ -46,7 +46,8 @@ func TestBootFaults(t *testing.T) {
 		for _, a := range alarms.List() {
 			got = append(got, a.Key+": "+a.Advice)
 		}
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 		if faulty := slices.DeleteFunc(sv.bootFindings(), func(f doctor.Finding) bool { return f.Level == doctor.OK }); len(faulty) != len(want) {

@@ -32,7 +32,8 @@ func (c *checkHistory) keep(r checking.Report) {
 		runs[k].Count++
 		return
 	}
-	if runs = append(runs, next); len(runs) > maxCheckRuns {
+	runs = append(runs, next)
+	if len(runs) > maxCheckRuns {
 		runs = slices.Delete(runs, 0, 1)
 	}
 	c.of[r.Service] = runs

@@ -97,10 +97,12 @@ func TestProbesReportChanges(t *testing.T) {
 		a.finds(agent.Found{}, nil)
 		before := a.calls.Load()
 		b.want(2, false)
-		if b.expect(0); a.calls.Load() != before {
+		b.expect(0)
+		if a.calls.Load() != before {
 			b.Error("a periodic probe ran at once")
 		}
-		if b.expect(time.Minute); a.calls.Load() != before+2 {
+		b.expect(time.Minute)
+		if a.calls.Load() != before+2 {
 			b.Errorf("%d probes in a minute", a.calls.Load()-before)
 		}
 	})
@@ -120,7 +122,8 @@ func TestProbeIsCancelledByStart(t *testing.T) {
 		b.want(2, true)
 		b.expect(time.Second)
 		b.set(nil, nil)
-		if b.expect(0); cancelled.Load() != 2 {
+		b.expect(0)
+		if cancelled.Load() != 2 {
 			b.Errorf("%d of 2 probes were cancelled", cancelled.Load())
 		}
 		b.expect(time.Minute)
@@ -166,10 +169,12 @@ func TestHungProbesDoNotDelayOthers(t *testing.T) {
 			wanted[fmt.Sprint("s", i)] = node.ProbeWant{ID: 1, First: true}
 		}
 		b.set(wanted, nil)
-		if b.expect(0); a.calls.Load() != urgentProbes {
+		b.expect(0)
+		if a.calls.Load() != urgentProbes {
 			b.Errorf("%d probes began at once", a.calls.Load())
 		}
-		if b.expect(slotTime); a.calls.Load() != 2*urgentProbes {
+		b.expect(slotTime)
+		if a.calls.Load() != 2*urgentProbes {
 			b.Errorf("%d probes have begun", a.calls.Load())
 		}
 	})
@@ -206,7 +211,8 @@ func TestScreeningSparesProbes(t *testing.T) {
 		b.want(1, false)
 		b.expect(time.Minute)
 		a.fails.Store(true)
-		if b.expect(time.Minute, node.ProbeFailed); a.calls.Load() != 0 {
+		b.expect(time.Minute, node.ProbeFailed)
+		if a.calls.Load() != 0 {
 			b.Errorf("%d probes", a.calls.Load())
 		}
 		a.suspect.Store(true)

@@ -37,7 +37,8 @@ func TestRelease(t *testing.T) {
 			sv.applied.calls = map[string]agent.Request{"web": {ID: 1, Service: "web", Primitive: service.Stop}}
 			sv.runner.Set(sv.applied.calls)
 			<-b.began
-			if sv.Release(detach); b.cancelled == detach {
+			sv.Release(detach)
+			if b.cancelled == detach {
 				t.Errorf("detach %t: cancelled %t", detach, b.cancelled)
 			}
 			sv.runner.Close()

@@ -56,7 +56,8 @@ func TestSilentNewAddress(t *testing.T) {
 	restarted, next := newServices(t, web+"[10.1.0.1, 10.1.0.2]}\n")
 	restarted.opt.Processes = sv.opt.Processes
 	var err error
-	if sv.checkers, err = sv.prepareCheckers(next.Config().Services, agentSet{}); err != nil {
+	sv.checkers, err = sv.prepareCheckers(next.Config().Services, agentSet{})
+	if err != nil {
 		t.Fatal(err)
 	}
 	for i, want := range []string{"", "web: nothing answers at a new address: 10.1.0.2", ""} {
@@ -77,7 +78,8 @@ func TestSilentNewAddress(t *testing.T) {
 			t.Errorf("after check %d: a new srrd waits for %v, %v", i+1, checks.added, err)
 		}
 	}
-	if sv.checkers, err = sv.prepareCheckers(c.Services, agentSet{}); err != nil || len(sv.checkers.added) > 0 {
+	sv.checkers, err = sv.prepareCheckers(c.Services, agentSet{})
+	if err != nil || len(sv.checkers.added) > 0 {
 		t.Errorf("an address that was removed again is waited for: %v, %v", sv.checkers.added, err)
 	}
 }

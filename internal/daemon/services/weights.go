@@ -29,7 +29,8 @@ func (sv *Services) configureWeights() {
 	for _, s := range sv.host.Config().ByPriority {
 		for _, c := range s.Weights {
 			job := fmt.Sprintf("%s %#v", s.Name, c)
-			if w.probes[job] = old[job]; old[job] == nil {
+			w.probes[job] = old[job]
+			if old[job] == nil {
 				w.probes[job] = &weights.Probe{Check: sv.weightCheck(s, c), Weight: c.Weight, Reverse: c.Reverse}
 			}
 			p := w.probes[job]

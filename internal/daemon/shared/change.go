@@ -51,7 +51,8 @@ func (s *Shared) ChangeShared(ctx context.Context, user string, c api.SharedChan
 	case api.SharedAddNode, api.SharedReplaceNode, api.SharedRemoveNode, api.SharedLinkNode, api.SharedAddressNode:
 		return s.changeMembers(ctx, q, &c)
 	case api.SharedRotateCA:
-		if build = rotateCA(s.generator(c.DryRun)); c.Finish {
+		build = rotateCA(s.generator(c.DryRun))
+		if c.Finish {
 			build = s.finishRotation
 		}
 	default:

@@ -288,7 +288,8 @@ func (c *converger) feasible(ctx context.Context, v *cluster.View, current *conf
 			if !keep(document.ServicePrefix + b.Service) {
 				continue
 			}
-			if reverted = true; !planned {
+			reverted = true
+			if !planned {
 				c.blocked = append(c.blocked, plan.Of(b.Service)...)
 				c.keep[b.Service] = rollingMinimum(v, current, next, b.Service)
 			}
@@ -298,7 +299,8 @@ func (c *converger) feasible(ctx context.Context, v *cluster.View, current *conf
 				}
 			}
 		}
-		if planned = planned || reverted; !reverted {
+		planned = planned || reverted
+		if !reverted {
 			return next, nil
 		}
 	}
@@ -325,7 +327,8 @@ func settingsAt(v *cluster.View, e *history.Entry) (text string, known bool) {
 }
 
 func setDocument(docs map[string]string, name, text string) {
-	if delete(docs, name); text != "" {
+	delete(docs, name)
+	if text != "" {
 		docs[name] = text
 	}
 }
@@ -409,7 +412,8 @@ func (c *converger) reactivate(ctx context.Context, outdated []string) {
 		if slices.Contains(outdated, name) {
 			continue
 		}
-		if delete(c.deactivated, name); c.host.Config().Service(name) != nil {
+		delete(c.deactivated, name)
+		if c.host.Config().Service(name) != nil {
 			c.do(ctx, api.Command{Verb: api.Activate, Service: name})
 		}
 	}

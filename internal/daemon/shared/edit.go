@@ -160,7 +160,8 @@ func rename(words []string) builder {
 			if name != doc && (!strings.HasPrefix(name, document.ServicePrefix) || !strings.Contains(text, old)) {
 				continue
 			}
-			if c.Documents[name], err = edit(text, old, next); err != nil {
+			c.Documents[name], err = edit(text, old, next)
+			if err != nil {
 				return nil, fmt.Errorf("edit %s: %w", name, err)
 			}
 		}
@@ -256,7 +257,8 @@ func (s *Shared) importLocal(ctx context.Context, words, down []string) builder 
 		}
 		c := &cluster.Change{Documents: map[string]string{}, Overridden: true}
 		for _, name := range wanted {
-			if c.Documents[name], err = document.Merge(versions[name], v.Trust.Servers()); err != nil {
+			c.Documents[name], err = document.Merge(versions[name], v.Trust.Servers())
+			if err != nil {
 				return nil, refuse("import", "make the definitions equal, and reload", "%s: %v", name, err)
 			}
 		}
@@ -279,7 +281,8 @@ func withGroups(docs map[string]string, words []string) (names []string, err err
 		names = append(names, name)
 	}
 	for group, members := range groupMembers(docs) {
-		if members = append(members, group); slices.ContainsFunc(members, func(name string) bool { return slices.Contains(names, name) }) {
+		members = append(members, group)
+		if slices.ContainsFunc(members, func(name string) bool { return slices.Contains(names, name) }) {
 			names = append(names, members...)
 		}
 	}

@@ -93,7 +93,8 @@ func (s *Shared) gatherMembers(ctx context.Context, c *config.Config, t *history
 	}
 	if snapshot.Quorum != nil {
 		for _, v := range snapshot.Quorum.Voters {
-			if t.Voters = append(t.Voters, v.Name); t.Member(v.Name) == nil {
+			t.Voters = append(t.Voters, v.Name)
+			if t.Member(v.Name) == nil {
 				t.Members = append(t.Members, history.Member{Name: v.Name})
 			}
 			t.Member(v.Name).Vote, _ = netip.ParseAddrPort(v.Address) // Trust.Check refuses the zero value

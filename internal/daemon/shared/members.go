@@ -174,7 +174,8 @@ func (s *Shared) invite(ctx context.Context, q cluster.Request, p *plan, result 
 		result.Text = "a new token for " + name + " was created"
 	}
 	c, t := s.host.Config(), s.replica.View().Trust
-	if result.Join, err = setup.Invite(c.Paths.PKI, t, c.Name, name); err != nil {
+	result.Join, err = setup.Invite(c.Paths.PKI, t, c.Name, name)
+	if err != nil {
 		return fmt.Errorf("%s is expected, but has no token; repeat the command: %w", name, err)
 	}
 	return nil
@@ -187,7 +188,8 @@ func (s *Shared) awaitRemoval(ctx context.Context, name string, result *api.Shar
 		}
 		return ""
 	})
-	if result.Pending = text != ""; result.Pending {
+	result.Pending = text != ""
+	if result.Pending {
 		result.Text = text
 	} else if !result.Changed {
 		result.Text = name + " is no longer a member"

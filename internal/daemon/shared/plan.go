@@ -37,7 +37,8 @@ func (p *plan) edited() map[string]string {
 func (p *plan) editAll(node string, edit func(text string) (string, error)) (err error) {
 	for name, text := range p.edited() {
 		if strings.Contains(text, node) {
-			if p.change.Documents[name], err = edit(text); err != nil {
+			p.change.Documents[name], err = edit(text)
+			if err != nil {
 				return fmt.Errorf("edit %s: %w", name, err)
 			}
 		}

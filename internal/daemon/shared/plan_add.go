@@ -59,7 +59,8 @@ func (x *situation) planReplace(c *api.SharedChange) (*plan, error) {
 	}
 	request, like := *c, old
 	if name, _, _ := strings.Cut(c.New, "="); old == nil { // The command may be a repetition.
-		if like = x.trust.Member(name); like == nil {
+		like = x.trust.Member(name)
+		if like == nil {
 			return nil, missing
 		}
 	} else if c.New == "" {
@@ -102,10 +103,12 @@ func (x *situation) planReplace(c *api.SharedChange) (*plan, error) {
 // succession plans that one member takes the place of another.
 func (x *situation) succession(c *api.SharedChange, old, next *history.Member) (*plan, error) {
 	p, live := x.newPlan("replace the member "+old.Name, c.Down), x.responds(old.Name)
-	if p.warnOfCAKey(old); !live {
+	p.warnOfCAKey(old)
+	if !live {
 		p.expel(old)
 	}
-	if p.insert(next); next.Name != old.Name {
+	p.insert(next)
+	if next.Name != old.Name {
 		p.change.Summary += " by " + next.Name
 		err := p.editAll(old.Name, func(text string) (string, error) { return document.CopyNode(text, old.Name, next.Name) })
 		if err == nil && !live {
@@ -203,7 +206,8 @@ func (x *situation) chooseRouterID(m *history.Member, given string, old *history
 			m.RouterID, m.Renumbered = routerid.OfName(m.Name), true
 		}
 	case given != "":
-		if m.RouterID, err = routerid.Parse(given); err != nil {
+		m.RouterID, err = routerid.Parse(given)
+		if err != nil {
 			return refuse("member", "", "--router-id %.40q: want the router ID of its ospfd, such as 10.0.0.3", given)
 		}
 	case old != nil && (old.Name == m.Name || old.Peer.Addr() == m.Peer.Addr()):
@@ -227,7 +231,8 @@ func (x *situation) again(m *history.Member, devices map[string]string) (*plan, 
 	if !maps.Equal(p.edited(), x.docs) {
 		return nil, refuse("member", "change nodes and per-node with srrctl config edit SERVICE, then run srrctl mirror add SERVICE NODE", "%s is already a member, with other replicas", m.Name)
 	}
-	if p.change = nil; x.trust.Member(m.Name).Vacant() {
+	p.change = nil
+	if x.trust.Member(m.Name).Vacant() {
 		p.invite = m.Name
 	}
 	return p, nil
@@ -254,7 +259,8 @@ func (p *plan) addReplicas(m *history.Member, devices map[string]string) (err er
 		}
 		for _, other := range append(groupMembers(docs)[document.GroupPrefix+info.Group], doc) {
 			device := devices[strings.TrimPrefix(other, document.ServicePrefix)]
-			if p.change.Documents[other], err = document.AddReplica(docs[other], m.Name, device); err != nil {
+			p.change.Documents[other], err = document.AddReplica(docs[other], m.Name, device)
+			if err != nil {
 				return refuse("replica", "", "%s: %v", other, err)
 			}
 		}

@@ -198,7 +198,8 @@ func TestDecideStep(t *testing.T) {
 		"resynced":    {nil, history.Step{Kind: stepResync, Node: "n2", Service: "disk"}, "done"},
 	} {
 		x, got := threeVoters(), ""
-		if withSpare(x); c.given != nil {
+		withSpare(x)
+		if c.given != nil {
 			c.given(x)
 		}
 		switch a := x.decide(c.step); {
@@ -242,7 +243,8 @@ func TestOnlyVacanciesAreAdmitted(t *testing.T) {
 
 func TestTrustFollowsTheVoters(t *testing.T) {
 	x := threeVoters()
-	if withSpare(x); x.planIdle() != nil {
+	withSpare(x)
+	if x.planIdle() != nil {
 		t.Error("a change without a difference")
 	}
 	x.snapshot.Quorum.Voters[0].Name = "n4"

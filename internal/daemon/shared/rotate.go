@@ -71,7 +71,8 @@ const maxListed = 20
 
 // compromised adds the replacement of the CA to the removal of a member, unless that never had its key.
 func compromised(v *cluster.View, c *cluster.Change, name string, generate func() ([]byte, error), result *api.SharedResult) error {
-	if c.Summary += " as compromised"; v.Trust.Member(name).Witness() {
+	c.Summary += " as compromised"
+	if v.Trust.Member(name).Witness() {
 		return nil
 	}
 	issuer, err := generate()

@@ -58,7 +58,8 @@ func (s *Shared) View() *api.Shared {
 				status.Applied = status.Head
 			}
 			member.Revision, member.Local = refOf(latest.Entry(status.Applied)), status.Local
-			if member.State, member.Detail = memberState(latest, status); member.Self && member.State == api.MemberApplying {
+			member.State, member.Detail = memberState(latest, status)
+			if member.Self && member.State == api.MemberApplying {
 				member.Detail = cmp.Or(s.progress.Load().detail, member.Detail)
 			}
 		} else if !m.Vacant() { // A removed node no longer polls the members.

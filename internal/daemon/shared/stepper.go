@@ -70,7 +70,8 @@ func (r *stepper) pass(ctx context.Context, v *cluster.View) (text string, pause
 	if !r.executed {
 		a = x.decide(step)
 	}
-	if pause = stepPoll; a.mirror != nil { // The snapshot must show the result before the next decision.
+	pause = stepPoll
+	if a.mirror != nil { // The snapshot must show the result before the next decision.
 		pause = stepRetry
 	}
 	if err := r.execute(ctx, a); err != nil {

@@ -52,7 +52,8 @@ func (a *assessor) anycast(svc *api.Service) *api.Anycast {
 			continue
 		}
 		e := api.AnycastNode{RouterID: n.RouterID, Node: n.Title()}
-		switch e.State, e.Reason = a.anycastState(n, svc, i); {
+		e.State, e.Reason = a.anycastState(n, svc, i)
+		switch {
 		case e.Serves():
 			out.Serving++
 			if v := a.served(i); !v.Yes() {
@@ -199,7 +200,8 @@ func (a *assessor) withoutInstance(svc *api.Service, lost *api.Instance) api.Ver
 		if best.Answer == "" || best.Answer == api.AnswerNo && v.Cause == api.CauseRestarting {
 			best = v
 		}
-		if best = better(best, v); best.Yes() {
+		best = better(best, v)
+		if best.Yes() {
 			break
 		}
 	}

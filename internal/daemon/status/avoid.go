@@ -40,7 +40,8 @@ func (a *assessor) avoidedOn(u *api.Unit, id routerid.ID) string {
 			}
 		}
 	}
-	if slices.Sort(names); len(names) == 0 {
+	slices.Sort(names)
+	if len(names) == 0 {
 		return "a service that it avoids"
 	}
 	return strings.Join(slices.Compact(names), " and ") + ", which it avoids"

@@ -74,7 +74,8 @@ func (d *Disk) View(node string) *api.Mirror {
 	}
 	m := &api.Mirror{Holder: d.Copies != nil && d.Primary == "", ProgressFrom: d.Primary, Reconnects: d.Reconnects, Copies: []api.MirrorCopy{}}
 	r, err := mirror.Parse(d.Data)
-	if m.SizeBytes = r.Size; err != nil {
+	m.SizeBytes = r.Size
+	if err != nil {
 		m.Unrecorded = d.ProblemCode == mirror.FaultUnrecorded
 		m.Unheard = !d.Heard && !m.Unrecorded
 		return m
@@ -151,7 +152,8 @@ func copyView(c *mirror.ReplicaState) api.MirrorCopy {
 	case c.Since == 0:
 		v.State = api.CopyIncomplete
 	}
-	if v.Problem = c.Problem; c.Since != 0 {
+	v.Problem = c.Problem
+	if c.Since != 0 {
 		v.Since = time.Unix(c.Since, 0).UTC()
 	}
 	return v

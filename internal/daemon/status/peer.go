@@ -63,7 +63,8 @@ func (v *View) updatePeers(src *Source) {
 		if by, suspected := witnesses[id]; suspected && state == api.NodeUp {
 			state, h.source = api.NodeSuspect, "not a neighbor of "+v.title(by)+" any more"
 		}
-		if h.state.set(state, src.Now); state == api.NodeDown && h.node == nil {
+		h.state.set(state, src.Now)
+		if state == api.NodeDown && h.node == nil {
 			h.source = api.SourceNotHeard
 		}
 	}

@@ -141,7 +141,8 @@ func (r *roster) note(peers map[routerid.ID]*peer, src *Source) {
 	}
 	for id, h := range peers {
 		talked := h.wasAlive
-		if h.wasAlive = h.alive(); !h.wasAlive {
+		h.wasAlive = h.alive()
+		if !h.wasAlive {
 			r.unsaved = r.unsaved || talked
 			continue
 		}

@@ -273,7 +273,8 @@ func TestNodeWithoutServices(t *testing.T) {
 	}
 	w = newWatcher(t)
 	w.src.Core.Instances = nil
-	if s = w.after(0, talking(2, "n2")); len(diagnosis.Problems(s)) != 1 || severityOf(s, "node n1") != api.Notice {
+	s = w.after(0, talking(2, "n2"))
+	if len(diagnosis.Problems(s)) != 1 || severityOf(s, "node n1") != api.Notice {
 		t.Errorf("no node has services: %+v", diagnosis.Problems(s))
 	}
 }

@@ -84,7 +84,8 @@ func (c *catalog) service(name, group string, deps []string, addrs []netip.Addr,
 	for _, a := range addrs {
 		s.Addresses = append(s.Addresses, a.String())
 	}
-	if c.byName[name] = s; group != "" {
+	c.byName[name] = s
+	if group != "" {
 		c.members[group] = append(c.members[group], s)
 	}
 	return s

@@ -43,7 +43,8 @@ func (a *assessor) withoutStandby(svc *api.Service, holder *api.Instance) api.Ve
 		default:
 			v = no(api.CauseNoStandby, "no other node could take it over ("+n.Title()+": not heard)")
 		}
-		if v.Node, v.ConfirmedAt = n.Title(), n.LastSeen; v.Answer == api.AnswerNo {
+		v.Node, v.ConfirmedAt = n.Title(), n.LastSeen
+		if v.Answer == api.AnswerNo {
 			break
 		}
 	}

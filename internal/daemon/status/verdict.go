@@ -45,7 +45,8 @@ func (a *assessor) assess() {
 		svc := &s.Services[i]
 		svc.Runs, svc.Why = w.Runs, w.Why
 		svc.Served, svc.Protected = &verdicts[2*i], &verdicts[2*i+1]
-		if svc.Anycast = a.anycast(svc); svc.Anycast != nil && w.Runs == api.Running {
+		svc.Anycast = a.anycast(svc)
+		if svc.Anycast != nil && w.Runs == api.Running {
 			*svc.Served, *svc.Protected = a.assessAnycast(svc, w.On)
 			continue
 		}
@@ -249,7 +250,8 @@ func (a *assessor) startable(svc *api.Service, f *failover) api.Verdict {
 	if judged {
 		return v
 	}
-	if v = a.member(svc, f.holder, f.next.Node, f.name); f.starts == nil {
+	v = a.member(svc, f.holder, f.next.Node, f.name)
+	if f.starts == nil {
 		return v
 	}
 	f.starts[svc] = v // ends a cycle, which the records of different nodes can form

@@ -51,7 +51,8 @@ func TestAccept(t *testing.T) {
 			}
 		}
 		j.Accepted = true
-		if kept.Data, err = s.accept(j, kept); (err == nil) != c.accepted {
+		kept.Data, err = s.accept(j, kept)
+		if (err == nil) != c.accepted {
 			t.Errorf("%s: %v", name, err)
 		}
 		if err != nil {

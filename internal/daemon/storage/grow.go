@@ -95,7 +95,8 @@ func (g *growth) plan(r *mirror.Record, wanted int64, answers []server.Response,
 		}
 	}
 	least := wanted - wanted%mirror.BlockSize
-	if g.size = least; wanted == 0 {
+	g.size = least
+	if wanted == 0 {
 		room := slices.MinFunc(answers, func(a, b server.Response) int { return cmp.Compare(a.Room, b.Room) }).Room
 		g.size, least = room-room%mirror.BlockSize, r.Size+mirror.BlockSize
 		if r.Resize { // The command is repeated for the rest of the last growth.

@@ -61,7 +61,8 @@ func (st *Storage) verifyMirror(ctx context.Context, c *api.MirrorChange) (reply
 			return reply, err
 		}
 		q.Verify, q.Keep = verifyStart(time.Now(), &r.Verify), c.Keep
-		if reply.Text = "the verification of " + c.Service + " has started"; c.Keep != "" {
+		reply.Text = "the verification of " + c.Service + " has started"
+		if c.Keep != "" {
 			reply.Text += "; where no majority decides, the data of " + c.Keep + " are kept"
 		}
 		if c.Keep != "" && c.Keep != primary {
@@ -98,7 +99,8 @@ func (st *Storage) queryPrimary(ctx context.Context, node string, q server.Prima
 func (st *Storage) mayVerify(ctx context.Context, service string, r *mirror.Record) error {
 	var nodes, behind []string
 	for _, c := range r.Copies {
-		if nodes = append(nodes, c.Node); !c.Good {
+		nodes = append(nodes, c.Node)
+		if !c.Good {
 			behind = append(behind, "the replica of "+c.Node+" is not up to date")
 		}
 	}

@@ -60,7 +60,8 @@ func TestSessionsOnPeerPort(t *testing.T) {
 		r.Header.Set("Content-Type", "application/json")
 		r.TLS = &tls.ConnectionState{HandshakeComplete: true, PeerCertificates: []*x509.Certificate{client}}
 		w := httptest.NewRecorder()
-		if mux.ServeHTTP(w, r); w.Code != want {
+		mux.ServeHTTP(w, r)
+		if w.Code != want {
 			t.Errorf("%s: status %d, want %d: %s", client.Subject, w.Code, want, w.Body)
 		}
 	}

@@ -171,7 +171,8 @@ func (m *Medium) session(ctx context.Context, sink func(discovery.Event)) (liste
 	defer end(nil)
 	s.ctx = ctx
 	s.server = s.newPublishingServer()
-	if s.gateway, err = m.Gateway(s.gatewayAnswered); err != nil {
+	s.gateway, err = m.Gateway(s.gatewayAnswered)
+	if err != nil {
 		return false, err
 	}
 	defer s.gateway.Close()

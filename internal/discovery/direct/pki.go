@@ -5,7 +5,8 @@ import "srr/internal/transport"
 // newServer returns the server of the peer port, with the routes for certificates.
 func (m *Medium) newServer() *transport.Server {
 	s := transport.NewServer("peers", m.Identity, m.Log)
-	if s.Guests = m.Guests; m.PKIHandler != nil {
+	s.Guests = m.Guests
+	if m.PKIHandler != nil {
 		s.HandleHTTP(transport.Node|transport.Guest, m.PKIHandler)
 	}
 	return s

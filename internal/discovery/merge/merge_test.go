@@ -291,10 +291,12 @@ func TestRefusedStream(t *testing.T) {
 		b := newBench(t)
 		b.SetClosed(closed)
 		b.ospf(adjacent, reaches(router), discovery.Up{})
-		if b.peers(refused); b.reach[other].Untrusted != closed {
+		b.peers(refused)
+		if b.reach[other].Untrusted != closed {
 			t.Errorf("an older version, in closed areas %t: %+v", closed, b.reach[other])
 		}
-		if b.peers(seen("", 1), gone("", 1), refused); !b.reach[other].Untrusted {
+		b.peers(seen("", 1), gone("", 1), refused)
+		if !b.reach[other].Untrusted {
 			t.Errorf("an expired certificate, in closed areas %t: %+v", closed, b.reach[other])
 		}
 	}

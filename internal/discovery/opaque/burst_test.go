@@ -89,7 +89,8 @@ func TestBurstBounds(t *testing.T) {
 				if k%every == 0 {
 					r.add(now, n)
 				}
-				if row += time.Millisecond; now.Before(r.over()) {
+				row += time.Millisecond
+				if now.Before(r.over()) {
 					all += time.Millisecond
 				} else {
 					row = 0

@@ -28,7 +28,8 @@ func TestQuietOspfd(t *testing.T) {
 			t.Fatal(err)
 		}
 		o.show(LSA{Name: Name{Type: OfArea, ID: opaqueType<<24 | uint32(counter), Author: other}, Payload: b})
-		if pass(within); o.view[r.Key()] != r.Version {
+		pass(within)
+		if o.view[r.Key()] != r.Version {
 			t.Errorf("version %d of another node is not heard within %s", counter, within)
 		}
 	}

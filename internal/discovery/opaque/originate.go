@@ -84,7 +84,8 @@ func (c *Core) prepare(r *discovery.Record, now time.Time) (Name, []byte, error)
 	if err != nil {
 		return k, nil, err
 	}
-	if k.ID, err = c.ring.next(now); err != nil {
+	k.ID, err = c.ring.next(now)
+	if err != nil {
 		return k, nil, err
 	}
 	return k, payload, nil

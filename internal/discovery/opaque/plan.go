@@ -49,7 +49,8 @@ func (o *outbox) collectDue(now time.Time, target func(*discovery.Record) Name) 
 		case r == nil:
 		case o.due(k, r, now, target):
 			t := todo{o.urgency(r), r}
-			if o.insert(t); t.urgency == idle {
+			o.insert(t)
+			if t.urgency == idle {
 				idlers++
 			}
 		case o.waits(k):

@@ -118,13 +118,15 @@ func TestUpWaitsForAnswers(t *testing.T) {
 	c.HandleNotification(start, RouterIs{ID: self, Asked: true})
 	n := len(kinds())
 	c.HandleNotification(start, RouterIs{ID: self, Asked: true})
-	if kinds(); c.up {
+	kinds()
+	if c.up {
 		t.Fatal("up before the opaque types are registered")
 	}
 	for range n {
 		c.HandleResponse(start, Response{})
 	}
-	if kinds(); !c.up {
+	kinds()
+	if !c.up {
 		t.Error("not up")
 	}
 }
@@ -174,7 +176,8 @@ func up(t *testing.T) *Core {
 		c.HandleNotification(start, Interface{Addr: 1, State: InterfaceOther})
 		c.HandleNotification(start, RouterIs{ID: self, Asked: true})
 	}
-	if requests(t, c, start); !c.up {
+	requests(t, c, start)
+	if !c.up {
 		t.Fatal("not up")
 	}
 	return c
@@ -334,12 +337,14 @@ func TestReplacedLate(t *testing.T) {
 	c.HandleNotification(now, Delete{summary(abr, far, 1).Name})
 	untilBarrier()
 	now = now.Add(10 * replaceGrace)
-	if requests(t, c, now); !reached() {
+	requests(t, c, now)
+	if !reached() {
 		t.Error("unreachable in the middle of a refresh")
 	}
 	c.HandleNotification(now, Update{LSA: *summary(abr, far, 1)})
 	c.HandleNotification(now, RouterIs{ID: self, Asked: true})
-	if requests(t, c, now.Add(replaceGrace)); !reached() {
+	requests(t, c, now.Add(replaceGrace))
+	if !reached() {
 		t.Error("unreachable after a refresh")
 	}
 	c.HandleNotification(now, Delete{summary(abr, far, 1).Name})
@@ -351,7 +356,8 @@ func TestReplacedLate(t *testing.T) {
 		t.Error("unreachable before ospfd has told everything")
 	}
 	c.HandleNotification(now, RouterIs{ID: self, Asked: true})
-	if requests(t, c, now); reached() {
+	requests(t, c, now)
+	if reached() {
 		t.Error("still reached")
 	}
 }

@@ -56,7 +56,8 @@ func TestSuspects(t *testing.T) {
 				}
 				core.HandleNotification(now, step.(Notification))
 			}
-			if look(); got != c.want {
+			look()
+			if got != c.want {
 				t.Errorf("it is %d, want %d", got, c.want)
 			}
 			if at := core.links.lost.deadline(now); at.IsZero() != (c.again == 0) || !at.IsZero() && at.Sub(now) != c.again {

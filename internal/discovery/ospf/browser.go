@@ -165,7 +165,8 @@ func (b *Browser) showLarge(ctx context.Context) {
 	all, err := b.o.Large(ctx)
 	why := ""
 	if err != nil && ctx.Err() == nil {
-		if why = err.Error(); why != b.refused {
+		why = err.Error()
+		if why != b.refused {
 			b.o.Log.Warn("cannot read large LSAs", "err", err)
 		}
 	}

@@ -58,7 +58,8 @@ func (c *Core) watchGateway(now time.Duration, alone bool) {
 	if !slices.ContainsFunc(c.peers, func(p *peer) bool { return p.connected() && p.unansweredSince == 0 }) {
 		c.act(Action{Do: CheckLAN})
 	}
-	if g.probeAt = now + gatewayProbeInterval + gatewayProbeSlack; g.unansweredSince != 0 {
+	g.probeAt = now + gatewayProbeInterval + gatewayProbeSlack
+	if g.unansweredSince != 0 {
 		g.probeAt = now + reprobeInterval
 	} else {
 		g.unansweredSince = now

@@ -20,7 +20,8 @@ func routers(t *testing.T, hosts int, onLAN bool) (*world, []*balancer) {
 		b.boot(w)
 		all = append(all, b)
 	}
-	if runBalancers(w, all, 6*time.Second); !all[0].route.Announced {
+	runBalancers(w, all, 6*time.Second)
+	if !all[0].route.Announced {
 		t.Fatal("the first host does not serve")
 	}
 	return w, all
@@ -66,7 +67,8 @@ func TestGatewayDiesWithTheHolder(t *testing.T) {
 	w, all := routers(t, 2, true)
 	all[0].powerOff()
 	all[1].blocked[theRoute] = true
-	if runBalancers(w, all, time.Second); !all[1].route.Announced {
+	runBalancers(w, all, time.Second)
+	if !all[1].route.Announced {
 		t.Error("the standby has not taken over")
 	}
 }
@@ -76,7 +78,8 @@ func TestBootWithoutPeerAndGateway(t *testing.T) {
 	all[0].powerOff()
 	all[1].blocked[theRoute] = true
 	all[1].boot(w)
-	if runBalancers(w, all, 4100*time.Millisecond); !all[1].route.Announced {
+	runBalancers(w, all, 4100*time.Millisecond)
+	if !all[1].route.Announced {
 		t.Error("it does not serve")
 	}
 }
@@ -122,7 +125,8 @@ func TestCarrierStartsNothingElse(t *testing.T) {
 		t.Fatalf("the standby has started it at %v", w.now)
 	}
 	all[0].powerOff()
-	if runBalancers(w, all, time.Second); !all[1].route.Announced {
+	runBalancers(w, all, time.Second)
+	if !all[1].route.Announced {
 		t.Error("the standby has not taken over afterwards")
 	}
 }

@@ -14,10 +14,12 @@ func TestRemovedHolder(t *testing.T) {
 		t.Fatal("the service has moved or runs twice")
 	}
 	all[0].powerOff()
-	if runBalancers(w, all, 2*time.Second); all[1].route.Announced == all[2].route.Announced {
+	runBalancers(w, all, 2*time.Second)
+	if all[1].route.Announced == all[2].route.Announced {
 		t.Errorf("no single holder: %s", all[1].waits(w))
 	}
-	if runBalancers(w, all, revokedFor); all[1].core.Follows(all[0].id) {
+	runBalancers(w, all, revokedFor)
+	if all[1].core.Follows(all[0].id) {
 		t.Error("the removed node is still followed")
 	}
 }
@@ -39,7 +41,8 @@ func TestRemovedSilentHolder(t *testing.T) {
 		t.Fatal("the service runs twice")
 	}
 	all[1].core.Revoked(w.now, all[0].id)
-	if runBalancers(w, all[1:], revokedFor+2*time.Second); !all[1].route.Announced || all[1].core.Follows(all[0].id) {
+	runBalancers(w, all[1:], revokedFor+2*time.Second)
+	if !all[1].route.Announced || all[1].core.Follows(all[0].id) {
 		t.Errorf("no takeover: %s", all[1].waits(w))
 	}
 }
@@ -63,7 +66,8 @@ func TestListChangeCutsNothingOff(t *testing.T) {
 	w.start(b)
 	w.run(2 * time.Second)
 	b.on, b.core = false, nil
-	if w.run(time.Second); len(a.links.Full) > 0 {
+	w.run(time.Second)
+	if len(a.links.Full) > 0 {
 		t.Errorf("after the loss of a peer that had answered: %+v", a.links)
 	}
 }
@@ -74,12 +78,14 @@ func TestListChangeKeepsStreams(t *testing.T) {
 	stream := a.following[b.id]
 	c.core = nil
 	w.list(a, c, false)
-	if w.run(revokedFor + time.Second); a.core.Follows(c.id) {
+	w.run(revokedFor + time.Second)
+	if a.core.Follows(c.id) {
 		t.Error("the removed node is still followed")
 	}
 	w.start(c)
 	w.list(a, c, true)
-	if w.run(time.Second); !w.knows(a, c) || a.following[b.id] != stream || len(a.losses[b.id]) > 0 {
+	w.run(time.Second)
+	if !w.knows(a, c) || a.following[b.id] != stream || len(a.losses[b.id]) > 0 {
 		t.Errorf("records %v, lost %v", a.records, a.losses)
 	}
 }

@@ -129,7 +129,8 @@ func (c *Core) HandleProbeResult(now time.Duration, id routerid.ID, listens bool
 		return
 	}
 	p.hostResponded(now)
-	if p.listens = listens; p.via != 0 {
+	p.listens = listens
+	if p.via != 0 {
 		c.disconnect(p)
 	}
 	if !listens && p.stream == closed {
@@ -186,11 +187,13 @@ func (c *Core) HandleUpdate(now time.Duration, id routerid.ID, u Update) error {
 		if !there && len(p.records) >= 2*maxRecords { // those that this update flushes are still there
 			return fmt.Errorf("%w: more than %d records", ErrMalformed, maxRecords)
 		}
-		if told[name] = true; was.Less(r.Version) && r.Version.Incarnation >= p.highest {
+		told[name] = true
+		if was.Less(r.Version) && r.Version.Incarnation >= p.highest {
 			p.records[name], p.highest = r.Version, r.Version.Incarnation
 			c.emit(discovery.Seen{Record: r})
 		}
-		if delete(p.holds, name); r.Instance != nil && r.Instance.Holds() && p.records[name] == r.Version {
+		delete(p.holds, name)
+		if r.Instance != nil && r.Instance.Holds() && p.records[name] == r.Version {
 			p.holds[name] = true
 		}
 	}
@@ -286,7 +289,8 @@ func (c *Core) watch(now time.Duration) {
 // watchHost probes a host whose heartbeats are missing, and reports whether it was just declared dead. The kernel still
 // responds while srrd restarts or is starved of CPU.
 func (c *Core) watchHost(now time.Duration, p *peer) (lost bool) {
-	if lost = p.alive && p.unansweredSince != 0 && c.wakeAt(now, p.unansweredSince+p.grace()+c.extraGrace(p)); lost {
+	lost = p.alive && p.unansweredSince != 0 && c.wakeAt(now, p.unansweredSince+p.grace()+c.extraGrace(p))
+	if lost {
 		p.alive, p.listens, p.unansweredSince = false, false, 0
 		c.disconnect(p)
 	}
@@ -294,7 +298,8 @@ func (c *Core) watchHost(now time.Duration, p *peer) (lost bool) {
 		return lost
 	}
 	c.act(Action{Do: Probe, Peer: p.id})
-	if p.probeAt = now + reprobeInterval; p.alive {
+	p.probeAt = now + reprobeInterval
+	if p.alive {
 		p.probeAt = now + p.interval/2
 		if p.unansweredSince == 0 {
 			p.unansweredSince = now
@@ -319,7 +324,8 @@ func (c *Core) watchStream(now time.Duration, p *peer) {
 		c.wakeAt(now, p.probeAt)
 	}
 	was := p.reachable
-	if p.reachable = p.alive || via != 0; !p.reachable {
+	p.reachable = p.alive || via != 0
+	if !p.reachable {
 		p.known = false // its records stay, as those of a router that has died
 		c.disconnect(p)
 		return
@@ -336,7 +342,8 @@ func (c *Core) watchStream(now time.Duration, p *peer) {
 	if p.stream != closed || p.alive && !p.listens || !c.wakeAt(now, p.retryAt) {
 		return
 	}
-	if p.stream = opening; !p.alive {
+	p.stream = opening
+	if !p.alive {
 		p.via = via
 	}
 	c.act(Action{Do: Subscribe, Peer: p.id, Via: p.via})

@@ -162,7 +162,8 @@ func (c *Core) flood() {
 			c.emit(discovery.Seen{Record: r})
 			continue
 		}
-		if refused[name] = r.Version; c.refused[name] != r.Version {
+		refused[name] = r.Version
+		if c.refused[name] != r.Version {
 			c.emit(discovery.Refused{Key: r.Key(), Err: err})
 		}
 		if e, there := old[name]; there { // the peers keep the previous version
@@ -174,7 +175,8 @@ func (c *Core) flood() {
 			c.emit(discovery.Gone{Key: discovery.Key{Author: c.opt.Self, Service: name}, Version: old[name].version})
 		}
 	}
-	if c.refused = refused; !maps.EqualFunc(old, next, func(a, b encoded) bool { return a.version == b.version }) {
+	c.refused = refused
+	if !maps.EqualFunc(old, next, func(a, b encoded) bool { return a.version == b.version }) {
 		c.snapshot = &Snapshot{next, c.snapshot.hears, c.snapshot.highest}
 	}
 }
@@ -251,7 +253,8 @@ func (c *Core) levels(now time.Duration) {
 	if alone && c.gateway.lan { // clients on that LAN need neither a peer nor the gateway
 		reach[Carrier], links.Full = discovery.Reach{State: discovery.ReachUp, Source: "carrier"}, []routerid.ID{Carrier}
 	}
-	if slices.Sort(links.Full); links.Full != nil && c.links.Full == nil || c.alone && !alone {
+	slices.Sort(links.Full)
+	if links.Full != nil && c.links.Full == nil || c.alone && !alone {
 		c.searchUntil = now + searchWindow + c.opt.Tolerance
 	}
 	if missing > 0 && !c.wakeAt(now, c.searchUntil) {
@@ -289,7 +292,8 @@ func (c *Core) updateSnapshot() {
 	var hears []routerid.ID
 	highest := map[routerid.ID]uint64{}
 	for _, p := range c.peers {
-		if highest[p.id] = p.highest; p.connected() {
+		highest[p.id] = p.highest
+		if p.connected() {
 			hears = append(hears, p.id)
 		}
 	}

@@ -33,12 +33,14 @@ func TestRestart(t *testing.T) {
 	w := newWorld(t, 1, 3)
 	a, b := w.hosts[0], w.hosts[1]
 	b.core = nil
-	if w.run(2 * interval); !w.knows(a, b) {
+	w.run(2 * interval)
+	if !w.knows(a, b) {
 		t.Errorf("records: %v", a.records)
 	}
 	w.run(time.Minute)
 	w.start(b)
-	if w.run(interval); !w.knows(a, b) || !w.knows(b, a) || len(a.losses) > 0 {
+	w.run(interval)
+	if !w.knows(a, b) || !w.knows(b, a) || len(a.losses) > 0 {
 		t.Errorf("records %v, lost %v", a.records, a.losses)
 	}
 }
@@ -51,7 +53,8 @@ func TestRestartBesideALoss(t *testing.T) {
 		w.run(time.Duration(w.random.IntN(50)) * time.Millisecond)
 		a, b, c := w.hosts[0], w.hosts[1], w.hosts[2]
 		b.core, c.core, c.on = nil, nil, false
-		if w.run(5 * time.Second); len(a.losses[b.id]) > 0 || len(a.losses[c.id]) != 1 || !w.knows(a, b) {
+		w.run(5 * time.Second)
+		if len(a.losses[b.id]) > 0 || len(a.losses[c.id]) != 1 || !w.knows(a, b) {
 			t.Errorf("seed %d: lost %v; records %v", seed, a.losses, a.records)
 		}
 	}
@@ -67,7 +70,8 @@ func TestCutOff(t *testing.T) {
 			a.blocked[h.id], h.blocked[a.id] = true, true
 		}
 		a.blocked[theRoute] = !gateway
-		if w.run(time.Second); a.alone != gateway || (len(a.links.Full) > 0) != gateway {
+		w.run(time.Second)
+		if a.alone != gateway || (len(a.links.Full) > 0) != gateway {
 			t.Errorf("seed %d: with a gateway %t: alone %t, %+v", seed, gateway, a.alone, a.links)
 		}
 	}
@@ -81,11 +85,13 @@ func TestOneWayBroken(t *testing.T) {
 	w.run(5 * time.Second)
 	w.say(a, 3)
 	w.say(b, 1)
-	if w.run(interval); !w.knows(a, b) || !w.knows(b, a) || len(a.losses)+len(b.losses) > 0 || b.reach[a.id].State != discovery.ReachSuspect {
+	w.run(interval)
+	if !w.knows(a, b) || !w.knows(b, a) || len(a.losses)+len(b.losses) > 0 || b.reach[a.id].State != discovery.ReachSuspect {
 		t.Errorf("records %v, lost %v %v, reach %v", b.records, a.losses, b.losses, b.reach)
 	}
 	clear(a.blocked)
-	if w.run(time.Second); b.reach[a.id].State != discovery.ReachUp || len(a.losses)+len(b.losses) > 0 {
+	w.run(time.Second)
+	if b.reach[a.id].State != discovery.ReachUp || len(a.losses)+len(b.losses) > 0 {
 		t.Errorf("afterwards: %v, lost %v %v", b.reach, a.losses, b.losses)
 	}
 }
@@ -94,7 +100,8 @@ func TestOneWayBroken(t *testing.T) {
 func TestNoHeartbeats(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	w.loss = 100
-	if w.run(30 * time.Second); len(w.hosts[0].losses) > 0 {
+	w.run(30 * time.Second)
+	if len(w.hosts[0].losses) > 0 {
 		t.Errorf("lost %v", w.hosts[0].losses)
 	}
 }
@@ -122,7 +129,8 @@ func TestLostState(t *testing.T) {
 	w.start(a)
 	w.run(5 * time.Second)
 	clear(a.blocked)
-	if w.run(5 * time.Second); a.version.Incarnation <= 51 || !w.knows(b, a) {
+	w.run(5 * time.Second)
+	if a.version.Incarnation <= 51 || !w.knows(b, a) {
 		t.Errorf("%v; the other one has %v", a.version, b.records)
 	}
 }
@@ -221,7 +229,8 @@ func FuzzStream(f *testing.F) {
 				err = c.HandleUpdate(time.Hour, 11, u)
 			}
 		}
-		if c.Step(time.Hour); c.Deadline() <= time.Hour {
+		c.Step(time.Hour)
+		if c.Deadline() <= time.Hour {
 			t.Error("it would never sleep")
 		}
 	})

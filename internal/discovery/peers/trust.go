@@ -26,7 +26,8 @@ type trust struct {
 // Untrusted: this node or the peer has rejected the certificate of the other.
 func (c *Core) Untrusted(now time.Duration, id routerid.ID) {
 	t := &c.peer(id).trust
-	if t.last = now; t.since == 0 {
+	t.last = now
+	if t.since == 0 {
 		t.since = now
 	}
 }

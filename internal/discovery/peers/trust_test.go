@@ -39,7 +39,8 @@ func TestTakeoverBesideARejectedNode(t *testing.T) {
 	w.rejected = all[1].id
 	runBalancers(w, all, 10*time.Second)
 	all[0].powerOff()
-	if runBalancers(w, all, 2*time.Second); !always(w, all, 20*time.Second, onlyOn(all, 2)) {
+	runBalancers(w, all, 2*time.Second)
+	if !always(w, all, 20*time.Second, onlyOn(all, 2)) {
 		t.Errorf("the rejected node: %+v; the other one: %s", all[1].route, all[2].waits(w))
 	}
 }
@@ -56,7 +57,8 @@ func TestTakeoverFromAnUntrustedHolder(t *testing.T) {
 		w.rejected = all[0].id
 		runBalancers(w, all, 20*time.Second)
 		c.end(all[0])
-		if runBalancers(w, all[1:], c.within); !all[1].route.Announced {
+		runBalancers(w, all[1:], c.within)
+		if !all[1].route.Announced {
 			t.Errorf("%s: no takeover: %s", name, all[1].waits(w))
 		}
 	}
@@ -77,7 +79,8 @@ func TestRevokedHolderBlocksNothing(t *testing.T) {
 	if !always(w, all, revokedFor-time.Second, onlyOn(all, 0)) {
 		t.Error("the holder had no time to stop")
 	}
-	if runBalancers(w, all, 3*time.Second); !all[1].route.Announced {
+	runBalancers(w, all, 3*time.Second)
+	if !all[1].route.Announced {
 		t.Error("no takeover")
 	}
 }

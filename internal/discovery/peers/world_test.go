@@ -102,7 +102,8 @@ func (w *world) others(h *host) (ids []routerid.ID) {
 
 // list adds a host to the peers of another, or removes it, by a reload.
 func (w *world) list(h, other *host, listed bool) {
-	if h.unlisted[other.id] = !listed; h.core != nil {
+	h.unlisted[other.id] = !listed
+	if h.core != nil {
 		h.core.SetOthers(w.now, w.others(h))
 		h.due = true
 	}
@@ -205,7 +206,8 @@ func (w *world) carry(h, author *host, s *subscription) {
 	}
 	if way && author.core != nil && (h.id == w.rejected || author.id == w.rejected) {
 		delete(h.following, author.id)
-		if h.core.HandleStreamEnd(w.now, author.id, true); w.revoked && author.id == w.rejected {
+		h.core.HandleStreamEnd(w.now, author.id, true)
+		if w.revoked && author.id == w.rejected {
 			h.core.Revoked(w.now, author.id)
 		} else {
 			h.core.Untrusted(w.now, author.id)
@@ -220,7 +222,8 @@ func (w *world) carry(h, author *host, s *subscription) {
 		return
 	}
 	if s.sent != nil && s.via == 0 && author.core == s.author && !author.frozen && w.now >= s.beatDue {
-		if s.beatDue = w.now + interval; w.passes(author, h) && share(h, author, s.network) && w.random.IntN(100) >= w.loss {
+		s.beatDue = w.now + interval
+		if w.passes(author, h) && share(h, author, s.network) && w.random.IntN(100) >= w.loss {
 			w.soon(h, 4, func(c *Core) {
 				if h.following[author.id] == s {
 					c.HandleHeartbeat(w.now, author.id)

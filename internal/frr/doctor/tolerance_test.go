@@ -68,7 +68,8 @@ func TestAdviceFitsTolerance(t *testing.T) {
 	if !strings.Contains(advice, "ip ospf dead-interval 4\n") || strings.Contains(advice, "minimal") || strings.Contains(advice, "bfd") {
 		t.Errorf("for default timers:\n%s", advice)
 	}
-	if advice = allLines(report(t, "tuned", wellHost, e, `interval":50`, `interval":5000`).Findings); !strings.Contains(advice, "detect-multiplier 7\nreceive-interval 500\n") {
+	advice = allLines(report(t, "tuned", wellHost, e, `interval":50`, `interval":5000`).Findings)
+	if !strings.Contains(advice, "detect-multiplier 7\nreceive-interval 500\n") {
 		t.Errorf("for slow BFD:\n%s", advice)
 	}
 }

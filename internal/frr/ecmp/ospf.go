@@ -48,7 +48,8 @@ func (h *Host) ospfFindings(addresses []netip.Addr) (all []doctor.Finding) {
 	}
 	for _, a := range addresses {
 		f := h.metricFinding(a, routes[a], "show ip ospf database external "+a.String())
-		if all = append(all, f); f.Level == doctor.OK && len(routes[a]) > 1 && len(tables) > 0 {
+		all = append(all, f)
+		if f.Level == doctor.OK && len(routes[a]) > 1 && len(tables) > 0 {
 			all = append(all, h.costFinding(a, slices.Sorted(maps.Keys(routes[a])), tables))
 		}
 	}
@@ -120,7 +121,8 @@ func (h *Host) metricFinding(a netip.Addr, routes announcements, show string) do
 	for _, route := range slices.Sorted(maps.Keys(by)) {
 		parts = append(parts, route+" from "+h.names(by[route]))
 	}
-	switch f.Is = strings.Join(parts, "; "); {
+	f.Is = strings.Join(parts, "; ")
+	switch {
 	case len(by) == 0:
 		f.Level, f.Is = doctor.Unknown, "the link-state database has no route to compare"
 	case len(by) > 1:

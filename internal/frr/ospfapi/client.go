@@ -263,7 +263,8 @@ func (c *Client) send(deadline time.Time, r Request, answered func(error)) (uint
 	if c.err != nil {
 		return 0, c.err
 	}
-	if c.seq++; c.seq > 1<<31-1 {
+	c.seq++
+	if c.seq > 1<<31-1 {
 		c.seq = 1
 	}
 	m := message{r.kind, c.seq, r.body}

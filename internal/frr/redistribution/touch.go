@@ -76,7 +76,8 @@ type ready struct {
 // entering has created one that permits everything. On failure Retag works without the session.
 func (r *ready) open(ctx context.Context, v VTY) {
 	var err error
-	if r.section, err = v.Enter(ctx, vty.OSPFd, entryLine(shortcut)); err != nil {
+	r.section, err = v.Enter(ctx, vty.OSPFd, entryLine(shortcut))
+	if err != nil {
 		return
 	}
 	if r.section.Configure(ctx, matchLine(name)) != nil {

@@ -67,7 +67,8 @@ func TestLabRetag(t *testing.T) {
 	// An entry that the session made anew would permit every connected route.
 	must(n.VTY.Configure(t.Context(), vty.OSPFd, "no "+entryLine(shortcut)))
 	retag("without the shortcut", byTouch)
-	if settle(); strings.Contains(running(), entryLine(shortcut)) {
+	settle()
+	if strings.Contains(running(), entryLine(shortcut)) {
 		t.Fatalf("the shortcut is back:\n%s", running())
 	}
 

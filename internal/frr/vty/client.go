@@ -147,7 +147,8 @@ func (c *Client) configure(ctx context.Context, daemon string, lines []string) e
 	}
 	var failed error
 	for _, line := range lines {
-		if _, failed = s.run(line); failed != nil {
+		_, failed = s.run(line)
+		if failed != nil {
 			break
 		}
 	}

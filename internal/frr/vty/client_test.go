@@ -215,7 +215,8 @@ func TestRepeat(t *testing.T) {
 	d := play(t, ok)
 	times := 0
 	next := func(sent time.Time, out []byte) time.Duration {
-		if times++; times == 3 {
+		times++
+		if times == 3 {
 			return -1
 		}
 		return 0

@@ -93,7 +93,8 @@ func (c *CA) create(cluster string, now time.Time) error {
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true,
 	}
-	if c.Certificate, err = c.sign(t, t, key.Public()); err != nil {
+	c.Certificate, err = c.sign(t, t, key.Public())
+	if err != nil {
 		return err
 	}
 	text, err := identity.EncodeKey(key)
@@ -163,10 +164,12 @@ func (c *CA) moved(dir string) bool {
 }
 
 func (c *CA) read(dir string) (err error) {
-	if c.pins, err = identity.ReadPins(c.pki); err != nil {
+	c.pins, err = identity.ReadPins(c.pki)
+	if err != nil {
 		c.pins = &identity.Pins{} // users can still be revoked
 	}
-	if c.key, err = identity.ReadKey(filepath.Join(dir, fileKey)); err != nil {
+	c.key, err = identity.ReadKey(filepath.Join(dir, fileKey))
+	if err != nil {
 		return err
 	}
 	certs, err := identity.ReadCertificates(filepath.Join(dir, fileCert))
@@ -206,7 +209,8 @@ func (c *CA) acquireLock() error {
 	if info.Mode().Perm()&0o077 != 0 {
 		return fmt.Errorf("%s is accessible to other users (chmod 700 %s)", c.dir.Name(), c.dir.Name())
 	}
-	if c.lock, err = c.dir.OpenFile(fileLock, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
+	c.lock, err = c.dir.OpenFile(fileLock, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
 		return err
 	}
 	for wait := lockWait; ; wait -= lockPoll {

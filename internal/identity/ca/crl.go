@@ -14,7 +14,8 @@ import (
 // CRL signs a CRL and returns it in PEM. Entries never leave it, because members ignore the expiry of known
 // keys. Its number is the time, unless a known CRL has a higher one.
 func (c *CA) CRL(now time.Time) ([]byte, error) {
-	if c.number.Add(c.number, big.NewInt(1)); c.number.Cmp(big.NewInt(now.UnixNano())) < 0 {
+	c.number.Add(c.number, big.NewInt(1))
+	if c.number.Cmp(big.NewInt(now.UnixNano())) < 0 {
 		c.number.SetInt64(now.UnixNano())
 	}
 	t := &x509.RevocationList{Number: c.number, ThisUpdate: now.Add(-backdate), NextUpdate: now.Add(validCRL)}

@@ -63,7 +63,8 @@ func (c *CA) IssueNode(n Node, keys NodeKeys, valid time.Duration, now time.Time
 		t.IPAddresses = append(t.IPAddresses, net.IP(a.AsSlice()))
 	}
 	var out NodeCertificates
-	if out.TLS, err = c.issue(t, holder, keys.TLS, now); err != nil {
+	out.TLS, err = c.issue(t, holder, keys.TLS, now)
+	if err != nil {
 		return NodeCertificates{}, err
 	}
 	if n.RouterID != 0 {
@@ -185,7 +186,8 @@ func (c *CA) latest(name string) (speak, records *x509.Certificate) {
 	if h, err := identity.HolderOf(c.Cluster, speak.URIs); err == nil && h.Kind == identity.KindWitness {
 		return speak, nil
 	}
-	if records = c.last(name, identity.KindRecords); records == nil {
+	records = c.last(name, identity.KindRecords)
+	if records == nil {
 		return nil, nil
 	}
 	return speak, records

@@ -74,7 +74,8 @@ func newClusterSince(t *testing.T, created, issued time.Time) *cluster {
 		c.must(os.WriteFile(filepath.Join(m.dir, identity.FileMembers), identity.EncodeCertificates(known...), 0o644))
 		m.Store, err = identity.Open(identity.StoreOptions{Dir: m.dir, Cluster: "main", Node: name, RouterID: id, Remember: true})
 		c.must(err)
-		if c.members[name] = m; name != "n3" {
+		c.members[name] = m
+		if name != "n3" {
 			endpoints = append(endpoints, members.Endpoint{Member: name, Port: members.VotePort, Addresses: c.listen(m)})
 		}
 	}
@@ -111,7 +112,8 @@ func (c *cluster) await(what string, holds func(*member) bool, names ...string) 
 		names = []string{"n1", "n2", "n3", "pi"}
 	}
 	for range clock.Every(ctx, 50*time.Millisecond) {
-		if names = slices.DeleteFunc(names, func(name string) bool { return holds(c.members[name]) }); len(names) == 0 {
+		names = slices.DeleteFunc(names, func(name string) bool { return holds(c.members[name]) })
+		if len(names) == 0 {
 			return
 		}
 	}

@@ -76,7 +76,8 @@ func (s *Syncer) keepRenewed(ctx context.Context) {
 			err = s.attempt(ctx, is.due, successor)
 		}
 		pause := probeInterval
-		switch failures++; {
+		failures++
+		switch {
 		case ctx.Err() != nil:
 			return
 		case err == nil:
@@ -86,7 +87,8 @@ func (s *Syncer) keepRenewed(ctx context.Context) {
 			failures, pause = 0, tick
 			report(nil)
 		case issuer != nil:
-			if pause = urgentInterval; failures > toleratedShared {
+			pause = urgentInterval
+			if failures > toleratedShared {
 				pause = probeInterval
 				report(err)
 			}
@@ -94,7 +96,8 @@ func (s *Syncer) keepRenewed(ctx context.Context) {
 			pause = min(tick<<min(2*failures, 10), searchInterval)
 			report(nil)
 		default:
-			if pause = min(tick<<min(failures-1, 6), probeInterval); is.invalid || successor != nil {
+			pause = min(tick<<min(failures-1, 6), probeInterval)
+			if is.invalid || successor != nil {
 				pause = min(pause, urgentInterval)
 			}
 			rebooting := errors.Is(err, errHostAway) && !is.due && successor == nil && now.Sub(succeeded) < awayLimit

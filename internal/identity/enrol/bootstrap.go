@@ -62,7 +62,8 @@ func Bootstrap(f BootstrapOptions, now time.Time) (map[string]Token, error) {
 		}) {
 			continue
 		}
-		if tokens[n.Name], err = NewToken(c, f.Server, n, BootstrapTokenValidity, now); err != nil {
+		tokens[n.Name], err = NewToken(c, f.Server, n, BootstrapTokenValidity, now)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -176,7 +176,8 @@ func (a *enrolResponse) open(t Token, keys ca.PrivateKeys) (Enrolled, error) {
 	}
 	e.Cluster = e.CA.URIs[0].Host
 	var err error
-	if e.Holder, err = identity.HolderOf(e.Cluster, e.Certificates.TLS.URIs); err != nil {
+	e.Holder, err = identity.HolderOf(e.Cluster, e.Certificates.TLS.URIs)
+	if err != nil {
 		return Enrolled{}, err
 	}
 	type same interface{ Equal(crypto.PublicKey) bool }

@@ -52,7 +52,8 @@ func TestConsoleIsCertified(t *testing.T) {
 	response.Body.Close()
 	w, anonymous := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, identity.ConsolePath, nil)
 	anonymous.TLS = &tls.ConnectionState{HandshakeComplete: true}
-	if issuer.ServeHTTP(w, anonymous); response.StatusCode != http.StatusForbidden || w.Code != http.StatusForbidden {
+	issuer.ServeHTTP(w, anonymous)
+	if response.StatusCode != http.StatusForbidden || w.Code != http.StatusForbidden {
 		t.Errorf("another node's request: %s; without a certificate: %d", response.Status, w.Code)
 	}
 }

@@ -66,7 +66,8 @@ func (h *Renewer) serve(r *http.Request) (out *renewed, node string, err error) 
 		return nil, "", &fault{http.StatusForbidden, "only nodes of the cluster may use this path"}
 	}
 	presented := ca.NodeCertificates{TLS: r.TLS.PeerCertificates[0]}
-	if presented.Records, err = presentedRecords(r); err != nil {
+	presented.Records, err = presentedRecords(r)
+	if err != nil {
 		return nil, node, &fault{http.StatusBadRequest, "the request cannot be read"}
 	}
 	h.mu.Lock()

@@ -37,7 +37,8 @@ func newRenewalHost(t *testing.T) *renewalHost {
 	b := &renewalHost{T: t, pki: identitytest.New(t, "main"), now: time.Now()}
 	own := b.pki.Node("n1", 1)
 	var err error
-	if b.own, err = identity.Open(identity.StoreOptions{Dir: own, Cluster: "main", Node: "n1", RouterID: 1}); err != nil {
+	b.own, err = identity.Open(identity.StoreOptions{Dir: own, Cluster: "main", Node: "n1", RouterID: 1})
+	if err != nil {
 		t.Fatal(err)
 	}
 	b.dir = filepath.Dir(b.pki.KeyFile())

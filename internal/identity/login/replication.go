@@ -184,7 +184,8 @@ func (d *SessionStore) ImportEnded(now time.Time, ended []Ended) {
 		if len(e.ID) != len(digest{}) || e.Until.After(now.Add(MaxLasts+skew)) {
 			continue
 		}
-		if delete(d.sessions, digest(e.ID)); len(d.ended) < maxEnded {
+		delete(d.sessions, digest(e.ID))
+		if len(d.ended) < maxEnded {
 			d.end(digest(e.ID), e.Until)
 		}
 	}

@@ -80,7 +80,8 @@ func (d *Driver) Configure(strict []service.Unit) {
 	statuses := d.manager.Statuses()
 	for _, u := range strict {
 		name := u.String()
-		if d.units[name] = u; statuses[name].Held {
+		d.units[name] = u
+		if statuses[name].Held {
 			d.reportWhenArmed(lease.Change{Unit: name, Status: statuses[name]})
 		}
 	}

@@ -76,7 +76,8 @@ func (f *fixture) run(d time.Duration, reachable bool) {
 func (f *fixture) acquire(t *testing.T) {
 	t.Helper()
 	f.SetWants(f.now, Wants(map[service.Unit]node.WantLease{ledger: {Services: []string{"ledger"}, Free: true}}, nil))
-	if f.run(2*length, true); f.list["ledger"].Epochs["ledger"] == 0 {
+	f.run(2*length, true)
+	if f.list["ledger"].Epochs["ledger"] == 0 {
 		t.Fatalf("the enforcer's list is %+v", f.list)
 	}
 }
@@ -98,7 +99,8 @@ func TestCoreWaitsForEnforcer(t *testing.T) {
 			t.Fatalf("reported before the enforcer was armed: %+v", f.reported)
 		}
 	}
-	if f.Armed(); !f.last().Held || !f.last().Ending {
+	f.Armed()
+	if !f.last().Held || !f.last().Ending {
 		t.Errorf("reported %+v, want a lease that is ending", f.reported)
 	}
 }
@@ -115,10 +117,12 @@ func TestUnitStaysEnforced(t *testing.T) {
 	if at := f.list["ledger"].At; at.Stop != at.Kill {
 		t.Errorf("the enforcer would disturb the orderly stop: %+v", at)
 	}
-	if f.run(length, false); f.last().Held || f.list["ledger"].At.Kill == 0 {
+	f.run(length, false)
+	if f.last().Held || f.list["ledger"].At.Kill == 0 {
 		t.Errorf("after the expiry: reported %+v, enforced %+v", f.last(), f.list)
 	}
-	if f.SetWants(f.now, nil); len(f.list) != 0 {
+	f.SetWants(f.now, nil)
+	if len(f.list) != 0 {
 		t.Errorf("after the stop: %+v", f.list)
 	}
 }
@@ -157,7 +161,8 @@ func TestOvertakenOrphan(t *testing.T) {
 		f.restart("n2")
 		f.Adopt(f.now, "ledger", Left{Enforced: Enforced{map[string]uint64{"ledger": 1}, at}})
 		f.Rearm()
-		if f.run(time.Second, true); (f.list["ledger"].At.Kill <= f.now) != orphans {
+		f.run(time.Second, true)
+		if (f.list["ledger"].At.Kill <= f.now) != orphans {
 			t.Errorf("orphans %t: deadlines %+v at %s", orphans, f.list["ledger"].At, f.now)
 		}
 	}

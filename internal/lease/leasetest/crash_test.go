@@ -94,7 +94,8 @@ func crash(script func(*world), step, host, kind int, log *strings.Builder) (ste
 		if w.now < watched || w.now > watched+watch {
 			return
 		}
-		if steps++; steps == step {
+		steps++
+		if steps == step {
 			w.logf("%s: %s, after step %d", w.hosts[host].name, crashes[kind].name, step)
 			crashes[kind].do(w, w.hosts[host])
 		}

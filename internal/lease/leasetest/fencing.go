@@ -181,7 +181,8 @@ func (f *fencer) afterStep() {
 	h, w := f.host, f.host.world
 	peers := map[string]lease.PeerState{}
 	for _, o := range w.hosts {
-		if peers[o.name] = lease.PeerPresent; w.fencing.paranoid && !w.calm || w.tolerance > 0 || o.voter == nil || o.cut[h.index] {
+		peers[o.name] = lease.PeerPresent
+		if w.fencing.paranoid && !w.calm || w.tolerance > 0 || o.voter == nil || o.cut[h.index] {
 			peers[o.name] = lease.PeerLost
 		}
 	}
@@ -210,8 +211,10 @@ func (f *fencer) held(name string, s *lease.Status) {
 	next := grant{h, last.from, h.real(r.until)}
 	if !slices.Equal(u.runs[h.index].epochs, r.epochs) {
 		w.logf("%s runs %s with %v", h.name, name, r.epochs)
-		if next.from = w.now; last.host != h && w.now < last.to {
-			if truth.shortened++; truth.proven[last.host.index] < last.from {
+		next.from = w.now
+		if last.host != h && w.now < last.to {
+			truth.shortened++
+			if truth.proven[last.host.index] < last.from {
 				w.fail("no-proof", "%s takes %s before the lease of %s has ended, without a proof", h.name, name, last.host.name)
 			}
 		}

@@ -19,7 +19,8 @@ func TestFencingSchedules(t *testing.T) {
 		}
 		attempts, shortened = attempts+len(w.fencing.attempts), shortened+w.fencing.shortened
 	}
-	if t.Logf("%d attempts, %d leases ended early", attempts, shortened); attempts < 5 || shortened < 5 {
+	t.Logf("%d attempts, %d leases ended early", attempts, shortened)
+	if attempts < 5 || shortened < 5 {
 		t.Error("the schedules hardly use fencing")
 	}
 }

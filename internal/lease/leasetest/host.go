@@ -216,7 +216,8 @@ func (h *host) start() {
 		set.Members = h.file
 	}
 	h.proposer = lease.NewProposer(h.name, uint64(h.life)<<32, set)
-	if h.client = h.proposer; w.fencing != nil {
+	h.client = h.proposer
+	if w.fencing != nil {
 		h.startFencer()
 	}
 	for _, u := range w.truth.names() {

@@ -49,7 +49,8 @@ func (w *world) planMirror() {
 	if w.random.IntN(4) == 0 {
 		w.at(w.between(length, w.mended), w.removeReplica)
 	}
-	if w.first = w.random.IntN(2) == 0; w.first { // a version without generations has made the mirror
+	w.first = w.random.IntN(2) == 0
+	if w.first { // a version without generations has made the mirror
 		for _, h := range w.hosts {
 			if h.replica != nil {
 				h.replica.head.Generation, h.replica.old = 0, w.random.IntN(3) == 0

@@ -79,7 +79,8 @@ func (w *world) planMirrorStalls(harmless bool) {
 		w.at(at, func() { stall(d) })
 		at += d + w.stalls.lease/2 + w.between(0, time.Second)
 	}
-	if w.mended, w.ends = at, at+5*length; !harmless {
+	w.mended, w.ends = at, at+5*length
+	if !harmless {
 		w.ends += w.stalls.lease
 	}
 }

@@ -23,7 +23,8 @@ func TestMirrorStalls(t *testing.T) {
 		}
 		waits, failovers = waits+w.stalls.waits, failovers+w.stalls.failovers
 	}
-	if t.Logf("%d waits beyond a timeout, %d failovers", waits, failovers); n >= 20 && min(waits, failovers) == 0 {
+	t.Logf("%d waits beyond a timeout, %d failovers", waits, failovers)
+	if n >= 20 && min(waits, failovers) == 0 {
 		t.Error("the schedules do not reach both")
 	}
 }

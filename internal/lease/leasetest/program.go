@@ -53,7 +53,8 @@ func (u *user) serve() {
 	} else {
 		w.logf("%s serves epoch %d: %v", s.host.name, u.hello.Epoch, s.has(0, blocks))
 		for b, ids := range c.possible {
-			if c.oldest[b] = c.last[b]; u.hello.Epoch > c.epoch && len(ids) > 0 { // unflushed writes may be gone
+			c.oldest[b] = c.last[b]
+			if u.hello.Epoch > c.epoch && len(ids) > 0 { // unflushed writes may be gone
 				c.oldest[b] = slices.Min(slices.Collect(maps.Keys(ids)))
 			}
 		}
@@ -119,14 +120,16 @@ func (u *user) draw() *request {
 	if w.seldom {
 		writes = 40
 	}
-	if p.wrote = w.random.IntN(writes) > 0 && !(p.commits && p.wrote && w.random.IntN(10) > 0); !p.wrote {
+	p.wrote = w.random.IntN(writes) > 0 && !(p.commits && p.wrote && w.random.IntN(10) > 0)
+	if !p.wrote {
 		return &request{}
 	}
 	r := &request{from: w.random.IntN(size), durable: w.random.IntN(5) == 0, zero: w.random.IntN(6) == 0}
 	if w.seldom { // stay in one region for a while, so that the others become clean
 		r.from = (int(w.now/(15*time.Second))*3*perRegion + w.random.IntN(perRegion)) % size
 	}
-	if r.to = min(r.from+1+w.random.IntN(3), size); r.zero {
+	r.to = min(r.from+1+w.random.IntN(3), size)
+	if r.zero {
 		r.to = min(r.to+w.random.IntN(4), size)
 	}
 	for _, o := range p.open {
@@ -144,7 +147,8 @@ func (u *user) issue(id uint64, r *request) {
 	}
 	u.program.open[id] = r
 	current := u.hello.Epoch == c.epoch
-	if r.base = c.last; !current {
+	r.base = c.last
+	if !current {
 		r.base = u.program.last
 	}
 	if r.zero {
@@ -196,7 +200,8 @@ func (u *user) answered(a mirror.Response) {
 			u.checkRanks(a.Request, r.from)
 		}
 		for b := r.from; b < r.to; b++ {
-			if c.last[b] = max(c.last[b], int(a.Request)); r.durable {
+			c.last[b] = max(c.last[b], int(a.Request))
+			if r.durable {
 				c.forget(b, int(a.Request))
 			}
 		}

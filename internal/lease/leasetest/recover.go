@@ -28,7 +28,8 @@ func (w *world) planRecovery() {
 		w.loss = 0
 		for i, h := range w.hosts {
 			clear(h.cut)
-			if h.lost = i < 3 && i != left; h.lost {
+			h.lost = i < 3 && i != left
+			if h.lost {
 				h.powerOff()
 			}
 		}

@@ -129,7 +129,8 @@ func (s *storage) work(do func()) {
 			return
 		}
 		do()
-		if s.flights--; s.flights == 0 {
+		s.flights--
+		if s.flights == 0 {
 			waiting := s.idle
 			s.idle = nil
 			for _, f := range waiting {

@@ -40,7 +40,8 @@ func (t *truth) granted(h, to *host, q *lease.Request, at time.Duration) {
 		}
 		if q.Kind != lease.Prepare && at >= t.written[s] { // the response to a Renew may overtake that to a Write
 			t.written[s] = at
-			if delete(h.reserved, e.Service); e.Record.Holder != "" {
+			delete(h.reserved, e.Service)
+			if e.Record.Holder != "" {
 				h.reserved[e.Service] = at + e.Record.Length*105/100/(1000+h.drift)*1000
 			}
 		}
@@ -145,7 +146,8 @@ func (w *world) holder(u *unit) running {
 func (w *world) settle() {
 	for _, name := range w.truth.names() {
 		u := w.truth.units[name]
-		if u.steady = w.holder(u); u.steady.epochs == nil {
+		u.steady = w.holder(u)
+		if u.steady.epochs == nil {
 			w.fail("nobody", "nobody runs %v, and nothing has failed for a while", u.services)
 		}
 	}

@@ -140,7 +140,8 @@ func (u *user) start(now time.Duration) {
 				Budget:   &s.budget, Until: u.claimEnd(), Wall: w.wall(),
 			})
 		}
-		if u.refused = err != nil; u.refused {
+		u.refused = err != nil
+		if u.refused {
 			w.logf("%s: %v", s.host.name, err)
 			return
 		}
@@ -250,7 +251,8 @@ func (u *user) connect() {
 		u.lines[o.name] = l
 		l.carry(l.to, &l.there, func() {
 			l.to.open(l.hello, func(welcome mirror.Welcome, err error) {
-				if l.old = l.to.old; l.old {
+				l.old = l.to.old
+				if l.old {
 					welcome = mirror.Welcome{Bitmap: welcome.Bitmap, CacheLost: welcome.CacheLost}
 				}
 				l.carry(l.from, &l.back, func() {

@@ -200,7 +200,8 @@ func (c *Client) receive(node string, conn net.Conn, answered func()) error {
 			answered()
 			answered = nil
 		}
-		if responses = append(responses, resp); !frameBuffered(r) {
+		responses = append(responses, resp)
+		if !frameBuffered(r) {
 			c.handle(c.ctx, node, responses)
 			responses = responses[:0]
 		}

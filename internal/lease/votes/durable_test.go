@@ -20,7 +20,8 @@ type slowStore struct {
 
 func (s *slowStore) Put(batch map[string]json.RawMessage) <-chan struct{} {
 	for k, v := range batch {
-		if s.values[k] = v; v == nil {
+		s.values[k] = v
+		if v == nil {
 			delete(s.values, k)
 		}
 	}

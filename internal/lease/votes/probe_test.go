@@ -35,7 +35,8 @@ func TestProbe(t *testing.T) {
 	nodes[2].dir = t.TempDir()
 	l, _ := listen(t, nodes[2].address.String())
 	nodes[2].start(l, nil)
-	if _, seen = call(set); seen[0].Err != nil || seen[1].Err == nil || seen[2].Err != errWrongStorage {
+	_, seen = call(set)
+	if seen[0].Err != nil || seen[1].Err == nil || seen[2].Err != errWrongStorage {
 		t.Errorf("one is away, one is new: %+v", seen)
 	}
 	nodes[0].end()

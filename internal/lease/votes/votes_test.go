@@ -100,7 +100,8 @@ func (n *node) await(what string, ok func() bool) {
 	n.t.Helper()
 	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
 		done := false
-		if n.do(func() { done = ok() }); done {
+		n.do(func() { done = ok() })
+		if done {
 			return
 		}
 	}

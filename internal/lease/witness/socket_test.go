@@ -10,7 +10,8 @@ import (
 func TestUnboundDoesNotCount(t *testing.T) {
 	for fault, reached := range map[string]bool{"": true, "cannot listen for votes": false} {
 		q := api.Quorum{Set: 1, Voters: []api.Voter{{Name: "n1"}, {Name: "n2", Fault: "it is off"}, {Name: "pi", Self: true}}}
-		if noteUnbound(&q, fault); q.Reached != reached || q.Voters[2].Fault != fault || q.Voters[0].Fault != "" {
+		noteUnbound(&q, fault)
+		if q.Reached != reached || q.Voters[2].Fault != fault || q.Voters[0].Fault != "" {
 			t.Errorf("%q: %+v", fault, q)
 		}
 	}

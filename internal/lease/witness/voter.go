@@ -88,7 +88,8 @@ func (v *Voter) testDisk() error {
 }
 
 func (v *Voter) noteWriteFault(fault string) {
-	if v.SetWriteFault(fault); fault == "" {
+	v.SetWriteFault(fault)
+	if fault == "" {
 		v.log.Info("the voter on this node can write again")
 	} else {
 		v.log.Error("the voter on this node cannot write: it renews leases, but grants no new one", "err", fault)

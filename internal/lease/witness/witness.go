@@ -50,7 +50,8 @@ func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
 	if c.OptedIn {
 		w.openHistory()
 	}
-	if w.voter, err = OpenVoter(w.withOwnAddress(), w.identity, w.links, log); err != nil {
+	w.voter, err = OpenVoter(w.withOwnAddress(), w.identity, w.links, log)
+	if err != nil {
 		return err
 	}
 	defer func() {

@@ -27,7 +27,8 @@ func TestWatchWrites(t *testing.T) {
 		began, writes := time.Now(), 0
 		var got []string
 		watchWrites(ctx, func() error {
-			switch writes++; writes {
+			writes++
+			switch writes {
 			case 2, 3:
 				return errors.New("full")
 			case 5:
@@ -62,7 +63,8 @@ func TestAlarms(t *testing.T) {
 	w := &witness{config: c, log: slog.New(slog.DiscardHandler)}
 	w.identity = identity.New(identity.StoreOptions{Dir: c.Paths.PKI, Log: w.log})
 	var err error
-	if w.voter, err = OpenVoter(c, w.identity, nil, w.log); err != nil {
+	w.voter, err = OpenVoter(c, w.identity, nil, w.log)
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer w.voter.Close(t.Context())
@@ -88,7 +90,8 @@ func TestCertificateAlarm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w.voter, err = OpenVoter(c, w.identity, nil, w.log); err != nil {
+	w.voter, err = OpenVoter(c, w.identity, nil, w.log)
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer w.voter.Close(t.Context())

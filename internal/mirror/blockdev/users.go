@@ -156,7 +156,8 @@ func (d Device) users() (names []string) {
 			names = append(names, fmt.Sprintf("the mount at %s in the mount namespace of %s", m.dir, describe(m.pid)))
 		}
 	}
-	if names = append(names, d.openers()...); names == nil {
+	names = append(names, d.openers()...)
+	if names == nil {
 		return []string{"the kernel, such as for swap or for a file system that was unmounted lazily and has open files"}
 	}
 	return names

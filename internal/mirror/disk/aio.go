@@ -138,7 +138,8 @@ func (a *aio) do(command uint16, fd int, p []byte, off int64, flags int) (done b
 	default:
 		return false, nil
 	}
-	if r.data = p; command != aioFlush {
+	r.data = p
+	if command != aioFlush {
 		flags |= a.flags
 	}
 	r.iocb = iocb{

@@ -93,7 +93,8 @@ func TestResults(t *testing.T) {
 		}
 		r.result <- c.result
 		err := <-written
-		if _, _ = d.file.ReadAt(got, header); !errors.Is(err, c.want) || bytes.Equal(got, data) != (c.want == nil) {
+		_, _ = d.file.ReadAt(got, header)
+		if !errors.Is(err, c.want) || bytes.Equal(got, data) != (c.want == nil) {
 			t.Errorf("after the result %d: %v, and the device has %d", c.result, err, got[0])
 		}
 	}

@@ -51,9 +51,13 @@ func TestGroupCommit(t *testing.T) {
 	awaitBatch(t, d, len(shared))
 	update.pass()
 	for range 2 { // the data of the first, and one update for the others
-		if r := <-requests; r.offset == header {
+		r := <-requests
+		if r.offset == header {
 			r.pass()
-		} else if r.fail(unix.EIO); r.offset != bitmapAt {
+			continue
+		}
+		r.fail(unix.EIO)
+		if r.offset != bitmapAt {
 			t.Errorf("data are written at %d before their mark", r.offset)
 		}
 	}

@@ -178,7 +178,8 @@ func (d *Disk) control(call func(fd int) error) error {
 }
 
 func (d *Disk) load(device io.ReaderAt) (err error) {
-	if d.rewrite, err = d.loadHead(device); err != nil {
+	d.rewrite, err = d.loadHead(device)
+	if err != nil {
 		return err
 	}
 	if size, err := sizeOf(d.file); err != nil || size < header+d.head.Size {

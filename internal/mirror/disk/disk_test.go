@@ -75,7 +75,8 @@ func TestRemembers(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.Close()
-	if d = open1(t, path); d.Head() != h {
+	d = open1(t, path)
+	if d.Head() != h {
 		t.Errorf("head %+v, want %+v", d.Head(), h)
 	}
 	// The bits of one block are written together.
@@ -92,7 +93,8 @@ func TestRemembers(t *testing.T) {
 	}
 	d.Close()
 	tear(t, path, int64(d.number%2)*mirror.BlockSize+30)
-	if d = open1(t, path); d.Head().Epoch != 5 {
+	d = open1(t, path)
+	if d.Head().Epoch != 5 {
 		t.Errorf("after the newest head was torn: %+v", d.Head())
 	}
 }

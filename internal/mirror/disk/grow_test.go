@@ -99,7 +99,8 @@ func TestGrowInterrupted(t *testing.T) {
 			}
 			d.Close()
 			d = open1(t, d.path)
-			if checkDirty(t, d, dirty); d.Head().Geometry != to || d.Bitmap().Count() > len(dirty) {
+			checkDirty(t, d, dirty)
+			if d.Head().Geometry != to || d.Bitmap().Count() > len(dirty) {
 				t.Errorf("%+v with %d dirty regions for %d ranges", d.Head(), d.Bitmap().Count(), len(dirty))
 			}
 		})
@@ -157,7 +158,8 @@ func TestGrow(t *testing.T) {
 		t.Fatal(err)
 	}
 	d = open1(t, path)
-	if checkDirty(t, d, append(dirty, 199<<20)); d.Head().Size != 200<<20 || d.Bitmap().Count() != 4 {
+	checkDirty(t, d, append(dirty, 199<<20))
+	if d.Head().Size != 200<<20 || d.Bitmap().Count() != 4 {
 		t.Errorf("%+v with %d dirty regions", d.Head(), d.Bitmap().Count())
 	}
 }

@@ -98,7 +98,8 @@ func (d *Disk) loadHead(device io.ReaderAt) (rewrite bool, err error) {
 		} else if err != nil {
 			return false, err
 		}
-		if formats[h.Format], geometries[h.Geometry] = true, true; n >= d.number {
+		formats[h.Format], geometries[h.Geometry] = true, true
+		if n >= d.number {
 			d.head, d.number, newest = h, n, block
 		}
 	}

@@ -39,7 +39,8 @@ func TestUpgrade(t *testing.T) {
 		h := create(t, path)
 		d := open1(t, path)
 		err := d.SaveHead(h)
-		if h.Format = mirror.LatestFormat; interrupted {
+		h.Format = mirror.LatestFormat
+		if interrupted {
 			err = errors.Join(err, d.writeHead(h), d.Close())
 			d = open1(t, path)
 		} else {

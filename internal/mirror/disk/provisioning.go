@@ -26,7 +26,8 @@ func (p *provisioning) probe(f *os.File) {
 	if unix.Fstat(int(f.Fd()), &s) != nil {
 		return
 	}
-	if p.block = s.Mode&unix.S_IFMT == unix.S_IFBLK; !p.block { // A hole behind the end changes nothing.
+	p.block = s.Mode&unix.S_IFMT == unix.S_IFBLK
+	if !p.block { // A hole behind the end changes nothing.
 		p.frees.Store(unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, s.Size+header, header) == nil)
 		return
 	}

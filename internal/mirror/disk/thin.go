@@ -87,7 +87,8 @@ func target(device uint64, flags uint32) (kind string, words []string, err error
 // unmap discards a range of a thin volume, and returns the length of the prefix that may still be mapped.
 func (d *Disk) unmap(at, length int64) int64 {
 	// A discard takes time in proportion to its length, even where nothing is mapped.
-	if length = d.thin.mappedPrefix(at, length); length == 0 {
+	length = d.thin.mappedPrefix(at, length)
+	if length == 0 {
 		return 0
 	}
 	_ = d.control(func(fd int) error { // blocks that stay mapped are overwritten

@@ -30,7 +30,8 @@ func (d *Disk) Zero(off, length int64, allocate bool) error {
 }
 
 func (d *Disk) zero(at, length int64, allocate bool) error {
-	if allocate = allocate || d.Exposes(); d.thin != nil && !allocate {
+	allocate = allocate || d.Exposes()
+	if d.thin != nil && !allocate {
 		return d.writeZeros(at, d.unmap(at, length), false)
 	}
 	err := d.fallocate(at, length, allocate)
@@ -111,7 +112,8 @@ func (d *Disk) WriteSparse(p []byte, off int64) error {
 				return err
 			}
 		}
-		if done = r.to; r.from < r.to {
+		done = r.to
+		if r.from < r.to {
 			if err := d.WriteAt(p[r.from:r.to], off+int64(r.from), false); err != nil {
 				return err
 			}
@@ -181,7 +183,8 @@ func (d *Disk) Holes() mirror.DirtyBitmap {
 			for i := first; i < after; i++ {
 				holes.Set(i)
 			}
-			if skip *= 2; first < after {
+			skip *= 2
+			if first < after {
 				skip = g.Region
 			}
 			off = data - data%g.Region + skip

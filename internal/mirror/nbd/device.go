@@ -183,7 +183,8 @@ func (d *Device) reconnect() (net.Conn, error) {
 			return ours, nil
 		}
 		ours.Close()
-		switch left--; {
+		left--
+		switch {
 		case err != nil:
 			return nil, fmt.Errorf("serve /dev/nbd%d again: %w", d.Index, err)
 		case left == 0:

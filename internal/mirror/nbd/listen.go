@@ -72,7 +72,8 @@ func (s *Server) serveClient(conn net.Conn, name string) error {
 	_ = conn.SetDeadline(time.Now().Add(handshakeTime))
 	err := h.run()
 	_ = conn.SetDeadline(time.Time{})
-	if s.arriving.Add(-1); err != nil {
+	s.arriving.Add(-1)
+	if err != nil {
 		return err
 	}
 	unread, _ := r.Peek(r.Buffered())

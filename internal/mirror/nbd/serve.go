@@ -199,7 +199,8 @@ func (t *transmission) handle(r *reply) {
 func (t *transmission) send(replies []*reply) {
 	t.sending = t.sending[:0]
 	for _, r := range replies {
-		if t.sending = append(t.sending, appendReply(r.header[:0], r.cookie, r.errno)); r.command == commandRead && r.errno == 0 {
+		t.sending = append(t.sending, appendReply(r.header[:0], r.cookie, r.errno))
+		if r.command == commandRead && r.errno == 0 {
 			t.sending = append(t.sending, r.data)
 		}
 	}

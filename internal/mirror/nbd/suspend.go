@@ -120,7 +120,8 @@ func (t *transmission) yield(unread []byte) bool {
 	r := suspended{err: errors.New("the connection of the client has no file descriptor")}
 	if c, ok := t.conn.(interface{ File() (*os.File, error) }); ok {
 		var f *os.File
-		if f, r.err = c.File(); r.err == nil {
+		f, r.err = c.File()
+		if r.err == nil {
 			r.session = &Session{f, unread}
 		} else if errors.Is(r.err, net.ErrClosed) { // the client has gone
 			return false

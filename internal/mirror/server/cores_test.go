@@ -25,7 +25,8 @@ func TestCoresFollowLoad(t *testing.T) {
 		}
 	}
 	sample := []metrics.Sample{{Name: blockedMetric}}
-	if metrics.Read(sample); sample[0].Value.Kind() != metrics.KindUint64 {
+	metrics.Read(sample)
+	if sample[0].Value.Kind() != metrics.KindUint64 {
 		t.Error("the runtime does not count goroutines in system calls")
 	}
 }

@@ -69,7 +69,8 @@ func (d *device) open(file string) error {
 		return err
 	}
 	name := deviceName(d.name, d.volume.epoch())
-	if d.kernel, err = d.attach(server, name, from.client); err != nil {
+	d.kernel, err = d.attach(server, name, from.client)
+	if err != nil {
 		return err
 	}
 	d.kernel.OnDrop(d.dropped)

@@ -29,7 +29,8 @@ func TestDeviceIsLost(t *testing.T) {
 	x.want.Serve, x.want.Attempt, x.want.Socket = true, 1, filepath.Join(t.TempDir(), "disk.sock")
 	x.until("it can be used", func(s *State) bool { return s.Serving != 0 })
 	d := &device{volume: x.unit.volume}
-	if d.watch(func() error { return nil }); d.volume.ended() != nil || d.lost.Load() {
+	d.watch(func() error { return nil })
+	if d.volume.ended() != nil || d.lost.Load() {
 		t.Errorf("an orderly end counts as a loss: %v", d.volume.ended())
 	}
 	lost := errors.New("somebody else has disconnected it")

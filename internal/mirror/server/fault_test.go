@@ -179,7 +179,8 @@ func TestBadSectorWithoutSource(t *testing.T) {
 	c.check(f.WriteAt(blockOf('B'), lastBlock, true))
 	c.eventually("the resync is idle", func() (idle bool) { // before that, a sweep begins no further pass
 		f.with(func(h *mirror.Primary, now time.Duration) {
-			if idle = h.Deadline() > now+time.Second; idle {
+			idle = h.Deadline() > now+time.Second
+			if idle {
 				h.Tick(now + 30*time.Second) // the next sweep
 			}
 		})

@@ -82,7 +82,8 @@ func (s *socket) removeStale() error {
 func (s *socket) open(string) (err error) {
 	from := s.suspended.take(s.name, s.volume.epoch())
 	defer from.close()
-	if s.server, err = nbd.NewServer(s.volume); err != nil {
+	s.server, err = nbd.NewServer(s.volume)
+	if err != nil {
 		return err
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())

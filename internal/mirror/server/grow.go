@@ -64,7 +64,8 @@ func (u *unit) stepGrowth(f *Volume, w *DesiredMirror) {
 	switch {
 	case r.Size > f.Size():
 		err := u.replica.disk.Fits(r.Size)
-		if u.noteGrowth(err); err == nil && w.Lease.Recorded {
+		u.noteGrowth(err)
+		if err == nil && w.Lease.Recorded {
 			u.log.Info("the disk grows", "from", f.Size(), "to", r.Size)
 			u.suspend(f)
 		}
@@ -102,7 +103,8 @@ func (u *unit) awaitResize(f *Volume, r *resize) bool {
 func (u *unit) noteGrowth(err error) {
 	u.mu.Lock()
 	was := u.growth.Problem
-	if u.growth.Problem = ""; err != nil {
+	u.growth.Problem = ""
+	if err != nil {
 		u.growth.Problem = err.Error()
 		u.growth.Failures++
 	}
@@ -147,7 +149,8 @@ func (d *device) startResize(done func()) {
 		err := block.Resize(ctx, d.volume.Size())
 		kernel.ResendTimeout()
 		r.inKernel.Store(false)
-		if done(); err == nil && dir != "" {
+		done()
+		if err == nil && dir != "" {
 			if kind, growable := blockdev.FileSystem(dir); growable || kind == "" {
 				err = block.GrowFileSystem(ctx, dir)
 			} else {

@@ -197,7 +197,8 @@ func TestGrowFailover(t *testing.T) {
 			defer next.Close()
 			c.scribble(next, want, random)
 			c.eventually("all replicas are equal", func() bool { return c.good() == 3 && c.known().Fresh == 0 })
-			if c.checkGrown(want); next.Size() != grown || !c.known().Resize {
+			c.checkGrown(want)
+			if next.Size() != grown || !c.known().Resize {
 				t.Errorf("it serves %d bytes, and the voters have %+v", next.Size(), c.known())
 			}
 		})

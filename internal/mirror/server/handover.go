@@ -80,7 +80,8 @@ func (s *suspensions) take(service string, epoch uint64) suspension {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	one := s.all[service]
-	if delete(s.all, service); one.epoch != epoch {
+	delete(s.all, service)
+	if one.epoch != epoch {
 		one.close()
 		return suspension{}
 	}

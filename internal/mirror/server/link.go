@@ -158,7 +158,8 @@ func (l *link) runConnection(ctx context.Context) error {
 	}
 	welcome := mirror.Welcome{Bitmap: bitmap, CacheLost: w.Forgot, Extended: w.Generation != nil, Last: w.Last, Inherited: w.Inherited, Opened: w.Opened}
 	if welcome.Extended {
-		if welcome.Generation = *w.Generation; welcome.Generation >= mirror.MaxGeneration/2 {
+		welcome.Generation = *w.Generation
+		if welcome.Generation >= mirror.MaxGeneration/2 {
 			return errors.New("its header has a generation out of range: rebuild the replica")
 		}
 	}
@@ -201,7 +202,8 @@ func (l *link) write(conn *transport.Conn, ended <-chan struct{}) {
 		runtime.Gosched() // requests that have arrived together are sent together
 		l.mu.Lock()
 		queue := l.queue
-		if l.queue = nil; over {
+		l.queue = nil
+		if over {
 			l.raw = nil
 		}
 		l.mu.Unlock()

@@ -127,7 +127,8 @@ func (s *Listener) sendResults(conn *transport.Conn, answers <-chan opResult, na
 	batchio.Drain(answers, func(batch []opResult) {
 		message = message[:0]
 		for _, a := range batch {
-			if message = appendResult(message, a); a.failed != nil && !failed {
+			message = appendResult(message, a)
+			if a.failed != nil && !failed {
 				failed = true
 				s.log.Warn("I/O error on the replica of this node", "mirror", name, "err", a.failed)
 			}

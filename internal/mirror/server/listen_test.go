@@ -138,7 +138,8 @@ func TestRevocationWithoutTheFile(t *testing.T) {
 		return !ok
 	}
 	elsewhere := t.TempDir()
-	if pki.Revoke("node/n2", elsewhere); refused() {
+	pki.Revoke("node/n2", elsewhere)
+	if refused() {
 		t.Fatal("n2 is refused from the start")
 	}
 	srrd := NewClient(ClientOptions{})

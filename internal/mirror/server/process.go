@@ -118,7 +118,8 @@ func (p *process) serve(c *channel) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		delete(p.clients, c)
-		if p.disconnectedAt = time.Now(); p.controller == c {
+		p.disconnectedAt = time.Now()
+		if p.controller == c {
 			p.resume()
 		}
 	}()

@@ -50,7 +50,8 @@ func TestBothKilled(t *testing.T) {
 	}
 	c := NewClient(ClientOptions{Changed: func() {}})
 	c.Set(Desired{Mirrors: []DesiredMirror{{Service: "disk"}}})
-	if c.handleStatus(&first); c.State("disk").Used != 5 || !c.desired.of("disk").Serve {
+	c.handleStatus(&first)
+	if c.State("disk").Used != 5 || !c.desired.of("disk").Serve {
 		t.Errorf("it hears %+v, and does not go on", first)
 	}
 }

@@ -19,7 +19,8 @@ func (f *Volume) repair(op *mirror.Op) error {
 			why = fmt.Errorf("fetch it from %s: %w", node, err)
 			continue
 		}
-		if _, why = f.local.do(f.first, &mirror.Op{Kind: mirror.Resync, Off: op.Off, Length: op.Length, Durable: true}, data); why == nil {
+		_, why = f.local.do(f.first, &mirror.Op{Kind: mirror.Resync, Off: op.Off, Length: op.Length, Durable: true}, data)
+		if why == nil {
 			what := "an unreadable range"
 			if op.Mismatch {
 				what = "a range that differed from the other replicas"

@@ -56,7 +56,8 @@ type notYet struct{ error }
 func (c *Client) outdated(why error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.process.Outdated = ""; why != nil {
+	c.process.Outdated = ""
+	if why != nil {
 		c.process.Outdated = why.Error()
 	}
 }
@@ -150,7 +151,8 @@ func (c *Client) replaceUnused(ctx context.Context, busy *string) error {
 		if w.Socket == "" || c.states[w.Service].Serving == 0 {
 			continue
 		}
-		if sockets = append(sockets, w); w.Service == *busy {
+		sockets = append(sockets, w)
+		if w.Service == *busy {
 			sockets[0], sockets[len(sockets)-1] = w, sockets[0]
 		}
 	}
@@ -164,7 +166,8 @@ func (c *Client) replaceUnused(ctx context.Context, busy *string) error {
 	for i := range sockets {
 		w := &sockets[i]
 		r, err := nbd.Reserve(w.Socket, sendTimeout)
-		if *busy = w.Service; errors.Is(err, nbd.ErrBusy) {
+		*busy = w.Service
+		if errors.Is(err, nbd.ErrBusy) {
 			return notYet{fmt.Errorf("it cannot hand over the client of %s, and stays until that disconnects", w.Service)}
 		} else if err != nil {
 			return notYet{fmt.Errorf("it cannot hand over a client, and %s may have one: %w", w.Service, err)}

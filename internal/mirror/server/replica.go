@@ -118,7 +118,8 @@ func (c *Replica) do(h mirror.Hello, op *mirror.Op, data []byte) (sums []mirror.
 	} else {
 		c.gate.Failed(h, op)
 	}
-	if c.running--; c.running == 0 {
+	c.running--
+	if c.running == 0 {
 		c.idle.Broadcast()
 	}
 	return sums, err

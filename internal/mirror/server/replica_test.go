@@ -44,7 +44,8 @@ func TestFailedFlushIsRemembered(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c.disk.Close(); opening {
+		c.disk.Close()
+		if opening {
 			_, err = open()
 		} else {
 			_, err = c.do(h, &mirror.Op{Kind: mirror.Flush}, nil)
@@ -52,7 +53,8 @@ func TestFailedFlushIsRemembered(t *testing.T) {
 		if err == nil {
 			t.Fatal("the flush does not fail")
 		}
-		if c.disk, err = disk.Open(n.path); err != nil {
+		c.disk, err = disk.Open(n.path)
+		if err != nil {
 			t.Fatal(err)
 		}
 		for _, want := range []bool{true, false} {
@@ -90,7 +92,8 @@ func TestFailedWriteIsRemembered(t *testing.T) {
 		c.disk.Close()
 		failed := do(kind)
 		var err error
-		if c.disk, err = disk.Open(n.path); err != nil || failed == nil || do(mirror.Write) != nil {
+		c.disk, err = disk.Open(n.path)
+		if err != nil || failed == nil || do(mirror.Write) != nil {
 			t.Fatal(failed, err)
 		}
 		if got := last(); (got == number) != (kind == mirror.Compare) {

@@ -48,7 +48,8 @@ func (c *Replica) openLocal(h mirror.Hello) (w mirror.Welcome, zeros mirror.Dirt
 	opened := make(chan result, 1)
 	go func() {
 		var r result
-		if r.Welcome, r.err = c.open(h, func() {}); r.Blank {
+		r.Welcome, r.err = c.open(h, func() {})
+		if r.Blank {
 			r.zeros = mirror.All(c.disk.Head().Regions())
 		} else if r.err == nil {
 			r.zeros = c.disk.Holes()

@@ -114,7 +114,8 @@ const (
 type silence struct{ all, blocked, tolerated int }
 
 func (s *silence) tick(runnable bool) (hung bool) {
-	if s.all++; !runnable {
+	s.all++
+	if !runnable {
 		s.blocked++
 	}
 	return s.blocked >= hungTicks+s.tolerated || s.all >= starvedTicks+s.tolerated

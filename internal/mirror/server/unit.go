@@ -209,7 +209,8 @@ func (u *unit) step() {
 		case time.Since(u.stuck) >= openTime+w.Settings.Tolerance:
 			u.finish(w.Attempt, err)
 		}
-		if u.setProblem(err); err != nil {
+		u.setProblem(err)
+		if err != nil {
 			return
 		}
 	}

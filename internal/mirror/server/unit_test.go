@@ -130,7 +130,8 @@ func TestLeftoverIsGivenUp(t *testing.T) {
 		spoil(x)
 		x.want.Data, x.want.Serve, x.want.Attempt = x.c.record.String(), true, 1
 		u := &unit{process: x.unit.process, service: t.Name(), log: x.log(), node: x.name, desired: x.want, leftoverEpoch: 5}
-		if u.step(); u.state().Used == 0 {
+		u.step()
+		if u.state().Used == 0 {
 			t.Errorf("%s: it is forgotten, and not removed", name)
 		}
 		u.step()

@@ -94,7 +94,8 @@ func (b *bareMountPoint) set(dir string, log *slog.Logger) {
 			log.Warn("a former mount point may still be immutable", "err", err)
 		}
 	}
-	if b.protected = ""; dir == "" {
+	b.protected = ""
+	if dir == "" {
 		return
 	}
 	if _, err := os.Stat(dir); err == nil && empty(dir) == nil {

@@ -168,7 +168,8 @@ func (f *Volume) applyEffects() {
 	}
 	for _, a := range out.Responses {
 		if r := f.requests[a.Request]; r != nil {
-			if r.done <- a.OK; r.data != nil {
+			r.done <- a.OK
+			if r.data != nil {
 				f.writing.release(len(r.data))
 			}
 			delete(f.requests, a.Request)
@@ -211,7 +212,8 @@ func (f *Volume) logGood() {
 	if slices.Equal(good, f.good) || f.primary.Proposed() != nil {
 		return
 	}
-	if f.good = good; lacking == nil {
+	f.good = good
+	if lacking == nil {
 		f.log.Info("all replicas of the disk are up to date", "on", good)
 	} else {
 		f.log.Warn("not all replicas of the disk are up to date", "on", good, "lacking", lacking)
@@ -319,7 +321,8 @@ func (f *Volume) hello(node string) mirror.Hello {
 	h := f.first
 	h.Number = f.number
 	r := f.primary.Record()
-	if h.ID = ""; r.Of(node) != nil {
+	h.ID = ""
+	if r.Of(node) != nil {
 		h.ID = r.Of(node).ID
 	}
 	return h

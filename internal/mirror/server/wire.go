@@ -156,7 +156,8 @@ func readHeader(r io.Reader, size int64) (op mirror.Op, length int, packed bool,
 		if n == 0 || n > limit || n%mirror.BlockSize != 0 || off%mirror.BlockSize != 0 || off > uint64(size) || int64(off)+n > size {
 			return op, 0, false, fmt.Errorf("a range of %d bytes at %d: the disk has %d", n, off, size)
 		}
-		if op.Off, op.Length = int64(off), n; op.Kind == mirror.Compare || op.Kind == mirror.Zero {
+		op.Off, op.Length = int64(off), n
+		if op.Kind == mirror.Compare || op.Kind == mirror.Zero {
 			return op, 0, false, nil
 		}
 		return op, int(n), b[3]&opPacked != 0, nil
@@ -179,7 +180,8 @@ func readOp(r io.Reader, g mirror.Geometry) (op mirror.Op, data []byte, err erro
 	if err != nil || length == 0 {
 		return op, nil, err
 	}
-	if data = buffers.get(length); packed {
+	data = buffers.get(length)
+	if packed {
 		return op, data, readPacked(r, data)
 	}
 	if _, err = io.ReadFull(r, data); err != nil || op.Length > 0 {

@@ -203,13 +203,15 @@ func TestForgottenStart(t *testing.T) {
 	}
 	j.hangs = true
 	a.durable = func() bool { return !j.hangs }
-	if a.Apply(j.now); len(a.starts) != 1 {
+	a.Apply(j.now)
+	if len(a.starts) != 1 {
 		t.Fatalf("%d starts wait", len(a.starts))
 	}
 	if _, err := j.core.Command(j.time(), node.Command{Verb: node.Stop, Unit: j.web.Unit(), Author: "test"}); err != nil {
 		t.Fatal(err)
 	}
-	if a.Apply(j.now); len(a.starts) != 0 {
+	a.Apply(j.now)
+	if len(a.starts) != 0 {
 		t.Errorf("%d starts wait", len(a.starts))
 	}
 }

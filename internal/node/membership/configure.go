@@ -29,7 +29,8 @@ func (v *View) Remove(name string) {
 	u := v.local[name]
 	delete(v.local, name)
 	v.leaveUnit(u.Key, name)
-	if u.members--; u.members == 0 {
+	u.members--
+	if u.members == 0 {
 		delete(v.units, u.Key)
 	}
 }

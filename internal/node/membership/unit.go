@@ -176,7 +176,8 @@ func (v *View) unindexAddresses(id routerid.ID, b *discovery.Instance) {
 	v.addresses.changes++
 	who := discovery.Key{Author: id, Service: b.Service}
 	for _, a := range b.Addresses {
-		if v.addresses.by[a] = slices.DeleteFunc(v.addresses.by[a], func(e discovery.Key) bool { return e == who }); len(v.addresses.by[a]) == 0 {
+		v.addresses.by[a] = slices.DeleteFunc(v.addresses.by[a], func(e discovery.Key) bool { return e == who })
+		if len(v.addresses.by[a]) == 0 {
 			delete(v.addresses.by, a)
 		}
 	}

@@ -170,7 +170,8 @@ func (d *DB) put(e, old *Entry) {
 func (d *DB) remove(e *Entry) {
 	d.account(e, -1)
 	b := d.bucket(e.Key.bucket())
-	if b.remove(e.Key); len(b.byID) == 0 {
+	b.remove(e.Key)
+	if len(b.byID) == 0 {
 		delete(d.buckets, b.key)
 		d.lastBucket = nil
 	}
@@ -181,7 +182,8 @@ func (d *DB) account(e *Entry, n int) {
 	d.entries += n
 	d.bytes += n * e.size
 	r := e.Key.AdvRouter
-	if d.routers[r] += n; d.routers[r] == 0 {
+	d.routers[r] += n
+	if d.routers[r] == 0 {
 		delete(d.routers, r)
 	}
 }

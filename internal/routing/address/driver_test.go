@@ -162,7 +162,8 @@ func TestReannounce(t *testing.T) {
 		t.Errorf("announced again: %+v", s)
 	}
 	d.SetHold(0)
-	if k.advance(time.Second); withdrawn(k.clock) {
+	k.advance(time.Second)
+	if withdrawn(k.clock) {
 		t.Error("routers would have taken it")
 	}
 }

@@ -69,7 +69,8 @@ func (k *fakeKernel) Apply(ops []address.Op) []error {
 			continue
 		}
 		k.log = append(k.log, fmt.Sprintf("%s %s", op.Action, op.Addr))
-		if errs[i] = k.refuse[op]; errs[i] != nil {
+		errs[i] = k.refuse[op]
+		if errs[i] != nil {
 			continue
 		}
 		switch op.Action {

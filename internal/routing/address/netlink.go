@@ -43,10 +43,12 @@ func OpenNetlink() (*Netlink, error) {
 }
 
 func (n *Netlink) open() (err error) {
-	if n.requests, err = openSocket(); err != nil {
+	n.requests, err = openSocket()
+	if err != nil {
 		return err
 	}
-	if n.events, err = openSocket(); err != nil {
+	n.events, err = openSocket()
+	if err != nil {
 		return err
 	}
 	// Filters of a dump (table, protocol) work on strictly checked requests only.

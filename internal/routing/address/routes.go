@@ -133,7 +133,8 @@ func (r *Routes) adopt(wanted []route) error {
 	found, err := r.kernel.dumpRoutes()
 	for _, f := range found {
 		anywhere := f
-		if anywhere.index = 0; slices.Contains(wanted, anywhere) { // the kernel has chosen the interface
+		anywhere.index = 0
+		if slices.Contains(wanted, anywhere) { // the kernel has chosen the interface
 			f = anywhere
 		}
 		r.held[f] = true
@@ -147,7 +148,8 @@ func (r *Routes) adopt(wanted []route) error {
 func (r *Routes) add(rt route, life time.Duration) error {
 	var flags uint16
 	if rt.to.Addr().Is6() {
-		if flags = unix.NLM_F_EXCL; r.held[rt] {
+		flags = unix.NLM_F_EXCL
+		if r.held[rt] {
 			if there, err := r.renew(rt, life); there || err != nil {
 				return err
 			}

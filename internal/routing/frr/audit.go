@@ -149,7 +149,8 @@ func (a *Announcer) compare(others *RemoteState) {
 		a.reportWrong(nil, others) // the medium is down or the sync was refused, which other alarms cover
 		return
 	}
-	if h.mismatches = a.disagreements(others); len(h.mismatches) == 0 {
+	h.mismatches = a.disagreements(others)
+	if len(h.mismatches) == 0 {
 		h.agreed = others
 	}
 	ask := maps.Clone(h.mismatches)

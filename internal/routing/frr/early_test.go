@@ -33,7 +33,8 @@ func TestNewAddressWithoutConnection(t *testing.T) {
 	x.OSPFdStopped()
 	x.work()
 	x.set(prepared("10.71.100.1", "10.71.100.7")...)
-	if x.begin(); len(x.heard.taken) > 0 {
+	x.begin()
+	if len(x.heard.taken) > 0 {
 		t.Errorf("taken away: %v", x.heard.taken)
 	}
 }

@@ -23,7 +23,8 @@ func TestRedistributionTakenAway(t *testing.T) {
 	x := newTested(t, "10.71.100.1")
 	look := func() {
 		t.Helper()
-		if x.recheck(); !x.sync.busy {
+		x.recheck()
+		if !x.sync.busy {
 			t.Fatal("ospfd is not looked at")
 		}
 		x.work()
@@ -31,7 +32,8 @@ func TestRedistributionTakenAway(t *testing.T) {
 	told := &announcement{set: redistribution.LowestMetric, sure: true}
 	x.metrics.byAddr = map[netip.Addr]*announcement{netip.MustParseAddr("10.71.100.1"): told}
 
-	if x.recheck(); x.sync.busy {
+	x.recheck()
+	if x.sync.busy {
 		t.Fatal("ospfd is told before there is one")
 	}
 	x.begin()
@@ -51,19 +53,22 @@ func TestRedistributionTakenAway(t *testing.T) {
 	x.server.setUnwell(true)
 	look()
 	x.server.setUnwell(false)
-	if look(); !x.server.has(line) || len(x.heard.taken) != 2 {
+	look()
+	if !x.server.has(line) || len(x.heard.taken) != 2 {
 		t.Errorf("taken away from an ospfd that answered late: %v", x.heard.taken)
 	}
 
 	x.OSPFdStopped() // the connection to ospfd was lost, and it is the same one
 	x.work()
 	x.server.set("router ospf\n")
-	if x.begin(); len(x.heard.taken) != 3 {
+	x.begin()
+	if len(x.heard.taken) != 3 {
 		t.Error("taken away while srrd was not connected")
 	}
 	x.server.again(t)
 	x.server.set("router ospf\n")
-	if x.begin(); !x.server.has(line) || len(x.heard.taken) != 3 {
+	x.begin()
+	if !x.server.has(line) || len(x.heard.taken) != 3 {
 		t.Errorf("another ospfd knows nothing: %v", x.heard.taken)
 	}
 

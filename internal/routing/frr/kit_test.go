@@ -195,7 +195,8 @@ func (h *recorder) Alarm(code alarm.Code, about routerid.ID, text string) {
 	if h.alarms[about] == nil {
 		h.alarms[about] = map[alarm.Code]string{}
 	}
-	if h.alarms[about][code] = text; text == "" {
+	h.alarms[about][code] = text
+	if text == "" {
 		delete(h.alarms[about], code)
 	}
 }

@@ -114,7 +114,8 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		a.metrics.byAddr[w.Addr] = an
 	}
 	// A handover is over before the second check, unless the holder cannot withdraw its route.
-	if an.beside++; w.Newest || w.Successor != 0 || len(seen) == 0 || !others.handsOver(w.Addr) {
+	an.beside++
+	if w.Newest || w.Successor != 0 || len(seen) == 0 || !others.handsOver(w.Addr) {
 		an.beside = 0
 	}
 	want, _ := an.claim.Step(now, w.Newest || an.beside > 1, seen)

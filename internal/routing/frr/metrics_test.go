@@ -72,7 +72,8 @@ func TestAnycastHasBaseMetric(t *testing.T) {
 	if an == nil || !an.due(metric) {
 		t.Fatalf("the metric is not sent: %+v", an)
 	}
-	if an.set = metric; an.answered(redistribution.ErrForeign, false) {
+	an.set = metric
+	if an.answered(redistribution.ErrForeign, false) {
 		t.Error("the operator's redistribution is reported as a failure")
 	}
 }

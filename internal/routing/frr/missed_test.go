@@ -32,7 +32,8 @@ func TestZebraHasMissed(t *testing.T) {
 			x := newTested(t, addr.String())
 			x.sync.done = true
 			x.server.mu.Lock()
-			if x.server.routes = tt.zebra; !tt.announce {
+			x.server.routes = tt.zebra
+			if !tt.announce {
 				x.server.external = ownExternal
 				x.LSDB.Update(lsdb.Where{}, externalLSA(t, addr))
 			}

@@ -69,7 +69,8 @@ func TestSuccessorIsAwaited(t *testing.T) {
 	}
 	want.Successor = 0
 	x.set(want)
-	if x.show(routeToMoving(1, 0)); woken() || x.set(want)[moving].Awaited {
+	x.show(routeToMoving(1, 0))
+	if woken() || x.set(want)[moving].Awaited {
 		t.Error("awaited without a successor")
 	}
 }
@@ -119,7 +120,8 @@ func TestSuccessorMustUndercutARouteThatStays(t *testing.T) {
 	better := routeToMoving(2, 0)
 	better.Header.Seq++
 	better.Body.(*packet.External).Metric--
-	if x.show(better); x.set(want)[moving].Awaited {
+	x.show(better)
+	if x.set(want)[moving].Awaited {
 		t.Error("a better route is not enough")
 	}
 }

@@ -71,7 +71,8 @@ func (a *Announcer) updateZebra(fault string, told int) (replay bool) {
 	}
 	z.found = z.found || a.sync.done && fault != zebraAbsent
 	was := z.fault
-	if z.since++; fault != was {
+	z.since++
+	if fault != was {
 		z.fault, z.since = fault, 0
 	}
 	z.works = a.sync.done && (fault == "" || fault == zebraNoRoutes)
@@ -138,7 +139,8 @@ func (a *Announcer) replayRoutes() {
 func (a *Announcer) resubscribe() {
 	z := &a.zebra
 	due := z.works && !z.subscribed
-	if z.subscribed = z.works; !due {
+	z.subscribed = z.works
+	if !due {
 		return
 	}
 	go func() {
@@ -171,7 +173,8 @@ func zebraFault(clients []byte, err error) (fault string, told int) {
 	if m == nil {
 		return zebraDisconnected, 0
 	}
-	if told, _ = strconv.Atoi(string(m[1])); told == 0 {
+	told, _ = strconv.Atoi(string(m[1]))
+	if told == 0 {
 		return zebraNoRoutes, 0
 	}
 	return "", told

@@ -118,11 +118,13 @@ func TestGracefulShutdown(t *testing.T) {
 		if s := b.after(leaveFor/2, prepared); s.Owned || !b.kernel.onLo[a4] {
 			t.Errorf("stopped: %+v, on lo: %v", s, b.kernel.onLo)
 		}
-		if b.after(leaveFor/2, prepared); b.kernel.onLo[a4] {
+		b.after(leaveFor/2, prepared)
+		if b.kernel.onLo[a4] {
 			t.Error("it stays for ever")
 		}
 		b.after(0, announced)
-		if b.after(0, owned); b.kernel.onLo[a4] {
+		b.after(0, owned)
+		if b.kernel.onLo[a4] {
 			t.Error("it stays although nobody takes it over")
 		}
 		b.after(0, announced)

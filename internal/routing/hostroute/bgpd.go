@@ -78,7 +78,8 @@ func (bgpd) lines(is running, routes map[netip.Addr]route) (lines []string) {
 		}
 		name, entry := routes[a].routeMap()
 		if !used[entry.head] && !is.has(entry) {
-			if made++; made > mapsAtOnce && !routes[a].leaving && routes[a].claim != 0 {
+			made++
+			if made > mapsAtOnce && !routes[a].leaving && routes[a].claim != 0 {
 				name, entry = route{claim: highestMetric}.routeMap()
 			}
 		}

@@ -136,7 +136,8 @@ func (s *speaker) reconcile(ctx context.Context, routes map[netip.Addr]route) (r
 	maps.DeleteFunc(s.refused, func(a netip.Addr, _ string) bool { _, wanted := routes[a]; return !wanted || now != s.fingerprint })
 	s.fingerprint = now
 	lines := s.daemon.lines(is, routes)
-	if s.used = len(routes) > 0 || len(lines) > 0; len(lines) > 0 {
+	s.used = len(routes) > 0 || len(lines) > 0
+	if len(lines) > 0 {
 		clear(s.unadvertised) // its configuration may have been incomplete
 	}
 	err = s.vty.Configure(ctx, s.name(), lines...)
@@ -228,7 +229,10 @@ func (s *speaker) confirm(ctx context.Context, m behavior, routes map[netip.Addr
 			s.confirmed[a] = now
 			delete(s.unadvertised, a)
 			delete(s.refused, a)
-		} else if s.unadvertised[a] = since(s.unadvertised, a, now); now.Sub(s.unadvertised[a]) >= m.timeout {
+			continue
+		}
+		s.unadvertised[a] = since(s.unadvertised, a, now)
+		if now.Sub(s.unadvertised[a]) >= m.timeout {
 			s.refused[a] = fmt.Sprintf("%s does not advertise %s to any neighbor: %s", s.name(), a, m.advice)
 		}
 	}
@@ -261,7 +265,8 @@ func (s *speaker) findings(ctx context.Context, routes map[netip.Addr]route) (al
 func (s *speaker) undo(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.undone = true; s.used {
+	s.undone = true
+	if s.used {
 		is, err := s.read(ctx)
 		return errors.Join(err, s.vty.Configure(ctx, s.name(), s.daemon.lines(is, nil)...))
 	}

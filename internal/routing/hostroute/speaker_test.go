@@ -54,7 +54,8 @@ func TestOperatorsNetworkLineDoesNotLinger(t *testing.T) {
 		go b.Run(t.Context(), func() {})
 		b.after(time.Minute, announced)
 		b.after(50*time.Millisecond, succeeded)
-		if b.after(800*time.Millisecond, prepared); b.kernel.onLo[a4] {
+		b.after(800*time.Millisecond, prepared)
+		if b.kernel.onLo[a4] {
 			t.Errorf("0.8 s after the stop the route is announced as before; typed: %q", b.lastSet)
 		}
 	})
@@ -153,7 +154,8 @@ func (*slowOSPF6d) ShowJSON(_ context.Context, _, _ string, v any) error {
 
 func (o *slowOSPF6d) Configure(ctx context.Context, _ string, lines ...string) error {
 	for _, line := range lines {
-		if time.Sleep(18 * time.Millisecond); ctx.Err() != nil {
+		time.Sleep(18 * time.Millisecond)
+		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if rule, ok := strings.CutPrefix(line, list6); ok {
@@ -174,7 +176,8 @@ func TestLongListDoesNotLoseWhatIsAnnounced(t *testing.T) {
 		for range 5 {
 			ctx, cancel := context.WithTimeout(t.Context(), roundTimeout)
 			v := s.round(ctx, all, time.Now())[a6]
-			if cancel(); v.lost {
+			cancel()
+			if v.lost {
 				t.Fatalf("%s is advertised all the time, and lost: %s", a6, v.unable)
 			}
 		}

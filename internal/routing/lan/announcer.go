@@ -122,7 +122,8 @@ func (a *Announcer) handleAssertion(w assertion) {
 		c.contested(now, w.from)
 	}
 	news := !told && c.conflict(now, w.addr) != nil
-	if a.news = a.news || news; news || c.next < next {
+	a.news = a.news || news
+	if news || c.next < next {
 		a.wakeUp()
 	}
 }
@@ -186,7 +187,8 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 // refreshHost reads the interfaces if they are stale. If that fails, the previous state is kept.
 func (a *Announcer) refreshHost() (err error) {
 	if a.conn == nil {
-		if a.conn, err = openPacketConn(&a.mu, a.handleAssertion, a.handlePacket); err != nil {
+		a.conn, err = openPacketConn(&a.mu, a.handleAssertion, a.handlePacket)
+		if err != nil {
 			return err
 		}
 	}
@@ -197,7 +199,8 @@ func (a *Announcer) refreshHost() (err error) {
 	if err != nil && a.host == nil {
 		return err
 	}
-	if a.stale = false; err != nil {
+	a.stale = false
+	if err != nil {
 		return nil
 	}
 	a.host, a.ready, a.promoting = h, map[string]error{}, map[string]bool{}

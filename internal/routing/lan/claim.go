@@ -155,7 +155,8 @@ func (c *claim) window() time.Duration { return max(c.retry, firstRetry) / 4 }
 func (c *claim) frames(what action, a netip.Addr) (all []frame) {
 	switch what {
 	case probe:
-		if all = []frame{request(c.link.mac, netip.Addr{}, a)}; c.retry > 0 { // a host has answered before
+		all = []frame{request(c.link.mac, netip.Addr{}, a)}
+		if c.retry > 0 { // a host has answered before
 			all = slices.Repeat(all, copies)
 		}
 	case announce:
@@ -167,7 +168,8 @@ func (c *claim) frames(what action, a netip.Addr) (all []frame) {
 		}
 		for _, suspect := range slices.Repeat(c.suspects, copies) {
 			f := request(c.link.mac, sender, a)
-			if f.to = suspect; what == control {
+			f.to = suspect
+			if what == control {
 				f.to = unusedMAC
 			}
 			all = append(all, f)

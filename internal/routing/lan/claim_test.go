@@ -31,7 +31,8 @@ func TestTakeOver(t *testing.T) {
 	if got := run(&c, &now, time.Hour+time.Millisecond, probe); len(got) != 1 || c.phase != probing {
 		t.Fatalf("probes %v, phase %d", got, c.phase)
 	}
-	if run(&c, &now, time.Hour+probeWait, nothing); c.phase != free {
+	run(&c, &now, time.Hour+probeWait, nothing)
+	if c.phase != free {
 		t.Fatalf("nobody has answered, and the phase is %d", c.phase)
 	}
 	c.taken(now, 24*time.Hour)
@@ -61,7 +62,8 @@ func TestWaitsForAStranger(t *testing.T) {
 	if err := c.conflict(now, vip); err == nil || !strings.Contains(err.Error(), "02:00:00:00:00:09 on eth0 answers for 192.0.2.80") {
 		t.Errorf("trouble: %v", err)
 	}
-	if run(&c, &now, now+lastRetry*3/2, nothing); c.phase != free || c.conflict(now, vip) != nil {
+	run(&c, &now, now+lastRetry*3/2, nothing)
+	if c.phase != free || c.conflict(now, vip) != nil {
 		t.Errorf("phase %d, %v", c.phase, c.conflict(now, vip))
 	}
 }
@@ -93,7 +95,8 @@ func (n network) play(t *testing.T, c *claim, length time.Duration) (took time.D
 			}
 		}
 		for range due[now] {
-			if replies++; replies != n.lose {
+			replies++
+			if replies != n.lose {
 				c.replied(now, stranger)
 			}
 		}
@@ -119,10 +122,12 @@ func TestCachedReplies(t *testing.T) {
 	} {
 		for n.lose = range 8 {
 			var c claim
-			if n.host = false; n.play(t, &c, 200*time.Millisecond) == 0 {
+			n.host = false
+			if n.play(t, &c, 200*time.Millisecond) == 0 {
 				t.Errorf("%+v: the address is not taken", n)
 			}
-			if n.host, c = true, (claim{}); n.lose == 1 {
+			n.host, c = true, (claim{})
+			if n.lose == 1 {
 				continue // the first probe is sent once
 			}
 			if took := n.play(t, &c, 30*time.Second); took != 0 || c.rival != stranger {
@@ -276,7 +281,8 @@ func TestContendedOnlyByASeriesOfProbes(t *testing.T) {
 		at   time.Duration
 		want bool
 	}{{time.Second, false}, {31 * time.Second, false}, {31200 * time.Millisecond, false}, {31600 * time.Millisecond, true}} {
-		if c.probed(p.at); c.contended(p.at) != p.want {
+		c.probed(p.at)
+		if c.contended(p.at) != p.want {
 			t.Errorf("after a probe at %v: contended is %t", p.at, !p.want)
 		}
 	}

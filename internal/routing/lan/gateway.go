@@ -84,7 +84,8 @@ func (g *Gateway) find() nextHop {
 	w, err := findNextHop(g.own(), g.routed) // without the lock, so that replies are not delayed
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.readAt = time.Now(); err == nil {
+	g.readAt = time.Now()
+	if err == nil {
 		g.hop = w
 	}
 	return g.hop

@@ -285,11 +285,13 @@ func TestLabGatewayOfAService(t *testing.T) {
 		n.must(g.Close())
 	}
 	inside, outside := n.captureARP("port0"), n.captureARP("port1")
-	if ask(); inside("192.0.2.254") != "192.0.2.1" {
+	ask()
+	if inside("192.0.2.254") != "192.0.2.1" {
 		t.Error("the host's own gateway is asked from another address")
 	}
 	n.ip("route add default via 203.0.113.1 metric 50") // as a hook would
-	if ask(); outside("203.0.113.1") != "0.0.0.0" {
+	ask()
+	if outside("203.0.113.1") != "0.0.0.0" {
 		t.Error("the provider's router is asked from the address of the service")
 	}
 }

@@ -14,7 +14,8 @@ func TestReclaimDoesNotWaitForTheNextDefence(t *testing.T) {
 		t.Error("nobody has contested it")
 	}
 	now += time.Millisecond
-	if c.contested(now, mac{2}); c.step(now) != nothing {
+	c.contested(now, mac{2})
+	if c.step(now) != nothing {
 		t.Fatal("it defends twice within a second")
 	}
 	if !c.reclaim(now) || c.step(now) != announce {

@@ -19,7 +19,8 @@ func Released(t testing.TB) map[string][]byte {
 	messages := map[string][]byte{}
 	for line := range strings.Lines(string(text)) {
 		name, digits, _ := strings.Cut(strings.TrimSpace(line), ": ")
-		if messages[name], err = hex.DecodeString(digits); err != nil {
+		messages[name], err = hex.DecodeString(digits)
+		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 	}

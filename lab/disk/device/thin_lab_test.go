@@ -110,7 +110,8 @@ func TestThinVolume(t *testing.T) {
 	if !d.Head().Blank || !d.Frees() || d.Exposes() || volume.allocated() != 1<<20 {
 		t.Errorf("%+v, frees %v, takes %d bytes", d.Head(), d.Frees(), volume.allocated())
 	}
-	if zeroBetween(t, d); volume.allocated() != 1<<20+3*64<<10 {
+	zeroBetween(t, d)
+	if volume.allocated() != 1<<20+3*64<<10 {
 		t.Errorf("it takes %d bytes", volume.allocated())
 	}
 }

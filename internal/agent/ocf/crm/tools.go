@@ -143,7 +143,8 @@ func (c *call) attribute() error {
 		o.name, *lifetime = scoreName(cmp.Or(*resource, c.Resource)), cmp.Or(*lifetime, "reboot")
 	}
 	place := cmp.Or(*section, *lifetime)
-	if o.reboot = place == "reboot" || place == "status"; place != "" && place != "crm_config" {
+	o.reboot = place == "reboot" || place == "status"
+	if place != "" && place != "crm_config" {
 		o.node = cmp.Or(o.node, c.Self)
 	}
 	if o.remove || f.Changed("update") {
@@ -174,7 +175,8 @@ func (c *call) updater() error {
 	if err := f.Parse(c.args); err != nil {
 		return err
 	}
-	if o.node = cmp.Or(o.node, c.Self); !*query {
+	o.node = cmp.Or(o.node, c.Self)
+	if !*query {
 		return c.write(&o)
 	}
 	if c.read(&o) == "" {

@@ -86,6 +86,11 @@ func (s *Server) Routes() []Route {
 			Response: []api.Served{},
 		},
 		{
+			Pattern: "GET /v1/periods", Role: identity.Viewer, Handle: s.periods,
+			Summary: "Which node served a service, and its outages, as observed by this node; oldest first",
+			Query:   []Parameter{{"service", "Name of a service.", true}}, Response: []api.Period{},
+		},
+		{
 			Pattern: "GET /v1/about", Role: identity.Viewer, Handle: s.inspect(s.about),
 			Summary:  "Versions, certificates and timers of this node",
 			Response: api.About{},

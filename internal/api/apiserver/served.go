@@ -9,6 +9,7 @@ import (
 // Meter reports the availability of services. It does not block.
 type Meter interface {
 	Served() []api.Served
+	Periods(service string) []api.Period
 }
 
 // SetMeter enables availability reports. Call it before Serve.
@@ -28,4 +29,20 @@ func (s *Server) served(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.respond(w, http.StatusOK, append([]api.Served{}, s.Served()...))
+}
+
+func (s *Server) periods(w http.ResponseWriter, r *http.Request) {
+	q, err := query(r, "service")
+	if err == nil && q.Get("service") == "" {
+		err = invalidf("the parameter service is missing")
+	}
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	out := []api.Period{}
+	if s.meter != nil {
+		out = append(out, s.meter.Periods(q.Get("service"))...)
+	}
+	s.respond(w, http.StatusOK, out)
 }

@@ -162,6 +162,9 @@ func (f *Fake) Status(context.Context, string) (api.Output, error) { return f.St
 // Served implements apiserver.Meter.
 func (f *Fake) Served() []api.Served { return f.Sums }
 
+// Periods implements apiserver.Meter.
+func (f *Fake) Periods(string) []api.Period { return ShopPeriods(f.Snapshot().At) }
+
 // About implements apiserver.Host.
 func (f *Fake) About(context.Context) (api.About, error) { return f.MadeOf, nil }
 

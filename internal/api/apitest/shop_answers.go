@@ -77,6 +77,24 @@ func ShopServed() []api.Served {
 	}
 }
 
+// ShopPeriods returns three weeks that end at now, with two failovers, a planned stop and a gap in the record.
+func ShopPeriods(now time.Time) []api.Period {
+	const day, failover = 24 * time.Hour, 11 * time.Second
+	period := func(from, until time.Duration, state, node string) api.Period {
+		return api.Period{From: now.Add(-from), Until: now.Add(-until), State: state, Node: node}
+	}
+	return []api.Period{
+		period(21*day, 12*day, api.PeriodUp, "n1"),
+		period(12*day, 12*day-time.Hour, api.PeriodPlanned, ""),
+		period(12*day-time.Hour, 6*day, api.PeriodUp, "n2"),
+		period(5*day, 9*time.Hour+failover, api.PeriodUp, "n1"),
+		period(9*time.Hour+failover, 9*time.Hour, api.PeriodDown, ""),
+		period(9*time.Hour, 2*time.Hour+failover, api.PeriodUp, "n2"),
+		period(2*time.Hour+failover, 2*time.Hour, api.PeriodDown, ""),
+		period(2*time.Hour, 0, api.PeriodUp, "n1"),
+	}
+}
+
 // ShopAbout returns the versions, certificates and timers of n1.
 func ShopAbout() api.About {
 	return api.About{

@@ -61,6 +61,11 @@ func (c *Client) Served(ctx context.Context) ([]api.Served, error) {
 	return Get[[]api.Served](ctx, c, "availability", nil)
 }
 
+// Periods returns which node served a service, and its outages, oldest first.
+func (c *Client) Periods(ctx context.Context, service string) ([]api.Period, error) {
+	return Get[[]api.Period](ctx, c, "periods", url.Values{"service": {service}})
+}
+
 // Explain returns the reasons for a unit's placement.
 func (c *Client) Explain(ctx context.Context, unit string) (api.Explain, error) {
 	return Get[api.Explain](ctx, c, "explain", url.Values{"unit": {unit}})

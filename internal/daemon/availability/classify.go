@@ -1,5 +1,6 @@
 // Package availability measures how long each service was served, as seen in one node's snapshots. It keeps daily
-// sums for a year. The journal cannot provide this: it is shorter, and covers only its own node.
+// sums for a year, and the periods in which each node served it. The journal cannot provide this: it is shorter, and
+// covers only its own node.
 package availability
 
 import (

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/api"
 	"srr/internal/base/atomicfile"
 )
 
@@ -20,6 +21,9 @@ const (
 	maxFile = 4 << 20
 	// maxDays is how many files are kept: a year's, plus some created by a wrong clock.
 	maxDays = 400
+	// periodsFile has the periods of all services, in at most maxPeriodsFile bytes.
+	periodsFile    = "periods.json"
+	maxPeriodsFile = 32 << 20
 )
 
 // disk stores each day in a file named after its date.
@@ -117,4 +121,32 @@ func (d *disk) prune(days []string) error {
 		errs = append(errs, d.root.Remove(day+suffix))
 	}
 	return errors.Join(errs...)
+}
+
+func (d *disk) writePeriods(periods map[string][]api.Period) error {
+	b, err := json.Marshal(periods)
+	if err == nil {
+		err = atomicfile.WriteFile(d.root, periodsFile, b, 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("write %s: %w", periodsFile, err)
+	}
+	return nil
+}
+
+// readPeriods returns an empty map if the file is missing or damaged.
+func (d *disk) readPeriods() (map[string][]api.Period, error) {
+	var periods map[string][]api.Period
+	f, err := d.root.Open(periodsFile)
+	if err == nil {
+		defer f.Close()
+		err = json.NewDecoder(io.LimitReader(f, maxPeriodsFile)).Decode(&periods)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return map[string][]api.Period{}, fmt.Errorf("read %s: %w", periodsFile, err)
+	}
+	if periods == nil {
+		periods = map[string][]api.Period{}
+	}
+	return periods, nil
 }

@@ -33,6 +33,7 @@ type Meter struct {
 	mu    sync.Mutex
 	today *tally
 	past  [len(spans)]map[string]*Sum // without today
+	seen  chronicle
 }
 
 // Open returns a meter that keeps its sums in dir. The caller must call Run. snapshot returns the current state and
@@ -58,6 +59,7 @@ func (m *Meter) Run(ctx context.Context) {
 	defer m.disk.root.Close()
 	begin := time.Now()
 	m.begin(dayOf(begin))
+	m.loadPeriods()
 	m.sample(0)
 	write := time.NewTicker(writeEvery)
 	defer write.Stop()
@@ -81,6 +83,7 @@ func (m *Meter) sample(now time.Duration) {
 	s := m.snapshot()
 	m.mu.Lock()
 	m.today.sample(now, &s)
+	m.seen.sample(&s, m.today.now)
 	ended := dayOf(s.At) != m.today.day
 	m.mu.Unlock()
 	if ended {
@@ -119,6 +122,15 @@ func (m *Meter) begin(day string) {
 	m.today, m.past = next, past
 }
 
+// loadPeriods continues the periods of previous processes.
+func (m *Meter) loadPeriods() {
+	periods, err := m.disk.readPeriods()
+	m.warn(err)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.seen.periods = periods
+}
+
 func daysBefore(day string, n int) string {
 	t, err := time.Parse(layout, day)
 	if err != nil {
@@ -136,13 +148,14 @@ func addAll(to, from map[string]*Sum) {
 	}
 }
 
-// write saves today's sums. Only the first of consecutive failures is logged.
+// write saves today's sums and the periods. Only the first of consecutive failures is logged.
 func (m *Meter) write() {
 	m.mu.Lock()
 	day, sums := m.today.day, map[string]*Sum{}
 	addAll(sums, m.today.sums)
+	periods := m.seen.prune()
 	m.mu.Unlock()
-	err := m.disk.write(day, sums)
+	err := cmp.Or(m.disk.write(day, sums), m.disk.writePeriods(periods))
 	if err != nil && !m.failed {
 		m.warn(err)
 	}
@@ -177,4 +190,11 @@ func (m *Meter) Served() []api.Served {
 	}
 	slices.SortFunc(out, func(a, b api.Served) int { return cmp.Compare(a.Service, b.Service) })
 	return out
+}
+
+// Periods returns the periods of a service, oldest first.
+func (m *Meter) Periods(service string) []api.Period {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Clone(m.seen.periods[service])
 }

@@ -113,7 +113,7 @@ func TestOldDaysAreForgotten(t *testing.T) {
 	}
 	run(t, dir, new(strings.Builder), 0, time.Minute)
 	left, err := os.ReadDir(dir)
-	if err != nil || len(left) != maxDays+1 || left[0].Name() != "1998-01-06.json" {
+	if err != nil || len(left) != maxDays+2 || left[0].Name() != "1998-01-06.json" { // with today and the periods
 		t.Errorf("%d are left: %v %v", len(left), left[0], err)
 	}
 }

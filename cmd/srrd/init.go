@@ -88,6 +88,8 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 	f.StringVar(&o.Peers, "peers", "", "all nodes of a cluster without OSPF: NAME=ADDRESS,NAME=ADDRESS,…")
 	f.BoolVar(&o.Shared, "shared", false, "with --peers: found a cluster with shared configuration")
 	f.StringVar(&o.RouterIDs, "router-ids", "", "with --shared, beside OSPF: the router IDs of the peers: NAME=ID,…; one that is not named has its IPv4 address")
+	f.BoolVar(&o.Console, "console", false, "with --shared: serve the web console on port 8443 of every server")
+	f.BoolVar(&o.Edit, "console-edit", false, "with --console: let administrators change services there, which is equivalent to root on every server")
 	f.StringVar(&o.Join, "join", "", "with --peers: the token that the first node printed for this node; - reads it from standard input")
 	f.StringVar(&o.Tolerance, "tolerance", "", "the longest stall that must have no consequence, such as 3s; 0 for none (default: 3s on a virtual machine)")
 	f.StringVar(&o.Service.Name, "service", "", "name of an initial service")

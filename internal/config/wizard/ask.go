@@ -27,6 +27,8 @@ type draft struct {
 	links     map[string][]netip.Addr // of the peers
 	routerIDs map[string]routerid.ID  // of the peers of a shared cluster that also uses ospfd
 
+	Console, Edit bool
+
 	Tolerance time.Duration
 	Virtual   bool // for a comment
 
@@ -72,6 +74,7 @@ func (d *draft) OSPF() bool { return d.Peers == nil || d.routerIDs != nil }
 func newDraft(o Options) *draft {
 	return &draft{
 		file: o.File, Cluster: o.Cluster, Name: o.Name, RouterID: o.RouterID, OSPFAPI: o.OSPFAPI, VTY: o.VTY, Shared: o.Shared,
+		Console: o.Console, Edit: o.Edit,
 		Service: o.Service.Name, Address: o.Service.Address, Kind: o.Service.Kind, Command: o.Service.Command,
 	}
 }

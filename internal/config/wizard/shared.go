@@ -78,6 +78,9 @@ func parseRouterIDs(o Options, peers []config.Peer) (map[string]routerid.ID, err
 // composeShared keeps an existing file of this cluster, or composes one. The first service is validated as a local file.
 func (d *draft) composeShared(ctx context.Context, o Options, env Env) (c *config.Config, files config.Overlay, err error) {
 	if c, err = config.Load(ctx, o.File, config.Source{}); err == nil && c.OptedIn && !o.Force && (c.Shared != nil || d.hasPeersOf(c)) {
+		if o.Console && (!c.Console.Listen.IsValid() || o.Edit && !c.Console.Edit) {
+			return nil, nil, fmt.Errorf("--console: %s exists, and is kept; edit its section console, see docs/console.md", o.File)
+		}
 		if files, err = d.keep(ctx, c, o, env); files == nil {
 			d.Service, d.Kind = "", ""
 		}
@@ -88,6 +91,19 @@ func (d *draft) composeShared(ctx context.Context, o Options, env Env) (c *confi
 		c.Paths.PKI = env.PKI
 	}
 	return c, files, err
+}
+
+// consolePort is the port of the console that --console sets up.
+const consolePort = 8443
+
+// ConsoleAddress is on this node's address among the peers, as srrctl join writes it for the others.
+func (d *draft) ConsoleAddress() string {
+	for _, p := range d.Peers {
+		if p.Name == d.Name {
+			return netip.AddrPortFrom(p.Address.Addr(), consolePort).String()
+		}
+	}
+	return "" // The loader reports that this node is no peer.
 }
 
 // foundCluster creates the CA and the history. The first three servers are the voters.

@@ -16,6 +16,7 @@ func TestInitShared(t *testing.T) {
 		pki, _ := filepath.Abs("pki")
 		o := Options{
 			File: "srr.yaml", Yes: true, Shared: true, Cluster: "shop", Peers: "n1=192.0.2.1,n2=192.0.2.2,n3=192.0.2.3", RouterIDs: ids,
+			Console: true, Edit: ids == "",
 			Service: FirstService{Name: "web", Address: "192.0.2.80/24", Kind: "none"},
 		}
 		var out strings.Builder
@@ -30,9 +31,22 @@ func TestInitShared(t *testing.T) {
 		if c := mustLoad(t); !c.OptedIn || c.Direct != (ids == "") || len(c.Services) > 0 {
 			t.Errorf("%+v", c)
 		}
+		if c := mustLoad(t).Console; c.Listen.String() != "192.0.2.1:8443" || c.Edit != o.Edit {
+			t.Errorf("the console: %+v", c)
+		}
 		trust, err := cluster.ReadTrust(pki)
 		if err != nil || len(trust.Voters) != 3 || len(trust.Servers()) != 1 || trust.Member("n2").RouterID.String() != want {
 			t.Errorf("%+v, %v", trust, err)
+		}
+	}
+}
+
+func TestConsoleFlagsAreChecked(t *testing.T) {
+	for want, o := range map[string]Options{"requires --shared": {Console: true}, "requires --console": {Edit: true}} {
+		freshDir(t)
+		o.File, o.Yes = "srr.yaml", true
+		if err := Run(t.Context(), o, Env{Out: new(strings.Builder)}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%+v: %v", o, err)
 		}
 	}
 }

@@ -37,6 +37,8 @@ type Options struct {
 	Shared    bool   // with Peers: found a shared cluster
 	RouterIDs string // with Shared, beside OSPF: NAME=ID,… of all nodes
 	Tolerance string // a duration; 0: none
+	Console   bool   // with Shared: serve the web console
+	Edit      bool   // with Console: administrators may change services in it
 	Service   FirstService
 }
 
@@ -86,6 +88,9 @@ func Run(ctx context.Context, o Options, env Env) error {
 	if err := toleranceProblem(cmp.Or(o.Tolerance, "0")); err != nil {
 		return fmt.Errorf("--tolerance: %w", err)
 	}
+	if o.Edit && !o.Console {
+		return errors.New("--console-edit requires --console")
+	}
 	if err := askPeers(&o, &env); err != nil {
 		return err
 	}
@@ -96,6 +101,9 @@ func Run(ctx context.Context, o Options, env Env) error {
 	}
 	if o.Shared {
 		return initShared(ctx, o, env)
+	}
+	if o.Console {
+		return errors.New("--console requires --shared; otherwise add the section console to the file of each node, see docs/console.md")
 	}
 	if o.RouterIDs != "" {
 		return errors.New("--router-ids requires --shared")

@@ -212,6 +212,7 @@ var adminLink = regexp.MustCompile(`href="/admin\?command=([a-z-]+)`)
 // TestAdminCommandsOffered: only those that apply, and only to administrators.
 func TestAdminCommandsOffered(t *testing.T) {
 	s := newAdminSite(t)
+	pages := func(c *http.Client) string { return s.get(c, "/nodes").body + s.get(c, "/services/disk").body }
 	const change = "quorum-replace quorum-set "
 	allGood := func(m *api.Mirror) { m.Copies = m.Copies[:2] }
 	for want, arrange := range map[string]func(*api.Snapshot, *api.Mirror){
@@ -235,14 +236,14 @@ func TestAdminCommandsOffered(t *testing.T) {
 		arrange(&snap, snap.Services[0].Mirror)
 		s.fake.SetSnapshot(snap)
 		var offered []string
-		for _, m := range adminLink.FindAllStringSubmatch(s.get(s.client, "/").body, -1) {
+		for _, m := range adminLink.FindAllStringSubmatch(pages(s.client), -1) {
 			offered = append(offered, m[1])
 		}
 		if got := strings.Join(offered, " "); got != want {
 			t.Errorf("offered: %s\nwant:    %s", got, want)
 		}
 	}
-	if adminLink.MatchString(s.get(s.as("operator"), "/").body) {
+	if adminLink.MatchString(pages(s.as("operator"))) {
 		t.Error("an operator is offered an administrator's command")
 	}
 }

@@ -37,7 +37,7 @@ func (s *Server) availability(v *visit) (page, error) {
 	for _, x := range sums {
 		r := availabilityRow{Service: x.Service, Shares: [2]shareView{shareOf(&x.Month), shareOf(&x.Year)}}
 		if svc := services[x.Service]; svc != nil {
-			r.Group, r.Path = groups[svc.Group], unitPath(unitWord(svc.Unit()))
+			r.Group, r.Path = groups[svc.Group], servicePath(svc.Name)
 		}
 		rows = append(rows, r)
 	}

@@ -109,6 +109,7 @@ func do[T any](s *stage, a chromedp.Action[T]) T {
 var views = []struct{ name, path string }{
 	{"overview", "/"},
 	{"services", "/services"},
+	{"service", "/services/web"},
 	{"instance", "/services/dns/n1"},
 	{"nodes", "/nodes"},
 	{"node", "/nodes/n1?doctor=now"},
@@ -186,7 +187,7 @@ func TestLANCluster(t *testing.T) {
 		s.Run(chromedp.EmulateViewport(width, 844))
 		for state, snap := range map[string]api.Snapshot{"healthy": healthy(shopNow()), "degraded": degraded(shopNow())} {
 			s.fake.SetSnapshot(snap)
-			for name, path := range map[string]string{"overview": "/", "services": "/services", "instance": "/services/disk/n2"} {
+			for name, path := range map[string]string{"overview": "/", "services": "/services", "service": "/services/disk", "instance": "/services/disk/n2", "machines": "/nodes"} {
 				s.Goto(path)
 				s.look("lan-" + state + "-" + name + "-" + strconv.FormatInt(width, 10))
 			}
@@ -244,7 +245,7 @@ func TestHostileTextsStayText(t *testing.T) {
 	cert.Subject, cert.Issuer, cert.Names, cert.Warning, cert.File = evil, evil, []string{evil}, evil, evil
 	s.fake.MadeOf.Timers[0].Value, s.fake.MadeOf.Unread = evil, []string{evil}
 	s.fake.Answer.Verdict, s.fake.Answer.Changes, s.fake.Answer.Objections = evil, []string{evil}, []string{evil}
-	for _, path := range []string{"/", "/services", "/services/dns/10.0.0.1", "/services/dns/10.0.0.1?status=now", "/nodes", "/nodes/10.0.0.1", "/nodes/10.0.0.1/about", "/map", "/lsdb", "/events", "/past", "/availability", "/configuration", "/information", "/act?verb=move&unit=group/shop"} {
+	for _, path := range []string{"/", "/services", "/services/dns", "/services/dns/10.0.0.1", "/services/dns/10.0.0.1?status=now", "/nodes", "/nodes/10.0.0.1", "/nodes/10.0.0.1/about", "/map", "/lsdb", "/events", "/past", "/availability", "/configuration", "/information", "/act?verb=move&unit=group/shop"} {
 		s.Goto(path)
 		title, text := do(s, chromedp.Title()), do(s, chromedp.Text("body"))
 		scripts := do(s, chromedp.Evaluate[int](`document.querySelectorAll("script,img[onerror],[onclick]").length`))
@@ -355,6 +356,12 @@ func TestFormWritesTheText(t *testing.T) {
 	s.Picture("configure-byhand-light")
 	s.Run(chromedp.Click(`button[name=anew]`))
 	says("    group: shop\n")
+	s.Run(
+		chromedp.Click(`input[name=strict]`), chromedp.Focus(`input[name=depends-on]`), chromedp.KeyEvent("disk, web"),
+		chromedp.Click(`input[name=agent][value=mirror]`), chromedp.Focus(`input[name=mount]`), chromedp.KeyEvent("/srv/irc"),
+	)
+	says("    depends-on: [disk, web]\n    exclusion: strict\n    mirror: {device: /dev/vg0/irc, mount: /srv/irc}\n")
+	s.look("configure-mirror-light")
 	s.quiet("the form")
 }
 

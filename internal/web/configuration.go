@@ -9,19 +9,17 @@ import (
 	"srr/internal/identity"
 )
 
-// configurationRow is one service as this node, or another, has it configured:
-// the columns are those of the thesis's overview.
+// configurationRow is one service as this node, or another, has it configured.
 type configurationRow struct {
-	ID         string
-	Service    *api.Service
-	Group      *groupMark
-	Instance   *api.Instance // of this node; else the first that is known
-	Class      string
-	Preference int
-	Path       string
-	Scope      string
-	Area       string
-	Origin     string // in a shared cluster, the label of a service from this node's own files
+	ID          string
+	Service     *api.Service
+	Group       *groupMark
+	Instance    *api.Instance // of this node; else the first that is known
+	Class, Word string
+	Preference  int
+	Scope       string
+	Area        string
+	Origin      string // in a shared cluster, the label of a service from this node's own files
 }
 
 type configurationData struct {
@@ -45,9 +43,8 @@ func (s *Server) configuration(v *visit) (page, error) {
 			if row.Instance == nil {
 				row.Instance = &svc.Instances[0]
 			}
-			row.Class = levelClass[diagnosis.InstanceLevel(row.Instance)]
+			row.Class, row.Word = levelClass[diagnosis.InstanceLevel(row.Instance)], row.Instance.Word()
 			row.Preference = row.Instance.Preference
-			row.Path = instancePath(svc.Name, row.Instance)
 		}
 		row.Scope, row.Area = splitScope(svc.Scope)
 		switch {

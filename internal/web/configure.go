@@ -33,7 +33,7 @@ type configureData struct {
 	Versions        []console.Version
 	Chosen          string // the selected version
 	Reply           *api.Reply
-	Path            string // of the page of its instance here
+	Path            string // of the page of the service
 	Undo            string // path of the page that reverts the change
 	Command         string // the srrctl command that applies the change to the other nodes; "": there are none
 }
@@ -169,7 +169,7 @@ func (s *Server) configureSubmit(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
-	d.Reply, d.Path = &reply, "/services/"+d.Service+"/"+v.snap.RouterID.String()
+	d.Reply, d.Path = &reply, servicePath(d.Service)
 	d.Command = commandFor(&v.snap, d.Service, next, false)
 	d.Undo, err = s.undo(v, d.Service, d.New)
 	return d.page(&v.snap), err

@@ -18,7 +18,6 @@ type instanceData struct {
 	Service *api.Service
 	Node    *api.Node
 	Here    bool // of the node that answers
-	Unit    *api.Unit
 	Group   *groupMark
 	Disk    *diskView
 	Machine machine
@@ -57,11 +56,6 @@ func (s *Server) instance(v *visit) (page, error) {
 		Edit: (svc.OwnFile || svc.Shared) && s.mayEdit(v),
 	}
 	d.Group = groupMarks(&v.snap)[svc.Group]
-	for k := range v.snap.Units {
-		if u := &v.snap.Units[k]; u.Name == svc.Unit().Name && u.Group == svc.Unit().Group {
-			d.Unit = u
-		}
-	}
 	d.Verbs = offered(v, command.ForInstance, command.Target{Service: svc, Instance: inst, Node: n})
 	live := onChange
 	if d.CanAsk {
@@ -78,13 +72,9 @@ func (s *Server) instance(v *visit) (page, error) {
 
 // fillInstance requests the data that snapshots lack. Data that only another node has is no error.
 func (s *Server) fillInstance(v *visit, d *instanceData) (err error) {
-	if d.Service.Local {
-		e, err := limited(s, v, func(ctx context.Context) (api.Explain, error) { return s.srrd.Explain(ctx, unitWord(d.Service.Unit())) })
-		if err == nil {
-			d.Explain = &e
-		} else if !errors.Is(err, api.ErrNotFound) {
-			return err
-		}
+	d.Explain, err = s.explain(v, d.Service)
+	if err != nil {
+		return err
 	}
 	asked := v.r.URL.Query().Get("status") != ""
 	if !asked {

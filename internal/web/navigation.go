@@ -2,6 +2,8 @@ package web
 
 import (
 	"net/url"
+	"slices"
+	"strings"
 
 	"srr/internal/api"
 	"srr/internal/console"
@@ -9,40 +11,65 @@ import (
 	"srr/internal/identity/login"
 )
 
-// navigation returns the items of the main menu.
-func navigation(v *visit) []navItem {
-	items := []struct {
-		title, path string
-		role        identity.Role
-	}{
-		{"Overview", "/", identity.Viewer},
-		{"Services", "/services", identity.Viewer},
-		{"Nodes", "/nodes", identity.Viewer},
-		{"Members", "/members", identity.Viewer},
-		{"Map", "/map", identity.Viewer},
-		{"Timeline", "/events", identity.Viewer},
-		{"Configuration", "/configuration", identity.Viewer},
-		{"LSDB", "/lsdb", identity.Viewer},
-		{"What if", "/what-if", identity.Operator},
-		{"Routing", "/routing", identity.Operator},
-		{"Help", "/information", identity.Viewer},
-	}
-	var out []navItem
-	for _, i := range items {
-		if v.user.Role >= i.role && (hasOSPF(&v.snap) || !needOSPF[i.path]) && (v.snap.Shared != nil || i.path != "/members") {
-			out = append(out, navItem{i.title, i.path, i.path == v.r.URL.Path || i.path == below[v.r.URL.Path]})
+// menuSection is an item of the main menu. It leads to the first of its pages, and the others are tabs there.
+type menuSection struct {
+	title string
+	pages []menuPage
+}
+
+type menuPage struct {
+	title, path string
+	role        identity.Role
+	shown       func(*visit) bool // nil: always
+	below       []string          // first path segments of the pages that belong to it
+}
+
+var menu = []menuSection{
+	{"Overview", []menuPage{{path: "/"}}},
+	{"Services", []menuPage{
+		{title: "Status", path: "/services"},
+		{title: "Availability", path: "/availability"},
+		{title: "Configuration", path: "/configuration", below: []string{"/configure", "/definitions", "/history"}},
+	}},
+	{"Machines", []menuPage{
+		{title: "Status", path: "/nodes", below: []string{"/members"}},
+		{title: "What if", path: "/what-if", role: identity.Operator},
+	}},
+	{"Network", []menuPage{
+		{title: "Map", path: "/map", shown: withOSPF},
+		{title: "LSDB", path: "/lsdb", shown: withOSPF},
+		{title: "Routing daemons", path: "/routing", role: identity.Operator, shown: withOSPF},
+	}},
+	{"Timeline", []menuPage{{title: "Events", path: "/events"}, {title: "State at a past time", path: "/past"}}},
+	{"Help", []menuPage{{title: "Console", path: "/information"}, {title: "Manual", path: "/docs/README.md", below: []string{"/docs"}}}},
+}
+
+// navigation returns the main menu, and the tabs of the current section if it has several pages.
+func navigation(v *visit) (sections, tabs []navItem) {
+	segment, _, _ := strings.Cut(strings.TrimPrefix(v.r.URL.Path, "/"), "/")
+	here := "/" + segment
+	for _, section := range menu {
+		var pages []navItem
+		for _, p := range section.pages {
+			if v.user.Role >= p.role && (p.shown == nil || p.shown(v)) {
+				pages = append(pages, navItem{p.title, p.path, p.path == here || slices.Contains(p.below, here)})
+			}
+		}
+		if len(pages) == 0 {
+			continue
+		}
+		current := slices.ContainsFunc(pages, func(p navItem) bool { return p.Here })
+		sections = append(sections, navItem{section.title, pages[0].Path, current})
+		if current && len(pages) > 1 {
+			tabs = pages
 		}
 	}
-	return out
+	return sections, tabs
 }
 
 func hasOSPF(s *api.Snapshot) bool { return s.Medium.Kind != api.MediumPeers }
 
-// needOSPF are the pages that are empty when nodes use direct peering.
-var needOSPF = map[string]bool{"/map": true, "/lsdb": true, "/routing": true}
-
-// below maps subpages to their menu item.
-var below = map[string]string{"/past": "/events", "/availability": "/events", "/history": "/configuration", "/definitions": "/configuration"}
+func withOSPF(v *visit) bool { return hasOSPF(&v.snap) }
 
 // nodeLinks lead to the consoles of the other nodes.
 func (s *Server) nodeLinks(v *visit) []nodeLink {

@@ -29,16 +29,6 @@ func nodeRows(s *api.Snapshot) []nodeRow {
 	return out
 }
 
-func (s *Server) nodes(v *visit) (page, error) {
-	d := nodesData{nodeRows(&v.snap), quorumOf(v)}
-	return page{Title: "Nodes", Name: "nodes", Data: d, Live: onChange, Help: "nodes"}, nil
-}
-
-type nodesData struct {
-	Nodes  []nodeRow
-	Quorum *quorumView // nil: no voters are configured
-}
-
 // nodeData is one node with everything on it.
 type nodeData struct {
 	nodeRow

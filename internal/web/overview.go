@@ -3,7 +3,6 @@ package web
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"slices"
 
 	"srr/internal/api"
@@ -55,9 +54,9 @@ type overviewData struct {
 	Snap     *api.Snapshot
 	Problems []problemRow
 	Services []serviceRow
-	Quorum   *quorumView
 	Disks    []*diskView
-	Nodes    []nodeRow
+	Machines *machineTable
+	Edit     bool // this user may add a service here
 }
 
 type problemRow struct {
@@ -77,7 +76,8 @@ type serviceRow struct {
 	Moving    []*api.Instance // starting or stopping
 	Elsewhere []chip
 	Level     diagnosis.Level
-	Place     string // instead of Running, in words
+	Place     string     // instead of Running, in words
+	Verbs     []verbLink // of its unit
 }
 
 // Class is the color of the row.
@@ -90,7 +90,7 @@ type chip struct {
 
 func (s *Server) overview(v *visit) (page, error) {
 	problems := diagnosis.Condense(diagnosis.Problems(&v.snap))
-	d := overviewData{Banner: countUp(&v.snap, problems), Snap: &v.snap, Quorum: quorumOf(v), Nodes: nodeRows(&v.snap)}
+	d := overviewData{Banner: countUp(&v.snap, problems), Snap: &v.snap, Machines: machinesOf(v), Edit: s.mayEdit(v)}
 	groups := groupMarks(&v.snap)
 	seen := map[string]int{}
 	for _, p := range problems {
@@ -103,11 +103,16 @@ func (s *Server) overview(v *visit) (page, error) {
 		row.Group = groups[p.About.Group]
 		d.Problems = append(d.Problems, row)
 	}
+	verbs := map[string][]verbLink{}
+	for i := range v.snap.Units {
+		verbs[v.snap.Units[i].Word()] = unitVerbs(v, &v.snap.Units[i])
+	}
 	for i, w := range diagnosis.LocateAll(&v.snap) {
 		row := serviceRowOf(&v.snap.Services[i], w)
-		row.Group = groups[row.Service.Group]
+		row.Group, row.Verbs = groups[row.Service.Group], verbs[unitWord(row.Service.Unit())]
 		d.Services = append(d.Services, row)
 		if disk := diskOf(v, row.Service); disk != nil {
+			disk.Verbs = nil // They are rare and risky; the page of the disk has them.
 			d.Disks = append(d.Disks, disk)
 		}
 	}
@@ -165,11 +170,8 @@ func chipOf(svc *api.Service, i *api.Instance) chip {
 }
 
 func instancePath(service string, i *api.Instance) string {
-	return "/services/" + url.PathEscape(service) + "/" + i.RouterID.String()
+	return servicePath(service) + "/" + i.RouterID.String()
 }
-
-// unitID is the anchor of a service's unit on the services page.
-func unitID(svc *api.Service) string { return partID("unit", unitWord(svc.Unit())) }
 
 func unitPath(word string) string { return "/services#" + partID("unit", word) }
 

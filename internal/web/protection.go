@@ -39,6 +39,9 @@ type healthView struct {
 	Local, Stale bool
 }
 
+// Unchecked reports whether the instance has no result because it does not run, which is no fault.
+func (h healthView) Unchecked() bool { return h.Health == "unknown" && !h.Runs() }
+
 func healthOf(svc *api.Service, i *api.Instance, local bool) healthView {
 	return healthView{i, local, stale(svc, i)}
 }
@@ -47,13 +50,7 @@ func healthOf(svc *api.Service, i *api.Instance, local bool) healthView {
 type quorumView struct {
 	*api.Quorum
 	Class, Word string
-	Rows        []voterRow
 	Verbs       []verbLink
-}
-
-type voterRow struct {
-	*api.Voter
-	Witness bool // it is no server of the cluster
 }
 
 // quorumOf is nil if no voters are configured.
@@ -63,11 +60,7 @@ func quorumOf(v *visit) *quorumView {
 		return nil
 	}
 	b := diagnosis.QuorumBadge(q)
-	out := &quorumView{Quorum: q, Class: levelClass[b.Level], Word: b.Label, Verbs: offered(v, command.ForQuorum, command.Target{})}
-	for i := range q.Voters {
-		out.Rows = append(out.Rows, voterRow{&q.Voters[i], v.snap.IsWitness(&q.Voters[i])})
-	}
-	return out
+	return &quorumView{Quorum: q, Class: levelClass[b.Level], Word: b.Label, Verbs: offered(v, command.ForQuorum, command.Target{})}
 }
 
 // diskView is a mirrored disk with the commands that the user may give.
@@ -94,7 +87,7 @@ func diskOf(v *visit, svc *api.Service) *diskView {
 		return nil
 	}
 	d := &diskView{
-		Mirror: m, Name: svc.Name, Path: "/services/" + svc.Name + "/" + v.snap.RouterID.String(),
+		Mirror: m, Name: svc.Name, Path: servicePath(svc.Name),
 		Class: levelClass[diagnosis.MirrorLevel(m)], Verbs: offered(v, command.ForDisk, command.Target{Service: svc}),
 	}
 	for i := range m.Copies {

@@ -82,7 +82,7 @@ func TestPagesShowProtection(t *testing.T) {
 	}{
 		{well, "/", []string{
 			"Nothing is wrong", "3 of 3 services served, 3 protected", "web strict", "dns n2 yes by n1 up 192.0.2.53",
-			"Quorum healthy", "pi witness", "n2 server", "2 of 2 replicas up to date", "n1 primary",
+			"Quorum healthy", "pi witness", "2 of 2 replicas up to date", "n1 primary",
 		}, []string{"settled", "unknown", "dns strict"}},
 		{ill, "/", []string{
 			"2 of 3 services served, 1 protected", "unknown n2 has stopped confirming its state; last confirmed 2026-11-23 11:56:00Z",

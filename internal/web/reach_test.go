@@ -27,11 +27,11 @@ var reaches = []struct {
 	{"Renewal of a node's certificates for its existing keys; requires that node's certificate", []string{"POST /api/v1/renew"}},
 	{"A console certificate for the node that has signed the request", []string{"POST /api/v1/console-certificate"}},
 	{"The state of nodes and services", []string{
-		"GET /{$}", "GET /services", "GET /nodes", "GET /nodes/{node}", "GET /members", "GET /configuration", "GET /live", "GET /metrics", "GET /v1/snapshot", "GET /v1/watch", "GET /v1/quorum",
+		"GET /{$}", "GET /services", "GET /services/{service}", "GET /nodes", "GET /nodes/{node}", "GET /members", "GET /configuration", "GET /live", "GET /metrics", "GET /v1/snapshot", "GET /v1/watch", "GET /v1/quorum",
 	}},
 	{"The manual and static files", []string{"GET /information", "GET /docs/{file}", "GET /static/{file}"}},
 	{"Logout", []string{"POST /logout"}},
-	{"The event journal and availability statistics", []string{"GET /events", "GET /past", "GET /availability", "GET /v1/events", "GET /v1/past", "GET /v1/availability"}},
+	{"The event journal and availability statistics", []string{"GET /events", "GET /past", "GET /availability", "GET /v1/events", "GET /v1/past", "GET /v1/availability", "GET /v1/periods"}},
 	{"The network topology, and the host's setup", []string{"GET /map", "GET /lsdb", "GET /nodes/{node}/about", "GET /v1/lsdb", "GET /v1/doctor", "GET /v1/about"}},
 	{"The output of actions and health checks; runs the agent's `status` action as root", []string{
 		"GET /services/{service}/{node}", "GET /v1/explain", "GET /v1/checks", "GET /v1/outputs", "GET /v1/status",

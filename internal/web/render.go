@@ -27,11 +27,11 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"iso": iso, "took": took, "timeOfDay": timeOfDay, "icon": func() string { return assetPath("srr.svg") },
 	"activity": activity, "strict": (*api.Service).Strict,
 	"health": healthOf, "flags": flagLabels, "ownership": ownership, "bytes": api.ByteSize, "estimate": api.Estimate,
-	"stateClass": classBy(diagnosis.InstanceLevel), "healthClass": classBy(diagnosis.HealthLevel),
+	"healthClass": classBy(diagnosis.HealthLevel),
 	"servedClass": classBy(diagnosis.ServedLevel), "protectedClass": classBy(diagnosis.ProtectedLevel),
-	"voterClass": classBy(diagnosis.VoterLevel), "anycastClass": classBy(diagnosis.AnycastLevel),
-	"change": changePath, "short": shortID,
-	"instancePath": instancePath, "unitID": unitID, "add": func(a, b int) int { return a + b },
+	"memberClass": classBy(diagnosis.MemberLevel), "anycastClass": classBy(diagnosis.AnycastLevel),
+	"servicePath": servicePath, "change": changePath, "short": shortID,
+	"instancePath": instancePath, "add": func(a, b int) int { return a + b },
 	"moreAt": func(p place) int { return 34 + 15*len(p.Services) }, "editable": func(rows []configurationRow, edit, ospf bool) editableRows { return editableRows{rows, edit, ospf} }, "kindOf": func(name string, k sketchKind) namedKind { return namedKind{name, k} }, "lsaTypes": func() []string { return lsaTypes },
 }).ParseFS(templateFiles, "templates/*.html"))
 
@@ -53,7 +53,7 @@ type frame struct {
 	Cluster, Node string
 	RouterID      string
 	User          identity.User
-	Nav           []navItem
+	Nav, Tabs     []navItem
 	Nodes         []nodeLink
 	Main          template.HTML
 	Hash, View    string // for the live update script; View "": the page is static
@@ -130,9 +130,10 @@ func renderMain(pg page, snap *api.Snapshot) ([]byte, error) {
 func (s *Server) sendPage(w http.ResponseWriter, v *visit, status int, pg page, main []byte, began time.Time) {
 	f := frame{
 		page: pg, Cluster: v.snap.Cluster, Node: v.snap.Node, RouterID: v.snap.RouterID.String(), User: v.user,
-		Nav: navigation(v), Nodes: s.nodeLinks(v), Main: template.HTML(main), Hash: digest(main),
+		Nodes: s.nodeLinks(v), Main: template.HTML(main), Hash: digest(main),
 		At: time.Now(), Version: version.Version(), Style: assetPath("srr.css"), Script: assetPath("srr.js"),
 	}
+	f.Nav, f.Tabs = navigation(v)
 	if pg.Live != still {
 		f.View = v.r.URL.RequestURI()
 	}

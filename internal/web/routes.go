@@ -26,8 +26,9 @@ type pageRoute struct {
 var pageRoutes = []pageRoute{
 	{"GET /{$}", identity.Viewer, (*Server).overview},
 	{"GET /services", identity.Viewer, (*Server).services},
+	{"GET /services/{service}", identity.Viewer, (*Server).service},
 	{"GET /services/{service}/{node}", identity.Viewer, (*Server).instance},
-	{"GET /nodes", identity.Viewer, (*Server).nodes},
+	{"GET /nodes", identity.Viewer, (*Server).machines},
 	{"GET /nodes/{node}", identity.Viewer, (*Server).node},
 	{"GET /nodes/{node}/about", identity.Viewer, (*Server).about},
 	{"GET /map", identity.Viewer, (*Server).networkMap},

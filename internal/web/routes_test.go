@@ -13,6 +13,8 @@ import (
 // examples fill the patterns of routes.
 var examples = map[string]string{
 	"GET /services/{service}/{node}": "/services/dns/n1",
+	"GET /services/{service}":        "/services/dns",
+	"GET /v1/periods":                "/v1/periods?service=dns",
 	"GET /nodes/{node}/about":        "/nodes/n1/about",
 	"GET /nodes/{node}":              "/nodes/n2",
 	"GET /docs/{file}":               "/docs/operating.md",

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"srr/internal/api"
-	"srr/internal/api/command"
 	"srr/internal/api/diagnosis"
 	"srr/internal/service"
 )
@@ -13,6 +12,7 @@ import (
 type servicesData struct {
 	Snap  *api.Snapshot
 	Units []unitView
+	Edit  bool // this user may add a service here
 }
 
 // unitView is a group, or a service without one.
@@ -47,7 +47,7 @@ type instanceView struct {
 }
 
 func (s *Server) services(v *visit) (page, error) {
-	d := servicesData{Snap: &v.snap}
+	d := servicesData{Snap: &v.snap, Edit: s.mayEdit(v)}
 	byUnit := map[string][]problemRow{}
 	for _, p := range diagnosis.Problems(&v.snap) {
 		link := subjectPath(&v.snap, p.About)
@@ -76,16 +76,9 @@ func whereByName(s *api.Snapshot) map[string]diagnosis.Where {
 }
 
 func unitViewOf(v *visit, u *api.Unit, where map[string]diagnosis.Where) unitView {
-	out := unitView{ID: partID("unit", u.Word()), Unit: u}
+	out := unitView{ID: partID("unit", u.Word()), Unit: u, Verbs: unitVerbs(v, u)}
 	if move := u.Moved(); move != nil {
 		out.Target = v.snap.NodeTitle(move.Node)
-	}
-	switch n := diagnosis.NodeFor(&v.snap, u.Key()); {
-	case n == nil:
-	case n.Self:
-		out.Verbs = offered(v, command.ForUnit, command.Target{Unit: u})
-	default:
-		out.Verbs = offered(v, command.ForUnit, command.Target{Unit: u, Node: n})
 	}
 	depths := map[string]int{}
 	for _, name := range inStartOrder(&v.snap, u.Members) {

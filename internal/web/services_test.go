@@ -22,7 +22,7 @@ func TestDependenciesAreDrawn(t *testing.T) {
 	}
 	s := newSite(t)
 	body := s.get(s.as("viewer"), "/services").body
-	disk, web := strings.Index(body, `<th scope="row">disk`), strings.Index(body, `<th scope="row" class="tree d1">web `)
+	disk, web := strings.Index(body, `<th scope="row"><a href="/services/disk">`), strings.Index(body, `<th scope="row" class="tree d1"><a href="/services/web">`)
 	if disk < 0 || web < disk || !strings.Contains(body[web:], "depends on disk") {
 		t.Errorf("disk at %d, web at %d of %s", disk, web, body)
 	}

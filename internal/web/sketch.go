@@ -14,6 +14,8 @@ import (
 // until the user edits it by hand.
 type sketchForm struct {
 	Name, Addresses, Group, Preference string
+	DependsOn, Mount                   string
+	Strict                             bool
 	Address                            addressHint
 	Agents, Checks                     []sketchKind
 	Servers                            []sketchServer // of a shared cluster
@@ -70,13 +72,16 @@ type namedKind struct {
 	sketchKind
 }
 
-// agentKinds are those of package kinds, the most usual first, and none.
+// agentKinds are those of package kinds, the most usual first, a mirrored disk, and none.
 func agentKinds() (out []sketchKind) {
 	offered := slices.SortedFunc(slices.Values(kinds.All), func(a, b *kinds.Kind) int { return a.Form.Order - b.Form.Order })
 	for _, k := range slices.DeleteFunc(offered, func(k *kinds.Kind) bool { return !kinds.HasForm(k) }) {
 		out = append(out, sketchKind{Key: k.Key, Title: k.Form.Title, Note: k.Form.Note, Field: k.Form.Field, Example: k.Form.Example})
 	}
-	return append(out, sketchKind{Key: "", Title: "None", Note: "only an address"})
+	return append(out,
+		sketchKind{Key: sketch.Mirror, Title: "Mirrored disk", Note: "with a replica on each of its servers; it is always strict", Field: "Backing device", Example: "/dev/vg0/NAME"},
+		sketchKind{Key: "", Title: "None", Note: "only an address"},
+	)
 }
 
 var checkKinds = []sketchKind{
@@ -90,6 +95,7 @@ var checkKinds = []sketchKind{
 // newSketch reads the form; q may be empty.
 func newSketch(q url.Values, hint addressHint) *sketchForm {
 	f := &sketchForm{Address: hint, Name: q.Get("service"), Addresses: q.Get("addresses"), Group: q.Get("group"), Preference: q.Get("preference"), Made: q.Get("made")}
+	f.DependsOn, f.Mount, f.Strict = q.Get("depends-on"), q.Get("mount"), q.Get("strict") != ""
 	f.Agents, f.Checks = chosen(agentKinds(), q, "agent"), chosen(checkKinds, q, "check")
 	return f
 }
@@ -112,7 +118,7 @@ func (f *sketchForm) write(text string, anew bool) string {
 	}
 	s := sketch.Service{
 		Name: cmp.Or(strings.TrimSpace(f.Name), "NAME"), Group: strings.TrimSpace(f.Group), Preference: strings.TrimSpace(f.Preference),
-		Addresses: strings.FieldsFunc(f.Addresses, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' }),
+		Addresses: splitList(f.Addresses), DependsOn: splitList(f.DependsOn), Strict: f.Strict, Mount: strings.TrimSpace(f.Mount),
 	}
 	for _, server := range f.Servers {
 		if server.Chosen {
@@ -127,6 +133,10 @@ func (f *sketchForm) write(text string, anew bool) string {
 	text = s.Text()
 	f.Made = digest([]byte(text))
 	return text
+}
+
+func splitList(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' })
 }
 
 func (f *sketchForm) pick(kinds []sketchKind, name string) (key, value string) {

@@ -94,7 +94,7 @@ func TestBrowserOnASharedCluster(t *testing.T) {
 	confirm(n2)
 	follows("web")
 	n2.Goto("/members")
-	n2.Wait(`document.querySelectorAll("tr.ok").length === 3`)
+	n2.Wait(`document.querySelectorAll("#machines tr.ok").length === 3`)
 
 	if after := f.k.Instance(f.Ctx, holder, "other"); after.State != "active/started" || !after.Since.Equal(before.Since) {
 		t.Errorf("other was disturbed: %s since %s, before since %s", after.State, after.Since, before.Since)

@@ -19,13 +19,20 @@ type Service struct {
 	Addresses  []string
 	Group      string
 	Preference string
+	DependsOn  []string
+	Strict     bool
 	Nodes      []string
 	PerNode    []NodePreference
 	// Agent is the key of a kind of agent; Command is its value, with words quoted as for a shell.
 	Agent, Command string
+	// Mount is the mount point if the agent is Mirror, whose Command is the backing device.
+	Mount string
 	// Check is the key of a check: http, tcp, dns, icmp or command; Target is its value.
 	Check, Target string
 }
+
+// Mirror is the key of a mirrored disk.
+const Mirror = "mirror"
 
 // NodePreference is an entry of per-node.
 type NodePreference struct{ Node, Preference string }
@@ -45,14 +52,12 @@ func (s *Service) Text() string {
 	if s.Group != "" {
 		line("group", Name(s.Group))
 	}
-	line("preference", number(s.Preference))
-	if len(s.Nodes) > 0 {
-		names := make([]string, len(s.Nodes))
-		for i, node := range s.Nodes {
-			names[i] = Name(node)
-		}
-		line("nodes", "["+strings.Join(names, ", ")+"]")
+	line("depends-on", names(s.DependsOn))
+	if s.Strict {
+		line("exclusion", "strict")
 	}
+	line("preference", number(s.Preference))
+	line("nodes", names(s.Nodes))
 	if len(s.PerNode) > 0 {
 		b.WriteString("    per-node:\n")
 	}
@@ -76,6 +81,13 @@ func (s *Service) Text() string {
 
 // agent writes the value of the agent, and its parameters if it has any.
 func (s *Service) agent() (value, parameters string) {
+	if s.Agent == Mirror {
+		value = "device: " + text(s.Command)
+		if s.Mount != "" {
+			value += ", mount: " + text(s.Mount)
+		}
+		return "{" + value + "}", ""
+	}
 	if k := kinds.Of(s.Agent); k != nil && k.Parameters {
 		if name, parameters, err := Parameters(s.Command); err == nil {
 			return text(name), parameters
@@ -158,6 +170,18 @@ func List(list []string) string {
 	out := make([]string, len(list))
 	for i, w := range list {
 		out[i] = text(w)
+	}
+	return "[" + strings.Join(out, ", ") + "]"
+}
+
+// names writes a list of names as YAML; "" if it is empty.
+func names(list []string) string {
+	if len(list) == 0 {
+		return ""
+	}
+	out := make([]string, len(list))
+	for i, w := range list {
+		out[i] = Name(w)
 	}
 	return "[" + strings.Join(out, ", ") + "]"
 }

@@ -1,0 +1,100 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"net/url"
+
+	"srr/internal/api"
+	"srr/internal/api/command"
+	"srr/internal/api/diagnosis"
+)
+
+// serviceData answers where a service runs, why, whether it is protected, and what happened.
+type serviceData struct {
+	serviceRow
+	Snap       *api.Snapshot
+	Unit       *api.Unit    // nil if the snapshot lacks it
+	Explain    *api.Explain // nil: the service is not configured on this node
+	Instances  []instanceRow
+	Unreported []chip
+	Disk       *diskView
+	Record     serviceRecord
+	Edit       bool // this user may change its configuration here
+}
+
+type instanceRow struct {
+	instanceView
+	Verbs []verbLink
+}
+
+func servicePath(name string) string { return "/services/" + url.PathEscape(name) }
+
+func (s *Server) service(v *visit) (page, error) {
+	svc, err := v.snap.FindService(v.r.PathValue("service"))
+	if err != nil {
+		return page{}, err
+	}
+	d := serviceData{
+		serviceRow: serviceRowOf(svc, whereByName(&v.snap)[svc.Name]), Snap: &v.snap, Unit: unitOf(&v.snap, svc),
+		Unreported: unreportedChips(svc), Disk: diskOf(v, svc), Edit: (svc.OwnFile || svc.Shared) && s.mayEdit(v),
+	}
+	d.Group = groupMarks(&v.snap)[svc.Group]
+	if d.Unit != nil {
+		d.Verbs = unitVerbs(v, d.Unit)
+	}
+	for i := range svc.Instances {
+		inst := &svc.Instances[i]
+		row := instanceRow{instanceView: viewOf(svc, inst)}
+		if n, err := v.snap.FindNode(inst.RouterID.String()); err == nil {
+			row.Verbs = offered(v, command.ForInstance, command.Target{Service: svc, Instance: inst, Node: n})
+		}
+		d.Instances = append(d.Instances, row)
+	}
+	d.Explain, err = s.explain(v, svc)
+	if err != nil {
+		return page{}, err
+	}
+	periods, err := limited(s, v, func(ctx context.Context) ([]api.Period, error) { return s.srrd.Periods(ctx, svc.Name) })
+	d.Record = recordOf(&v.snap, periods)
+	if err != nil { // The rest of the page matters more, and an older srrd has no periods.
+		d.Record.Trouble = err.Error()
+	}
+	return page{Title: svc.Name, Name: "service", Data: d, Live: onChange, Help: "services"}, nil
+}
+
+// explain returns the reasons for the placement of a service; nil if this node does not have it.
+func (s *Server) explain(v *visit, svc *api.Service) (*api.Explain, error) {
+	if !svc.Local {
+		return nil, nil
+	}
+	e, err := limited(s, v, func(ctx context.Context) (api.Explain, error) { return s.srrd.Explain(ctx, unitWord(svc.Unit())) })
+	switch {
+	case errors.Is(err, api.ErrNotFound):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	return &e, nil
+}
+
+func unitOf(s *api.Snapshot, svc *api.Service) *api.Unit {
+	for i := range s.Units {
+		if u := &s.Units[i]; u.Key() == svc.Unit() {
+			return u
+		}
+	}
+	return nil
+}
+
+// unitVerbs are the commands for a service or group as a whole. A node that has the unit takes them.
+func unitVerbs(v *visit, u *api.Unit) []verbLink {
+	switch n := diagnosis.NodeFor(&v.snap, u.Key()); {
+	case n == nil:
+		return nil
+	case n.Self:
+		return offered(v, command.ForUnit, command.Target{Unit: u})
+	default:
+		return offered(v, command.ForUnit, command.Target{Unit: u, Node: n})
+	}
+}

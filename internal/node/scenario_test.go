@@ -520,7 +520,7 @@ func (w *world) do(on string, f []string) {
 		}
 	}
 	reply, err := h.core.Command(w.time(), c)
-	if c.Verb == node.ConfirmedStopped && err == nil {
+	if c.Verb == node.ConfirmedStopped && err == nil && !strings.Contains(reply, "former boot") {
 		for _, h := range w.withID(c.Node) {
 			h.procs[c.Subject] = false // the operator has stopped it
 			if h.core != nil && stateOf(h, c.Subject) == service.Started {

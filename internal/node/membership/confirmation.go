@@ -27,6 +27,21 @@ func (v *View) Confirm(c discovery.Confirmation, why service.Reason) bool {
 	return true
 }
 
+// ConfirmFormerBoot ends the hold of a superseded boot on a service that the current boot reports, and reports whether
+// there was one. A flooded confirmation cannot do that, since it would contradict the current boot.
+func (v *View) ConfirmFormerBoot(id routerid.ID, name string) bool {
+	p := v.nodes[id]
+	if p == nil || p.identity.shared || len(p.Of(name).silenced) == 0 {
+		return false
+	}
+	if _, reported := p.Reports(name); !reported {
+		return false
+	}
+	p.releaseSilenced(name)
+	v.touchNode(p)
+	return true
+}
+
 // mayConfirm rejects a confirmation of a past boot or incarnation, or of a service that its node reports in any state
 // other than FailedHeld.
 func (v *View) mayConfirm(c discovery.Confirmation) bool {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/base/routerid"
 	"srr/internal/discovery"
 )
 
@@ -155,21 +154,6 @@ func (v *View) clearIdentity(p *Node) {
 			p.change(name, func(s *Instance) { s.silenced = nil })
 		}
 	}
-}
-
-// ConfirmFormerBoot ends the hold of a superseded boot on a service that the current boot reports, and reports whether
-// there was one. A flooded confirmation cannot do that, since it would contradict the current boot.
-func (v *View) ConfirmFormerBoot(id routerid.ID, name string) bool {
-	p := v.nodes[id]
-	if p == nil || p.identity.shared || len(p.Of(name).silenced) == 0 {
-		return false
-	}
-	if _, reported := p.Reports(name); !reported {
-		return false
-	}
-	p.releaseSilenced(name)
-	v.touchNode(p)
-	return true
 }
 
 // releaseSilenced applies a confirmation that no machine with this router ID holds the service.

@@ -12,7 +12,8 @@ import (
 // instance is one service on this node.
 //
 // Invariants:
-//   - state changes only in set, and only along service.Table. entry and phase always belong to the current state.
+//   - state changes only in set, and only along service.Table. A reload replaces an inactive instance by a new one in
+//     the same state. entry and phase always belong to the current state.
 //   - starting.called implies starting.owns: the addresses are requested before `start` is called.
 //   - Once `start` was called or the service was adopted, the instance stays in a held state until it has passed
 //     through Stopping. From FailedHeld it leaves only when its stop is verified or confirmed.

@@ -39,12 +39,16 @@ func (s *Set) List() []Alarm {
 func ByCode(alarms ...api.Alarm) (keyed []Alarm) {
 	count := map[string]int{}
 	for _, a := range alarms {
-		key := a.Code
 		count[a.Code]++
-		if n := count[a.Code]; n > 1 {
-			key = fmt.Sprint(a.Code, " ", n)
-		}
-		keyed = append(keyed, Alarm{key, a})
+		keyed = append(keyed, Alarm{numbered(a.Code, count[a.Code]), a})
 	}
 	return keyed
+}
+
+// numbered returns the key of the nth alarm with the same key.
+func numbered(key string, n int) string {
+	if n == 1 {
+		return key
+	}
+	return fmt.Sprint(key, " ", n)
 }

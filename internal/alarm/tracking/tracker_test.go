@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/identity"
 )
 
 func TestTracker(t *testing.T) {
@@ -33,5 +34,13 @@ func TestTracker(t *testing.T) {
 		if len(current) != len(step.alarms) || len(current) > 0 && !current[0].Since.Equal(start) {
 			t.Errorf("step %d: %+v", i, current)
 		}
+	}
+}
+
+// The repair of one certificate must not make the alarm of another one look new.
+func TestCertificatesKeepTheirKeys(t *testing.T) {
+	warnings := []identity.Warning{{Subject: "node.crt", Text: "expires"}, {Subject: "ca.crt", Text: "expires"}}
+	if before, after := Certificates(warnings, time.Time{}), Certificates(warnings[1:], time.Time{}); before[1].Key != after[0].Key {
+		t.Errorf("%q becomes %q", before[1].Key, after[0].Key)
 	}
 }

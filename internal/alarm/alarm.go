@@ -29,7 +29,8 @@ type Kind struct {
 	Means    string   // the cause, for the documentation, in Markdown
 	Do       string   // the remedy of an alarm, for the documentation, in Markdown
 
-	// Explains lists the problems that are not shown beside this one, if they concern the same service and node.
+	// Explains lists the problems that only restate this one, and are not shown beside it if they concern the same service
+	// and node. Consequences do not belong here: package diagnosis shows them beneath their cause.
 	Explains []Code
 	// Derived: no node raises it as an alarm.
 	Derived bool

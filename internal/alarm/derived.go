@@ -129,9 +129,8 @@ var (
 	})
 	ExclusionDiffers = declare(Kind{
 		Code: "exclusion-differs", Severity: Warning, Derived: true,
-		Advice:   "set the same exclusion on every node, and there: srrctl reload-config",
-		Means:    "The service is strict on only some of its nodes.",
-		Explains: []Code{"not-confirmed"},
+		Advice: "set the same exclusion on every node, and there: srrctl reload-config",
+		Means:  "The service is strict on only some of its nodes.",
 	})
 	CheckDiffers = declare(Kind{
 		Code: "check-differs", Severity: Notice, Derived: true,

@@ -95,10 +95,9 @@ var (
 	})
 	Refused = declare(Kind{
 		Code: "refused", Severity: Warning, About: "SERVICE",
-		Advice:   "srrctl show SERVICE",
-		Means:    "ospfd rejects this node's record for the service; the alarm text gives the reason. Other nodes keep using the last record that ospfd accepted.",
-		Do:       "Fix the cause that the alarm names, then run `srrctl activate SERVICE`.",
-		Explains: []Code{"not-confirmed"},
+		Advice: "srrctl show SERVICE",
+		Means:  "ospfd rejects this node's record for the service; the alarm text gives the reason. Other nodes keep using the last record that ospfd accepted.",
+		Do:     "Fix the cause that the alarm names, then run `srrctl activate SERVICE`.",
 	})
 	Check = declare(Kind{
 		Code: "check", Severity: Warning, About: "SERVICE",
@@ -118,14 +117,14 @@ var (
 		Advice:   "srrctl show SERVICE",
 		Means:    "The service runs on this node although srrd has not started it. srrd stops a strict service, which is a critical problem until then. It stops any other only [in some cases](agents.md#probes-and-strays), and none in maintenance mode. It never stops a service that is no longer configured; if that is a resource, no other node starts it.",
 		Do:       "Stop the service on this node, such as with `systemctl disable --now UNIT`, and find out what has started it: the boot, a package upgrade, another unit or an operator. If it ran on two nodes at once, check its data. If the service is no longer configured, either configure it again and run `srrctl reload-config`, or verify that it is not running and run `srrctl confirm-stopped ROUTER-ID SERVICE` with the router ID of this node.",
-		Explains: []Code{"not-confirmed", "not-protected"},
+		Explains: []Code{"not-protected"},
 	})
 	Probe = declare(Kind{
 		Code: "probe", Severity: Warning, About: "SERVICE",
 		Advice:   "srrctl show SERVICE",
 		Means:    "A probe failed or timed out, so srrd cannot tell whether the service runs on this standby. After a periodic probe nothing is stopped; after the first probe, the service is stopped as a precaution.",
 		Do:       "The text gives the cause, such as an unresponsive systemd or a `monitor` action that hangs. The alarm ends with the next probe that succeeds.",
-		Explains: []Code{"not-confirmed", "not-protected"},
+		Explains: []Code{"not-protected"},
 	})
 	UnitAtBoot = declare(Kind{
 		Code: "unit-at-boot", Severity: Warning, About: "SERVICE",
@@ -168,7 +167,7 @@ var (
 		Advice:   "srrctl show SERVICE",
 		Means:    "The configuration of the service differs on another node, in its agent, group, dependencies, scope or release. Nodes whose configuration differs from the active node's rank lower; if the group differs, they do not take over the service.",
 		Do:       "Compare the nodes with `srrctl show SERVICE`, make the configuration files match, and run `srrctl reload-config`.",
-		Explains: []Code{"not-confirmed", "not-protected"},
+		Explains: []Code{"not-protected"},
 	})
 	Addresses = declare(Kind{
 		Code: "addresses", Severity: Notice, About: "SERVICE", AnyNode: true,

@@ -5,7 +5,7 @@ import (
 	"srr/internal/base/routerid"
 )
 
-// Action is a command that remedies a problem. Exactly one of Request, Mirror and Voters is set. It is
+// Action is a command that remedies a problem. Exactly one of Request, Mirror, Voters and Shared is set. It is
 // never confirmed in advance: a command that needs a confirmation is refused at first, as usual.
 type Action struct {
 	Title string `json:"title"` // button label: "Clear"
@@ -14,6 +14,7 @@ type Action struct {
 	Request *Request      `json:"request,omitempty"`
 	Mirror  *MirrorChange `json:"mirror,omitempty"`
 	Voters  *VoterChange  `json:"voters,omitempty"`
+	Shared  *SharedChange `json:"shared,omitempty"`
 }
 
 // Change returns the request of the action; nil if it is of a kind that this version does not know.
@@ -23,6 +24,8 @@ func (a *Action) Change() Change {
 		return a.Mirror
 	case a.Voters != nil:
 		return a.Voters
+	case a.Shared != nil:
+		return a.Shared
 	case a.Request != nil:
 		return a.Request
 	}

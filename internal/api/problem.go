@@ -18,6 +18,12 @@ type Problem struct {
 	Since    time.Time  `json:"since,omitzero"`
 	Advice   string     `json:"advice,omitempty"` // the remedy, often a command
 	Action   *Action    `json:"action,omitempty"` // the remedy in structured form, if it is a command
+	// Alternatives are further commands that Advice names. Which one is right is for an operator to decide.
+	Alternatives []*Action `json:"alternatives,omitempty"`
+	// Absent is the node or witness whose absence the problem reports. It is the responding node if that is cut off.
+	Absent string `json:"absent,omitempty"`
+	// CausedBy is set if the problem is only a consequence. It lists the values of Absent of its causes.
+	CausedBy []string `json:"caused_by,omitempty"`
 	// Protection: the service is not affected yet, but a failover would be.
 	Protection bool `json:"protection,omitempty"`
 	// Subjects lists the subjects of the problems that diagnosis.Condense has merged into this one. About then has only

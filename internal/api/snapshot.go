@@ -104,6 +104,7 @@ type Alarm struct {
 	Since    time.Time   `json:"since,omitzero"`
 	Service  string      `json:"service,omitempty"`
 	RouterID routerid.ID `json:"router_id,omitzero"` // of the node concerned
+	Absent   string      `json:"absent,omitempty"`   // the voter whose silence the alarm reports
 	Text     string      `json:"text"`
 	Advice   string      `json:"advice,omitempty"` // the remedy
 	Action   *Action     `json:"action,omitempty"` // the remedy in structured form, if it is a command

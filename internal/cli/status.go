@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -14,9 +15,10 @@ func (a *app) status() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status [--exit-code]", Short: "Show the cluster's problems, nodes and services",
 		Long: `Shows the cluster as this node sees it. Problems come first, the most severe at the top,
-each with the command to run next. The nodes, the quorum, the replicas of mirrored disks
-and the services follow. Problems that several services share take one line; -o json
-lists each.
+each with the command to run next. What follows from an absent node is indented beneath
+it. The nodes, the quorum, the replicas of mirrored disks and the services follow.
+Problems that several services share take one line; -o json lists each, and names the
+causes of a consequence in caused_by.
 
 A service is served if it runs, passes its health check and has its addresses announced.
 It is protected if a standby has shown that it would take over. An anycast service is
@@ -130,12 +132,22 @@ func (p *printer) printProblems(s *api.Snapshot, problems []api.Problem) {
 		return
 	}
 	rows := [][]cell{head("SEVERITY", "WHAT", "FOR", "WHY")}
-	for _, pr := range diagnosis.Condense(problems) {
+	note := func(c cell) { rows = append(rows, []cell{text(" "), text(" "), text(" "), c}) }
+	add := func(indent string, pr *api.Problem, impact string) {
 		rows = append(rows, []cell{
-			in(severityStyle[pr.Severity], string(pr.Severity)), text(pr.Subject), text(age(pr.Since, s.At)), text(pr.Text),
+			in(severityStyle[pr.Severity], indent+string(pr.Severity)), text(indent + pr.Subject), text(age(pr.Since, s.At)), text(pr.Text),
 		})
+		if impact != "" {
+			note(in(bold, impact))
+		}
 		if pr.Advice != "" {
-			rows = append(rows, []cell{text(" "), text(" "), text(" "), in(faint, "-> "+pr.Advice)})
+			note(in(faint, "-> "+pr.Advice))
+		}
+	}
+	for _, incident := range diagnosis.Fold(problems) {
+		add("", &incident.Problem, incident.Impact)
+		for _, pr := range slices.Concat(incident.Causes, incident.Consequences) {
+			add("  ", &pr, "")
 		}
 	}
 	p.table(rows...)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"mime"
 	"mime/quotedprintable"
+	"slices"
 	"strings"
 	"time"
 )
@@ -39,11 +40,14 @@ func folded(s string) string { return strings.ReplaceAll(s, "?= =?", "?=\r\n =?"
 // body formats the message as plain text.
 func body(m Message) string {
 	var b strings.Builder
+	written := map[string]bool{}
 	for i := range m.Notices {
-		n := &m.Notices[i]
-		fmt.Fprintf(&b, "%s  %s\n", n.At.UTC().Format("2006-01-02 15:04:05Z"), n)
-		if n.Advice != "" {
-			fmt.Fprintf(&b, "    %s\n", n.Advice)
+		switch n := &m.Notices[i]; {
+		case n.Incident == "":
+			writeNotice(&b, "", n)
+		case !written[n.Incident]:
+			written[n.Incident] = true
+			writeIncident(&b, n.Incident, m.Notices)
 		}
 	}
 	if m.Lost > 0 {
@@ -51,4 +55,30 @@ func body(m Message) string {
 	}
 	fmt.Fprintf(&b, "\nReported by node %s (%s) of cluster %s.\nOn any node: srrctl status\n", m.Node, m.ID, m.Cluster)
 	return b.String()
+}
+
+// writeIncident writes a headline with the worst event, and beneath it the causes and then their consequences.
+func writeIncident(b *strings.Builder, incident string, all []Notice) {
+	var causes, consequences []Notice
+	for i := range all {
+		switch n := &all[i]; {
+		case n.Incident != incident:
+		case n.Consequence:
+			consequences = append(consequences, *n)
+		default:
+			causes = append(causes, *n)
+		}
+	}
+	m := Message{Notices: slices.Concat(causes, consequences)}
+	fmt.Fprintf(b, "%s: %s\n", m.Worst(), incident)
+	for i := range m.Notices {
+		writeNotice(b, "    ", &m.Notices[i])
+	}
+}
+
+func writeNotice(b *strings.Builder, indent string, n *Notice) {
+	fmt.Fprintf(b, "%s%s  %s\n", indent, n.At.UTC().Format("2006-01-02 15:04:05Z"), n)
+	if n.Advice != "" {
+		fmt.Fprintf(b, "%s    %s\n", indent, n.Advice)
+	}
 }

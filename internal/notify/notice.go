@@ -37,6 +37,10 @@ type Notice struct {
 	Advice  string    `json:"advice,omitempty"` // what to do, often a command
 	// Subjects lists the individual subjects if identical notices were merged.
 	Subjects []string `json:"subjects,omitempty"`
+	// Incident names the cause, such as "nodes n2, n3: cannot be reached", in all notices that belong together.
+	Incident string `json:"incident,omitempty"`
+	// Consequence: the notice reports what follows from the incident's cause, not the cause itself.
+	Consequence bool `json:"consequence,omitempty"`
 	// Of a failover: the names of the nodes, and what made it necessary.
 	From string `json:"from,omitempty"`
 	To   string `json:"to,omitempty"`
@@ -82,14 +86,18 @@ func (m *Message) Worst() Event {
 	return Test
 }
 
-// Summary is the message in one line: its worst notice, and how many more.
+// Summary is the message in one line: its worst notice after the cause of that, and how many more.
 func (m *Message) Summary() string {
 	worst := m.Worst()
 	i := slices.IndexFunc(m.Notices, func(n Notice) bool { return n.Event == worst })
 	if i < 0 {
 		return string(worst)
 	}
-	s := m.Notices[i].String()
+	n := &m.Notices[i]
+	s := n.String()
+	if n.Consequence {
+		s = fmt.Sprintf("%s: %s; %s: %s", worst, n.Incident, n.Subject, n.Text)
+	}
 	if more := len(m.Notices) - 1; more > 0 {
 		s = fmt.Sprintf("%s (and %d more)", cut(s, 150), more)
 	}
@@ -118,7 +126,7 @@ func cut(s string, n int) string {
 }
 
 func cleaned(n Notice) Notice {
-	for _, s := range []*string{&n.Subject, &n.Text, &n.Advice, &n.From, &n.To, &n.Why} {
+	for _, s := range []*string{&n.Subject, &n.Text, &n.Advice, &n.Incident, &n.From, &n.To, &n.Why} {
 		*s = clean(*s)
 	}
 	return n

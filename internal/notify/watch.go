@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"srr/internal/alarm"
@@ -93,9 +94,11 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 	for _, n := range w.failovers(s) {
 		out = append(out, draft{Notice: n})
 	}
-	w.follow(now, s)
+	own, cluster := diagnosis.ProblemsByOrigin(s)
+	w.follow(now, s, own, cluster)
 	w.unsure = slices.DeleteFunc(w.unsure, func(u unsure) bool { return now-u.at > detectionDelay })
 	out = append(out, w.elect(now, s)...)
+	incidents := sync.OnceValue(func() []diagnosis.Incident { return diagnosis.Fold(slices.Concat(own, cluster)) })
 	for _, k := range slices.SortedFunc(maps.Keys(w.subjects), compareKeys) {
 		x := w.subjects[k]
 		if x.now == x.reported {
@@ -107,7 +110,7 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 		if w.due(x) > now {
 			continue
 		}
-		n := x.notice()
+		n := x.notice(incidents())
 		x.reported = x.now
 		if k.own || w.speaker == s.RouterID {
 			out = append(out, n)
@@ -130,6 +133,9 @@ func condense(all []draft) (out []Notice) {
 	for _, set := range diagnosis.Alike(problems) {
 		n, p := all[set[0]], diagnosis.Merge(problems, set)
 		n.Subject, n.Subjects, n.Text, n.Advice, n.At = p.Subject, p.Subjects, p.Text, p.Advice, p.Since
+		if slices.ContainsFunc(set, func(i int) bool { return all[i].Incident != n.Incident }) {
+			n.Incident, n.Consequence = "", false
+		}
 		out = append(out, n.Notice)
 	}
 	return out
@@ -168,14 +174,13 @@ func (w *Watcher) join(now time.Duration, s *api.Snapshot) bool {
 }
 
 // follow updates the level of each subject.
-func (w *Watcher) follow(now time.Duration, s *api.Snapshot) {
+func (w *Watcher) follow(now time.Duration, s *api.Snapshot, own, cluster []api.Problem) {
 	worst := map[key]api.Problem{}
 	note := func(k key, p api.Problem) {
 		if was, ok := worst[k]; levels[p.Severity] > fine && (!ok || levels[p.Severity] > levels[was.Severity]) {
 			worst[k] = p
 		}
 	}
-	own, cluster := diagnosis.ProblemsByOrigin(s)
 	unsettled := w.expose(now, s, cluster)
 	for _, p := range cluster {
 		if !p.Protection || now >= w.exposed[p.Subject] {
@@ -251,7 +256,7 @@ func ownSubject(about api.Subject, s *api.Snapshot) string {
 	return about.Title() + " on " + node
 }
 
-func (x *subject) notice() draft {
+func (x *subject) notice(incidents []diagnosis.Incident) draft {
 	n := Notice{Subject: x.worst.Subject, At: x.at, Text: x.worst.Text, Advice: x.worst.Advice}
 	switch x.now {
 	case failed:
@@ -260,6 +265,10 @@ func (x *subject) notice() draft {
 		n.Event = Degraded
 	default:
 		n.Event, n.Text, n.Advice = Return, "resolved: "+x.worst.Text, ""
+	}
+	i := slices.IndexFunc(incidents, func(in diagnosis.Incident) bool { return in.Includes(&x.worst) })
+	if x.now != fine && i >= 0 && len(incidents[i].Causes)+len(incidents[i].Consequences) > 0 {
+		n.Incident, n.Consequence = incidents[i].Subject+": "+incidents[i].Text, x.worst.Absent == ""
 	}
 	return draft{cleaned(n), x.worst.Code, x.worst.About}
 }

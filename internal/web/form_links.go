@@ -124,8 +124,8 @@ func actionLink(v *visit, a *api.Action) *verbLink {
 		return nil
 	}
 	at := a.On
-	if pageOfForm(f) != verbPage { // An administrator's command is not forwarded.
-		if at != 0 && at != v.snap.RouterID {
+	if pageOfForm(f) != verbPage { // An administrator's command is not forwarded. The form of a disk leads on to its primary.
+		if at != 0 && at != v.snap.RouterID && f.Runs != command.OnPrimary {
 			return nil
 		}
 		at = 0

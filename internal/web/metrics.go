@@ -198,7 +198,7 @@ var verificationMetrics = []struct {
 }
 
 func problemMetrics(e *exposition, s *api.Snapshot) {
-	b := bannerOf(s)
+	b := countUp(s, diagnosis.Condense(diagnosis.Problems(s))) // consequences count, too
 	e.family("srr_problems", "gauge", "Problems in the cluster, as seen from this node.")
 	e.sample("srr_problems", float64(b.Critical), "severity", "critical")
 	e.sample("srr_problems", float64(b.Warning), "severity", "warning")

@@ -2,7 +2,6 @@ package web
 
 import (
 	"cmp"
-	"fmt"
 	"net/url"
 	"slices"
 
@@ -19,7 +18,7 @@ type banner struct {
 }
 
 func bannerOf(s *api.Snapshot) banner {
-	return countUp(s, diagnosis.Condense(diagnosis.Problems(s)))
+	return countUp(s, headlines(diagnosis.Fold(diagnosis.Problems(s))))
 }
 
 // Verdicts sums up the verdicts in words.
@@ -60,13 +59,6 @@ type overviewData struct {
 	Nodes    []nodeRow
 }
 
-type problemRow struct {
-	api.Problem
-	ID, Class, Link string
-	Do              *verbLink  // the advised action, if the console offers it
-	Group           *groupMark // if it is about one
-}
-
 // serviceRow is one service with its placement.
 type serviceRow struct {
 	ID        string
@@ -89,20 +81,10 @@ type chip struct {
 }
 
 func (s *Server) overview(v *visit) (page, error) {
-	problems := diagnosis.Condense(diagnosis.Problems(&v.snap))
-	d := overviewData{Banner: countUp(&v.snap, problems), Snap: &v.snap, Quorum: quorumOf(v), Nodes: nodeRows(&v.snap)}
+	incidents := diagnosis.Fold(diagnosis.Problems(&v.snap))
+	d := overviewData{Banner: countUp(&v.snap, headlines(incidents)), Snap: &v.snap, Quorum: quorumOf(v), Nodes: nodeRows(&v.snap)}
 	groups := groupMarks(&v.snap)
-	seen := map[string]int{}
-	for _, p := range problems {
-		id := partID("problem", p.Subject, p.Text)
-		seen[id]++
-		if seen[id] > 1 {
-			id = fmt.Sprintf("%s-%d", id, seen[id])
-		}
-		row := problemRow{Problem: p, ID: id, Class: severityClass[p.Severity], Link: subjectPath(&v.snap, p.About), Do: actionLink(v, p.Action)}
-		row.Group = groups[p.About.Group]
-		d.Problems = append(d.Problems, row)
-	}
+	d.Problems = s.problemList(v, incidents, groups)
 	for i, w := range diagnosis.LocateAll(&v.snap) {
 		row := serviceRowOf(&v.snap.Services[i], w)
 		row.Group = groups[row.Service.Group]

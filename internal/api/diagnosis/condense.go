@@ -77,8 +77,8 @@ func Merge(problems []api.Problem, set []int) api.Problem {
 		if p.Text != first.Text {
 			all.Text = anyService(first.Text, first.Subject)
 		}
-		if p.Advice != first.Advice {
-			all.Advice, all.Action = anyService(first.Advice, first.Subject), nil
+		if p.Advice != first.Advice && first.Advice != "" {
+			all.Advice = first.Advice + "; likewise for the others"
 		}
 		if !p.Since.IsZero() && (all.Since.IsZero() || p.Since.Before(all.Since)) {
 			all.Since = p.Since

@@ -38,8 +38,8 @@ func TestCondense(t *testing.T) {
 	}
 	got := diagnosis.Condense(all)
 	want := append([]string{
-		"s0, s1 and 998 more: the preflight of SERVICE fails: no SERVICE.service in s1000 -> srrctl show SERVICE",
-		"disk, web: the preflight of disk fails -> srrctl show SERVICE",
+		"s0, s1 and 998 more: the preflight of SERVICE fails: no SERVICE.service in s1000 -> srrctl show s0; likewise for the others",
+		"disk, web: the preflight of disk fails -> srrctl show disk; likewise for the others",
 		"disk: runs nowhere -> srrctl show disk", "web: runs nowhere -> srrctl show web",
 	}, lines(all[len(all)-4:])...)
 	if diff := cmp.Diff(want, lines(got)); diff != "" {

@@ -13,6 +13,7 @@ type finding struct {
 	own    bool      // only the responding node knows it
 	raised bool      // it is an alarm of the responding node, not derived from the state of the cluster
 	cause  api.Cause // of the protection verdict that the finding reports, or could be the reason for
+	holder string    // the node whose instance the finding reports as not confirmed
 	effect string    // introduces the text of a finding that explains this one
 }
 
@@ -38,6 +39,19 @@ func (f finding) since(t time.Time) finding {
 func (f finding) with(r remedy) finding {
 	f.Advice = r.advice
 	f.Action = r.action
+	return f
+}
+
+// or adds an alternative to the advice, for the case that the condition describes.
+func (f finding) or(condition string, a *api.Action) finding {
+	f.Advice += "; " + condition + ": " + a.Command()
+	f.Alternatives = append(f.Alternatives, a)
+	return f
+}
+
+// absence marks a finding as the report that a member is absent, which makes it a possible cause of others.
+func (f finding) absence(member string) finding {
+	f.Absent = member
 	return f
 }
 

@@ -14,16 +14,21 @@ var severityOrder = map[api.Severity]int{api.Critical: 0, api.Warning: 1, api.No
 func Problems(s *api.Snapshot) []api.Problem {
 	own, cluster := ProblemsByOrigin(s)
 	p := slices.Concat(own, cluster)
-	slices.SortStableFunc(p, func(a, b api.Problem) int {
-		return cmp.Compare(severityOrder[a.Severity], severityOrder[b.Severity])
-	})
+	slices.SortStableFunc(p, worstFirst)
 	return p
+}
+
+func worstFirst(a, b api.Problem) int {
+	return cmp.Compare(severityOrder[a.Severity], severityOrder[b.Severity])
 }
 
 // ProblemsByOrigin returns separately the problems that only the responding node knows (its medium, gate and alarms),
 // and those of units, services and nodes, which every node sees.
 func ProblemsByOrigin(s *api.Snapshot) (own, cluster []api.Problem) {
-	for _, f := range reduce(newView(s).findings()) {
+	v := newView(s)
+	kept := reduce(v.findings())
+	v.attribute(kept)
+	for _, f := range kept {
 		if f.own {
 			own = append(own, f.Problem)
 		} else {

@@ -19,7 +19,7 @@ func (v *view) nodeProblems(n *api.Node) (all []finding) {
 	case n.State == api.NodeSuspect:
 		all = append(all, found(alarm.Suspect, about, join("suspected to be down", n.Source)).since(n.Since))
 	case n.State == api.NodeSilent && !n.Has(api.FlagDetached):
-		all = append(all, found(alarm.Silent, about, "is reachable, but srrd there is silent").since(n.Since))
+		all = append(all, found(alarm.Silent, about, "is reachable, but srrd there is silent").since(n.Since).absence(n.Title()))
 	}
 	if n.State == api.NodeDown {
 		return all // its flags may be long outdated
@@ -36,13 +36,13 @@ func (v *view) unreachable(n *api.Node) finding {
 	if n.Awaited {
 		return found(alarm.Awaited, aboutNode(n), "not heard yet: srrd on this node has just started")
 	}
-	f := found(alarm.Unreachable, aboutNode(n), "cannot be reached")
+	f := found(alarm.Unreachable, aboutNode(n), "cannot be reached").absence(n.Title())
 	if n.Source == api.SourceNotHeard {
 		f.Text += ", or its srrd does not run"
 	}
 	advice := "check its power and its links; there: " + v.neighborsCommand()
 	if m := v.Shared.Member(n.Name); m != nil && !m.Witness {
-		return f.advise(advice + ifLost(n.Name))
+		return f.advise(advice).orLost(n.Name)
 	}
 	if n.Expected != "" || n.Source != api.SourceNotHeard && n.LastSeen.IsZero() { // an older srrd sets neither, and cannot forget
 		return f.advise(advice)
@@ -161,19 +161,24 @@ func (v *view) idleProblems(n *api.Node) []finding {
 	if !n.NoServices || v.blind {
 		return nil
 	}
+	offered := slices.IndexFunc(v.Services, func(s api.Service) bool { return len(s.Select((*api.Instance).Offered)) > 0 })
 	var f finding
 	switch {
-	case slices.ContainsFunc(v.Services, func(s api.Service) bool { return len(s.Select((*api.Instance).Offered)) > 0 }):
+	case offered >= 0:
 		f = found(alarm.Idle, aboutNode(n), "has no activated service, so it cannot take over from any node")
-		f.Advice = "there: add the services to the configuration and run srrctl reload-config, or srrctl activate SERVICE"
+		name := v.Services[offered].Name
+		f.Advice = "there: add a service such as " + name + " to the configuration and run srrctl reload-config"
+		f.Alternatives = []*api.Action{api.RequestAction("Reload configuration", n.RouterID, api.Request{Verb: api.ReloadConfig})}
 		if v.Shared != nil {
-			f.Advice = "add it to the nodes of a service with srrctl config edit SERVICE; or there: srrctl activate SERVICE"
+			f.Advice, f.Alternatives = "add it to the nodes of a service, such as with srrctl config edit "+name, nil
 		}
+		f = f.or("or there", activateAction(n.RouterID, name))
 	case n.Self && len(v.Services) == 0: // a service that no node has activated has its own notice
 		f = found(alarm.Idle, aboutNode(n), "has no services, nor has any other node").rated(api.Notice)
 		f.Advice = "add a service to the configuration, then: srrctl reload-config"
+		f.Alternatives = []*api.Action{api.ReloadAction()}
 		if v.Shared != nil {
-			f.Advice = "define a service in a file, then: srrctl config apply FILE"
+			f.Advice, f.Alternatives = "define a service in a file, then: srrctl config apply FILE", nil
 		}
 	default:
 		return nil

@@ -37,11 +37,14 @@ func (v *view) replicaProblems(svc *api.Service) (p []finding) {
 	for i := range m.Copies {
 		n := v.NodeNamed(m.Copies[i].Node)
 		if n != nil && n.State == api.NodeUp && svc.On(n.RouterID) == nil {
-			r := advise("configure " + svc.Name + " on " + n.Title() + ", as on " + v.Node)
+			f := found(alarm.ReplicaUnused, about, n.Title()+" has a replica, but the service is not configured there, so that replica is not kept up to date")
+			f.Advice = "configure " + svc.Name + " on " + n.Title() + ", as on " + v.Node
 			if v.Shared != nil {
-				r = advise("add it to nodes with srrctl config edit " + svc.Name + "; or srrctl mirror remove " + svc.Name + " " + n.Title())
+				remove := &api.Action{Title: "Remove replica", Mirror: &api.MirrorChange{Do: api.MirrorRemove, Service: svc.Name, Node: n.Title()}}
+				f.Advice = "add it to nodes with srrctl config edit " + svc.Name + "; or " + remove.Command()
+				f.Alternatives = []*api.Action{remove}
 			}
-			add(alarm.ReplicaUnused, n.Title()+" has a replica, but the service is not configured there, so that replica is not kept up to date", r)
+			p = append(p, f)
 		}
 	}
 	if len(svc.Running()) == 0 && !slices.ContainsFunc(m.Copies, mayHaveData) {

@@ -17,7 +17,7 @@ func (v *view) selfProblems() (all []finding) {
 	switch reasons := strings.Join(v.Gate.Reasons, "; "); v.Gate.State {
 	case api.GateCutOff:
 		f := found(alarm.CutOff, about, join("cut off: starts nothing, announces only addresses whose interface or routing session is up", reasons))
-		all = append(all, f.since(v.Gate.Since).advise("check the links and routers adjacent to this node").local())
+		all = append(all, f.since(v.Gate.Since).absence(about.Node).advise("check the links and routers adjacent to this node").local())
 	case api.GateJoining:
 		f := found(alarm.Joining, about, join("joining: starts nothing yet", reasons))
 		all = append(all, f.since(v.Gate.Since).local())
@@ -43,7 +43,13 @@ func (v *view) alarmFinding(a *api.Alarm) finding {
 	}
 	f := found(code, about, a.Text).rated(a.Severity).since(a.Since).with(remedy{a.Advice, a.Action}).local()
 	f.raised = true
-	return f
+	switch q := v.Quorum; {
+	case code == alarm.Quorum && q != nil && q.Set > 0 && !q.Reached && !v.blind:
+		return f.or("only if most voters are permanently lost", recoverAction())
+	case code == alarm.Copy && f.Advice == alarm.Of(code).AdviceFor(a.Service, ""):
+		return f.advise("fix its device, or move the files away").or("if the device is a new one", addReplicaAction(a.Service, v.Node))
+	}
+	return f.absence(a.Absent)
 }
 
 // alarm returns the responding node's alarm with a code and service, or the zero value.

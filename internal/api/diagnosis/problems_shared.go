@@ -21,14 +21,14 @@ func (v *view) sharedProblems() (all []finding) {
 		case api.MemberDiverged:
 			all = append(all, found(alarm.Diverged, about, "is on another branch of the shared configuration"))
 		case api.MemberVacant:
-			advice := "run the join command on that host; for a new token: srrctl node replace " + m.Name + "; to cancel: srrctl node remove " + m.Name
-			all = append(all, found(alarm.Vacant, about, "is a member, but no host has joined as it").advise(advice))
+			f := found(alarm.Vacant, about, "is a member, but no host has joined as it").absence(m.Name).advise("run the join command on that host")
+			all = append(all, f.or("for a new token", replaceAction(m.Name)).or("to cancel", removeAction(m.Name)))
 		case api.MemberUnreachable: // A node that is not up, and a voter that does not respond, have their own problems.
 			if n, err := v.FindNode(m.Name); err == nil && n.State == api.NodeUp && m.Detail != "" {
 				all = append(all, found(alarm.NotSynced, about, join("is up, but does not receive the shared configuration", m.Detail)))
 			} else if m.Witness && m.Detail != "" {
 				f := found(alarm.NotSynced, about, join("is a witness, and does not receive the shared configuration", m.Detail))
-				all = append(all, f.advise("there: systemctl status srr-witness"+ifLost(m.Name)))
+				all = append(all, f.absence(m.Name).advise("there: systemctl status srr-witness").orLost(m.Name))
 			}
 		}
 	}
@@ -46,9 +46,9 @@ func (v *view) aboutMember(m *api.SharedMember) api.Subject {
 	return about
 }
 
-// ifLost continues the advice for a member that does not respond.
-func ifLost(member string) string {
-	return "; only if it is permanently lost: srrctl node replace " + member
+// orLost continues the advice for a member that does not respond.
+func (f finding) orLost(member string) finding {
+	return f.or("if it is retired", removeAction(member)).or("only if it is permanently lost", replaceAction(member))
 }
 
 // isVacant reports whether no host has joined under a node's name.

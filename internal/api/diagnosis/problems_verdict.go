@@ -31,15 +31,20 @@ func needsFinding(v *api.Verdict) bool {
 
 func servedProblems(svc *api.Service) []finding {
 	s, about := svc.Served, aboutService(svc.Name)
+	unconfirmed := func(text string) []finding {
+		f := found(alarm.NotConfirmed, about, text+s.Reason).rated(s.Severity())
+		f.holder = s.Node
+		return []finding{f}
+	}
 	switch {
 	case !needsFinding(s):
 	case s.Cause == api.CauseNotAnnounced, s.Cause == api.CauseForeignRoute,
 		s.Answer == api.AnswerNo && (s.Cause == api.CauseNoAnswer || svc.Anycast != nil):
 		return []finding{found(alarm.NotServed, about, "not served: "+s.Reason).rated(outageSeverity(svc))}
 	case s.Answer == api.AnswerNo:
-		return []finding{found(alarm.NotConfirmed, about, "not served: "+s.Reason).rated(s.Severity())}
+		return unconfirmed("not served: ")
 	case s.Answer == api.AnswerUnknown:
-		return []finding{found(alarm.NotConfirmed, about, "not known whether it is served: "+s.Reason).rated(s.Severity())}
+		return unconfirmed("not known whether it is served: ")
 	}
 	return nil
 }

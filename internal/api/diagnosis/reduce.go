@@ -41,6 +41,8 @@ func (f *finding) explainedBy(other *finding) bool {
 	switch {
 	case f.About.Node != "" && f.About.RouterID != other.About.RouterID:
 		return false
+	case f.holder != "" && other.About.Node != "" && f.holder != other.About.Node:
+		return false
 	case f.cause != "" && f.cause != other.cause:
 		return false
 	case f.Code == other.Code: // of an alarm and its derived counterpart, one remains

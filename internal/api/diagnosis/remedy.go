@@ -30,6 +30,18 @@ func addReplicaAction(name, node string) *api.Action {
 	return &api.Action{Title: "Add replica", Mirror: &api.MirrorChange{Do: api.MirrorAdd, Service: name, Node: node}}
 }
 
+func replaceAction(member string) *api.Action {
+	return &api.Action{Title: "Replace " + member, Shared: &api.SharedChange{Do: api.SharedReplaceNode, Node: member}}
+}
+
+func removeAction(member string) *api.Action {
+	return &api.Action{Title: "Remove " + member, Shared: &api.SharedChange{Do: api.SharedRemoveNode, Node: member}}
+}
+
+func recoverAction() *api.Action {
+	return &api.Action{Title: "Recover quorum", Voters: &api.VoterChange{Recover: true}}
+}
+
 // actionOnNodeFor directs an action about a unit to a node that has the unit.
 func (v *view) actionOnNodeFor(u service.Unit, a *api.Action) remedy {
 	if n := v.nodeFor(u); n != nil && !n.Self {

@@ -77,7 +77,7 @@ func (q *Quorum) voterAlarm(now time.Duration, v *lease.VoterStatus, all []lease
 		return api.Alarm{Text: "voter " + v.Node + " cannot write: " + v.WriteFault}
 	case recent:
 	case !v.Responding: // without the reason, which may change with each attempt
-		return api.Alarm{Text: "voter " + v.Node + " does not answer this node"}
+		return api.Alarm{Text: "voter " + v.Node + " does not answer this node", Absent: v.Node}
 	case v.StorageLost:
 		return api.Alarm{Text: "voter " + v.Node + " has lost its voting state: " + readmitAdvice(v.Node, all), Action: readmit(v.Node, all)}
 	}

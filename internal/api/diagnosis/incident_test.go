@@ -1,0 +1,66 @@
+package diagnosis_test
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/api/apitest"
+	"srr/internal/api/diagnosis"
+)
+
+func outline(s *api.Snapshot) (all []string) {
+	for _, in := range diagnosis.Fold(diagnosis.Problems(s)) {
+		all = append(all, string(in.Severity)+" "+in.Subject+": "+string(in.Code))
+		for _, p := range append(in.Causes, in.Consequences...) {
+			all = append(all, "  "+p.Subject+": "+string(p.Code))
+		}
+	}
+	return all
+}
+
+func TestFold(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*api.Snapshot)
+		want   []string
+	}{
+		"two dead servers": {func(*api.Snapshot) {}, []string{
+			"critical nodes n2, n3: unreachable", "  node n2: unreachable", "  node n3: unreachable",
+			"  cluster: quorum", "  db: not-seen", "  cluster: voter", "  cluster: voter", "  web: not-protected",
+		}},
+		"an unrelated fault": {func(s *api.Snapshot) {
+			s.Alarms = []api.Alarm{api.NewAlarm(alarm.Publish, api.Alarm{Service: "web"})}
+		}, []string{
+			"critical nodes n2, n3: unreachable", "  node n2: unreachable", "  node n3: unreachable", "  db: not-seen", "  web: not-protected",
+			"warning web: publish",
+		}},
+		"a server that is up has a part in it": {func(s *api.Snapshot) {
+			s.Nodes[1].State = api.NodeUp
+			s.Services, s.Units = s.Services[1:], s.Units[1:]
+		}, []string{
+			"critical cluster: quorum", "warning node n3: unreachable", "  cluster: voter", "warning cluster: voter", "warning web: not-protected",
+		}},
+		"a dead server and a dead witness": {func(s *api.Snapshot) {
+			s.Nodes, s.Services, s.Units = s.Nodes[:2], nil, nil
+		}, []string{"critical nodes n2, n3: unreachable", "  node n2: unreachable", "  cluster: voter", "  cluster: quorum", "  cluster: voter"}},
+	} {
+		s := apitest.TwoDown()
+		c.change(&s)
+		if diff := cmp.Diff(c.want, outline(&s)); diff != "" {
+			t.Errorf("%s: %s", name, diff)
+		}
+	}
+}
+
+// A fault of a standby says nothing about the instance that serves.
+func TestStandbyHidesNoFaultOfTheHolder(t *testing.T) {
+	s := apitest.Healthy()
+	dns := &s.Services[1]
+	dns.Instances[0].State = "active/failed"
+	dns.Served = &api.Verdict{Answer: api.AnswerUnknown, Cause: api.CauseStale, Node: "n2"}
+	if diff := cmp.Diff([]string{"warning dns: failed", "warning dns: not-confirmed"}, outline(&s)); diff != "" {
+		t.Error(diff)
+	}
+}

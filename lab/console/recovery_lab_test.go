@@ -40,13 +40,12 @@ func TestBrowserFromADeadServerToGreen(t *testing.T) {
 		/^node n3 cannot be reached/.test(document.querySelector(".problems > li").textContent) &&
 		/web not protected/.test(document.querySelector(".problems .consequences")?.textContent)`)
 	b.Picture("lab-dead-server")
+	b.Run(chromedp.EmulateViewport(390, 800))
+	b.Picture("lab-dead-server-phone")
 
 	b.Run(chromedp.Click(`.problems a.button[href*="do=remove-node"]`), chromedp.WaitVisible("#dry-run"), chromedp.Click("#dry-run"))
-	b.Wait(`document.readyState === "complete" && document.querySelector("button[name=save], input[name=down]") !== null`)
-	if b.Is(`document.querySelector("input[name=down]") !== null`) {
-		b.Run(chromedp.Click("input[name=down]"), chromedp.Click("#dry-run"))
-	}
-	b.Run(chromedp.Click("button[name=save]"))
+	b.Wait(`document.readyState === "complete" && document.querySelector("input[name=down]")?.checked === false`)
+	b.Run(chromedp.Click("input[name=down]"), chromedp.Click("#dry-run"), chromedp.Click("button[name=save]"))
 	b.Wait(`document.readyState === "complete" && /^(Committed|Done)/.test(document.querySelector(".ask h1")?.textContent)`)
 	b.Run(chromedp.Click("a.brand"))
 	b.Wait(green)

@@ -76,8 +76,10 @@ func (x *situation) mayRemove(c *api.SharedChange, m *history.Member) error {
 	case m.Name == x.self && !x.responds(m.Name):
 		return refuse("disk", "repair its disk; or stop srrd here, and give the command on another server", "this server cannot store the history, so it cannot be drained")
 	case !x.responds(m.Name) && !m.Vacant() && !slices.Contains(c.Down, m.Name):
-		return refuse("down", "bring it back; or, only if it is powered off and stays off, add --down "+m.Name,
-			"%s does not respond or cannot store the history, so it cannot be drained", m.Name)
+		return &api.Refusal{
+			Rule: "down", Text: m.Name + " does not respond or cannot store the history, so it cannot be drained", Down: []string{m.Name},
+			Advice: "bring it back; or, only if it is powered off and stays off, add --down " + m.Name,
+		}
 	}
 	return x.oneAtATime(m.Name)
 }

@@ -92,17 +92,15 @@ func (s *Server) steps(v *visit, p *api.Problem) (all []step) {
 // pageOfCommand returns the page that shows what a command would, or that edits the same definition; nil if there is none.
 func (s *Server) pageOfCommand(v *visit, about api.Subject, args []string) *verbLink {
 	args = append(args, "", "", "")
-	node := about.RouterID
-	if node == 0 {
-		node = v.snap.RouterID
-	}
 	switch args[0] {
 	case "show", "explain", "output":
 		return pageOfService(&v.snap, about, args[1])
 	case "quorum", "fence":
 		return &verbLink{Title: "Show the quorum", Path: "/nodes#quorum"}
 	case "status", "doctor":
-		return &verbLink{Title: "Show " + v.snap.NodeTitle(node), Path: "/nodes/" + node.String()}
+		if about.RouterID != 0 {
+			return &verbLink{Title: "Show " + about.Node, Path: "/nodes/" + about.RouterID.String()}
+		}
 	case "lsdb":
 		return &verbLink{Title: "Show the database", Path: "/lsdb"}
 	case "events":

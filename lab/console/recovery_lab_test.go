@@ -51,3 +51,26 @@ func TestBrowserFromADeadServerToGreen(t *testing.T) {
 	b.Wait(green)
 	b.Picture("lab-green-again")
 }
+
+// TestBrowserWithTwoDeadServers shows the loss of the quorum, of a strict service and of a standby as one problem.
+func TestBrowserWithTwoDeadServers(t *testing.T) {
+	f := newLab(t, "lan", "hello", 4*time.Minute)
+	f.Must(f.Lab.WaitReady(f.Ctx))
+	all := cluster.Equal("n1", "n2", "n3")
+	f.start(cluster.Config{
+		Quorum: "{voters: {n1: 10.71.1.1, n2: 10.71.1.2, n3: 10.71.1.3}}",
+		Services: []cluster.Service{
+			{Name: "db", On: all, Settings: []string{"addresses: [10.71.1.80/24]", "exclusion: strict"}},
+			{Name: "web", On: all, Settings: []string{"addresses: [10.71.1.81/24]"}},
+		},
+	})
+	b := f.browse("n1", identity.Administrator)
+	b.Goto("/")
+	f.Must(f.Lab.PowerOff("n2"))
+	f.Must(f.Lab.PowerOff("n3"))
+	b.Wait(`document.querySelectorAll(".problems > li").length === 1 &&
+		/^nodes n2, n3 cannot be reached/.test(document.querySelector(".problems > li.bad")?.textContent) &&
+		["no quorum", "voter n2", "voter n3", "db not known", "web not protected"].every(
+			text => document.querySelector(".consequences").textContent.includes(text))`)
+	b.Picture("lab-two-dead-servers")
+}

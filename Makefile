@@ -15,7 +15,7 @@ PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-
 # What the browser tests need besides.
 BROWSER_PACKAGES := chromium fonts-dejavu-core
 
-.PHONY: all build deps test shard test-all lint supply unit race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
+.PHONY: all build clients deps test shard test-all lint supply unit race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
 
 all: build
 
@@ -31,6 +31,12 @@ build:
 	@contrib/packages/licenses.sh build/third-party-licenses.gz
 	version=$$(contrib/packages/version.sh) && \
 		$(GO) build -buildvcs=false -ldflags "-X srr/internal/version.stamp=$$version" -o build/ ./cmd/srrd ./cmd/srrctl ./cmd/srr-lab
+
+# srrctl as a remote client, in build/OS-ARCH.
+CLIENTS ?= darwin-arm64 darwin-amd64 windows-amd64
+clients:
+	version=$$(contrib/packages/version.sh) && for c in $(CLIENTS); do \
+		GOOS=$${c%-*} GOARCH=$${c#*-} $(GO) build -buildvcs=false -ldflags "-X srr/internal/version.stamp=$$version" -o build/$$c/ ./cmd/srrctl || exit 1; done
 
 # The daemons of these packages are neither started nor enabled.
 deps:
@@ -62,6 +68,7 @@ lint:
 	@fmt=$$($(GO) tool gofumpt -l $$(git ls-files '*.go')); [ -z "$$fmt" ] || { echo "not formatted:"; echo "$$fmt"; exit 1; }
 	$(GO) vet -tags lab,browser,crowd ./...
 	$(GO) tool staticcheck -tags lab,browser,crowd ./...
+	for c in darwin-arm64 windows-amd64; do GOOS=$${c%-*} GOARCH=$${c#*-} $(GO) list -export ./cmd/srrctl >/dev/null || exit 1; done
 	$(GO) mod verify
 
 # Whoever builds it again gets the same programs: the last commit, twice, in other

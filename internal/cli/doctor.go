@@ -2,15 +2,12 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
-	"srr/internal/api/client"
 	"srr/internal/api/diagnosis"
-	"srr/internal/platform"
 )
 
 func (a *app) doctor() *cobra.Command {
@@ -42,16 +39,6 @@ doctor reports a fault of the host that prevents its start.`,
 			}
 			return err
 		},
-	}
-}
-
-// explainUnreachable reports why no srrd can run on this host.
-func (a *app) explainUnreachable(ctx context.Context, err error) {
-	if _, local := errors.AsType[*client.Unreachable](err); !local {
-		return
-	}
-	for _, f := range a.Inspect.Check(ctx, platform.Needs{}).AtLeast(platform.Fatal) {
-		a.printError("%s", f.Error())
 	}
 }
 

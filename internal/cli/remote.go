@@ -2,10 +2,8 @@ package cli
 
 import (
 	"cmp"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,19 +14,22 @@ import (
 	"github.com/spf13/pflag"
 
 	"srr/internal/api/client"
+	"srr/internal/contexts"
 	"srr/internal/identity"
-	"srr/internal/identity/enrol"
 )
 
 // remote holds the address of a console to use instead of the local daemon, and the credentials for it.
 type remote struct {
 	server, ca, crl, cert, key string
+	context                    string // name of a cluster in the clusters file, which supplies the above
+	anyConsole                 bool   // the command means the same on every node
 	on                         string // node to which the console forwards requests
 	as                         string // expected server identity, a certificate name or a router ID; "": the host in server
 }
 
 func (r *remote) add(f *pflag.FlagSet) {
 	f.StringVar(&r.server, "server", "", "connect to a node's web console at `HOST:PORT` instead of the local daemon (default $SRR_SERVER)")
+	f.StringVar(&r.context, "context", "", "connect to the cluster of this `NAME` in ~/.config/srr/clusters.yaml (default $SRR_CONTEXT)")
 	f.StringVar(&r.ca, "ca", "", "`FILE` of the cluster's CA (default $SRR_CA or ~/.config/srr/ca.crt)")
 	f.StringVar(&r.crl, "crl", "", "`FILE` of the CA's revocation list (default $SRR_CRL, or crl.pem beside the file of the CA)")
 	f.StringVar(&r.cert, "cert", "", "`FILE` of your certificate (default $SRR_CERT or ~/.config/srr/user.crt)")
@@ -67,8 +68,12 @@ func isOffline(c *cobra.Command) bool {
 // initClient creates the client, unless the command is offline.
 func (a *app) initClient(cmd *cobra.Command) (err error) {
 	if !isOffline(cmd) {
+		a.remote.anyConsole = cmd.GroupID == groupInspect && cmd.Parent() == cmd.Root()
 		a.client, err = a.connect()
 		return err
+	}
+	if a.remote.context != "" {
+		return a.usage(fmt.Errorf("%s works on local files and contacts no node: run it on the host concerned, without --context", cmd.CommandPath()))
 	}
 	if a.remote.server != "" || a.remote.on != "" {
 		return a.usage(fmt.Errorf("%s works on local files and contacts no node: run it on the host concerned, without --server and --on", cmd.CommandPath()))
@@ -82,8 +87,14 @@ func (a *app) connect() (*client.Client, error) {
 	if a.socket != "" && r.server != "" {
 		return nil, a.usage(errors.New("give either --socket or --server, not both"))
 	}
+	if name := a.contextName(); name != "" {
+		return a.connectContext(name)
+	}
 	r.server = a.server()
 	if r.server == "" {
+		if !hasDaemon {
+			return nil, a.usage(errors.New("srrd runs only on Linux: select a cluster with --context NAME or --server HOST:PORT"))
+		}
 		if r.on != "" {
 			return nil, a.usage(errors.New("--on needs --server: only a web console forwards commands to other nodes"))
 		}
@@ -105,7 +116,7 @@ var nodePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
 func (a *app) connectRemote(r remote) (*client.Client, error) {
 	address := strings.TrimSuffix(strings.TrimPrefix(r.server, "https://"), "/")
-	if err := enrol.CheckServer(address); err != nil {
+	if err := contexts.CheckAddress(address); err != nil {
 		return nil, a.usage(fmt.Errorf("%w: want https://HOST:PORT, such as https://n1.example.org:8443", err))
 	}
 	if r.on != "" && !nodePattern.MatchString(r.on) {
@@ -120,39 +131,18 @@ func (a *app) connectRemote(r remote) (*client.Client, error) {
 	case r.cert == "":
 		return nil, a.usage(errors.New("--server needs --cert FILE, $SRR_CERT or ~/.config/srr/user.crt; to get a certificate, run on the CA host: srrctl ca issue user NAME --role ROLE --pem FILE"))
 	}
-	cas, err := identity.ReadAuthorities(r.ca)
-	if err != nil {
-		return nil, fmt.Errorf("read the CA: %w", err)
-	}
-	user, err := identity.ReadUser(r.cert, r.key, a.Now())
+	user, err := contexts.Files{CA: r.ca, CRL: r.crl, Cert: r.cert, Key: r.key}.Read(a.Now())
 	if err != nil {
 		return nil, err
 	}
-	if c := user.Leaf; identity.ExpiresSoon(c, a.Now()) {
+	if c := user.Certificate.Leaf; identity.ExpiresSoon(c, a.Now()) {
 		a.printError("your certificate expires at %s; get a new one on the CA host with srrctl ca issue user NAME", c.NotAfter.In(a.Zone).Format(time.DateTime))
 	}
-	host, _, _ := net.SplitHostPort(address) // validated above
-	lists, err := r.readCRLs()
+	config, err := user.TLS(cmp.Or(r.as, contexts.Host(address)))
 	if err != nil {
 		return nil, err
 	}
-	config, err := identity.UserTLS(cas, lists, user, cmp.Or(r.as, host))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", r.ca, err)
-	}
 	return client.Remote(address, r.on, config), nil
-}
-
-// readCRLs returns the user's CRLs, or nil if there is no file.
-func (r *remote) readCRLs() ([]*x509.RevocationList, error) {
-	if r.crl == "" {
-		return nil, nil
-	}
-	lists, err := identity.ReadCRLs(r.crl)
-	if err != nil {
-		return nil, fmt.Errorf("read the revocation list: %w", err)
-	}
-	return lists, nil
 }
 
 // findFiles fills in the files that no flag names, from the environment or else from the user's configuration
@@ -192,13 +182,21 @@ func siblingFile(path, name string) string {
 
 // userFile returns the path of name in the user's configuration directory, or "" if it does not exist.
 func (a *app) userFile(name string) string {
-	dir := a.Getenv("XDG_CONFIG_HOME")
-	if home := a.Getenv("HOME"); dir == "" && home != "" {
-		dir = filepath.Join(home, ".config")
-	}
-	path := filepath.Join(dir, "srr", name)
+	dir := a.userDir()
+	path := filepath.Join(dir, name)
 	if _, err := os.Stat(path); dir == "" || err != nil {
 		return ""
 	}
 	return path
+}
+
+// userDir returns the user's configuration directory, or "" for a user without a home.
+func (a *app) userDir() string {
+	if dir := a.Getenv("XDG_CONFIG_HOME"); dir != "" {
+		return filepath.Join(dir, "srr")
+	}
+	if home := cmp.Or(a.Getenv("HOME"), a.Getenv("USERPROFILE")); home != "" {
+		return filepath.Join(home, ".config", "srr")
+	}
+	return ""
 }

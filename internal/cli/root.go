@@ -17,7 +17,8 @@ node. It must run as root or as the daemon's own user.
 
 With --server and a client certificate, it connects to a node's web console instead,
 from any machine and as any user. "This node" then means that node, or the node to
-which --on forwards the command.
+which --on forwards the command. --context selects a console and the certificates
+by the name of a cluster; see "srrctl contexts --help".
 
 Exit codes:
   0  success
@@ -33,6 +34,10 @@ Exit codes:
 Environment:
   SRR_SOCKET  the daemon's socket, unless --socket is given
   SRR_SERVER  the web console to connect to, unless --server or --socket is given
+  SRR_CONTEXT the cluster to connect to, unless --context, --server or --socket is
+              given; it takes precedence over SRR_SERVER
+  SRR_CLUSTERS
+              the file of the contexts, instead of ~/.config/srr/clusters.yaml
   SRR_CA, SRR_CRL, SRR_CERT, SRR_KEY
               TLS files for that connection, unless --ca, --crl, --cert, --key are given
   EDITOR      the editor of "config edit"
@@ -70,6 +75,7 @@ func (a *app) root() *cobra.Command {
 	}
 	root.PersistentFlags().StringVar(&a.socket, "socket", "", "the daemon's socket `PATH` (default $SRR_SOCKET or /run/srr/srrd.sock)")
 	a.remote.add(root.PersistentFlags())
+	_ = root.RegisterFlagCompletionFunc("context", a.completeContexts)
 	_ = root.RegisterFlagCompletionFunc("on", a.completeNodes)
 	root.PersistentFlags().VarP(&a.format, "output", "o", "output `FORMAT`: table or json")
 	root.CompletionOptions.DisableDefaultCmd = true
@@ -94,7 +100,7 @@ func (a *app) root() *cobra.Command {
 	}
 	add(groupService, a.configure())
 	add(groupShared, a.config(), a.node(), a.cluster())
-	add(groupCluster, a.authority(), a.token(), a.join(), a.login())
+	add(groupCluster, a.authority(), a.token(), a.join(), a.login(), a.contexts())
 	add(groupOther, a.completion(), a.versionCommand(), a.support(), a.genDocs())
 	root.SetHelpCommandGroupID(groupOther)
 	manual.Page(root, 1)

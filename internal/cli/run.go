@@ -14,11 +14,9 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/sys/unix"
 
 	"srr/internal/api"
 	"srr/internal/api/client"
-	"srr/internal/platform"
 )
 
 // The exit codes.
@@ -45,28 +43,16 @@ type Env struct {
 	// Zone is the time zone of printed times; nil: UTC.
 	Zone *time.Location
 	// Inspect gathers the facts of the platform check; nil: there is no check.
-	Inspect platform.Inspector
+	Inspect inspector
 }
 
 // System returns the environment of this process.
 func System() Env {
 	return Env{
 		Args: os.Args[1:], In: os.Stdin, Out: os.Stdout, Err: os.Stderr,
-		Getenv: os.Getenv, Now: time.Now, Zone: time.Local, Inspect: platform.Inspect,
-		InTerminal: isTerminal(os.Stdin), OutTerminal: isTerminal(os.Stdout),
-		Rows: func() int {
-			size, err := unix.IoctlGetWinsize(int(os.Stdout.Fd()), unix.TIOCGWINSZ)
-			if err != nil {
-				return 0
-			}
-			return int(size.Row)
-		},
+		Getenv: os.Getenv, Now: time.Now, Zone: time.Local, Inspect: inspectHost,
+		InTerminal: isTerminal(os.Stdin), OutTerminal: isTerminal(os.Stdout), Rows: terminalRows,
 	}
-}
-
-func isTerminal(f *os.File) bool {
-	_, err := unix.IoctlGetTermios(int(f.Fd()), unix.TCGETS)
-	return err == nil
 }
 
 // app is one run of srrctl.

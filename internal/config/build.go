@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"net/netip"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -154,7 +155,10 @@ func (l *loader) console(s *ConsoleSection, self netip.Addr) Console {
 	case a.IsMulticast(), a.Is4In6(), a.Zone() != "":
 		l.failAt(at, "an address of this host, such as 10.0.0.1:8443", "cannot listen on %s", s.Listen)
 	}
-	c := Console{Listen: s.Listen, Advertised: s.Listen, Edit: s.Edit}
+	if s.Clusters != "" && !filepath.IsAbs(s.Clusters) {
+		l.failAt(l.where(&s.Clusters, s), "such as /etc/srr/clusters.yaml", "%q is not an absolute path", s.Clusters)
+	}
+	c := Console{Listen: s.Listen, Advertised: s.Listen, Edit: s.Edit, Clusters: s.Clusters}
 	switch {
 	case a.IsLoopback():
 		c.Advertised = netip.AddrPort{}

@@ -219,6 +219,7 @@ func nodeFixed(c *Config) []property {
 		{"routing.frr.vty", c.Routing.VTY},
 		{"console.listen", formatAddress(c.Console.Listen)},
 		{"console.edit", fmt.Sprint(c.Console.Edit)},
+		{"console.clusters", c.Console.Clusters},
 		{"paths.state", c.Paths.State},
 		{"paths.run", c.Paths.Run},
 		{"paths.pki", c.Paths.PKI},

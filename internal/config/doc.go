@@ -104,7 +104,8 @@ type Console struct {
 	Listen netip.AddrPort
 	// Advertised is the address announced to the other nodes; zero: none.
 	Advertised netip.AddrPort
-	Edit       bool // services may be changed through it
+	Edit       bool   // services may be changed through it
+	Clusters   string // the file of other clusters; "": none
 }
 
 // Join is the join gate (docs/placement.md, Joining).

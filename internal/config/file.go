@@ -141,6 +141,8 @@ type ConsoleSection struct {
 	Listen netip.AddrPort `yaml:"listen" need:"required"`
 	// Whether administrators may create, change and delete this node's services through the web console. This permission allows running any program as root.
 	Edit bool `yaml:"edit"`
+	// Absolute path of a file that lists [other clusters](clusters.md) for the page Clusters, each with a viewer's certificate. Changes within that file need no restart.
+	Clusters string `yaml:"clusters"`
 }
 
 // QuorumSection is the section quorum.

@@ -27,6 +27,8 @@ func (s *Server) routes() []route {
 		{"GET /v1/console/user", identity.Viewer, s.user},
 		{"POST /v1/console/logout", identity.Viewer, s.logOut},
 		{"POST /v1/console/survey", identity.Viewer, within(s.survey)},
+		{"GET /v1/console/clusters", identity.Viewer, within(s.listClusters)},
+		{"GET /v1/console/clusters/snapshot", identity.Viewer, s.relaySnapshot},
 		{"GET " + forwardPath + "{node}/{path...}", identity.Viewer, s.forward},
 		{"POST " + forwardPath + "{node}/{path...}", identity.Operator, s.forward},
 		{"POST /v1/console/carried", identity.Operator, s.auditForwarded},

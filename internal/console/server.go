@@ -56,6 +56,7 @@ type Options struct {
 	Router       Router // nil: there are no routing daemons to talk to
 	BGP          bool   // host routes are announced by BGP
 	Connected    bool   // host routes are connected routes
+	Clusters     string // the file of other clusters; "": none
 	Log          *slog.Logger
 }
 
@@ -67,6 +68,7 @@ type Server struct {
 	limiter    *apiserver.Limiter
 	forwarding *apiserver.Limiter
 	verifying  chan struct{}
+	others     otherClusters
 }
 
 // maxVerifying bounds concurrent certificate verifications. More would take CPU from srrd's event loop, and a compromised
@@ -88,15 +90,16 @@ func New(o Options) *Server {
 // Settings are streamed to the console, which needs them before it can serve. Papers is the trust bundle.
 type Settings struct {
 	Papers    identity.TrustBundle `json:"papers"`
-	Secret    []byte               `json:"secret"`     // HMAC key of the CSRF tokens, which survive a restart of the console
-	Edit      bool                 `json:"edit"`       // services may be changed here
-	BGP       bool                 `json:"bgp"`        // host routes are announced by BGP
-	Connected bool                 `json:",omitempty"` // host routes are connected routes
+	Secret    []byte               `json:"secret"`             // HMAC key of the CSRF tokens, which survive a restart of the console
+	Edit      bool                 `json:"edit"`               // services may be changed here
+	BGP       bool                 `json:"bgp"`                // host routes are announced by BGP
+	Connected bool                 `json:",omitempty"`         // host routes are connected routes
+	Clusters  bool                 `json:"clusters,omitempty"` // other clusters are listed
 }
 
 // Settings returns the current settings.
 func (s *Server) Settings() Settings {
-	t := Settings{Secret: s.secret[:], Edit: s.opt.Configurator != nil, BGP: s.opt.BGP, Connected: s.opt.Connected}
+	t := Settings{Secret: s.secret[:], Edit: s.opt.Configurator != nil, BGP: s.opt.BGP, Connected: s.opt.Connected, Clusters: s.opt.Clusters != ""}
 	if s.opt.Credentials != nil {
 		t.Papers = s.opt.Credentials.TrustBundle()
 	}

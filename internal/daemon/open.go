@@ -192,7 +192,7 @@ func (d *Daemon) newConsole(c *config.Config, peerPort *http.ServeMux) subsystem
 		return subsystem.Base{}
 	}
 	o := console.Options{API: d.server, Snapshot: (&backend{d}).Snapshot, Surveyor: d.network, Router: d.network.VTY(), BGP: c.Routing.BGP}
-	o.Connected = c.Routing.Connected
+	o.Connected, o.Clusters = c.Routing.Connected, c.Console.Clusters
 	if c.Console.Edit {
 		o.Configurator = &editor{d, c.Paths.State}
 	}

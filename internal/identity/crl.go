@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 )
 
@@ -201,7 +200,7 @@ func ReplaceCRLs(dir string, text func() ([]byte, error)) error {
 		return fmt.Errorf("write the CRLs: %w", err)
 	}
 	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+	if err := lockExclusively(lock); err != nil {
 		return fmt.Errorf("write the CRLs: lock %s: %w", dir, err)
 	}
 	b, err := text()

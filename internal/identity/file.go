@@ -36,7 +36,7 @@ func readFile(path string, secret bool) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if secret && info.Mode().Perm()&0o077 != 0 {
+	if secret && readableByOthers(info) {
 		return nil, fmt.Errorf("%s can be read by others (chmod 600 %s)", path, path)
 	}
 	b, err := io.ReadAll(io.LimitReader(f, maxFile+1))

@@ -29,6 +29,7 @@ var reaches = []struct {
 	{"The state of nodes and services", []string{
 		"GET /{$}", "GET /services", "GET /nodes", "GET /nodes/{node}", "GET /members", "GET /configuration", "GET /live", "GET /metrics", "GET /v1/snapshot", "GET /v1/watch", "GET /v1/quorum",
 	}},
+	{"The state and worst problem of the other clusters in `console.clusters`", []string{"GET /clusters"}},
 	{"The manual and static files", []string{"GET /information", "GET /docs/{file}", "GET /static/{file}"}},
 	{"Logout", []string{"POST /logout"}},
 	{"The event journal and availability statistics", []string{"GET /events", "GET /past", "GET /availability", "GET /v1/events", "GET /v1/past", "GET /v1/availability"}},

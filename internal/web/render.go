@@ -130,7 +130,7 @@ func renderMain(pg page, snap *api.Snapshot) ([]byte, error) {
 func (s *Server) sendPage(w http.ResponseWriter, v *visit, status int, pg page, main []byte, began time.Time) {
 	f := frame{
 		page: pg, Cluster: v.snap.Cluster, Node: v.snap.Node, RouterID: v.snap.RouterID.String(), User: v.user,
-		Nav: navigation(v), Nodes: s.nodeLinks(v), Main: template.HTML(main), Hash: digest(main),
+		Nav: s.withClusters(v, navigation(v)), Nodes: s.nodeLinks(v), Main: template.HTML(main), Hash: digest(main),
 		At: time.Now(), Version: version.Version(), Style: assetPath("srr.css"), Script: assetPath("srr.js"),
 	}
 	if pg.Live != still {

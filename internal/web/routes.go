@@ -44,6 +44,7 @@ var pageRoutes = []pageRoute{
 	{"GET /history", identity.Administrator, (*Server).history},
 	{"GET /history/{id}", identity.Administrator, (*Server).revision},
 	{"GET /members", identity.Viewer, (*Server).members},
+	{"GET /clusters", identity.Viewer, (*Server).clusters},
 	{"GET /information", identity.Viewer, (*Server).information},
 	{"GET /routing", identity.Operator, (*Server).routing},
 	{"POST /routing", identity.Operator, (*Server).routingSubmit},

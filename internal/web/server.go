@@ -57,6 +57,7 @@ type Server struct {
 	live         *live
 	latestEvents *latestEvents
 	names        names
+	fleet        *fleet
 	statuses     statuses
 	refusals     clock.Quota   // rate-limits log lines about refused requests
 	slots        chan struct{} // semaphore for page renders
@@ -81,6 +82,7 @@ func New(o Options) *Server {
 	s.live = newLive(s.mainPart)
 	s.latestEvents = newLatestEvents()
 	s.names = names{config: func(node routerid.ID) *tls.Config { return anonymous(o.Identity.ClientTLS(node)) }}
+	s.fleet = newFleet(s.srrd)
 	s.pages = s.pageMux()
 	return s
 }
@@ -112,6 +114,9 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	go s.api.Run(ctx)
 	go s.latestEvents.follow(ctx, s.srrd)
 	go s.names.follow(ctx, s.opt.Snapshot)
+	if s.opt.Settings.Clusters {
+		go s.fleet.follow(ctx, s.srrd)
+	}
 	srv := s.httpServer()
 	return apiserver.ServeUntil(ctx, srv, "the console", func() error { return srv.ServeTLS(newConnLimit(l), "", "") })
 }

@@ -26,6 +26,8 @@ type Config struct {
 	ConsolePort int
 	PKI         func(host string) string
 	Signatures  string // of records: off, warn, require; empty: off
+	// Clusters is console.clusters; empty: none.
+	Clusters string
 	// Quorum is that section, in YAML; empty: nothing is strict.
 	Quorum string
 	// Witness is a node that votes and does nothing else; empty: none.
@@ -111,7 +113,7 @@ func (c *Config) render(n *lab.Node, state string, timers lab.Timers, peers []*l
 		b.WriteString("shared: true\n")
 	}
 	if c.ConsolePort != 0 {
-		fmt.Fprintf(&b, "console: {listen: \"0.0.0.0:%d\", edit: true}\n", c.ConsolePort)
+		fmt.Fprintf(&b, "console: {listen: \"0.0.0.0:%d\", edit: true%s}\n", c.ConsolePort, c.clusters())
 	}
 	for i, entry := range c.Notify {
 		if i == 0 {
@@ -188,6 +190,14 @@ func (c *Config) renderPeers(b *strings.Builder, peers []*lab.Node) {
 	for _, p := range peers {
 		fmt.Fprintf(b, "  %s: %s\n", p.Name, p.RouterID)
 	}
+}
+
+// clusters renders the key for the file of other clusters.
+func (c *Config) clusters() string {
+	if c.Clusters == "" {
+		return ""
+	}
+	return ", clusters: " + c.Clusters
 }
 
 // pki renders the key for a host's certificate directory.

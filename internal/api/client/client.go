@@ -126,6 +126,15 @@ func Get[T any](ctx context.Context, c *Client, path string, q url.Values) (T, e
 	return v, decode(resp.Body, &v)
 }
 
+// Open requests an API path and returns the undecoded response, which the caller closes.
+func (c *Client) Open(ctx context.Context, path string, q url.Values) (io.ReadCloser, error) {
+	resp, err := c.send(ctx, http.MethodGet, path, q, nil)
+	if err != nil {
+		return nil, err
+	}
+	return resp.Body, nil
+}
+
 func decode(r io.Reader, v any) error {
 	if err := json.NewDecoder(io.LimitReader(r, api.MaxLine)).Decode(v); err != nil {
 		return fmt.Errorf("read the response of the daemon: %w", err)

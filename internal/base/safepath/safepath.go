@@ -1,3 +1,5 @@
+//go:build unix
+
 // Package safepath refuses programs that an unprivileged user could modify, since srrd runs them as root.
 package safepath
 

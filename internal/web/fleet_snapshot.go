@@ -1,0 +1,77 @@
+package web
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"srr/internal/api"
+	"srr/internal/console"
+)
+
+const (
+	// maxElements bounds the array elements of another cluster's snapshot. Two bytes of JSON can decode into a structure
+	// of hundreds, so the limit on bytes is not enough.
+	maxElements = 50_000
+	// maxForeignNodes bounds the time of the assessment, which compares services with nodes.
+	maxForeignNodes = 1024
+	maxNesting      = 32
+)
+
+// summarizeForeign assesses the snapshot of another cluster, which is hostile input.
+func summarizeForeign(text []byte) (summary *clusterSummary, err error) {
+	if len(text) > console.MaxClusterSnapshot {
+		return nil, fmt.Errorf("it has more than %d MiB", console.MaxClusterSnapshot>>20)
+	}
+	if err := checkShape(text); err != nil {
+		return nil, err
+	}
+	var s api.Snapshot
+	if json.Unmarshal(text, &s) != nil || s.Node == "" || len(s.Nodes) == 0 {
+		return nil, errNoSnapshot
+	}
+	if len(s.Nodes) > maxForeignNodes {
+		return nil, fmt.Errorf("it has more than %d nodes", maxForeignNodes)
+	}
+	// Package diagnosis relies on the consistency of a snapshot, which only srrd's own is known to have.
+	defer func() {
+		if recover() != nil {
+			summary, err = nil, errors.New("it is inconsistent")
+		}
+	}()
+	return summarize(&s), nil
+}
+
+var errNoSnapshot = errors.New("it is not a snapshot of a cluster")
+
+// checkShape bounds the array elements of a JSON text, without decoding or validating it.
+func checkShape(text []byte) error {
+	var open []byte // the brackets and braces around the position
+	elements, quoted := 0, false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '"':
+			quoted = !quoted
+		case quoted && c == '\\':
+			i++
+		case quoted:
+		case c == '[':
+			open = append(open, c)
+			elements++
+		case c == '{':
+			open = append(open, c)
+		case len(open) == 0:
+		case c == ']', c == '}':
+			open = open[:len(open)-1]
+		case c == ',' && open[len(open)-1] == '[':
+			elements++
+		}
+		if len(open) > maxNesting {
+			return errNoSnapshot
+		}
+	}
+	if elements > maxElements {
+		return fmt.Errorf("its lists have more than %d entries", maxElements)
+	}
+	return nil
+}

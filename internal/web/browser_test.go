@@ -120,6 +120,7 @@ var views = []struct{ name, path string }{
 	{"availability", "/availability"},
 	{"configuration", "/configuration"},
 	{"routing", "/routing"},
+	{"clusters", "/clusters"},
 	{"information", "/information"},
 	{"what-if", "/what-if"},
 	{"configure", "/configure?service=dns"},

@@ -34,6 +34,8 @@ type Config struct {
 	Witness string
 	// Peers configures the hosts as each other's peers, even if OSPF is the medium.
 	Peers bool
+	// Apart leaves hosts without a service out of the peers, so that they can form another cluster.
+	Apart bool
 	// Connected sets routing.mode.
 	Connected bool
 	// Heartbeat is that of peers, where there is no OSPF; 0: the default.
@@ -242,6 +244,9 @@ func (c *Config) write(l *lab.Lab, host string) (path string, err error) {
 	var peers []*lab.Node
 	if t := l.Topology(); t.Plain || t.BGP || c.Peers {
 		peers = t.Hosts()
+	}
+	if c.Apart {
+		peers = slices.DeleteFunc(slices.Clone(peers), func(p *lab.Node) bool { return !slices.Contains(c.hosts(), p.Name) })
 	}
 	text := c.render(n, state, l.Timers(), peers)
 	if l.Topology().BGP {

@@ -31,12 +31,13 @@ func TestBrowserShowsTwoClusters(t *testing.T) {
 		consoles = append(consoles, strings.TrimPrefix(f.console(host), "https://"))
 	}
 	other, err := cluster.Start(f.Lab, cluster.Config{
-		Binary: labtest.Built("srrd"), ConsolePort: port, PKI: func(host string) string { return dirs[host] },
+		Apart: true, Binary: labtest.Built("srrd"), ConsolePort: port, PKI: func(host string) string { return dirs[host] },
 		Services: []cluster.Service{{Name: "web", On: cluster.Equal("n2", "n3"), Settings: []string{"addresses: [10.71.1.81/24]"}}},
 	})
 	f.Must(err)
 	f.Cleanup(func() { _ = other.Stop() })
 	f.start(cluster.Config{
+		Apart:    true,
 		Clusters: f.file("clusters.yaml", fmt.Appendf(nil, "clusters:\n  shop:\n    consoles: [%s]\n    ca: %s\n    cert: %s\n", strings.Join(consoles, ", "),
 			f.file("ca.crt", identity.EncodeCertificates(shop.CA.Certificate)), f.file("fleet.pem", shop.PEM(shop.User("fleet", identity.Viewer))))),
 		Services: []cluster.Service{{Name: "vip", On: cluster.Equal("n1"), Settings: []string{"addresses: [10.71.1.80/24]"}}},

@@ -70,6 +70,7 @@ var keyValues = map[string]string{
 	"access.operators":                `[[], ["email:a@example.org"]]`,
 	"access.administrators":           `[[], ["email:a@example.org"]]`,
 	"console.listen":                  `["10.0.0.1:1", "10.0.0.1:2"]`,
+	"console.clusters":                "[/a, /b]",
 	"notify[].webhook.url":            `["https://h/a", "https://h/b"]`,
 	"notify[].mail.server":            `["a:587", "b:587"]`,
 	"notify[].mail.from":              "[a@example.org, b@example.org]",

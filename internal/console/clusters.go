@@ -122,6 +122,9 @@ func (s *Server) openSnapshot(ctx context.Context, name, address string) (io.Rea
 	if _, refused := errors.AsType[*tlsalert.Refused](err); refused {
 		return nil, fmt.Errorf("%s does not accept %s: it has expired or was revoked", address, all[i].Cert)
 	}
+	if err != nil && ctx.Err() != nil {
+		return nil, fmt.Errorf("%s does not answer within %s", address, ClusterTimeout)
+	}
 	if err != nil {
 		return nil, &client.NoConsole{Address: address, Cause: err}
 	}

@@ -116,7 +116,7 @@ func (s *Server) makePage(p pageRoute, v *visit) (page, []byte, error) {
 // state.
 func renderMain(pg page, snap *api.Snapshot) ([]byte, error) {
 	var b bytes.Buffer
-	if pg.Name != "overview" && pg.Name != "failure" {
+	if pg.Name != "overview" && pg.Name != "clusters" && pg.Name != "failure" {
 		if err := templates.ExecuteTemplate(&b, "banner", bannerOf(snap)); err != nil {
 			return nil, fmt.Errorf("render the page: %w", err)
 		}
@@ -130,7 +130,7 @@ func renderMain(pg page, snap *api.Snapshot) ([]byte, error) {
 func (s *Server) sendPage(w http.ResponseWriter, v *visit, status int, pg page, main []byte, began time.Time) {
 	f := frame{
 		page: pg, Cluster: v.snap.Cluster, Node: v.snap.Node, RouterID: v.snap.RouterID.String(), User: v.user,
-		Nav: s.withClusters(v, navigation(v)), Nodes: s.nodeLinks(v), Main: template.HTML(main), Hash: digest(main),
+		Nav: navigation(v), Nodes: s.nodeLinks(v), Main: template.HTML(main), Hash: digest(main),
 		At: time.Now(), Version: version.Version(), Style: assetPath("srr.css"), Script: assetPath("srr.js"),
 	}
 	if pg.Live != still {
@@ -142,6 +142,7 @@ func (s *Server) sendPage(w http.ResponseWriter, v *visit, status int, pg page, 
 	if t := v.r.TLS; !v.user.Token && t != nil && len(t.PeerCertificates) > 0 && identity.ExpiresSoon(t.PeerCertificates[0], f.At) {
 		f.Ends = t.PeerCertificates[0].NotAfter
 	}
+	f.Nav = s.withClusters(v, f.Nav)
 	f.Took = time.Since(began)
 	f.Title, f.Cluster, f.Node, f.User.Name = api.Visible(f.Title), api.Visible(f.Cluster), api.Visible(f.Node), api.Visible(f.User.Name)
 	s.sendTemplate(w, status, "layout", f)

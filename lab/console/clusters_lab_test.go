@@ -37,7 +37,7 @@ func TestBrowserShowsTwoClusters(t *testing.T) {
 	f.Must(err)
 	f.Cleanup(func() { _ = other.Stop() })
 	f.start(cluster.Config{
-		Apart:    true,
+		Apart: true,
 		Clusters: f.file("clusters.yaml", fmt.Appendf(nil, "clusters:\n  shop:\n    consoles: [%s]\n    ca: %s\n    cert: %s\n", strings.Join(consoles, ", "),
 			f.file("ca.crt", identity.EncodeCertificates(shop.CA.Certificate)), f.file("fleet.pem", shop.PEM(shop.User("fleet", identity.Viewer))))),
 		Services: []cluster.Service{{Name: "vip", On: cluster.Equal("n1"), Settings: []string{"addresses: [10.71.1.80/24]"}}},

@@ -26,12 +26,16 @@ type Config struct {
 	ConsolePort int
 	PKI         func(host string) string
 	Signatures  string // of records: off, warn, require; empty: off
+	// Clusters is console.clusters; empty: none.
+	Clusters string
 	// Quorum is that section, in YAML; empty: nothing is strict.
 	Quorum string
 	// Witness is a node that votes and does nothing else; empty: none.
 	Witness string
 	// Peers configures the hosts as each other's peers, even if OSPF is the medium.
 	Peers bool
+	// Apart leaves hosts without a service out of the peers, so that they can form another cluster.
+	Apart bool
 	// Connected sets routing.mode.
 	Connected bool
 	// Heartbeat is that of peers, where there is no OSPF; 0: the default.
@@ -111,7 +115,7 @@ func (c *Config) render(n *lab.Node, state string, timers lab.Timers, peers []*l
 		b.WriteString("shared: true\n")
 	}
 	if c.ConsolePort != 0 {
-		fmt.Fprintf(&b, "console: {listen: \"0.0.0.0:%d\", edit: true}\n", c.ConsolePort)
+		fmt.Fprintf(&b, "console: {listen: \"0.0.0.0:%d\", edit: true%s}\n", c.ConsolePort, c.clusters())
 	}
 	for i, entry := range c.Notify {
 		if i == 0 {
@@ -190,6 +194,14 @@ func (c *Config) renderPeers(b *strings.Builder, peers []*lab.Node) {
 	}
 }
 
+// clusters renders the key for the file of other clusters.
+func (c *Config) clusters() string {
+	if c.Clusters == "" {
+		return ""
+	}
+	return ", clusters: " + c.Clusters
+}
+
 // pki renders the key for a host's certificate directory.
 func (c *Config) pki(n *lab.Node) string {
 	if c.PKI == nil || n.Kind == lab.Guest {
@@ -232,6 +244,9 @@ func (c *Config) write(l *lab.Lab, host string) (path string, err error) {
 	var peers []*lab.Node
 	if t := l.Topology(); t.Plain || t.BGP || c.Peers {
 		peers = t.Hosts()
+	}
+	if c.Apart {
+		peers = slices.DeleteFunc(slices.Clone(peers), func(p *lab.Node) bool { return !slices.Contains(c.hosts(), p.Name) })
 	}
 	text := c.render(n, state, l.Timers(), peers)
 	if l.Topology().BGP {

@@ -15,7 +15,7 @@ PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-
 # What the browser tests need besides.
 BROWSER_PACKAGES := chromium fonts-dejavu-core
 
-.PHONY: all build deps test shard test-all lint supply unit race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
+.PHONY: all build deps test shard test-all lint supply unit race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser screenshot sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
 
 all: build
 
@@ -161,7 +161,13 @@ BROWSER_FILES = $(shell grep -l '^//go:build browser' internal/web/*_test.go)
 browser: lab-build
 	@$(MAKE) --no-print-directory deps PACKAGES="$(PACKAGES) $(BROWSER_PACKAGES)"
 	$(GO) test -tags browser -count 1 -timeout 10m -run '$(call tests-in,$(BROWSER_FILES))' ./internal/web
+	$(GO) test -tags browser -count 1 -run TestDemoInBrowser ./cmd/srrd
 	$(GO) test -tags lab,browser -count 1 -timeout 10m -exec "$(SUDO)" -run Browser ./lab/console
+
+# The README's picture, from the browser test of srrd demo. It needs $(BROWSER_PACKAGES).
+screenshot:
+	$(GO) test -tags browser -count 1 -run TestDemoInBrowser ./cmd/srrd
+	cp build/screenshots/demo-failover-1360.png docs/console.png
 
 # Simulated clusters by seed: the same seeds each time, of which FROM=200 leaves out those of sim-short.
 # sim-long is for the night; its first seed is today's, so that each night runs others.

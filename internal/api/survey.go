@@ -20,6 +20,7 @@ type Point struct {
 	RouterID routerid.ID `json:"router_id,omitzero"` // missing for a network
 	Network  string      `json:"network,omitempty"`  // prefix
 	ID       string      `json:"id"`                 // router ID, or area and link-state ID
+	Name     string      `json:"name,omitempty"`     // of a router that is not a node, if it is known
 	Areas    []string    `json:"areas"`
 	Border   bool        `json:"border,omitempty"`   // area border router
 	External bool        `json:"external,omitempty"` // AS boundary router

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,14 +39,6 @@ var _ interface {
 } = admin{}
 
 func (b *backend) Snapshot() api.Snapshot { return *b.d.freshSnapshot() }
-
-var nodeVerbs = map[api.Verb]node.Verb{
-	api.Activate: node.Activate, api.Deactivate: node.Deactivate, api.Enable: node.Enable, api.Disable: node.Disable,
-	api.Start: node.Start, api.Move: node.Move, api.Unmove: node.Unmove, api.Stop: node.Stop, api.Run: node.Run,
-	api.Restart: node.Restart, api.Reload: node.Reload, api.CheckNow: node.Check, api.Clear: node.Clear,
-	api.ConfirmStopped: node.ConfirmedStopped, api.Drain: node.Drain, api.Undrain: node.Undrain,
-	api.Detach: node.Detach, api.Shutdown: node.Shutdown,
-}
 
 // Do carries out a command.
 func (b *backend) Do(ctx context.Context, c api.Command) (api.Reply, error) {
@@ -145,20 +136,7 @@ func (d *Daemon) detach(ctx context.Context, c api.Command, check func(config.Pl
 
 // command passes an operator's command to the core. It runs in the loop.
 func (d *Daemon) command(c api.Command) (string, error) {
-	nc := node.Command{
-		Verb: nodeVerbs[c.Verb], Subject: cmp.Or(c.Service, c.Named), Unit: c.Unit, Node: c.Node, Until: c.Until,
-		Author: c.Author, Reason: c.Reason, Stop: c.StopRest,
-	}
-	if c.Member {
-		nc.Verb = node.StopMember
-	}
-	if c.Verb == api.Maintenance {
-		nc.Verb = node.MaintenanceOff
-		if c.On {
-			nc.Verb = node.MaintenanceOn
-		}
-	}
-	text, err := d.core.Command(subsystem.Now(), nc)
+	text, err := d.core.Command(subsystem.Now(), status.CoreCommand(c))
 	if err == nil {
 		d.exit.detach = d.exit.detach || c.Verb == api.Detach
 		d.exit.shutdown = d.exit.shutdown || c.Verb == api.Shutdown

@@ -3,7 +3,6 @@ package daemon
 import (
 	"time"
 
-	"srr/internal/api"
 	"srr/internal/daemon/status"
 	"srr/internal/journal"
 	"srr/internal/node"
@@ -12,36 +11,27 @@ import (
 // logEvent writes one event: each change of state makes exactly one line in
 // the log and one entry in the journal.
 func (d *Daemon) logEvent(e node.Event) {
-	j := journal.Event{Time: e.At.Wall, Node: d.config.Load().Name, Reason: string(e.Reason), Detail: e.Detail}
+	j := status.CoreEvent(&e, d.config.Load().Name, d.core.Configured)
 	switch e.Kind {
 	case node.EventState:
-		j.Service, j.From, j.To = e.Subject, e.From.String(), e.To.String()
 		d.log.Info("state", "service", e.Subject, "from", j.From, "to", j.To, "why", j.Reason, "detail", e.Detail)
 	case node.EventCall:
-		j.Service, j.From, j.To = e.Subject, e.From.String(), e.To.String()
 		d.log.Info("action", "service", e.Subject, "why", j.Reason, "detail", e.Detail)
 	case node.EventPeer:
-		j.Peer, j.Reason = e.Subject, "node "+e.Subject
 		d.log.Info("peer", "neighbor", e.Subject, "why", e.Detail)
 	case node.EventNode:
 		d.log.Info("node", "node", e.Subject, "why", j.Reason, "detail", e.Detail)
 	case node.EventIntent:
-		if d.core.Configured(e.Subject) {
-			j.Service = e.Subject
-		}
-		j.Detail = e.Subject + ": " + e.Detail
 		d.log.Info("intent", "service", e.Subject, "why", j.Reason, "detail", e.Detail)
 	case node.EventAlarm:
-		j.Kind, j.Reason = api.EventAlarm, "alarm "+e.Subject
 		if e.Detail == "" {
-			j.Kind, j.Reason = api.EventAlarmOver, j.Reason+" is over"
 			d.log.Info("alarm is over", "what", e.Subject)
 		} else {
 			d.log.Warn("alarm", "what", e.Subject, "why", e.Detail)
 		}
 	}
 	// Node names are resolved on write, not on read, so that entries never change.
-	d.events.Append(journal.Event(status.Event(d.snapshot.Load(), api.Event(j))))
+	d.events.Append(journal.Event(status.Event(d.snapshot.Load(), j)))
 }
 
 // record appends an event of the daemon or a subsystem to the journal.

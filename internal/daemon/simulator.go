@@ -32,7 +32,7 @@ func (s *simulator) WhatIf(ctx context.Context, q api.WhatIfQuery) (api.WhatIf, 
 		}
 		changes, request.Services, request.Changed = list, subsystem.Specs(next), true
 	}
-	v, err := simulation.WhatIf(ctx, request)
+	v, err := simulation.Helper.WhatIf(ctx, request)
 	if err != nil {
 		return api.WhatIf{}, err
 	}
@@ -50,7 +50,7 @@ func (s *simulator) Survives(ctx context.Context) (api.Survives, error) {
 		return api.Survives{}, err
 	}
 	evidence := s.d.freshSnapshot()
-	v, err := simulation.Survives(ctx, p)
+	v, err := simulation.Helper.Survives(ctx, p)
 	if err == nil {
 		diagnosis.Amend(&v, evidence)
 	}

@@ -179,7 +179,7 @@ func (s *stage) look(name string) {
 }
 
 // TestLANCluster shows a healthy and a degraded cluster on a desk and on a phone, and gives the commands
-// that need a confirmation. The picture lan-healthy-overview-1360 is docs/console.png.
+// that need a confirmation.
 func TestLANCluster(t *testing.T) {
 	s := newStage(t, healthy(shopNow()))
 	for _, width := range []int64{390, 1360} {

@@ -63,10 +63,7 @@ var (
 
 // admit authenticates and authorizes a request.
 func (s *Server) admit(r *http.Request, role identity.Role) (identity.User, error) {
-	if r.TLS == nil {
-		return identity.User{}, errUnauthenticated
-	}
-	user, err := s.auth.User(r)
+	user, err := s.authenticate(r)
 	switch {
 	case err != nil:
 		return identity.User{}, fmt.Errorf("%w: %w", errUnauthenticated, err)
@@ -76,6 +73,17 @@ func (s *Server) admit(r *http.Request, role identity.Role) (identity.User, erro
 		return user, &forbidden{user, role}
 	}
 	return user, nil
+}
+
+// authenticate returns the user of a request.
+func (s *Server) authenticate(r *http.Request) (identity.User, error) {
+	switch {
+	case s.simulation != nil:
+		return Visitor, nil
+	case r.TLS == nil:
+		return identity.User{}, errors.New("the connection has no TLS")
+	}
+	return s.auth.User(r)
 }
 
 // forbidden is the error for an authenticated user with an insufficient role.

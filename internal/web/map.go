@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -159,7 +160,7 @@ func withAbsent(snap *api.Snapshot, survey api.Survey) api.Survey {
 func (d *mapData) choices(v *visit, survey *api.Survey) {
 	for _, p := range survey.Points {
 		if p.RouterID != 0 {
-			d.Routers = append(d.Routers, routerChoice{ID: p.ID, Title: v.snap.NodeTitle(p.RouterID), Chosen: p.ID == d.From})
+			d.Routers = append(d.Routers, routerChoice{ID: p.ID, Title: cmp.Or(p.Name, v.snap.NodeTitle(p.RouterID)), Chosen: p.ID == d.From})
 		}
 	}
 	for k := range min(len(d.Ways), len(survey.Ways)) {
@@ -167,7 +168,7 @@ func (d *mapData) choices(v *visit, survey *api.Survey) {
 		w.path, w.End = survey.Ways[k].Path, survey.Ways[k].End
 		for _, i := range w.path {
 			if p := survey.Points[i]; p.RouterID != 0 {
-				w.Hops = append(w.Hops, v.snap.NodeTitle(p.RouterID))
+				w.Hops = append(w.Hops, cmp.Or(p.Name, v.snap.NodeTitle(p.RouterID)))
 			} else {
 				w.Hops = append(w.Hops, p.Network)
 			}
@@ -226,7 +227,7 @@ func wireOf(a, b spot, l api.Line, path []int) wire {
 }
 
 func placeOf(v *visit, p *api.Point, at spot, onPath bool) place {
-	out := place{Kind: "router", X: int(at.X), Y: int(at.Y), Title: p.ID, OnPath: onPath, Note: strings.Join(p.Areas, " ")}
+	out := place{Kind: "router", X: int(at.X), Y: int(at.Y), Title: cmp.Or(p.Name, p.ID), OnPath: onPath, Note: strings.Join(p.Areas, " ")}
 	if p.RouterID == 0 {
 		out.Kind, out.Title = "network", p.Network
 		return out

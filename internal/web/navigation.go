@@ -64,6 +64,9 @@ func (s *Server) nodeLinks(v *visit) []nodeLink {
 
 // pageOf returns the URL of a page on another node. For a user with a login session it includes a ticket.
 func (s *Server) pageOf(v *visit, n *api.Node, path string) string {
+	if s.simulation != nil {
+		return simulatedPageOf(n, path)
+	}
 	address, sure := s.names.page(n)
 	c, err := v.r.Cookie(console.SessionCookie)
 	if err != nil || !sure || !v.user.Token {

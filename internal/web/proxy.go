@@ -43,7 +43,7 @@ func mark(out *http.Request, r *http.Request) { maps.Copy(out.Header, console.Be
 
 // bearerOf returns a key that identifies the user of a request.
 func bearerOf(r *http.Request) string {
-	if u := visitOf(r).user; u.Token {
+	if u := visitOf(r).user; u.Token || r.TLS == nil {
 		return digest([]byte(u.Role.String() + " " + u.Name + " " + u.Via))
 	}
 	return digest([]byte(console.ChainOf(r.TLS.PeerCertificates)))

@@ -63,6 +63,8 @@ type frame struct {
 	Style, Script string    // asset paths
 	LogOut        string    // token of the form that ends the session; "": there is none
 	Ends          time.Time // the expiry of the user's certificate, if that is soon
+
+	Simulation *switchboard // nil: the cluster is real
 }
 
 type navItem struct {
@@ -142,6 +144,7 @@ func (s *Server) sendPage(w http.ResponseWriter, v *visit, status int, pg page, 
 	if t := v.r.TLS; !v.user.Token && t != nil && len(t.PeerCertificates) > 0 && identity.ExpiresSoon(t.PeerCertificates[0], f.At) {
 		f.Ends = t.PeerCertificates[0].NotAfter
 	}
+	f.Simulation = s.switchboard(v)
 	f.Took = time.Since(began)
 	f.Title, f.Cluster, f.Node, f.User.Name = api.Visible(f.Title), api.Visible(f.Cluster), api.Visible(f.Node), api.Visible(f.User.Name)
 	s.sendTemplate(w, status, "layout", f)

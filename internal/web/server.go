@@ -57,6 +57,7 @@ type Server struct {
 	live         *live
 	latestEvents *latestEvents
 	names        names
+	simulation   Simulation // nil: the cluster is real
 	statuses     statuses
 	refusals     clock.Quota   // rate-limits log lines about refused requests
 	slots        chan struct{} // semaphore for page renders

@@ -46,7 +46,7 @@ func (s *Server) watching(next http.HandlerFunc) http.HandlerFunc {
 func (s *Server) recheck(ctx context.Context, end func(), r *http.Request) {
 	was := visitOf(r).user
 	for range clock.Every(ctx, recheckEvery) {
-		if now, err := s.auth.User(r); err != nil || now.Role < was.Role {
+		if now, err := s.authenticate(r); err != nil || now.Role < was.Role {
 			s.log.Warn("ended a stream of the console", "from", r.RemoteAddr, "why", "the user's authorization has expired or was revoked", "err", err)
 			end()
 			return

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/netip"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -61,9 +62,14 @@ var Routed = &Plan{
 	steps: slices.Concat([]step{plannedMove, killServer, killDaemon}, routedSteps, []step{powerOff, powerOn}),
 }
 
+var errNeedsRoot = errors.New(`the demo needs root, for network namespaces: run it with sudo, or try "srrd demo", a simulation that needs no root`)
+
 // Run installs missing packages, builds the network, runs all steps, and takes everything down again. The error lists
 // the failed steps.
 func Run(ctx context.Context, o Options) (err error) {
+	if os.Geteuid() != 0 {
+		return errNeedsRoot
+	}
 	began := time.Now()
 	if err := install.Packages(ctx, o.Out, slices.Concat(o.Plan.packages, Packages)...); err != nil {
 		return err

@@ -75,6 +75,20 @@ func (d *daemon) confirm() {
 	}
 }
 
+// Inform passes facts from outside the simulation to a responding srrd. It also samples the evidence, which otherwise
+// waits for the next report.
+func (h *Host) Inform(facts ...node.Input) {
+	if !h.Awake() {
+		return
+	}
+	if h.config.Reports != ReportsNever {
+		facts = append(h.daemon.evidence(), facts...)
+	}
+	for _, in := range facts {
+		h.daemon.send(in)
+	}
+}
+
 // evidence returns the levels that have changed.
 func (d *daemon) evidence() (facts []node.Input) {
 	h, r := d.host, &d.reporter

@@ -101,6 +101,11 @@ func hostOption(c *host.Config, o Option) (err error) {
 		if !known {
 			err = fmt.Errorf("usage: reports=never|once")
 		}
+	case "checks":
+		c.EveryCheck = o.Value == "all"
+		if !c.EveryCheck {
+			err = fmt.Errorf("usage: checks=all")
+		}
 	case "wall":
 		c.WallOffset, err = duration(o.Value)
 	case "drift":

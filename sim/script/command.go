@@ -22,7 +22,7 @@ func init() { // avoids an initialization cycle: boot runs the pending commands
 		"timers":    {"timers hello=1s dead=4s [bfd=350ms] [retransmit=5s]", 1, (*World).setTimers},
 		"tolerance": {"tolerance 3s", 2, (*World).setTolerance},
 		"router":    {"router NAME…", 2, (*World).addRouters},
-		"host":      {"host NAME… [alone-after=60s] [drift=PPM] [wall=OFFSET] [reports=never|once]", 2, (*World).addHosts},
+		"host":      {"host NAME… [alone-after=60s] [drift=PPM] [wall=OFFSET] [reports=never|once] [checks=all]", 2, (*World).addHosts},
 		"lan":       {"lan NAME MEMBER…", 3, (*World).addLink},
 		"link":      {"link NAME A B", 4, (*World).addLink},
 		"service":   {"service NAME [FLAG…] [OPTION=VALUE…]", 2, (*World).define},

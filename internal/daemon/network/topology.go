@@ -12,7 +12,11 @@ import (
 
 // Survey returns the network's topology, and the paths from a router to addresses.
 func (n *Network) Survey(_ context.Context, from routerid.ID, to ...netip.Addr) (api.Survey, error) {
-	t := spf.NewTopology(n.lsdb.Clone(), clock.SinceBoot())
+	return SurveyOf(spf.NewTopology(n.lsdb.Clone(), clock.SinceBoot()), from, to...), nil
+}
+
+// SurveyOf converts a topology to its API form, with the paths from a router to addresses.
+func SurveyOf(t *spf.Topology, from routerid.ID, to ...netip.Addr) api.Survey {
 	vertices, links := t.Drawing()
 	out := api.Survey{Points: make([]api.Point, len(vertices)), Lines: make([]api.Line, len(links))}
 	for i := range vertices {
@@ -22,13 +26,13 @@ func (n *Network) Survey(_ context.Context, from routerid.ID, to ...netip.Addr) 
 		out.Lines[i] = api.Line(l)
 	}
 	if len(to) == 0 {
-		return out, nil // the common case, polled every second
+		return out // the common case, polled every second
 	}
 	d := newDrawing(vertices, links)
 	for _, trace := range t.Traces(from, to...) {
 		out.Ways = append(out.Ways, api.Way{Path: d.path(trace), End: trace.End.String()})
 	}
-	return out, nil
+	return out
 }
 
 // drawing is the topology as a graph.

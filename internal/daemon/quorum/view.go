@@ -158,6 +158,9 @@ func strictUnits(s *api.Snapshot) (out []strictUnit) {
 	return out
 }
 
+// RecordedLeases returns the leases of the strict units according to the records of the nodes alone.
+func RecordedLeases(s *api.Snapshot) []api.Lease { return leaseViews(s.Node, strictUnits(s), nil) }
+
 func leaseView(s *api.Snapshot, unit string, members []*api.Service) (l api.Lease, strict bool) {
 	l.Unit = unit
 	for _, svc := range members {

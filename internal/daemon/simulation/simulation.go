@@ -46,9 +46,18 @@ const (
 	maxResponse = 16 << 20
 )
 
+// Runner is where requests are simulated.
+type Runner uint8
+
+// The runners.
+const (
+	Helper    Runner = iota // in a helper process
+	InProcess               // in the caller's goroutine, without a limit on memory
+)
+
 // WhatIf simulates a what-if request.
-func WhatIf(ctx context.Context, q Request) (api.WhatIf, error) {
-	a, err := callHelper(ctx, &q)
+func (r Runner) WhatIf(ctx context.Context, q Request) (api.WhatIf, error) {
+	a, err := r.run(ctx, &q)
 	if err != nil || a.WhatIf == nil {
 		return api.WhatIf{}, simulationError(a, err)
 	}
@@ -56,8 +65,8 @@ func WhatIf(ctx context.Context, q Request) (api.WhatIf, error) {
 }
 
 // Survives simulates each single failure.
-func Survives(ctx context.Context, p *whatif.Snapshot) (api.Survives, error) {
-	a, err := callHelper(ctx, &Request{Picture: p})
+func (r Runner) Survives(ctx context.Context, p *whatif.Snapshot) (api.Survives, error) {
+	a, err := r.run(ctx, &Request{Picture: p})
 	if err != nil || a.Survives == nil {
 		return api.Survives{}, simulationError(a, err)
 	}
@@ -67,10 +76,17 @@ func Survives(ctx context.Context, p *whatif.Snapshot) (api.Survives, error) {
 // responseMargin is the time reserved for returning the response.
 const responseMargin = time.Second
 
-func callHelper(ctx context.Context, q *Request) (a response, err error) {
+func (r Runner) run(ctx context.Context, q *Request) (response, error) {
 	if end, ok := ctx.Deadline(); ok {
 		q.Within = time.Until(end) - responseMargin
 	}
+	if r == InProcess {
+		return simulate(q), nil
+	}
+	return callHelper(ctx, q)
+}
+
+func callHelper(ctx context.Context, q *Request) (a response, err error) {
 	cmd := subprocess.Command(ctx, Command)
 	in, err := cmd.StdinPipe()
 	if err != nil {

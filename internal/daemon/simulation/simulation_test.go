@@ -51,22 +51,22 @@ func picture(t *testing.T) *whatif.Snapshot {
 // TestAnswers of the helper, as srrd gets them.
 func TestAnswers(t *testing.T) {
 	p := picture(t)
-	v, err := WhatIf(t.Context(), Request{Picture: p, Line: "power-off n3"})
+	v, err := Helper.WhatIf(t.Context(), Request{Picture: p, Line: "power-off n3"})
 	if err != nil || len(v.Units) != 1 || !slices.Equal(v.Units[0].After, []string{"n2"}) || v.Node != "n1" || v.Line != "power-off n3" {
 		t.Errorf("%+v %v", v, err)
 	}
-	v, err = WhatIf(t.Context(), Request{Picture: p, Changed: true})
+	v, err = Helper.WhatIf(t.Context(), Request{Picture: p, Changed: true})
 	if err != nil || len(v.Units) != 0 {
 		t.Errorf("n1 without services: %+v %v", v, err)
 	}
-	s, err := Survives(t.Context(), p)
+	s, err := Helper.Survives(t.Context(), p)
 	if err != nil || s.Total == 0 || s.Survived == 0 {
 		t.Errorf("%+v %v", s, err)
 	}
-	if _, err := WhatIf(t.Context(), Request{Picture: p, Line: "fly away"}); !errors.As(err, new(*api.Refusal)) {
+	if _, err := Helper.WhatIf(t.Context(), Request{Picture: p, Line: "fly away"}); !errors.As(err, new(*api.Refusal)) {
 		t.Errorf("%v", err)
 	}
-	if _, err := WhatIf(t.Context(), Request{Picture: &whatif.Snapshot{}, Line: "power-off n3"}); err == nil || !strings.HasPrefix(err.Error(), "simulate: ") {
+	if _, err := Helper.WhatIf(t.Context(), Request{Picture: &whatif.Snapshot{}, Line: "power-off n3"}); err == nil || !strings.HasPrefix(err.Error(), "simulate: ") {
 		t.Errorf("a picture of nothing: %v", err)
 	}
 }

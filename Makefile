@@ -15,7 +15,7 @@ PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-
 # What the browser tests need besides.
 BROWSER_PACKAGES := chromium fonts-dejavu-core
 
-.PHONY: all build deps test shard test-all lint supply unit race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser screenshot sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
+.PHONY: all build deps test shard test-all lint supply unit race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
 
 all: build
 
@@ -165,6 +165,7 @@ browser: lab-build
 	$(GO) test -tags lab,browser -count 1 -timeout 10m -exec "$(SUDO)" -run Browser ./lab/console
 
 # The README's picture, from the browser test of srrd demo. It needs $(BROWSER_PACKAGES).
+.PHONY: screenshot
 screenshot:
 	$(GO) test -tags browser -count 1 -run TestDemoInBrowser ./cmd/srrd
 	cp build/screenshots/demo-failover-1360.png docs/console.png

@@ -47,6 +47,8 @@ type Options struct {
 
 // Server is the console of one node.
 type Server struct {
+	simulation Simulation // nil: the cluster is real
+
 	opt          Options
 	mapLayout    mapLayout
 	log          *slog.Logger
@@ -57,7 +59,6 @@ type Server struct {
 	live         *live
 	latestEvents *latestEvents
 	names        names
-	simulation   Simulation // nil: the cluster is real
 	statuses     statuses
 	refusals     clock.Quota   // rate-limits log lines about refused requests
 	slots        chan struct{} // semaphore for page renders

@@ -41,7 +41,8 @@ type cluster struct {
 // newCluster returns a cluster that is at rest at the time now.
 func newCluster(now time.Time) (c *cluster, err error) {
 	c = &cluster{epoch: now.Round(0).Add(-warmUp), cut: map[string]bool{}, mirror: newReplicas()}
-	if c.world, err = boot(c.epoch, c.observe); err != nil {
+	c.world, err = boot(c.epoch, c.observe)
+	if err != nil {
 		return nil, err
 	}
 	for _, name := range servers {

@@ -138,13 +138,13 @@ func (s *Server) sendPage(w http.ResponseWriter, v *visit, status int, pg page, 
 	if pg.Live != still {
 		f.View = v.r.URL.RequestURI()
 	}
+	f.Simulation = s.switchboard(v)
 	if v.user.Token {
 		f.LogOut = s.token(v.user)
 	}
 	if t := v.r.TLS; !v.user.Token && t != nil && len(t.PeerCertificates) > 0 && identity.ExpiresSoon(t.PeerCertificates[0], f.At) {
 		f.Ends = t.PeerCertificates[0].NotAfter
 	}
-	f.Simulation = s.switchboard(v)
 	f.Took = time.Since(began)
 	f.Title, f.Cluster, f.Node, f.User.Name = api.Visible(f.Title), api.Visible(f.Cluster), api.Visible(f.Node), api.Visible(f.User.Name)
 	s.sendTemplate(w, status, "layout", f)

@@ -168,7 +168,14 @@ BROWSER_FILES = $(shell grep -l '^//go:build browser' internal/web/*_test.go)
 browser: lab-build
 	@$(MAKE) --no-print-directory deps PACKAGES="$(PACKAGES) $(BROWSER_PACKAGES)"
 	$(GO) test -tags browser -count 1 -timeout 10m -run '$(call tests-in,$(BROWSER_FILES))' ./internal/web
+	$(GO) test -tags browser -count 1 -run TestDemoInBrowser ./cmd/srrd
 	$(GO) test -tags lab,browser -count 1 -timeout 10m -exec "$(SUDO)" -run Browser ./lab/console
+
+# The README's picture, from the browser test of srrd demo. It needs $(BROWSER_PACKAGES).
+.PHONY: screenshot
+screenshot:
+	$(GO) test -tags browser -count 1 -run TestDemoInBrowser ./cmd/srrd
+	cp build/screenshots/demo-failover-1360.png docs/console.png
 
 # Simulated clusters by seed: the same seeds each time, of which FROM=200 leaves out those of sim-short.
 # sim-long is for the night; its first seed is today's, so that each night runs others.

@@ -63,6 +63,8 @@ type frame struct {
 	Style, Script string    // asset paths
 	LogOut        string    // token of the form that ends the session; "": there is none
 	Ends          time.Time // the expiry of the user's certificate, if that is soon
+
+	Simulation *switchboard // nil: the cluster is real
 }
 
 type navItem struct {
@@ -137,6 +139,7 @@ func (s *Server) sendPage(w http.ResponseWriter, v *visit, status int, pg page, 
 	if pg.Live != still {
 		f.View = v.r.URL.RequestURI()
 	}
+	f.Simulation = s.switchboard(v)
 	if v.user.Token {
 		f.LogOut = s.token(v.user)
 	}

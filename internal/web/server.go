@@ -47,6 +47,8 @@ type Options struct {
 
 // Server is the console of one node.
 type Server struct {
+	simulation Simulation // nil: the cluster is real
+
 	opt          Options
 	mapLayout    mapLayout
 	log          *slog.Logger

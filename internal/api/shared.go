@@ -49,11 +49,12 @@ type RevisionRef struct {
 
 // SharedMember is a server or witness of a shared cluster.
 type SharedMember struct {
-	Name    string `json:"name"`
-	Address string `json:"address"`
-	Witness bool   `json:"witness,omitempty"`
-	Voter   bool   `json:"voter,omitempty"`
-	Self    bool   `json:"self,omitempty"`
+	Name    string   `json:"name"`
+	Address string   `json:"address"`
+	Links   []string `json:"links,omitempty"` // its further addresses
+	Witness bool     `json:"witness,omitempty"`
+	Voter   bool     `json:"voter,omitempty"`
+	Self    bool     `json:"self,omitempty"`
 	// State is current, applying, behind, failing, diverged, unreachable, or vacant (no host has joined yet).
 	State string `json:"state"`
 	// Revision is the latest one that the member is known to have in force.
@@ -207,6 +208,7 @@ func (c *SharedChange) CommandLine() string {
 			words = append(words, name)
 		}
 	}
+	flag(c.Do == SharedLinkNode && len(c.Links) == 0, "--none")
 	flag(c.Prune, "--prune")
 	flag(c.Witness, "--witness")
 	flag(c.Compromised, "--compromised")

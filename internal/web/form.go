@@ -156,6 +156,9 @@ func (d *commandForm) readFields(q url.Values, fromLink bool) {
 			values = nil
 		}
 		d.values.Set(p.Name, values...)
+		if fromLink && p.Current != nil {
+			d.values.Set(p.Name, p.Current(d.target.Snapshot, d.values)...)
+		}
 		if fromLink && p.Kind == command.Node && !d.values.Has(p.Name) && len(options) > 0 {
 			d.values.Set(p.Name, options[0].Value)
 		}

@@ -55,7 +55,7 @@ func (p *formPage) find(q url.Values) (found *command.Form) {
 
 func hasFixedValues(q url.Values, f *command.Form) bool {
 	for name, value := range f.Fixed {
-		if (q.Get(name) == "") != (value == "") {
+		if command.Values(q).On(name) != (value != "") {
 			return false
 		}
 	}

@@ -1,6 +1,8 @@
 package web
 
 import (
+	"cmp"
+
 	"srr/internal/api"
 	"srr/internal/api/command"
 )
@@ -78,7 +80,7 @@ func (d *commandForm) findUnit(v *visit) error {
 }
 
 func (d *commandForm) findInstance(v *visit) error {
-	svc, err := v.snap.FindService(d.values.Get("service"))
+	svc, err := v.snap.FindService(cmp.Or(d.values.Get("service"), d.values.Get("unit")))
 	if err != nil {
 		return err
 	}

@@ -90,7 +90,7 @@ type machinesData struct {
 
 func (s *Server) machines(v *visit) (page, error) {
 	d := machinesData{machineTable: machinesOf(v), Edit: v.snap.Shared != nil && s.mayEdit(v)}
-	if d.Edit {
+	if s.mayEdit(v) {
 		d.Verbs = offered(v, command.ForCluster, command.Target{})
 	}
 	for _, r := range d.Rows {

@@ -82,7 +82,7 @@ func buildVoterChange(c api.VoterChange, v Values) (api.Change, error) {
 	c.Confirmed = v.Get(Confirmed)
 	if c.Recover {
 		longest, err := time.ParseDuration(cmp.Or(v.Get("lease"), longestLease.String()))
-		if err != nil || longest < 0 {
+		if err != nil {
 			return nil, errors.New("the longest lease must be a duration with a unit, such as 10s")
 		}
 		c.LongestLeaseSeconds = longest.Seconds()

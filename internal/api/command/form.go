@@ -83,9 +83,9 @@ func (f *Form) SubjectOf(t *Target) Values {
 
 func (t *Target) name(k Kind) string {
 	switch {
-	case k == Unit:
+	case k == Unit && t.Unit != nil:
 		return t.Unit.Word()
-	case k == Service, k == Disk:
+	case k == Unit, k == Service, k == Disk:
 		return t.Service.Name
 	case k == Node:
 		return t.Node.RouterID.String()

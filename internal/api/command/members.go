@@ -38,7 +38,7 @@ is root on all servers.`,
 		Forms: []Form{{
 			Title: "Share the configuration", Submit: "Share it", Risky: true,
 			Effect: "Creates the first revision of the shared history. Use the console of the CA's host, after you have set shared: true in srr.yaml of every member. From then on, root on one server is root on all servers.",
-			Scope:  ForDefinition,
+			Scope:  ForCluster, Offered: func(t *Target) bool { return !isShared(t) },
 		}},
 	},
 	{
@@ -68,7 +68,7 @@ member with redundant links is NAME=ADDRESS+ADDRESS.`,
 		Forms: []Form{{
 			Title: "Add a member", Submit: "Add the member",
 			Effect: "Creates a vacancy, and shows the command with which the new host joins.",
-			Scope:  ForCluster, Offered: always,
+			Scope:  ForCluster, Offered: isShared,
 		}},
 	},
 	{
@@ -108,7 +108,7 @@ network. No service moves. srrctl doctor lists and tests the current links.`,
 		},
 		Params: []Param{
 			{Name: "node", Kind: Member, Arg: "NAME", Subject: true},
-			{Name: "links", List: true, Arg: "[ADDRESS]", Label: "All further addresses, separated by spaces"},
+			{Name: "links", List: true, Arg: "[ADDRESS]", Label: "All further addresses, separated by spaces", Current: currentLinks},
 			{Name: "none", Kind: Switch, Label: "Remove all links", Flag: "none", Usage: "remove all links; the member keeps its first address"},
 		},
 		Check: func(v Values) error {
@@ -204,12 +204,12 @@ needs the daemon.`,
 			Title: "Rotate the CA", Submit: "Create the new CA", Risky: true,
 			Effect: "A new CA issues all certificates from now on. The former CA is still accepted, so that you can reissue the users' certificates.",
 			Fixed:  map[string]string{"finish": ""},
-			Scope:  ForCluster, Offered: func(t *Target) bool { return !t.Snapshot.Shared.Rotating },
+			Scope:  ForCluster, Offered: func(t *Target) bool { return isShared(t) && !t.Snapshot.Shared.Rotating },
 		}, {
 			Title: "Finish the rotation", Submit: "Stop accepting the former CA", Risky: true,
 			Effect: "The former CA is no longer accepted. Users whose certificates it has issued lose their access, and so may you.",
 			Fixed:  map[string]string{"finish": "true"},
-			Scope:  ForCluster, Offered: func(t *Target) bool { return t.Snapshot.Shared.Rotating },
+			Scope:  ForCluster, Offered: func(t *Target) bool { return isShared(t) && t.Snapshot.Shared.Rotating },
 		}},
 	},
 }
@@ -231,6 +231,15 @@ func checkPairs(example string, pairs ...string) error {
 		if name == "" || address == "" {
 			return fmt.Errorf("%q: want NAME=ADDRESS, such as %s", pair, example)
 		}
+	}
+	return nil
+}
+
+func isShared(t *Target) bool { return t.Snapshot.Shared != nil }
+
+func currentLinks(s *api.Snapshot, subject Values) []string {
+	if m := s.Shared.Member(subject.Get("node")); m != nil {
+		return m.Links
 	}
 	return nil
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"srr/internal/api"
 )
 
 // Param is an input of a command. It is an argument or a flag of srrctl, a field of the forms, or both.
@@ -30,6 +32,8 @@ type Param struct {
 	Required    bool   // the field must be filled in; implied for a mandatory argument
 	// Options are the values to choose from. For a Text they are those that a link may fill in.
 	Options func(*Target) []Option
+	// Current returns the values that the command replaces, with which its form opens.
+	Current func(s *api.Snapshot, subject Values) []string
 	// Derive computes the value from the fields of a form, if those differ from the parameters of srrctl.
 	Derive func(Values) (string, error)
 
@@ -94,7 +98,7 @@ func (v Values) Get(name string) string {
 func (v Values) Has(name string) bool { return len(v[name]) > 0 }
 
 // On reports whether a Switch is set.
-func (v Values) On(name string) bool { return v.Get(name) != "" }
+func (v Values) On(name string) bool { return v.Get(name) != "" && v.Get(name) != "false" }
 
 // Set replaces the values of a parameter with those that are not empty.
 func (v Values) Set(name string, values ...string) {

@@ -30,7 +30,8 @@ func TestEveryCommandHasAForm(t *testing.T) {
 		for _, p := range f.Params {
 			_, fixed := f.Fixed[p.Name]
 			inForm := p.Subject || p.Label != "" || p.Derive != nil || fixed || p.Kind == command.File // The editor gives the file.
-			if p.Mandatory() && !inForm {
+			choosesMeaning := p.Kind == command.Switch && p.Flag != "" && !p.Hidden && p.Name != command.Confirmed && p.Name != "prune"
+			if (p.Mandatory() || choosesMeaning) && !inForm {
 				t.Errorf("the form %s lacks %s", f.Name, p.Name)
 			}
 		}

@@ -128,7 +128,13 @@ keeps running and fails over without them, so a database can be maintained on it
 		Forms: []Form{{
 			Title: "Stop", Risky: true,
 			Effect: "The service is stopped on every node and stays stopped, across restarts and network partitions, until an operator runs it again.",
+			Fixed:  map[string]string{"member": ""},
 			Scope:  ForUnit, Offered: func(t *Target) bool { return !t.Unit.Stopped() },
+		}, {
+			Title: "Stop only", Button: "Stop this member", Submit: "Stop this member", Risky: true,
+			Effect: "This member and those that depend on it are stopped, until an operator runs the group again. The rest of the group keeps running, and fails over without them.",
+			Fixed:  map[string]string{"member": "true"},
+			Scope:  ForInstance, Offered: func(t *Target) bool { return t.Service.Group != "" && t.Instance.Runs() },
 		}},
 	},
 }

@@ -52,6 +52,9 @@ func (s *Shared) View() *api.Shared {
 			Name: m.Name, Address: m.Address().String(), Witness: m.Witness(), Voter: slices.Contains(v.Trust.Voters, m.Name),
 			Self: m.Name == s.host.Config().Name, State: api.MemberVacant, Detail: "no host has joined yet",
 		}
+		for _, a := range m.Links {
+			member.Links = append(member.Links, a.String())
+		}
 		if i := slices.IndexFunc(statuses, func(x cluster.Status) bool { return x.Name == m.Name }); i >= 0 && !m.Vacant() {
 			status := &statuses[i]
 			if m.Witness() { // It applies only the trust, at once.

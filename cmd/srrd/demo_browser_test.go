@@ -61,6 +61,9 @@ func startDemo(t *testing.T) string {
 	return url
 }
 
+// stopFlashing keeps the highlight of a live update out of a picture.
+const stopFlashing = `{ const s = new CSSStyleSheet(); s.replaceSync(".changed { animation: none }"); document.adoptedStyleSheets = [s]; true }`
+
 // TestDemoInBrowser takes the demo through a cut link, a dead server, its repair and a move. The picture
 // demo-failover-1360 is docs/console.png: make screenshot.
 func TestDemoInBrowser(t *testing.T) {
@@ -76,9 +79,9 @@ func TestDemoInBrowser(t *testing.T) {
 	}
 	pictures := func(name string) {
 		t.Helper()
+		tab.Is(stopFlashing)
 		for _, width := range []int64{390, 1360} {
 			tab.Run(chromedp.EmulateViewport(width, 760))
-			tab.Wait(`document.getAnimations().length == 0`)
 			tab.Picture(fmt.Sprintf("demo-%s-%d", name, width))
 		}
 	}

@@ -186,7 +186,7 @@ func TestUnusableSnapshots(t *testing.T) {
 		head:   "not a snapshot",
 		head + `,"x":` + strings.Repeat("[", 99) + strings.Repeat("]", 99) + "}": "not a snapshot",
 		head + `,"services":[` + strings.Repeat("{},", maxElements) + "{}]}":     "entries",
-		head + `,"nodes":[` + strings.Repeat("{},", maxForeignNodes) + "{}]}":    "nodes",
+		head + `,"services":[` + strings.Repeat("{},", maxSubjects) + "{}]}":     "services",
 		head + strings.Repeat(" ", console.MaxClusterSnapshot) + "}":             "8 MiB",
 	} {
 		f, list := answering(map[string]string{"a:1": text}, "a:1")

@@ -25,6 +25,8 @@ const (
 	// At most maxLargeReads responses beyond smallSnapshot bytes are in memory at once.
 	smallSnapshot = 128 << 10
 	maxLargeReads = 8
+	// maxTurn is how long the assessment of one snapshot may delay the others.
+	maxTurn = time.Second
 )
 
 // fleet keeps the latest state of the other clusters. Each is read on its own, so that none delays another, or a page.
@@ -32,7 +34,7 @@ type fleet struct {
 	// open returns the response of one console.
 	open       func(ctx context.Context, cluster, address string) (io.ReadCloser, error)
 	largeReads chan struct{}
-	decoding   sync.Mutex // one decoded snapshot at a time
+	decoding   sync.Mutex // one decoded snapshot at a time, unless it exceeds maxTurn
 
 	mu       sync.Mutex
 	clusters map[string]*otherCluster
@@ -151,7 +153,9 @@ func (f *fleet) read(ctx context.Context, cluster, address string) (*clusterSumm
 		return nil, fmt.Errorf("the response of %s is incomplete", address)
 	}
 	f.decoding.Lock()
-	defer f.decoding.Unlock()
+	endTurn := sync.OnceFunc(f.decoding.Unlock)
+	defer endTurn()
+	defer time.AfterFunc(maxTurn, endTurn).Stop()
 	summary, err := summarizeForeign(text)
 	if err != nil {
 		return nil, fmt.Errorf("the response of %s is unusable: %w", address, err)

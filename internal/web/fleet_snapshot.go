@@ -13,9 +13,10 @@ const (
 	// maxElements bounds the array elements of another cluster's snapshot. Two bytes of JSON can decode into a structure
 	// of hundreds, so the limit on bytes is not enough.
 	maxElements = 50_000
-	// maxForeignNodes bounds the time of the assessment, which compares services with nodes.
-	maxForeignNodes = 1024
-	maxNesting      = 32
+	// maxSubjects bounds each of its nodes, units, services, instances of a service, and alarms. The time of the
+	// assessment can be quadratic in them.
+	maxSubjects = 2000
+	maxNesting  = 32
 )
 
 // summarizeForeign assesses the snapshot of another cluster, which is hostile input.
@@ -30,8 +31,12 @@ func summarizeForeign(text []byte) (summary *clusterSummary, err error) {
 	if json.Unmarshal(text, &s) != nil || s.Node == "" || len(s.Nodes) == 0 {
 		return nil, errNoSnapshot
 	}
-	if len(s.Nodes) > maxForeignNodes {
-		return nil, fmt.Errorf("it has more than %d nodes", maxForeignNodes)
+	most := max(len(s.Nodes), len(s.Units), len(s.Services), len(s.Alarms))
+	for i := range s.Services {
+		most = max(most, len(s.Services[i].Instances))
+	}
+	if most > maxSubjects {
+		return nil, fmt.Errorf("it has more than %d nodes, services or alarms", maxSubjects)
 	}
 	// Package diagnosis relies on the consistency of a snapshot, which only srrd's own is known to have.
 	defer func() {

@@ -100,7 +100,7 @@ func serviceNames(s *api.Snapshot, localOnly bool) []string {
 }
 
 func (a *app) completion() *cobra.Command {
-	return offline(&cobra.Command{
+	return standalone(&cobra.Command{
 		Use: "completion bash|zsh|fish", Short: "Print a shell completion script",
 		Long: "Prints a completion script for a shell. Names of services and nodes come from the\nrunning daemon.",
 		Example: `  srrctl completion bash >/etc/bash_completion.d/srrctl

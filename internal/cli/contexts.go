@@ -20,7 +20,7 @@ import (
 const probeTimeout = 3 * time.Second
 
 func (a *app) contexts() *cobra.Command {
-	return offline(&cobra.Command{
+	return standalone(&cobra.Command{
 		Use: "contexts", Short: "List the clusters that --context selects",
 		Long: `Lists the clusters in $SRR_CLUSTERS or ~/.config/srr/clusters.yaml, without contacting them.
 File names in it are relative to its directory:
@@ -31,8 +31,8 @@ File names in it are relative to its directory:
       ca: shop/ca.crt
       cert: shop/anna.pem
 
-A command goes to the first console. If that does not answer, commands that only show
-something, and commands with --on, try the next. See docs/clusters.md.`,
+A command goes to the first console. If that does not answer, queries about the
+whole cluster, and commands with --on, try the next. See docs/clusters.md.`,
 		Example: `  srrctl contexts
   srrctl --context shop status`,
 		Args: args(),
@@ -80,7 +80,7 @@ func (a *app) readContexts() ([]contexts.Cluster, string, error) {
 
 // contextName returns the selected context, or "" if there is none.
 func (a *app) contextName() string {
-	if a.remote.context == "" && a.remote.server == "" && a.socket == "" {
+	if a.remote.context == "" && a.socket == "" {
 		return a.Getenv("SRR_CONTEXT")
 	}
 	return a.remote.context
@@ -90,6 +90,11 @@ func (a *app) contextName() string {
 func (a *app) connectContext(name string) (*client.Client, error) {
 	if a.socket != "" {
 		return nil, a.usage(errors.New("give either --socket or --context, not both"))
+	}
+	for _, other := range []string{"SRR_SERVER", "SRR_SOCKET"} {
+		if a.remote.context == "" && a.remote.server == "" && a.Getenv(other) != "" {
+			return nil, a.usage(fmt.Errorf("both SRR_CONTEXT and %s are set: unset one, or choose with --context, --server or --socket", other))
+		}
 	}
 	all, file, err := a.readContexts()
 	if err != nil {

@@ -31,6 +31,10 @@ func TestContexts(t *testing.T) {
 		{"nodes", exitOK, "n2"},
 		{"--context limping nodes", exitOK, "trying " + a.n1},
 		{"--context limping drain", exitUnreachable, dead.Addr().String()}, // it must not drain another node
+		{"--context limping doctor", exitUnreachable, dead.Addr().String()},
+		{"--server " + a.n1 + " nodes", exitOK, "n2"}, // with the context's certificate
+		{"ca list", exitUsage, "SRR_CONTEXT"},
+		{"completion bash", exitOK, "srrctl"},
 		{"--context limping --server " + a.n1 + " nodes", exitOK, "n2"},
 		{"--context shpo nodes", exitUsage, `no cluster "shpo"`},
 		{"--context shop --socket x nodes", exitUsage, "not both"},
@@ -39,5 +43,9 @@ func TestContexts(t *testing.T) {
 		if code, out, errOut := a.run(t.Context(), strings.Fields(c.args)...); code != c.code || !strings.Contains(out+errOut, c.want) {
 			t.Errorf("%s: exit code %d, want %d and %q: %s%s", c.args, code, c.code, c.want, out, errOut)
 		}
+	}
+	a.env["SRR_SERVER"] = dead.Addr().String()
+	if code, _, errOut := a.run(t.Context(), "drain"); code != exitUsage || !strings.Contains(errOut, "both SRR_CONTEXT and SRR_SERVER") {
+		t.Errorf("two selected targets: exit code %d: %s", code, errOut)
 	}
 }

@@ -17,7 +17,7 @@ func Reference(w io.Writer) { manual.Write(w, Command(), "go generate ./internal
 func Command() *cobra.Command { return (&app{format: formatTable}).root() }
 
 func (a *app) genDocs() *cobra.Command {
-	return offline(&cobra.Command{
+	return standalone(&cobra.Command{
 		Use: "gen-docs", Short: "Print the reference of all commands", Hidden: true,
 		Args: args(),
 		RunE: func(*cobra.Command, []string) error {

@@ -37,13 +37,34 @@ func (r *remote) add(f *pflag.FlagSet) {
 	f.StringVar(&r.on, "on", "", "have the web console forward the command to this `NODE`")
 }
 
-// offlineAnnotation marks commands that work on local files and need no daemon.
-const offlineAnnotation = "asks-nobody"
+// The annotations of commands; see the functions that set them.
+const (
+	offlineAnnotation     = "offline"
+	standaloneAnnotation  = "standalone"
+	clusterWideAnnotation = "cluster-wide"
+)
 
 // offline marks a command and its subcommands as needing no daemon.
 func offline(c *cobra.Command) *cobra.Command {
 	c.Annotations = map[string]string{offlineAnnotation: "yes"}
 	return c
+}
+
+// standalone marks an offline command that concerns no cluster.
+func standalone(c *cobra.Command) *cobra.Command {
+	offline(c).Annotations[standaloneAnnotation] = "yes"
+	return c
+}
+
+// clusterWide marks a query that any node can answer, so that a context may try its next console.
+func clusterWide(commands ...*cobra.Command) []*cobra.Command {
+	for _, c := range commands {
+		if c.Annotations == nil {
+			c.Annotations = map[string]string{}
+		}
+		c.Annotations[clusterWideAnnotation] = "yes"
+	}
+	return commands
 }
 
 // online exempts a subcommand from the offline mark of its parent.
@@ -68,12 +89,15 @@ func isOffline(c *cobra.Command) bool {
 // initClient creates the client, unless the command is offline.
 func (a *app) initClient(cmd *cobra.Command) (err error) {
 	if !isOffline(cmd) {
-		a.remote.anyConsole = cmd.GroupID == groupInspect && cmd.Parent() == cmd.Root()
+		a.remote.anyConsole = cmd.Annotations[clusterWideAnnotation] != ""
 		a.client, err = a.connect()
 		return err
 	}
 	if a.remote.context != "" {
 		return a.usage(fmt.Errorf("%s works on local files and contacts no node: run it on the host concerned, without --context", cmd.CommandPath()))
+	}
+	if a.contextName() != "" && cmd.Annotations[standaloneAnnotation] == "" && cmd.Name() != cobra.ShellCompRequestCmd {
+		return a.usage(fmt.Errorf("%s works on the files of this host, but SRR_CONTEXT selects the cluster %.80q: unset it", cmd.CommandPath(), a.contextName()))
 	}
 	if a.remote.server != "" || a.remote.on != "" {
 		return a.usage(fmt.Errorf("%s works on local files and contacts no node: run it on the host concerned, without --server and --on", cmd.CommandPath()))
@@ -149,7 +173,10 @@ func (a *app) connectRemote(r remote) (*client.Client, error) {
 // directory. Without a key file, the key is read from the certificate's file.
 func (a *app) findFiles(r *remote) error {
 	r.ca = cmp.Or(r.ca, a.Getenv("SRR_CA"), a.userFile("ca.crt"))
-	r.crl = cmp.Or(r.crl, a.Getenv("SRR_CRL"), siblingFile(r.ca, identity.FileCRLs))
+	if a.contextName() == "" { // otherwise the variable may belong to another cluster
+		r.crl = cmp.Or(r.crl, a.Getenv("SRR_CRL"))
+	}
+	r.crl = cmp.Or(r.crl, siblingFile(r.ca, identity.FileCRLs))
 	switch env := a.Getenv("SRR_CERT"); {
 	case r.cert != "":
 	case env != "":

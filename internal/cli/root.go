@@ -34,8 +34,8 @@ Exit codes:
 Environment:
   SRR_SOCKET  the daemon's socket, unless --socket is given
   SRR_SERVER  the web console to connect to, unless --server or --socket is given
-  SRR_CONTEXT the cluster to connect to, unless --context, --server or --socket is
-              given; it takes precedence over SRR_SERVER
+  SRR_CONTEXT the cluster to connect to, unless --context or --socket is given;
+              it excludes the two variables above
   SRR_CLUSTERS
               the file of the contexts, instead of ~/.config/srr/clusters.yaml
   SRR_CA, SRR_CRL, SRR_CERT, SRR_KEY
@@ -94,7 +94,9 @@ func (a *app) root() *cobra.Command {
 			root.AddCommand(c)
 		}
 	}
-	add(groupInspect, a.status(), a.nodes(), a.services(), a.groups(), a.show(), a.explain(), a.whatIf(), a.survives(), a.watch(), a.events(), a.availability(), a.output(), a.lsdb(), a.doctor(), a.quorum(), a.mirror())
+	add(groupInspect, clusterWide(a.status(), a.nodes(), a.services(), a.groups(), a.show(), a.explain(), a.whatIf(), a.survives(), a.watch())...)
+	add(groupInspect, a.events(), a.availability(), a.output(), a.lsdb(), a.doctor())
+	add(groupInspect, clusterWide(a.quorum(), a.mirror())...)
 	for _, c := range a.declared("") {
 		add(c.GroupID, c)
 	}

@@ -96,7 +96,7 @@ func (m *Message) Summary() string {
 	n := &m.Notices[i]
 	s := n.String()
 	if n.Consequence {
-		s = fmt.Sprintf("%s: %s; %s: %s", worst, n.Incident, n.Subject, n.Text)
+		s = fmt.Sprintf("%s: %s; %s: %s", worst, cut(n.Incident, 70), n.Subject, n.Text)
 	}
 	if more := len(m.Notices) - 1; more > 0 {
 		s = fmt.Sprintf("%s (and %d more)", cut(s, 150), more)

@@ -12,6 +12,7 @@ import (
 	"srr/internal/api/apiserver"
 	"srr/internal/console"
 	"srr/internal/identity"
+	"srr/internal/service"
 )
 
 // visit is one request of an authenticated user.
@@ -24,6 +25,8 @@ type visit struct {
 	as http.Header
 	// bearer identifies the user of a live page whose data comes from another node.
 	bearer string
+	// commandNodes is derived from snap on first use.
+	commandNodes map[service.Unit]*api.Node
 }
 
 type visitKey struct{}

@@ -89,7 +89,10 @@ func unitOf(s *api.Snapshot, svc *api.Service) *api.Unit {
 
 // unitVerbs are the commands for a service or group as a whole. A node that has the unit takes them.
 func unitVerbs(v *visit, u *api.Unit) []verbLink {
-	switch n := diagnosis.NodeFor(&v.snap, u.Key()); {
+	if v.commandNodes == nil {
+		v.commandNodes = diagnosis.CommandNodes(&v.snap)
+	}
+	switch n := v.commandNodes[u.Key()]; {
 	case n == nil:
 		return nil
 	case n.Self:

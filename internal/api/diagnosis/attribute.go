@@ -5,6 +5,7 @@ import (
 
 	"srr/internal/alarm"
 	"srr/internal/api"
+	"srr/internal/service"
 )
 
 // absences knows which members are reported as absent. Its methods return the members whose absence fully accounts for
@@ -85,8 +86,8 @@ func (a *absences) serviceOf(about api.Subject) (svc *api.Service) {
 	if about.Kind != api.SubjectGroup {
 		return a.services[about.Service]
 	}
-	for i := range a.Services {
-		if m := &a.Services[i]; m.Group == about.Group && (svc == nil || a.hasFailed(m)) {
+	for _, m := range a.members[service.Unit{Name: about.Group, Group: true}] {
+		if svc == nil || a.hasFailed(m) {
 			svc = m
 		}
 	}
@@ -141,13 +142,18 @@ func (a *absences) outage(svc *api.Service) []string {
 		return a.standbys(svc)
 	case why == api.WhyNoQuorum:
 		return a.lostQuorum()
-	case !svc.Strict() || a.hasFailed(svc):
+	case !svc.Strict(), a.hasFailed(svc), len(svc.Select(lacksOnlyLease)) == 0:
 		return nil
 	}
 	if l := a.LeaseOf(svc); l != nil && l.Waits != "" && a.Quorum.Reached {
 		return a.of(l.Holder)
 	}
 	return a.lostQuorum()
+}
+
+// lacksOnlyLease reports whether an instance of a strict service could start once its node has the lease.
+func lacksOnlyLease(i *api.Instance) bool {
+	return i.Offered() && !i.Has(api.FlagOutOfDate) && !i.Has(api.FlagLacking)
 }
 
 // exposure accounts for a service that is not protected.

@@ -1,6 +1,7 @@
 package diagnosis_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -62,5 +63,20 @@ func TestStandbyHidesNoFaultOfTheHolder(t *testing.T) {
 	dns.Served = &api.Verdict{Answer: api.AnswerUnknown, Cause: api.CauseStale, Node: "n2"}
 	if diff := cmp.Diff([]string{"warning dns: failed", "warning dns: not-confirmed"}, outline(&s)); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// A service that would stay down after the voters return has a problem of its own.
+func TestLostQuorumDoesNotExplainStaleReplicas(t *testing.T) {
+	s := apitest.TwoDown()
+	db := &s.Services[0]
+	db.Instances = db.Instances[:1]
+	folded := func() bool { return slices.Contains(outline(&s), "  db: ineligible") }
+	if !folded() {
+		t.Fatalf("with an up-to-date replica: %q", outline(&s))
+	}
+	db.Instances[0].Flags = append(db.Instances[0].Flags, api.FlagOutOfDate)
+	if folded() {
+		t.Errorf("without an up-to-date replica: %q", outline(&s))
 	}
 }

@@ -116,12 +116,14 @@ type view struct {
 	units    map[service.Unit]*api.Unit
 	local    map[service.Unit]bool // configured on the responding node, which ranks only these units
 	services map[string]*api.Service
+	members  map[service.Unit][]*api.Service
 }
 
 func newView(s *api.Snapshot) *view {
 	v := &view{
 		Snapshot: s, blind: Blind(s), nodes: make(map[routerid.ID]*api.Node, len(s.Nodes)), units: make(map[service.Unit]*api.Unit, len(s.Units)),
 		local: make(map[service.Unit]bool, len(s.Units)), services: make(map[string]*api.Service, len(s.Services)),
+		members: make(map[service.Unit][]*api.Service, len(s.Units)),
 	}
 	for i := range s.Nodes {
 		v.nodes[s.Nodes[i].RouterID] = &s.Nodes[i]
@@ -132,6 +134,7 @@ func newView(s *api.Snapshot) *view {
 	for i := range s.Services {
 		svc := &s.Services[i]
 		v.services[svc.Name] = svc
+		v.members[svc.Unit()] = append(v.members[svc.Unit()], svc)
 		if svc.Local {
 			v.local[svc.Unit()] = true
 		}

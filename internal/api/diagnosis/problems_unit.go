@@ -29,8 +29,8 @@ func (v *view) unitProblems(u *api.Unit) []finding {
 // noLeader explains an ineligible unit if one of its members is on standby on a reachable node; otherwise it returns
 // "".
 func (v *view) noLeader(u *api.Unit) string {
-	for i := range v.Services {
-		if svc := &v.Services[i]; svc.Unit() == u.Key() && len(svc.Select(func(i *api.Instance) bool { return i.Has(api.FlagStandby) && v.reachable(i) })) > 0 {
+	for _, svc := range v.members[u.Key()] {
+		if len(svc.Select(func(i *api.Instance) bool { return i.Has(api.FlagStandby) && v.reachable(i) })) > 0 {
 			return "no node leads, by the checks of " + svc.Name
 		}
 	}
@@ -53,19 +53,22 @@ func (v *view) adviceOnNodeFor(u service.Unit, command string) string {
 	return command
 }
 
-// NodeFor returns a node that accepts commands about a unit, preferably the responding one. It returns nil if no node
-// with the unit is up.
-func NodeFor(s *api.Snapshot, u service.Unit) *api.Node { return newView(s).nodeFor(u) }
+// CommandNodes returns for each unit a node that accepts commands about it, preferably the responding one. The node is
+// nil if none with the unit is up.
+func CommandNodes(s *api.Snapshot) map[service.Unit]*api.Node {
+	v := newView(s)
+	nodes := make(map[service.Unit]*api.Node, len(v.members))
+	for u := range v.members {
+		nodes[u] = v.nodeFor(u)
+	}
+	return nodes
+}
 
 func (v *view) nodeFor(u service.Unit) *api.Node {
 	if v.local[u] {
 		return v.nodes[v.RouterID]
 	}
-	for i := range v.Services {
-		svc := &v.Services[i]
-		if svc.Unit() != u {
-			continue
-		}
+	for _, svc := range v.members[u] {
 		for k := range svc.Instances {
 			if n := v.nodes[svc.Instances[k].RouterID]; n != nil && n.State == api.NodeUp {
 				return n

@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,6 +26,10 @@ import (
 const (
 	// ClusterTimeout bounds one request to another cluster's console.
 	ClusterTimeout = 5 * time.Second
+	// ClusterFilesTimeout bounds the wait for the clusters file, or for the certificates before that request.
+	ClusterFilesTimeout = 2 * time.Second
+	// maxFileReads bounds the threads that read and verify these files.
+	maxFileReads = 8
 	// MaxClusterSnapshot bounds its response, in bytes.
 	MaxClusterSnapshot = 8 << 20
 )
@@ -44,6 +50,64 @@ type ListedCluster struct {
 type otherClusters struct {
 	listed  atomic.Pointer[[]contexts.Cluster]
 	reading atomic.Int32 // requests in progress
+
+	mu      sync.Mutex
+	slots   chan struct{}   // semaphore for file reads
+	pending map[string]bool // what is being read
+}
+
+// readFiles runs read in one of a few slots, and fails as busy after ClusterFilesTimeout. A read from a hung disk cannot
+// be cancelled and keeps its slot. It is therefore not repeated until it ends, or it would take all of them.
+func readFiles[T any](ctx context.Context, o *otherClusters, what string, read func() (T, error)) (T, error) {
+	var none T
+	busy := &api.Error{Kind: api.KindBusy, Text: fmt.Sprintf("cannot read %s within %s; check the disk", what, ClusterFilesTimeout)}
+	if !o.begin(what) {
+		return none, busy
+	}
+	ctx, cancel := context.WithTimeout(ctx, ClusterFilesTimeout)
+	defer cancel()
+	select {
+	case o.slots <- struct{}{}:
+	case <-ctx.Done():
+		o.end(what)
+		return none, busy
+	}
+	var value T
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		value, err = read()
+		<-o.slots
+		o.end(what)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return value, err
+	case <-ctx.Done():
+		return none, busy
+	}
+}
+
+// begin marks a read as pending, and reports false if it already is.
+func (o *otherClusters) begin(what string) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.slots == nil {
+		o.slots = make(chan struct{}, maxFileReads)
+		o.pending = map[string]bool{}
+	}
+	if o.pending[what] {
+		return false
+	}
+	o.pending[what] = true
+	return true
+}
+
+func (o *otherClusters) end(what string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.pending, what)
 }
 
 func (o *otherClusters) all() []contexts.Cluster {
@@ -54,12 +118,13 @@ func (o *otherClusters) all() []contexts.Cluster {
 }
 
 // listClusters reads the file again, so that changes need no reload.
-func (s *Server) listClusters(*http.Request) (any, error) {
+func (s *Server) listClusters(r *http.Request) (any, error) {
 	var list ClusterList
 	if s.opt.Clusters == "" {
 		return list, nil
 	}
-	if all, err := contexts.Read(s.opt.Clusters); err != nil {
+	read := func() ([]contexts.Cluster, error) { return contexts.Read(s.opt.Clusters) }
+	if all, err := readFiles(r.Context(), &s.others, s.opt.Clusters, read); err != nil {
 		list.Fault = err.Error()
 	} else {
 		s.others.listed.Store(&all)
@@ -77,11 +142,29 @@ func (s *Server) relaySnapshot(w http.ResponseWriter, r *http.Request) {
 		s.opt.API.Respond(w, r, nil, &api.Error{Kind: api.KindBusy, Text: "too many requests to other clusters at once"})
 		return
 	}
+	fail := func(err error) {
+		if _, busy := errors.AsType[*api.Error](err); !busy {
+			err = &api.Error{Kind: api.KindUnreachable, Text: api.Truncate(err.Error(), 600)}
+		}
+		s.opt.API.Respond(w, r, nil, err)
+	}
+	address := r.URL.Query().Get("console")
+	cluster, listed := s.others.find(r.URL.Query().Get("cluster"), address)
+	if !listed {
+		fail(errors.New("the clusters file does not list this console"))
+		return
+	}
+	read := func() (*tls.Config, error) { return viewerTLS(cluster, address) }
+	config, err := readFiles(r.Context(), &s.others, "the certificates of "+cluster.Name, read)
+	if err != nil {
+		fail(err)
+		return
+	}
 	ctx, cancel := context.WithTimeout(r.Context(), ClusterTimeout)
 	defer cancel()
-	body, err := s.openSnapshot(ctx, r.URL.Query().Get("cluster"), r.URL.Query().Get("console"))
+	body, err := openSnapshot(ctx, cluster, address, config)
 	if err != nil {
-		s.opt.API.Respond(w, r, nil, &api.Error{Kind: api.KindUnreachable, Text: api.Truncate(err.Error(), 600)})
+		fail(err)
 		return
 	}
 	defer body.Close()
@@ -90,37 +173,43 @@ func (s *Server) relaySnapshot(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *Server) openSnapshot(ctx context.Context, name, address string) (io.ReadCloser, error) {
-	all := s.others.all()
-	i := slices.IndexFunc(all, func(c contexts.Cluster) bool { return c.Name == name && slices.Contains(c.Consoles, address) })
-	if i < 0 {
-		return nil, errors.New("the clusters file does not list this console")
+// find returns a listed cluster, if address is one of its consoles.
+func (o *otherClusters) find(name, address string) (contexts.Cluster, bool) {
+	for _, c := range o.all() {
+		if c.Name == name && slices.Contains(c.Consoles, address) {
+			return c, true
+		}
 	}
+	return contexts.Cluster{}, false
+}
+
+// viewerTLS reads and verifies the certificates for a console.
+func viewerTLS(cluster contexts.Cluster, address string) (*tls.Config, error) {
 	now := time.Now()
-	user, err := all[i].Read(now)
+	user, err := cluster.Read(now)
 	if err != nil {
 		return nil, err
 	}
 	if err := user.CheckViewer(now); err != nil {
 		return nil, err
 	}
-	config, err := user.TLS(contexts.Host(address))
-	if err != nil {
-		return nil, err
-	}
+	return user.TLS(contexts.Host(address))
+}
+
+func openSnapshot(ctx context.Context, cluster contexts.Cluster, address string, config *tls.Config) (io.ReadCloser, error) {
 	to := url.URL{Scheme: "https", Host: address, Path: "/" + api.Version + "/snapshot"}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, to.String(), nil)
 	if err != nil {
 		return nil, err
 	}
-	// A new connection proves that srrd is alive there, since it signs the handshake. On an old one, the console of a
-	// hung srrd would go on serving its last snapshot.
+	// A new connection proves that srrd runs there, since it signs the handshake, but not that its event loop does. With
+	// a blocked loop the console goes on serving its last snapshot, which the reader detects because it does not change.
 	resp, err := tlsalert.On(&http.Transport{
 		TLSClientConfig: config, TLSHandshakeTimeout: ClusterTimeout, DialContext: (&net.Dialer{Timeout: ClusterTimeout}).DialContext,
 		DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxForwardedHead,
 	}).RoundTrip(request)
 	if _, refused := errors.AsType[*tlsalert.Refused](err); refused {
-		return nil, fmt.Errorf("%s does not accept %s: it has expired or was revoked", address, all[i].Cert)
+		return nil, fmt.Errorf("%s does not accept %s: it has expired or was revoked", address, cluster.Cert)
 	}
 	if err != nil && ctx.Err() != nil {
 		return nil, fmt.Errorf("%s does not answer within %s", address, ClusterTimeout)

@@ -1,7 +1,10 @@
 package web
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -20,7 +23,12 @@ import (
 const (
 	// fleetEvery is how often each other cluster is read.
 	fleetEvery = 10 * time.Second
-	// fleetStale is the age at which an answer no longer counts.
+	// The reads begin fleetGap apart, or closer to fit into fleetSpread, which lets the last one end before the next round.
+	fleetGap    = 200 * time.Millisecond
+	fleetSpread = fleetEvery - console.ClusterTimeout
+	// srrdTimeout bounds a request to srrd. It exceeds srrd's own timeouts, which explain more.
+	srrdTimeout = console.ClusterFilesTimeout + console.ClusterTimeout + time.Second
+	// fleetStale is the age at which an answer, or an unchanged snapshot, no longer counts.
 	fleetStale = 30 * time.Second
 	// At most maxLargeReads responses beyond smallSnapshot bytes are in memory at once.
 	smallSnapshot = 128 << 10
@@ -44,11 +52,28 @@ type fleet struct {
 // otherCluster is a listed cluster. Its list entry is immutable; the fleet's lock guards the rest.
 type otherCluster struct {
 	console.ListedCluster
+	seen    map[string]sighting // by console; only refresh uses it, without the lock
 	reading bool
 	address string          // of the console that has answered last
 	at      time.Time       // of that answer
 	summary *clusterSummary // nil: the latest attempt has failed
 	fault   string
+	delay   string // why this node cannot read the cluster now
+}
+
+// sighting identifies a snapshot, and says when it was first received.
+type sighting struct {
+	sum   [sha256.Size]byte
+	since time.Time
+}
+
+// frozen notes a console's snapshot, and reports whether it is unchanged for fleetStale. Even an idle srrd advances At
+// and Sequence every few seconds, unless its loop is blocked. Only this node's clock is used.
+func (c *otherCluster) frozen(address string, text []byte) bool {
+	if sum := sha256.Sum256(text); sum != c.seen[address].sum {
+		c.seen[address] = sighting{sum, time.Now()}
+	}
+	return time.Since(c.seen[address].since) >= fleetStale
 }
 
 func newFleet(srrd *client.Client) *fleet {
@@ -61,13 +86,25 @@ func newFleet(srrd *client.Client) *fleet {
 // follow reads the clusters that srrd lists, until ctx ends.
 func (f *fleet) follow(ctx context.Context, srrd *client.Client) {
 	for again := true; again; again = clock.Pause(ctx, fleetEvery) {
-		for _, c := range f.due(listClusters(ctx, srrd)) {
-			go f.refresh(ctx, c)
-		}
+		f.start(ctx, f.due(listClusters(ctx, srrd)))
+	}
+}
+
+// start refreshes the clusters in the background, each a little later than the previous one.
+func (f *fleet) start(ctx context.Context, due []*otherCluster) {
+	for i, c := range due {
+		gap := min(fleetGap, fleetSpread/time.Duration(len(due)))
+		go func() {
+			if clock.Pause(ctx, time.Duration(i)*gap) {
+				f.refresh(ctx, c)
+			}
+		}()
 	}
 }
 
 func listClusters(ctx context.Context, srrd *client.Client) console.ClusterList {
+	ctx, cancel := context.WithTimeout(ctx, srrdTimeout)
+	defer cancel()
 	list, err := client.Get[console.ClusterList](ctx, srrd, "console/clusters", nil)
 	if err != nil {
 		list.Fault = srrdGone(err)
@@ -88,7 +125,7 @@ func (f *fleet) due(list console.ClusterList) (due []*otherCluster) {
 	for _, listed := range list.Clusters {
 		c := known[listed.Name]
 		if c == nil || !slices.Equal(c.Consoles, listed.Consoles) {
-			c = &otherCluster{ListedCluster: listed, address: listed.Consoles[0], fault: "waiting for the first answer"}
+			c = &otherCluster{ListedCluster: listed, seen: map[string]sighting{}, address: listed.Consoles[0], fault: "waiting for the first answer"}
 		}
 		f.clusters[c.Name] = c
 		if !c.reading {
@@ -100,7 +137,7 @@ func (f *fleet) due(list console.ClusterList) (due []*otherCluster) {
 }
 
 // refresh tries the consoles of a cluster, beginning with the one that has answered last. The view of an isolated node
-// counts only if no other node answers.
+// counts only if no other node answers. A shortage on this node ends the attempt, and keeps the previous answer.
 func (f *fleet) refresh(ctx context.Context, c *otherCluster) {
 	var (
 		best   *clusterSummary
@@ -110,7 +147,13 @@ func (f *fleet) refresh(ctx context.Context, c *otherCluster) {
 	)
 	first := slices.Index(c.Consoles, c.address) // only this goroutine writes it
 	for _, address := range slices.Concat(c.Consoles[first:], c.Consoles[:first]) {
-		summary, err := f.read(ctx, c.Name, address)
+		summary, err := f.read(ctx, c, address)
+		if isShortage(err) {
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			c.reading, c.delay = false, "not read, because srrd on this node is busy: "+err.Error()
+			return
+		}
 		if err != nil {
 			faults = append(faults, api.Truncate(err.Error(), 2*maxProblemText))
 			continue
@@ -122,35 +165,35 @@ func (f *fleet) refresh(ctx context.Context, c *otherCluster) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	c.reading, c.summary, c.fault = false, best, api.Visible(strings.Join(slices.Compact(faults), "; "))
+	c.reading, c.delay = false, ""
+	c.summary, c.fault = best, api.Visible(strings.Join(slices.Compact(faults), "; "))
 	if best != nil {
 		c.address, c.at = from, at
 	}
 }
 
+// isShortage reports whether this node's srrd is busy or silent. That says nothing about the other cluster.
+func isShortage(err error) bool {
+	e, ok := errors.AsType[*api.Error](err)
+	return ok && e.Kind == api.KindBusy || errors.Is(err, context.DeadlineExceeded)
+}
+
 // read assesses the snapshot of one console.
-func (f *fleet) read(ctx context.Context, cluster, address string) (*clusterSummary, error) {
-	ctx, cancel := context.WithTimeout(ctx, console.ClusterTimeout+time.Second) // srrd's own timeout explains more
-	defer cancel()
-	body, err := f.open(ctx, cluster, address)
+func (f *fleet) read(ctx context.Context, c *otherCluster, address string) (*clusterSummary, error) {
+	slot := largeSlot{pool: f.largeReads}
+	defer slot.release()
+	text, err := f.download(ctx, c.Name, address, &slot)
+	if errors.Is(err, errNoSlot) { // wait without a request, so that the wait does not use up the console's time
+		f.mu.Lock()
+		c.delay = errNoSlot.Error()
+		f.mu.Unlock()
+		if !slot.wait(ctx) {
+			return nil, ctx.Err()
+		}
+		text, err = f.download(ctx, c.Name, address, &slot)
+	}
 	if err != nil {
 		return nil, err
-	}
-	defer body.Close()
-	text, err := io.ReadAll(io.LimitReader(body, smallSnapshot))
-	if len(text) == smallSnapshot {
-		select {
-		case f.largeReads <- struct{}{}:
-			defer func() { <-f.largeReads }()
-		case <-ctx.Done():
-			return nil, fmt.Errorf("no time to read the response of %s: too many clusters have large ones", address)
-		}
-		var rest []byte
-		rest, err = io.ReadAll(io.LimitReader(body, console.MaxClusterSnapshot+1-smallSnapshot))
-		text = append(text, rest...)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("the response of %s is incomplete", address)
 	}
 	f.decoding.Lock()
 	endTurn := sync.OnceFunc(f.decoding.Unlock)
@@ -160,7 +203,69 @@ func (f *fleet) read(ctx context.Context, cluster, address string) (*clusterSumm
 	if err != nil {
 		return nil, fmt.Errorf("the response of %s is unusable: %w", address, err)
 	}
+	if c.frozen(address, text) {
+		return nil, fmt.Errorf("srrd at %s does not respond: its snapshot has not changed for %s", address, fleetStale)
+	}
 	return summary, nil
+}
+
+var errNoSlot = errors.New("not read yet, because this node is reading too many large snapshots")
+
+// download returns the response of one console. A large one needs the slot.
+func (f *fleet) download(ctx context.Context, cluster, address string, slot *largeSlot) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, srrdTimeout)
+	defer cancel()
+	body, err := f.open(ctx, cluster, address)
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	text, err := io.ReadAll(io.LimitReader(body, smallSnapshot))
+	if len(text) == smallSnapshot {
+		if !slot.try() {
+			return nil, errNoSlot
+		}
+		var rest []byte
+		rest, err = io.ReadAll(io.LimitReader(body, console.MaxClusterSnapshot+1-smallSnapshot))
+		text = append(text, rest...)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the response of %s is incomplete", address)
+	}
+	return text, nil
+}
+
+// largeSlot is one read's permission to keep a large response in memory.
+type largeSlot struct {
+	pool chan struct{}
+	held bool
+}
+
+func (s *largeSlot) try() bool {
+	if s.held {
+		return true
+	}
+	select {
+	case s.pool <- struct{}{}:
+		s.held = true
+	default:
+	}
+	return s.held
+}
+
+func (s *largeSlot) wait(ctx context.Context) bool {
+	select {
+	case s.pool <- struct{}{}:
+		s.held = true
+	case <-ctx.Done():
+	}
+	return s.held
+}
+
+func (s *largeSlot) release() {
+	if s.held {
+		<-s.pool
+	}
 }
 
 // rows returns the clusters by name, and the fault of their list.
@@ -173,9 +278,9 @@ func (f *fleet) rows(now time.Time) (rows []clusterRow, fault string) {
 		row.Others = slices.DeleteFunc(slices.Clone(c.Consoles), func(address string) bool { return address == c.address })
 		switch {
 		case c.summary == nil:
-			row.Fault, row.LastAnswer = c.fault, c.at
+			row.Fault, row.LastAnswer = cmp.Or(c.delay, c.fault), c.at
 		case now.Sub(c.at) > fleetStale:
-			row.Fault, row.LastAnswer = "no recent answer", c.at
+			row.Fault, row.LastAnswer = cmp.Or(c.delay, "no recent answer"), c.at
 		default:
 			row.Summary = c.summary
 		}

@@ -37,12 +37,15 @@ whole cluster, and commands with --on, try the next. See docs/clusters.md.`,
   srrctl --context shop status`,
 		Args: args(),
 		RunE: func(*cobra.Command, []string) error {
-			all, _, err := a.readContexts()
+			all, file, err := a.readContexts()
 			if err != nil {
 				return err
 			}
 			if a.format == formatJSON {
 				return writeJSON(a.Out, all, "  ")
+			}
+			if len(all) == 0 {
+				a.print.line(text(file + " lists no clusters"))
 			}
 			width := 0
 			for _, c := range all {

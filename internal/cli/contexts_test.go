@@ -31,7 +31,7 @@ func TestContexts(t *testing.T) {
 		{"nodes", exitOK, "n2"},
 		{"--context limping nodes", exitOK, "trying " + a.n1},
 		{"--context limping drain", exitUnreachable, dead.Addr().String()}, // it must not drain another node
-		{"--context limping doctor", exitUnreachable, dead.Addr().String()},
+		{"--context limping doctor", exitUnreachable, "from the context limping"},
 		{"--server " + a.n1 + " nodes", exitOK, "n2"}, // with the context's certificate
 		{"ca list", exitUsage, "SRR_CONTEXT"},
 		{"completion bash", exitOK, "srrctl"},

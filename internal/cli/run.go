@@ -112,6 +112,9 @@ func (a *app) report(cmd *cobra.Command, err error) int {
 	}
 	if n, ok := errors.AsType[*client.NoConsole](err); ok {
 		a.printAdvice(n.Advice())
+		if name := a.contextName(); name != "" {
+			a.printAdvice("the address and the files come from the context " + name + "; srrctl contexts lists its other consoles")
+		}
 		return exitUnreachable
 	}
 	if refused {

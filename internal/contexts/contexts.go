@@ -92,6 +92,8 @@ func (c *Cluster) check() error {
 		return errors.New("ca is missing: name a copy of that cluster's /etc/srr/pki/ca.crt")
 	case c.Cert == "":
 		return errors.New("cert is missing: name the file that srrctl ca issue user NAME --role ROLE --pem FILE writes in that cluster")
+	case slices.ContainsFunc([]string{c.CA, c.CRL, c.Cert, c.Key}, func(name string) bool { return strings.HasPrefix(name, "~/") }):
+		return errors.New("~ is not expanded: write file names in full, or relative to this file's directory")
 	}
 	for _, address := range c.Consoles {
 		if err := CheckAddress(address); err != nil {

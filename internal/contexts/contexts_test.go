@@ -34,9 +34,10 @@ func TestReadRefuses(t *testing.T) {
 		"shop: {consoles: ['n1:1/x'], ca: a, cert: b}": "want HOST:PORT",
 		"shop: {consoles: ['n1:1'], cert: b}":          "ca is missing",
 		"shop: {consoles: ['n1:1'], ca: a}":            "cert is missing",
-		"shop:":                                        "consoles needs",
-		"a b: {consoles: ['n1:1'], ca: a, cert: b}":    "a name has",
-		"shop: {}\n  shop: {}":                         "already defined",
+		"shop: {consoles: ['n1:1'], ca: ~/a, cert: b}": "~ is not expanded",
+		"shop:": "consoles needs",
+		"a b: {consoles: ['n1:1'], ca: a, cert: b}": "a name has",
+		"shop: {}\n  shop: {}":                      "already defined",
 	} {
 		path := write(t, "clusters:\n  "+entry+"\n")
 		if _, err := Read(path); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), path) {

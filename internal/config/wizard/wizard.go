@@ -267,6 +267,9 @@ func (d *draft) next(out io.Writer) {
 		fmt.Fprintln(out, "  "+strings.ReplaceAll(k.Form.Next, "VALUE", d.Command))
 	}
 	fmt.Fprintf(out, "  %s\n  systemctl enable --now srrd\n", config.HowToCheck(d.file))
+	if d.Console {
+		fmt.Fprintf(out, "  srrctl login new NAME --role administrator, and enter the token at https://%s/\n", d.ConsoleAddress())
+	}
 	if d.Peers == nil {
 		fmt.Fprintln(out, "  repeat this on the other nodes, each with its own router ID")
 		if d.Tolerance != 0 || d.Virtual {

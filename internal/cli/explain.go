@@ -31,6 +31,11 @@ serves or does not.`,
 			if a.format == formatJSON {
 				return writeJSON(a.Out, e, "  ")
 			}
+			if e.Alone != "" { // only the snapshot tells whether the node has quorum
+				if s, err := a.client.Snapshot(cmd.Context()); err == nil {
+					e.Alone = diagnosis.Alone(&s)
+				}
+			}
 			a.print.printExplain(&e)
 			return nil
 		},

@@ -28,7 +28,7 @@ do not.`,
 			if a.format == formatJSON {
 				return writeJSON(a.Out, s.Services, "  ")
 			}
-			a.print.printIsolation(s.Node, diagnosis.Isolation(&s))
+			a.print.printIsolation(s.Node, diagnosis.Alone(&s))
 			a.print.printServices(&s)
 			return nil
 		},

@@ -73,7 +73,7 @@ func (a *app) printStatus(s *api.Snapshot, problems []api.Problem) error {
 }
 
 func (p *printer) printStatus(s *api.Snapshot, problems []api.Problem) {
-	p.printIsolation(s.Node, diagnosis.Isolation(s))
+	p.printIsolation(s.Node, diagnosis.Alone(s))
 	p.printHead(s)
 	fmt.Fprintln(p.w)
 	p.printProblems(s, problems)

@@ -267,7 +267,7 @@ func (x *subject) notice(incidents []diagnosis.Incident) draft {
 		n.Event, n.Text, n.Advice = Return, "resolved: "+x.worst.Text, ""
 	}
 	i := slices.IndexFunc(incidents, func(in diagnosis.Incident) bool { return in.Includes(&x.worst) })
-	if x.now != fine && i >= 0 && len(incidents[i].Causes)+len(incidents[i].Consequences) > 0 {
+	if x.now != fine && i >= 0 && incidents[i].Compound {
 		n.Incident, n.Consequence = incidents[i].Subject+": "+incidents[i].Text, x.worst.Absent == ""
 	}
 	return draft{cleaned(n), x.worst.Code, x.worst.About}

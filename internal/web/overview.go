@@ -25,7 +25,7 @@ func (b banner) Verdicts() string { return b.Tally.Verdicts() }
 
 // countUp gives the class "note" to a cluster without a warning that lacks the evidence for "ok".
 func countUp(s *api.Snapshot, problems []api.Problem) banner {
-	b := banner{Tally: diagnosis.Count(s), Alone: diagnosis.Isolation(s), Class: "ok"}
+	b := banner{Tally: diagnosis.Count(s), Alone: diagnosis.Alone(s), Class: "ok"}
 	for i := range problems {
 		switch problems[i].Severity {
 		case api.Critical:

@@ -70,7 +70,7 @@ func TestBrowserWithTwoDeadServers(t *testing.T) {
 	f.Must(f.Lab.PowerOff("n3"))
 	b.Wait(`document.querySelectorAll(".problems > li").length === 1 &&
 		/^nodes n2, n3 cannot be reached/.test(document.querySelector(".problems > li.bad")?.textContent) &&
-		["no quorum", "voter n2", "voter n3", "db not known", "web not protected"].every(
+		["no quorum", "db not known", "web not protected"].every(
 			text => document.querySelector(".consequences").textContent.includes(text))`)
 	b.Picture("lab-two-dead-servers")
 }

@@ -78,7 +78,7 @@ func Merge(problems []api.Problem, set []int) api.Problem {
 			all.Text = anyService(first.Text, first.Subject)
 		}
 		if p.Advice != first.Advice && first.Advice != "" {
-			all.Advice = first.Advice + "; likewise for the others"
+			all.Advice = "for each, starting with " + first.Subject + ": " + first.Advice
 		}
 		if !p.Since.IsZero() && (all.Since.IsZero() || p.Since.Before(all.Since)) {
 			all.Since = p.Since

@@ -38,8 +38,8 @@ func TestCondense(t *testing.T) {
 	}
 	got := diagnosis.Condense(all)
 	want := append([]string{
-		"s0, s1 and 998 more: the preflight of SERVICE fails: no SERVICE.service in s1000 -> srrctl show s0; likewise for the others",
-		"disk, web: the preflight of disk fails -> srrctl show disk; likewise for the others",
+		"s0, s1 and 998 more: the preflight of SERVICE fails: no SERVICE.service in s1000 -> for each, starting with s0: srrctl show s0",
+		"disk, web: the preflight of disk fails -> for each, starting with disk: srrctl show disk",
 		"disk: runs nowhere -> srrctl show disk", "web: runs nowhere -> srrctl show web",
 	}, lines(all[len(all)-4:])...)
 	if diff := cmp.Diff(want, lines(got)); diff != "" {

@@ -14,13 +14,15 @@ import (
 type Incident struct {
 	// Problem is the cause, or a summary of several. It has the worst severity of the incident.
 	api.Problem
-	Causes       []api.Problem // only if there are several
+	Causes       []api.Problem // only if there are several, and the summary does not say it all
 	Consequences []api.Problem // condensed, the most severe first
 	Impact       string        // the affected services in one line
+	Compound     bool          // it stands for several problems, including those that are left out
+	absent       []string      // the members whose absence is the cause
 }
 
-// Fold arranges problems by cause, the most severe first. Each problem appears exactly once, if only among the Subjects
-// of a condensed one.
+// Fold arranges problems by cause, the most severe first. A problem that only restates its cause is left out. Every
+// other one appears exactly once, if only among the Subjects of a condensed one.
 func Fold(problems []api.Problem) (all []Incident) {
 	leader := leaders(problems)
 	causes, consequences := map[string][]api.Problem{}, map[string][]api.Problem{}
@@ -44,10 +46,33 @@ func Fold(problems []api.Problem) (all []Incident) {
 	for _, l := range order {
 		all = append(all, newIncident(causes[l], consequences[l]))
 	}
-	for _, p := range Condense(rest) {
-		all = append(all, Incident{Problem: p})
-	}
+	all = append(all, foldOutages(Condense(rest))...)
 	slices.SortStableFunc(all, func(a, b Incident) int { return worstFirst(a.Problem, b.Problem) })
+	return all
+}
+
+// foldOutages makes an incident of each problem, but puts the outage of a service beneath its first failure.
+func foldOutages(problems []api.Problem) (all []Incident) {
+	failure := map[string]int{}
+	for i, p := range slices.Backward(problems) {
+		if p.Code == alarm.Failed && p.About.Service != "" {
+			failure[p.About.Service] = i
+		}
+	}
+	outages := map[int][]api.Problem{}
+	var kept []int
+	for i, p := range problems {
+		if k, failed := failure[p.About.Service]; failed && (p.Code == alarm.Ineligible || p.Code == alarm.NotRunning) {
+			outages[k] = append(outages[k], p)
+		} else {
+			kept = append(kept, i)
+		}
+	}
+	for _, i := range kept {
+		in := newIncident(problems[i:i+1], outages[i])
+		in.Impact = "" // a failed instance need not have stopped
+		all = append(all, in)
+	}
 	return all
 }
 
@@ -85,9 +110,20 @@ func leaders(problems []api.Problem) map[string]string {
 func newIncident(causes, consequences []api.Problem) Incident {
 	slices.SortStableFunc(causes, func(a, b api.Problem) int { return cmp.Compare(a.Absent, b.Absent) })
 	slices.SortStableFunc(consequences, worstFirst)
-	in := Incident{Problem: causes[0], Consequences: Condense(consequences), Impact: impact(consequences)}
-	if len(causes) > 1 {
+	in := Incident{Problem: causes[0], Impact: impact(consequences), Compound: len(causes)+len(consequences) > 1}
+	in.Consequences = slices.DeleteFunc(Condense(consequences), func(p api.Problem) bool { return p.Code == alarm.Voter })
+	for i := range causes {
+		if causes[i].Absent != "" {
+			in.absent = append(in.absent, causes[i].Absent)
+		}
+	}
+	differs := func(p api.Problem) bool { return p.Code != alarm.Unreachable || p.Text != causes[0].Text }
+	switch {
+	case len(causes) == 1:
+	case slices.ContainsFunc(causes, differs):
 		in.Problem, in.Causes = headline(causes), causes
+	default:
+		in.Problem = allUnreachable(causes)
 	}
 	in.Severity = slices.MinFunc(slices.Concat(causes, consequences), worstFirst).Severity
 	return in
@@ -111,12 +147,30 @@ func headline(causes []api.Problem) api.Problem {
 	return sum
 }
 
-// Includes reports whether a problem is a cause or a consequence in this incident.
-func (in *Incident) Includes(p *api.Problem) bool {
-	related := func(cause api.Problem) bool {
-		return cause.Absent != "" && (cause.Absent == p.Absent || slices.Contains(p.CausedBy, cause.Absent))
+// allUnreachable takes the place of equal reports of unreachable nodes, and so offers their actions.
+func allUnreachable(causes []api.Problem) api.Problem {
+	sum := headline(causes)
+	sum.Text = causes[0].Text
+	sum.Advice = "check their power and their links"
+	for i := range causes {
+		if a := causes[i].Action; a != nil {
+			sum.Alternatives = append(sum.Alternatives, a)
+		}
+		sum.Alternatives = append(sum.Alternatives, causes[i].Alternatives...)
 	}
-	return related(in.Problem) || slices.ContainsFunc(in.Causes, related)
+	switch {
+	case slices.ContainsFunc(sum.Alternatives, func(a *api.Action) bool { return a.Shared != nil }):
+		sum.Advice += "; if one is retired: " + removeAction("NODE").Command()
+		sum.Advice += "; only if one is permanently lost: " + replaceAction("NODE").Command()
+	case len(sum.Alternatives) > 0:
+		sum.Advice += "; if one is retired: srrctl forget NODE"
+	}
+	return sum
+}
+
+// Includes reports whether a problem reports an absence in this incident, or follows from one.
+func (in *Incident) Includes(p *api.Problem) bool {
+	return slices.ContainsFunc(in.absent, func(m string) bool { return m == p.Absent || slices.Contains(p.CausedBy, m) })
 }
 
 // impacts are the effects on services, worst first.

@@ -28,24 +28,24 @@ func TestFold(t *testing.T) {
 		want   []string
 	}{
 		"two dead servers": {func(*api.Snapshot) {}, []string{
-			"critical nodes n2, n3: unreachable", "  node n2: unreachable", "  node n3: unreachable",
-			"  cluster: quorum", "  db: not-seen", "  cluster: voter", "  cluster: voter", "  web: not-protected",
+			"critical nodes n2, n3: unreachable",
+			"  cluster: quorum", "  db: not-seen", "  web: not-protected",
 		}},
 		"an unrelated fault": {func(s *api.Snapshot) {
 			s.Alarms = []api.Alarm{api.NewAlarm(alarm.Publish, api.Alarm{Service: "web"})}
 		}, []string{
-			"critical nodes n2, n3: unreachable", "  node n2: unreachable", "  node n3: unreachable", "  db: not-seen", "  web: not-protected",
+			"critical nodes n2, n3: unreachable", "  db: not-seen", "  web: not-protected",
 			"warning web: publish",
 		}},
 		"a server that is up has a part in it": {func(s *api.Snapshot) {
 			s.Nodes[1].State = api.NodeUp
 			s.Services, s.Units = s.Services[1:], s.Units[1:]
 		}, []string{
-			"critical cluster: quorum", "warning node n3: unreachable", "  cluster: voter", "warning cluster: voter", "warning web: not-protected",
+			"critical cluster: quorum", "warning node n3: unreachable", "warning cluster: voter", "warning web: not-protected",
 		}},
 		"a dead server and a dead witness": {func(s *api.Snapshot) {
 			s.Nodes, s.Services, s.Units = s.Nodes[:2], nil, nil
-		}, []string{"critical nodes n2, n3: unreachable", "  node n2: unreachable", "  cluster: voter", "  cluster: quorum", "  cluster: voter"}},
+		}, []string{"critical nodes n2, n3: unreachable", "  node n2: unreachable", "  cluster: voter", "  cluster: quorum"}},
 	} {
 		s := apitest.TwoDown()
 		c.change(&s)

@@ -88,6 +88,14 @@ func Isolation(s *api.Snapshot) string {
 	return ""
 }
 
+// Alone is Isolation for people. A node that has quorum with a witness is not alone, unless it is itself cut off.
+func Alone(s *api.Snapshot) string {
+	if q := s.Quorum; q != nil && q.Reached && q.Responding() > 1 && !Blind(s) {
+		return ""
+	}
+	return Isolation(s)
+}
+
 const (
 	// joinsWithin is how long a newly started node may be unaware of the services on other nodes. A join that takes
 	// longer is a fault, and the node no longer counts as blind.

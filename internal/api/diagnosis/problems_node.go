@@ -31,6 +31,9 @@ func (v *view) nodeProblems(n *api.Node) (all []finding) {
 	return append(all, v.idleProblems(n)...)
 }
 
+// checkHost begins the advice for a host that cannot be reached.
+const checkHost = "check its power and its links; if it is up, "
+
 // unreachable reports a node that is down. The remedy depends on the reason why it is expected.
 func (v *view) unreachable(n *api.Node) finding {
 	if n.Awaited {
@@ -38,9 +41,12 @@ func (v *view) unreachable(n *api.Node) finding {
 	}
 	f := found(alarm.Unreachable, aboutNode(n), "cannot be reached").absence(n.Title())
 	if n.Source == api.SourceNotHeard {
-		f.Text += ", or its srrd does not run"
+		f.Text += ", or srrd does not run there"
 	}
-	advice := "check its power and its links; there: " + v.neighborsCommand()
+	if v.mayRunTwice(n) {
+		f.Text += " (non-strict services may run twice)"
+	}
+	advice := checkHost + "there: " + v.neighborsCommand()
 	if m := v.Shared.Member(n.Name); m != nil && !m.Witness {
 		return f.advise(advice).orLost(n.Name)
 	}
@@ -53,6 +59,21 @@ func (v *view) unreachable(n *api.Node) finding {
 	}
 	forget := api.RequestAction("Forget", 0, api.Request{Verb: api.Forget, Node: word})
 	return f.with(actionRemedy(forget, advice+"; if it is retired: "))
+}
+
+// mayRunTwice reports whether the responding node may be one side of a split, and runs a service that n would start too.
+func (v *view) mayRunTwice(n *api.Node) bool {
+	if Alone(v.Snapshot) == "" {
+		return false
+	}
+	for k := range v.Services {
+		svc := &v.Services[k]
+		here, there := svc.On(v.RouterID), svc.On(n.RouterID)
+		if !svc.Strict() && svc.Anycast == nil && here != nil && here.Runs() && there != nil && there.Offered() {
+			return true
+		}
+	}
+	return false
 }
 
 // neighborsCommand returns the command that shows a node's adjacencies.

@@ -1,6 +1,8 @@
 package diagnosis
 
 import (
+	"slices"
+
 	"srr/internal/alarm"
 	"srr/internal/api"
 )
@@ -27,12 +29,23 @@ func (v *view) sharedProblems() (all []finding) {
 			if n, err := v.FindNode(m.Name); err == nil && n.State == api.NodeUp && m.Detail != "" {
 				all = append(all, found(alarm.NotSynced, about, join("is up, but does not receive the shared configuration", m.Detail)))
 			} else if m.Witness && m.Detail != "" {
-				f := found(alarm.NotSynced, about, join("is a witness, and does not receive the shared configuration", m.Detail))
-				all = append(all, f.absence(m.Name).advise("there: systemctl status srr-witness").orLost(m.Name))
+				all = append(all, v.lostWitness(m))
 			}
 		}
 	}
 	return all
+}
+
+// lostWitness reports a witness that the shared configuration does not reach. If it still votes, its host is up.
+func (v *view) lostWitness(m *api.SharedMember) finding {
+	const inspect = "there: systemctl status srr-witness"
+	text, advice := "cannot be reached", checkHost+inspect
+	votes := func(o api.Voter) bool { return o.Name == m.Name && (o.Fault == "" || o.Unwritable) }
+	if v.Quorum != nil && slices.ContainsFunc(v.Quorum.Voters, votes) {
+		text, advice = "does not receive the shared configuration", inspect
+	}
+	f := found(alarm.NotSynced, v.aboutMember(m), join("is a witness, and "+text, m.Detail))
+	return f.absence(m.Name).advise(advice).orLost(m.Name)
 }
 
 // aboutMember returns a subject without a router ID for a witness or a vacancy.

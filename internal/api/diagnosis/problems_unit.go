@@ -20,7 +20,7 @@ func (v *view) unitProblems(u *api.Unit) []finding {
 	case u.Colocated != "" && !v.ineligible(u):
 		return []finding{found(alarm.Colocated, about, u.Colocated).advise(v.adviceOnNodeFor(u.Key(), explain))}
 	case v.local[u.Key()] && u.Eligible == 0 && v.ineligible(u):
-		why := cmp.Or(v.Lacks(u.Key()), v.noLeader(u), "no node may run it")
+		why := cmp.Or(v.Lacks(u.Key()), v.noLeader(u), join("no node may run it", v.failedMember(u)))
 		return []finding{found(alarm.Ineligible, about, "runs nowhere: "+why).advise(explain)}
 	}
 	return nil
@@ -32,6 +32,17 @@ func (v *view) noLeader(u *api.Unit) string {
 	for _, svc := range v.members[u.Key()] {
 		if len(svc.Select(func(i *api.Instance) bool { return i.Has(api.FlagStandby) && v.reachable(i) })) > 0 {
 			return "no node leads, by the checks of " + svc.Name
+		}
+	}
+	return ""
+}
+
+// failedMember names a member that has failed on a reachable node; otherwise it returns "".
+func (v *view) failedMember(u *api.Unit) string {
+	failed := func(i *api.Instance) bool { return i.State == service.FailedReleased.String() && v.reachable(i) }
+	for _, svc := range v.members[u.Key()] {
+		if on := svc.Select(failed); len(on) > 0 {
+			return svc.Name + " has failed on " + titles(on, " and ")
 		}
 	}
 	return ""

@@ -7,7 +7,7 @@ import "time"
 type Period struct {
 	From  time.Time `json:"from"`
 	Until time.Time `json:"until"`
-	// State is up, down, planned (stopped by an operator, or in maintenance) or unknown (the node could not tell).
+	// State is up, down, planned (a stop, maintenance, a switchover or the first start) or unknown (the node could not tell).
 	State string `json:"state"`
 	// Node served the service. It is missing unless the state is up, and for an anycast service.
 	Node string `json:"node,omitempty"`

@@ -152,7 +152,7 @@ var allowed = map[string][]string{
 	"cluster":                        {"transport", "api", "base/atomicfile", "base/clock", "cluster/authority", "identity"},
 	"cluster/setup":                  {"base/atomicfile", "cluster", "cluster/authority", "identity", "identity/ca", "identity/enrol"},
 	"daemon/shared":                  {"api", "api/diagnosis", "routing/subnet", "base/clock", "cluster", "cluster/authority", "cluster/setup", "identity/ca", "config", "config/document", "daemon/subsystem", "identity", "members", "journal"},
-	"daemon/demo":                    {"api", "api/apiserver", "api/diagnosis", "base/clock", "console", "daemon/network", "daemon/quorum", "daemon/simulation", "daemon/status", "version", "web"},
+	"daemon/demo":                    {"api", "api/apiserver", "api/diagnosis", "base/clock", "console", "daemon/availability", "daemon/network", "daemon/quorum", "daemon/simulation", "daemon/status", "version", "web"},
 	"daemon/simulation":              {"api", "api/diagnosis", "daemon/status", "base/subprocess"},
 	"daemon/status":                  {"api", "api/diagnosis", "routing"},
 }

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -81,7 +82,8 @@ func describe(status int, err error) failure {
 	f := failure{Text: err.Error(), Back: "/"}
 	var refusal *api.Refusal
 	if errors.As(err, &refusal) {
-		return failure{Title: "Refused", Text: refusal.Text, List: refusal.List, Advice: refusal.Advice, Back: "/"}
+		title := cmp.Or(simulatedTitles[refusal.Rule], "Refused")
+		return failure{Title: title, Text: refusal.Text, List: refusal.List, Advice: refusal.Advice, Back: "/"}
 	}
 	switch status {
 	case http.StatusForbidden:

@@ -86,7 +86,7 @@ func styleOf(s *api.Snapshot, p api.Period) periodStyle {
 	case api.PeriodDown:
 		return periodStyle{"outage", "outage"}
 	case api.PeriodPlanned:
-		return periodStyle{"planned stop", "planned"}
+		return periodStyle{"planned downtime", "planned"}
 	case api.PeriodUp:
 		if p.Node == "" {
 			return periodStyle{"served", "node0"}

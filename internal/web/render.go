@@ -140,6 +140,9 @@ func (s *Server) sendPage(w http.ResponseWriter, v *visit, status int, pg page, 
 		f.View = v.r.URL.RequestURI()
 	}
 	f.Simulation = s.switchboard(v)
+	if f.Simulation != nil {
+		f.Tabs = simulatedTabs(f.Tabs)
+	}
 	if v.user.Token {
 		f.LogOut = s.token(v.user)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"srr/internal/api"
@@ -42,8 +43,16 @@ var NotSimulated = &api.Refusal{
 	Rule: "not-simulated", Text: "this is not part of the simulation", Advice: "try it on a real cluster, such as one from the tutorials in the manual",
 }
 
+// NoServer is the refusal of every page while no simulated server runs.
+var NoServer = &api.Refusal{
+	Rule: "outage", Text: "srrd runs on no server, so there is no console", Advice: "restore the power of a server, or cut and restore it",
+}
+
+// simulatedTitles are the titles of the error pages that only a simulated cluster has, by rule.
+var simulatedTitles = map[string]string{NotSimulated.Rule: "Not simulated", NoServer.Rule: "No server is running"}
+
 // unsimulatedRoutes are the routes within the visitor's role that need a real host.
-var unsimulatedRoutes = map[string]bool{"GET /routing": true, "POST /routing": true, "GET /availability": true, "POST /logout": true}
+var unsimulatedRoutes = map[string]bool{"GET /routing": true, "POST /routing": true, "GET /lsdb": true, "POST /logout": true}
 
 // Simulate returns the handler of a simulated node's console, and keeps its pages live until ctx ends. It is used instead of
 // Serve. The handler admits everybody, so the caller must restrict who can reach it.
@@ -106,18 +115,28 @@ func (s *Server) withRoute(next http.HandlerFunc) http.HandlerFunc {
 type switchboard struct {
 	Power, Links []Switch
 	Token, Back  string
+	Outage       bool // no server runs
 }
 
 func (s *Server) switchboard(v *visit) *switchboard {
 	if s.simulation == nil {
 		return nil
 	}
-	b := &switchboard{Token: s.token(Visitor), Back: "/"}
+	b := &switchboard{Token: s.token(Visitor), Back: "/", Outage: s.simulation.Outage() != nil}
 	b.Power, b.Links = s.simulation.Switches()
 	if v.r.Method == http.MethodGet {
 		b.Back = v.r.URL.RequestURI()
 	}
 	return b
+}
+
+// simulatedTabs removes the tabs that need a real host. A single tab is not shown.
+func simulatedTabs(tabs []navItem) []navItem {
+	tabs = slices.DeleteFunc(tabs, func(t navItem) bool { return unsimulatedRoutes["GET "+t.Path] })
+	if len(tabs) < 2 {
+		return nil
+	}
+	return tabs
 }
 
 // flip handles a button of the switchboard.

@@ -3,6 +3,8 @@ package availability
 import (
 	"cmp"
 	"context"
+	"errors"
+	"io/fs"
 	"log/slog"
 	"slices"
 	"sync"
@@ -29,6 +31,7 @@ type Meter struct {
 	snapshot func() api.Snapshot
 	changed  chan struct{}
 	failed   bool // the last write failed; used only by Run
+	loaded   bool // the periods of previous processes have been read; used only by Run
 
 	mu    sync.Mutex
 	today *tally
@@ -43,7 +46,21 @@ func Open(dir string, snapshot func() api.Snapshot, log *slog.Logger) (*Meter, e
 	if err != nil {
 		return nil, err
 	}
-	return &Meter{disk: d, log: log, snapshot: snapshot, changed: make(chan struct{}, 1)}, nil
+	seen := chronicle{periods: map[string][]api.Period{}}
+	return &Meter{disk: d, log: log, snapshot: snapshot, changed: make(chan struct{}, 1), seen: seen}, nil
+}
+
+// InMemory returns a meter without files, whose sums never expire. The caller calls Observe instead of Run.
+func InMemory() *Meter {
+	return &Meter{today: newTally(""), seen: chronicle{periods: map[string][]api.Period{}}}
+}
+
+// Observe accounts for the time since the last snapshot. now must be monotonic.
+func (m *Meter) Observe(now time.Duration, s *api.Snapshot) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.today.sample(now, s)
+	m.seen.sample(s, m.today.now)
 }
 
 // Changed says that there is a new snapshot. It never blocks.
@@ -59,7 +76,7 @@ func (m *Meter) Run(ctx context.Context) {
 	defer m.disk.root.Close()
 	begin := time.Now()
 	m.begin(dayOf(begin))
-	m.loadPeriods()
+	m.warn(m.loadPeriods())
 	m.sample(0)
 	write := time.NewTicker(writeEvery)
 	defer write.Stop()
@@ -81,12 +98,8 @@ func (m *Meter) Run(ctx context.Context) {
 // sample accounts for the time since the last sample, and begins a new day when the date changes.
 func (m *Meter) sample(now time.Duration) {
 	s := m.snapshot()
-	m.mu.Lock()
-	m.today.sample(now, &s)
-	m.seen.sample(&s, m.today.now)
-	ended := dayOf(s.At) != m.today.day
-	m.mu.Unlock()
-	if ended {
+	m.Observe(now, &s)
+	if dayOf(s.At) != m.today.day {
 		m.write()
 		m.begin(dayOf(s.At))
 	}
@@ -122,13 +135,37 @@ func (m *Meter) begin(day string) {
 	m.today, m.past = next, past
 }
 
-// loadPeriods continues the periods of previous processes.
-func (m *Meter) loadPeriods() {
+// loadPeriods continues the periods of previous processes, once. A damaged file is given up, but after an I/O error the
+// next call tries again.
+func (m *Meter) loadPeriods() error {
+	if m.loaded {
+		return nil
+	}
 	periods, err := m.disk.readPeriods()
+	if errors.As(err, new(*fs.PathError)) {
+		return err
+	}
 	m.warn(err)
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	for name, newer := range m.seen.periods {
+		periods[name] = append(periods[name], newer...)
+	}
 	m.seen.periods = periods
+	m.loaded = true
+	return nil
+}
+
+// savePeriods does not replace a file that could not be read.
+func (m *Meter) savePeriods() error {
+	err := m.loadPeriods()
+	m.mu.Lock()
+	periods := m.seen.prune()
+	m.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	return m.disk.writePeriods(periods)
 }
 
 func daysBefore(day string, n int) string {
@@ -153,9 +190,8 @@ func (m *Meter) write() {
 	m.mu.Lock()
 	day, sums := m.today.day, map[string]*Sum{}
 	addAll(sums, m.today.sums)
-	periods := m.seen.prune()
 	m.mu.Unlock()
-	err := cmp.Or(m.disk.write(day, sums), m.disk.writePeriods(periods))
+	err := cmp.Or(m.disk.write(day, sums), m.savePeriods())
 	if err != nil && !m.failed {
 		m.warn(err)
 	}

@@ -3,6 +3,8 @@ package availability
 import (
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -58,8 +60,54 @@ func TestPeriodsSurviveARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer m.disk.root.Close()
-	m.loadPeriods()
+	m.warn(m.loadPeriods())
 	if got := m.Periods("web"); len(got) != 2 || got[1].From.Sub(got[0].Until) < 58*time.Minute {
 		t.Errorf("%+v", got)
+	}
+}
+
+// TestPeriodsSurviveAReadError at startup. A directory in place of the file causes it.
+func TestPeriodsSurviveAReadError(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	dir := t.TempDir()
+	file := filepath.Join(dir, periodsFile)
+	run(t, dir, new(strings.Builder), 0, time.Minute)
+	must(os.Rename(file, file+".aside"))
+	must(os.Mkdir(file, 0o700))
+	m, err := Open(dir, nil, slog.New(slog.DiscardHandler))
+	must(err)
+	defer m.disk.root.Close()
+	m.warn(m.loadPeriods())
+	sampleAt(&m.seen, time.Date(2000, 1, 2, 0, 0, 0, 0, time.UTC).Unix(), Up, "n2")
+	must(os.Remove(file))
+	must(os.Rename(file+".aside", file))
+	must(m.savePeriods())
+	got, err := m.disk.readPeriods()
+	if err != nil || len(got["web"]) != 2 || got["web"][1].Node != "n2" {
+		t.Errorf("%+v: %v", got, err)
+	}
+}
+
+// TestFirstStart is planned downtime, until it fails or takes too long.
+func TestFirstStart(t *testing.T) {
+	for name, later := range map[string]func(*api.Snapshot){
+		"fails": func(s *api.Snapshot) { s.Services[0].Instances[0].Failure = &api.Failure{} },
+		"hangs": func(s *api.Snapshot) { s.At = s.At.Add(maxTransition) },
+	} {
+		m, s := InMemory(), two()
+		s.At = time.Unix(100, 0)
+		s.Services[0].Instances[0].State = "active/starting"
+		s.Services[0].Served = &api.Verdict{Answer: api.AnswerNo, Cause: api.CauseNotRunning}
+		m.Observe(0, &s)
+		later(&s)
+		m.Observe(time.Second, &s)
+		if got := m.Periods("web"); len(got) != 2 || got[0].State != api.PeriodPlanned || got[1].State != api.PeriodDown {
+			t.Errorf("it %s: %+v", name, got)
+		}
 	}
 }

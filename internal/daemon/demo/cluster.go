@@ -20,6 +20,8 @@ import (
 const (
 	// tick is the step in which the simulation follows the clock.
 	tick = 200 * time.Millisecond
+	// maxStep is the largest difference between the clock and the simulation that is not taken for a jump of the clock.
+	maxStep = 5 * time.Second
 	// warmUp is how long the cluster has been running when the demo begins.
 	warmUp = 3 * time.Minute
 )
@@ -78,11 +80,24 @@ func (c *cluster) observe(e *host.Effect) {
 func (c *cluster) advance(now time.Time) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.skipJump(now)
 	if !c.world.Queue.Run(max(now.Sub(c.epoch), c.world.Queue.Now()), func() bool { return false }) {
 		return errors.New("the simulation is in a livelock")
 	}
 	c.settle()
 	return nil
+}
+
+// skipJump sets the simulated wall clocks if this computer was suspended or its clock was set. No simulated time passes.
+func (c *cluster) skipJump(now time.Time) {
+	jump := now.Sub(c.epoch) - c.world.Queue.Now()
+	if jump.Abs() <= maxStep {
+		return
+	}
+	c.epoch = c.epoch.Add(jump)
+	for _, h := range c.world.Hosts {
+		h.SetWall(jump)
+	}
 }
 
 // settle derives everything that the simulator does not model, and publishes the result. The caller holds the lock.
@@ -146,7 +161,7 @@ func (c *cluster) Outage() error {
 	if c.shown.awake() {
 		return nil
 	}
-	return &api.Refusal{Rule: "outage", Text: "srrd runs on no server, so there is no console", Advice: "restore the power of a server, or cut and restore it"}
+	return web.NoServer
 }
 
 // Switches implements web.Simulation.

@@ -36,7 +36,7 @@ func newStage(t *testing.T) *stage {
 func (s *stage) pass(d time.Duration) {
 	s.Helper()
 	for end := s.now.Add(d); s.now.Before(end); {
-		s.now = s.now.Add(max(tick, d/200))
+		s.now = s.now.Add(min(max(tick, d/200), maxStep))
 		if err := s.cluster.advance(s.now); err != nil {
 			s.Fatal(err)
 		}
@@ -138,7 +138,7 @@ func TestStaleReplicaDoesNotStart(t *testing.T) {
 	s.press("cut", "n2")
 	s.pass(5 * time.Second)
 	s.press("cut", "n1")
-	if page := s.page("/"); !strings.Contains(page, "srrd runs on no server") {
+	if page := s.page("/"); !strings.Contains(page, "<title>No server is running") || strings.Contains(page, "answered at") {
 		t.Errorf("a dead cluster shows %s", page)
 	}
 	s.press("restore", "n2")
@@ -157,6 +157,35 @@ func TestCommands(t *testing.T) {
 	s.pass(20 * time.Second)
 	s.runs("web", "n2")
 	s.runs("mail")
+}
+
+// TestHistory counts a failure as an outage, but no planned action.
+func TestHistory(t *testing.T) {
+	s := newStage(t)
+	history := func(after, want string) {
+		t.Helper()
+		for range 1000 { // in steps that are shorter than a start
+			s.now = s.now.Add(20 * time.Millisecond)
+			if err := s.cluster.advance(s.now); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for _, name := range []string{"web", "db"} {
+			if !strings.Contains(s.page("/services/"+name), want) {
+				t.Fatalf("%s after %s: want %q: %+v", name, after, want, s.cluster.shown.meter.Periods(name))
+			}
+		}
+	}
+	history("the first start", "no outage in the")
+	for _, c := range []string{
+		`{"verb":"drain"}`, `{"verb":"undrain"}`, `{"verb":"stop","unit":"web"}`, `{"verb":"run","unit":"web"}`,
+		`{"verb":"move","unit":"shop","node":"n2"}`, `{"verb":"move","unit":"shop","node":"n1"}`, `{"verb":"move","unit":"web","node":"n1"}`,
+	} {
+		s.command("/v1/on/n1/commands", c)
+		history(c, "no outage in the")
+	}
+	s.press("cut", "n1")
+	history("a power failure", "1 outage, ")
 }
 
 func TestWhatIf(t *testing.T) {
@@ -191,10 +220,36 @@ func TestEveryPage(t *testing.T) {
 			t.Errorf("%s: %d %s", path, w.Code, w.Body)
 		}
 	}
-	for _, path := range []string{"/routing", "/lsdb", "/admin", "/configure", "/availability", "/nodes/n2/about", "/v1/doctor"} {
+	for _, path := range []string{"/routing", "/lsdb", "/admin", "/configure", "/nodes/n2/about", "/v1/doctor"} {
 		if page := s.page(path); !strings.Contains(page, web.NotSimulated.Text) {
 			t.Errorf("%s does not say that it is not simulated: %s", path, page)
 		}
+	}
+}
+
+func TestMenuOffersOnlyWhatIsSimulated(t *testing.T) {
+	s := newStage(t)
+	if page := s.page("/map?from=x"); strings.Contains(page, `href="/lsdb"`) || strings.Contains(page, `href="/routing"`) {
+		t.Errorf("the menu leads to a refusal: %s", page)
+	}
+	if page := s.page("/availability"); !strings.Contains(page, ">web</a>") {
+		t.Errorf("no availability: %s", page)
+	}
+}
+
+func TestClockJumps(t *testing.T) {
+	for _, jump := range []time.Duration{time.Hour, -time.Hour} {
+		s := newStage(t)
+		before := s.cluster.world.Queue.Now()
+		s.now = s.now.Add(jump)
+		s.pass(20 * time.Second)
+		if passed := s.cluster.world.Queue.Now() - before; passed.Round(time.Second) != 20*time.Second {
+			t.Errorf("a jump by %v: %v were simulated", jump, passed)
+		}
+		if at := s.cluster.shown.Snapshot().At; at.Sub(s.now).Abs() > time.Second {
+			t.Errorf("a jump by %v: the snapshot is of %v at %v", jump, at, s.now)
+		}
+		s.green()
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/api/diagnosis"
+	"srr/internal/daemon/availability"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/status"
 	"srr/internal/node"
@@ -30,6 +31,7 @@ type member struct {
 	cluster  *cluster
 	host     *host.Host
 	api      *apiserver.Server
+	meter    *availability.Meter
 	snapshot atomic.Pointer[api.Snapshot]
 	changed  func() // tells the console of a new snapshot
 
@@ -41,10 +43,11 @@ type member struct {
 }
 
 func newMember(c *cluster, h *host.Host) *member {
-	m := &member{cluster: c, host: h, changed: func() {}, journal: journal{added: make(chan struct{})}}
+	m := &member{cluster: c, host: h, meter: availability.InMemory(), changed: func() {}, journal: journal{added: make(chan struct{})}}
 	m.snapshot.Store(&api.Snapshot{})
 	m.api = apiserver.New(m, m, slog.New(slog.DiscardHandler))
 	m.api.SetHost(m)
+	m.api.SetMeter(m.meter)
 	m.api.SetSimulator(m)
 	m.api.Audit = func(a apiserver.AuditEntry) {
 		m.add(api.Event{Time: m.Snapshot().At, Node: h.Name, Kind: api.EventCommand, Service: a.Service, Reason: "command", Detail: a.String()})
@@ -95,6 +98,7 @@ func (m *member) publish() {
 	}
 	s.Sequence, s.Quorum = m.snapshot.Load().Sequence+1, m.quorum(&s)
 	m.snapshot.Store(&s)
+	m.meter.Observe(c.world.Queue.Now(), &s)
 	m.changed()
 }
 

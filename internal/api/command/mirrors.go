@@ -196,11 +196,12 @@ the final state.`,
 		Forms: []Form{{
 			Title:  "Verify",
 			Effect: "Compares all replicas while the disk is in use, and rewrites blocks that differ from the majority. Differences without a majority are only reported.",
-			Fixed:  map[string]string{"keep": ""},
+			Fixed:  map[string]string{"keep": "", "stop": ""},
 			Scope:  ForDisk, Offered: verifiable,
 		}, {
 			Name: "mirror-keep", Title: "Resolve differences", Risky: true,
 			Effect: "Verifies again. Where no majority decides, the data of the chosen node overwrite the other replicas.",
+			Fixed:  map[string]string{"stop": ""},
 			Scope:  ForDisk, Offered: func(t *Target) bool { return verifiable(t) && t.mirror().Differences() != "" },
 		}, {
 			Name: "mirror-stop", Title: "Stop verification",

@@ -262,7 +262,7 @@ func TestHostileTextsStayText(t *testing.T) {
 
 // TestVerbFromTheKeyboard: from the list to the answer without a mouse.
 func TestVerbFromTheKeyboard(t *testing.T) {
-	s := newStage(t, shopNow())
+	s := newStage(t, undrained(shopNow()))
 	s.Goto("/services")
 	s.Run(
 		chromedp.Focus(`a[href*="verb=move"][href*="shop"]`), chromedp.KeyEvent("\r"), chromedp.WaitVisible(`form[action="/act"]`),
@@ -290,7 +290,7 @@ func TestVerbFromTheKeyboard(t *testing.T) {
 
 // TestEveryVerb works from its page, by keyboard, and not with what it does not take.
 func TestEveryVerb(t *testing.T) {
-	s := newStage(t, shopNow())
+	s := newStage(t, undrained(shopNow()))
 	about := map[string][]api.Verb{
 		"&unit=group/shop":      {api.Start, api.Move, api.Unmove, api.Stop, api.Run},
 		"&service=web&at=n1":    {api.Activate, api.Deactivate, api.Enable, api.Disable, api.Restart, api.Reload, api.CheckNow, api.Clear},

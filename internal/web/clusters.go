@@ -26,8 +26,8 @@ func summarize(s *api.Snapshot) *clusterSummary {
 	problems := headlines(diagnosis.Fold(diagnosis.Problems(s)))
 	sum := &clusterSummary{Banner: countUp(s, problems), Node: short(s.Node, 64), Software: short(s.Software, 32)}
 	sum.Banner.Alone = short(sum.Banner.Alone, maxProblemText)
-	if len(problems) > 0 {
-		sum.Subject, sum.Worst, sum.More = short(problems[0].Subject, 64), short(problems[0].Text, maxProblemText), len(problems)-1
+	if n := sum.Banner.Critical + sum.Banner.Warning; n > 0 { // A notice is no problem.
+		sum.Subject, sum.Worst, sum.More = short(problems[0].Subject, 64), short(problems[0].Text, maxProblemText), n-1
 	}
 	return sum
 }

@@ -67,6 +67,18 @@ func (f field) Control() string {
 	return "text"
 }
 
+// Exhausted reports whether the field needs a node, and none can be chosen.
+func (f field) Exhausted() bool {
+	possible := func(c choice) bool { return c.Obstacle == "" }
+	return f.Kind == command.Node && f.Mandatory() && !slices.ContainsFunc(f.Choices, possible)
+}
+
+// Impossible reports whether the form cannot be completed.
+func (d *commandForm) Impossible() bool { return slices.ContainsFunc(d.Fields, field.Exhausted) }
+
+// Outcome describes what the command does to its subject.
+func (d *commandForm) Outcome() string { return d.EffectOn(&d.target) }
+
 // show is the handler of GET.
 func (p *formPage) show(s *Server, v *visit) (page, error) {
 	return s.openForm(v, p, v.r.URL.Query())
@@ -159,11 +171,25 @@ func (d *commandForm) readFields(q url.Values, fromLink bool) {
 		if fromLink && p.Current != nil {
 			d.values.Set(p.Name, p.Current(d.target.Snapshot, d.values)...)
 		}
-		if fromLink && p.Kind == command.Node && !d.values.Has(p.Name) && len(options) > 0 {
-			d.values.Set(p.Name, options[0].Value)
+		if fromLink && p.Kind == command.Node && len(options) > 0 {
+			d.values.Set(p.Name, preselect(d.values.Get(p.Name), options))
 		}
 		d.Fields = append(d.Fields, d.fieldOf(p, options))
 	}
+}
+
+// preselect returns the value from a link, unless it is missing or impossible; then the first possible one, or "".
+func preselect(linked string, options []command.Option) string {
+	impossible := func(o command.Option) bool { return o.Obstacle != "" && (linked == o.Value || linked == o.Label) }
+	if linked != "" && !slices.ContainsFunc(options, impossible) {
+		return linked
+	}
+	for _, o := range options {
+		if o.Obstacle == "" {
+			return o.Value
+		}
+	}
+	return ""
 }
 
 func allAmong(values []string, options []command.Option) bool {

@@ -109,7 +109,11 @@ func offered(v *visit, scope command.Scope, t command.Target) (links []verbLink)
 		if f.Runs == command.OnTarget && t.Node != nil {
 			at = t.Node.RouterID
 		}
-		links = append(links, formLink(f, f.SubjectOf(&t), at))
+		link := formLink(f, f.SubjectOf(&t), at)
+		if f.Risky && f.GroupEffect != "" && t.Service != nil && t.Unit.Group { // Beside a member, the title alone would mislead.
+			link.Title += " group"
+		}
+		links = append(links, link)
 	}
 	return links
 }

@@ -40,7 +40,7 @@ func (d *commandForm) findSubject(v *visit, at string) (err error) {
 	switch d.Scope {
 	case command.ForUnit:
 		return d.findUnit(v)
-	case command.ForInstance:
+	case command.ForInstance, command.ForService:
 		return d.findInstance(v)
 	case command.ForNode:
 		return d.findNode(v)
@@ -86,7 +86,7 @@ func (d *commandForm) findInstance(v *visit) error {
 	}
 	d.target.Service = svc
 	d.Subject, d.Back = svc.Name, unitPath(unitWord(svc.Unit()))
-	if d.At != nil {
+	if d.At != nil && d.Scope == command.ForInstance {
 		d.Subject += " on " + d.At.Title()
 		d.Back = instancePath(svc.Name, &api.Instance{RouterID: d.At.RouterID})
 	}

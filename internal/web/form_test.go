@@ -18,7 +18,7 @@ import (
 func TestEveryFormOpens(t *testing.T) {
 	s := newSharedSite(t)
 	subjects := map[command.Kind]string{
-		command.Unit: "group/shop", command.Service: "dns", command.Disk: "disk", command.Node: "n2",
+		command.Unit: "dns", command.Service: "dns", command.Disk: "disk", command.Node: "n2",
 		command.Member: "n2", command.Document: "service/dns", command.Revision: "1",
 	}
 	for f := range command.Forms() {

@@ -96,7 +96,9 @@ func commandLine(t *testing.T, body string) (at, command string) {
 			return found[1], html.UnescapeString(found[2])
 		}
 	}
-	t.Errorf("a form without a command line: %s", body)
+	if !strings.Contains(body, "No node is available") {
+		t.Errorf("a form without a command line: %s", body)
+	}
 	return "", ""
 }
 

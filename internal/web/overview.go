@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"srr/internal/api"
+	"srr/internal/api/command"
 	"srr/internal/api/diagnosis"
 )
 
@@ -85,13 +86,16 @@ func (s *Server) overview(v *visit) (page, error) {
 	d := overviewData{Banner: countUp(&v.snap, headlines(incidents)), Snap: &v.snap, Machines: machinesOf(v), Edit: s.mayEdit(v)}
 	groups := groupMarks(&v.snap)
 	d.Problems = s.problemList(v, incidents, groups)
-	verbs := map[string][]verbLink{}
+	units := map[string]*api.Unit{}
 	for i := range v.snap.Units {
-		verbs[v.snap.Units[i].Word()] = unitVerbs(v, &v.snap.Units[i])
+		units[v.snap.Units[i].Word()] = &v.snap.Units[i]
 	}
 	for i, w := range diagnosis.LocateAll(&v.snap) {
 		row := serviceRowOf(&v.snap.Services[i], w)
-		row.Group, row.Verbs = groups[row.Service.Group], verbs[unitWord(row.Service.Unit())]
+		row.Group = groups[row.Service.Group]
+		if u := units[unitWord(row.Service.Unit())]; u != nil {
+			row.Verbs = clusterVerbs(v, command.ForUnit, command.Target{Unit: u, Service: row.Service}, u)
+		}
 		d.Services = append(d.Services, row)
 		if disk := diskOf(v, row.Service); disk != nil {
 			disk.Verbs = nil // They are rare and risky; the page of the disk has them.

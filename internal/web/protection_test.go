@@ -90,7 +90,7 @@ func TestPagesShowProtection(t *testing.T) {
 		}, []string{"Nothing is wrong", "n2 ready"}},
 		{ill, "/services", []string{"protected by n1", "n1 passed n2 failed unit nginx.service is not installed"}, nil},
 		{ill, "/services/web/n2", []string{"Preflight on n2 failed unit nginx.service is not installed"}, nil},
-		{well, "/services/web/n1", []string{"Health check up 2026-11-23 11:59:57Z"}, nil},
+		{well, "/services/web/n1", []string{"Health check up checked 2026-11-23 11:59:57Z"}, nil},
 		// The time of another node's check is not that of its latest one.
 		{well, "/services/dns/n2", []string{"last confirmed 2026-11-23 11:59:40Z"}, []string{"11:59:56", "unknown"}},
 	} {

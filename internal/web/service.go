@@ -3,7 +3,10 @@ package web
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
+	"slices"
+	"strings"
 
 	"srr/internal/api"
 	"srr/internal/api/command"
@@ -41,7 +44,10 @@ func (s *Server) service(v *visit) (page, error) {
 	}
 	d.Group = groupMarks(&v.snap)[svc.Group]
 	if d.Unit != nil {
-		d.Verbs = unitVerbs(v, d.Unit)
+		d.Verbs = slices.Concat(
+			clusterVerbs(v, command.ForService, command.Target{Service: svc}, d.Unit),
+			clusterVerbs(v, command.ForUnit, command.Target{Unit: d.Unit, Service: svc}, d.Unit),
+		)
 	}
 	for i := range svc.Instances {
 		inst := &svc.Instances[i]
@@ -75,7 +81,29 @@ func (s *Server) explain(v *visit, svc *api.Service) (*api.Explain, error) {
 	case err != nil:
 		return nil, err
 	}
+	e.Verdict = verdictFor(&v.snap, svc, &e)
 	return &e, nil
+}
+
+// verdictFor replaces the verdict on a unit where that would not say why one service runs where it does.
+func verdictFor(s *api.Snapshot, svc *api.Service, e *api.Explain) string {
+	u, on := unitOf(s, svc), svc.Running()
+	switch {
+	case len(on) == 0 && svc.StoppedMember == svc.Name:
+		return svc.Name + " does not run, because an operator has stopped it"
+	case len(on) == 0 && svc.StoppedMember != "":
+		return fmt.Sprintf("%s does not run, because an operator has stopped %s, on which it depends", svc.Name, svc.StoppedMember)
+	case u == nil, u.Colocated != "", len(on) != 1, len(e.Candidates) < 2, e.Candidates[0].RouterID != on[0].RouterID:
+		return e.Verdict
+	}
+	var reasons []string
+	for _, c := range e.Candidates[1:] {
+		if c.Eligible {
+			return e.Verdict
+		}
+		reasons = append(reasons, c.Node+": "+strings.Join(c.WhyNot, ", "))
+	}
+	return fmt.Sprintf("%s is on %s, because no other node is eligible (%s)", u.Title(), on[0].Title(), strings.Join(reasons, "; "))
 }
 
 func unitOf(s *api.Snapshot, svc *api.Service) *api.Unit {
@@ -87,17 +115,21 @@ func unitOf(s *api.Snapshot, svc *api.Service) *api.Unit {
 	return nil
 }
 
-// unitVerbs are the commands for a service or group as a whole. A node that has the unit takes them.
+// unitVerbs are the commands for a service or group as a whole.
 func unitVerbs(v *visit, u *api.Unit) []verbLink {
+	return clusterVerbs(v, command.ForUnit, command.Target{Unit: u}, u)
+}
+
+// clusterVerbs are commands that act in the whole cluster. A node that has the unit takes them.
+func clusterVerbs(v *visit, scope command.Scope, t command.Target, u *api.Unit) []verbLink {
 	if v.commandNodes == nil {
 		v.commandNodes = diagnosis.CommandNodes(&v.snap)
 	}
 	switch n := v.commandNodes[u.Key()]; {
 	case n == nil:
 		return nil
-	case n.Self:
-		return offered(v, command.ForUnit, command.Target{Unit: u})
-	default:
-		return offered(v, command.ForUnit, command.Target{Unit: u, Node: n})
+	case !n.Self:
+		t.Node = n
 	}
+	return offered(v, scope, t)
 }

@@ -14,6 +14,7 @@ import (
 // TestVerbIsForeseen: the confirmation page previews the outcome, and changes nothing.
 func TestVerbIsForeseen(t *testing.T) {
 	s := newSite(t)
+	s.fake.SetSnapshot(undrained(s.fake.Snapshot()))
 	c := s.as("operator")
 	form := move(tokenIn(s.get(c, "/act?verb=move&unit=group/shop").body))
 	form.Set("preview", "true")

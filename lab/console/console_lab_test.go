@@ -192,7 +192,7 @@ func (f *fixture) testPages() {
 	for path, wants := range map[string][]string{
 		"/":                           {"3 of 3 nodes up", "2 of 2 services served, 2 protected", ">by n2<"},
 		"/services":                   {"group</small> shop", ">n1 <small>runs", ">n3 <small>ready"},
-		"/services/web/n1":            {"active/started", "Group shop is on n1, ahead of n2 by the rule &#34;preference&#34;", "Health check history", `<td data-l="count">`},
+		"/services/web/n1":            {"active/started", "group shop is on n1, ahead of n2 by the rule &#34;preference&#34;", "Health check history", `<td data-l="count">`},
 		"/services/web/n2?status=now": {">n2</a> <span class=\"word ready\">ready", "active/stopped", "Agent output"},
 		"/nodes/n1":                   {"ospf (frr) is up", "10.0.0.3:8443", "May start services"},
 		"/nodes/n1/about":             {"<dt>FRR</dt>", "node.crt", "srr://lab/node/n1", ">valid<", "SPF throttle", "hello ", "a failure is detected after", "dead after 7s"},

@@ -19,7 +19,9 @@ type Form struct {
 	Button string // of the link to the form; "": the title
 	Submit string // of the button that sends the command; "": the title
 	Effect string
-	Risky  bool // it may disrupt clients or lose data
+	// GroupEffect, unless empty, replaces Effect if the subject is a group. %s is its name.
+	GroupEffect string
+	Risky       bool // it may disrupt clients or lose data
 	// Fixed are the parameters that the form decides. An empty value leaves one unset.
 	Fixed map[string]string
 	// Scope is the kind of object that the form is about.
@@ -34,7 +36,7 @@ type Scope int
 
 // The scopes. In brackets: the fields of Target that each one has.
 const (
-	ForUnit     Scope = iota // [Unit; Node if this node lacks the unit]
+	ForUnit     Scope = iota // [Unit; Node if this node lacks the unit; Service if it is shown for one member]
 	ForInstance              // [Service, Instance, Node]
 	ForNode                  // [Node]
 	ForDisk                  // [Service]
@@ -43,6 +45,7 @@ const (
 	ForCluster
 	ForDefinition
 	ForHistory
+	ForService // [Service; Node if this node lacks the service]
 )
 
 // Target is the object of a command.
@@ -68,6 +71,14 @@ func Forms() iter.Seq[*Form] {
 			}
 		}
 	}
+}
+
+// EffectOn describes what the command does to a target.
+func (f *Form) EffectOn(t *Target) string {
+	if f.GroupEffect != "" && t.Unit != nil && t.Unit.Group {
+		return fmt.Sprintf(f.GroupEffect, t.Unit.Name)
+	}
+	return f.Effect
 }
 
 // SubjectOf returns the values that name a target.

@@ -69,6 +69,8 @@ const (
 type Option struct {
 	Value string
 	Label string // "": the value
+	// Obstacle says why the option cannot be chosen now; "": it can.
+	Obstacle string
 }
 
 func optionsOf(values ...string) (options []Option) {

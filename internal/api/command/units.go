@@ -42,9 +42,10 @@ service, or with the name of a group, of all its members.
 		},
 		Params: []Param{unit, reason},
 		Forms: []Form{{
-			Title:  "Run",
-			Effect: "The service starts again on the node that ranks first; an anycast service on every node.",
-			Scope:  ForUnit, Offered: stoppedInPart,
+			Title:       "Run",
+			Effect:      "The service starts again on the node that ranks first; an anycast service on every node.",
+			GroupEffect: "All stopped members of the group %s start again.",
+			Scope:       ForUnit, Offered: stoppedInPart,
 		}},
 	},
 	{
@@ -69,8 +70,9 @@ the move fails, and 5 if --timeout expires; the move continues in that case.`,
 		Params: []Param{unit, {Name: "node", Kind: Node, Arg: "NODE", Label: "Target node", Options: moveTargets}, hours, until, reason},
 		Forms: []Form{{
 			Title: "Move", Risky: true,
-			Effect: "The service moves to the node that you choose. Unless overlap is allowed, clients see a short interruption.",
-			Scope:  ForUnit, Offered: func(t *Target) bool { return len(t.Unit.Ranking) > 1 && t.Snapshot.AnycastOf(t.Unit) == nil },
+			Effect:      "The service moves to the node that you choose. Unless overlap is allowed, clients see a short interruption.",
+			GroupEffect: "All members of the group %s move to the node that you choose. Unless overlap is allowed, clients see a short interruption.",
+			Scope:       ForUnit, Offered: func(t *Target) bool { return len(t.Unit.Ranking) > 1 && t.Snapshot.AnycastOf(t.Unit) == nil },
 		}},
 	},
 	{
@@ -127,20 +129,25 @@ keeps running and fails over without them, so a database can be maintained on it
 		},
 		Forms: []Form{{
 			Title: "Stop", Risky: true,
-			Effect: "The service is stopped on every node and stays stopped, across restarts and network partitions, until an operator runs it again.",
-			Fixed:  map[string]string{"member": ""},
-			Scope:  ForUnit, Offered: func(t *Target) bool { return !t.Unit.Stopped() },
+			Effect:      "The service is stopped on every node and stays stopped, across restarts and network partitions, until an operator runs it again.",
+			GroupEffect: "All members of the group %s are stopped on every node and stay stopped, across restarts and network partitions, until an operator runs the group again.",
+			Fixed:       map[string]string{"member": ""},
+			Scope:       ForUnit, Offered: func(t *Target) bool { return !t.Unit.Stopped() },
 		}, {
 			Title: "Stop only", Button: "Stop this member", Submit: "Stop this member", Risky: true,
 			Effect: "This member and those that depend on it are stopped, until an operator runs the group again. The rest of the group keeps running, and fails over without them.",
 			Fixed:  map[string]string{"member": "true"},
-			Scope:  ForInstance, Offered: func(t *Target) bool { return t.Service.Group != "" && t.Instance.Runs() },
+			Scope:  ForService, Offered: func(t *Target) bool { return t.Service.Group != "" && len(t.Service.Running()) > 0 },
 		}},
 	},
 }
 
-// stoppedInPart reports whether an operator has stopped the unit, or one of its members.
+// stoppedInPart reports whether an operator has stopped the unit, or one of its members. If the target has a
+// service, the other members do not count.
 func stoppedInPart(t *Target) bool {
+	if t.Service != nil {
+		return t.Unit.Stopped() || t.Service.StoppedMember != ""
+	}
 	stoppedMember := func(svc api.Service) bool { return svc.StoppedMember != "" && svc.Unit() == t.Unit.Key() }
 	return t.Unit.Stopped() || t.Unit.Group && slices.ContainsFunc(t.Snapshot.Services, stoppedMember)
 }
@@ -161,10 +168,38 @@ func moveTargets(t *Target) (options []Option) {
 	for _, id := range t.Unit.Ranking {
 		n, err := t.Snapshot.FindNode(id.String())
 		if err == nil && !runsAll(t.Snapshot, t.Unit, n) {
-			options = append(options, Option{Value: id.String(), Label: n.Title()})
+			options = append(options, Option{Value: id.String(), Label: n.Title(), Obstacle: moveObstacle(t, n)})
 		}
 	}
 	return options
+}
+
+// moveObstacle says why a node cannot take the unit; "" if the snapshot shows no reason. srrd has the last word.
+func moveObstacle(t *Target, n *api.Node) string {
+	switch {
+	case n.State == api.NodeDown:
+		return "cannot be reached"
+	case n.State == api.NodeSilent:
+		return "srrd does not respond"
+	case n.Has(api.FlagMaintenance):
+		return "in maintenance"
+	case n.Has(api.FlagDrained):
+		return "drained"
+	}
+	for _, name := range t.Unit.Members {
+		svc, err := t.Snapshot.FindService(name)
+		if err != nil || !svc.Critical && t.Unit.Group {
+			continue
+		}
+		switch i := svc.On(n.RouterID); {
+		case i == nil: // The nodes may disagree about the members.
+		case slices.Contains(disabled, string(i.State)), slices.Contains(inactive, string(i.State)):
+			return "does not offer " + name
+		case slices.Contains(failed, string(i.State)), i.Has(api.FlagHeldOff):
+			return name + " has failed there"
+		}
+	}
+	return ""
 }
 
 func runsAll(s *api.Snapshot, u *api.Unit, n *api.Node) bool {

@@ -16,7 +16,7 @@ func TestOverviewHasEverydayCommands(t *testing.T) {
 	admin := s.as("administrator")
 	for path, commands := range map[string]map[string]bool{
 		"/":              {"Move": true, "Stop": true, "Remove replica": false, "Set voters": false},
-		"/services/disk": {"Move": true, "Remove replica": true},
+		"/services/disk": {"Move group": true, "Remove replica": true},
 		"/nodes":         {"Drain …": true, "Set voters": true},
 	} {
 		body := s.get(admin, path).body
@@ -56,7 +56,7 @@ func TestServicePageAnswers(t *testing.T) {
 	s.fake.Answer.Verdict = "n1 has the highest preference"
 	answers, _, _ := strings.Cut(s.get(s.as("viewer"), "/services/web").body, `class="internals"`)
 	for _, want := range []string{
-		"Runs on n1", "Why N1 has the highest preference", "Protected no the preflight of web",
+		"Runs on n1", "Why n1 has the highest preference", "Protected no the preflight of web",
 		"Last 24 hours 2 outages, 22s down served by", "Last 30 days 2 outages, 22s down in the 20 d 0 h observed", "no record 1 d 0 h",
 	} {
 		if !strings.Contains(plain(answers), want) {

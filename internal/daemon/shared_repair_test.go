@@ -246,14 +246,15 @@ func TestNodeAddress(t *testing.T) {
 	w := c.addWitness()
 	n1.change(applying("  db: {addresses: [10.71.100.9], exclusion: strict, per-node: {n2: {preference: 200}}}\n"))
 	c.awaitHolder(dbAddress, n2)
+	before := n1.starts("db") + n2.starts("db") // n1 starts it first if it reaches the voters before n2 does
 	n1.change(api.SharedChange{Do: api.SharedAddressNode, Addresses: []string{n2.at(12), w.at(19)}})
 	hasMoved := func(s *api.Snapshot) bool {
 		return s.Quorum != nil && s.Quorum.Responding() == 3 && len(s.Alarms) == 0 &&
 			slices.ContainsFunc(s.Quorum.Voters, func(v api.Voter) bool { return strings.HasPrefix(v.Address, "127.0.0.12:") })
 	}
 	n1.await("the voters at their new addresses", hasMoved)
-	if starts := n1.starts("db") + n2.starts("db"); starts != 1 {
-		t.Errorf("db was started %d times", starts)
+	if starts := n1.starts("db") + n2.starts("db"); starts != before {
+		t.Errorf("db was restarted %d times", starts-before)
 	}
 	daemon.Eventually(t, "a certificate for the new address", func() bool {
 		own := n2.certificates(identity.FileNode)

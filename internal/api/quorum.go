@@ -17,6 +17,8 @@ type Quorum struct {
 	Voters []Voter `json:"voters"`
 	// Reached: a majority of the voters responds to the node. Otherwise no strict service runs there beyond its lease.
 	Reached bool `json:"reached"`
+	// Alone is the server that has won the race on the storage witness, and is the only voter until its peer is back.
+	Alone string `json:"alone,omitempty"`
 	// Loss describes the effect of losing voters.
 	Loss string `json:"loss,omitempty"`
 	// Differs lists the differences between the configuration file and the actual voters. The file has no effect.
@@ -37,8 +39,10 @@ type Quorum struct {
 // Voter is a member of the quorum.
 type Voter struct {
 	Name    string `json:"name"`
-	Address string `json:"address"`
-	Self    bool   `json:"self,omitempty"`
+	Address string `json:"address"` // empty for a storage witness
+	// Device is the path of a storage witness.
+	Device string `json:"device,omitempty"`
+	Self   bool   `json:"self,omitempty"`
 	// Fault is the reason why the voter does not count; missing: it votes.
 	Fault string    `json:"fault,omitempty"`
 	Since time.Time `json:"since,omitzero"` // start of the current condition; missing: unchanged since srrd first contacted it

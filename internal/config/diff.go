@@ -105,7 +105,7 @@ func reloadedQuorum(old, next *Config) Quorum {
 	case len(next.Quorum.Voters) == 0, old.Votes() && next.Votes() && was != is && !renumbered:
 		return old.Quorum
 	}
-	return Quorum{Voters: next.Quorum.Voters, Lease: old.Quorum.Lease}
+	return Quorum{Voters: next.Quorum.Voters, Storage: next.Quorum.Storage, Lease: old.Quorum.Lease}
 }
 
 func (d *diff) quorum(old, next *Config) {

@@ -117,8 +117,15 @@ type Join struct {
 // Quorum configures the voters that grant leases on strict services, and the lease duration. The voters in the file
 // only bootstrap the first voter set; they do not change a later one.
 type Quorum struct {
-	Voters []Voter       // sorted by name
-	Lease  time.Duration // effective: it allows for the tolerance
+	Voters  []Voter        // the hosts, sorted by name
+	Storage StorageWitness // zero: there is none
+	Lease   time.Duration  // effective: it allows for the tolerance
+}
+
+// StorageWitness is a shared block device or a file on a file share, which is the third voter of two servers.
+type StorageWitness struct {
+	Name   string `json:"name"`
+	Device string `json:"device"` // an absolute path, the same on both servers
 }
 
 // Voter is a voting node and its listen address.

@@ -36,9 +36,20 @@ func (v *Voters) decodeYAML(d *decoder, n ast.Node) {
 	}
 }
 
-// VoterAddress is an address, an address and a port, or a list of them.
+// storage returns the storage witness among the voters. lease.Check allows only one.
+func (v Voters) storage() StorageWitness {
+	for _, name := range slices.Sorted(maps.Keys(v)) {
+		if v[name].device != "" {
+			return StorageWitness{Name: name, Device: v[name].device}
+		}
+	}
+	return StorageWitness{}
+}
+
+// VoterAddress is an address, an address and a port, a list of them, or the device of a storage witness.
 type VoterAddress struct {
 	MemberAddress
+	device string
 	ofPeer bool // the address is taken from the peer of the same name
 }
 
@@ -55,6 +66,9 @@ func (q *Quorum) Members() []lease.Member {
 	for i, v := range q.Voters {
 		members[i] = lease.Member{Node: v.Name, Address: v.Address}
 	}
+	if w := q.Storage; w.Device != "" {
+		members = append(members, lease.Member{Node: w.Name, Device: w.Device})
+	}
 	return members
 }
 
@@ -62,7 +76,7 @@ func (q *Quorum) Members() []lease.Member {
 func (l *loader) quorum(f *File, c *Config) {
 	q := f.Quorum
 	if q != nil {
-		c.Quorum = Quorum{Voters: l.voters(q, f), Lease: tolerance.Lease(f.Tolerance, q.Lease)}
+		c.Quorum = Quorum{Voters: l.voters(q, f), Storage: q.Voters.storage(), Lease: tolerance.Lease(f.Tolerance, q.Lease)}
 		malformed := slices.ContainsFunc(l.problems, func(p Problem) bool { return p.Position == l.where(q) })
 		if !f.Shared && !l.has(&q.Voters) && !malformed {
 			l.missing(l.where(q), "voters")
@@ -102,6 +116,10 @@ func (l *loader) voters(q *QuorumSection, f *File) (voters []Voter) {
 	owner := map[netip.AddrPort]string{}
 	for _, name := range slices.Sorted(maps.Keys(q.Voters)) {
 		a := q.Voters[name]
+		if a.device != "" {
+			members = append(members, lease.Member{Node: name, Device: a.device})
+			continue
+		}
 		if p := f.Peers[name]; a.ofPeer && p == nil {
 			l.failAt(l.where(a), "write all voters with their addresses, as in {n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}", "voter %s is not one of the peers, so its address is unknown", name)
 		} else if a.ofPeer {

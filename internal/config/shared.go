@@ -38,6 +38,8 @@ type Shared struct {
 	Documents map[string]string `json:"documents,omitempty"`
 	Members   []Member          `json:"members"`
 	Voters    []string          `json:"voters,omitempty"` // names of members
+	// Storage votes with the two servers in Voters.
+	Storage StorageWitness `json:"storage,omitzero"`
 	// Dissolved: the cluster has had voters, and their votes are to be discarded.
 	Dissolved bool `json:"dissolved,omitempty"`
 }

@@ -96,6 +96,10 @@ func (l *loader) members(s *Shared, f *File) {
 			l.at[f.Quorum.Voters[name]] = at
 		}
 	}
+	if w := s.Storage; w.Device != "" {
+		f.Quorum.Voters[w.Name] = &VoterAddress{device: w.Device}
+		l.at[f.Quorum.Voters[w.Name]] = at
+	}
 }
 
 // isMember reports whether the applied shared configuration lists this node.

@@ -19,6 +19,7 @@ import (
 	"srr/internal/config"
 	"srr/internal/daemon/status"
 	"srr/internal/identity"
+	"srr/internal/lease"
 )
 
 // rosterName is the file of the nodes seen before. It is not part of state.jsonl, so that no claim
@@ -153,7 +154,7 @@ func (d *Daemon) expectedNodes() (all []status.Expected) {
 	if d.config.Load().Direct || !d.quorum.Enabled() { // among peers, every other voter is a witness
 		return all
 	}
-	for _, m := range slices.Concat(d.config.Load().Quorum.Members(), d.quorum.Voters()) {
+	for _, m := range slices.Concat(lease.NewSet(d.config.Load().Quorum.Members()).Members, d.quorum.Voters()) {
 		if slices.ContainsFunc(all, func(e status.Expected) bool { return e.Name == m.Node }) {
 			continue
 		}

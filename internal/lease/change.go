@@ -2,6 +2,7 @@ package lease
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -36,6 +37,7 @@ type change struct {
 	named     []Member // as given by the operator; nil: only complete a decided change
 	want      []Member // named, with the storage IDs that new voters have reported
 	responded []Member // the members of want that have responded to this attempt
+	storage   Member   // the storage witness that the operator has named; zero: none
 	to        Set
 	problem   string
 	awaited   []Member  // the silent voters that problem names; nil for any other problem
@@ -49,6 +51,7 @@ type change struct {
 	chosen   Ballot // the ballot with which a voter has accepted to
 	entries  []Entry
 	wait     time.Duration // how long leases granted by the former voters may still run
+	reserved time.Duration // the same, if they are known to be those of the holders in entries
 }
 
 // Change starts a change of the voter set. Members that stay carry their storage IDs; new ones carry none and are asked
@@ -57,9 +60,14 @@ func (p *Proposer) Change(now time.Duration, members []Member) error {
 	if err := Check(members); err != nil {
 		return err
 	}
-	p.change = &change{proposer: p, number: p.number(), named: slices.Clone(members), promises: promises{}, giveUp: now + changeTimeout}
-	p.change.discover(now)
+	p.startChange(now, members, changeTimeout)
 	return nil
+}
+
+func (p *Proposer) startChange(now time.Duration, members []Member, timeout time.Duration) {
+	next := NewSet(slices.Clone(members))
+	p.change = &change{proposer: p, number: p.number(), named: next.Members, storage: next.Storage, promises: promises{}, giveUp: now + timeout}
+	p.change.discover(now)
 }
 
 // Changing reports whether a change is pending, and describes its problem, if it has one.
@@ -128,7 +136,7 @@ func union(a, b []Member) []Member {
 // majority while the change was waiting could never begin.
 func (c *change) discover(now time.Duration) {
 	c.want, c.responded = slices.Clone(c.named), nil
-	voters := slices.Clone(c.proposer.set.Members)
+	voters := slices.Clone(c.proposer.set.Hosts())
 	for _, m := range c.want {
 		if i := index(voters, m.Node); i < 0 {
 			voters = append(voters, m)
@@ -154,13 +162,13 @@ func (c *change) bootstraps() bool { return c.proposer.set.Version == 0 }
 
 func (c *change) seal(now time.Duration) {
 	if c.step != sealing {
-		c.entries, c.wait = nil, 0
+		c.entries, c.wait, c.reserved = nil, 0, 0
 	}
 	c.broadcast(now, sealing, union(c.to.Former, c.to.Members), Request{Kind: Seal, Next: c.to})
 }
 
 func (c *change) begin(now time.Duration) {
-	c.broadcast(now, beginning, c.to.Members, Request{Kind: Begin, Next: c.to, Entries: c.entries, Wait: max(c.wait, ReservedFor(c.to.Longest))})
+	c.broadcast(now, beginning, c.to.Members, Request{Kind: Begin, Next: c.to, Entries: c.entries, Reserved: c.reserved, Wait: max(c.wait, ReservedFor(c.to.Longest))})
 }
 
 // handleResponse processes a response to a request of this change.
@@ -223,7 +231,7 @@ func (c *change) handleDiscovered(now time.Duration, voter int, resp *Response) 
 	if i := index(c.want, node); i >= 0 && c.want[i].StorageID == resp.StorageID {
 		c.responded = union(c.responded, c.want[i:i+1])
 	}
-	if c.loss != nil && resp.Set.Version > 0 && has(c.proposer.set.Members, resp.StorageID) {
+	if c.loss != nil && resp.Set.Version > 0 && has(c.proposer.set.Hosts(), resp.StorageID) {
 		c.loss.left = append(c.loss.left, resp.StorageID)
 	}
 	c.agree(voter, resp)
@@ -236,6 +244,9 @@ func (c *change) handleDiscovered(now time.Duration, voter int, resp *Response) 
 	c.awaited = c.silent()
 	if len(c.awaited) > 0 {
 		c.problem = "no answer from " + nodes(c.awaited)
+		return
+	}
+	if !c.admitStorage(now) {
 		return
 	}
 	if c.loss != nil {
@@ -251,6 +262,27 @@ func (c *change) handleDiscovered(now time.Duration, voter int, resp *Response) 
 	if known >= majority(c.proposer.set.Members) {
 		c.propose(now)
 	}
+}
+
+// admitStorage reports whether the storage witness of the next set, if it has one, is ready. In a bootstrap both
+// servers propose, and only the first initialises the storage.
+func (c *change) admitStorage(now time.Duration) bool {
+	if !c.storage.IsStorage() {
+		return true
+	}
+	p := c.proposer
+	create := !c.bootstraps() || index(p.set.Hosts(), p.node) == 0
+	problem, final := p.arbiter.admit(now, &c.storage, c.want, create)
+	if problem != "" {
+		c.problem = "storage witness " + c.storage.Node + ": " + problem
+	}
+	if c.bootstraps() {
+		p.conflicts[c.storage.Node] = c.problem
+		maps.DeleteFunc(p.conflicts, func(_, conflict string) bool { return conflict == "" })
+	} else if final {
+		c.giveUp = min(c.giveUp, now+retryInterval/4) // not at once, so that the caller sees the problem
+	}
+	return problem == ""
 }
 
 // silent returns the members of the next set whose responses are missing: every new member, and the staying ones as
@@ -269,7 +301,11 @@ func (c *change) silent() (silent []Member) {
 func listed(voters []Member) string {
 	var all []string
 	for _, m := range voters {
-		all = append(all, m.Node+": "+m.Address.String())
+		if m.IsStorage() {
+			all = append(all, m.Node+": {device: "+m.Device+"}")
+		} else {
+			all = append(all, m.Node+": "+m.Address.String())
+		}
 	}
 	return "{" + strings.Join(all, ", ") + "}"
 }
@@ -277,15 +313,16 @@ func listed(voters []Member) string {
 // handleProposed counts promises. A set that a voter has already accepted takes precedence over the wanted one.
 func (c *change) handleProposed(now time.Duration, voter int, resp *Response) {
 	if c.bootstraps() {
-		if !sameList(resp.Set.Members, c.want) {
+		first := Set{Version: 1, Members: c.want, Storage: c.storage}
+		if !sameList(resp.Set.Listed(), first.Listed()) {
 			c.problem = fmt.Sprintf("the file of %s names the voters %s, that of %s names %s",
-				c.asked[voter].Node, listed(resp.Set.Members), c.proposer.node, listed(c.want))
+				c.asked[voter].Node, listed(resp.Set.Listed()), c.proposer.node, listed(first.Listed()))
 			c.proposer.conflicts[c.asked[voter].Node] = c.problem
 			return
 		}
 		delete(c.proposer.conflicts, c.asked[voter].Node)
 		if c.agree(voter, resp) == len(c.asked) {
-			c.to = Set{Version: 1, Members: c.want}
+			c.to = first
 			c.begin(now)
 		}
 		return
@@ -297,16 +334,25 @@ func (c *change) handleProposed(now time.Duration, voter int, resp *Response) {
 		return
 	}
 	if c.to.Version == 0 {
-		c.to = Set{Version: c.proposer.set.Version + 1, Members: c.want, Former: c.proposer.set.Members, Lost: others(c.proposer.set.Lost, c.want)}
+		was := &c.proposer.set
+		c.to = was.successor()
+		c.to.Members, c.to.Storage = c.want, c.storage
+		c.to.Former, c.to.Lost = was.Members, others(was.Lost, c.want)
 	}
 	c.broadcast(now, choosing, c.asked, Request{Kind: Choose, Next: c.to})
 }
 
 // handleSealed collects the entries to hand over: the newest of a majority of the former voters, or all entries of one
-// voter that has already begun in the next set.
+// voter that has already begun in the next set, or was one of a pair.
 func (c *change) handleSealed(now time.Duration, voter int, resp *Response) {
-	if resp.Set.Version == c.to.Version {
-		c.entries, c.wait = resp.Entries, resp.Wait
+	ofPair := c.to.succeedsPair() && voter < len(c.to.Former)
+	first := c.tally.count(func(v *vote) bool { return v.answered }) == 0
+	if ofPair && first && resp.Wait > 0 && c.to.Storage.IsStorage() { // the other may spare the next voters a quiet period
+		c.tally.votes[voter].answered = true
+		return
+	}
+	if ofPair || resp.Set.Version == c.to.Version {
+		c.entries, c.wait, c.reserved = resp.Entries, resp.Wait, resp.Reserved
 		c.begin(now)
 		return
 	}
@@ -314,6 +360,7 @@ func (c *change) handleSealed(now time.Duration, voter int, resp *Response) {
 		return
 	}
 	c.entries, c.wait = mergeAll(c.entries, resp.Entries), max(c.wait, resp.Wait)
+	c.reserved = max(c.reserved, resp.Reserved)
 	if c.agree(voter, resp) == majority(c.to.Former) {
 		c.begin(now)
 	}

@@ -18,8 +18,13 @@ const (
 	maxNumber  = math.MaxUint64 / 4
 )
 
-// format is the first byte of every encoded value.
-const format = 1
+// The first byte of every encoded value is its format. Format 2 adds the fields of a storage witness, and is used only
+// for values that need them, so that other clusters stay compatible with earlier versions.
+const (
+	format = 1
+	// LatestFormat is the highest format that this version reads.
+	LatestFormat = 2
+)
 
 // usualMessage is the buffer size in bytes for a renewal or its response.
 const usualMessage = 96
@@ -29,11 +34,22 @@ const usualMessage = 96
 type coder struct {
 	b      []byte
 	decode bool
+	paired bool // format 2
 	err    error
 }
 
 // encoder appends to b.
 func encoder(b []byte) coder { return coder{b: append(slices.Grow(b, usualMessage), format)} }
+
+// pairEncoder is encoder, with format 2 if the value needs it.
+func pairEncoder(b []byte, paired bool) coder {
+	c := encoder(b)
+	if paired {
+		c.paired = true
+		c.b[len(c.b)-1] = LatestFormat
+	}
+	return c
+}
 
 func decoder(b []byte) coder {
 	c := coder{decode: true}
@@ -42,10 +58,11 @@ func decoder(b []byte) coder {
 		c.err = errors.New("empty")
 	case len(b) > MaxMessage:
 		c.err = fmt.Errorf("%d bytes: the limit is %d", len(b), MaxMessage)
-	case b[0] != format:
+	case b[0] < format || b[0] > LatestFormat:
 		c.err = fmt.Errorf("format %d: needs another version of srrd", b[0])
 	default:
 		c.b = b[1:]
+		c.paired = b[0] == LatestFormat
 	}
 	return c
 }

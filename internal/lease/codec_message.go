@@ -7,7 +7,7 @@ import (
 
 // Encode appends the wire form of the request to b.
 func (req *Request) Encode(b []byte) []byte {
-	c := encoder(b)
+	c := pairEncoder(b, req.Reserved > 0 || req.Next.needsFormat2())
 	req.code(&c)
 	return c.b
 }
@@ -21,7 +21,7 @@ func DecodeRequest(b []byte) (req Request, err error) {
 
 // Encode appends the wire form of the response to b.
 func (resp *Response) Encode(b []byte) []byte {
-	c := encoder(b)
+	c := pairEncoder(b, resp.Reserved > 0 || resp.Set.needsFormat2())
 	resp.code(&c)
 	return c.b
 }
@@ -49,7 +49,7 @@ func DecodeEntry(b []byte) (e Entry, err error) {
 
 // Encode appends the stored form of the head to b.
 func (h *Head) Encode(b []byte) []byte {
-	c := encoder(b)
+	c := pairEncoder(b, h.Conceded || h.Set.needsFormat2() || h.Next.needsFormat2())
 	h.code(&c)
 	return c.b
 }
@@ -72,6 +72,9 @@ func (req *Request) code(c *coder) {
 	c.entries(&req.Entries)
 	req.Next.code(c)
 	c.duration("wait", &req.Wait, ReservedFor(MaxLength))
+	if c.paired {
+		c.duration("reserved", &req.Reserved, ReservedFor(MaxLength))
+	}
 }
 
 func (resp *Response) code(c *coder) {
@@ -84,6 +87,9 @@ func (resp *Response) code(c *coder) {
 	c.duration("wait", &resp.Wait, ReservedFor(MaxLength))
 	c.entries(&resp.Entries)
 	resp.Set.code(c)
+	if c.paired {
+		c.duration("reserved", &resp.Reserved, ReservedFor(MaxLength))
+	}
 }
 
 func (h *Head) code(c *coder) {
@@ -95,6 +101,9 @@ func (h *Head) code(c *coder) {
 	h.Next.code(c)
 	c.flag("sealed", &h.Sealed)
 	c.duration("longest lease", &h.Longest, MaxLength)
+	if c.paired {
+		c.flag("conceded", &h.Conceded)
+	}
 }
 
 func (e *Entry) code(c *coder) {
@@ -137,6 +146,35 @@ func (s *Set) code(c *coder) {
 	c.members("former voters", &s.Former, MaxVoters)
 	c.members("lost voters", &s.Lost, maxLost)
 	c.duration("longest lease of lost voters", &s.Longest, MaxLength)
+	if c.paired {
+		s.codePair(c)
+	}
+}
+
+func (s *Set) needsFormat2() bool { return s.Storage.IsStorage() || s.Carries > 0 }
+
+func (s *Set) codePair(c *coder) {
+	c.number("carries", &s.Carries, s.Version>>changeBits)
+	c.name("storage witness", &s.Storage.Node)
+	c.text("storage witness", &s.Storage.Device, MaxDevice)
+	c.storageID("storage witness", &s.Storage.StorageID)
+	var absent []Member
+	if s.Absent.Node != "" {
+		absent = []Member{s.Absent}
+	}
+	c.members("absent voter", &absent, 1)
+	if !c.decode || c.err != nil {
+		return
+	}
+	if absent != nil {
+		s.Absent = absent[0]
+	}
+	switch {
+	case s.Storage.IsStorage() && len(s.Hosts()) != 2:
+		c.fail("storage witness", "it needs two servers")
+	case !s.Storage.IsStorage() && (s.Storage != Member{} || absent != nil):
+		c.fail("storage witness", "no device")
+	}
 }
 
 func (c *coder) members(field string, ms *[]Member, most int) {

@@ -25,12 +25,12 @@ func sampleQuestion() Request {
 func sampleAnswer() Response {
 	return Response{
 		Claim: 3, Round: 5, Verdict: Moved, StorageID: StorageID{3}, Saves: 9, Ballot: Ballot{8, "pi"}, Wait: time.Second,
-		Entries: []Entry{sampleEntry("db")}, Set: Set{1 << 40, trio.Members[:1], nil, trio.Members[1:], time.Minute},
+		Entries: []Entry{sampleEntry("db")}, Set: Set{Version: 1 << 40, Members: trio.Members[:1], Lost: trio.Members[1:], Longest: time.Minute},
 	}
 }
 
 func sampleHead() Head {
-	return Head{StorageID{5}, 6, trio, Ballot{1, "n1"}, Ballot{1, "n1"}, Set{Version: 2, Members: trio.Members, Former: trio.Members}, true, time.Minute}
+	return Head{StorageID{5}, 6, trio, Ballot{1, "n1"}, Ballot{1, "n1"}, Set{Version: 2, Members: trio.Members, Former: trio.Members}, true, false, time.Minute}
 }
 
 // TestCodec: every message survives a round trip, and truncated or overlong ones are rejected.

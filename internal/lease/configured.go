@@ -13,6 +13,7 @@ func (m *Manager) SetConfigured(now time.Duration, file []Member) {
 		return
 	}
 	m.file = file
+	m.proposer.arbiter.configured = NewSet(file)
 	clear(m.reported)
 	if m.proposer.set.Version == 0 {
 		m.bootstrapAgain(now)
@@ -27,7 +28,7 @@ func (m *Manager) Dissolve(now time.Duration) {
 
 func (m *Manager) bootstrapAgain(now time.Duration) {
 	p := m.proposer
-	p.set, p.change, m.nextBootstrap = Set{Members: m.file}, nil, now
+	p.set, p.change, m.nextBootstrap = NewSet(m.file), nil, now
 	clear(p.conflicts)
 	clear(p.reported)
 	p.restartRequests(now)
@@ -44,7 +45,7 @@ func (m *Manager) seekSet(now time.Duration) {
 		clear(m.reported)
 		return
 	}
-	for _, v := range m.file {
+	for _, v := range NewSet(m.file).Members {
 		p.send(v, Request{Kind: Read, Claim: seekClaim})
 	}
 }

@@ -83,7 +83,7 @@ func TestVoterStatuses(t *testing.T) {
 	h := b.nodes["n1"]
 	b.voters["n2"] = NewVoter(b.now, Head{StorageID: StorageID{9}}, nil, h.file)
 	b.pass(3 * time.Second)
-	all := h.VoterStatuses()
+	all := h.VoterStatuses(b.now)
 	if n1 := all[0]; !n1.Responding || n1.Since > time.Hour+time.Second || n1.StorageLost {
 		t.Errorf("%+v", n1)
 	}
@@ -95,7 +95,7 @@ func TestVoterStatuses(t *testing.T) {
 	}
 	b.cut["pi"] = false
 	b.pass(3 * time.Second)
-	if pi := h.VoterStatuses()[2]; !pi.Responding || pi.Since < b.now-3*time.Second {
+	if pi := h.VoterStatuses(b.now)[2]; !pi.Responding || pi.Since < b.now-3*time.Second {
 		t.Errorf("%+v", pi)
 	}
 }

@@ -20,6 +20,12 @@ type VoterStatus struct {
 	// WriteFault is the last write error that the voter has reported. Such a voter renews leases, but grants no new
 	// one.
 	WriteFault string
+	// Absent means that the voter is left out while its peer votes alone.
+	Absent bool
+	// Fault says why a storage witness cannot be relied on, with the remedy.
+	Fault string
+	// Unknown means that there is no recent evidence that both servers see the same storage witness.
+	Unknown bool
 }
 
 // voterLiveness tracks the responses of one voter.
@@ -42,7 +48,7 @@ func (p *Proposer) Heartbeat(now time.Duration) {
 	p.adoptReportedSet(now)
 	p.heartbeat++
 	p.heartbeatSent[p.heartbeat%rounds] = now
-	for _, m := range p.set.Members {
+	for _, m := range p.set.Hosts() {
 		live := p.livenessOf(m.Node)
 		live.missed++
 		if live.missed == maxMissed+1 {
@@ -84,18 +90,29 @@ func (p *Proposer) recordResponse(now time.Duration, m *Member, resp *Response) 
 	}
 }
 
-// VoterStatuses returns the status of each voter, in the order of the set.
-func (p *Proposer) VoterStatuses() []VoterStatus {
-	all := make([]VoterStatus, len(p.set.Members))
-	for i, m := range p.set.Members {
+// VoterStatuses returns the status of each voter, in the order of Set.Listed.
+func (p *Proposer) VoterStatuses(now time.Duration) []VoterStatus {
+	listed := p.set.Listed()
+	all := make([]VoterStatus, len(listed))
+	for i, m := range listed {
+		if m.IsStorage() {
+			all[i] = p.arbiter.witnessStatus(now)
+			continue
+		}
 		live := p.livenessOf(m.Node)
 		all[i] = VoterStatus{Member: m, Responding: live.lastResponse > 0 && live.missed <= maxMissed && !live.absent, Since: live.since, StorageLost: live.storageLost, RoundTrip: live.roundTrip, WriteFault: live.writeFault}
+		if m == p.set.Absent {
+			all[i].Absent = true
+			all[i].StorageLost = false // its peer readmits it with any state
+		}
 	}
 	return all
 }
 
 // VoterStatuses returns the status of each voter of the current set.
-func (m *Manager) VoterStatuses() []VoterStatus { return m.proposer.VoterStatuses() }
+func (m *Manager) VoterStatuses(now time.Duration) []VoterStatus {
+	return m.proposer.VoterStatuses(now)
+}
 
 // Voters returns the newest voter set that this node knows.
 func (m *Manager) Voters() Set { return m.proposer.Set() }

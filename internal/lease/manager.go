@@ -93,6 +93,7 @@ type unitLease struct {
 
 // NewManager returns a manager without leases. file has the configured voters, which bootstrap the first set.
 func NewManager(now time.Duration, p *Proposer, file []Member, length time.Duration) *Manager {
+	p.UseStorage(file, length, 0)
 	return &Manager{proposer: p, file: file, reported: map[string]uint64{}, length: length, units: map[string]*unitLease{}, claims: map[uint64]*unitLease{}, watched: map[string]*Claim{}, nextDeadline: never, nextHeartbeat: now, nextBootstrap: now}
 }
 

@@ -368,7 +368,7 @@ func TestDiskOfAnother(t *testing.T) {
 	if v := b.nodes["n2"].Voters().Version; v != 1 {
 		t.Error(v)
 	}
-	if pi := b.nodes["n1"].VoterStatuses()[2]; !pi.StorageLost {
+	if pi := b.nodes["n1"].VoterStatuses(b.now)[2]; !pi.StorageLost {
 		t.Errorf("it counts as a voter: %+v", pi)
 	}
 	again := slices.Clone(b.nodes["n1"].Voters().Members)

@@ -35,6 +35,13 @@ const (
 	// Renew repeats a Write that the voter has accepted, but may not have stored yet. Its response does not wait for
 	// that, so it extends a held lease and commits nothing. Voters of 1.0.0 refuse it.
 	Renew
+	// Bid tests with a write that the voter of a pair could store a win. A node sends it, and the next two, only to
+	// its own voter. The verdict is Preempted if that has conceded.
+	Bid
+	// Concede gives up the race for the current set, for good.
+	Concede
+	// Win reports that the node has won that race. The response has the next set.
+	Win
 )
 
 // Request is a message from a proposer to one voter. The kind determines which fields are used.
@@ -52,6 +59,8 @@ type Request struct {
 	Entries []Entry
 	Next    Set           // Choose, Seal, Begin, Exclude
 	Wait    time.Duration // Begin: how long leases granted by the former voters may still run
+	// Reserved takes the place of Wait if the leases that may still run are those of the holders in Entries.
+	Reserved time.Duration
 }
 
 // Verdict is the result of a request.
@@ -75,6 +84,7 @@ type Response struct {
 	Saves        uint64        // the last write on which the response depends, or a later one that is durable
 	Ballot       Ballot        // the highest ballot promised for the subject of the request
 	Wait         time.Duration // until a Prepare could succeed; after a Seal, as in Request
+	Reserved     time.Duration // after a Seal, as in Request
 	Entries      []Entry       // the voter's entries of the requested services
 	// Set is the newest set that the voter knows. With version 0 it has never been in a set, and the members are its
 	// configured voters.

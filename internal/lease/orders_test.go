@@ -42,7 +42,7 @@ func newScene(voters int) *scene {
 	s := &scene{now: time.Second}
 	set := Set{Version: 1}
 	for i := range voters {
-		set.Members = append(set.Members, Member{fmt.Sprint("v", i), netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), 1), StorageID{byte(i + 1)}})
+		set.Members = append(set.Members, Member{Node: fmt.Sprint("v", i), Address: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), 1), StorageID: StorageID{byte(i + 1)}})
 	}
 	for i := range voters {
 		s.voters = append(s.voters, NewVoter(0, Head{StorageID: StorageID{byte(i + 1)}, Set: set}, nil, nil))

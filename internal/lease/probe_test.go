@@ -15,7 +15,7 @@ func TestProbe(t *testing.T) {
 		h.Probe(b.now)
 		b.pass(within)
 		var there []Member
-		for _, a := range h.VoterStatuses() {
+		for _, a := range h.VoterStatuses(b.now) {
 			if a.Responding {
 				there = append(there, a.Member)
 			}

@@ -28,6 +28,7 @@ type Proposer struct {
 	outbox         []Envelope
 	spare          []Envelope // the buffer that Envelopes returned last
 
+	arbiter       arbiter
 	liveness      map[string]*voterLiveness
 	probe         *probe // nil: no probe is running
 	heartbeat     uint64
@@ -45,7 +46,12 @@ type disk struct {
 // version 0. Claims are numbered from first, which must differ widely between restarts, or a response to the previous
 // process could count for this one.
 func NewProposer(node string, first uint64, set Set) *Proposer {
-	return &Proposer{node: node, set: set, last: first, saves: map[disk]uint64{}, lastResponse: map[string]time.Duration{}, reported: map[string]uint64{}, conflicts: map[string]string{}, liveness: map[string]*voterLiveness{}}
+	if set.Version == 0 {
+		set = NewSet(set.Listed())
+	}
+	p := &Proposer{node: node, set: set, last: first, saves: map[disk]uint64{}, lastResponse: map[string]time.Duration{}, reported: map[string]uint64{}, conflicts: map[string]string{}, liveness: map[string]*voterLiveness{}}
+	p.arbiter.proposer = p
+	return p
 }
 
 // Set returns the newest voter set that this node knows.
@@ -60,7 +66,7 @@ func (p *Proposer) Envelopes() []Envelope {
 
 // Deadline returns when Tick is next due.
 func (p *Proposer) Deadline() time.Duration {
-	next := never
+	next := p.arbiter.deadline()
 	for _, c := range p.claims {
 		next = min(next, c.deadline())
 	}
@@ -84,6 +90,7 @@ func (p *Proposer) Tick(now time.Duration) {
 		p.change.tick(now)
 	}
 	p.tickProbe(now)
+	p.arbiter.tick(now)
 }
 
 // HandleResponse processes a response. from is the node name in the sender's certificate.
@@ -91,12 +98,22 @@ func (p *Proposer) HandleResponse(now time.Duration, from string, resp *Response
 	if resp.Claim == excludeClaim {
 		return // the response to an Exclude is ignored
 	}
+	p.arbiter.handleResponse(now, from, resp)
 	i := index(p.set.Members, from)
-	if d := (disk{from, resp.StorageID}); i >= 0 && p.set.Members[i].StorageID == resp.StorageID {
+	absent := from == p.set.Absent.Node
+	if i >= 0 && p.set.Members[i].StorageID == resp.StorageID || absent && p.set.Absent.StorageID == resp.StorageID {
+		d := disk{from, resp.StorageID}
 		p.saves[d] = max(p.saves[d], resp.Saves)
 	}
 	if p.change != nil && resp.Claim == p.change.number {
 		p.change.handleResponse(now, from, resp)
+		return
+	}
+	if absent {
+		p.recordResponse(now, &p.set.Absent, resp)
+		if p.overlaps(&resp.Set) {
+			p.Learn(now, resp.Set)
+		}
 		return
 	}
 	if i < 0 {
@@ -155,19 +172,19 @@ func (p *Proposer) adoptReportedSet(now time.Duration) {
 
 // overlaps reports whether a member of the current set is a current, former or lost member of s.
 func (p *Proposer) overlaps(s *Set) bool {
-	return p.set.Version > 0 && slices.ContainsFunc(p.set.Members, func(m Member) bool {
-		return has(s.Members, m.StorageID) || has(s.Former, m.StorageID) || has(s.Lost, m.StorageID)
+	return p.set.Version > 0 && slices.ContainsFunc(p.set.Hosts(), func(m Member) bool {
+		return has(s.Hosts(), m.StorageID) || has(s.Former, m.StorageID) || has(s.Lost, m.StorageID)
 	})
 }
 
 // Learn switches to a newer voter set. Held leases continue there, since the former voters have handed over their
 // promises.
 func (p *Proposer) Learn(now time.Duration, s Set) {
-	if s.Version <= p.set.Version || checkLeft(s.Members) != nil {
+	if s.Version <= p.set.Version || checkLeft(s.Listed()) != nil {
 		return
 	}
 	p.set, p.learned = s, p.heartbeat
-	if p.change != nil && p.change.to.Version < s.Version {
+	if p.change != nil && (p.change.to.Version < s.Version || p.change.step <= choosing) {
 		p.change = nil // it was based on an outdated set
 	}
 	p.restartRequests(now)

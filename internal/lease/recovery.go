@@ -62,9 +62,11 @@ func (p *Proposer) Recover(now time.Duration, members []Member, longest time.Dur
 		return err
 	}
 	c := &change{proposer: p, number: p.number(), promises: promises{}, giveUp: now + changeTimeout, loss: &recovery{began: now, longest: longest}}
-	for _, m := range members {
+	next := NewSet(members)
+	for _, m := range next.Members {
 		c.named = append(c.named, Member{Node: m.Node, Address: m.Address}) // the host may have been replaced
 	}
+	c.storage = Member{Node: next.Storage.Node, Device: next.Storage.Device}
 	p.change = c
 	c.discover(now)
 	return nil
@@ -76,13 +78,13 @@ func (c *change) recover(now time.Duration) {
 		return
 	}
 	was := &c.proposer.set
-	c.to = Set{Version: (was.recovery() + 1 + c.gap()) << changeBits, Members: c.want, Longest: c.loss.longest}
-	for _, m := range was.Members {
+	c.to = Set{Version: (was.Version>>changeBits + 1 + c.gap()) << changeBits, Carries: was.Carries, Members: c.want, Storage: c.storage, Longest: c.loss.longest}
+	for _, m := range was.Hosts() {
 		if slices.Contains(c.loss.left, m.StorageID) {
 			c.to.Former = append(c.to.Former, m)
 		}
 	}
-	c.to.Lost = others(slices.Concat(was.Members, was.Lost), c.want)
+	c.to.Lost = others(slices.Concat(was.Hosts(), was.Lost), c.want)
 	c.to.Lost = c.to.Lost[:min(len(c.to.Lost), maxLost)]
 	if c.to.Former == nil { // no former voter is left to hand over
 		c.begin(now)

@@ -202,7 +202,7 @@ func TestUsedWitness(t *testing.T) {
 		b.start(node, file)
 	}
 	b.pass(10 * time.Second)
-	if a := b.nodes["n1"].VoterStatuses(); !a[0].StorageLost || !a[1].StorageLost || a[2].StorageLost {
+	if a := b.nodes["n1"].VoterStatuses(b.now); !a[0].StorageLost || !a[1].StorageLost || a[2].StorageLost {
 		t.Errorf("%+v", a)
 	}
 	b.voters["pi"] = NewVoter(b.now, Head{StorageID: StorageID{30}}, nil, file)

@@ -23,6 +23,8 @@ type Member struct {
 	Node      string
 	Address   netip.AddrPort
 	StorageID StorageID
+	// Device is the path of a storage witness, which has no address. Its StorageID is in its header.
+	Device string
 }
 
 // Set is a versioned configuration of voters. Each set but the first is decided by a majority of its predecessor, or by
@@ -35,6 +37,12 @@ type Set struct {
 	Lost []Member
 	// Longest is the length of the longest lease that only lost voters may know of.
 	Longest time.Duration
+	// Storage is the storage witness of two servers; zero: there is none. It is not among the members: see pair.go.
+	Storage Member
+	// Absent is the server that does not vote while the other one votes alone.
+	Absent Member
+	// Carries counts how often the changes have overflowed into the part of Version that counts the recoveries.
+	Carries uint64
 }
 
 // The last numbers that lost voters saw are unknown, so a recovery continues far above any possible ones: a version
@@ -46,7 +54,16 @@ const (
 )
 
 // recovery counts the recoveries up to a set, with gaps.
-func (s *Set) recovery() uint64 { return s.Version >> changeBits }
+func (s *Set) recovery() uint64 { return s.Version>>changeBits - s.Carries }
+
+// successor returns the next set without its voters.
+func (s *Set) successor() Set {
+	next := Set{Version: s.Version + 1, Carries: s.Carries}
+	if next.recovery() != s.recovery() {
+		next.Carries++
+	}
+	return next
+}
 
 // floor is below all ballots and epochs that are new in a set.
 func (s *Set) floor() uint64 { return s.recovery() << holderBits }
@@ -79,9 +96,12 @@ func Check(voters []Member) error {
 
 // checkLeft is Check for the voters left after a recovery, for which a single voter is allowed.
 func checkLeft(voters []Member) error {
+	if err := checkStorage(voters); err != nil {
+		return err
+	}
 	switch n := len(voters); {
 	case n == 2:
-		return errors.New("two voters: the loss of either stops every strict service; add a witness, which can be any Linux host")
+		return errors.New("two voters: the loss of either stops every strict service; add a witness, which can be any Linux host, a shared disk or a file share")
 	case n > MaxVoters:
 		return fmt.Errorf("%d voters: the limit is %d", n, MaxVoters)
 	case n%2 == 0:
@@ -91,23 +111,23 @@ func checkLeft(voters []Member) error {
 		if v.Node == "" {
 			return errors.New("a voter without a name")
 		}
-		if !v.Address.IsValid() {
+		if !v.Address.IsValid() && !v.IsStorage() {
 			return fmt.Errorf("voter %s has no address", v.Node)
 		}
 		if index(voters, v.Node) != i {
 			return fmt.Errorf("voter %s is listed twice", v.Node)
 		}
-		if slices.ContainsFunc(voters[:i], func(o Member) bool { return o.Address == v.Address }) {
+		if slices.ContainsFunc(voters[:i], func(o Member) bool { return o.Place() == v.Place() }) {
 			return fmt.Errorf("voter %s has the same address as another voter, %s", v.Node, v.Address)
 		}
 	}
 	return nil
 }
 
-// sameList reports whether two lists have the same names and addresses, ignoring order and storage IDs.
+// sameList reports whether two lists have the same names, addresses and devices, ignoring order and storage IDs.
 func sameList(a, b []Member) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(v Member) bool {
 		i := index(b, v.Node)
-		return i < 0 || b[i].Address != v.Address
+		return i < 0 || b[i].Place() != v.Place()
 	})
 }

@@ -18,6 +18,7 @@ type Head struct {
 	Accepted Ballot // the ballot of Next
 	Next     Set    // version 0: none
 	Sealed   bool   // Next is decided, and the voter grants no more leases
+	Conceded bool   // its node has given up the race for Set
 
 	// Longest is the length of the longest lease granted by this voter that may still run. After a restart its start is
 	// unknown.
@@ -200,6 +201,8 @@ func (v *Voter) dispatch(now time.Duration, from string, req *Request, resp *Res
 		return v.renew(now, from, req.Entries, resp)
 	case Lockout, Announce, Fenced:
 		v.fence(now, from, req, resp)
+	case Bid, Concede, Win:
+		return v.race(from, req.Kind, resp)
 	default:
 		resp.Verdict = Refused
 	}

@@ -42,7 +42,7 @@ func (v *Voter) propose(b Ballot, resp *Response) Save {
 	v.head.Promised = b
 	resp.Verdict, resp.Ballot, resp.Set = Yes, v.head.Accepted, v.head.Next
 	if v.head.Set.Version == 0 {
-		resp.Set = Set{Members: v.listed}
+		resp.Set = NewSet(v.listed)
 	}
 	return v.save()
 }
@@ -66,6 +66,9 @@ func (v *Voter) seal(now time.Duration, next *Set, resp *Response) Save {
 		return Save{}
 	}
 	resp.Verdict, resp.Entries, resp.Wait = Yes, v.Entries(), v.outstanding(now)
+	if next.Storage.IsStorage() && v.knowsHolders(now) {
+		resp.Wait, resp.Reserved = 0, resp.Wait
+	}
 	if h.Set.Version == next.Version {
 		return Save{}
 	}
@@ -125,8 +128,11 @@ func (v *Voter) join(now time.Duration, req *Request, resp *Response) Save {
 		return Save{}
 	}
 	forgotten := v.Entries()
-	*h = Head{StorageID: h.StorageID, Saves: h.Saves, Set: *next, Longest: min(lengthOf(req.Wait), MaxLength)}
+	*h = Head{StorageID: h.StorageID, Saves: h.Saves, Set: *next, Longest: min(lengthOf(max(req.Wait, req.Reserved)), MaxLength)}
 	v.begin(now, req.Entries)
+	if req.Wait == 0 && req.Reserved > 0 {
+		v.reserveForHolders(now, req.Reserved)
+	}
 	changed := slices.Clone(req.Entries)
 	for _, e := range forgotten {
 		if v.services[e.Service] == nil {

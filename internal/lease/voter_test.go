@@ -12,7 +12,7 @@ var trio = Set{Version: 1, Members: []Member{member("n1"), member("n2"), member(
 
 func member(node string) Member {
 	n := node[1] - '0'
-	return Member{node, netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, n}), 7070), StorageID{n}}
+	return Member{Node: node, Address: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, n}), 7070), StorageID: StorageID{n}}
 }
 
 // voter1 is the voter of n1, with its saved state.

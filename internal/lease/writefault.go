@@ -22,7 +22,7 @@ const StuckWrite = "it cannot store its votes: its disk hangs or is full"
 // ReportWriteFault adds the voter's write error, if there is one and the request is a heartbeat.
 func (resp *Response) ReportWriteFault(req *Request, fault string) {
 	if fault != "" && req.Kind == Read && req.Claim == 0 && len(req.Entries) == 0 {
-		resp.Entries = []Entry{{Service: faultEntry, Record: Record{Data: oneLine(fault)}}}
+		resp.Entries = []Entry{{Service: faultEntry, Record: Record{Data: oneLine(fault, maxWriteFault)}}}
 	}
 }
 
@@ -30,17 +30,17 @@ func (resp *Response) ReportWriteFault(req *Request, fault string) {
 // test that.
 func (resp *Response) WriteFault() string {
 	if resp.Claim == 0 && len(resp.Entries) == 1 && resp.Entries[0].Service == faultEntry {
-		return oneLine(resp.Entries[0].Record.Data)
+		return oneLine(resp.Entries[0].Record.Data, maxWriteFault)
 	}
 	return ""
 }
 
 // oneLine makes a fault fit for logs and terminals.
-func oneLine(fault string) string {
+func oneLine(fault string, most int) string {
 	return strings.Map(func(c rune) rune {
 		if !unicode.IsPrint(c) {
 			return '?'
 		}
 		return c
-	}, strings.ToValidUTF8(fault[:min(len(fault), maxWriteFault)], ""))
+	}, strings.ToValidUTF8(fault[:min(len(fault), most)], ""))
 }

@@ -121,7 +121,7 @@ func (l *leases) storeStatus(now time.Duration) {
 	}
 	l.statusAt = now
 	s := &status{
-		set: l.manager.Voters(), voters: l.manager.VoterStatuses(), hasQuorum: l.manager.HasQuorum(now), yields: l.manager.Yields(),
+		set: l.manager.Voters(), voters: l.manager.VoterStatuses(now), hasQuorum: l.manager.HasQuorum(now), yields: l.manager.Yields(),
 		units: l.manager.Statuses(), unenforced: l.armFault, bootstrapConflict: l.manager.BootstrapConflict(),
 	}
 	if l.enforcerDown.Load() {

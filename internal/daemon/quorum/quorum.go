@@ -142,12 +142,12 @@ func (q *Quorum) idle() bool {
 
 func dissolved(c *config.Config) bool { return c.Shared != nil && c.Shared.Dissolved }
 
-// Voters returns the current voters, as far as this node knows them.
+// Voters returns the hosts among the current voters, as far as this node knows them.
 func (q *Quorum) Voters() []lease.Member {
 	if q.leases() == nil {
 		return nil
 	}
-	return q.leases().status.Load().set.Members
+	return q.leases().status.Load().set.Hosts()
 }
 
 // ExpectRestart gives the next srrd as much of each lease as is safe to take over.

@@ -35,7 +35,7 @@ func (q *Quorum) View() *api.Quorum {
 	v := &api.Quorum{
 		Node: name, Set: s.set.Version, Reached: s.hasQuorum, LeaseSeconds: q.leases().length.Seconds(),
 		Voters: make([]api.Voter, 0, len(s.voters)), Leases: leaseViews(name, q.strict, s.units),
-		Differs: q.fileDifferences(&s.set),
+		Differs: q.fileDifferences(&s.set), Alone: s.set.Alone(),
 	}
 	v.Watchdog = q.watchdogView()
 	if s.changing {
@@ -44,7 +44,7 @@ func (q *Quorum) View() *api.Quorum {
 	for i := range s.voters {
 		v.Voters = append(v.Voters, q.voterView(&s.voters[i], s.voters))
 	}
-	v.Reached = v.Reached && v.Responding() > len(v.Voters)/2
+	v.Reached = v.Reached && (v.Alone != "" || v.Responding() > len(v.Voters)/2)
 	diagnosis.AssessLoss(v)
 	return v
 }
@@ -67,6 +67,8 @@ func (q *Quorum) voterView(a *lease.VoterStatus, all []lease.VoterStatus) api.Vo
 		v.Since = subsystem.WallTime(a.Since)
 	}
 	switch {
+	case a.IsStorage():
+		v.Address, v.Device, v.Fault = "", a.Device, a.Fault
 	case !a.Responding:
 		v.Fault, v.RoundTripSeconds = "does not answer", 0
 		if err := q.leases().client.Fault(a.Node); err != nil {
@@ -124,13 +126,13 @@ func voterDifferences(file []lease.Member, set *lease.Set, path string) (lines [
 	}
 	list := func(have, lack []lease.Member, text string) {
 		for _, m := range have {
-			if !slices.ContainsFunc(lack, func(o lease.Member) bool { return o.Node == m.Node && o.Address == m.Address }) {
-				lines = append(lines, fmt.Sprintf(text, m.Node, m.Address, path))
+			if !slices.ContainsFunc(lack, func(o lease.Member) bool { return o.Node == m.Node && o.Place() == m.Place() }) {
+				lines = append(lines, fmt.Sprintf(text, m.Node, m.Place(), path))
 			}
 		}
 	}
-	list(file, set.Members, "%s at %s is in %s and does not vote")
-	list(set.Members, file, "%s at %s votes and is not in %s")
+	list(file, set.Listed(), "%s at %s is in %s and does not vote")
+	list(set.Listed(), file, "%s at %s votes and is not in %s")
 	return lines
 }
 

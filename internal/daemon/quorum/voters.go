@@ -150,7 +150,7 @@ type voterChange struct {
 	err   error
 }
 
-func (c *voterChange) poll(time.Duration) (done bool) {
+func (c *voterChange) poll(now time.Duration) (done bool) {
 	c.after = c.manager.Voters()
 	awaits, changing := c.manager.Changing()
 	if awaits != "" {
@@ -161,17 +161,17 @@ func (c *voterChange) poll(time.Duration) (done bool) {
 	case changed:
 		c.err = &api.Refusal{Rule: "voters", Text: "the voters were changed concurrently and are now " + strings.Join(names(c.after.Members), ", "), Advice: "srrctl quorum; then try again"}
 	case !changing:
-		c.err = c.timedOut()
+		c.err = c.timedOut(now)
 	default:
 		return false
 	}
 	return true
 }
 
-func (c *voterChange) timedOut() error {
+func (c *voterChange) timedOut(now time.Duration) error {
 	if c.awaits == "" {
 		var silent []string
-		for _, v := range c.manager.VoterStatuses() {
+		for _, v := range c.manager.VoterStatuses(now) {
 			if !v.Responding || v.StorageLost {
 				silent = append(silent, v.Node)
 			}

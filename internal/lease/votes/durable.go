@@ -34,10 +34,9 @@ var ErrLaterFormat = errors.New("a later version of srrd wrote these votes")
 // CheckFormat returns ErrLaterFormat if this version must not touch the store: a value begins with a higher format
 // number, or a key is of the form "lease2/SERVICE".
 func CheckFormat(found map[string]json.RawMessage) error {
-	format := new(lease.Head).Encode(nil)[0]
 	for key, v := range found {
 		var b []byte
-		if strings.HasPrefix(key, "lease") && (!strings.HasPrefix(key, prefix) || json.Unmarshal(v, &b) == nil && len(b) > 0 && b[0] > format) {
+		if strings.HasPrefix(key, "lease") && (!strings.HasPrefix(key, prefix) || json.Unmarshal(v, &b) == nil && len(b) > 0 && b[0] > lease.LatestFormat) {
 			return ErrLaterFormat
 		}
 	}
@@ -168,7 +167,7 @@ func (d *DurableVoter) Set() lease.Set {
 	case h.Set.Version > 0:
 		return h.Set
 	}
-	return lease.Set{Members: d.file}
+	return lease.NewSet(d.file)
 }
 
 // SetConfigured replaces the configured voters.

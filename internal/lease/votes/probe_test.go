@@ -84,7 +84,7 @@ func TestWriteFault(t *testing.T) {
 	for _, fault := range []string{"no space left on device", ""} {
 		pi.voter.SetWriteFault(fault)
 		a.await("the write fault to be "+fault, func() bool {
-			all := a.proposer.VoterStatuses()
+			all := a.proposer.VoterStatuses(0)
 			a.proposer.Heartbeat(sinceStart())
 			return all[2].Since > 0 && all[2].WriteFault == fault && all[0].WriteFault == ""
 		})

@@ -1,0 +1,354 @@
+package lease
+
+import (
+	"slices"
+	"time"
+)
+
+// arbiter is the part of a proposer that uses a storage witness: it tests the storage, races when the peer is silent,
+// and restores the pair when the peer is back. It is idle on a node that is not one of the two servers.
+type arbiter struct {
+	proposer   *Proposer
+	configured Set
+	timing     pairTiming
+	isolated   bool
+
+	nextPoll  time.Duration
+	own, peer contact
+	race      race
+	asked     Kind // of the own voter, since the last poll
+	storages  []*storage
+	requests  []StorageRequest
+
+	restored time.Duration // when this node last began to restore the pair
+	pause    time.Duration // until it may do so again
+}
+
+// contact is what the polls show of a voter.
+type contact struct {
+	node      string
+	storageID StorageID
+	heard     time.Duration // its last response that counts
+	since     time.Duration // the first one after a silence; 0: none yet
+	quiet     bool          // it grants no new lease
+	faulty    bool          // it cannot write
+}
+
+// raceClaim is the claim number of Bid, Concede and Win. Their round has the version of the set and the kind.
+// pollRound marks the heartbeats of the arbiter, which are more frequent than those that decide on liveness.
+const (
+	raceClaim = excludeClaim - 2
+	pollRound = 1 << 63
+)
+
+// UseStorage gives the proposer the configured voters, and the settings for the timers of a storage witness.
+func (p *Proposer) UseStorage(file []Member, length, tolerance time.Duration) {
+	p.arbiter.configured = NewSet(file)
+	p.arbiter.timing = pairTiming{length, tolerance}
+}
+
+// SetIsolated says whether the node reaches neither a peer nor a router. It then lets its peer win a race.
+func (p *Proposer) SetIsolated(isolated bool) { p.arbiter.isolated = isolated }
+
+// StorageRequests drains the accesses to storage witnesses. Each needs a call of HandleStorage.
+func (p *Proposer) StorageRequests() []StorageRequest {
+	requests := p.arbiter.requests
+	p.arbiter.requests = nil
+	return requests
+}
+
+// devices returns the storage witnesses that this node accesses.
+func (a *arbiter) devices() (all []string) {
+	p := a.proposer
+	if a.timing.length == 0 || !p.set.Storage.IsStorage() && !a.configured.Storage.IsStorage() {
+		return nil
+	}
+	votes := p.set.Version > 0 && index(p.set.Hosts(), p.node) >= 0
+	if votes && p.set.Storage.IsStorage() {
+		all = append(all, p.set.Storage.Device)
+	}
+	if a.configured.Storage.IsStorage() && (votes || index(a.configured.Members, p.node) >= 0) {
+		all = append(all, a.configured.Storage.Device)
+	}
+	return slices.Compact(all)
+}
+
+// storage returns nil for a device that this node does not access.
+func (a *arbiter) storage(device string) *storage {
+	if i := slices.IndexFunc(a.storages, func(s *storage) bool { return s.device == device }); i >= 0 {
+		return a.storages[i]
+	}
+	return nil
+}
+
+func (a *arbiter) deadline() time.Duration {
+	if len(a.storages) == 0 && len(a.devices()) == 0 {
+		return never
+	}
+	next := a.nextPoll
+	for _, s := range a.storages {
+		if s.pending == nil {
+			next = min(next, s.next)
+		}
+	}
+	return next
+}
+
+func (a *arbiter) tick(now time.Duration) {
+	a.follow(now)
+	if len(a.storages) == 0 {
+		return
+	}
+	if now >= a.nextPoll {
+		a.poll(now)
+		a.restorePair(now)
+	}
+	a.advance(now)
+}
+
+// follow adapts the state to the current set and the configuration.
+func (a *arbiter) follow(now time.Duration) {
+	p, devices := a.proposer, a.devices()
+	if len(a.storages) == 0 {
+		a.nextPoll = now
+	}
+	a.storages = slices.DeleteFunc(a.storages, func(s *storage) bool { return !slices.Contains(devices, s.device) })
+	for _, device := range devices {
+		if a.storage(device) == nil {
+			a.storages = append(a.storages, &storage{device: device, next: now, confirmed: map[string]time.Duration{}})
+		}
+	}
+	if a.race.version == p.set.Version {
+		return
+	}
+	hosts := p.set.Hosts()
+	a.race = race{version: p.set.Version, row: index(hosts, p.node)}
+	a.asked = 0
+	a.peer.quiet = false
+	s := a.storage(p.set.Storage.Device)
+	if s == nil || a.race.row < 0 {
+		a.peer = contact{}
+		return
+	}
+	s.next = now
+	if peer := hosts[1-a.race.row].Node; peer != a.peer.node {
+		a.peer = contact{node: peer, heard: now}
+	}
+}
+
+// poll queries both voters. The time in which this node stood still does not count as silence of its peer.
+func (a *arbiter) poll(now time.Duration) {
+	p, interval := a.proposer, a.timing.pollInterval()
+	if late := now - a.nextPoll; late > interval {
+		a.peer.heard = min(a.peer.heard+late, now)
+	}
+	a.nextPoll = now + interval
+	a.asked = 0
+	if a.peer.node == "" {
+		a.pollOwnVoter()
+		return
+	}
+	for _, m := range p.set.Hosts() {
+		p.send(m, Request{Kind: Read, Round: pollRound})
+	}
+}
+
+// pollOwnVoter learns the StorageID for the marks of a server whose storage witness does not vote yet.
+func (a *arbiter) pollOwnVoter() {
+	p := a.proposer
+	servers := slices.Concat(p.set.Hosts(), a.configured.Members)
+	if i := index(servers, p.node); i >= 0 {
+		p.send(servers[i], Request{Kind: Read, Round: pollRound})
+	}
+}
+
+// handleResponse takes every response, before the proposer learns a set from it.
+func (a *arbiter) handleResponse(now time.Duration, from string, resp *Response) {
+	p := a.proposer
+	switch {
+	case resp.Claim == raceClaim && from == p.node && resp.Round>>8 == a.race.version:
+		a.race.handleResponse(Kind(resp.Round), resp.Verdict)
+		a.advance(now)
+	case resp.Claim != 0 || resp.Round != pollRound:
+	case from == p.node:
+		a.own = contact{storageID: resp.StorageID, quiet: resp.Wait > 0, faulty: resp.WriteFault() != ""}
+	case from == a.peer.node:
+		a.handlePeer(now, resp)
+	}
+}
+
+// handlePeer counts a response unless this node would be better off alone: the peer has lost its state as a member, or
+// it cannot write while this node can.
+func (a *arbiter) handlePeer(now time.Duration, resp *Response) {
+	set := &a.proposer.set
+	if set.paired() && !has(set.Members, resp.StorageID) || resp.WriteFault() != "" && !a.own.faulty {
+		return
+	}
+	if !a.peerResponds(now) {
+		a.peer.since = now
+	}
+	a.peer.heard = now
+	a.peer.quiet = resp.Verdict == Yes && resp.Wait > 0
+	a.race.ready = false
+}
+
+func (a *arbiter) peerResponds(now time.Duration) bool {
+	return a.peer.since > 0 && now < a.peer.heard+a.timing.grace()
+}
+
+// racing reports whether this node wants to continue without its peer.
+func (a *arbiter) racing(now time.Duration) bool {
+	p := a.proposer
+	if a.peer.node == "" || !p.set.paired() || a.race.version != p.set.Version {
+		return false
+	}
+	return now >= a.peer.heard+a.timing.patience(p.holdsAny(now), a.isolated)
+}
+
+// advance takes the next step of the race, and starts the accesses that are due.
+func (a *arbiter) advance(now time.Duration) {
+	p, racing := a.proposer, a.racing(now)
+	if kind := a.race.nextRequest(); racing && kind != 0 && kind != a.asked {
+		a.asked = kind
+		p.send(p.set.Hosts()[a.race.row], Request{Kind: kind, Claim: raceClaim, Round: a.race.version<<8 | uint64(kind)})
+	}
+	for _, s := range a.storages {
+		races := racing && s.device == p.set.Storage.Device
+		urgent := races && s.fault == "" && a.race.nextWrite() >= 0 && s.id == p.set.Storage.StorageID
+		if races {
+			s.next = min(s.next, now+a.timing.pollInterval()/2)
+		}
+		if s.pending == nil && (now >= s.next || urgent) {
+			a.access(now, s, races)
+		}
+	}
+}
+
+// access reads the marks and the slot of the current set, after the most urgent write.
+func (a *arbiter) access(now time.Duration, s *storage, races bool) {
+	p := a.proposer
+	req := StorageRequest{Number: p.number(), Device: s.device, Create: s.create}
+	s.pending = &storageAccess{number: req.Number, sent: now, creates: s.create}
+	s.create = false
+	for at := range markBlocks {
+		req.Read = append(req.Read, at)
+	}
+	if a.peer.node != "" && p.set.paired() && s.device == p.set.Storage.Device {
+		s.pending.race = a.race.version
+		for row := range slotBlocks {
+			req.Read = append(req.Read, slotBlock(a.race.version, row))
+		}
+	}
+	switch row := a.race.nextWrite(); {
+	case races && row >= 0 && s.id == p.set.Storage.StorageID, races && row >= 0 && s.fault != "":
+		a.race.write(p.set.Storage.StorageID, row, &req)
+		s.pending.bids = row != concessionRow
+	case now >= s.nextMark && s.id != StorageID{} && s.foreign(&p.set, a.own.storageID) == "":
+		s.writeMark(now, a.mark(req.Number), slices.Concat(p.set.Hosts(), a.configured.Members), &req)
+		s.nextMark = now + a.testInterval(now, s)
+	}
+	a.requests = append(a.requests, req)
+}
+
+func (a *arbiter) mark(stamp uint64) mark {
+	p := a.proposer
+	m := mark{node: p.node, voter: a.own.storageID, stamp: stamp}
+	if m.voter != (StorageID{}) && has(p.set.Hosts(), m.voter) {
+		m.set = p.set.Version
+	}
+	return m
+}
+
+// testInterval is short while evidence is missing that could arrive.
+func (a *arbiter) testInterval(now time.Duration, s *storage) time.Duration {
+	awaited := a.configured.Members
+	if a.peer.node != "" && s.device == a.proposer.set.Storage.Device {
+		awaited = nil
+		if a.peerResponds(now) {
+			awaited = []Member{{Node: a.peer.node}}
+		}
+	}
+	unconfirmed := func(m Member) bool { return a.sharingFault(now, s, m.Node) != "" }
+	if !a.recent(now, s.verified) || slices.ContainsFunc(awaited, unconfirmed) {
+		return a.timing.pollInterval()
+	}
+	return a.timing.markInterval()
+}
+
+// HandleStorage processes the response to a StorageRequest.
+func (p *Proposer) HandleStorage(now time.Duration, resp *StorageResponse) {
+	a := &p.arbiter
+	a.follow(now)
+	i := slices.IndexFunc(a.storages, func(s *storage) bool { return s.pending != nil && s.pending.number == resp.Number })
+	if i < 0 {
+		return
+	}
+	s := a.storages[i]
+	access := s.pending
+	worked := a.accessFault(now, s) == ""
+	s.pending = nil
+	s.fault = oneLine(resp.Fault, maxStorageFault)
+	if s.fault == "" {
+		s.roundTrip = now - access.sent
+		s.readMarks(p.node, resp)
+		a.handleSlot(access, resp)
+	} else {
+		s.id = StorageID{}
+		s.refused = access.creates
+	}
+	if works := a.accessFault(now, s) == ""; works != worked {
+		s.since = now
+	}
+	s.next = max(s.nextMark, now+a.timing.pollInterval())
+	if a.race.version == p.set.Version && access.race != a.race.version && p.set.paired() && s.device == p.set.Storage.Device {
+		s.next = now // the set has changed meanwhile, and its slot is not known yet
+	}
+	a.advance(now)
+}
+
+// maxStorageFault is the length of the longest fault of a storage witness, in bytes.
+const maxStorageFault = 1000
+
+func (a *arbiter) handleSlot(access *storageAccess, resp *StorageResponse) {
+	r := &a.race
+	if access.race == 0 || access.race != r.version || resp.StorageID != a.proposer.set.Storage.StorageID {
+		return
+	}
+	r.bid = r.bid || access.bids
+	r.observe(decodeSlot(resp.StorageID, r.version, resp.Blocks[markBlocks:]))
+}
+
+// restorePair changes to a new pair of the same servers, once the peer has responded for a while. That
+//
+//   - readmits the peer of a server that votes alone, unless the storage is unusable: the pair would then depend on
+//     both servers;
+//   - leaves a slot behind whose remains of a race would block a server in the next one;
+//   - ends the quiet period of a restarted peer, during which no service could move.
+//
+// The pause between two changes doubles while they follow each other closely, as on a link that flaps.
+func (a *arbiter) restorePair(now time.Duration) {
+	p := a.proposer
+	steady := a.peerResponds(now) && now >= a.peer.since+a.timing.grace()
+	if !steady || p.change != nil || now < a.restored+a.pause {
+		return
+	}
+	servers := p.set.Hosts()
+	switch {
+	case p.set.Alone() == p.node && a.witnessFault(now) == "":
+		servers[1-a.race.row].StorageID = StorageID{}
+	case p.set.paired() && (a.race.slot.used || a.peer.quiet && !a.own.quiet):
+	default:
+		return
+	}
+	length := a.timing.length
+	if a.restored > 0 && now < a.restored+a.pause+3*length {
+		a.pause = min(max(2*a.pause, length/2), 6*length)
+	} else {
+		a.pause = 0
+	}
+	a.restored = now
+	p.startChange(now, append(servers, p.set.Storage), restoreTimeout)
+}
+
+// restoreTimeout is when restorePair gives a change up. Its servers have just responded.
+const restoreTimeout = 3 * retryInterval

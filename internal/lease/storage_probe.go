@@ -1,0 +1,201 @@
+package lease
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// mark is a server's test write to a storage witness. It repeats the stamps that the server has read from the other
+// marks. A server that finds its own recent stamp there knows that both see each other's writes.
+type mark struct {
+	node  string
+	voter StorageID
+	set   uint64 // version of the set in which the server is a voter; 0: none
+	stamp uint64
+	seen  [markBlocks]uint64
+}
+
+func (m *mark) code(c *coder) {
+	c.name("node", &m.node)
+	c.storageID("voter", &m.voter)
+	c.number("set", &m.set, maxNumber)
+	c.number("stamp", &m.stamp, 1<<64-1)
+	for i := range m.seen {
+		c.number("seen", &m.seen[i], 1<<64-1)
+	}
+}
+
+// decodeMark returns the zero mark for a block that is blank or damaged.
+func decodeMark(id StorageID, at int, block []byte) mark {
+	var m mark
+	payload, _ := decodeBlock(id, at, block)
+	c := decoder(payload)
+	m.code(&c)
+	m, _ = decoded(&c, &m)
+	return m
+}
+
+// stamp identifies one mark of this node.
+type stamp struct {
+	number  uint64
+	written time.Duration
+}
+
+// keptStamps covers the marks that a server writes while its peer, at the slow interval, writes two.
+const keptStamps = 16
+
+// storage is this node's view of one storage witness: the one of the current set, or a configured one.
+type storage struct {
+	device string
+
+	pending  *storageAccess // nil: none
+	next     time.Duration  // when the next access is due
+	nextMark time.Duration
+	create   bool // the next access may initialise the storage
+	refused  bool // that has failed
+
+	id        StorageID // zero: unknown, or the last access has failed
+	fault     string    // of the last access
+	marks     [markBlocks]mark
+	stamps    []stamp
+	verified  time.Duration            // when this node last read its own mark back; 0: never
+	confirmed map[string]time.Duration // by server: when this node wrote the newest mark that it has seen
+	roundTrip time.Duration
+	since     time.Duration // when the storage began or ceased to work
+}
+
+// storageAccess is a pending StorageRequest.
+type storageAccess struct {
+	number  uint64
+	sent    time.Duration
+	creates bool
+	race    uint64 // version of the set whose slot it reads; 0: none
+	bids    bool
+}
+
+// writeMark adds this node's next mark to a request. It takes the block that it has used before, or else one that no
+// other server of the quorum uses. Two servers that take the same one notice that with their next access.
+func (s *storage) writeMark(now time.Duration, own mark, servers []Member, req *StorageRequest) {
+	at := slices.IndexFunc(s.marks[:], func(m mark) bool { return m.node == own.node })
+	if at < 0 {
+		at = max(slices.IndexFunc(s.marks[:], func(m mark) bool { return index(servers, m.node) < 0 }), 0)
+	}
+	for i := range s.marks {
+		own.seen[i] = s.marks[i].stamp
+	}
+	s.stamps = append(s.stamps, stamp{own.stamp, now})
+	s.stamps = s.stamps[max(len(s.stamps)-keptStamps, 0):]
+	c := encoder(nil)
+	own.code(&c)
+	req.StorageID = s.id
+	req.WriteAt = at
+	req.Write = encodeBlock(s.id, at, c.b)
+}
+
+// readMarks takes the result of a successful access.
+func (s *storage) readMarks(self string, resp *StorageResponse) {
+	if resp.StorageID != s.id {
+		s.id = resp.StorageID
+		s.verified = 0
+		clear(s.confirmed)
+	}
+	for i := range s.marks {
+		m := decodeMark(s.id, i, resp.Blocks[i])
+		s.marks[i] = m
+		for _, own := range s.stamps {
+			if m.node == self && m.stamp == own.number {
+				s.verified = max(s.verified, own.written)
+			}
+			if m.node != self && slices.Contains(m.seen[:], own.number) {
+				s.confirmed[m.node] = max(s.confirmed[m.node], own.written)
+			}
+		}
+	}
+}
+
+// foreign returns a server of another quorum that has used the storage; empty: there is none. That quorum's bids would
+// count in this one's races, and it may still depend on them.
+func (s *storage) foreign(set *Set, own StorageID) string {
+	if s.id == set.Storage.StorageID {
+		return ""
+	}
+	user := ""
+	for _, m := range s.marks {
+		switch {
+		case m.set == 0:
+		case m.voter == own || has(set.Hosts(), m.voter) || has(set.Former, m.voter):
+			return ""
+		default:
+			user = m.node
+		}
+	}
+	return user
+}
+
+// accessFault returns why this node cannot use the storage; empty: it has recently read back what it wrote.
+func (a *arbiter) accessFault(now time.Duration, s *storage) string {
+	switch user := s.foreign(&a.proposer.set, a.own.storageID); {
+	case s.pending != nil && now > s.pending.sent+a.timing.markInterval():
+		return s.device + " does not respond"
+	case s.fault != "":
+		return s.fault
+	case s.id == StorageID{}:
+		return s.device + " has not been tested yet"
+	case user != "":
+		return fmt.Sprintf("%s is the witness of another quorum, with the server %s: use other storage or, if that quorum no longer exists, "+
+			"clear it (remove the file, or overwrite the first MiB of the device with zeros)", s.device, user)
+	case s.verified == 0 && len(s.stamps) <= 1:
+		return s.device + " has not been tested yet"
+	case !a.recent(now, s.verified):
+		return s.device + " does not return what this node writes: check for a cache, and for another host with this node's name"
+	}
+	return ""
+}
+
+// sharingFault returns why there is no recent evidence that this node and another server see the same storage.
+func (a *arbiter) sharingFault(now time.Duration, s *storage, server string) string {
+	if server == a.proposer.node || a.recent(now, s.confirmed[server]) {
+		return ""
+	}
+	return fmt.Sprintf("%s and %s do not see each other's writes to %s: both must have it in quorum.voters, and reach the same storage "+
+		"without a cache; srrctl status on %[2]s shows whether it can use it", a.proposer.node, server, s.device)
+}
+
+// recent reports whether evidence still counts. A confirmation takes up to three intervals: this node's write, the
+// peer's read and write, and this node's read.
+func (a *arbiter) recent(now, evidence time.Duration) bool {
+	return evidence > 0 && now < evidence+a.timing.evidenceAge()
+}
+
+// admit decides whether a storage witness may vote with the servers, and fills in its StorageID. final means that
+// waiting will not resolve the problem.
+func (a *arbiter) admit(now time.Duration, witness *Member, servers []Member, create bool) (problem string, final bool) {
+	set := &a.proposer.set
+	isNew := func(m Member) bool { return index(set.Hosts(), m.Node) < 0 }
+	if *witness == set.Storage && set.Version > 0 && !slices.ContainsFunc(servers, isNew) {
+		return "", false
+	}
+	s := a.storage(witness.Device)
+	if s == nil {
+		return fmt.Sprintf("quorum.voters of %s must list this node as a voter, and %s: {device: %s}", a.proposer.node, witness.Node, witness.Device), true
+	}
+	if s.refused {
+		s.refused = false
+		return s.fault, true
+	}
+	if s.id == (StorageID{}) && create {
+		s.create = true
+		s.next = now
+	}
+	if fault := a.accessFault(now, s); fault != "" {
+		return fault, s.id != StorageID{} && s.foreign(set, a.own.storageID) != ""
+	}
+	for _, m := range servers {
+		if fault := a.sharingFault(now, s, m.Node); fault != "" {
+			return fault, false
+		}
+	}
+	witness.StorageID = s.id
+	return "", false
+}

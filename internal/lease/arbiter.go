@@ -240,7 +240,7 @@ func (a *arbiter) access(now time.Duration, s *storage, races bool) {
 		}
 	}
 	switch row := a.race.nextWrite(); {
-	case races && row >= 0 && s.id == p.set.Storage.StorageID, races && row >= 0 && s.fault != "":
+	case races && row >= 0 && !a.replaced(s):
 		a.race.write(p.set.Storage.StorageID, row, &req)
 		s.pending.bids = row != concessionRow
 	case now >= s.nextMark && s.id != StorageID{} && s.foreign(&p.set, a.own.storageID) == "":
@@ -294,7 +294,9 @@ func (p *Proposer) HandleStorage(now time.Duration, resp *StorageResponse) {
 		a.handleSlot(access, resp)
 	} else {
 		s.id = StorageID{}
-		s.refused = access.creates
+	}
+	if access.creates {
+		s.refusal = s.fault
 	}
 	if works := a.accessFault(now, s) == ""; works != worked {
 		s.since = now

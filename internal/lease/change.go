@@ -2,7 +2,6 @@ package lease
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -273,16 +272,17 @@ func (c *change) admitStorage(now time.Duration) bool {
 	p := c.proposer
 	create := !c.bootstraps() || index(p.set.Hosts(), p.node) == 0
 	problem, final := p.arbiter.admit(now, &c.storage, c.want, create)
-	if problem != "" {
-		c.problem = "storage witness " + c.storage.Node + ": " + problem
+	if problem == "" {
+		delete(p.conflicts, c.storage.Node)
+		return true
 	}
+	c.problem = "storage witness " + c.storage.Node + ": " + problem
 	if c.bootstraps() {
 		p.conflicts[c.storage.Node] = c.problem
-		maps.DeleteFunc(p.conflicts, func(_, conflict string) bool { return conflict == "" })
 	} else if final {
 		c.giveUp = min(c.giveUp, now+retryInterval/4) // not at once, so that the caller sees the problem
 	}
-	return problem == ""
+	return false
 }
 
 // silent returns the members of the next set whose responses are missing: every new member, and the staying ones as

@@ -85,7 +85,7 @@ func TestHostileMessages(t *testing.T) {
 	if _, err := DecodeRequest(many); err == nil || !strings.Contains(err.Error(), "in 0 bytes") {
 		t.Errorf("a list longer than its message: %v", err)
 	}
-	if _, err := DecodeResponse([]byte{2, 0}); err == nil || err.Error() != "format 2: needs another version of srrd" {
+	if _, err := DecodeResponse([]byte{3, 0}); err == nil || err.Error() != "format 3: needs another version of srrd" {
 		t.Errorf("%v", err)
 	}
 }

@@ -71,7 +71,7 @@ func (p *Proposer) Deadline() time.Duration {
 		next = min(next, c.deadline())
 	}
 	if p.change != nil {
-		next = min(next, p.change.next)
+		next = min(next, p.change.next, p.change.giveUp)
 	}
 	if p.probe != nil {
 		next = min(next, p.probe.next)

@@ -52,8 +52,8 @@ type storage struct {
 	pending  *storageAccess // nil: none
 	next     time.Duration  // when the next access is due
 	nextMark time.Duration
-	create   bool // the next access may initialise the storage
-	refused  bool // that has failed
+	create   bool   // the next access may initialise the storage
+	refusal  string // why that has failed, until admit has reported it
 
 	id        StorageID // zero: unknown, or the last access has failed
 	fault     string    // of the last access
@@ -180,9 +180,9 @@ func (a *arbiter) admit(now time.Duration, witness *Member, servers []Member, cr
 	if s == nil {
 		return fmt.Sprintf("quorum.voters of %s must list this node as a voter, and %s: {device: %s}", a.proposer.node, witness.Node, witness.Device), true
 	}
-	if s.refused {
-		s.refused = false
-		return s.fault, true
+	if refusal := s.refusal; refusal != "" {
+		s.refusal = ""
+		return refusal, true
 	}
 	if s.id == (StorageID{}) && create {
 		s.create = true

@@ -218,9 +218,9 @@ func TestCheck(t *testing.T) {
 	shared[2].Address = shared[0].Address
 	for want, members := range map[string][]Member{
 		"": m("n1", "n2", "n3"),
-		"only one voter: its loss stops every strict service; use three":                                        m("n1"),
-		"two voters: the loss of either stops every strict service; add a witness, which can be any Linux host": m("n1", "n2"),
-		"4 voters tolerate no more failures than 3: use an odd number from 3 to 7":                              m("n1", "n2", "n3", "n4"),
+		"only one voter: its loss stops every strict service; use three":                                                                       m("n1"),
+		"two voters: the loss of either stops every strict service; add a witness, which can be any Linux host, a shared disk or a file share": m("n1", "n2"),
+		"4 voters tolerate no more failures than 3: use an odd number from 3 to 7":                                                             m("n1", "n2", "n3", "n4"),
 		"voter n2 is listed twice":                                      m("n1", "n2", "n2"),
 		"voter n3 has the same address as another voter, 10.0.0.1:7070": shared,
 		"voter n9 has no address":                                       append(m("n1", "n2"), Member{Node: "n9"}),

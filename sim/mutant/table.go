@@ -44,6 +44,12 @@ func stallBug(name string, edits ...edit) mutant {
 	return leaseBug("stalls: "+name, append(edits, edit{"leasetest/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = stalling"})...)
 }
 
+// witnessBug is a mutant of the rules of a storage witness, or a broken assumption about the storage. It is hunted with
+// the leasetest schedules of two servers.
+func witnessBug(name string, edits ...edit) mutant {
+	return leaseBug("storage witness: "+name, append(edits, edit{"leasetest/batch.go", "Run(seed, nil)", "RunPaired(seed, nil)"})...)
+}
+
 // watchdogBug is a mutant of the watchdog's rules. It is hunted with the Batch of sim/resets.
 func watchdogBug(name, file, from, to string) mutant {
 	return mutant{name, []edit{{"watchdog/" + file, from, to}, {"../sim/mutant/hunt/main.go", `"srr/sim"`, `sim "srr/sim/resets"`}}}
@@ -80,6 +86,28 @@ var mutants = []mutant{
 	fencingBug("fence a holder that has not begun to stop", edit{"voter_fencing.go", "return ReservedFor(length) / 2", "return length / 4"}),
 	fencingBug("renew during a lockout", edit{"voter.go", `case r.Holder != "" && v.lockedOut(now, from) > 0:`, "case false:"}),
 	fencingBug("use an unverified device", edit{"fencing.go", "d.verification() == Verified", "d.verification() != VerificationUnknown"}),
+
+	// The storage witness.
+	witnessBug("read before the write", edit{"race.go", "r.bid && !r.rivalHasBid() ||", "r.ready && !r.rivalHasBid() ||"}),
+	witnessBug("count a failed write", edit{"arbiter.go", "\t\ts.id = StorageID{}\n", "s.id = StorageID{}\na.race.bid = a.race.bid || access.bids\n"}),
+	witnessBug("take a damaged bid for none", edit{"race.go", "state == damaged || written >= version", "state != damaged && written >= version"}),
+	witnessBug("use one slot for all sets", edit{"race.go", "int(version%slots)*slotBlocks", "int(version%1)*slotBlocks"}),
+	witnessBug("win a tie without a concession", edit{"race.go", "r.row == 0 && slot.concession", "r.row == 0 && r.bid"}),
+	witnessBug("do not store the concession", edit{"voter.go", "v := &Voter{head: h,", "h.Conceded = false\nv := &Voter{head: h,"}),
+	witnessBug("do not store the win", edit{"voter_pair.go", "\tsave := v.save()\n", "save := Save{}\n"}),
+	witnessBug("drop the winner's reservations", edit{"voter_pair.go", "\tresp.Set = h.Set\n", "resp.Set = h.Set\nv.reserveForHolders(0, 0)\n"}),
+	witnessBug("hand over without reservations", edit{"voter_pair.go", "s.until = now + reserved", "s.until = now"}),
+	witnessBug("hand over reservations in a quiet period", edit{"voter_pair.go", " && now >= v.quiet", ""},
+		edit{"voter.go", "end := v.quiet\n", "end := now\n"}),
+	witnessBug("ignore an accepted next set", edit{"voter_pair.go", "if h.Next.Version > 0 {", "if false {"}),
+	witnessBug("let one voter of a pair decide", edit{"set.go", "return len(voters)/2 + 1", "return (len(voters) + 1) / 2"}),
+	witnessBug("keep the remains of a race", edit{"arbiter.go", "a.race.slot.used || ", ""}),
+	witnessBug("never restore the pair", edit{"arbiter.go", `p.set.Alone() == p.node && a.witnessFault(now) == ""`, "false"}),
+	witnessBug("let an isolated server bid first", edit{"race.go", "case isolated:", "case isolated && !holds:"}),
+	witnessBug("let the standby bid first", edit{"race.go", "return max(holder+t.grace(), t.length*2/5)", "return holder / 2"}),
+	witnessBug("race within the tolerance", edit{"race.go", "holder := t.tolerance + t.grace()", "holder := t.grace()"}),
+	witnessBug("storage that caches reads", edit{"leasetest/witness.go", "\tmaps.Copy(visible, d.shown)\n", "if w.storageFault() { clear(visible) }\n"}),
+	witnessBug("storage that loses writes", edit{"leasetest/witness.go", "\t\td.blocks[req.WriteAt] = req.Write\n", "if !w.storageFault() { d.blocks[req.WriteAt] = req.Write }\n"}),
 
 	// Validity of records.
 	bug("forget the incarnation of a record", "node/membership/record.go",

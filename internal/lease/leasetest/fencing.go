@@ -150,6 +150,9 @@ func (w *world) fenceManually(by, target *host) {
 func (h *host) startFencer() {
 	w, now := h.world, h.clock()
 	m := lease.NewManager(now, h.proposer, h.file, w.fencing.length)
+	if w.witness != nil {
+		m.SetTolerance(w.witness.tolerance)
+	}
 	h.fencer, h.client = &fencer{h, m, map[string]*lease.FenceOperation{}}, m
 	if h.disk.head.Set.Version > 0 {
 		w.fencing.restarted = w.now

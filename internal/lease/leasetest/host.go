@@ -26,6 +26,7 @@ type host struct {
 	frozen    time.Duration // srrd is frozen until then
 	asleep    time.Duration // the whole machine is paused until then
 	diskStall time.Duration // the voter's disk completes no new write until then
+	writing   time.Duration // since when it has a write pending; 0: it has none
 
 	disk       disk
 	old        disk // an earlier backup
@@ -82,6 +83,8 @@ func (h *host) process(life int, do func()) {
 	case h.world.now < h.frozen:
 		h.world.at(h.frozen, func() { h.process(life, do) })
 	default:
+		gateway := h.world.hosts[4]
+		h.proposer.SetIsolated(h.cut[gateway.index] || gateway.cut[h.index])
 		do()
 		h.flush()
 	}
@@ -103,6 +106,9 @@ func (h *host) flush() {
 		to := w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.address == l.To.Address })]
 		b := l.Request.Encode(nil)
 		w.send(h, to, func() { to.handleRequest(h, b) })
+	}
+	for _, req := range h.proposer.StorageRequests() {
+		h.accessWitness(req)
 	}
 	next := max(h.real(min(h.client.Deadline(), time.Hour)), w.now+100*time.Microsecond)
 	if h.wakeAt > w.now && h.wakeAt <= next {
@@ -126,6 +132,9 @@ func (h *host) handleRequest(from *host, b []byte) {
 	h.voter.Durable(h.disk.head.Saves)
 	a, save := h.voter.Handle(h.clock(), from.name, &q)
 	asked := w.now
+	if w.witness != nil {
+		h.reportStuckWrite(&q, &a, &save)
+	}
 	h.disk.busy = max(h.disk.busy, w.now, h.diskStall)
 	if save.Head != nil {
 		h.disk.busy += w.between(0, 3*time.Millisecond)
@@ -150,6 +159,9 @@ func (h *host) handleRequest(from *host, b []byte) {
 		if a.Verdict == lease.Yes && (q.Kind == lease.Prepare || q.Kind == lease.Write || q.Kind == lease.Renew) {
 			w.truth.granted(h, from, &q, asked)
 		}
+		if w.witness != nil {
+			w.checkRace(h, &q, &a)
+		}
 		w.send(h, from, func() {
 			a, err := lease.DecodeResponse(encoded)
 			if err != nil {
@@ -164,6 +176,19 @@ func (h *host) handleRequest(from *host, b []byte) {
 		h.kill()
 		h.wipe()
 		h.start()
+	}
+}
+
+// reportStuckWrite adds the fault of a disk that has not completed a write for long, as votes.DurableVoter does.
+func (h *host) reportStuckWrite(q *lease.Request, a *lease.Response, save *lease.Save) {
+	const stuckAfter = 5 * time.Second
+	switch now := h.world.now; {
+	case h.voter.Head().Saves == h.disk.head.Saves:
+		h.writing = 0
+	case h.writing == 0 || save.Head != nil && save.Head.Saves == h.disk.head.Saves+1:
+		h.writing = now
+	case now >= h.writing+stuckAfter:
+		a.ReportWriteFault(q, lease.StuckWrite)
 	}
 }
 
@@ -216,6 +241,7 @@ func (h *host) start() {
 		set.Members = h.file
 	}
 	h.proposer = lease.NewProposer(h.name, uint64(h.life)<<32, set)
+	h.proposer.UseStorage(h.file, length, 0)
 	h.client = h.proposer
 	if w.fencing != nil {
 		h.startFencer()

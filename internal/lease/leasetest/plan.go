@@ -41,7 +41,13 @@ func (w *world) heal() {
 	}
 }
 
-func (w *world) any() *host { return w.hosts[w.random.IntN(len(w.hosts))] }
+// any draws a host, and mostly one of the two servers of a storage witness.
+func (w *world) any() *host {
+	if w.witness != nil && w.random.IntN(2) == 0 {
+		return w.hosts[w.random.IntN(2)]
+	}
+	return w.hosts[w.random.IntN(len(w.hosts))]
+}
 
 // fault injects a fault, and repairs it some time later.
 func (w *world) fault() {
@@ -137,6 +143,9 @@ func (w *world) mayLose(h *host) bool {
 			return false
 		}
 	}
+	if works.Storage.IsStorage() || next.Storage.IsStorage() {
+		return w.mayLoseInPair(h, &works, &next)
+	}
 	return true
 }
 
@@ -169,11 +178,11 @@ func (w *world) operate(h *host) {
 		return
 	}
 	set := h.proposer.Set()
-	members := slices.Clone(set.Members)
+	members := slices.Clone(set.Listed())
 	if set.Version > 0 {
 		lost := -1
 		for i, m := range members {
-			if w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.name == m.Node })].disk.head.StorageID != m.StorageID {
+			if !set.Storage.IsStorage() && w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.name == m.Node })].disk.head.StorageID != m.StorageID {
 				lost = i
 			}
 		}
@@ -182,6 +191,8 @@ func (w *world) operate(h *host) {
 			members[lost].StorageID = lease.StorageID{}
 		case w.kind != changing || w.now > healed || w.random.IntN(3) > 0:
 			return
+		case w.witness != nil:
+			members = w.otherPair(members)
 		default:
 			members = w.others(members)
 		}
@@ -200,7 +211,7 @@ func (w *world) changeVoters(by int, voters ...int) {
 	h.process(h.life, func() {
 		var members []lease.Member
 		for _, i := range voters {
-			m := lease.Member{Node: w.hosts[i].name, Address: w.hosts[i].address}
+			m := w.hosts[i].member()
 			for _, old := range h.proposer.Set().Members {
 				if old.Node == m.Node {
 					m = old
@@ -230,7 +241,7 @@ func (w *world) others(members []lease.Member) []lease.Member {
 	var free []lease.Member
 	for _, h := range w.hosts {
 		if !slices.Contains(names(members), h.name) {
-			free = append(free, lease.Member{Node: h.name, Address: h.address})
+			free = append(free, h.member())
 		}
 	}
 	if w.random.IntN(3) == 0 {

@@ -18,6 +18,9 @@ func (w *world) planRecovery() {
 	}
 	w.longest = 5 * length
 	disaster, left := w.between(4*length, 7*length), w.random.IntN(3)
+	if w.witness != nil {
+		left %= 2
+	}
 	for range w.random.IntN(6) {
 		w.at(w.between(length, disaster), w.fault)
 	}
@@ -87,7 +90,7 @@ func (w *world) recover(next []int) {
 		}
 		var members []lease.Member
 		for _, i := range next {
-			members = append(members, lease.Member{Node: w.hosts[i].name, Address: w.hosts[i].address})
+			members = append(members, w.hosts[i].member())
 		}
 		err := by.proposer.Recover(by.clock(), members, w.longest)
 		w.mended = max(w.mended, w.now)

@@ -23,6 +23,9 @@ func (w *world) planStalls() {
 	long := tolerance.Lease(limit, 0)
 	w.at(commissioned, func() {
 		w.fencing.length = long
+		if w.witness != nil {
+			w.witness.tolerance = limit
+		}
 		for _, h := range w.hosts {
 			h.kill()
 			h.start()

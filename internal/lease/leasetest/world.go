@@ -69,6 +69,7 @@ type world struct {
 	reached               reached
 	stalls                stalls        // of the mirrored disk
 	fencing               *fencingWorld // nil: no fence devices
+	witness               *witnessWorld // nil: no storage witness
 	tolerance             time.Duration // 0 until the stalls begin
 	found                 *Violation
 	mended                time.Duration // when the faults end
@@ -89,8 +90,9 @@ const (
 	recovering             // a majority of the voters is lost, and comes back later
 	kinds
 
-	fenced   // nodes have fence devices; TestFencingSchedules plays these
-	stalling // only stalls that must have no consequence; TestStallSchedules plays these
+	fenced    // nodes have fence devices; TestFencingSchedules plays these
+	stalling  // only stalls that must have no consequence; TestStallSchedules plays these
+	surviving // one part of a pair fails for good; RunPaired plays these
 )
 
 // Run runs the schedule of a seed and returns the first violation, if any. It writes a trace to log, if that is not
@@ -98,7 +100,14 @@ const (
 func Run(seed uint64, log *strings.Builder) *Violation {
 	w := newWorld(seed, log)
 	w.kind = kind(seed % uint64(kinds))
+	w.planKind()
+	return w.play()
+}
+
+func (w *world) planKind() {
 	switch w.kind {
+	case surviving:
+		w.planSurvival()
 	case mirrored:
 		w.planMirror()
 	case recovering:
@@ -110,7 +119,6 @@ func Run(seed uint64, log *strings.Builder) *Violation {
 	default:
 		w.plan()
 	}
-	return w.play()
 }
 
 func newWorld(seed uint64, log *strings.Builder) *world {
@@ -124,7 +132,7 @@ func newWorld(seed uint64, log *strings.Builder) *world {
 		h.cut = make([]bool, 5)
 		w.hosts = append(w.hosts, h)
 		if i < 3 {
-			file = append(file, lease.Member{Node: h.name, Address: h.address})
+			file = append(file, h.member())
 		}
 	}
 	for _, h := range w.hosts {
@@ -154,12 +162,13 @@ func (w *world) play() *Violation {
 		}
 	}
 	switch {
-	case w.found != nil:
+	case w.found != nil, w.kind == surviving:
 	case w.kind == mirrored:
 		w.checkReplicas()
 	default:
 		w.checkEnd()
 		w.checkLost()
+		w.checkPairRestored()
 	}
 	return w.found
 }

@@ -13,25 +13,31 @@ type arbiter struct {
 	timing     pairTiming
 	isolated   bool
 
-	nextPoll  time.Duration
-	own, peer contact
-	race      race
-	asked     Kind // of the own voter, since the last poll
-	storages  []*storage
-	requests  []StorageRequest
+	nextPoll time.Duration
+	own      ownVoter
+	peer     contact
+	race     race
+	asked    Kind // of the own voter, since the last poll
+	storages []*storage
+	requests []StorageRequest
 
 	restored time.Duration // when this node last began to restore the pair
 	pause    time.Duration // until it may do so again
 }
 
-// contact is what the polls show of a voter.
-type contact struct {
-	node      string
+// ownVoter is what the polls show of this node's voter.
+type ownVoter struct {
 	storageID StorageID
-	heard     time.Duration // its last response that counts
-	since     time.Duration // the first one after a silence; 0: none yet
-	quiet     bool          // it grants no new lease
-	faulty    bool          // it cannot write
+	quiet     bool // it grants no new lease
+	faulty    bool // it cannot write
+}
+
+// contact is what the polls show of the peer's voter.
+type contact struct {
+	node  string
+	heard time.Duration // its last response that counts
+	since time.Duration // the first one after a silence; 0: none yet
+	quiet bool          // it grants no new lease
 }
 
 // raceClaim is the claim number of Bid, Concede and Win. Their round has the version of the set and the kind.
@@ -67,7 +73,7 @@ func (a *arbiter) devices() (all []string) {
 	if votes && p.set.Storage.IsStorage() {
 		all = append(all, p.set.Storage.Device)
 	}
-	if a.configured.Storage.IsStorage() && (votes || index(a.configured.Members, p.node) >= 0) {
+	if a.configured.Storage.IsStorage() && index(a.configured.Members, p.node) >= 0 {
 		all = append(all, a.configured.Storage.Device)
 	}
 	return slices.Compact(all)
@@ -171,7 +177,7 @@ func (a *arbiter) handleResponse(now time.Duration, from string, resp *Response)
 		a.advance(now)
 	case resp.Claim != 0 || resp.Round != pollRound:
 	case from == p.node:
-		a.own = contact{storageID: resp.StorageID, quiet: resp.Wait > 0, faulty: resp.WriteFault() != ""}
+		a.own = ownVoter{storageID: resp.StorageID, quiet: resp.Wait > 0, faulty: resp.WriteFault() != ""}
 	case from == a.peer.node:
 		a.handlePeer(now, resp)
 	}
@@ -243,8 +249,8 @@ func (a *arbiter) access(now time.Duration, s *storage, races bool) {
 	case races && row >= 0 && !a.replaced(s):
 		a.race.write(p.set.Storage.StorageID, row, &req)
 		s.pending.bids = row != concessionRow
-	case now >= s.nextMark && s.id != StorageID{} && s.foreign(&p.set, a.own.storageID) == "":
-		s.writeMark(now, a.mark(req.Number), slices.Concat(p.set.Hosts(), a.configured.Members), &req)
+	case now >= s.nextMark && s.id != StorageID{} && a.markBlock(s) >= 0 && s.foreign(&p.set, a.own.storageID) == "":
+		s.writeMark(now, a.mark(req.Number), a.markBlock(s), &req)
 		s.nextMark = now + a.testInterval(now, s)
 	}
 	a.requests = append(a.requests, req)

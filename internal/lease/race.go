@@ -143,6 +143,8 @@ func (t pairTiming) patience(holds, isolated bool) time.Duration {
 func (t pairTiming) pollInterval() time.Duration { return t.grace() / 4 }
 
 // markInterval is how often a server tests the storage while the evidence is complete.
-func (t pairTiming) markInterval() time.Duration { return t.pollInterval() * 8 }
+func (t pairTiming) markInterval() time.Duration { return t.pollInterval() * 6 }
 
-func (t pairTiming) evidenceAge() time.Duration { return 4*t.markInterval() + t.tolerance }
+// evidenceAge is how long a test counts. The peer reads a mark within one interval and repeats it after another, this
+// node reads that within a third, and the next confirmation follows after a fourth.
+func (t pairTiming) evidenceAge() time.Duration { return 6*t.markInterval() + t.tolerance }

@@ -74,13 +74,21 @@ type storageAccess struct {
 	bids    bool
 }
 
-// writeMark adds this node's next mark to a request. It takes the block that it has used before, or else one that no
-// other server of the quorum uses. Two servers that take the same one notice that with their next access.
-func (s *storage) writeMark(now time.Duration, own mark, servers []Member, req *StorageRequest) {
-	at := slices.IndexFunc(s.marks[:], func(m mark) bool { return m.node == own.node })
-	if at < 0 {
-		at = max(slices.IndexFunc(s.marks[:], func(m mark) bool { return index(servers, m.node) < 0 }), 0)
+// markBlock returns the block for this node's mark, or -1. The first two belong to the servers for which the storage
+// votes, and the others to those for which it is only configured.
+func (a *arbiter) markBlock(s *storage) int {
+	p := a.proposer
+	if i := index(p.set.Hosts(), p.node); i >= 0 && p.set.Version > 0 && s.id == p.set.Storage.StorageID {
+		return i
 	}
+	if i := index(a.configured.Hosts(), p.node); i >= 0 {
+		return 2 + i
+	}
+	return -1
+}
+
+// writeMark adds this node's next mark to a request.
+func (s *storage) writeMark(now time.Duration, own mark, at int, req *StorageRequest) {
 	for i := range s.marks {
 		own.seen[i] = s.marks[i].stamp
 	}
@@ -136,7 +144,7 @@ func (s *storage) foreign(set *Set, own StorageID) string {
 // accessFault returns why this node cannot use the storage; empty: it has recently read back what it wrote.
 func (a *arbiter) accessFault(now time.Duration, s *storage) string {
 	switch user := s.foreign(&a.proposer.set, a.own.storageID); {
-	case s.pending != nil && now > s.pending.sent+a.timing.markInterval():
+	case s.pending != nil && now > s.pending.sent+a.timing.markInterval()+a.timing.tolerance:
 		return s.device + " does not respond"
 	case s.fault != "":
 		return s.fault
@@ -162,8 +170,7 @@ func (a *arbiter) sharingFault(now time.Duration, s *storage, server string) str
 		"without a cache; srrctl status on %[2]s shows whether it can use it", a.proposer.node, server, s.device)
 }
 
-// recent reports whether evidence still counts. A confirmation takes up to three intervals: this node's write, the
-// peer's read and write, and this node's read.
+// recent reports whether evidence still counts.
 func (a *arbiter) recent(now, evidence time.Duration) bool {
 	return evidence > 0 && now < evidence+a.timing.evidenceAge()
 }
@@ -177,8 +184,8 @@ func (a *arbiter) admit(now time.Duration, witness *Member, servers []Member, cr
 		return "", false
 	}
 	s := a.storage(witness.Device)
-	if s == nil {
-		return fmt.Sprintf("quorum.voters of %s must list this node as a voter, and %s: {device: %s}", a.proposer.node, witness.Node, witness.Device), true
+	if s == nil || a.markBlock(s) < 0 {
+		return fmt.Sprintf("quorum.voters of %s must list this node and %s: {device: %s}", a.proposer.node, witness.Node, witness.Device), true
 	}
 	if refusal := s.refusal; refusal != "" {
 		s.refusal = ""

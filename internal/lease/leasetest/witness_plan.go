@@ -19,9 +19,10 @@ func RunPaired(seed uint64, log *strings.Builder) *Violation {
 func newPairedWorld(seed uint64, log *strings.Builder) *world {
 	w := newWorld(seed, log)
 	w.useWitness()
-	w.kind = pairedKinds[seed%uint64(len(pairedKinds))]
+	drawn := pairedKinds[seed%uint64(len(pairedKinds))]
+	w.kind = drawn
 	w.planKind()
-	switch w.kind {
+	switch drawn {
 	case stalling, restored:
 		return w
 	case recovering:
@@ -85,10 +86,24 @@ func (w *world) mayLoseInPair(h *host, works, next *lease.Set) bool {
 	return works.Version == next.Version && !decided && works.Alone() != h.name && w.witness.bid[h.index] < works.Version
 }
 
-// checkPairRestored checks that no server is left to vote alone.
+// checkPairRestored checks that no server is left to vote alone, and that both have evidence that the storage works.
 func (w *world) checkPairRestored() {
-	if works, _ := w.newest(); works.Alone() != "" && !slices.ContainsFunc(w.hosts, func(h *host) bool { return h.lost }) {
+	works, _ := w.newest()
+	if !works.Storage.IsStorage() || slices.ContainsFunc(w.hosts, func(h *host) bool { return h.lost }) {
+		return
+	}
+	if works.Alone() != "" {
 		w.fail("still-alone", "%s still votes alone, and nothing has failed for a while", works.Alone())
+	}
+	for _, h := range w.hosts {
+		if !slices.Contains(names(works.Members), h.name) {
+			continue
+		}
+		for _, v := range h.proposer.VoterStatuses(h.clock()) {
+			if v.IsStorage() && (!v.Responding || v.Unknown) {
+				w.fail("no-evidence", "%s has no evidence that the storage works: %s", h.name, v.Fault)
+			}
+		}
 	}
 }
 

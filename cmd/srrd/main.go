@@ -27,9 +27,9 @@ import (
 	"srr/internal/daemon"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/pki"
-	"srr/internal/daemon/services"
 	"srr/internal/enforcer"
 	"srr/internal/fenceagent"
+	"srr/internal/lease/storagewitness"
 	"srr/internal/lease/witness"
 	"srr/internal/mirror/blockdev"
 	"srr/internal/mirror/server"
@@ -117,7 +117,7 @@ like "srrctl reload-config".`,
 	}
 	root.PersistentFlags().StringVarP(&path, "config", "c", config.DefaultPath, "configuration file; the conf.d directory next to it is also read")
 	logFlags(root, &json, &debug)
-	root.AddCommand(checkConfig(&path), initialise(&path), importKeepalived(), switchOver(&path), cleanUp(), exposeReplica(), notifyTest(&path), demonstrate(), simulate(), simulationHelper(), consoleHelper(), resident(enforcer.Command, enforcer.Run), resident(server.Command, server.Run), deviceHelper())
+	root.AddCommand(checkConfig(&path), initialise(&path), importKeepalived(), switchOver(&path), cleanUp(), exposeReplica(), notifyTest(&path), demonstrate(), simulate(), simulationHelper(), consoleHelper(), resident(enforcer.Command, enforcer.Run), resident(server.Command, server.Run), deviceHelper(), storageHelper())
 	root.CompletionOptions.HiddenDefaultCmd = true
 	manual.Page(root, 8)
 	manual.StrictHelp(root)
@@ -171,6 +171,14 @@ func deviceHelper() *cobra.Command {
 	return &cobra.Command{
 		Use: blockdev.Command, Hidden: true, DisableFlagParsing: true,
 		RunE: func(_ *cobra.Command, args []string) error { return blockdev.Run(args) },
+	}
+}
+
+// storageHelper is the hidden subcommand that accesses a storage witness.
+func storageHelper() *cobra.Command {
+	return &cobra.Command{
+		Use: storagewitness.Command + " DEVICE", Hidden: true, Args: cobra.ExactArgs(1),
+		RunE: func(*cobra.Command, []string) error { return storagewitness.Run() },
 	}
 }
 
@@ -263,7 +271,7 @@ Otherwise it is a warning, because the file may be meant for another host.`,
 			if startup {
 				return daemon.CheckStartup(cmd.Context(), file, inspectKernel)
 			}
-			return config.Check(cmd.Context(), file, services.Prober{}, cmd.OutOrStdout(),
+			return config.Check(cmd.Context(), file, hostProber{}, cmd.OutOrStdout(),
 				func(c *config.Config) error { return checkPlatform(cmd.Context(), c) },
 				pki.Check,
 				func(c *config.Config) error { return network.CheckRouter(cmd.Context(), c) })

@@ -7,6 +7,9 @@ import (
 
 	"srr/internal/config"
 	"srr/internal/config/wizard"
+	"srr/internal/daemon/quorum"
+	"srr/internal/daemon/services"
+	"srr/internal/lease/storagewitness"
 	"srr/internal/platform"
 )
 
@@ -49,6 +52,14 @@ func checkPlatform(ctx context.Context, c *config.Config) error {
 		return nil
 	}
 	return found.Err(platform.Broken)
+}
+
+// hostProber is the config.Prober of check-config.
+type hostProber struct{ services.Prober }
+
+// CheckStorage implements config.StorageProber.
+func (hostProber) CheckStorage(ctx context.Context, c *config.Config) error {
+	return storagewitness.CheckFor(ctx, quorum.StorageCluster(c), c.Quorum.Storage.Device)
 }
 
 func sameFile(a, b string) bool {

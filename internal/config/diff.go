@@ -12,6 +12,7 @@ import (
 	"srr/internal/base/redact"
 	"srr/internal/discovery/signed"
 	"srr/internal/identity"
+	"srr/internal/lease"
 )
 
 var (
@@ -110,7 +111,7 @@ func reloadedQuorum(old, next *Config) Quorum {
 
 func (d *diff) quorum(old, next *Config) {
 	properties := func(q Quorum) []property {
-		return []property{{"quorum.voters", formatVoters(q.Voters)}, {"quorum.lease", DurationText(q.Lease)}}
+		return []property{{"quorum.voters", formatVoters(q.Members())}, {"quorum.lease", DurationText(q.Lease)}}
 	}
 	reloaded := properties(reloadedQuorum(old, next))
 	d.properties(nil, properties(old.Quorum), reloaded, atOnce)
@@ -253,10 +254,10 @@ func nodeLive(c *Config) []property {
 	}
 }
 
-func formatVoters(voters []Voter) string {
+func formatVoters(voters []lease.Member) string {
 	words := make([]string, len(voters))
 	for i, v := range voters {
-		words[i] = v.Name + " " + v.Address.String()
+		words[i] = v.Node + " " + v.Place()
 	}
 	return strings.Join(words, ", ")
 }

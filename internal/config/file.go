@@ -147,7 +147,7 @@ type ConsoleSection struct {
 
 // QuorumSection is the section quorum.
 type QuorumSection struct {
-	// The voters by node name, each with the address at which the others reach it, such as `{n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}`. There must be three, five or seven; a strict service needs a majority. The default port is 8444 (TCP); write `192.0.2.10:9000` for another. A list gives a voter [redundant links](networks.md#redundant-links), in addition to those in `peers`. If all voters are `peers`, a list of their names is enough. Required, except on a server with `shared`.
+	// The voters by node name, each with the address at which the others reach it, such as `{n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}`. There must be three, five or seven; a strict service needs a majority. The default port is 8444 (TCP); write `192.0.2.10:9000` for another. A list gives a voter [redundant links](networks.md#redundant-links), in addition to those in `peers`. If all voters are `peers`, a list of their names is enough. The third voter of two servers can be shared storage, as in `lun: {device: /dev/disk/by-id/wwn-0x6001405f}`. Required, except on a server with `shared`.
 	Voters Voters `yaml:"voters"`
 	// Lease duration: how long a node may run a strict service after its last renewal by a majority. If the node loses power, the others wait this long before they take over. With a `tolerance`, the lease is at least 10s plus twice the tolerance.
 	Lease time.Duration `yaml:"lease" min:"2s" max:"5m" reload:"restart"`

@@ -54,6 +54,10 @@ type VoterAddress struct {
 }
 
 func (a *VoterAddress) decodeYAML(d *decoder, n ast.Node) {
+	if n.Type() == ast.MappingType || n.Type() == ast.MappingValueType {
+		a.decodeDevice(d, n)
+		return
+	}
 	a.decode(d, n, VotesPort, "such as 10.0.0.1, or 10.0.0.1:9000 for a port other than 8444")
 }
 
@@ -77,6 +81,7 @@ func (l *loader) quorum(f *File, c *Config) {
 	q := f.Quorum
 	if q != nil {
 		c.Quorum = Quorum{Voters: l.voters(q, f), Storage: q.Voters.storage(), Lease: tolerance.Lease(f.Tolerance, q.Lease)}
+		l.storageServers(f, c)
 		malformed := slices.ContainsFunc(l.problems, func(p Problem) bool { return p.Position == l.where(q) })
 		if !f.Shared && !l.has(&q.Voters) && !malformed {
 			l.missing(l.where(q), "voters")

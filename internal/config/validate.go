@@ -45,6 +45,7 @@ func (v *validator) all(self routerid.ID) {
 		})
 	}
 	v.voterAddresses(owner, self)
+	v.storageWitness()
 	v.peerAddresses(owner)
 	v.linkAddresses(owner)
 	v.memberAddresses()

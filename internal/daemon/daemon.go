@@ -25,6 +25,7 @@ import (
 	"srr/internal/daemon/storage"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/journal"
+	"srr/internal/lease/storagewitness"
 	"srr/internal/node"
 	"srr/internal/node/apply"
 	"srr/internal/platform"
@@ -52,6 +53,7 @@ type Platform struct {
 	Kernel   address.Kernel
 	Groups   *cgroup.Root
 	Enforcer quorum.Enforcer
+	Storage  storagewitness.Starter // of a storage witness, such as storagewitness.PlainFiles
 }
 
 // Daemon is one srrd. Its loop owns the core; other goroutines send events and requests to it.

@@ -144,7 +144,9 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	processes.Groups.Log = d.log
 	d.closers.add("cgroup", processes.Groups.Close)
 
-	d.quorum = quorum.New(d.host, quorum.Options{Identity: store, Groups: processes.Groups, Bus: bus.Optional, Disk: d.store.Status, Enforcer: replaced.Enforcer})
+	d.quorum = quorum.New(d.host, quorum.Options{
+		Identity: store, Groups: processes.Groups, Bus: bus.Optional, Disk: d.store.Status, Enforcer: replaced.Enforcer, Storage: replaced.Storage,
+	})
 	d.closers.addContext("quorum", d.quorum.Close)
 	d.fencing = fencing.New(d.host, d.quorum)
 	d.storage = storage.New(d.host, storage.Options{Identity: store, Quorum: d.quorum, Bus: bus.Optional()})

@@ -15,7 +15,7 @@ func validateVoterChange(c *api.VoterChange) error {
 	case c.Recover && c.Old+c.New != "", !c.Recover && (replaces == all || (c.Old == "") != (c.New == "")):
 		return invalidf("name all voters, or an old one and a new one")
 	case slices.ContainsFunc(append([]string{c.Old, c.New}, c.Voters...), func(v string) bool { return !api.Printable(v) || len(v) > 2*api.MaxReason }):
-		return invalidf("a voter is NODE or NODE=ADDRESS")
+		return invalidf("a voter is NODE, NODE=ADDRESS or NAME=/PATH")
 	}
 	return nil
 }

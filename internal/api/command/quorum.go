@@ -10,13 +10,18 @@ import (
 const longestLease = 5 * time.Minute
 
 const (
-	voterHint   = "NODE or NODE=ADDRESS; the address is optional if quorum.voters of this node has it"
+	voterHint   = "NODE, NODE=ADDRESS, or NAME=/PATH for a storage witness; the address or path is optional if quorum.voters of this node has it"
 	voterChange = " It needs a majority of the current voters and a response from each new one, and waits up to 30 s. Running services are not interrupted. Also update quorum.voters in the configuration files."
 )
 
 const howVotersChange = `Give a new voter as NODE=ADDRESS. The address is optional if this node's quorum.voters
 has it, and the default port is 8444. srrd must be running on the new voter, with a
 certificate of this cluster and the same quorum.voters.
+
+The third voter of two servers can be a storage witness, given as NAME=/PATH: a shared
+block device, or a file on an NFS or SMB mount. Unless the cluster is shared, first put
+it into quorum.voters on both servers, and run "srrctl reload-config" on both. The
+command initialises blank storage, and never overwrites other data.
 
 Run the command on any server, but not on a witness. It needs a majority of the current
 voters and a response from each new one. It waits up to 30 s; after that it changes
@@ -32,11 +37,13 @@ var quorumCommands = []*Spec{
 			Usage: "OLD NEW",
 			Short: "Replace a voter, even one that has failed",
 			Long: `Replaces the voter OLD with NEW. A node that has lost its state counts as a new voter,
-even under the same name: "replace pi pi" admits it again.
+even under the same name: "replace pi pi" admits it again. The same holds for a storage
+witness that was wiped.
 
 ` + howVotersChange,
 			Example: `  srrctl quorum replace pi pi2=192.0.2.11
-  srrctl quorum replace pi pi         after it got a new disk`,
+  srrctl quorum replace pi pi         after it got a new disk
+  srrctl quorum replace pi lun=/dev/disk/by-id/wwn-0x6001405f`,
 		},
 		Params: []Param{
 			{Name: "old", Kind: Choice, Arg: "OLD", Label: "Old voter", Options: voters},
@@ -53,17 +60,18 @@ even under the same name: "replace pi pi" admits it again.
 		Help: Help{
 			Usage: "NODE[=ADDRESS]...",
 			Short: "Set the list of voters, for example to go from three to five",
-			Long: `Makes exactly these 3, 5 or 7 nodes the voters.
+			Long: `Makes exactly these 3, 5 or 7 nodes the voters, or two servers and a storage witness.
 
 ` + howVotersChange,
-			Example: "  srrctl quorum set n1 n2 pi n4=10.0.0.4 n5=10.0.0.5",
+			Example: `  srrctl quorum set n1 n2 pi n4=10.0.0.4 n5=10.0.0.5
+  srrctl quorum set n1 n2 lun=/dev/disk/by-id/wwn-0x6001405f`,
 		},
 		Params: []Param{
 			{Name: "voters", List: true, Arg: "NODE[=ADDRESS]", Label: "All voters, separated by spaces", Hint: voterHint, Options: voters},
 		},
 		Forms: []Form{{
 			Title: "Set voters", Risky: true,
-			Effect: "Makes exactly these 3, 5 or 7 nodes the voters." + voterChange,
+			Effect: "Makes exactly these 3, 5 or 7 nodes the voters, or two servers and a storage witness." + voterChange,
 			Scope:  ForQuorum, Offered: hasMajority,
 		}},
 	},
@@ -75,7 +83,8 @@ even under the same name: "replace pi pi" admits it again.
 			Long: `Forces a new list of 1, 3, 5 or 7 voters, made of surviving and new nodes. Without
 arguments this node becomes the only voter, until "srrctl quorum set" adds others. No
 majority has to agree, so use this command only if the lost voters will never return. If
-a majority remains, or will be powered on again, use "replace".
+a majority remains, or will be powered on again, use "replace". Two servers can have a
+storage witness, NAME=/PATH, as their third voter.
 
 If the lost voters are merely behind a network partition, they keep their own quorum,
 and strict services run twice (split brain) until the partition heals. The command

@@ -31,6 +31,9 @@ type Resident struct {
 	// NeedsScope makes the start wait for the scope, however long systemd takes: in srrd's cgroup no device can be
 	// opened. The helper must call AwaitRun. Other helpers run at once, and may get their scope later.
 	NeedsScope bool
+	// Stdin connects a helper that does not outlive its parent: it exits when the other end is closed. Such a helper needs no
+	// Group, and then stays in its parent's cgroup without a standard error, which it would keep open if it hung.
+	Stdin *os.File
 }
 
 const (
@@ -62,8 +65,9 @@ type Launched struct {
 	name       string
 	process    *os.Process
 	ready, run *os.File
-	ended      chan error
-	loaded     bool // it has reported once
+	ended      chan struct{}
+	exit       error // valid once ended is closed
+	loaded     bool  // it has reported once
 }
 
 // Launch is the first half of Start, which may wait for systemd. With NeedsScope it also waits until the program is
@@ -98,10 +102,16 @@ func (r *Resident) launch() (*Launched, error) {
 		return nil, err
 	}
 	defer theirRun.Close()
-	l := &Launched{name: r.Name, ready: ready, run: run, ended: make(chan error, 1)}
+	l := &Launched{name: r.Name, ready: ready, run: run, ended: make(chan struct{})}
 	cmd := withCleanEnv(exec.Command(program, r.Args...))
 	cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true}
 	cmd.ExtraFiles, cmd.Stderr = []*os.File{theirReady}, os.Stderr
+	if r.Stdin != nil {
+		cmd.Stdin = r.Stdin
+	}
+	if r.staysWithParent() {
+		cmd.Stderr = nil
+	}
 	if r.NeedsScope {
 		cmd.ExtraFiles = append(cmd.ExtraFiles, theirRun)
 	}
@@ -110,14 +120,19 @@ func (r *Resident) launch() (*Launched, error) {
 		return nil, err
 	}
 	l.process = cmd.Process
-	go func() { l.ended <- cmd.Wait() }()
+	go func() {
+		l.exit = cmd.Wait()
+		close(l.ended)
+	}()
 	return l, nil
 }
+
+func (r *Resident) staysWithParent() bool { return r.Stdin != nil && r.Group == "" }
 
 // startProcess starts the process. Without systemd it gets a cgroup of its own at once, so that freezing srrd's cgroup
 // does not freeze it.
 func (r *Resident) startProcess(cmd *exec.Cmd) error {
-	if r.Enclose != nil {
+	if r.Enclose != nil || r.staysWithParent() {
 		return cgroup.Start(cmd)
 	}
 	mount, err := cgroup.Mount()
@@ -158,11 +173,17 @@ func (l *Launched) awaitReport(ctx context.Context) error {
 		return ctx.Err() // it stays, for the next srrd
 	}
 	if err != nil { // without its socket it could not be found later
-		_ = l.process.Kill()
-		return fmt.Errorf("start the %s: %w, and then %w", l.name, err, <-l.ended)
+		<-l.Kill()
+		return fmt.Errorf("start the %s: %w, and then %w", l.name, err, l.exit)
 	}
 	l.loaded = true
 	return nil
+}
+
+// Kill does not wait for the helper. The channel is closed when it has exited.
+func (l *Launched) Kill() <-chan struct{} {
+	_ = l.process.Kill() // it may have exited
+	return l.ended
 }
 
 // Close ends a helper that still waits in AwaitRun.

@@ -37,6 +37,7 @@ type leases struct {
 	client       *votes.Client
 	enforcer     Enforcer
 	enforcerDown atomic.Bool // it has not been running for a while
+	isolated     atomic.Bool // the core is cut off
 	mailbox
 
 	// The lease goroutine owns these.
@@ -54,6 +55,7 @@ type leases struct {
 	armFault     string          // why it has refused that list
 	acknowledged bool            // it has the latest list, and the core has not been told yet
 	watchdog     watchdog.Settings
+	storage      storageAccess
 	pendingOps   []Poll
 	statusAt     time.Duration // when status was stored; 0: it is outdated
 }
@@ -116,7 +118,9 @@ func (l *leases) run(ctx context.Context) {
 			continue
 		}
 		l.manager.Yield(l.unitsToYield())
+		l.manager.SetIsolated(l.isolated.Load())
 		l.renew(now)
+		l.accessStorage(ctx)
 		l.driver.Report(now)
 		l.releaseToCore()
 		l.storeStatus(now)
@@ -174,6 +178,7 @@ func (l *leases) close() error {
 func (l *leases) configure(c configuration) {
 	l.configured, l.candidates, l.fast = c.Quorum.Members(), candidates(c.Config), fastUnits(c.Services)
 	l.manager.SetConfigured(clock.SinceBoot(), l.configured)
+	l.storage.cluster = StorageCluster(c.Config)
 	if l.voter != nil {
 		l.voter.SetConfigured(l.configured)
 	}

@@ -129,4 +129,5 @@ func (l *leases) storeStatus(now time.Duration) {
 	}
 	s.awaits, s.changing = l.manager.Changing()
 	l.status.Store(s)
+	l.logPair(&s.set)
 }

@@ -69,6 +69,7 @@ func (q *Quorum) Open(p Participant) error {
 func (q *Quorum) openLeases(c *config.Config) (*leases, error) {
 	l := newLeases(q.host, c.Quorum, q.opt.Disk)
 	l.tolerance = c.Tolerance
+	l.storage = storageAccess{pool: q.storage, cluster: StorageCluster(c), faults: map[string]string{}}
 	l.enforcer = q.opt.Enforcer
 	if l.enforcer != nil {
 		l.setWatchdog(c)
@@ -103,7 +104,7 @@ func (q *Quorum) openVoter(c *config.Config) (*ownVoter, error) {
 }
 
 func (q *Quorum) startLeases(l *leases, c *config.Config) {
-	set, v := lease.Set{Members: l.configured}, q.ownVoter()
+	set, v := lease.NewSet(l.configured), q.ownVoter()
 	if v != nil && v.Set().Version > 0 {
 		set = v.Set()
 	}
@@ -113,6 +114,7 @@ func (q *Quorum) startLeases(l *leases, c *config.Config) {
 	l.client.Renumbered = func(node string) (netip.AddrPort, bool) { return q.host.Config().Renumbered(node) }
 	// Request numbers of two incarnations of srrd must not be close to each other.
 	l.manager = lease.NewManager(l.started, lease.NewProposer(c.Name, rand.Uint64()>>1, set), l.configured, l.length)
+	l.manager.SetTolerance(l.tolerance)
 	if v != nil {
 		l.useVoter(v)
 	}

@@ -20,6 +20,7 @@ import (
 	"srr/internal/identity"
 	"srr/internal/journal"
 	"srr/internal/lease"
+	"srr/internal/lease/storagewitness"
 	"srr/internal/node"
 	"srr/internal/service"
 	"srr/internal/watchdog"
@@ -39,17 +40,19 @@ type Enforcer interface {
 // Options are the dependencies of a Quorum.
 type Options struct {
 	Identity *identity.Store
-	Groups   *cgroup.Root          // of the services
-	Bus      func() *systemd.Bus   // returns nil without systemd
-	Disk     func() journal.Status // of paths.state
-	Enforcer Enforcer              // nil: the enforcer process
+	Groups   *cgroup.Root           // of the services
+	Bus      func() *systemd.Bus    // returns nil without systemd
+	Disk     func() journal.Status  // of paths.state
+	Enforcer Enforcer               // nil: the enforcer process
+	Storage  storagewitness.Starter // of a storage witness; nil: helper processes
 }
 
 // Quorum is the subsystem. Without quorum.voters in the configuration it is idle.
 type Quorum struct {
 	subsystem.Base
-	host subsystem.Host
-	opt  Options
+	host    subsystem.Host
+	opt     Options
+	storage *storagewitness.Pool
 
 	participant Participant   // may be nil; does not change after Open
 	reloaded    chan struct{} // capacity 1; wakes RunLeases
@@ -75,7 +78,9 @@ type Quorum struct {
 
 // New returns the subsystem. Open follows.
 func New(host subsystem.Host, opt Options) *Quorum {
-	return &Quorum{host: host, opt: opt, reloaded: make(chan struct{}, 1), members: map[string][]string{}}
+	q := &Quorum{host: host, opt: opt, reloaded: make(chan struct{}, 1), members: map[string][]string{}}
+	q.storage = storagewitness.NewPool(q.startStorageWorker)
+	return q
 }
 
 func (q *Quorum) leases() *leases { return q.running.Load() }
@@ -203,6 +208,7 @@ func (q *Quorum) EnforceMembers(ctx context.Context, unit string, members []stri
 
 // Close leaves the enforcer running: it waits for the next srrd while it has leases.
 func (q *Quorum) Close(ctx context.Context) (err error) {
+	q.storage.Close()
 	if l := q.leases(); l != nil {
 		err = l.close()
 	}

@@ -18,7 +18,7 @@ func (l *leases) recover(now time.Duration, self string, c *api.VoterChange) (me
 	}
 	present := l.manager.Voters()
 	for _, arg := range args {
-		m, err := parseVoter(arg, present.Members, l.candidates)
+		m, err := parseVoter(arg, present.Listed(), l.candidates)
 		if err != nil {
 			return nil, err
 		}
@@ -36,6 +36,9 @@ func (l *leases) recover(now time.Duration, self string, c *api.VoterChange) (me
 	}
 	lost, err := l.manager.CheckRecovery(members)
 	if err != nil {
+		return nil, err
+	}
+	if err := checkNewStorage(l.host.Config().Config, members); err != nil {
 		return nil, err
 	}
 	if phrase := confirmationPhrase(lost); c.Confirmed != phrase {

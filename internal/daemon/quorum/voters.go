@@ -20,18 +20,10 @@ func (q *Quorum) ChangeVoters(ctx context.Context, c api.VoterChange) (reply api
 	if l == nil {
 		return reply, errors.New("this node has no quorum configured")
 	}
-	change := &voterChange{leases: l}
-	done, err := q.Begin(ctx, func(now time.Duration, m *lease.Manager) (_ Poll, err error) {
-		change.before = m.Voters()
-		if c.Recover {
-			change.want, err = l.recover(now, q.host.Config().Name, &c)
-		} else {
-			change.want, err = nextVoters(&change.before, l.candidates, &c)
-		}
-		if err == nil && !c.Recover {
-			err = m.Change(now, change.want)
-		}
-		if err != nil {
+	change := &voterChange{leases: l, request: &c}
+	done, err := q.Begin(ctx, func(now time.Duration, _ *lease.Manager) (Poll, error) {
+		change.began = now
+		if err := change.start(now); err != nil {
 			return nil, refusedVoters(err)
 		}
 		return change.poll, nil
@@ -41,7 +33,7 @@ func (q *Quorum) ChangeVoters(ctx context.Context, c api.VoterChange) (reply api
 	}
 	select {
 	case <-done:
-		reply.Text = "the voters are now: " + strings.Join(names(change.after.Members), ", ")
+		reply.Text = "the voters are now: " + describeVoters(&change.after)
 		if lines := q.fileDifferences(&change.after); lines != nil && change.err == nil {
 			reply.Warnings = []string{"update quorum.voters on all nodes to match; it defines only the initial voters: " + lines[0]}
 		}
@@ -76,10 +68,18 @@ func nextVoters(now *lease.Set, file []lease.Member, c *api.VoterChange) ([]leas
 			Advice: "srrctl quorum shows what is missing; change quorum.voters in the configuration files",
 		}
 	}
+	next, err := editVoters(now.Listed(), file, c)
+	if i := indexOf(next, now.Absent.Node); i >= 0 && now.Alone() != "" && lease.NewSet(next).Storage.IsStorage() {
+		next[i].StorageID = lease.StorageID{} // as in a reunion: it must respond anyway, and may have lost its state
+	}
+	return next, err
+}
+
+func editVoters(voters, file []lease.Member, c *api.VoterChange) ([]lease.Member, error) {
 	if c.Old == "" {
 		var next []lease.Member
 		for _, arg := range c.Voters {
-			m, err := parseVoter(arg, now.Members, file)
+			m, err := parseVoter(arg, voters, file)
 			if err != nil {
 				return nil, err
 			}
@@ -87,28 +87,53 @@ func nextVoters(now *lease.Set, file []lease.Member, c *api.VoterChange) ([]leas
 		}
 		return next, nil
 	}
-	i := indexOf(now.Members, c.Old)
+	i := indexOf(voters, c.Old)
 	if i < 0 {
-		return nil, fmt.Errorf("%s is not a voter; the voters are %s", c.Old, strings.Join(names(now.Members), ", "))
+		return nil, fmt.Errorf("%s is not a voter; the voters are %s", c.Old, strings.Join(names(voters), ", "))
 	}
-	m, err := parseVoter(c.New, now.Members, file)
+	m, err := parseVoter(c.New, voters, file)
 	if err != nil {
 		return nil, err
 	}
-	if k := indexOf(now.Members, m.Node); k >= 0 && k != i {
+	if k := indexOf(voters, m.Node); k >= 0 && k != i {
 		return nil, fmt.Errorf("%s votes already", m.Node)
 	}
 	m.StorageID = lease.StorageID{}
-	next := slices.Clone(now.Members)
+	next := slices.Clone(voters)
 	next[i] = m
 	return next, nil
 }
 
-// candidates are the nodes whose vote address the configuration has.
+// checkNewStorage refuses voters with a storage witness that the servers cannot be testing yet.
+func checkNewStorage(c *config.Config, want []lease.Member) error {
+	next := lease.NewSet(want)
+	w := next.Storage
+	if !w.IsStorage() {
+		return nil
+	}
+	for _, m := range next.Members {
+		if _, isPeer := c.Peer(m.Node); c.Direct && !isPeer {
+			return fmt.Errorf("a storage witness decides between two servers, but %s is not one of the peers", m.Node)
+		}
+	}
+	if w.StorageID != (lease.StorageID{}) || c.Shared != nil || c.Quorum.Storage.Device == w.Device {
+		return nil
+	}
+	return &api.Refusal{
+		Rule: "voters", Text: fmt.Sprintf("%s is not in quorum.voters of %s: both servers must have the device in their configuration before it can vote", w.Device, c.Name),
+		Advice: fmt.Sprintf("in the files of %s, list the two servers and %s: {device: %s} as quorum.voters; run srrctl reload-config on both; then repeat this command",
+			strings.Join(names(next.Members), " and "), w.Node, w.Device),
+	}
+}
+
+// candidates are the nodes whose vote address the configuration has, and its storage witness.
 func candidates(c *config.Config) (all []lease.Member) {
 	for _, name := range c.VoteNodes() {
 		at, _ := c.VoteAddress(name)
 		all = append(all, lease.Member{Node: name, Address: at})
+	}
+	if w := c.Quorum.Storage; w.Device != "" {
+		all = append(all, lease.Member{Node: w.Name, Device: w.Device})
 	}
 	return all
 }
@@ -117,18 +142,18 @@ func indexOf(members []lease.Member, node string) int {
 	return slices.IndexFunc(members, func(m lease.Member) bool { return m.Node == node })
 }
 
-// parseVoter parses NODE=ADDRESS, or NODE if its address is known.
+// parseVoter parses NODE=ADDRESS, NAME=/PATH, or a name whose address or path is known.
 func parseVoter(arg string, voters, file []lease.Member) (lease.Member, error) {
 	node, text, given := strings.Cut(arg, "=")
 	if given {
-		a, err := config.ParseVoter(text)
+		m, err := voterAt(node, text)
 		if err != nil {
 			return lease.Member{}, fmt.Errorf("%s: %w", arg, err)
 		}
-		if i := indexOf(voters, node); i >= 0 && voters[i].Address == a {
+		if i := indexOf(voters, node); i >= 0 && voters[i].Place() == m.Place() {
 			return voters[i], nil
 		}
-		return lease.Member{Node: node, Address: a}, nil
+		return m, nil
 	}
 	for _, known := range [][]lease.Member{voters, file} {
 		if i := indexOf(known, node); i >= 0 {
@@ -138,60 +163,16 @@ func parseVoter(arg string, voters, file []lease.Member) (lease.Member, error) {
 	return lease.Member{}, fmt.Errorf("the address of %s is not known: specify %s=ADDRESS", node, cmp.Or(node, "NODE"))
 }
 
-// voterChange is a change of the voters in progress.
-type voterChange struct {
-	*leases
-	before lease.Set
-	want   []lease.Member
-	awaits string   // what the change last waited for
-	silent []string // the voters that had not responded then
-
-	after lease.Set // the result
-	err   error
-}
-
-func (c *voterChange) poll(now time.Duration) (done bool) {
-	c.after = c.manager.Voters()
-	awaits, changing := c.manager.Changing()
-	if awaits != "" {
-		c.awaits, c.silent = awaits, c.manager.SilentVoters()
+// voterAt parses an address, or the path of a storage witness.
+func voterAt(node, place string) (lease.Member, error) {
+	if !strings.HasPrefix(place, "/") {
+		a, err := config.ParseVoter(place)
+		return lease.Member{Node: node, Address: a}, err
 	}
-	switch changed := c.after.Version > c.before.Version; {
-	case changed && slices.Equal(names(c.after.Members), names(c.want)):
-	case changed:
-		c.err = &api.Refusal{Rule: "voters", Text: "the voters were changed concurrently and are now " + strings.Join(names(c.after.Members), ", "), Advice: "srrctl quorum; then try again"}
-	case !changing:
-		c.err = c.timedOut(now)
-	default:
-		return false
+	if what, hint := config.DeviceRefusal(place); what != "" {
+		return lease.Member{}, errors.New(strings.TrimSuffix(what+": "+hint, ": "))
 	}
-	return true
-}
-
-func (c *voterChange) timedOut(now time.Duration) error {
-	if c.awaits == "" {
-		var silent []string
-		for _, v := range c.manager.VoterStatuses(now) {
-			if !v.Responding || v.StorageLost {
-				silent = append(silent, v.Node)
-			}
-		}
-		return &api.Refusal{
-			Rule: "voters", Text: "no majority of the current voters has agreed; no answer from: " + strings.Join(silent, ", "),
-			Advice: "srrctl quorum says why they do not answer",
-		}
-	}
-	text := c.awaits
-	for _, node := range c.silent {
-		if fault := c.client.Fault(node); fault != nil {
-			text += fmt.Sprintf(" (%s)", fault)
-		}
-	}
-	return &api.Refusal{
-		Rule: "voters", Text: text + "; nothing was changed",
-		Advice: "srrd must be running on that node, be listed as a voter in its own configuration file, and have a certificate of this cluster: srrctl join, " +
-			"with a token from srrctl token NODE",
-	}
+	return lease.Member{Node: node, Device: place}, nil
 }
 
 // probeTimeout bounds a probe of the voters, which takes a second unless this node has stopped sending requests.

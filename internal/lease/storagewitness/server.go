@@ -1,0 +1,35 @@
+package storagewitness
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+)
+
+const independenceRemedy = "use storage that works without either server, and that no service uses"
+
+// checkServer refuses an NFS, SMB or iSCSI server that fails together with a server of the cluster.
+func checkServer(address string, c *Cluster) error {
+	server, err := netip.ParseAddr(address)
+	if err != nil {
+		return nil // the kernel does not say
+	}
+	server = server.Unmap().WithZone("")
+	what := c.Addresses[server]
+	if what == "" && isLocal(server) {
+		what = "an address of this server"
+	}
+	if what != "" {
+		return fmt.Errorf("is served from %s, %s: %s", server, what, independenceRemedy)
+	}
+	return nil
+}
+
+func isLocal(a netip.Addr) bool {
+	own, _ := net.InterfaceAddrs()
+	return a.IsLoopback() || slices.ContainsFunc(own, func(o net.Addr) bool {
+		prefix, err := netip.ParsePrefix(o.String())
+		return err == nil && prefix.Addr() == a
+	})
+}

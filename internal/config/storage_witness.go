@@ -19,7 +19,7 @@ import (
 
 // StorageVoter is a storage witness in quorum.voters.
 type StorageVoter struct {
-	// A [storage witness](storage-witness.md) in place of a third host: a shared block device of at least 1 MiB, such as `/dev/disk/by-id/wwn-0x6001405f`, or a file on an NFS or SMB mount, which SRR creates. The path must be the same on both servers, and have at most 255 bytes.
+	// A shared block device, or a file on an NFS or SMB mount.
 	Device string `yaml:"device" need:"required" is:"path"`
 }
 
@@ -137,6 +137,9 @@ func (c *Config) OwnAddresses() map[netip.Addr]string {
 		}
 	}
 	for _, p := range c.Peers {
+		if _, votes := c.Quorum.Voter(p.Name); !votes && len(c.Peers) > 2 {
+			continue
+		}
 		for _, a := range append(slices.Clone(c.Links[p.Name]), p.Address.Addr()) {
 			own[a] = "the address of server " + p.Name
 		}

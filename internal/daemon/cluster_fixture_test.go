@@ -24,7 +24,6 @@ import (
 	"srr/internal/enforcer"
 	"srr/internal/identity/identitytest"
 	"srr/internal/lease"
-	"srr/internal/lease/storagewitness"
 	"srr/internal/routing"
 	"srr/internal/routing/address/addresstest"
 	"srr/internal/transport/porttest"
@@ -37,13 +36,15 @@ import (
 
 // cluster is a set of daemons.
 type cluster struct {
-	t       testing.TB
-	pki     *identitytest.PKI
-	members []*member
-	voters  []string // quorum.voters
-	lease   time.Duration
-	shared  bool // the members have opted in
-	ospf    bool // the medium is an ospfd that does not run
+	t         testing.TB
+	pki       *identitytest.PKI
+	members   []*member
+	voters    []string                  // quorum.voters
+	device    string                    // of the storage witness lun in quorum.voters; empty: there is none
+	witnesses map[string]netip.AddrPort // the witness hosts in quorum.voters
+	lease     time.Duration
+	shared    bool // the members have opted in
+	ospf      bool // the medium is an ospfd that does not run
 
 	mu        sync.Mutex
 	forbidden netip.Addr                    // must not be announced
@@ -61,6 +62,7 @@ type member struct {
 	services   string // the section of its configuration
 	daemon     *daemon.Daemon
 	enforcer   *fakeEnforcer
+	storage    storagePath
 	announcer  *cloud
 	stop       context.CancelFunc
 	ended      chan struct{}
@@ -148,6 +150,12 @@ func (m *member) writeConfig() {
 			voters = append(voters, fmt.Sprintf("%s: %q", o.name, o.vote))
 		}
 	}
+	if device := m.cluster.device; device != "" {
+		voters = append(voters, "lun: {device: "+device+"}")
+	}
+	for name, at := range m.cluster.witnesses {
+		voters = append(voters, fmt.Sprintf("%s: %q", name, at))
+	}
 	quorum := ""
 	if voters != nil {
 		quorum = "quorum: {lease: " + m.cluster.lease.String() + ", voters: {" + strings.Join(voters, ", ") + "}}"
@@ -184,7 +192,7 @@ func (m *member) startAsConfigured() {
 	m.enforcer = &fakeEnforcer{}
 	d, err := daemon.New(t.Context(), daemon.Options{
 		Config: filepath.Join(m.dir, "srr.yaml"), Software: "test", Log: slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", m.name),
-		Platform:   &daemon.Platform{Kernel: &addresstest.Kernel{}, Groups: cgrouptest.Plain(t), Enforcer: m.enforcer, Storage: storagewitness.PlainFiles},
+		Platform:   &daemon.Platform{Kernel: &addresstest.Kernel{}, Groups: cgrouptest.Plain(t), Enforcer: m.enforcer, Storage: m.storage.start},
 		Extensions: []func(subsystem.Host, *network.Network) subsystem.Subsystem{m.newCloud},
 	})
 	if err != nil {

@@ -8,13 +8,16 @@ import (
 	"srr/internal/api"
 )
 
+// maxVoter is the length of the longest argument that names a voter. It has room for the path of a storage witness.
+const maxVoter = 512
+
 // validateVoterChange checks the form of a change, regardless of the current voters.
 func validateVoterChange(c *api.VoterChange) error {
 	replaces, all := c.Old != "" && c.New != "", len(c.Voters) > 0
 	switch {
 	case c.Recover && c.Old+c.New != "", !c.Recover && (replaces == all || (c.Old == "") != (c.New == "")):
 		return invalidf("name all voters, or an old one and a new one")
-	case slices.ContainsFunc(append([]string{c.Old, c.New}, c.Voters...), func(v string) bool { return !api.Printable(v) || len(v) > 2*api.MaxReason }):
+	case slices.ContainsFunc(append([]string{c.Old, c.New}, c.Voters...), func(v string) bool { return !api.Printable(v) || len(v) > maxVoter }):
 		return invalidf("a voter is NODE, NODE=ADDRESS or NAME=/PATH")
 	}
 	return nil

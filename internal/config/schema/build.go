@@ -40,7 +40,18 @@ func build() (*jsonschema.Schema, error) {
 	s := r.Reflect(&config.File{})
 	s.Title = "Configuration of an SRR node"
 	annotate(s, reflect.TypeFor[config.File](), reflect.ValueOf(config.DefaultFile()).Elem())
+	allowStorageWitness(s, r)
 	return s, nil
+}
+
+// allowStorageWitness adds the mapping to the forms of a voter.
+func allowStorageWitness(file *jsonschema.Schema, r *jsonschema.Reflector) {
+	witness := r.Reflect(&config.StorageVoter{})
+	witness.Version = ""
+	annotate(witness, reflect.TypeFor[config.StorageVoter](), reflect.ValueOf(config.StorageVoter{}))
+	voters := file.Properties.Value("quorum").Properties.Value("voters")
+	voter := voters.AnyOf[1].AdditionalProperties
+	voter.AnyOf = append(voter.AnyOf, witness)
 }
 
 // perNodeKeys lists the keys that per-node accepts, except the two whose restrictions its description explains.

@@ -34,7 +34,8 @@ func (c *voterChange) start(now time.Duration) (err error) {
 		c.want, err = c.recover(now, c.host.Config().Name, c.request)
 		return err
 	}
-	if c.want, err = nextVoters(&c.before, c.candidates, c.request); err != nil {
+	c.want, err = nextVoters(&c.before, c.candidates, c.request)
+	if err != nil {
 		return err
 	}
 	if err := lease.Check(c.want); err != nil {

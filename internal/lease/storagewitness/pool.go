@@ -140,7 +140,8 @@ func (l *lane) perform(ctx context.Context, start Starter, job *Job) (resp lease
 		if l.countStuck() >= maxStuck {
 			return resp, errHangs
 		}
-		if l.worker, err = start(ctx, job.Device); err != nil {
+		l.worker, err = start(ctx, job.Device)
+		if err != nil {
 			return resp, fmt.Errorf("cannot be accessed: its helper process does not start: %w", err)
 		}
 	}

@@ -101,7 +101,8 @@ func (s *storage) access(job *Job, resp *lease.StorageResponse) error {
 			return err
 		}
 	}
-	if resp.Blocks, err = t.readBlocks(job.Read); err != nil {
+	resp.Blocks, err = t.readBlocks(job.Read)
+	if err != nil {
 		return err
 	}
 	resp.StorageID, err = t.readHeader(job.Cluster.Name)
@@ -138,10 +139,12 @@ func (s *storage) open(job *Job) (*target, error) {
 
 // examine completes a target, and refuses one that cannot be a witness.
 func (s *storage) examine(t *target, c *Cluster) (err error) {
-	if t.info, err = t.Stat(); err != nil {
+	t.info, err = t.Stat()
+	if err != nil {
 		return failed("opened", err)
 	}
-	if t.size, err = t.Seek(0, io.SeekEnd); err != nil {
+	t.size, err = t.Seek(0, io.SeekEnd)
+	if err != nil {
 		return failed("opened", err)
 	}
 	remedy := "use a larger device"

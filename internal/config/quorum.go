@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/goccy/go-yaml/ast"
 
@@ -56,6 +57,10 @@ type VoterAddress struct {
 func (a *VoterAddress) decodeYAML(d *decoder, n ast.Node) {
 	if n.Type() == ast.MappingType || n.Type() == ast.MappingValueType {
 		a.decodeDevice(d, n)
+		return
+	}
+	if path, _ := stringOf(n); strings.HasPrefix(path, "/") {
+		d.fail(n, "write {device: "+Clip(path)+"}", "want an address, got a path")
 		return
 	}
 	a.decode(d, n, VotesPort, "such as 10.0.0.1, or 10.0.0.1:9000 for a port other than 8444")

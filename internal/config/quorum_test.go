@@ -19,7 +19,7 @@ const voters = "quorum: {voters: {pi: 192.0.2.10, n1: \"10.0.0.1:9000\", n2: 10.
 func TestQuorum(t *testing.T) {
 	inDir(t, head+voters)
 	c := mustLoad(t)
-	if got := fmt.Sprint(c.Quorum); got != "{[{n1 10.0.0.1:9000} {n2 10.0.1.1:8444} {pi 192.0.2.10:8444}] 10s}" || c.Witness() {
+	if got := fmt.Sprint(c.Quorum); got != "{[{n1 10.0.0.1:9000} {n2 10.0.1.1:8444} {pi 192.0.2.10:8444}] { } 10s}" || c.Witness() {
 		t.Errorf("%s, witness: %t", got, c.Witness())
 	}
 	write(t, "srr.yaml", "cluster: shop\nnode: {name: pi}\n"+strings.Replace(voters, "}}", "}, lease: 2s}", 1))

@@ -63,7 +63,7 @@ func TestSharedReplacesSeeds(t *testing.T) {
 	}
 	c := mustLoad(t)
 	mirror, _ := c.MirrorAddress("n1")
-	got := fmt.Sprintln(formatPeers(c.Peers), "|", formatVoters(c.Quorum.Voters), c.Quorum.Lease, c.Votes(), mirror, c.Join.AloneAfter, c.Services[0].Document, c.Services[0].Where)
+	got := fmt.Sprintln(formatPeers(c.Peers), "|", formatVoters(c.Quorum.Members()), c.Quorum.Lease, c.Votes(), mirror, c.Join.AloneAfter, c.Services[0].Document, c.Services[0].Where)
 	if want := "n1 127.0.0.1:8446, n2 127.0.0.2:8446, n3 127.0.0.3:8446 | n2 127.0.0.2:8444, n3 127.0.0.3:8444, w 127.0.0.4:8444 " +
 		"20s true 127.0.0.1:8445 5s service/disk shared service/disk:2:3\n"; got != want {
 		t.Error(got)

@@ -19,7 +19,7 @@ func TestVoterChange(t *testing.T) {
 		"name all voters, or an old one an":    {Old: "pi"},
 		"name all voters, or an old one":       {Old: "pi", New: "x", Voters: []string{"n1"}},
 		"name all voters, or an old":           {Recover: true, Old: "pi", New: "x"},
-		"a voter is NODE or NODE=ADDRESS":      {Recover: true, Voters: []string{"\x1b"}},
+		"a voter is NODE, NODE=ADDRESS or NAME=/PATH":      {Recover: true, Voters: []string{"\x1b"}},
 	} {
 		got := c.CommandLine()
 		if err := validateVoterChange(&c); err != nil {

@@ -48,6 +48,7 @@ func build() (*jsonschema.Schema, error) {
 func allowStorageWitness(file *jsonschema.Schema, r *jsonschema.Reflector) {
 	witness := r.Reflect(&config.StorageVoter{})
 	witness.Version = ""
+	witness.Description = "A storage witness."
 	annotate(witness, reflect.TypeFor[config.StorageVoter](), reflect.ValueOf(config.StorageVoter{}))
 	voters := file.Properties.Value("quorum").Properties.Value("voters")
 	voter := voters.AnyOf[1].AdditionalProperties

@@ -34,8 +34,10 @@ func StorageCluster(c *config.Config) storagewitness.Cluster {
 	return storagewitness.Cluster{Name: c.Cluster, Addresses: c.OwnAddresses(), Devices: c.OwnDevices()}
 }
 
-// setIsolated passes on whether the core is cut off. It is called in the loop.
-func (q *Quorum) setIsolated(isolated bool) {
+// setIsolated passes on whether the core is cut off. It is called in the loop. On a LAN without a router that only means
+// that the peer is silent, which is no reason to delay the bid.
+func (q *Quorum) setIsolated(cutOff bool) {
+	isolated := cutOff && !q.host.Config().Join.StartWhenCutOff
 	if q.leases().isolated.Swap(isolated) != isolated {
 		q.Wake()
 	}

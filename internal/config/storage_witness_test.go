@@ -16,10 +16,10 @@ func TestStorageWitnessRefused(t *testing.T) {
 	lun := storageVoters("{device: /mnt/w/f}")
 	for text, want := range map[string]string{
 		head + storageVoters("{}"):                                          `"device" is missing`,
-		head + storageVoters("{disk: /dev/a}"):                              `unknown key "disk"`,
+		head + storageVoters("{device: /a, disk: /b}"):                      `unknown key "disk"`,
 		head + storageVoters("{device: sdb}"):                               "not an absolute path",
 		head + storageVoters("{device: /dev/../a}"):                         "write /a",
-		head + storageVoters(`{device: "/dev/a\tb"}`):                       "/dev/a",
+		head + storageVoters(`{device: "/dev/a\u00a0b"}`):                   "not printable",
 		head + storageVoters("{device: /"+strings.Repeat("a", 255)+"}"):     "longer than 255 bytes",
 		head + storageVoters("{device: /dev/srr/disk}"):                     "is a mirrored disk",
 		head + storageVoters("/dev/a"):                                      "write {device: /dev/a}",

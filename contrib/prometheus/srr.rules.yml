@@ -166,6 +166,13 @@ groups:
         annotations:
           summary: "voter {{ $labels.voter }} does not respond or cannot vote"
           description: "On any node: srrctl quorum shows what the loss of another voter would stop"
+      - alert: SRRServerAlone
+        expr: max by (job, cluster) (srr_quorum_alone) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "one server continues alone: its loss stops strict services until the other has rejoined"
+          description: "On any node: srrctl quorum"
       - alert: SRRWatchdogFailed
         expr: srr_watchdog_failed == 1
         for: 1m

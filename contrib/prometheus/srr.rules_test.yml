@@ -327,6 +327,18 @@ tests:
           - {labels: '{alertname="SRRQuorumLost", instance="n2"}', value: 1}
           - {labels: '{alertname="SRRVoterSilent", voter="n2"}', value: 1}
 
+  - name: a server continues alone
+    interval: 30s
+    input_series:
+      - *scraped
+      - {series: 'srr_quorum_alone{job="srr", instance="n1"}', values: 1x14}
+      - {series: 'srr_quorum_alone{job="srr", instance="n2"}', values: 0x14}
+    promql_expr_test:
+      - expr: count without (alertstate, severity, job) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="SRRServerAlone"}', value: 1}
+
   - name: watchdogs and fence devices
     interval: 30s
     input_series:

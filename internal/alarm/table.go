@@ -290,7 +290,7 @@ var (
 	Quorum = declare(Kind{
 		Code: "quorum", Severity: Critical,
 		Advice: "srrctl quorum",
-		Means:  "This node has lost quorum: it cannot reach a majority of the voters. Strict services on this node stop before their leases expire and are not started. If no other node has quorum either, they run nowhere. Other services continue.",
+		Means:  "This node has lost quorum: it cannot reach a majority of the voters or, with a storage witness, the server that has continued alone. Strict services on this node stop before their leases expire and are not started. If no other node has quorum either, they run nowhere. Other services continue.",
 		Do:     "`srrctl quorum` shows which voters do not respond, and why. Repair the connection. While a majority remains, replace a permanently lost voter with `srrctl quorum replace OLD NEW=ADDRESS`. If the majority is permanently lost, follow the [runbook](runbook.md#most-voters-are-permanently-lost), and read about the risk first.",
 	})
 	Voter = declare(Kind{
@@ -298,6 +298,18 @@ var (
 		Advice: "srrctl quorum",
 		Means:  "A voter has not responded to this node for 15 s, has lost its voting state, or cannot write to its disk. A voter that cannot write renews leases, but does not count for a failover. Strict services continue as long as a majority remains.",
 		Do:     "If it cannot write, free space in its `paths.state` or repair the disk; the alarm ends within a minute. Otherwise repair the voter, or replace it with `srrctl quorum replace OLD NEW=ADDRESS`. Readmit a voter that has lost its state with `srrctl quorum replace NODE NODE`.",
+	})
+	StorageWitness = declare(Kind{
+		Code: "storage-witness", Severity: Warning, About: "NAME", Doctor: true,
+		Advice: "repair the storage, or this node's access to it; srrctl quorum shows its state",
+		Means:  "For 15 s this node has been unable to use the storage witness, the path has led to other storage than the one that was admitted, or the two servers have not seen each other's writes. Strict services continue, but the loss of a server can stop them. For storage that is configured and does not vote yet, it is a notice.",
+		Do:     "Repair the cause that the alarm names; the alarm then ends by itself. Admit storage that was replaced or erased with `srrctl quorum replace NAME NAME`. Change to other storage with `srrctl quorum replace NAME NEW=/PATH`, or to a witness host with `srrctl quorum replace NAME NEW=ADDRESS`.",
+	})
+	Alone = declare(Kind{
+		Code: "alone", Severity: Warning, Doctor: true,
+		Advice: "srrctl quorum",
+		Means:  "One of the two servers of a storage witness has continued without the other for 15 s, and is the only voter. If it fails or is shut down, strict services stop until it returns. The other server cannot replace it until it has rejoined, even if the storage works.",
+		Do:     "Start the other server, or repair the link between them. It rejoins by itself, provided that it can write to its `paths.state` and that the server that is alone can use the storage witness. Until then, do not shut down the server that is alone.",
 	})
 	Voters = declare(Kind{
 		Code: "voters", Severity: Notice,

@@ -19,6 +19,8 @@ type Quorum struct {
 	Reached bool `json:"reached"`
 	// Alone is the server that has won the race on the storage witness, and is the only voter until its peer is back.
 	Alone string `json:"alone,omitempty"`
+	// OutbidBy is the silent server that has won that race, or may have. The responding node cannot continue without it.
+	OutbidBy string `json:"outbid_by,omitempty"`
 	// Loss describes the effect of losing voters.
 	Loss string `json:"loss,omitempty"`
 	// Differs lists the differences between the configuration file and the actual voters. The file has no effect.
@@ -52,6 +54,49 @@ type Voter struct {
 	Stops []string `json:"stops,omitempty"`
 	// Unwritable: the fault is a write failure. The voter responds and renews leases, but grants no new one.
 	Unwritable bool `json:"unwritable,omitempty"`
+	// Unconfirmed: the fault of a storage witness is only that recent evidence from both servers is missing.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
+	// Rejoining: the fault is only that the server is left out while the other one continues alone. It responds.
+	Rejoining bool `json:"rejoining,omitempty"`
+}
+
+// IsStorage reports whether the voter is a storage witness, and so no host.
+func (v *Voter) IsStorage() bool { return v.Device != "" }
+
+// Waiting reports whether the voter does not count although nothing is known to be wrong with it.
+func (v *Voter) Waiting() bool { return v.Unconfirmed || v.Rejoining }
+
+// Responds reports whether the voter responds, whether or not its vote counts.
+func (v *Voter) Responds() bool { return v.Fault == "" || v.Unwritable || v.Waiting() }
+
+// Storage returns the storage witness, or nil. q may be nil.
+func (q *Quorum) Storage() *Voter {
+	if q == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(q.Voters, func(v Voter) bool { return v.IsStorage() }); i >= 0 {
+		return &q.Voters[i]
+	}
+	return nil
+}
+
+// Needed returns how many voters must count for a quorum.
+func (q *Quorum) Needed() int {
+	if q.Alone != "" {
+		return 1
+	}
+	return len(q.Voters)/2 + 1
+}
+
+// Needs reports whether a voter counts, and the quorum would be lost without it.
+func (q *Quorum) Needs(v *Voter) bool {
+	switch {
+	case v.Fault != "", v.IsStorage():
+		return false
+	case q.Alone != "":
+		return v.Name == q.Alone
+	}
+	return q.Healthy() <= q.Needed()
 }
 
 // NoteWriteFault records the write fault of a responding voter. An empty fault is ignored.
@@ -90,6 +135,9 @@ func (s *Service) Strict() bool {
 
 // IsWitness reports whether a voter is none of the cluster's nodes.
 func (s *Snapshot) IsWitness(v *Voter) bool {
+	if v.IsStorage() {
+		return true
+	}
 	if s.Shared != nil { // A removed server keeps its seat until another member takes it.
 		m := s.Shared.Member(v.Name)
 		return m != nil && m.Witness

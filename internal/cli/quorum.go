@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,7 +25,10 @@ holder and nodes waiting for the lease know its expiry.
 
 The exit code is 5 if a voter does not count toward the quorum, if the quorum has not
 formed yet, or if this node is a witness that does not vote or has an alarm. A voter that
-cannot write does not count. On a witness, the command also shows the alarms.`,
+cannot write does not count. On a witness, the command also shows the alarms.
+
+A storage witness counts only on recent evidence that both servers can use it. The first
+line says when one of them continues alone.`,
 		Example: `  srrctl quorum
   srrctl quorum -o json | jq -r '.voters[] | select(.fault) | .name'`,
 		Args: args(),
@@ -58,7 +62,10 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 		p.line(in(yellow, q.Node+" does not vote"), text(": it was replaced, or has not been admitted yet"))
 	}
 	head1 := rated(diagnosis.QuorumBadge(q).Level, fmt.Sprintf("%d of %d voters answer %s", q.Healthy(), len(q.Voters), q.Node))
-	if q.Responding() > q.Healthy() {
+	switch {
+	case q.Storage() != nil:
+		head1.text = fmt.Sprintf("%d of %d voters count for %s", q.Healthy(), len(q.Voters), q.Node)
+	case q.Responding() > q.Healthy():
 		head1.text += " and can write"
 	}
 	p.line(head1, text(": "+q.Loss))
@@ -80,11 +87,11 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 	}
 	fmt.Fprintln(p.w)
 	rows := [][]cell{head("VOTER", "ADDRESS", "ANSWERS", "FOR", "ROUND TRIP", "ITS LOSS STOPS", "WHY NOT")}
-	stops := "nothing"
-	if len(q.Leases) == 0 && q.Healthy() <= len(q.Voters)/2+1 { // a witness knows no service by name
-		stops = "strict services"
-	}
 	for i := range q.Voters {
+		stops := "nothing"
+		if len(q.Leases) == 0 && q.Needs(&q.Voters[i]) { // a witness knows no service by name
+			stops = "strict services"
+		}
 		rows = append(rows, voterRow(&q.Voters[i], stops, now))
 	}
 	p.table(rows...)
@@ -126,11 +133,11 @@ func voterRow(v *api.Voter, stops string, now time.Time) []cell {
 	if v.Fault != "" {
 		stops = ""
 	}
-	if v.Fault != "" && !v.Unwritable {
+	if !v.Responds() {
 		answers = "no"
 	}
 	return []cell{
-		text(name), text(v.Address), rated(diagnosis.VoterLevel(v), answers), text(age(v.Since, now)),
+		text(name), text(cmp.Or(v.Address, v.Device)), rated(diagnosis.VoterLevel(v), answers), text(age(v.Since, now)),
 		text(took(v.RoundTripSeconds)), text(stops), text(v.Fault),
 	}
 }

@@ -72,7 +72,10 @@ func (p *printer) printRedundancy(s *api.Snapshot) {
 	for i := range q.Voters {
 		v := &q.Voters[i]
 		name := v.Name
-		if s.IsWitness(v) {
+		switch {
+		case v.IsStorage():
+			name = "storage witness " + name
+		case s.IsWitness(v):
 			name = "witness " + name
 		}
 		voters = append(voters, joinFact(name, v.Fault))

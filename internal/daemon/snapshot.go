@@ -138,10 +138,12 @@ func (d *Daemon) publishWith(build func() api.Snapshot) {
 func (d *Daemon) build() api.Snapshot {
 	v := &d.view
 	v.coreAt = bootTime()
+	storage, alone := d.quorum.Pair()
 	v.core = v.builder.Snapshot(&status.Source{
 		Core: d.core.Snapshot(), Cluster: d.config.Load().Cluster, RouterID: d.config.Load().RouterID, Name: d.config.Load().Name,
 		Software: d.opt.Software, Console: d.config.Load().Console.Advertised, Now: time.Now(), Boot: v.coreAt,
 		Addresses: d.network.States(), Describe: d.describe, Disk: d.storage.Disk, Expected: d.expectedNodes(),
+		Pair: status.Pair{Storage: storage, Alone: alone},
 	})
 	d.saveRoster()
 	d.services.ObserveHolders(&v.core)

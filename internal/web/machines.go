@@ -33,7 +33,7 @@ func (r *machineRow) Class() string { return levelClass[r.Level] }
 // Responds reports whether there is evidence that a machine without a node is up.
 func (r *machineRow) Responds() bool {
 	if r.Voter != nil {
-		return r.Voter.Fault == "" || r.Voter.Unwritable
+		return r.Voter.Responds()
 	}
 	return r.Member.State == api.MemberCurrent
 }
@@ -57,6 +57,9 @@ func machinesOf(v *visit) *machineTable {
 	if t.Quorum != nil {
 		for i := range t.Quorum.Voters {
 			voter := &t.Quorum.Voters[i]
+			if voter.IsStorage() {
+				continue
+			}
 			r := t.row(voter.Name)
 			r.Voter, r.Witness, r.Level = voter, v.snap.IsWitness(voter), max(r.Level, diagnosis.VoterLevel(voter))
 		}

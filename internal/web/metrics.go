@@ -83,11 +83,15 @@ func quorumMetrics(e *exposition, q *api.Quorum, now time.Time) {
 	e.one("srr_quorum_reached", "gauge", "Whether this node has quorum; strict services cannot run here without it.", boolValue(q.Reached))
 	watchdogMetrics(e, q.Watchdog)
 	e.one("srr_voters", "gauge", "Voters in the voter set.", float64(len(q.Voters)))
-	e.one("srr_voters_needed", "gauge", "Voters that make a majority.", float64(len(q.Voters)/2+1))
+	e.one("srr_voters_needed", "gauge", "Voters that make a majority; 1 while a server continues alone.", float64(q.Needed()))
+	if q.Storage() != nil {
+		e.one("srr_quorum_alone", "gauge", "Whether one server of a storage witness continues alone, so that its loss stops strict services.", boolValue(q.Alone != ""))
+	}
 	e.one("srr_voters_usable", "gauge", "Voters that respond to this node and whose votes count.", float64(q.Healthy()))
-	e.family("srr_voter_answers", "gauge", "Whether a voter responds to this node and its vote counts.")
+	e.family("srr_voter_answers", "gauge", "Whether a voter responds to this node and has no fault of its own.")
 	for i := range q.Voters {
-		e.sample("srr_voter_answers", boolValue(q.Voters[i].Fault == ""), "voter", q.Voters[i].Name)
+		v := &q.Voters[i]
+		e.sample("srr_voter_answers", boolValue(v.Fault == "" || v.Waiting()), "voter", v.Name)
 	}
 	e.family("srr_voter_round_trip_seconds", "gauge", "Round-trip time of a voter's last response.")
 	for i := range q.Voters {

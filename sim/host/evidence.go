@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"srr/internal/discovery"
+	"srr/internal/lease"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -108,7 +109,7 @@ func (d *daemon) evidence() (facts []node.Input) {
 	}
 	if usable := h.UsableVoters(); !slices.Equal(usable, r.voters) {
 		r.voters = usable
-		facts = append(facts, node.Voters{Total: len(h.env.Quorum.Voters), Usable: usable})
+		facts = append(facts, node.Voters{Total: len(h.votersInForce()), Usable: usable})
 	}
 	return facts
 }
@@ -119,12 +120,25 @@ func (h *Host) UsableVoters() (names []string) {
 	if q == nil {
 		return nil
 	}
-	for _, m := range q.Voters {
+	for _, m := range h.votersInForce() {
+		if m.IsStorage() && q.StorageFault == "" {
+			names = append(names, m.Node)
+		}
 		if v := q.Hosts[m.Node]; v != nil && v.Awake() && v.Writes() && (v == h || h.Router.Joined(v.Router) && v.Router.Joined(h.Router)) {
 			names = append(names, m.Node)
 		}
 	}
 	return names
+}
+
+// votersInForce returns the voters, or only the server that continues alone as far as this machine knows.
+func (h *Host) votersInForce() []lease.Member {
+	if d := h.daemon; d != nil && d.leases != nil {
+		if set := d.leases.manager.Voters(); set.Alone() != "" {
+			return set.Members
+		}
+	}
+	return h.env.Quorum.Voters
 }
 
 // LacksProgram reports whether the start of a service cannot be executed. Of all faults of primitives, a

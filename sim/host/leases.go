@@ -23,12 +23,14 @@ type leases struct {
 // startLeases adopts the leases of the previous srrd.
 func (d *daemon) startLeases() {
 	h, q := d.host, d.host.env.Quorum
-	if q == nil || !slices.ContainsFunc(h.services, func(s service.Spec) bool { return s.Strict }) {
+	strict := slices.ContainsFunc(h.services, func(s service.Spec) bool { return s.Strict })
+	if q == nil || !strict && !q.hasStorage() { // a server without strict services may have to race
 		return
 	}
 	now := d.now().Boot
-	proposer := lease.NewProposer(h.Name, uint64(h.boots)<<48|uint64(d.life)<<32, lease.Set{Members: q.Voters})
+	proposer := lease.NewProposer(h.Name, uint64(h.boots)<<48|uint64(d.life)<<32, lease.NewSet(q.Voters))
 	l := &leases{d: d, manager: lease.NewManager(now, proposer, q.Voters, q.Length), wakeAt: -1}
+	l.manager.SetTolerance(h.env.Tolerance)
 	l.driver, d.leases = driver.New(l.manager, l, d.send), l
 	for _, name := range slices.Sorted(maps.Keys(h.enforced)) {
 		e := h.enforced[name]
@@ -57,6 +59,7 @@ func (l *leases) turn() {
 	for _, envelope := range l.manager.Envelopes() {
 		h.askVoter(l.d, envelope)
 	}
+	l.accessStorage()
 	l.driver.Report(now)
 	at := max(h.clock.when(min(l.manager.Deadline(), now+time.Hour)), h.now())
 	if l.wakeAt >= h.now() && l.wakeAt <= at {

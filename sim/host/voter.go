@@ -14,17 +14,24 @@ type Quorum struct {
 	Voters []lease.Member
 	Length time.Duration
 	Hosts  map[string]*Host
+
+	// With a storage witness among the voters:
+	Alone        string // the server that has won the race before the run
+	StorageFault string // the result of every access; empty: it works
+	blocks       [lease.StorageBlocks][]byte
 }
 
 // Continue initializes the voters as if they had just granted these leases.
 func (q *Quorum) Continue(held []lease.Entry) {
-	set := lease.Set{Version: 1, Members: slices.Clone(q.Voters)}
+	set := lease.NewSet(slices.Clone(q.Voters))
+	set.Version = 1
 	for i := range set.Members {
 		set.Members[i].StorageID = lease.StorageID{2, byte(i)} // a voter outside the simulation
 		if h := q.Hosts[set.Members[i].Node]; h != nil {
 			set.Members[i].StorageID = h.storageID()
 		}
 	}
+	q.continuePair(&set)
 	for _, h := range q.Hosts {
 		h.ballots = ballots{lease.Head{StorageID: h.storageID(), Set: set, Longest: q.Length}, map[string]lease.Entry{}}
 		for _, e := range held {

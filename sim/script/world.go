@@ -8,6 +8,7 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/discovery"
+	"srr/internal/lease"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
 	"srr/internal/service"
@@ -111,7 +112,7 @@ func (w *World) DeadAfter(s *service.Spec) time.Duration {
 // Voters are the machines that vote.
 func (w *World) Voters() (hosts []*host.Host) {
 	if w.env.Quorum != nil {
-		for _, m := range w.env.Quorum.Voters {
+		for _, m := range lease.NewSet(w.env.Quorum.Voters).Members {
 			hosts = append(hosts, w.byName[m.Node])
 		}
 	}

@@ -18,6 +18,7 @@ import (
 type Quorum struct {
 	Voters []Voter
 	Lease  time.Duration
+	Alone  string // the server of a storage witness that continues alone, or may
 }
 
 // Voter is one member of a Quorum.
@@ -32,6 +33,10 @@ func (m *Model) addVoters() {
 		return
 	}
 	for _, v := range m.snapshot.Quorum.Voters {
+		if v.IsStorage() {
+			m.assumed = append(m.assumed, storageAssumption(&v))
+			continue
+		}
 		if i := slices.IndexFunc(m.machines, func(x *machine) bool { return x.name == v.Node }); i >= 0 {
 			m.machines[i].votes = v.Answers || m.machines[i].down
 			continue
@@ -40,6 +45,13 @@ func (m *Model) addVoters() {
 		m.machines = append(m.machines, x)
 		m.placeWitness(x, v.Address.Addr())
 	}
+}
+
+func storageAssumption(v *Voter) string {
+	if !v.Answers {
+		return "the storage witness " + v.Node + " stays unusable"
+	}
+	return "both servers keep their access to the storage witness " + v.Node + ", whatever happens to the network"
 }
 
 // free returns an unused router ID for a witness: its address, if possible.
@@ -122,9 +134,12 @@ func (w *world) vote() {
 	if q == nil {
 		return
 	}
-	quorum := &host.Quorum{Length: q.Lease, Hosts: map[string]*host.Host{}}
+	quorum := &host.Quorum{Length: q.Lease, Hosts: map[string]*host.Host{}, Alone: q.Alone}
 	for _, v := range q.Voters {
 		quorum.Voters = append(quorum.Voters, v.Member)
+		if v.IsStorage() && !v.Answers {
+			quorum.StorageFault = v.Device + " is unusable"
+		}
 	}
 	var held []lease.Entry
 	for h, x := range w.hosts {

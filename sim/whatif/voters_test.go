@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/lease"
 	"srr/internal/node/membership"
 )
 
@@ -67,5 +68,47 @@ func TestWitness(t *testing.T) {
 		if got := strings.Join(stops, ", "); got != want {
 			t.Errorf("at %s these leave ledger without a majority:\n%s, want\n%s", address, got, want)
 		}
+	}
+}
+
+// TestStorageWitness: the servers race and rejoin as real ones do, and the storage is no machine.
+func TestStorageWitness(t *testing.T) {
+	for name, c := range map[string]struct {
+		unusable                 bool
+		alone, before, ask, want string
+	}{
+		"the holder":                     {ask: "power-off n1", want: "ledger: n1 -> n2"},
+		"the standby":                    {ask: "power-off n2"},
+		"the holder, without storage":    {unusable: true, ask: "power-off n1", want: "ledger: n1 -> "},
+		"the standby, without storage":   {unusable: true, ask: "power-off n2", want: "ledger: n1 -> "},
+		"the absent server":              {unusable: true, alone: "n1", ask: "power-off n2"},
+		"the winner":                     {alone: "n1", before: "power-off n2", ask: "power-off n1; power-on n2", want: "ledger: n1 -> "},
+		"a move after the other rejoins": {alone: "n1", ask: "move ledger n2", want: "ledger: n1 -> n2"},
+		"the winner after a rejoin":      {alone: "n1", ask: "power-off n1", want: "ledger: n1 -> n2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newReality(t, ledger)
+			if c.before != "" {
+				r.pass(2*time.Minute, c.before)
+			}
+			p := r.snapshot("n1")
+			p.Peers = slices.DeleteFunc(p.Peers, func(v membership.NodeView) bool { return v.ID == r.Host("n3").ID })
+			p.Quorum.Voters[2] = Voter{Member: lease.Member{Node: "lun", Device: "/dev/sdb"}, Answers: !c.unusable}
+			p.Quorum.Alone = c.alone
+			m, err := New(r.handedOver(p))
+			if err != nil {
+				t.Fatal(err)
+			}
+			a, err := m.Ask(c.ask, func() bool { return false })
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := moves(a); got != c.want {
+				t.Errorf("%q, want %q", got, c.want)
+			}
+			if slices.ContainsFunc(m.machines, func(x *machine) bool { return x.name == "lun" }) {
+				t.Error("the storage is a machine")
+			}
+		})
 	}
 }

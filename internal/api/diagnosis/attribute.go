@@ -58,6 +58,9 @@ func (a *absences) causesOf(f *finding) []string {
 	if f.Code == alarm.Quorum || f.Code == alarm.Lease {
 		return a.lostQuorum()
 	}
+	if f.Code == alarm.Alone {
+		return a.voters()
+	}
 	svc := a.serviceOf(f.About)
 	if svc == nil {
 		return nil
@@ -121,14 +124,14 @@ func (a *absences) lostQuorum() []string {
 	return a.voters()
 }
 
-// voters accounts for the voters that do not count.
+// voters accounts for the voters that do not count because of a fault of their own.
 func (a *absences) voters() []string {
 	if a.Quorum == nil {
 		return nil
 	}
 	var faulty []string
 	for i := range a.Quorum.Voters {
-		if v := &a.Quorum.Voters[i]; v.Fault != "" {
+		if v := &a.Quorum.Voters[i]; v.Fault != "" && !v.Waiting() {
 			faulty = append(faulty, v.Name)
 		}
 	}

@@ -144,6 +144,10 @@ func headline(causes []api.Problem) api.Problem {
 		}
 	}
 	sum.Subject = "nodes " + someOf(names)
+	if slices.ContainsFunc(causes, func(p api.Problem) bool { return p.Code == alarm.StorageWitness }) {
+		sum.Subject = someOf(names)
+		sum.Text = "are not available"
+	}
 	return sum
 }
 

@@ -62,7 +62,7 @@ func QuorumBadge(q *api.Quorum) Badge {
 	switch {
 	case q.Set == 0:
 		return Badge{LevelFailed, "not formed"}
-	case !q.Reached, q.Healthy() <= len(q.Voters)/2:
+	case !q.Reached, q.Healthy() < q.Needed():
 		return Badge{LevelFailed, "lost"}
 	case q.Healthy() < max(len(q.Voters), 3): // fewer than three survive no failure
 		return Badge{LevelDegraded, "degraded"}
@@ -73,7 +73,7 @@ func QuorumBadge(q *api.Quorum) Badge {
 // VoterLevel assesses a voter. One that cannot write still renews leases.
 func VoterLevel(v *api.Voter) Level {
 	switch {
-	case v.Unwritable:
+	case v.Unwritable, v.Waiting():
 		return LevelDegraded
 	case v.Fault != "":
 		return LevelFailed

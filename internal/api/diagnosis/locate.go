@@ -90,7 +90,7 @@ func Isolation(s *api.Snapshot) string {
 
 // Alone is Isolation for people. A node that has quorum with a witness is not alone, unless it is itself cut off.
 func Alone(s *api.Snapshot) string {
-	if q := s.Quorum; q != nil && q.Reached && q.Responding() > 1 && !Blind(s) {
+	if q := s.Quorum; q != nil && q.Reached && (q.Responding() > 1 || q.Storage() != nil) && !Blind(s) {
 		return ""
 	}
 	return Isolation(s)

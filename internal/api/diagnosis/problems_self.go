@@ -45,7 +45,7 @@ func (v *view) alarmFinding(a *api.Alarm) finding {
 	f.raised = true
 	switch q := v.Quorum; {
 	case code == alarm.Quorum && q != nil && q.Set > 0 && !q.Reached && !v.blind:
-		return f.or("only if most voters are permanently lost", recoverAction())
+		return f.or(recoveryCondition(q), recoverAction())
 	case code == alarm.Copy && f.Advice == alarm.Of(code).AdviceFor(a.Service, ""):
 		return f.advise("fix its device, or move the files away").or("if the device is a new one", addReplicaAction(a.Service, v.Node))
 	}

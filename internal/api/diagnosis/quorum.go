@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -30,6 +31,15 @@ func AssessLoss(q *api.Quorum) {
 	if more := len(units) - 3; more > 0 {
 		what += fmt.Sprintf(" and %d more", more)
 	}
+	for i := range q.Voters {
+		if v := &q.Voters[i]; q.Needs(v) {
+			v.Stops = units
+		}
+	}
+	if q.Storage() != nil && q.Set > 0 {
+		q.Loss = pairLoss(q, what)
+		return
+	}
 	var there, gone, unwritable []string
 	for i := range q.Voters {
 		switch v := &q.Voters[i]; {
@@ -41,13 +51,8 @@ func AssessLoss(q *api.Quorum) {
 			gone = append(gone, v.Name)
 		}
 	}
-	most := len(q.Voters)/2 + 1
+	most := q.Needed()
 	spare := len(there) - most
-	for i := range q.Voters {
-		if v := &q.Voters[i]; v.Fault == "" && spare <= 0 {
-			v.Stops = units
-		}
-	}
 	with := ""
 	if len(gone) > 0 {
 		with = "with " + joinNames(gone, "and") + " gone, "
@@ -69,6 +74,52 @@ func AssessLoss(q *api.Quorum) {
 	default:
 		q.Loss = with + fmt.Sprintf("any %d may fail", spare)
 	}
+}
+
+// pairLoss describes the effect of losses on two servers with a storage witness.
+func pairLoss(q *api.Quorum, what string) string {
+	var servers, faulty, others []string
+	for i := range q.Voters {
+		v := &q.Voters[i]
+		if v.IsStorage() {
+			continue
+		}
+		servers = append(servers, v.Name)
+		if v.Fault != "" {
+			faulty = append(faulty, v.Name)
+		}
+		if v.Name != q.Alone {
+			others = append(others, v.Name)
+		}
+	}
+	storage := q.Storage()
+	switch {
+	case q.OutbidBy != "":
+		return fmt.Sprintf("%s may have continued alone, so %s cannot run here until it responds", q.OutbidBy, what)
+	case q.Alone != "" && !q.Reached:
+		return fmt.Sprintf("%s has continued alone, so %s cannot run here until it responds", q.Alone, what)
+	case q.Alone != "":
+		return fmt.Sprintf("%s continues alone, and its loss stops %s until %s has rejoined", q.Alone, what, joinNames(others, "and"))
+	case faulty != nil && storage.Responds() && len(faulty) < len(servers):
+		return fmt.Sprintf("without %s, the race on %s decides whether %s can run", faulty[0], storage.Name, what)
+	case faulty != nil && !storage.Responds():
+		return fmt.Sprintf("without %s, %s cannot run", joinNames(append(faulty, storage.Name), "and"), what)
+	case faulty != nil, !q.Reached:
+		return fmt.Sprintf("without both %s, %s cannot run here", joinNames(servers, "and"), what)
+	case storage.Unconfirmed:
+		return fmt.Sprintf("until %s is confirmed, the loss of %s may stop %s", storage.Name, joinNames(servers, "or"), what)
+	case storage.Fault != "":
+		return fmt.Sprintf("while %s is unusable, the loss of %s stops %s", storage.Name, joinNames(servers, "or"), what)
+	}
+	return "any one may fail"
+}
+
+// recoveryCondition says when a node without quorum may be told to recover it.
+func recoveryCondition(q *api.Quorum) string {
+	if winner := cmp.Or(q.OutbidBy, q.Alone); winner != "" {
+		return "only if " + winner + " is permanently lost"
+	}
+	return "only if most voters are permanently lost"
 }
 
 // joinNames lists names with a conjunction before the last one.

@@ -24,6 +24,9 @@ func Survives(s *api.Snapshot) api.Survives {
 	if s.Quorum != nil {
 		for i := range s.Quorum.Voters {
 			voter := &s.Quorum.Voters[i]
+			if voter.IsStorage() { // no lease depends on it, and it has no power to lose
+				continue
+			}
 			// A voter that this node cannot use may still be needed by a lease holder.
 			if f := lossOf(s, api.FailedVoter, voter.Name, all); findFailure(&v, f.Line) == nil && (voter.Fault == "" || len(f.Lost) > 0) {
 				v.Failures = append(v.Failures, f)
@@ -147,6 +150,8 @@ func quorumWithout(s *api.Snapshot, holder *api.Node, voter string) *api.Verdict
 		return unknown(api.CauseStale, "%s has stopped confirming its state")
 	case e.Voters == 0:
 		return unknown(api.CausePending, "%s has not heard from all voters since its start")
+	case !e.QuorumWithout(voter) && s.Quorum != nil && s.Quorum.Alone == voter:
+		return &api.Verdict{Answer: api.AnswerNo, Cause: api.CauseQuorum, Reason: voter + " continues alone, and is the only voter"}
 	case !e.QuorumWithout(voter):
 		return &api.Verdict{Answer: api.AnswerNo, Cause: api.CauseQuorum, Reason: "without " + voter + ", " + holder.Title() + " would have no majority of voters that answer and can write"}
 	}

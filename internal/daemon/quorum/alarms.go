@@ -20,19 +20,18 @@ func (q *Quorum) Tick(now time.Duration) {
 		q.raise(alarm.Quorum, "", api.Alarm{Text: q.fault})
 		return
 	}
-	s := q.leases().status.Load()
+	s := q.currentStatus()
 	q.reportVoters(s, now)
 	q.tickWatchdog(now)
 	if !s.hasQuorum && now > q.leases().started+q.leases().length/2 {
-		text := "no quorum: this node cannot reach a majority of the voters, so strict services cannot run here"
-		if s.bootstrapConflict != "" {
-			text = "the voters have not formed a quorum, so strict services cannot run: " + s.bootstrapConflict
-		}
-		q.raise(alarm.Quorum, "", api.Alarm{Text: text})
+		q.raise(alarm.Quorum, "", noQuorumAlarm(s))
 	}
 	for i := range s.voters {
-		q.raise(alarm.Voter, s.voters[i].Node, q.voterAlarm(now, &s.voters[i], s.voters))
+		if v := &s.voters[i]; !v.IsStorage() {
+			q.raise(alarm.Voter, v.Node, q.voterAlarm(now, v, s.voters))
+		}
 	}
+	q.raisePairAlarms(now, s)
 	if lines := q.fileDifferences(&s.set); lines != nil {
 		q.raise(alarm.Voters, "", api.Alarm{Text: "quorum.voters differs from the current voters: " + lines[0]})
 	}
@@ -52,7 +51,7 @@ func (q *Quorum) Tick(now time.Duration) {
 		q.raise(alarm.Voter, c.Name, api.Alarm{Text: q.fault})
 	}
 	_, listed := c.Quorum.Voter(c.Name)
-	if v := q.ownVoter(); v != nil && (listed || indexOf(s.set.Members, c.Name) >= 0) { // This node reaches its own voter without the port, so nothing else shows this fault here.
+	if v := q.ownVoter(); v != nil && (listed || indexOf(s.set.Hosts(), c.Name) >= 0) { // This node reaches its own voter without the port, so nothing else shows this fault here.
 		q.raise(alarm.Listen, "votes", api.Alarm{Text: v.Binding().Fault})
 	}
 }

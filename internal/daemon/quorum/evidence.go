@@ -26,21 +26,35 @@ func (q *Quorum) reportVoters(s *status, now time.Duration) {
 
 // awaitsVoters reports whether more voters may become usable by waiting. One that has reported a fault will not.
 func awaitsVoters(s *status) bool {
-	return !s.hasQuorum || s.unenforced != "" || slices.ContainsFunc(s.voters, func(a lease.VoterStatus) bool { return !a.Responding })
+	awaited := func(a lease.VoterStatus) bool { return !a.Responding || a.Unknown || a.Absent }
+	return !s.hasQuorum || s.unenforced != "" || slices.ContainsFunc(s.voters, awaited)
 }
 
 // usableVoters returns the voters from which this node could get a lease. There are none while it has no quorum, while
-// it yields because of its disk, or while it has no enforcer and so cannot use a lease.
+// it yields because of its disk, or while it has no enforcer and so cannot use a lease. A server that continues alone
+// is the only voter.
 func usableVoters(s *status, now time.Duration) node.Voters {
-	v := node.Voters{Total: len(s.voters)}
+	voters := s.voters
+	if alone := s.set.Alone(); alone != "" {
+		voters = slices.DeleteFunc(slices.Clone(voters), func(a lease.VoterStatus) bool { return a.Node != alone })
+	}
+	v := node.Voters{Total: len(voters)}
 	if !s.hasQuorum || s.yields || s.unenforced != "" {
 		return v
 	}
-	for i := range s.voters {
-		a := &s.voters[i]
-		if answers := a.Responding || a.Since > 0 && now < a.Since+unusableAfter; answers && !a.StorageLost && a.WriteFault == "" {
-			v.Usable = append(v.Usable, a.Node)
+	for i := range voters {
+		if usable(&voters[i], now) {
+			v.Usable = append(v.Usable, voters[i].Node)
 		}
 	}
 	return v
+}
+
+// usable reports whether a voter counts towards protection. A storage witness needs recent evidence from both servers.
+func usable(a *lease.VoterStatus, now time.Duration) bool {
+	if a.IsStorage() {
+		return a.Responding && !a.Unknown
+	}
+	answers := a.Responding || a.Since > 0 && now < a.Since+unusableAfter
+	return answers && !a.StorageLost && a.WriteFault == ""
 }

@@ -110,6 +110,7 @@ type status struct {
 	bootstrapConflict string // which configurations name different voters
 	units             map[string]lease.Status
 	unenforced        string // why no strict service can start; empty if one can
+	pair              pairStatus
 }
 
 // statusInterval limits how often the status is rebuilt.
@@ -128,5 +129,6 @@ func (l *leases) storeStatus(now time.Duration) {
 		s.unenforced = "the enforcer, which stops them if srrd fails, keeps exiting"
 	}
 	s.awaits, s.changing = l.manager.Changing()
+	s.pair = newPairStatus(now, l.manager, s, l.status.Load())
 	l.status.Store(s)
 }

@@ -31,20 +31,23 @@ func (q *Quorum) View() *api.Quorum {
 	if q.idle() {
 		return nil
 	}
-	s, name := q.leases().status.Load(), q.host.Config().Name
+	s, name := q.currentStatus(), q.host.Config().Name
 	v := &api.Quorum{
 		Node: name, Set: s.set.Version, Reached: s.hasQuorum, LeaseSeconds: q.leases().length.Seconds(),
 		Voters: make([]api.Voter, 0, len(s.voters)), Leases: leaseViews(name, q.strict, s.units),
-		Differs: q.fileDifferences(&s.set), Alone: s.set.Alone(),
+		Differs: q.fileDifferences(&s.set), Alone: s.set.Alone(), OutbidBy: s.pair.outbidBy,
 	}
 	v.Watchdog = q.watchdogView()
-	if s.changing {
+	if s.changing && (s.storage() == nil || s.awaits != "") { // the servers of a storage witness change the set by themselves
 		v.Changing = cmp.Or(s.awaits, "the responses of the voters")
 	}
 	for i := range s.voters {
 		v.Voters = append(v.Voters, q.voterView(&s.voters[i], s.voters))
 	}
-	v.Reached = v.Reached && (v.Alone != "" || v.Responding() > len(v.Voters)/2)
+	if s.pair.faultSince > 0 {
+		v.Storage().Since = subsystem.WallTime(s.pair.faultSince)
+	}
+	v.Reached = v.Reached && v.Responding() >= v.Needed()
 	diagnosis.AssessLoss(v)
 	return v
 }
@@ -54,9 +57,11 @@ func (q *Quorum) Model() *whatif.Quorum {
 	if q.idle() {
 		return nil
 	}
-	m := &whatif.Quorum{Lease: q.leases().length}
-	for _, v := range q.leases().status.Load().voters {
-		m.Voters = append(m.Voters, whatif.Voter{Member: v.Member, Answers: v.Responding && !v.StorageLost && v.WriteFault == ""})
+	s := q.currentStatus()
+	m := &whatif.Quorum{Lease: q.leases().length, Alone: cmp.Or(s.set.Alone(), s.pair.outbidBy)}
+	for _, v := range s.voters {
+		answers := v.Responding && !v.StorageLost && v.WriteFault == "" && v.Fault == ""
+		m.Voters = append(m.Voters, whatif.Voter{Member: v.Member, Answers: answers})
 	}
 	return m
 }
@@ -68,7 +73,11 @@ func (q *Quorum) voterView(a *lease.VoterStatus, all []lease.VoterStatus) api.Vo
 	}
 	switch {
 	case a.IsStorage():
-		v.Address, v.Device, v.Fault = "", a.Device, a.Fault
+		v.Address, v.Device = "", a.Device
+		v.Fault, v.Unconfirmed = storageFault(a), a.Unknown && a.Fault == ""
+		if !a.Responding {
+			v.RoundTripSeconds = 0
+		}
 	case !a.Responding:
 		v.Fault, v.RoundTripSeconds = "does not answer", 0
 		if err := q.leases().client.Fault(a.Node); err != nil {
@@ -76,6 +85,8 @@ func (q *Quorum) voterView(a *lease.VoterStatus, all []lease.VoterStatus) api.Vo
 		}
 	case a.StorageLost:
 		v.Fault = "it has lost its voting state: " + readmitAdvice(a.Node, all)
+	case a.Absent && a.WriteFault == "":
+		v.Fault, v.Rejoining = "has not rejoined yet", true
 	default:
 		v.NoteWriteFault(a.WriteFault)
 	}
@@ -88,12 +99,15 @@ func readmitAdvice(node string, voters []lease.VoterStatus) string {
 	var all, kept []string
 	for i := range voters {
 		all = append(all, voters[i].Node)
-		if !voters[i].StorageLost {
+		if !voters[i].StorageLost && !voters[i].IsStorage() {
 			kept = append(kept, voters[i].Node)
 		}
 	}
 	if a := readmit(node, voters); a != nil {
 		return a.Command()
+	}
+	if len(kept) > 0 && hasStorage(voters) {
+		return kept[0] + " readmits it as soon as it can use the storage witness"
 	}
 	advice := "srrctl quorum recover " + strings.Join(all, " ")
 	if len(kept) > 0 {
@@ -102,13 +116,18 @@ func readmitAdvice(node string, voters []lease.VoterStatus) string {
 	return advice
 }
 
-// readmit is the action for a voter without its state; nil if no majority has kept theirs.
+// readmit is the action for a voter without its state; nil if no majority has kept theirs. The servers of a storage
+// witness readmit each other.
 func readmit(node string, voters []lease.VoterStatus) *api.Action {
 	kept := slices.DeleteFunc(slices.Clone(voters), func(a lease.VoterStatus) bool { return a.StorageLost })
-	if len(kept) <= len(voters)/2 {
+	if len(kept) <= len(voters)/2 || hasStorage(voters) {
 		return nil
 	}
 	return api.ReadmitAction(node)
+}
+
+func hasStorage(voters []lease.VoterStatus) bool {
+	return slices.ContainsFunc(voters, func(v lease.VoterStatus) bool { return v.IsStorage() })
 }
 
 // fileDifferences lists what to correct in quorum.voters. A shared cluster has its voters in the history instead.

@@ -29,6 +29,13 @@ type Source struct {
 	Disk func(service string) *Disk
 	// Expected are the nodes that the configuration names, whether they are heard or not.
 	Expected []Expected
+	Pair     Pair
+}
+
+// Pair describes a quorum with a storage witness. The zero value stands for any other.
+type Pair struct {
+	Storage string // its name
+	Alone   string // the server that continues alone; empty: both vote
 }
 
 // View builds successive snapshots. It remembers when each state began, and the last known state of silent nodes. The

@@ -214,8 +214,10 @@ func (a *assessor) takeover(svc *api.Service, holder *api.Instance, f *failover)
 	case v.Answer == api.AnswerNo, r.Report == 0 && !v.Yes():
 	case r.Report == 0: // its node record had no room for the evidence
 		return unknown(api.CauseStale, "the standby "+name+" does not confirm its state")
+	case holder.Has(api.FlagStrict) && a.src.Pair.Alone != "":
+		return no(api.CauseQuorum, a.src.Pair.Alone+" continues alone, and no other node can replace it until the other server has rejoined")
 	case holder.Has(api.FlagStrict) && r.Voters > 0 && !r.QuorumWithout(holder.Node):
-		return no(api.CauseQuorum, "without "+holder.Title()+", the standby "+name+" would have no majority of voters that answer and can write")
+		return no(api.CauseQuorum, a.quorumFault(holder.Title(), name, r.Usable))
 	case a.stale(next.Node):
 		return unknown(api.CauseStale, "the standby "+name+" has stopped confirming its state")
 	case holder.Has(api.FlagStrict) && r.Voters == 0:
@@ -224,6 +226,14 @@ func (a *assessor) takeover(svc *api.Service, holder *api.Instance, f *failover)
 		return no(api.CauseFencing, "the standby "+name+" cannot use the fence device of "+holder.Title()+", and would wait for the lease to expire")
 	}
 	return v
+}
+
+// quorumFault says why a standby with these usable voters would have no quorum without the holder.
+func (a *assessor) quorumFault(holder, standby string, usable []uint32) string {
+	if storage := a.src.Pair.Storage; storage != "" && len(usable) > 1 && !slices.Contains(usable, discovery.NameHash(storage)) {
+		return "the standby " + standby + " has no recent evidence that both servers can use the storage witness " + storage
+	}
+	return "without " + holder + ", the standby " + standby + " would have no majority of voters that answer and can write"
 }
 
 // noStandby says why no other node is eligible, by the best of them.

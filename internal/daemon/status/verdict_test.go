@@ -35,6 +35,8 @@ type verdictCase struct {
 	on      string               // the nodes that answer; default n1
 	served  string               // default: yes n1
 	protect string
+	pair    status.Pair // n3 stands for the storage witness
+	reason  string      // a part of the reason of protect
 }
 
 const shop = "service disk resource critical group=shop" + ranked + ";service cache group=shop" + ranked +
@@ -135,6 +137,9 @@ var verdictCases = []verdictCase{
 	{name: "fence device of another node", build: strict, edit: cannotFence("n3"), protect: "yes n2"},
 	{name: "voter off", build: strict, faults: "power-off n3", protect: "no quorum n2"},
 	{name: "voter cannot write", build: strict, faults: "disk n3 full", on: "n1 n2 n3", protect: "no quorum n2"},
+	{name: "storage witness", build: strict, pair: status.Pair{Storage: "n3"}, protect: "yes n2"},
+	{name: "storage unusable", build: strict, faults: "power-off n3", pair: status.Pair{Storage: "n3"}, protect: "no quorum n2", reason: "no recent evidence"},
+	{name: "server alone", build: strict, pair: status.Pair{Storage: "n3", Alone: "n1"}, protect: "no quorum n2", reason: "n1 continues alone"},
 	{name: "overlapping move", build: pair + " overlap=30s", faults: "do n1 move web n2", wait: 3 * time.Second, on: "n1 n2 n3", protect: "yes n2"},
 	{name: "stale standby", build: pair, faults: "stale n2", wait: 160 * time.Second, on: "n1 n2 n3", protect: "unknown stale n2"},
 	{name: "one report missed", build: pair, faults: "stale n2", wait: 100 * time.Second, protect: "yes n2"},
@@ -198,7 +203,7 @@ func (vc verdictCase) run(t *testing.T) {
 	pass(cmp.Or(vc.wait, 70*time.Second))
 	for _, name := range strings.Fields(cmp.Or(vc.on, "n1")) {
 		h := c.world.Host(name)
-		src := &status.Source{Core: h.Core().Snapshot(), RouterID: h.ID, Name: name, Now: h.Wall(), Boot: h.Now().Boot}
+		src := &status.Source{Core: h.Core().Snapshot(), RouterID: h.ID, Name: name, Now: h.Wall(), Boot: h.Now().Boot, Pair: vc.pair}
 		if vc.edit != nil {
 			vc.edit(&src.Core)
 		}
@@ -211,6 +216,9 @@ func (vc verdictCase) run(t *testing.T) {
 			if !v.Green() && !slices.ContainsFunc(diagnosis.Problems(&s), func(p api.Problem) bool { return p.Severity != api.Notice || v.Severity() == api.Notice }) {
 				t.Errorf("on %s: %+v is no problem", name, v)
 			}
+		}
+		if !strings.Contains(web.Protected.Reason, vc.reason) {
+			t.Errorf("on %s: the reason %q lacks %q", name, web.Protected.Reason, vc.reason)
 		}
 		if web.Protected.Cause == api.CauseOldVersion && diagnosis.Degraded(diagnosis.Problems(&s)) {
 			t.Errorf("on %s: an old version raises an alarm: %+v", name, diagnosis.Problems(&s))

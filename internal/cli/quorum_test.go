@@ -91,3 +91,25 @@ func TestQuorumOnWitness(t *testing.T) {
 		}
 	}
 }
+
+// TestStorageWitnessOutput shows status and quorum in each state of two servers with a storage witness.
+func TestStorageWitnessOutput(t *testing.T) {
+	for name, c := range map[string]struct {
+		snapshot api.Snapshot
+		code     int
+	}{
+		"healthy":      {apitest.Pair(), exitOK},
+		"peer-down":    {apitest.Pair(apitest.PeerDown), exitDegraded},
+		"storage-down": {apitest.Pair(apitest.Rejoining, apitest.StorageDown), exitDegraded},
+		"outbid":       {apitest.Pair(apitest.Outbid), exitDegraded},
+	} {
+		s := newShell(t)
+		s.fake.SetSnapshot(c.snapshot)
+		_, status, _ := s.run(t.Context(), "status")
+		code, quorum, errOut := s.run(t.Context(), "quorum")
+		if code != c.code {
+			t.Errorf("%s: exit %d, %s", name, code, errOut)
+		}
+		golden(t, "testdata/pair-"+name+".txt", status+"\n"+quorum)
+	}
+}

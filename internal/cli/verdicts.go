@@ -70,15 +70,7 @@ func (p *printer) printRedundancy(s *api.Snapshot) {
 	p.heading("Quorum")
 	var voters []string
 	for i := range q.Voters {
-		v := &q.Voters[i]
-		name := v.Name
-		switch {
-		case v.IsStorage():
-			name = "storage witness " + name
-		case s.IsWitness(v):
-			name = "witness " + name
-		}
-		voters = append(voters, joinFact(name, v.Fault))
+		voters = append(voters, voterSummary(s, &q.Voters[i]))
 	}
 	count := rated(diagnosis.QuorumBadge(q).Level, fmt.Sprintf("%d of %d voters count", q.Healthy(), len(q.Voters)))
 	p.line(count, text(" ("+strings.Join(voters, ", ")+"); "+q.Loss))
@@ -88,6 +80,21 @@ func (p *printer) printRedundancy(s *api.Snapshot) {
 			p.line(text("Replicas of "+s.Services[i].Name+": "), rated(diagnosis.MirrorLevel(m), replicaSummary(m)))
 		}
 	}
+}
+
+// voterSummary names a voter and its fault. That of a storage witness includes a remedy, and is left to its alarm.
+func voterSummary(s *api.Snapshot, v *api.Voter) string {
+	switch {
+	case v.Unconfirmed:
+		return "storage witness " + v.Name + ": not confirmed"
+	case v.IsStorage() && v.Fault != "":
+		return "storage witness " + v.Name + ": unusable"
+	case v.IsStorage():
+		return "storage witness " + v.Name
+	case s.IsWitness(v):
+		return joinFact("witness "+v.Name, v.Fault)
+	}
+	return joinFact(v.Name, v.Fault)
 }
 
 func replicaSummary(m *api.Mirror) string {

@@ -84,9 +84,7 @@ func quorumMetrics(e *exposition, q *api.Quorum, now time.Time) {
 	watchdogMetrics(e, q.Watchdog)
 	e.one("srr_voters", "gauge", "Voters in the voter set.", float64(len(q.Voters)))
 	e.one("srr_voters_needed", "gauge", "Voters that make a majority; 1 while a server continues alone.", float64(q.Needed()))
-	if q.Storage() != nil {
-		e.one("srr_quorum_alone", "gauge", "Whether one server of a storage witness continues alone, so that its loss stops strict services.", boolValue(q.Alone != ""))
-	}
+	e.one("srr_quorum_alone", "gauge", "Whether one server of a storage witness continues alone, so that its loss stops strict services.", boolValue(q.Alone != ""))
 	e.one("srr_voters_usable", "gauge", "Voters that respond to this node and whose votes count.", float64(q.Healthy()))
 	e.family("srr_voter_answers", "gauge", "Whether a voter responds to this node and has no fault of its own.")
 	for i := range q.Voters {

@@ -53,9 +53,12 @@ func storageAlarm(now time.Duration, s *status, self string) api.Alarm {
 		effect = s.set.Absent.Node + " cannot rejoin"
 	}
 	a := api.Alarm{Text: fmt.Sprintf("the storage witness %s is unusable, so %s: %s", v.Node, effect, v.Fault), Absent: v.Node}
-	if v.StorageLost {
-		a.Action = api.ReadmitAction(v.Node)
-		a.Advice = "restore the path; or, if the storage was replaced or erased: " + a.Action.Command()
+	switch readmit := api.ReadmitAction(v.Node); {
+	case v.StorageLost:
+		a.Action = readmit
+		a.Advice = "restore the path; or, if the storage was replaced: " + readmit.Command()
+	case s.set.Version > 0 && !v.Responding:
+		a.Advice = "repair the storage, or this node's access to it; if it was erased: " + readmit.Command()
 	}
 	return a
 }

@@ -34,10 +34,11 @@ type ownVoter struct {
 
 // contact is what the polls show of the peer's voter.
 type contact struct {
-	node  string
-	heard time.Duration // its last response that counts
-	since time.Duration // the first one after a silence; 0: none yet
-	quiet bool          // it grants no new lease
+	node   string
+	heard  time.Duration // its last response that counts
+	since  time.Duration // the first one after a silence; 0: none yet
+	quiet  bool          // it grants no new lease
+	tested bool          // its node can use the storage witness
 }
 
 // raceClaim is the claim number of Bid, Concede and Win. Their round has the version of the set and the kind.
@@ -132,7 +133,7 @@ func (a *arbiter) follow(now time.Duration) {
 	a.asked = 0
 	a.peer.quiet = false
 	s := a.storage(p.set.Storage.Device)
-	if s == nil || a.race.row < 0 {
+	if s == nil || a.race.row < 0 || p.set.Version == 0 {
 		a.peer = contact{}
 		return
 	}
@@ -154,9 +155,11 @@ func (a *arbiter) poll(now time.Duration) {
 		a.pollOwnVoter()
 		return
 	}
+	tested := a.witnessFault(now) == ""
 	for _, m := range p.set.Hosts() {
-		p.send(m, Request{Kind: Read, Round: pollRound})
+		p.send(m, Request{Kind: Read, Round: pollRound, Tested: tested && m.Node == p.node})
 	}
+	a.checkSharing(now, tested)
 }
 
 // pollOwnVoter learns the StorageID for the marks of a server whose storage witness does not vote yet.
@@ -195,6 +198,7 @@ func (a *arbiter) handlePeer(now time.Duration, resp *Response) {
 	}
 	a.peer.heard = now
 	a.peer.quiet = resp.Verdict == Yes && resp.Wait > 0
+	a.peer.tested = resp.Tested
 	a.race.ready = false
 }
 
@@ -219,7 +223,7 @@ func (a *arbiter) advance(now time.Duration) {
 		p.send(p.set.Hosts()[a.race.row], Request{Kind: kind, Claim: raceClaim, Round: a.race.version<<8 | uint64(kind)})
 	}
 	for _, s := range a.storages {
-		races := racing && s.device == p.set.Storage.Device
+		races := racing && s.device == p.set.Storage.Device && !s.split
 		urgent := races && s.fault == "" && a.race.nextWrite() >= 0 && s.id == p.set.Storage.StorageID
 		if races {
 			s.next = min(s.next, now+a.timing.pollInterval()/2)

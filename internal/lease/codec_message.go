@@ -7,7 +7,7 @@ import (
 
 // Encode appends the wire form of the request to b.
 func (req *Request) Encode(b []byte) []byte {
-	c := pairEncoder(b, req.Reserved > 0 || req.Next.needsFormat2())
+	c := pairEncoder(b, req.Reserved > 0 || req.Tested || req.Next.needsFormat2())
 	req.code(&c)
 	return c.b
 }
@@ -21,7 +21,7 @@ func DecodeRequest(b []byte) (req Request, err error) {
 
 // Encode appends the wire form of the response to b.
 func (resp *Response) Encode(b []byte) []byte {
-	c := pairEncoder(b, resp.Reserved > 0 || resp.Set.needsFormat2())
+	c := pairEncoder(b, resp.Reserved > 0 || resp.Tested || resp.Set.needsFormat2())
 	resp.code(&c)
 	return c.b
 }
@@ -74,6 +74,7 @@ func (req *Request) code(c *coder) {
 	c.duration("wait", &req.Wait, ReservedFor(MaxLength))
 	if c.paired {
 		c.duration("reserved", &req.Reserved, ReservedFor(MaxLength))
+		c.flag("tested", &req.Tested)
 	}
 }
 
@@ -89,6 +90,7 @@ func (resp *Response) code(c *coder) {
 	resp.Set.code(c)
 	if c.paired {
 		c.duration("reserved", &resp.Reserved, ReservedFor(MaxLength))
+		c.flag("tested", &resp.Tested)
 	}
 }
 

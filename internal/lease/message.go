@@ -61,6 +61,8 @@ type Request struct {
 	Wait    time.Duration // Begin: how long leases granted by the former voters may still run
 	// Reserved takes the place of Wait if the leases that may still run are those of the holders in Entries.
 	Reserved time.Duration
+	// Tested says that the sender can use the storage witness. Only a node's polls of its own voter have it.
+	Tested bool
 }
 
 // Verdict is the result of a request.
@@ -89,4 +91,6 @@ type Response struct {
 	// Set is the newest set that the voter knows. With version 0 it has never been in a set, and the members are its
 	// configured voters.
 	Set Set
+	// Tested is that of the last poll by the voter's own node, in the response to a poll.
+	Tested bool
 }

@@ -63,6 +63,9 @@ type storage struct {
 	confirmed map[string]time.Duration // by server: when this node wrote the newest mark that it has seen
 	roundTrip time.Duration
 	since     time.Duration // when the storage began or ceased to work
+
+	doubted time.Duration // since when both servers can use it without a confirmation; 0: that is not so
+	split   bool          // that has lasted, so each server has its own copy and could win there
 }
 
 // storageAccess is a pending StorageRequest.
@@ -168,6 +171,22 @@ func (a *arbiter) sharingFault(now time.Duration, s *storage, server string) str
 	}
 	return fmt.Sprintf("%s and %s do not see each other's writes to %s: both must have it in quorum.voters, and reach the same storage "+
 		"without a cache; srrctl status on %[2]s shows whether it can use it", a.proposer.node, server, s.device)
+}
+
+// checkSharing detects that the servers use different copies of the storage witness, as after a volume was cloned. This
+// node then takes no part in races until it sees its peer's writes again.
+func (a *arbiter) checkSharing(now time.Duration, tested bool) {
+	s := a.storage(a.proposer.set.Storage.Device)
+	switch {
+	case a.recent(now, s.confirmed[a.peer.node]):
+		s.doubted, s.split = 0, false
+	case !tested || !a.peer.tested || !a.peerResponds(now):
+		s.doubted = 0
+	case s.doubted == 0:
+		s.doubted = now
+	case now >= s.doubted+a.timing.evidenceAge()/2:
+		s.split = true
+	}
 }
 
 // recent reports whether evidence still counts.

@@ -41,7 +41,7 @@ func (a *arbiter) witnessStatus(now time.Duration) VoterStatus {
 	status.StorageLost = a.replaced(s)
 	if fault := a.sharingFault(now, s, a.peer.node); status.Responding && fault != "" {
 		status.Unknown = true
-		if a.peerResponds(now) && now >= max(a.peer.since, s.since)+a.timing.evidenceAge() {
+		if s.split || a.peerResponds(now) && now >= max(a.peer.since, s.since)+a.timing.evidenceAge() {
 			status.Fault = fault
 		}
 	}

@@ -50,7 +50,8 @@ type Voter struct {
 	services map[string]*slot
 	listed   []Member
 	outdated bool
-	known    Set // see ObserveSet
+	tested   bool // see Response.Tested
+	known    Set  // see ObserveSet
 	// barrier is the write count that every response waits for: the last write that has changed the set or raised
 	// Head.Longest, or a later one that is durable.
 	barrier uint64
@@ -193,6 +194,7 @@ func (v *Voter) dispatch(now time.Duration, from string, req *Request, resp *Res
 	switch req.Kind {
 	case Read:
 		v.read(now, from, req.Entries, resp)
+		v.relayTest(from, req, resp)
 	case Prepare:
 		return v.prepare(now, from, req, resp)
 	case Write:

@@ -37,6 +37,18 @@ func (v *Voter) win(self int, resp *Response) Save {
 	return save
 }
 
+// relayTest tells the peer whether this voter's node can use the storage witness.
+func (v *Voter) relayTest(from string, req *Request, resp *Response) {
+	h := &v.head
+	if req.Claim != 0 || req.Round != pollRound {
+		return
+	}
+	if i := index(h.Set.Members, from); i >= 0 && h.Set.Members[i].StorageID == h.StorageID {
+		v.tested = req.Tested
+	}
+	resp.Tested = v.tested
+}
+
 // knowsHolders reports whether the voter knows who holds each lease that may still run, and takes no part in fencing.
 // Between sets with a storage witness it then hands over its reservations, and the next voters need no quiet period.
 func (v *Voter) knowsHolders(now time.Duration) bool {

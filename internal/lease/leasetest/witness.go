@@ -10,6 +10,7 @@ import (
 // witnessWorld is the ground truth of the schedules with a storage witness.
 type witnessWorld struct {
 	devices   map[string]*witnessDevice
+	clone     *witnessDevice   // the second host uses this copy instead; nil: it does not
 	faults    int              // per cent of the accesses that are slow, fail, or whose write lands again
 	down      [5]time.Duration // the host's accesses fail until then
 	hung      [5]time.Duration // they do not complete until then
@@ -62,6 +63,9 @@ func (w *world) storageDelay() time.Duration {
 func (h *host) accessWitness(req lease.StorageRequest) {
 	w, life := h.world, h.life
 	d := w.witness.devices[req.Device]
+	if h.index == 1 && w.witness.clone != nil {
+		d = w.witness.clone
+	}
 	if req.Write != nil && len(req.Read) > 4 && req.WriteAt >= req.Read[4] {
 		w.logf("%s writes row %d for set %d", h.name, req.WriteAt-req.Read[4], h.proposer.Set().Version)
 		w.witness.bid[h.index] = h.proposer.Set().Version

@@ -1,6 +1,7 @@
 package leasetest
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -105,6 +106,20 @@ func (w *world) checkPairRestored() {
 			}
 		}
 	}
+}
+
+// planClone gives one server a copy of the storage, and later cuts the link between the servers. They must have noticed.
+func (w *world) planClone() {
+	w.calm = true
+	w.truth.units["one"] = &unit{services: []string{"one"}, hosts: []int{0, 1}}
+	w.operate(w.hosts[0])
+	w.at(5*length, func() {
+		d := w.witness.devices[witnessDevices[0]]
+		w.witness.clone = &witnessDevice{id: d.id, blocks: maps.Clone(d.blocks), shown: map[int][]byte{}}
+		w.settle()
+	})
+	w.at(9*length, func() { w.hosts[0].cut[1], w.hosts[1].cut[0] = true, true })
+	w.kind, w.ends = surviving, 13*length
 }
 
 // The single faults that two servers and a storage witness must survive.

@@ -27,3 +27,15 @@ func TestPairedSchedules(t *testing.T) {
 		t.Error("the schedules hardly race")
 	}
 }
+
+// TestClonedWitness: both servers would win, each on its own copy.
+func TestClonedWitness(t *testing.T) {
+	for seed := range uint64(5) {
+		w := newWorld(seed, nil)
+		w.useWitness()
+		w.planClone()
+		if v := w.play(); v != nil || len(w.witness.winners) > 0 {
+			t.Errorf("seed %d: %v; winners %v", seed, v, w.witness.winners)
+		}
+	}
+}

@@ -101,6 +101,10 @@ func (a *app) restore(ctx context.Context, saved *setup.Saved, site setup.Site, 
 		a.print.line(text("  strict services start when all voters have joined; if one has kept its former votes, they need srrctl quorum recover"))
 		a.print.line(text("  srrctl mirror accept SERVICE NODE for each mirror, with the node that has the newest data"))
 	}
+	if w := saved.Trust.Storage; saved.Trust.HasStorage() {
+		a.print.line(textf("  the storage witness %s is %s: unless the servers have kept their votes, clear it (remove the file, or zero the first MiB of the device)", w.Name, w.Device))
+		a.print.line(textf("  if this site lacks that storage: srrctl quorum replace %s %[1]s=/PATH, when both servers have joined", w.Name))
+	}
 	return a.startUnit(ctx, host, "srrd")
 }
 

@@ -41,6 +41,8 @@ type Change struct {
 	Restricts bool
 	// Moved are members that get another address. Those that are absent for that reason do not count against the majority.
 	Moved []string
+	// Validators are further servers that validate a change of the trust alone.
+	Validators []string
 	// Keep resolves a conflict: the change is based on this tip, and ends all other branches. It needs a Trust.
 	Keep *history.Entry
 }
@@ -219,13 +221,14 @@ func (r *Replica) each(servers []string, f func(name string, l *link) error) map
 }
 
 // validateOn has all servers validate changed documents. A change of the trust alone is validated only here and on
-// the servers that it moves, so that no fault of another server holds it up.
+// the servers that it moves or names, so that no fault of another server holds it up.
 func (r *Replica) validateOn(ctx context.Context, v *View, servers []string, base *history.Entry, c *Change) (map[string]Verdict, error) {
 	switch {
 	case c.Urgent:
 		return nil, nil
 	case c.Restricts, len(c.Documents) == 0 && c.Keep == nil:
-		servers = slices.DeleteFunc(slices.Clone(servers), func(name string) bool { return name != r.opt.Name && !slices.Contains(c.Moved, name) })
+		concerned := slices.Concat([]string{r.opt.Name}, c.Moved, c.Validators)
+		servers = slices.DeleteFunc(slices.Clone(servers), func(name string) bool { return !slices.Contains(concerned, name) })
 	}
 	p := &Proposal{Base: base.ID, Documents: c.Documents, Origins: c.Origins, Trust: c.Trust, Overridden: c.Overridden || c.Keep != nil, Restricts: c.Restricts}
 	p.Affected = slices.Compact(slices.Sorted(slices.Values(c.Affected)))

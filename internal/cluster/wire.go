@@ -26,9 +26,15 @@ const (
 	maxWanted = 10_000
 )
 
-// Level counts the compatible extensions of the history format. A member of level 1 follows Member.Renumbered and
-// Trust.Dissolved, and reports State.Strict.
-const Level = 1
+// The levels count the compatible extensions of the history format.
+const (
+	// LevelAddresses follows Member.Renumbered and Trust.Dissolved, and reports State.Strict.
+	LevelAddresses = 1
+	// LevelStorage follows Trust.Storage.
+	LevelStorage = 2
+	// Level is that of this version.
+	Level = LevelStorage
+)
 
 // State is what a member reports of itself.
 type State struct {

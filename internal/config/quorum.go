@@ -183,7 +183,8 @@ func (v *validator) strict(s *ServiceSection) {
 		}
 		hint := "add quorum: {voters: {NODE: ADDRESS, …}} with three voters to the main file, or remove the key"
 		if v.shared != nil {
-			hint = "a cluster has voters once it has three members: add a server or a witness with srrctl node add NAME=ADDRESS"
+			hint = "a cluster has voters once it has three members: add a server or a witness with srrctl node add NAME=ADDRESS; " +
+				"or give two servers a storage witness with srrctl quorum set SERVER SERVER NAME=/PATH"
 		}
 		v.failAt(at, hint, "%s needs voters, and there is no quorum", what)
 	}

@@ -181,7 +181,7 @@ func (d *Daemon) openAPI() {
 	d.server = apiserver.New(b, b, d.log)
 	d.server.SetSimulator(&simulator{d})
 	d.server.SetHost(b)
-	d.server.SetQuorumAdmin(foundingAdmin{admin{d.quorum, d.storage, d.fencing}, d.shared})
+	d.server.SetQuorumAdmin(sharedQuorumAdmin{admin{d.quorum, d.storage, d.fencing}, d.shared})
 	d.server.SetMeter(d.meter)
 	d.server.SetShared(d.shared)
 	d.server.Audit = d.audit

@@ -33,15 +33,12 @@ func (s sharedDaemon) Plan(ctx context.Context, next *config.Config) (config.Pla
 
 func (s sharedDaemon) AwaitedChanged() { s.d.reconfigure() }
 
-// foundingAdmin lets quorum set name the first voters of a shared cluster.
-type foundingAdmin struct {
+// sharedQuorumAdmin passes the quorum commands through the history of a shared cluster.
+type sharedQuorumAdmin struct {
 	admin
 	shared *shared.Shared
 }
 
-func (a foundingAdmin) ChangeVoters(ctx context.Context, c api.VoterChange) (api.Reply, error) {
-	if a.shared.LacksVoters() {
-		return a.shared.FoundVoters(ctx, c)
-	}
-	return a.admin.ChangeVoters(ctx, c)
+func (a sharedQuorumAdmin) ChangeVoters(ctx context.Context, c api.VoterChange) (api.Reply, error) {
+	return a.shared.ChangeVoters(ctx, c)
 }

@@ -58,7 +58,8 @@ func (s *Server) quorum(w http.ResponseWriter, r *http.Request) {
 		s.respond(w, http.StatusOK, snapshot.Quorum)
 	case snapshot.Shared != nil:
 		s.fail(w, r, &api.Refusal{
-			Rule: errNoQuorum.Rule, Text: errNoQuorum.Text, Advice: "add a third member with srrctl node add NAME=ADDRESS, or name three members with srrctl quorum set",
+			Rule: errNoQuorum.Rule, Text: errNoQuorum.Text, Advice: "add a third member with srrctl node add NAME=ADDRESS, or name three members with srrctl quorum set; " +
+				"two servers can use a storage witness: srrctl quorum set SERVER SERVER NAME=/PATH",
 		})
 	default:
 		s.fail(w, r, errNoQuorum)

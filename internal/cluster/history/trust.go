@@ -18,6 +18,7 @@ const MaxServers = 32
 type Trust struct {
 	Members   []Member  `json:"members"` // sorted by name
 	Voters    []string  `json:"voters,omitempty"`
+	Storage   Storage   `json:"storage,omitzero"` // zero: there is none
 	Authority Authority `json:"authority"`
 	// Steps remain to be done for a change of the members, in this order. Any server resumes them.
 	Steps []Step `json:"steps,omitempty"`
@@ -26,6 +27,15 @@ type Trust struct {
 	// Dissolved: the cluster has shrunk below three members, and each of them discards its votes.
 	Dissolved bool `json:"dissolved,omitempty"`
 }
+
+// Storage is a storage witness. It votes with the two servers in Trust.Voters, but it is no member.
+type Storage struct {
+	Name   string `json:"name"`
+	Device string `json:"device"`
+}
+
+// HasStorage reports whether a storage witness votes.
+func (t *Trust) HasStorage() bool { return t.Storage != Storage{} }
 
 // Member is a server or a witness. Without keys it is a vacancy, which a host fills by redeeming a token.
 type Member struct {

@@ -9,7 +9,11 @@ import (
 	"srr/internal/cluster/history"
 )
 
-const backupFormat = 1
+// A backup has the later format only if a storage witness votes, which an older version would leave out of a restore.
+const (
+	backupFormat  = 1
+	storageFormat = 2
+)
 
 // Backup is the content of a backup file. It has no private keys and no votes, but definitions may contain passwords.
 type Backup struct {
@@ -22,9 +26,12 @@ type Backup struct {
 	Stopped []string `json:"stopped,omitempty"`
 }
 
-// Encode returns the text of the file.
-func (b Backup) Encode() ([]byte, error) {
+// Encode returns the text of the file. The trust is that of Head.
+func (b Backup) Encode(t *history.Trust) ([]byte, error) {
 	b.Format = backupFormat
+	if t.HasStorage() {
+		b.Format = storageFormat
+	}
 	text, err := json.Marshal(b)
 	return append(text, '\n'), err
 }
@@ -42,9 +49,9 @@ func ReadBackup(text []byte) (*Saved, error) {
 	s := &Saved{}
 	err := json.Unmarshal(text, &s.Backup)
 	switch {
-	case s.Format > backupFormat:
+	case s.Format > storageFormat:
 		return nil, errors.New("a later version of SRR has made this backup: upgrade this host")
-	case err != nil || s.Format != backupFormat:
+	case err != nil || s.Format < backupFormat:
 		return nil, errors.New("this is not a complete backup of a shared cluster")
 	}
 	s.Trust, s.Documents, err = cluster.ReadArchive(s.History, s.Head)

@@ -22,7 +22,7 @@ func subject(m *history.Member) ca.Node {
 // Found creates the CA, the certificates of the root's author, and the history. Of the root's trust it uses the voters,
 // and the members without their keys. Vacant may prevent a new CA with an error. An interrupted call can be repeated.
 func Found(pki string, root cluster.Root, vacant func() error) error {
-	t := &history.Trust{Members: slices.Clone(root.Trust.Members), Voters: root.Trust.Voters}
+	t := &history.Trust{Members: slices.Clone(root.Trust.Members), Voters: root.Trust.Voters, Storage: root.Trust.Storage}
 	for i := range t.Members {
 		t.Members[i].TLSKey, t.Members[i].RecordKey, t.Members[i].Invitation = nil, nil, ""
 		t.Members[i].Former = netip.Addr{}

@@ -89,7 +89,7 @@ func (s *Shared) reuseWait(ctx context.Context, v *cluster.View, name string) st
 		}
 	}
 	x := s.situation(ctx, v)
-	voters := x.voters()
+	voters := x.granting()
 	if revocation == nil || len(voters) == 0 || !x.needsLeases() {
 		return ""
 	}

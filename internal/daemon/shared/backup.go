@@ -27,7 +27,7 @@ func (s *Shared) Backup(ctx context.Context) ([]byte, error) {
 	if snapshot := s.host.Snapshot(); snapshot != nil {
 		b.Stopped = stopped(snapshot)
 	}
-	return b.Encode()
+	return b.Encode(v.Trust)
 }
 
 // stopped returns the arguments of srrctl stop for all that an operator has stopped.

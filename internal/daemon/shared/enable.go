@@ -92,7 +92,11 @@ func (s *Shared) gatherMembers(ctx context.Context, c *config.Config, t *history
 		t.Members = append(t.Members, history.Member{Name: p.Name, RouterID: p.RouterID(), Peer: p.Address, Vote: netip.AddrPortFrom(p.Address.Addr(), config.VotesPort)})
 	}
 	if snapshot.Quorum != nil {
+		t.Storage = storageOf(snapshot.Quorum)
 		for _, v := range snapshot.Quorum.Voters {
+			if v.Device != "" {
+				continue
+			}
 			t.Voters = append(t.Voters, v.Name)
 			if t.Member(v.Name) == nil {
 				t.Members = append(t.Members, history.Member{Name: v.Name})
@@ -123,6 +127,10 @@ func (s *Shared) gatherMembers(ctx context.Context, c *config.Config, t *history
 			problems = append(problems, fmt.Sprintf("%s: %v", m.Name, failed[i]))
 		case !state.OptedIn:
 			problems = append(problems, m.Name+" does not have shared: true in force")
+		case t.HasStorage() && state.Level < cluster.LevelStorage:
+			problems = append(problems, lacksStorageLevel(m.Name))
+		case m.Name == t.Storage.Name:
+			problems = append(problems, m.Name+" is also the name of the storage witness: rename that with srrctl quorum replace")
 		case state.Head != history.ID{}:
 			problems = append(problems, fmt.Sprintf("%s has the history of another shared cluster: delete %s in its paths.pki, and restart it", m.Name, cluster.Dir))
 		default:

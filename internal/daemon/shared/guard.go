@@ -68,7 +68,7 @@ func (x *situation) guard(c *cluster.Change) (warnings []string, err error) {
 		return nil, nil
 	}
 	t := x.transition(c)
-	for _, rule := range []func() error{t.checkLimits, t.checkLastNodes, t.checkReplicas, t.checkMirrorIDs, t.checkQuorum} {
+	for _, rule := range []func() error{t.checkLimits, t.checkLastNodes, t.checkReplicas, t.checkMirrorIDs, t.checkStorage, t.checkQuorum} {
 		if err := rule(); err != nil {
 			return nil, err
 		}
@@ -219,6 +219,31 @@ func (t *transition) checkMirrorIDs() error {
 	return nil
 }
 
+// checkStorage refuses a storage witness that not every member can follow, and a member that would clash with it.
+func (t *transition) checkStorage() error {
+	before, after := t.before.trust, t.after.trust
+	if !after.HasStorage() {
+		return nil
+	}
+	name, isNew := after.Storage.Name, after.Storage != before.Storage
+	if older := t.olderMember(cluster.LevelStorage); older != "" && isNew {
+		return refuse("voters", "upgrade it first", "%s", lacksStorageLevel(older))
+	}
+	if after.Member(name) != nil && (isNew || before.Member(name) == nil) {
+		return refuse("voters", "choose another name", "a member and the storage witness cannot both be called %s", name)
+	}
+	for _, voter := range after.Voters {
+		if m := after.Member(voter); m != nil && m.Witness() && (isNew || !slices.Contains(before.Voters, voter) || before.Member(voter) == nil) {
+			return refuse("voters", "name two servers", "%s is a witness host, and only servers can share a storage witness", voter)
+		}
+	}
+	return nil
+}
+
+func lacksStorageLevel(member string) string {
+	return member + " runs a version of SRR without storage witnesses"
+}
+
 // checkQuorum refuses the removal of a voter that strict services need.
 func (t *transition) checkQuorum() error {
 	q := t.formed()
@@ -228,6 +253,12 @@ func (t *transition) checkQuorum() error {
 	var leaving []string
 	left := 0
 	for _, v := range q.Voters {
+		if v.Device != "" { // With its help one server can continue alone. One that does so already no longer needs it.
+			if q.Alone == "" && v.Fault == "" || q.Alone != "" && !t.after.leaves(q.Alone) {
+				left++
+			}
+			continue
+		}
 		passesVote := slices.ContainsFunc(t.after.trust.Steps, func(s history.Step) bool { return s.Kind == stepVote && s.Other == v.Name })
 		if !t.before.leaves(v.Name) && t.after.leaves(v.Name) && !t.before.trust.Member(v.Name).Vacant() && !t.wasToBeReplaced(v.Name) {
 			leaving = append(leaving, v.Name)

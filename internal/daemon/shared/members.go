@@ -14,7 +14,6 @@ import (
 	"srr/internal/cluster"
 	"srr/internal/cluster/history"
 	"srr/internal/cluster/setup"
-	"srr/internal/lease"
 )
 
 // Admin carries out the quorum and mirror commands of the steps.
@@ -209,43 +208,4 @@ func (s *Shared) listUninformed(result *api.SharedResult) {
 	if names != nil {
 		result.Warnings = append(result.Warnings, "not yet informed, and still trusting the removed node: "+strings.Join(names, ", "))
 	}
-}
-
-// LacksVoters reports whether this is a shared cluster without voters.
-func (s *Shared) LacksVoters() bool {
-	v := s.view()
-	return v != nil && len(v.Trust.Voters) == 0
-}
-
-// FoundVoters carries out quorum set in a shared cluster without voters.
-func (s *Shared) FoundVoters(ctx context.Context, c api.VoterChange) (api.Reply, error) {
-	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
-	defer cancel()
-	result, err := s.commit(ctx, cluster.Request{User: c.OnBehalf}, func(_ *cluster.View, x *situation, _ *api.SharedResult) (*cluster.Change, error) {
-		return x.planVoters(&c)
-	})
-	return api.Reply{Text: result.Text, Warnings: result.Failing}, err
-}
-
-func (x *situation) planVoters(c *api.VoterChange) (*cluster.Change, error) {
-	const advice = "name an odd number of members, as in srrctl quorum set n1 n2 n3"
-	if len(x.trust.Voters) > 0 || x.snapshot.Quorum != nil {
-		return nil, refuse("voters", "see srrctl quorum, and try again", "the cluster has voters by now")
-	} else if c.Recover || c.Old != "" {
-		return nil, refuse("voters", advice, "the cluster has no voters yet")
-	}
-	var voters []lease.Member
-	for _, name := range c.Voters {
-		if !x.responds(name) {
-			return nil, refuse("voters", advice, "%.64q is not the name of a member that responds", name)
-		}
-		voters = append(voters, lease.Member{Node: name, Address: x.trust.Member(name).Vote})
-	}
-	if err := lease.Check(voters); err != nil {
-		return nil, refuse("voters", advice, "%v", err)
-	}
-	names := slices.Sorted(slices.Values(c.Voters))
-	p := x.newPlan("the voters are "+strings.Join(names, ", "), nil)
-	p.change.Trust.Voters, p.change.Trust.Dissolved = names, false
-	return p.change, x.oneAtATime("")
 }

@@ -66,7 +66,10 @@ func (p *plan) expel(m *history.Member) {
 
 // mayDissolve reports whether the members of a trust are too few for voters, and can do without them.
 func (x *situation) mayDissolve(t *history.Trust) bool {
-	if len(t.Voters) == 0 || len(t.Members) >= 3 || x.olderMember() != "" {
+	if len(t.Voters) == 0 || len(t.Members) >= 3 || x.olderMember(cluster.LevelAddresses) != "" {
+		return false
+	}
+	if t.HasStorage() && !slices.ContainsFunc(t.Voters, func(name string) bool { return t.Member(name) == nil }) {
 		return false
 	}
 	absent := func(m history.Member) bool { return !x.responds(m.Name) } // It must discard its votes, and report its local services.
@@ -81,8 +84,13 @@ func (p *plan) dissolveIfPossible() (dissolved bool) {
 	if !p.mayDissolve(t) {
 		return false
 	}
-	t.Voters, t.Dissolved = nil, true
+	dissolve(t)
 	return true
+}
+
+func dissolve(t *history.Trust) {
+	voterList{}.store(t)
+	t.Dissolved = true
 }
 
 func (p *plan) leaveDocuments(node string) error {

@@ -45,6 +45,8 @@ func (x *situation) planAdd(c *api.SharedChange) (*plan, error) {
 		vote = []history.Step{{Kind: stepVote, Node: m.Name, Other: m.Name}}
 	case len(voters) == 0 && len(x.trust.Members) == 2:
 		p.effects = append(p.effects, "the three members become the voters when all have joined")
+	case x.hasStorage() && (m.Witness() || x.emptySeat() == ""):
+		p.warnings = append(p.warnings, fmt.Sprintf("%s does not vote until it replaces the storage witness: srrctl quorum replace %s %[1]s", m.Name, x.storage().Name))
 	case m.Witness() && !slices.ContainsFunc(voters, func(name string) bool { return x.trust.Member(name) == nil }):
 		p.warnings = append(p.warnings, m.Name+" does not vote until srrctl quorum set or srrctl quorum replace names it")
 	}

@@ -59,7 +59,7 @@ func (x *situation) planAddresses(c *api.SharedChange) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if older := x.olderMember(); older != "" {
+	if older := x.olderMember(cluster.LevelAddresses); older != "" {
 		return nil, refuse("member", "upgrade it first", "%s runs a version of SRR that identifies members by their addresses", older)
 	}
 	p := x.newPlan("", c.Down)
@@ -120,13 +120,15 @@ func (x *situation) addressFault() string {
 // into another such set.
 func (x *situation) relocation() *api.VoterChange {
 	q := x.formed()
-	if q == nil || len(q.Voters) == 1 || !q.Reached || q.Changing != "" || x.first(x.trust.Servers()) != x.self {
+	if q == nil || len(q.Voters) == 1 || q.Alone != "" || !q.Reached || q.Changing != "" || x.first(x.trust.Servers()) != x.self {
 		return nil
 	}
 	c, due := &api.VoterChange{}, false
 	for _, v := range q.Voters {
 		m := x.trust.Member(v.Name)
 		switch {
+		case v.Device != "": // It stays as it is, even while it fails.
+			c.Voters = append(c.Voters, v.Name)
 		case m == nil || v.Fault != "":
 			return nil
 		case m.Renumbered && m.Vote.String() != v.Address:

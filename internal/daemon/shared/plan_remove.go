@@ -8,6 +8,9 @@ import (
 )
 
 func (x *situation) planRemove(c *api.SharedChange) (*plan, error) {
+	if x.hasStorage() && c.Node == x.storage().Name {
+		return x.planRemoveStorage()
+	}
 	m, err := x.member(c.Node)
 	if err != nil && x.wasRevoked(c.Node) && !c.Compromised {
 		return x.planDissolution(), nil
@@ -37,7 +40,7 @@ func (x *situation) planRemove(c *api.SharedChange) (*plan, error) {
 	case spare != "":
 		vote = []history.Step{{Kind: stepVote, Node: spare, Other: m.Name}}
 	default:
-		p.warnings = append(p.warnings, "no member can take the vote of "+m.Name+", so the quorum tolerates one failure less until you add a server or a witness")
+		p.warnings = append(p.warnings, "no member can take the vote of "+m.Name+", so the quorum tolerates one failure less until you "+x.seatAdvice(remaining, m.Name))
 	}
 	if !c.Compromised {
 		p.warnOfCAKey(m)
@@ -62,6 +65,33 @@ func (x *situation) planDissolution() *plan {
 	}
 	p.effects = []string{dissolution}
 	return p
+}
+
+// planRemoveStorage gives up the storage witness, and with it the voters.
+func (x *situation) planRemoveStorage() (*plan, error) {
+	name, without := x.storage().Name, x.trust.Clone()
+	without.Storage = history.Storage{}
+	if !x.mayDissolve(without) {
+		return nil, refuse("quorum", "exchange it: srrctl quorum replace "+name+" MEMBER, or srrctl quorum replace "+name+" NAME=/PATH",
+			"%s is the storage witness, which can be removed only if no service is strict, the cluster has no third member, and both servers respond", name)
+	}
+	p := x.newPlan("remove the storage witness "+name, nil)
+	dissolve(p.change.Trust)
+	p.effects = []string{dissolution}
+	return p, x.oneAtATime("")
+}
+
+// seatAdvice says how to fill the seat of a voter that is no member of a trust.
+func (x *situation) seatAdvice(t *history.Trust, seat string) string {
+	if x.hasStorage() {
+		return "add a server with srrctl node add NAME=ADDRESS"
+	}
+	advice := "add a server or a witness with srrctl node add NAME=ADDRESS"
+	others := slices.DeleteFunc(slices.Clone(x.voters()), func(name string) bool { return name == seat })
+	if len(others) == 2 && slices.Contains(t.Servers(), others[0]) && slices.Contains(t.Servers(), others[1]) {
+		advice += ", or a storage witness with srrctl quorum replace " + seat + " NAME=/PATH"
+	}
+	return advice
 }
 
 // mayRemove checks the command. The guard checks what the removal would do to services.

@@ -89,7 +89,6 @@ func outcome(p *plan, err error) string {
 }
 
 func TestPlanMembers(t *testing.T) {
-	type given = []func(*situation)
 	add := func(seat string) api.SharedChange { return api.SharedChange{Do: api.SharedAddNode, New: seat} }
 	replace := func(old, seat string) api.SharedChange {
 		return api.SharedChange{Do: api.SharedReplaceNode, Node: old, New: seat}
@@ -225,7 +224,7 @@ func TestFirstVoters(t *testing.T) {
 	withSpare(x)
 	x.trust.Voters, x.snapshot.Quorum = nil, nil
 	for list, valid := range map[string]bool{"n4 n1 n2": true, "n1 n2": false, "n1 n2 n9": false, "n1 n1 n2": false} {
-		if _, err := x.planVoters(&api.VoterChange{Voters: strings.Fields(list)}); (err == nil) != valid {
+		if _, err := x.planVoters(voterList{hosts: strings.Fields(list)}); (err == nil) != valid {
 			t.Errorf("%s: %v", list, err)
 		}
 	}

@@ -54,6 +54,8 @@ type Shared struct {
 	progress    atomic.Pointer[progress]
 	revocations revocations
 	rollout     rollout
+	// exchanging is set while a quorum command on this server needs its stepVoters.
+	exchanging atomic.Bool
 	// The loop owns these.
 	awaited map[string]bool
 	alarms  subsystem.AlarmSet // raised by other goroutines
@@ -188,7 +190,7 @@ func (s *Shared) servers() members.Directory {
 
 // configOf returns what package config needs of the shared state.
 func configOf(revision string, t *history.Trust, docs map[string]string) *config.Shared {
-	c := &config.Shared{Revision: revision, Documents: docs, Voters: t.Voters, Dissolved: t.Dissolved}
+	c := &config.Shared{Revision: revision, Documents: docs, Voters: configuredVoters(t), Storage: config.StorageWitness(t.Storage), Dissolved: t.Dissolved}
 	for i := range t.Members {
 		m := &t.Members[i]
 		member := config.Member{Name: m.Name, Witness: m.Witness(), Peer: m.Peer, Vote: m.Vote, Links: m.Links}
@@ -198,4 +200,13 @@ func configOf(revision string, t *history.Trust, docs map[string]string) *config
 		c.Members = append(c.Members, member)
 	}
 	return c
+}
+
+// configuredVoters returns the hosts for quorum.voters. A server that is about to take a vote beside a storage witness is
+// listed already, because it must test the storage first.
+func configuredVoters(t *history.Trust) []string {
+	if !t.HasStorage() || len(t.Steps) == 0 || t.Steps[0].Kind != stepVote {
+		return t.Voters
+	}
+	return votersAfter(t, t.Steps[0])
 }

@@ -41,15 +41,15 @@ func (x *situation) record(id, name string) *api.Mirror {
 // needsLeases reports whether any server has a strict service, or may have one in its local files.
 func (x *situation) needsLeases() bool {
 	mayBeStrict := func(m cluster.Status) bool {
-		return m.Strict || m.Reachable && m.Level < 1 && slices.Contains(x.trust.Servers(), m.Name)
+		return m.Strict || m.Reachable && m.Level < cluster.LevelAddresses && slices.Contains(x.trust.Servers(), m.Name)
 	}
 	return slices.ContainsFunc(x.reports, mayBeStrict) || x.inspector.catalog(x.docs).hasStrict()
 }
 
-// olderMember returns a member that has reported a version without cluster.Level 1; empty if there is none.
-func (x *situation) olderMember() string {
+// olderMember returns a member that has reported a version below a level; empty if there is none.
+func (x *situation) olderMember(level int) string {
 	for _, m := range x.reports {
-		if m.Format > 0 && m.Level < 1 {
+		if m.Format > 0 && m.Level < level {
 			return m.Name
 		}
 	}
@@ -75,23 +75,56 @@ func (x *situation) formed() *api.Quorum {
 	return nil
 }
 
-// voters returns the actual voters, or else those that are to form the quorum.
+// voters returns the hosts among the actual voters, or else those that are to form the quorum.
 func (x *situation) voters() (names []string) {
 	if x.formed() == nil {
 		return x.trust.Voters
 	}
 	for _, v := range x.formed().Voters {
-		names = append(names, v.Name)
+		if v.Device == "" {
+			names = append(names, v.Name)
+		}
 	}
 	slices.Sort(names)
 	return names
 }
 
-// spare returns a reachable member that could take a vote; empty if there is none.
+// storage returns the storage witness that goes with voters; zero if there is none.
+func (x *situation) storage() history.Storage {
+	if x.formed() == nil {
+		return x.trust.Storage
+	}
+	return storageOf(x.formed())
+}
+
+func (x *situation) hasStorage() bool { return x.storage() != history.Storage{} }
+
+func storageOf(q *api.Quorum) history.Storage {
+	for _, v := range q.Voters {
+		if v.Device != "" {
+			return history.Storage{Name: v.Name, Device: v.Device}
+		}
+	}
+	return history.Storage{}
+}
+
+// granting returns the hosts of which a majority must agree to a lease. Beside a storage witness that can be one server.
+func (x *situation) granting() []string {
+	switch q := x.formed(); {
+	case q != nil && q.Alone != "":
+		return []string{q.Alone}
+	case q == nil && x.hasStorage() && slices.Contains(x.voters(), x.self): // The first set needs both servers.
+		return []string{x.self}
+	}
+	return x.voters()
+}
+
+// spare returns a reachable member that could take a vote; empty if there is none. Only servers share a storage witness.
 func (x *situation) spare(except string) string {
 	for _, m := range x.trust.Members {
 		busy := slices.ContainsFunc(x.trust.Steps, func(s history.Step) bool { return s.Node == m.Name && (s.Kind == stepVote || s.Kind == stepRevoke) })
-		if m.Name != except && !busy && x.responds(m.Name) && !slices.Contains(x.voters(), m.Name) {
+		suits := !m.Witness() || !x.hasStorage()
+		if m.Name != except && suits && !busy && x.responds(m.Name) && !slices.Contains(x.voters(), m.Name) {
 			return m.Name
 		}
 	}

@@ -15,6 +15,7 @@ import (
 const (
 	stepJoin    = "join"    // Node redeems its token
 	stepVote    = "vote"    // Node takes the vote of Other
+	stepVoters  = "voters"  // a quorum command on Node brings Trust.Voters and Trust.Storage into force
 	stepReplica = "replica" // Node gets a replica
 	stepResync  = "resync"  // that becomes up to date
 	stepUndrain = "undrain" // Node stays, because its successor was removed
@@ -32,6 +33,8 @@ func describeStep(s history.Step) string {
 			return "readmit " + s.Node + " as a voter"
 		}
 		return "pass the vote of " + s.Other + " to " + s.Node
+	case stepVoters:
+		return "finish the quorum command on " + s.Node
 	case stepReplica:
 		return "add a replica of " + s.Service + " on " + s.Node
 	case stepResync:
@@ -72,9 +75,19 @@ func (x *situation) first(names []string, avoid ...string) (found string) {
 	return found
 }
 
+// responsible returns the server that carries out a step. Only one that uses the storage witness can admit another to it.
+func (x *situation) responsible(s history.Step) string {
+	if s.Kind == stepVote && x.hasStorage() {
+		if voter := x.first(x.voters(), s.Node, s.Other); voter != "" {
+			return voter
+		}
+	}
+	return x.first(x.trust.Servers(), s.Node, s.Other)
+}
+
 // decide returns this server's part in a step.
 func (x *situation) decide(s history.Step) action {
-	m, servers := x.trust.Member(s.Node), x.trust.Servers()
+	m := x.trust.Member(s.Node)
 	switch {
 	case s.Kind == stepReplica || s.Kind == stepResync || s.Kind == stepDrop:
 		return x.decideMirror(s)
@@ -85,7 +98,9 @@ func (x *situation) decide(s history.Step) action {
 			return action{verb: api.Undrain}
 		}
 		return action{done: true}
-	case x.first(servers, s.Node, s.Other) != x.self:
+	case s.Kind == stepVoters && s.Node == x.self: // The command was interrupted.
+		return action{done: true}
+	case x.responsible(s) != x.self:
 	case m == nil, s.Kind == stepJoin && !m.Vacant(), s.Kind == stepRevoke && s.Node != x.self:
 		return action{done: true}
 	case s.Kind == stepJoin:
@@ -122,7 +137,8 @@ func (x *situation) decideVote(s history.Step, m *history.Member) action {
 	case q.Set == 0:
 		// Only the list changes, if the quorum has never formed. A majority that has kept its state would know a set.
 		intact := slices.DeleteFunc(slices.Clone(q.Voters), func(v api.Voter) bool { return v.Fault != "" || x.wasRevoked(v.Name) })
-		if len(intact) > len(voters)/2 || s.Node == s.Other {
+		// A storage witness refuses a second quorum by itself.
+		if len(intact) > len(voters)/2 || s.Node == s.Other || x.hasStorage() {
 			return action{done: true}
 		}
 		return action{waits: "the quorum has not formed; see srrctl quorum"}
@@ -144,12 +160,18 @@ func (x *situation) recoverCommand() string {
 // regrowCommand returns to three voters after a recovery; empty if that is not due, or not possible.
 func (x *situation) regrowCommand() string {
 	q := x.formed()
-	if q == nil || len(q.Voters) != 1 || len(x.reachable) < 3 {
+	if q == nil || len(q.Voters) != 1 {
 		return ""
 	}
 	voter := q.Voters[0].Name
 	others := slices.DeleteFunc(slices.Clone(x.reachable), func(name string) bool { return name == voter })
-	return "srrctl quorum set " + strings.Join([]string{voter, others[0], others[1]}, " ")
+	switch {
+	case len(x.reachable) >= 3:
+		return "srrctl quorum set " + strings.Join([]string{voter, others[0], others[1]}, " ")
+	case len(x.trust.Members) == 2 && len(x.trust.Servers()) == 2 && len(x.reachable) == 2:
+		return "srrctl quorum set " + strings.Join(x.reachable, " ") + " NAME=/PATH with a storage witness, or add a member"
+	}
+	return ""
 }
 
 func (x *situation) decideMirror(s history.Step) action {
@@ -216,9 +238,11 @@ func (x *situation) planFinished() (*plan, error) {
 	t := p.change.Trust
 	t.Steps = t.Steps[1:]
 	defer expireDown(t)
-	if i := slices.Index(t.Voters, s.Other); s.Kind == stepVote && i >= 0 && t.Member(s.Node) != nil && !slices.Contains(t.Voters, s.Node) {
-		t.Voters[i] = s.Node
-		slices.Sort(t.Voters)
+	switch s.Kind {
+	case stepVote:
+		t.Voters = votersAfter(t, s)
+	case stepVoters:
+		x.actualVoters().store(t)
 	}
 	if m := x.trust.Member(s.Node); s.Kind == stepRevoke && m != nil {
 		p.expel(m)
@@ -226,6 +250,16 @@ func (x *situation) planFinished() (*plan, error) {
 		return p, p.leaveDocuments(m.Name)
 	}
 	return p, nil
+}
+
+// votersAfter returns the voters of a trust after a stepVote.
+func votersAfter(t *history.Trust, s history.Step) []string {
+	voters := slices.Clone(t.Voters)
+	if i := slices.Index(voters, s.Other); i >= 0 && t.Member(s.Node) != nil && !slices.Contains(voters, s.Node) {
+		voters[i] = s.Node
+		slices.Sort(voters)
+	}
+	return voters
 }
 
 // emptySeat returns a voter that is no longer a member; empty if there is none.
@@ -244,13 +278,13 @@ func (x *situation) planIdle() *plan {
 	if len(x.trust.Steps) > 0 || x.first(x.trust.Servers()) != x.self || q != nil && (!q.Reached || q.Changing != "") {
 		return nil
 	}
-	p := x.newPlan("the voters are "+strings.Join(x.voters(), ", "), nil)
+	p := x.newPlan("the voters are "+x.actualVoters().String(), nil)
 	t := p.change.Trust
-	t.Voters = x.voters()
+	x.actualVoters().store(t)
 	if seat, spare := x.emptySeat(), x.spare(""); seat != "" && spare != "" {
 		p.setSteps([]history.Step{{Kind: stepVote, Node: spare, Other: seat}})
 		p.change.Summary = "begin to " + describeStep(t.Steps[0])
-	} else if slices.Equal(t.Voters, slices.Sorted(slices.Values(x.trust.Voters))) && len(t.Down) == len(x.trust.Down) {
+	} else if votersOf(t).equal(votersOf(x.trust)) && len(t.Down) == len(x.trust.Down) {
 		return nil
 	} else if len(t.Down) != len(x.trust.Down) {
 		p.change.Summary = "a server that was declared down has returned"

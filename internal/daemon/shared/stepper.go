@@ -66,6 +66,9 @@ func (r *stepper) pass(ctx context.Context, v *cluster.View) (text string, pause
 	if len(v.Trust.Steps) == 0 {
 		return r.idle(ctx, x, now), time.Second
 	}
+	if r.exchanging.Load() {
+		return "", stepPoll
+	}
 	a := action{done: true}
 	if !r.executed {
 		a = x.decide(step)
@@ -157,7 +160,7 @@ func (r *stepper) idle(ctx context.Context, x *situation, now time.Duration) (al
 	if seat == "" || x.spare("") != "" {
 		return ""
 	}
-	text := "the voter " + seat + " is no longer a member, so the quorum tolerates one failure less; add a server or a witness with srrctl node add NAME=ADDRESS"
+	text := "the voter " + seat + " is no longer a member, so the quorum tolerates one failure less; " + x.seatAdvice(x.trust, seat)
 	if x.mayDissolve(x.trust) {
 		text += "; or, since no service is strict, dissolve the voters with srrctl node remove " + seat
 	}

@@ -24,7 +24,6 @@ import (
 	"srr/internal/enforcer"
 	"srr/internal/identity/identitytest"
 	"srr/internal/lease"
-	"srr/internal/lease/storagewitness"
 	"srr/internal/routing"
 	"srr/internal/routing/address/addresstest"
 	"srr/internal/transport/porttest"
@@ -184,7 +183,7 @@ func (m *member) startAsConfigured() {
 	m.enforcer = &fakeEnforcer{}
 	d, err := daemon.New(t.Context(), daemon.Options{
 		Config: filepath.Join(m.dir, "srr.yaml"), Software: "test", Log: slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", m.name),
-		Platform:   &daemon.Platform{Kernel: &addresstest.Kernel{}, Groups: cgrouptest.Plain(t), Enforcer: m.enforcer, Storage: storagewitness.PlainFiles},
+		Platform:   &daemon.Platform{Kernel: &addresstest.Kernel{}, Groups: cgrouptest.Plain(t), Enforcer: m.enforcer, Storage: m.startStorageWorker},
 		Extensions: []func(subsystem.Host, *network.Network) subsystem.Subsystem{m.newCloud},
 	})
 	if err != nil {

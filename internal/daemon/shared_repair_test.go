@@ -18,11 +18,16 @@ import (
 
 // addWitness makes a witness the third voter of two servers.
 func (c *cluster) addWitness() *member {
+	w := c.joinWitness()
+	c.members[0].awaitVoters("n1", "n2", "w")
+	return w
+}
+
+func (c *cluster) joinWitness() *member {
 	w := c.newHost("w", 9)
 	added := c.members[0].change(api.SharedChange{Do: api.SharedAddNode, New: "w=" + w.vote.String(), Witness: true})
 	w.setUp("join", strings.TrimPrefix(added.Join, "srrctl join "))
 	w.startWitness()
-	c.members[0].awaitVoters("n1", "n2", "w")
 	return w
 }
 

@@ -166,7 +166,8 @@ disk, unless --keep-devices states that the reinstalled host still has it.`,
 			Short: "Remove a server or witness",
 			Long: `Moves the member's services away, drops its replicas, passes its vote on, and revokes its
 keys. The command is refused if the cluster would lose its quorum or the last good replica
-of a disk.
+of a disk. With the name of a storage witness, it dissolves the voters of two servers that
+have no strict service.
 
 With --compromised, the keys are revoked regardless, and the CA is replaced at once, so all
 users need new certificates. If the intruder may have used the access to the other

@@ -20,6 +20,8 @@ import (
 type Admin interface {
 	ChangeVoters(ctx context.Context, c api.VoterChange) (api.Reply, error)
 	ChangeMirror(ctx context.Context, c api.MirrorChange) (api.Reply, error)
+	// CheckStorage returns why a path cannot be this server's storage witness. It writes nothing.
+	CheckStorage(ctx context.Context, path string) error
 	// ReadRecord returns the voters' record of a mirror; nil without a quorum.
 	ReadRecord(ctx context.Context, id string) *api.Mirror
 }

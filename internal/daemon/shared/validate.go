@@ -12,6 +12,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/cluster"
+	"srr/internal/cluster/history"
 	"srr/internal/config"
 	"srr/internal/config/document"
 	"srr/internal/routing/subnet"
@@ -29,12 +30,20 @@ func (s *Shared) validate(ctx context.Context, _ *cluster.View, p *cluster.Propo
 			return nil, err
 		})
 	}
+	if err == nil && beginsAdmission(v.Trust, p.Trust) { // It may wait for the storage, so no reload waits for it.
+		err = s.opt.Admin.CheckStorage(ctx, p.Trust.Storage.Device)
+	}
 	if problems, ok := errors.AsType[config.Problems](err); ok {
 		verdict.Errors = problemTexts(problems)
 	} else if err != nil {
 		verdict.Errors = []string{err.Error()}
 	}
 	return verdict
+}
+
+// beginsAdmission reports whether the next trust, which may be nil, is that of a quorum command with a storage witness.
+func beginsAdmission(now, next *history.Trust) bool {
+	return next != nil && next.HasStorage() && len(next.Steps) > 0 && next.Steps[0].Kind == stepVoters && !slices.Contains(now.Steps, next.Steps[0])
 }
 
 // awaitDocuments returns the documents of a proposal's base. Those that the proposal replaces may be empty.

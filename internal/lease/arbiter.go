@@ -244,7 +244,7 @@ func (a *arbiter) access(now time.Duration, s *storage, races bool) {
 		a.race.write(p.set.Storage.StorageID, row, &req)
 		s.pending.bids = row != concessionRow
 	case now >= s.nextMark && s.id != StorageID{} && s.foreign(&p.set, a.own.storageID) == "":
-		s.writeMark(now, a.mark(req.Number), slices.Concat(p.set.Hosts(), a.configured.Members), &req)
+		s.writeMark(now, a.mark(req.Number), a.markBlock(s), &req)
 		s.nextMark = now + a.testInterval(now, s)
 	}
 	a.requests = append(a.requests, req)

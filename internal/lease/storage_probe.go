@@ -74,13 +74,32 @@ type storageAccess struct {
 	bids    bool
 }
 
-// writeMark adds this node's next mark to a request. It takes the block that it has used before, or else one that no
-// other server of the quorum uses. Two servers that take the same one notice that with their next access.
-func (s *storage) writeMark(now time.Duration, own mark, servers []Member, req *StorageRequest) {
-	at := slices.IndexFunc(s.marks[:], func(m mark) bool { return m.node == own.node })
-	if at < 0 {
-		at = max(slices.IndexFunc(s.marks[:], func(m mark) bool { return index(servers, m.node) < 0 }), 0)
+// markBlock returns the block that this node has used before, or else one that no other server of the quorum uses. The
+// two servers search from opposite ends: each reads only after its own write, so they would not notice a collision.
+func (a *arbiter) markBlock(s *storage) int {
+	p := a.proposer
+	if at := slices.IndexFunc(s.marks[:], func(m mark) bool { return m.node == p.node }); at >= 0 {
+		return at
 	}
+	pair := p.set.Hosts()
+	servers := slices.Concat(pair, a.configured.Members)
+	if s.device == a.configured.Storage.Device && index(a.configured.Members, p.node) >= 0 {
+		pair = a.configured.Hosts()
+	}
+	at := 0
+	for i := range s.marks {
+		if index(servers, s.marks[i].node) < 0 {
+			at = i
+			if index(pair, p.node) == 0 {
+				break
+			}
+		}
+	}
+	return at
+}
+
+// writeMark adds this node's next mark to a request.
+func (s *storage) writeMark(now time.Duration, own mark, at int, req *StorageRequest) {
 	for i := range s.marks {
 		own.seen[i] = s.marks[i].stamp
 	}

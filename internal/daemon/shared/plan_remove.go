@@ -77,7 +77,7 @@ func (x *situation) planRemoveStorage() (*plan, error) {
 	}
 	p := x.newPlan("remove the storage witness "+name, nil)
 	dissolve(p.change.Trust)
-	p.effects = []string{dissolution}
+	p.effects = []string{dissolution, x.storage().Device + " keeps its content, and must be cleared before it can vote again"}
 	return p, x.oneAtATime("")
 }
 

@@ -36,13 +36,15 @@ import (
 
 // cluster is a set of daemons.
 type cluster struct {
-	t       testing.TB
-	pki     *identitytest.PKI
-	members []*member
-	voters  []string // quorum.voters
-	lease   time.Duration
-	shared  bool // the members have opted in
-	ospf    bool // the medium is an ospfd that does not run
+	t         testing.TB
+	pki       *identitytest.PKI
+	members   []*member
+	voters    []string                  // quorum.voters
+	device    string                    // of the storage witness lun in quorum.voters; empty: there is none
+	witnesses map[string]netip.AddrPort // the witness hosts in quorum.voters
+	lease     time.Duration
+	shared    bool // the members have opted in
+	ospf      bool // the medium is an ospfd that does not run
 
 	mu        sync.Mutex
 	forbidden netip.Addr                    // must not be announced
@@ -60,6 +62,7 @@ type member struct {
 	services   string // the section of its configuration
 	daemon     *daemon.Daemon
 	enforcer   *fakeEnforcer
+	storage    storagePath
 	announcer  *cloud
 	stop       context.CancelFunc
 	ended      chan struct{}
@@ -146,6 +149,12 @@ func (m *member) writeConfig() {
 		if slices.Contains(m.cluster.voters, o.name) {
 			voters = append(voters, fmt.Sprintf("%s: %q", o.name, o.vote))
 		}
+	}
+	if device := m.cluster.device; device != "" {
+		voters = append(voters, "lun: {device: "+device+"}")
+	}
+	for name, at := range m.cluster.witnesses {
+		voters = append(voters, fmt.Sprintf("%s: %q", name, at))
 	}
 	quorum := ""
 	if voters != nil {

@@ -106,6 +106,13 @@ func (p *plan) setSteps(steps ...[]history.Step) {
 			t.Steps, p.effects = append(t.Steps, s), append(p.effects, "then: "+describeStep(s))
 		}
 	}
+	if hasQuorumCommand(p.trust) && !hasQuorumCommand(t) && !t.Dissolved { // Its server has left.
+		p.actualVoters().store(t)
+	}
+}
+
+func hasQuorumCommand(t *history.Trust) bool {
+	return slices.ContainsFunc(t.Steps, func(s history.Step) bool { return s.Kind == stepVoters })
 }
 
 func forMirrors(kind, node, other string, mirrors []document.Info) (steps []history.Step) {

@@ -135,6 +135,9 @@ func (x *situation) member(name string) (*history.Member, error) {
 	if m := x.trust.Member(name); m != nil {
 		return m, nil
 	}
+	if x.hasStorage() && name == x.storage().Name {
+		return nil, refuse("member", "srrctl quorum replace "+name+" NEW[=/PATH] exchanges it", "%s is the storage witness, which is not a member", name)
+	}
 	return nil, refuse("not-found", "srrctl status lists the members", "%.64q is not a member", name)
 }
 

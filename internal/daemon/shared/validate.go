@@ -43,7 +43,7 @@ func (s *Shared) validate(ctx context.Context, _ *cluster.View, p *cluster.Propo
 
 // beginsAdmission reports whether the next trust, which may be nil, is that of a quorum command with a storage witness.
 func beginsAdmission(now, next *history.Trust) bool {
-	return next != nil && next.HasStorage() && len(next.Steps) > 0 && next.Steps[0].Kind == stepVoters && !slices.Contains(now.Steps, next.Steps[0])
+	return next != nil && next.HasStorage() && hasQuorumCommand(next) && !hasQuorumCommand(now)
 }
 
 // awaitDocuments returns the documents of a proposal's base. Those that the proposal replaces may be empty.

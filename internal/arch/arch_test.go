@@ -141,7 +141,7 @@ var allowed = map[string][]string{
 	"daemon/fencing":                 {"api", "api/diagnosis", "base…", "config", "daemon/quorum", "daemon/subsystem", "fenceagent", "frr/doctor", "journal"},
 	"daemon/notices":                 {"api", "config", "daemon/subsystem", "notify"},
 	"daemon/pki":                     {"alarm/tracking", "api", "base/clock", "config", "daemon/subsystem", "discovery/direct", "identity…", "members", "transport"},
-	"daemon/quorum":                  {"agent/systemd", "api", "api/diagnosis", "base…", "config", "daemon/subsystem", "enforcer", "frr/doctor", "identity", "journal", "lease/votes", "lease/witness"},
+	"daemon/quorum":                  {"agent/systemd", "api", "api/diagnosis", "base…", "config", "daemon/subsystem", "enforcer", "frr/doctor", "identity", "journal", "lease/votes", "lease/witness", "watchdog/device"},
 	"daemon/services":                {"agent…", "api", "api/diagnosis", "base…", "checking…", "config", "daemon/status", "daemon/subsystem", "dnsupdate", "frr/doctor", "journal", "mirror/server", "notify", "notify/hooks", "routing…", "platform"},
 	"daemon/storage":                 {"transport", "agent…", "api", "base…", "config", "config/document", "daemon/quorum", "daemon/status", "daemon/subsystem", "identity", "journal", "mirror/server"},
 	"daemon/webconsole":              {"api", "base…", "config", "console", "daemon/pki", "daemon/subsystem", "frr/doctor", "identity…", "members", "web"},

@@ -46,7 +46,7 @@ func Run(dir, software string, log *slog.Logger) error {
 	}
 	path := filepath.Join(dir, socket)
 	g := &guard{software: software, log: log, requests: make(chan func()), sessions: map[*session]bool{}, idleSince: bootTime()}
-	g.feeder = watchdog.NewFeeder(&device.Linux{})
+	g.feeder = watchdog.NewFeeder(&device.Linux{Log: g.log})
 	old, _ := dial(path, nil) // a hung enforcer yields a link and an error
 	if old != nil {
 		g.units = inherit(old.hello.Units)

@@ -19,10 +19,11 @@ const expiryShown = 24 * time.Hour
 
 // watchdogState is what the loop knows about the watchdog.
 type watchdogState struct {
-	view      api.Watchdog
-	expiries  uint64        // as last reported by the enforcer, which counts from its own start
-	expiredAt time.Duration // when that number last rose; 0: never
-	storage   []string      // see strictStorage
+	view         api.Watchdog
+	expiries     uint64        // as last reported by the enforcer, which counts from its own start
+	expiredAt    time.Duration // when that number last rose; 0: never
+	storage      []string      // see strictStorage
+	resetChecked string        // the device that checkLastReset has examined
 }
 
 // update applies the enforcer's status. A status for other settings says nothing about the configured device.
@@ -59,6 +60,9 @@ func (q *Quorum) tickWatchdog(now time.Duration) {
 	fault := ""
 	if configured.Mode == watchdog.Required {
 		fault = w.view.Fault
+		if fault == "" && w.view.State != api.WatchdogPending {
+			q.checkLastReset(configured.Device)
+		}
 	} else {
 		for _, name := range w.storage {
 			q.raise(alarm.NoWatchdog, name, api.Alarm{Service: name, Text: "it is strict and holds storage that no signal releases, but no watchdog guards it on this node"})

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// legacyNumber is the device number of /dev/watchdog, an alias of watchdog0.
+// legacyNumber is the device number of /dev/watchdog, an alias of watchdog0 unless an older kind of driver has taken it.
 var legacyNumber = unix.Mkdev(10, 130)
 
 // Problem is why a device cannot be used.
@@ -24,12 +24,26 @@ type Problem struct {
 
 func (p *Problem) Error() string { return p.Cause + ": " + p.Remedy }
 
+var errUnlisted = errors.New("is not a device in /sys/class/watchdog")
+
 const otherDevice = "name another device in watchdog-device"
 
 // Check reports why a device is unusable, as a *Problem. It does not open the device: that would arm it, and one with
 // nowayout for good.
 func Check(path string, timeout time.Duration) error {
 	return inspector{sys: "/sys", initFiles: "/proc/1/fd"}.check(path, timeout)
+}
+
+// CausedBoot reports whether the driver of a device says that the device has caused the last boot. Not all drivers tell.
+func CausedBoot(path string) bool { return inspector{sys: "/sys"}.causedBoot(path) }
+
+func (in inspector) causedBoot(path string) bool {
+	dir, err := in.describe(path)
+	if err != nil {
+		return false
+	}
+	status, _ := attribute(dir, "bootstatus")
+	return status&unix.WDIOF_CARDRESET != 0
 }
 
 // inspector reads the kernel's description of devices.
@@ -42,6 +56,9 @@ func (in inspector) check(path string, timeout time.Duration) error {
 	dir, err := in.describe(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return &Problem{path + " does not exist", "load the driver of the host's watchdog, give the virtual machine one, or " + otherDevice, true}
+	}
+	if errors.Is(err, errUnlisted) {
+		return &Problem{Cause: err.Error(), Remedy: "drivers without an entry there, such as ipmi_watchdog, are not supported; name one that is listed, such as /dev/watchdog0, in watchdog-device"}
 	}
 	if err != nil {
 		return &Problem{Cause: err.Error(), Remedy: otherDevice}
@@ -70,17 +87,33 @@ func (in inspector) describe(path string) (string, error) {
 	if err := unix.Stat(path, &st); err != nil {
 		return "", &fs.PathError{Op: "stat", Path: path, Err: err}
 	}
-	if number := uint64(st.Rdev); st.Mode&unix.S_IFMT == unix.S_IFCHR { // Rdev has 32 bits on some architectures
-		dirs, _ := filepath.Glob(filepath.Join(in.sys, "class/watchdog/*")) // the pattern is valid
-		for _, dir := range dirs {
-			dev, _ := os.ReadFile(filepath.Join(dir, "dev")) // empty if the device has just been removed
-			if strings.TrimSpace(string(dev)) == fmt.Sprintf("%d:%d", unix.Major(number), unix.Minor(number)) ||
-				number == legacyNumber && filepath.Base(dir) == "watchdog0" {
-				return dir, nil
-			}
+	if st.Mode&unix.S_IFMT != unix.S_IFCHR {
+		return "", fmt.Errorf("%s is not a character device", path)
+	}
+	if dir := in.entry(uint64(st.Rdev)); dir != "" { // Rdev has 32 bits on some architectures
+		return dir, nil
+	}
+	return "", fmt.Errorf("%s %w", path, errUnlisted)
+}
+
+// entry returns the directory of a device number; "" if there is none.
+func (in inspector) entry(number uint64) string {
+	dirs, _ := filepath.Glob(filepath.Join(in.sys, "class/watchdog/*")) // the pattern is valid
+	for _, dir := range dirs {
+		dev, _ := os.ReadFile(filepath.Join(dir, "dev")) // empty if the device has just been removed
+		if strings.TrimSpace(string(dev)) == fmt.Sprintf("%d:%d", unix.Major(number), unix.Minor(number)) ||
+			number == legacyNumber && in.ownsLegacy(dir) {
+			return dir
 		}
 	}
-	return "", fmt.Errorf("%s is not a device in /sys/class/watchdog", path)
+	return ""
+}
+
+// ownsLegacy reports whether /dev/watchdog is an alias of an entry. The kernel then gives both the same parent device.
+func (in inspector) ownsLegacy(dir string) bool {
+	parent, _ := filepath.EvalSymlinks(filepath.Join(dir, "device")) // empty for softdog
+	legacyParent, _ := filepath.EvalSymlinks(filepath.Join(in.sys, "class/misc/watchdog/device"))
+	return filepath.Base(dir) == "watchdog0" && parent == legacyParent
 }
 
 // heldByInit reports whether process 1 has the device open. Only root can see that.

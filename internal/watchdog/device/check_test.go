@@ -23,7 +23,7 @@ func TestCheck(t *testing.T) {
 		{path: "/dev/null", attribute: "min_timeout", value: "6", want: "only 6s or more: raise quorum.lease"},
 		{path: "/dev/null", attribute: "max_timeout", value: "4", want: "only 4s or less: lower quorum.lease"},
 		{path: "/dev/null", held: true, want: "systemd holds /dev/null: set RuntimeWatchdogSec=0"},
-		{path: "/dev/zero", want: "is not a device in /sys/class/watchdog"},
+		{path: "/dev/zero", want: "is not a device in /sys/class/watchdog: drivers without an entry there, such as ipmi_watchdog"},
 		{path: filepath.Join(t.TempDir(), "none"), want: "does not exist: load the driver"},
 	} {
 		in := inspector{sys: t.TempDir(), initFiles: t.TempDir()}
@@ -42,6 +42,44 @@ func TestCheck(t *testing.T) {
 		}
 		if got := fmt.Sprint(in.check(c.path, 5*time.Second)); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+// entry adds a device to a sysfs, and returns its directory. Parent is empty for a device without hardware.
+func entry(t *testing.T, sys, name, number, parent string) string {
+	dir := filepath.Join(sys, "class", name)
+	must(t, os.MkdirAll(dir, 0o700))
+	must(t, os.WriteFile(filepath.Join(dir, "dev"), []byte(number+"\n"), 0o600))
+	if parent != "" {
+		must(t, os.MkdirAll(filepath.Join(sys, parent), 0o700))
+		must(t, os.Symlink(filepath.Join(sys, parent), filepath.Join(dir, "device")))
+	}
+	return dir
+}
+
+// TestLegacyDevice: ipmi_watchdog takes /dev/watchdog without a parent, and watchdog0 is then another driver's.
+func TestLegacyDevice(t *testing.T) {
+	for _, c := range []struct {
+		legacyParent, parent string
+		alias                bool
+	}{{"iTCO_wdt", "iTCO_wdt", true}, {"", "", true}, {"", "iTCO_wdt", false}} {
+		in := inspector{sys: t.TempDir()}
+		entry(t, in.sys, "misc/watchdog", "10:130", c.legacyParent)
+		dir := entry(t, in.sys, "watchdog/watchdog0", "248:0", c.parent)
+		if got := in.entry(legacyNumber); (got == dir) != c.alias {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+func TestCausedBoot(t *testing.T) {
+	for status, want := range map[string]bool{"": false, "0": false, "1": false, "32": true, "33": true} {
+		in := inspector{sys: t.TempDir()}
+		dir := entry(t, in.sys, "watchdog/watchdog0", "1:3", "")
+		must(t, os.WriteFile(filepath.Join(dir, "bootstatus"), []byte(status+"\n"), 0o600))
+		if in.causedBoot("/dev/null") != want || in.causedBoot("/dev/zero") {
+			t.Errorf("bootstatus %q: want %t for that device only", status, want)
 		}
 	}
 }

@@ -4,6 +4,7 @@ package device
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -11,6 +12,8 @@ import (
 
 // Linux implements watchdog.Device. It holds a raw descriptor, because the finalizer of an os.File would feed the device.
 type Linux struct {
+	Log *slog.Logger
+
 	fd   int
 	path string
 }
@@ -47,7 +50,40 @@ func (d *Linux) SetTimeout(timeout time.Duration) (time.Duration, error) {
 	case got != timeout:
 		return got, refused
 	}
+	if err := clearPretimeout(d); err != nil { // an early reset is safe, so the device stays in use
+		d.Log.Warn("the watchdog may stop this node before its timeout: load its driver without a pretimeout", "device", d.path, "err", err)
+	}
 	return got, d.Feed()
+}
+
+// pretimer is a driver's pretimeout: the seconds before the timeout at which it acts, usually with a kernel panic.
+type pretimer interface {
+	pretimeout() (uint32, error)
+	setPretimeout(seconds int) error
+}
+
+func (d *Linux) pretimeout() (uint32, error) {
+	return unix.IoctlGetUint32(d.fd, unix.WDIOC_GETPRETIMEOUT)
+}
+
+func (d *Linux) setPretimeout(seconds int) error {
+	return unix.IoctlSetPointerInt(d.fd, unix.WDIOC_SETPRETIMEOUT, seconds)
+}
+
+// clearPretimeout gives the services the whole timeout to stop.
+func clearPretimeout(p pretimer) error {
+	seconds, _ := p.pretimeout() // a driver without one may reject the request
+	if seconds == 0 {
+		return nil
+	}
+	if err := p.setPretimeout(0); err != nil {
+		return fmt.Errorf("clear the pretimeout of %ds: %w", seconds, err)
+	}
+	seconds, _ = p.pretimeout()
+	if seconds != 0 {
+		return fmt.Errorf("the driver keeps a pretimeout of %ds", seconds)
+	}
+	return nil
 }
 
 // Feed implements watchdog.Device. Any byte but the magic character feeds the device.

@@ -338,7 +338,7 @@ var (
 	FenceDevice = declare(Kind{
 		Code: "fence-device", Severity: Warning, About: "NODE",
 		Advice: "srrctl fence",
-		Means:  "This node cannot use the [fence device](fencing.md) of another node: its periodic test fails, it reports \"off\" for a node that is up, or it is not verified. If that node fails, its strict services start elsewhere only after their leases have expired.",
+		Means:  "This node cannot use the [fence device](fencing.md) of another node: its periodic test fails, it reports \"off\" for a node that is up, it is not verified, or it is [too slow](fencing.md#slow-devices) for the lease. If that node fails, its strict services start elsewhere only after their leases have expired.",
 		Do:     "Repair the device, the agent or the options file; the test is repeated every 10 s. To verify a device, drain its node, run `srrctl fence NODE`, and then `srrctl fence NODE --on`.",
 	})
 	FencingFailed = declare(Kind{

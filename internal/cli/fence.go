@@ -65,10 +65,13 @@ func fenceState(d *api.FenceDevice) cell {
 }
 
 func (p *printer) printFenceDevices(devices []api.FenceDevice, now time.Time) {
-	rows := [][]cell{head("NODE", "AGENT", "DEVICE", "POWER", "TEST AGE", "FAULT")}
+	rows := [][]cell{head("NODE", "AGENT", "DEVICE", "POWER", "OFF TIME", "TEST AGE", "FAULT")}
 	for i := range devices {
 		d := &devices[i]
-		rows = append(rows, []cell{text(d.Node), text(d.Agent), fenceState(d), text(d.Power), text(age(d.TestedAt, now)), text(d.Fault)})
+		rows = append(rows, []cell{text(d.Node), text(d.Agent), fenceState(d), text(d.Power), text(d.Timing()), text(age(d.TestedAt, now)), text(d.Fault)})
+		for _, part := range d.Parts {
+			rows = append(rows, []cell{text(""), text(part.Agent), text(part.OptionsFile), text(part.Power), text(""), text(""), text("")})
+		}
 	}
 	p.table(rows...)
 }

@@ -75,3 +75,16 @@ func TestFenceDevicesAreShown(t *testing.T) {
 		}
 	}
 }
+
+func TestSlowFenceDevicesAreShown(t *testing.T) {
+	s, _ := newFencer(t, api.FenceDevice{
+		Node: "n2", Agent: "fence_apc + fence_apc", Power: "on", Verified: true, TookSeconds: 6.5, WindowSeconds: 5, TooSlow: true,
+		Parts: []api.FencePart{{Agent: "fence_apc", OptionsFile: "/f/a", Power: "on"}, {Agent: "fence_apc", OptionsFile: "/f/b", Power: "on"}},
+	})
+	code, out, _ := s.run(t.Context(), "fence")
+	for _, want := range []string{"too slow", "6.5s of 5.0s", "/f/a", "/f/b"} {
+		if code != exitDegraded || !strings.Contains(out, want) {
+			t.Errorf("exit %d, want %q: %s", code, want, out)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"srr/internal/agent/kinds"
 )
@@ -18,7 +19,7 @@ func TestFencingErrors(t *testing.T) {
 		"  - {node: n9, agent: fence_x, options-file: /f/9}":      "srr.yaml:6:12: n9 is not a server of this cluster; the servers are n1, n2, n3",
 		"  - {node: n2, agent: fence_x -p y, options-file: /f/2}": "neither a name nor an absolute path",
 		"  - {node: n2, agent: fence_x}":                          `"options-file" is missing`,
-		n2 + n2:                                                   "n2 has two fence devices",
+		n2 + n2:                                                   "n2 has two fence devices with the same options file",
 		n2 + "  - {node: n3, agent: fence_x, options-file: /f/2}": "n3 has the options file of n2",
 	} {
 		inDir(t, fencedCluster+section)
@@ -67,5 +68,35 @@ func TestFencingIsShareable(t *testing.T) {
 	shared.Members = append(shared.Members, Member{Name: "n2", Peer: mustLoad(t).Peers[1].Address})
 	if c, err := mustLoad(t).WithShared(t.Context(), shared, nil, nil); err != nil || len(c.Fencing) != 1 {
 		t.Errorf("with n2 as a member: %v", err)
+	}
+}
+
+func TestSeveralFenceDevices(t *testing.T) {
+	inDir(t, fencedCluster+"  - {node: n3, agent: fence_x, options-file: /f/3a, timeout: 2m}\n"+
+		"  - {node: n2, agent: fence_x, options-file: /f/2}\n  - {node: n3, agent: fence_y, options-file: /f/3b}\n")
+	c := mustLoad(t)
+	if got := formatFencing(c.Fencing); got != "n2 fence_x /f/2; n3 fence_x /f/3a timeout 2m0s; n3 fence_y /f/3b" || c.Fencing[0].Timeout != 20*time.Second {
+		t.Error(got)
+	}
+}
+
+// TestFenceOptionsAreReviewed: objections are warnings, since such options have always been accepted.
+func TestFenceOptionsAreReviewed(t *testing.T) {
+	const cluster = "cluster: c\nnode: {name: n1, router-id: 10.0.0.1}\nquorum: {voters: {n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3}}\nfencing:\n"
+	dir := t.TempDir()
+	for name, text := range map[string]string{"a": "delay=15\nstatusfile=/x\n", "b": "plug=1\n", "agent": "#!/bin/sh\nexit 1\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	inDir(t, cluster+strings.ReplaceAll("  - {node: n2, agent: fence_dummy, options-file: DIR/a}\n  - {node: n2, agent: DIR/agent, options-file: DIR/b}\n", "DIR", dir))
+	c, err := Load(t.Context(), "srr.yaml", Source{Prober: prober(func(context.Context, kinds.Spec) error { return nil })})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"/a, line 1: delay slows", "/a, line 2: fence_dummy has no such option", "the options are not checked: agent metadata: exit code 1"} {
+		if !strings.Contains(c.Warnings.Error(), want) {
+			t.Errorf("%v, want %q", c.Warnings, want)
+		}
 	}
 }

@@ -48,9 +48,12 @@ func (d Device) CheckOptions() error {
 // Agent is a device with the options that its file had at one time. All actions of an operation use the same Agent, so
 // that an edit of the file cannot redirect one of them.
 type Agent struct {
-	program string
-	options []option
+	program     string
+	optionsFile string
+	options     []option
 }
+
+func (a *Agent) name() string { return filepath.Base(a.program) }
 
 // Load checks the agent and reads its options. It blocks if a disk hangs.
 func (d Device) Load() (*Agent, error) {
@@ -61,13 +64,13 @@ func (d Device) Load() (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Agent{d.Program(), options}, nil
+	return &Agent{d.Program(), d.OptionsFile, options}, nil
 }
 
 // Digest identifies what the agent controls. It covers the agent's name and all options but the secrets, so a new
 // password does not change it. Comments and the order of the lines do not count.
 func (a *Agent) Digest() [sha256.Size]byte {
-	text := filepath.Base(a.program) + "\n"
+	text := a.name() + "\n"
 	for _, o := range a.options {
 		if !o.secret() {
 			text += o.key() + "=" + o.value + "\n"

@@ -47,7 +47,7 @@ func hidePassword(options []option, env []string) (rest []option, _ []string) {
 		return options, env
 	}
 	self := fmt.Sprintf("/proc/%d/exe", os.Getpid()) // valid even after an upgrade has replaced the file
-	return append(rest, option{"ipmitool_path", self}), append(env, ipmitoolVariable+"="+ipmitool, "IPMITOOL_PASSWORD="+password)
+	return append(rest, option{name: "ipmitool_path", value: self}), append(env, ipmitoolVariable+"="+ipmitool, "IPMITOOL_PASSWORD="+password)
 }
 
 // ExecIPMITool replaces the process with ipmitool if a fence agent has started it as such, and otherwise returns. A

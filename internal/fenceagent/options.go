@@ -8,7 +8,9 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -17,7 +19,10 @@ import (
 
 const maxOptionsSize = 16 << 10
 
-type option struct{ name, value string }
+type option struct {
+	name, value string
+	line        int
+}
 
 var (
 	optionName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`)
@@ -25,7 +30,18 @@ var (
 )
 
 // key is the name in one spelling: agents accept both hyphens and underscores.
-func (o option) key() string { return strings.ReplaceAll(strings.ToLower(o.name), "-", "_") }
+func (o option) key() string { return underscored(strings.ToLower(o.name)) }
+
+func underscored(name string) string { return strings.ReplaceAll(name, "-", "_") }
+
+// delay returns how long the option makes the agent wait before it switches off.
+func (o option) delay() time.Duration {
+	seconds, err := strconv.ParseUint(o.unquoted(), 10, 32)
+	if o.name != "delay" || err != nil {
+		return 0
+	}
+	return time.Duration(seconds) * time.Second
+}
 
 func (o option) secret() bool { return secretName.MatchString(o.key()) }
 
@@ -58,7 +74,7 @@ func (d Device) readOptions() ([]option, error) {
 			continue
 		}
 		name, value, found := strings.Cut(line, "=")
-		o, fault := option{name, value}, ""
+		o, fault := option{name, value, i + 1}, ""
 		switch {
 		case !found || !optionName.MatchString(name):
 			fault = "the line is not an option (write NAME=VALUE, without spaces around the =)"

@@ -3,7 +3,6 @@ package fenceagent
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
@@ -92,5 +91,5 @@ func (a *Agent) failure(action, what, output string) error {
 	if output != "" {
 		what += ": " + output
 	}
-	return fmt.Errorf("%s %s: %s", filepath.Base(a.program), action, what)
+	return fmt.Errorf("%s %s: %s", a.name(), action, what)
 }

@@ -3,11 +3,12 @@ package lease
 import (
 	"crypto/sha256"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 )
 
-// FenceDevice is the fence device of a node, as configured on this node.
+// FenceDevice is the fence device of a node, as configured on this node. The caller combines several into one.
 type FenceDevice struct {
 	Node string
 	// Config identifies the agent and its non-secret options. It must be equal on all nodes that use the same device.
@@ -33,14 +34,17 @@ const (
 type FenceStatus struct {
 	Node         string
 	Verification Verification
-	Active       bool        // this node is fencing the node now
-	Last         FenceResult // of this process's last operation; At is 0 if there was none
+	Took         time.Duration // from "off" to the proof, in the verification; 0: not measured
+	Window       time.Duration // how long that may take in a failover
+	Active       bool          // this node is fencing the node now
+	Last         FenceResult   // of this process's last operation; At is 0 if there was none
 }
 
 // device is the state of one FenceDevice.
 type device struct {
 	FenceDevice
 	watch     *Claim          // reads the verification record
+	timing    *Claim          // reads the timing record
 	operation *FenceOperation // nil: none
 	last      FenceResult
 	retry     time.Duration // earliest start of the next automatic operation
@@ -49,6 +53,18 @@ type device struct {
 
 // verificationKey names the voters' record for the device of a node. No service name contains a dot.
 func verificationKey(node string) string { return "fence." + node }
+
+// timingKey names the record with the fingerprint and the duration of the last verification. It is a record of its own
+// because nodes of 1.0.0 compare the whole verification record with their fingerprint.
+func timingKey(node string) string { return "fence-time." + node }
+
+// fenceWindow is how long the agent may run in a failover: what is left of the reservation when the lockout begins.
+func fenceWindow(length time.Duration) time.Duration {
+	return withinDrift(ReservedFor(length) - fenceAfter(length))
+}
+
+// withinDrift shortens a voter's time by a margin that covers a clock drift of 2 % each way.
+func withinDrift(d time.Duration) time.Duration { return d * 95 / 100 }
 
 // fingerprint is the data of the verification record.
 func (d *FenceDevice) fingerprint() string {
@@ -72,4 +88,22 @@ func (d *device) verification() Verification {
 		return ConfigChanged
 	}
 	return HostChanged
+}
+
+// timingData is the data of the timing record. The duration is in milliseconds, rounded up.
+func (d *FenceDevice) timingData(took time.Duration) string {
+	return fmt.Sprintf("%s %d", d.fingerprint(), (took + time.Millisecond - 1).Milliseconds())
+}
+
+// took returns the duration that was measured for this very device; 0: there is none.
+func (d *device) took() time.Duration {
+	if d.timing.seen == nil || d.verification() != Verified {
+		return 0
+	}
+	text, own := strings.CutPrefix(d.timing.seen[0].Record.Data, d.fingerprint()+" ")
+	milliseconds, err := strconv.ParseUint(text, 10, 32)
+	if !own || err != nil {
+		return 0
+	}
+	return time.Duration(milliseconds) * time.Millisecond
 }

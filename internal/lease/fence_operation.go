@@ -11,7 +11,8 @@ import (
 // fenceStep is the state of a FenceOperation.
 //
 //	automatic: lockingOut, poweringOff, confirmingOff, endingLeases
-//	manual:    checkingQuorum, readingPower, observing, poweringOff, confirmingOff, awaitingSilence, endingLeases, recording
+//	manual:    checkingQuorum, readingPower, observing, poweringOff, confirmingOff, awaitingSilence, endingLeases,
+//	           recordingTime, recording
 type fenceStep uint8
 
 const (
@@ -23,6 +24,7 @@ const (
 	confirmingOff                    // runs "status"
 	awaitingSilence                  // checks that the node has fallen silent
 	endingLeases                     // repeats Fenced until a majority has accepted it
+	recordingTime                    // writes the timing record, first, so that no slow device appears as ready
 	recording                        // writes the verification record
 	finished
 )
@@ -54,7 +56,8 @@ type FenceOperation struct {
 
 	leases   map[string]Ballot // by service; only those reported before "off" was started
 	heard    time.Duration     // when a voter last heard from the node, or earlier; 0: never
-	verifies bool              // the node was alive and its power on
+	verifies bool              // the node was alive, and all its devices on
+	switched time.Duration     // when "off" was started
 	proven   time.Duration     // when the device reported "off"
 	record   *Amendment
 	result   FenceResult
@@ -96,7 +99,7 @@ func (o *FenceOperation) finish(now time.Duration, err error) {
 }
 
 func (o *FenceOperation) tick(now time.Duration) {
-	if o.step == recording {
+	if o.step == recordingTime || o.step == recording {
 		o.pollRecord(now)
 		return
 	}
@@ -166,8 +169,7 @@ func (o *FenceOperation) handleResponse(now time.Duration, from string, resp *Re
 		o.heard = max(o.heard, sent-time.Duration(idle)*time.Millisecond)
 	}
 	if o.step == lockingOut {
-		// The margin covers a clock drift of 2 % each way.
-		o.tally.votes[voter].free, o.owners[voter] = sent+resp.Wait*95/100, resp.Ballot.Node
+		o.tally.votes[voter].free, o.owners[voter] = sent+withinDrift(resp.Wait), resp.Ballot.Node
 		if len(resp.Entries) == 0 { // another node has delivered the proof
 			o.manager.pollWaiting(now, o.device.Node)
 		}
@@ -198,7 +200,7 @@ func (o *FenceOperation) handleMajority(now time.Duration, quorum int) {
 		o.result.LeasesEnded = true
 		m.pollWaiting(now, o.device.Node)
 		if o.verifies {
-			o.store(now, o.device.fingerprint())
+			o.store(now, recordingTime, timingKey(o.device.Node), o.device.timingData(o.result.Took))
 		} else {
 			o.finish(now, nil)
 		}
@@ -224,6 +226,9 @@ func (o *FenceOperation) chosen(now time.Duration, quorum int) bool {
 
 func (o *FenceOperation) runAgent(now time.Duration, step fenceStep, action AgentAction, deadline time.Duration) {
 	o.enter(now, step, deadline)
+	if action == ActionOff {
+		o.switched = now
+	}
 	o.run = o.manager.proposer.number()
 	f := &o.manager.fencing
 	f.runs = append(f.runs, AgentRun{ID: o.run, Node: o.device.Node, Action: action, Deadline: deadline})
@@ -235,7 +240,7 @@ func (o *FenceOperation) agentExited(now time.Duration, code int) {
 	switch {
 	case now >= o.deadline:
 		o.finish(now, ErrAgentTimeout)
-	case o.step == readingPower && (code == ExitSuccess || code == ExitOff):
+	case o.step == readingPower && (code == ExitSuccess || code == ExitOff || code == ExitPartlyOff):
 		o.verifies = code == ExitSuccess
 		o.enter(now, observing, now+confirmTimeout)
 	case o.step == poweringOff && code == ExitSuccess:
@@ -245,7 +250,7 @@ func (o *FenceOperation) agentExited(now time.Duration, code int) {
 		o.runAgent(now, confirmingOff, ActionStatus, o.deadline)
 	case o.step == confirmingOff && code == ExitOff:
 		o.handleProof(now)
-	case o.step == confirmingOff && code == ExitSuccess:
+	case o.step == confirmingOff && (code == ExitSuccess || code == ExitPartlyOff):
 		o.finish(now, ErrStillOn)
 	case code < 0:
 		o.finish(now, ErrAgentFailed)
@@ -256,6 +261,7 @@ func (o *FenceOperation) agentExited(now time.Duration, code int) {
 
 func (o *FenceOperation) handleProof(now time.Duration) {
 	o.result.Off, o.proven = true, now
+	o.result.Took = now - o.switched
 	switch {
 	case o.result.Manual:
 		o.enter(now, awaitingSilence, now+peerTimeout)
@@ -273,7 +279,7 @@ func (o *FenceOperation) checkSilence(now, asked time.Duration) {
 	switch {
 	case o.heard > o.proven+every/2:
 		o.result.Err = ErrStillAlive
-		o.store(now, "")
+		o.store(now, recording, verificationKey(o.device.Node), "")
 	case asked < o.proven+every*5/2:
 	case o.device.verification() == Verified, o.verifies && o.manager.fencing.peers[o.device.Node].Lost():
 		o.enter(now, endingLeases, now+confirmTimeout)
@@ -282,24 +288,31 @@ func (o *FenceOperation) checkSilence(now, asked time.Duration) {
 	}
 }
 
-// store replaces the verification record.
-func (o *FenceOperation) store(now time.Duration, data string) {
-	o.enter(now, recording, never)
-	o.record = o.manager.Amend(now, verificationKey(o.device.Node), func(Value) (string, error) { return data, nil })
+// store enters a step that replaces a record.
+func (o *FenceOperation) store(now time.Duration, step fenceStep, key, data string) {
+	o.enter(now, step, never)
+	o.record = o.manager.Amend(now, key, func(Value) (string, error) { return data, nil })
 }
 
 func (o *FenceOperation) pollRecord(now time.Duration) {
 	o.next = now + fenceInterval
 	done, err := o.record.Poll(now)
-	if !done {
-		return
-	}
-	if err != nil {
-		err = fmt.Errorf("the verification of the fence device was not stored: %w", ErrNoQuorum)
-	} else {
-		o.device.watch.seen = o.record.claim.Entries()
-		o.device.watch.Refresh(now, nil) // discards older responses
+	switch d := o.device; {
+	case !done:
+	case err != nil:
+		o.finish(now, fmt.Errorf("the verification of the fence device was not stored: %w", ErrNoQuorum))
+	case o.step == recordingTime:
+		o.showRecord(now, d.timing)
+		o.store(now, recording, verificationKey(d.Node), d.fingerprint())
+	default:
+		o.showRecord(now, d.watch)
 		o.result.Verified = o.result.Err == nil
+		o.finish(now, nil)
 	}
-	o.finish(now, err)
+}
+
+// showRecord gives a watch the record that has just been stored.
+func (o *FenceOperation) showRecord(now time.Duration, watch *Claim) {
+	watch.seen = o.record.claim.Entries()
+	watch.Refresh(now, nil) // discards older responses
 }

@@ -38,6 +38,8 @@ const (
 const (
 	ExitSuccess = 0 // for ActionStatus: the power is on
 	ExitOff     = 2 // for ActionStatus: the power is off
+	// ExitPartlyOff is no code of an agent. For ActionStatus: some of the node's devices are off, and others on.
+	ExitPartlyOff = 256
 )
 
 // AgentRun asks the caller to run the fence agent of a node. The agent must not be started after the deadline, and
@@ -53,10 +55,11 @@ type AgentRun struct {
 type FenceResult struct {
 	At          time.Duration // when it ended
 	Manual      bool
-	Err         error // nil: success
-	Off         bool  // the device has reported "off"
-	LeasesEnded bool  // a majority of the voters has ended the node's leases
-	Verified    bool  // the operation has verified the device, and the voters have stored that
+	Err         error         // nil: success
+	Off         bool          // the device has reported "off"
+	Took        time.Duration // from the start of "off" until then
+	LeasesEnded bool          // a majority of the voters has ended the node's leases
+	Verified    bool          // the operation has verified the device, and the voters have stored that
 }
 
 // Errors of a fencing operation, besides ErrNoQuorum.
@@ -69,7 +72,7 @@ var (
 	ErrAgentFailed   = errors.New("the fence agent failed")
 	ErrAgentTimeout  = errors.New("the fence agent did not finish in time")
 	ErrStillOn       = errors.New("the fence agent reported success, but the device does not report the power as off")
-	ErrStillAlive    = errors.New("the device reports the power as off, but the node still responds: the device may control another host")
+	ErrStillAlive    = errors.New("the device reports the power as off, but the node still responds: the device may control another host, or only one of several power supplies")
 )
 
 // fencing is the Manager's state for fencing.
@@ -96,16 +99,19 @@ func (m *Manager) SetFenceDevices(now time.Duration, devices []FenceDevice) {
 		}
 		if i < 0 {
 			d.watch.Release(now)
+			d.timing.Release(now)
 		}
 		return i < 0
 	})
+	watch := func(key string) *Claim {
+		return m.proposer.Claim(now, ClaimSpec{Services: []string{key}, Length: m.length, Watch: true})
+	}
 	for _, c := range devices {
 		if d := f.device(c.Node); d != nil {
 			d.FenceDevice = c
 			continue
 		}
-		watch := m.proposer.Claim(now, ClaimSpec{Services: []string{verificationKey(c.Node)}, Length: m.length, Watch: true})
-		f.devices = append(f.devices, &device{FenceDevice: c, watch: watch, due: never})
+		f.devices = append(f.devices, &device{FenceDevice: c, watch: watch(verificationKey(c.Node)), timing: watch(timingKey(c.Node)), due: never})
 	}
 	slices.SortFunc(f.devices, func(a, b *device) int { return strings.Compare(a.Node, b.Node) })
 }
@@ -135,7 +141,10 @@ func (m *Manager) AgentExited(now time.Duration, id uint64, code int) {
 func (m *Manager) FenceStatuses() []FenceStatus {
 	var all []FenceStatus
 	for _, d := range m.fencing.devices {
-		all = append(all, FenceStatus{Node: d.Node, Verification: d.verification(), Active: d.operation.active(), Last: d.last})
+		all = append(all, FenceStatus{
+			Node: d.Node, Verification: d.verification(), Took: d.took(), Window: fenceWindow(m.length),
+			Active: d.operation.active(), Last: d.last,
+		})
 	}
 	return all
 }

@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"testing"
@@ -13,7 +14,10 @@ type fenceCluster struct {
 	off      bool // as the device reports it
 	controls bool // the device is connected to n1
 	runs     int
-	lost     PeerState // of n1 while it is cut off
+	slow     time.Duration // how long "off" takes
+	whileOn  int           // of "status" while the device is not off
+	idle     bool          // "off" does nothing
+	lost     PeerState     // of n1 while it is cut off
 }
 
 var bmc = FenceDevice{Node: "n1", Config: "fence_ipmilan ip=192.0.2.101", Host: "machine-1"}
@@ -42,7 +46,9 @@ func (b *fenceCluster) run(d time.Duration) {
 			code := ExitSuccess
 			b.runs++
 			switch {
+			case r.Action == ActionOff && b.idle:
 			case r.Action == ActionOff:
+				b.pass(b.slow)
 				b.off = true
 				if b.controls {
 					b.cut["n1"], b.status["n1"] = true, map[string]Status{}
@@ -50,6 +56,8 @@ func (b *fenceCluster) run(d time.Duration) {
 				}
 			case b.off:
 				code = ExitOff
+			default:
+				code = b.whileOn
 			}
 			m.AgentExited(b.now, r.ID, code)
 		}
@@ -63,7 +71,7 @@ func (b *fenceCluster) fence() FenceResult {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	b.run(7 * time.Second)
+	b.run(7*time.Second + b.slow)
 	r, done := o.Result()
 	if !done || r != b.nodes["n2"].FenceStatuses()[0].Last {
 		b.t.Fatalf("done: %v, result %+v, status %+v", done, r, b.nodes["n2"].FenceStatuses())
@@ -276,5 +284,49 @@ func TestManualFencingInMaintenance(t *testing.T) {
 	b.lost = PeerLostInMaintenance
 	if r := b.fence(); r.Err != nil || !r.LeasesEnded || !r.Verified {
 		t.Errorf("%+v", r)
+	}
+}
+
+// TestVerificationIsTimed: all nodes learn the time, and the verification record stays as 1.0.0 expects it.
+func TestVerificationIsTimed(t *testing.T) {
+	b := newFenceCluster(t)
+	b.verify()
+	pi := b.nodes["pi"]
+	if s := pi.FenceStatuses()[0]; s.Verification != Verified || s.Took != 0 {
+		t.Errorf("verified by 1.0.0: %+v", s)
+	}
+	b.slow = 6 * time.Second
+	if r := b.fence(); !r.Verified || r.Took < b.slow || r.Took > b.slow+100*time.Millisecond {
+		t.Errorf("%+v", r)
+	}
+	b.run(watchInterval)
+	if s := pi.FenceStatuses()[0]; s.Took < b.slow || s.Window != 4987500*time.Microsecond {
+		t.Errorf("%+v", s)
+	}
+	want := fmt.Sprintf("%x %x", sha256.Sum256([]byte(bmc.Host)), sha256.Sum256([]byte(bmc.Config)))
+	if got := b.voters["pi"].services["fence.n1"].Record.Data; got != want {
+		t.Errorf("the record is %q", got)
+	}
+
+	other := FenceDevice{"n1", "other", bmc.Host}
+	pi.SetFenceDevices(b.now, []FenceDevice{other})
+	pi.fencing.devices[0].watch.seen = []Entry{{Record: Record{Data: other.fingerprint()}}}
+	if s := pi.FenceStatuses()[0]; s.Verification != Verified || s.Took != 0 {
+		t.Errorf("another device, verified by 1.0.0: %+v", s)
+	}
+}
+
+// TestPartlyOff: a device that was off before has shown nothing, and one that stays on leaves the node its power.
+func TestPartlyOff(t *testing.T) {
+	b := newFenceCluster(t)
+	b.whileOn = ExitPartlyOff
+	if r := b.fence(); r.Err != nil || !r.Off || r.Verified || r.LeasesEnded {
+		t.Errorf("before: %+v", r)
+	}
+	b = newFenceCluster(t)
+	b.verify()
+	b.whileOn, b.idle = ExitPartlyOff, true
+	if r := b.fence(); !errors.Is(r.Err, ErrStillOn) || r.Off || r.LeasesEnded {
+		t.Errorf("afterwards: %+v", r)
 	}
 }

@@ -66,7 +66,7 @@ func fencingMetrics(e *exposition, devices []api.FenceDevice) {
 	if len(devices) == 0 {
 		return
 	}
-	e.family("srr_fence_device_ready", "gauge", "Whether the fence device of a node is verified and has passed its latest test.")
+	e.family("srr_fence_device_ready", "gauge", "Whether the fence device of a node is verified, is fast enough for the lease, and has passed its latest test.")
 	for i := range devices {
 		e.sample("srr_fence_device_ready", boolValue(devices[i].Ready()), "peer", devices[i].Node)
 	}

@@ -160,10 +160,11 @@ does not revoke NODE's certificates (see ca revoke).`,
 			Short: "Power a node off through its fence device, or list the devices",
 			Long: `Cuts the power of NODE without a shutdown, and waits until its fence device reports
 "off". The command first shows the consequences and asks for confirmation. Run it on
-another server than NODE.
+another server than NODE. If NODE has several devices, all of them are switched.
 
-If NODE was running and goes silent, the device is verified. Only a verified device is
-used in a failover. So drain each node, fence it once, and power it on again with --on.
+If NODE was running and goes silent, the device is verified, and its time is recorded.
+Only a verified device is used in a failover. So drain each node, fence it once, and
+power it on again with --on.
 
 Without NODE, the command lists the devices that this node would use. The exit code is
 then 5 if one of them is not ready.`,
@@ -185,7 +186,9 @@ then 5 if one of them is not ready.`,
 			Title:  "Power on",
 			Effect: "The fence device switches the power of the node on.",
 			Fixed:  map[string]string{"on": "true"},
-			Scope:  ForNode, Offered: func(t *Target) bool { return fenceable(t) && !up(t) },
+			Scope:  ForNode, Offered: func(t *Target) bool {
+				return fenceable(t) && (!up(t) || t.Snapshot.Quorum.FenceDevice(t.Node.Name).PartlyOff())
+			},
 		}},
 	},
 }

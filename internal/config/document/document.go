@@ -156,6 +156,11 @@ func RemoveNode(text, node string) (string, error) {
 	if devices := d.root.find("fencing"); devices != nil && devices.kind == list {
 		if i := slices.IndexFunc(devices.entries, func(e *entry) bool { return e.find("node").text() == node }); i >= 0 {
 			d.remove(devices, devices.entries[i])
+			rest, err := d.result()
+			if err != nil {
+				return "", err
+			}
+			return RemoveNode(rest, node) // it may have more devices
 		}
 	}
 	if i := d.index("nodes", node); i >= 0 {

@@ -70,6 +70,7 @@ func TestEdits(t *testing.T) {
 		{"remove before a comment", remove, s + "d: {nodes: [n1, # c\n    n2]}", "n1", "", s + "d: {nodes: [ # c\n    n2]}"},
 		{"remove a fence device", remove, "fencing:\n- node: n1\n  agent: a\n- {node: n2} # b\njoin: {}\n", "n1", "", "fencing:\n- {node: n2} # b\njoin: {}\n"},
 		{"remove a fence device in flow style", remove, "{fencing: [{node: n1}, {agent: n1, node: n2}]}", "n2", "", "{fencing: [{node: n1}]}"},
+		{"remove several fence devices", remove, "fencing:\n- {node: n1}\n- {node: n2}\n- {node: n1}\n", "n1", "", "fencing:\n- {node: n2}\n"},
 		{"remove the last fence device", remove, "fencing:\n  - node: n1\n    agent: a\n", "n1", "", "fencing: []\n"},
 		{"the last node does not leave all nodes", remove, s + "d:\n    nodes:\n      - n1\n    unit: a\n", "n1", "", s + "d:\n    nodes: []\n    unit: a\n"},
 	} {

@@ -16,7 +16,7 @@ import (
 	"srr/internal/lease"
 )
 
-// commandTimeout is below the timeout of an API response.
+// commandTimeout is below the timeout of an API response. The operation of a slow device continues after it.
 const commandTimeout = 55 * time.Second
 
 // Fence implements apiserver.Fencer. The quorum must be Enabled.
@@ -40,19 +40,19 @@ func (f *Fencing) Fence(ctx context.Context, r api.FenceRequest) (api.Reply, err
 	case active:
 		return api.Reply{}, refusal(r.Node+" is being fenced", "wait, then see srrctl fence")
 	}
-	agent, err := f.load(d)
+	agents, err := f.load(d)
 	switch {
 	case err != nil:
 		return api.Reply{}, refusal(err.Error(), "")
 	case r.On:
-		return f.powerOn(ctx, d, agent)
+		return f.powerOn(ctx, d, agents)
 	case !r.Confirmed:
 		return api.Reply{}, &api.Refusal{
 			Rule: "fencing", NeedsYes: true, Text: "this cuts the power of " + r.Node + " without a shutdown",
 			List: consequences(f.host.Snapshot(), r.Node), Advice: "if that is intended: srrctl fence " + r.Node + " --yes",
 		}
 	}
-	return f.powerOff(ctx, r.Node)
+	return f.powerOff(ctx, d)
 }
 
 func refusal(text, advice string) error {
@@ -94,11 +94,12 @@ func consequences(s *api.Snapshot, node string) (list []string) {
 	return append(list, node+" stays off until srrctl fence "+node+" --on")
 }
 
-func (f *Fencing) powerOff(ctx context.Context, node string) (api.Reply, error) {
-	var s status
+func (f *Fencing) powerOff(ctx context.Context, d *device) (api.Reply, error) {
+	node := d.Node
+	s := status{FenceStatus: lease.FenceStatus{Node: node}}
 	done, err := f.quorum.Begin(ctx, func(now time.Duration, m *lease.Manager) (quorum.Poll, error) {
 		f.runner.apply(now, m)
-		operation, err := m.Fence(now, node, agentTimeout)
+		operation, err := m.Fence(now, node, d.timeout)
 		return func(time.Duration) (finished bool) {
 			s.Last, finished = operation.Result()
 			s.agentFault = f.runner.faults[node]
@@ -113,7 +114,12 @@ func (f *Fencing) powerOff(ctx context.Context, node string) (api.Reply, error) 
 	case <-ctx.Done():
 		return api.Reply{}, fmt.Errorf("the fencing of %s has not finished yet; srrctl events will show the result", node)
 	}
-	f.host.Do(func() { f.readStatuses(); f.host.Publish() })
+	var slowness string
+	f.host.Do(func() {
+		f.readStatuses()
+		f.host.Publish()
+		slowness = d.slowness()
+	})
 	switch err := s.Last.Err; {
 	case errors.Is(err, lease.ErrFenceRefused):
 		return api.Reply{}, refusal(err.Error(), "srrctl quorum")
@@ -122,7 +128,10 @@ func (f *Fencing) powerOff(ctx context.Context, node string) (api.Reply, error) 
 	}
 	reply := api.Reply{Text: outcome(node, &s.Last) + ". To power it on: srrctl fence " + node + " --on"}
 	if !s.Last.LeasesEnded {
-		reply.Warnings = []string{"the device is not verified, and the leases of " + node + " run until they expire: fence it while its srrd is running and has a fencing section"}
+		reply.Warnings = []string{"the device is not verified, and the leases of " + node + " run until they expire: fence it while its srrd is running and has a fencing section, and all its devices are on"}
+	}
+	if slowness != "" {
+		reply.Warnings = append(reply.Warnings, "the fence device of "+node+" "+slowness)
 	}
 	return reply, nil
 }
@@ -131,28 +140,56 @@ func (f *Fencing) powerOff(ctx context.Context, node string) (api.Reply, error) 
 func outcome(node string, r *lease.FenceResult) string {
 	switch {
 	case r.Verified:
-		return node + " is off, and its fence device is verified"
+		return fmt.Sprintf("%s is off, and its fence device is verified; switching off took %.1fs", node, r.Took.Seconds())
 	case r.LeasesEnded:
 		return node + " is off, and its leases have ended"
 	}
 	return "the fence device of " + node + ` reports "off"`
 }
 
-func (f *Fencing) powerOn(ctx context.Context, d *device, agent *fenceagent.Agent) (api.Reply, error) {
-	if err := agent.Switch(ctx, fenceagent.On); err != nil {
-		return api.Reply{}, err
+// powerOn waits for switchOn, which continues after the end of ctx.
+func (f *Fencing) powerOn(ctx context.Context, d *device, agents fenceagent.Set) (api.Reply, error) {
+	result := make(chan error, 1)
+	go func() {
+		err := switchOn(f.ctx, &d.wiring, agents)
+		f.host.Do(func() { f.recordPowerOn(d, err) })
+		result <- err
+	}()
+	select {
+	case <-ctx.Done():
+		return api.Reply{}, fmt.Errorf("%s is still being powered on; srrctl events will show the result", d.Node)
+	case err := <-result:
+		if err != nil {
+			return api.Reply{}, err
+		}
 	}
-	switch power, err := agent.Status(ctx); {
-	case err != nil:
-		return api.Reply{}, err
-	case power != fenceagent.On:
-		return api.Reply{}, fmt.Errorf(`the fence agent reported success, but the device of %s still reports "off"`, d.Node)
-	}
-	f.host.Do(func() {
-		d.notePower(clock.SinceBoot(), fenceagent.On)
-		f.host.Record(journal.Event{Reason: "powered on", Detail: d.Node})
-		f.publish()
-		f.host.Publish()
-	})
 	return api.Reply{Text: d.Node + " is powered on"}, nil
+}
+
+// switchOn succeeds if all devices report "on" afterwards.
+func switchOn(ctx context.Context, w *wiring, agents fenceagent.Set) error {
+	switching, cancel := context.WithTimeout(ctx, w.timeout)
+	defer cancel()
+	if err := agents.Switch(switching, fenceagent.On); err != nil {
+		return err
+	}
+	reading, cancel := context.WithTimeout(ctx, w.timeout)
+	defer cancel()
+	readings := agents.Status(reading)
+	if off := readings.Off(); off != nil {
+		return fmt.Errorf(`the fence agent reported success, but the device of %s still reports "off" (%s)`, w.Node, strings.Join(off, ", "))
+	}
+	return readings.Err()
+}
+
+func (f *Fencing) recordPowerOn(d *device, err error) {
+	if err != nil {
+		d.due = 0 // some of the devices may have been switched
+		f.host.Record(journal.Event{Reason: "power-on failed", Detail: d.Node + ": " + err.Error()})
+		return
+	}
+	d.notePower(clock.SinceBoot(), fenceagent.On)
+	f.host.Record(journal.Event{Reason: "powered on", Detail: d.Node})
+	f.publish()
+	f.host.Publish()
 }

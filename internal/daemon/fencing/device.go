@@ -1,7 +1,11 @@
 package fencing
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"srr/internal/base/clock"
@@ -13,14 +17,36 @@ import (
 const (
 	testInterval  = time.Minute
 	retryInterval = 10 * time.Second // after a test that has failed or is suspicious
-	// agentTimeout limits each run of an agent in a test or a command. In a failover, the lease does.
-	agentTimeout = 20 * time.Second
 )
 
-// device is the loop's state of one fence device.
+// wiring is the configuration of all devices of one node. It is immutable.
+type wiring struct {
+	Node    string
+	parts   []fenceagent.Device
+	timeout time.Duration // of each run of an agent in a test or a command; in a failover, the lease sets the limit
+}
+
+// wirings groups devices, which are sorted by node.
+func wirings(devices []config.FenceDevice) (all []wiring) {
+	for _, d := range devices {
+		if len(all) == 0 || all[len(all)-1].Node != d.Node {
+			all = append(all, wiring{Node: d.Node})
+		}
+		w := &all[len(all)-1]
+		w.parts = append(w.parts, d.Device)
+		w.timeout = max(w.timeout, d.Timeout)
+	}
+	return all
+}
+
+func (w *wiring) equal(o *wiring) bool {
+	return w.timeout == o.timeout && slices.Equal(w.parts, o.parts)
+}
+
+// device is the loop's state of the fence devices of one node, which count as one.
 type device struct {
-	config.FenceDevice
-	agent       *fenceagent.Agent // nil: it has not been loaded, or cannot be
+	wiring
+	agents      fenceagent.Set // nil: they have not been loaded, or cannot be
 	peer        lease.PeerState
 	maintenance bool   // the node was in maintenance mode when it was last heard
 	hostID      uint64 // as the node last reported it; 0: unknown
@@ -33,9 +59,10 @@ type device struct {
 	testing    time.Duration // when the running test began; 0: none runs
 	testedAt   time.Duration
 	power      fenceagent.Power
-	fault      string // of the latest test
-	offWhileUp int    // tests since the last "on" that reported "off" while the node was up
-	failure    string // of the latest automatic operation, until the node is up again
+	readings   fenceagent.Readings // of the latest test or switch; nil: none
+	fault      string              // of the latest test
+	offWhileUp int                 // tests in which a device was "off" while the node was up, since all were "on"
+	failure    string              // of the latest automatic operation, until the node is up again
 
 	requested    bool          // the node asks to be fenced
 	requestBusy  bool          // an operation for that is running
@@ -47,14 +74,35 @@ type device struct {
 func (d *device) contradicted() bool { return d.offWhileUp >= 2 }
 
 func (d *device) testFault() string {
-	if d.fault == "" && d.contradicted() {
-		return `it reports "off" while the node is up, so it may control another host`
+	switch {
+	case d.fault != "" || !d.contradicted():
+		return d.fault
+	case d.power == fenceagent.On:
+		return strings.Join(d.readings.Off(), ", ") + ` reports "off" while the node is up, so a power supply has no power, or the device controls another host;` +
+			" check the wiring, then run srrctl fence " + d.Node + " --on"
 	}
-	return d.fault
+	return `it reports "off" while the node is up, so it may control another host`
+}
+
+// slowness returns why the device is too slow for a failover, with the remedy; "" if it is not known to be. The option
+// delay tells even where the verification has measured nothing.
+func (d *device) slowness() string {
+	needs, window := max(d.status.Took, d.agents.Delay()), d.status.Window
+	if window == 0 || needs <= window {
+		return ""
+	}
+	remedy := "raise quorum.lease, or make the device faster and verify it again"
+	if d.agents.Delay() > 0 {
+		remedy = "remove the option delay, and verify it again"
+	}
+	return fmt.Sprintf("is too slow for the lease: it needs %.1fs to switch off, and a failover leaves it %.1fs; %s", needs.Seconds(), window.Seconds(), remedy)
 }
 
 // problem returns why the device would not shorten a failover; "" if it would, or if that is not known yet.
-func (d *device) problem() string {
+func (d *device) problem() string { return cmp.Or(d.obstacle(), d.slowness()) }
+
+// obstacle returns why the device cannot be used at all. A slow one still serves a node that asks to be fenced.
+func (d *device) obstacle() string {
 	verify := ": drain " + d.Node + ", then run srrctl fence " + d.Node
 	switch v := d.status.Verification; {
 	case d.testFault() != "":
@@ -81,16 +129,27 @@ func (d *device) noteHostID(now time.Time, id uint64) {
 	d.unidentified = id == 0 && now.Sub(d.withoutID) >= retryInterval
 }
 
+// notePower notes that all devices have reported a state.
 func (d *device) notePower(now time.Duration, p fenceagent.Power) {
-	d.power, d.fault, d.testedAt = p, "", now
-	if p == fenceagent.On {
+	var all fenceagent.Readings
+	for _, part := range d.parts {
+		all = append(all, fenceagent.Reading{OptionsFile: part.OptionsFile, Power: p})
+	}
+	d.noteReadings(now, all)
+}
+
+func (d *device) noteReadings(now time.Duration, r fenceagent.Readings) {
+	d.readings, d.power = r, r.Power()
+	d.fault, d.testedAt = "", now
+	if d.power == fenceagent.On && r.Off() == nil {
 		d.offWhileUp = 0
 	}
 }
 
 // testIfDue starts a test. It uses the action status, because monitor does not show that the device knows the plug.
 func (f *Fencing) testIfDue(now time.Duration, d *device) {
-	if d.testing != 0 && now > d.testing+2*agentTimeout {
+	if d.testing != 0 && now > d.testing+2*d.timeout {
+		d.readings = nil
 		d.power, d.fault = "", "the test does not finish; the disk of the agent or of its options file may hang"
 	}
 	if d.testing != 0 || now < d.due || d.status.Active {
@@ -98,39 +157,40 @@ func (f *Fencing) testIfDue(now time.Duration, d *device) {
 	}
 	d.testing, d.due = now, now+testInterval
 	go func() {
-		var power fenceagent.Power
-		agent, err := f.load(d)
+		var readings fenceagent.Readings
+		agents, err := f.load(d)
 		if err == nil {
-			ctx, cancel := context.WithTimeout(f.ctx, agentTimeout)
+			ctx, cancel := context.WithTimeout(f.ctx, d.timeout)
 			defer cancel()
-			power, err = agent.Status(ctx)
+			readings = agents.Status(ctx)
+			err = readings.Err()
 		}
-		_ = f.host.InLoop(f.ctx, func() { f.tested(d, power, err) }) // fails only when srrd exits
+		_ = f.host.InLoop(f.ctx, func() { f.tested(d, readings, err) }) // fails only when srrd exits
 	}()
 }
 
 // load reads the options of a device, and uses them from then on. It must not be called in the loop.
-func (f *Fencing) load(d *device) (*fenceagent.Agent, error) {
-	agent, err := d.Load()
+func (f *Fencing) load(d *device) (fenceagent.Set, error) {
+	agents, err := fenceagent.LoadSet(d.parts)
 	f.host.Do(func() {
-		d.agent = agent
+		d.agents = agents
 		f.publish()
 	})
-	return agent, err
+	return agents, err
 }
 
-func (f *Fencing) tested(d *device, power fenceagent.Power, err error) {
+func (f *Fencing) tested(d *device, readings fenceagent.Readings, err error) {
 	now, began := clock.SinceBoot(), d.testing
 	d.testing = 0
 	if d.testedAt > began || d.status.Active { // a power switch has overtaken the test
 		d.due = 0
 		return
 	}
-	d.notePower(now, power)
+	d.noteReadings(now, readings)
 	switch {
 	case err != nil:
 		d.fault, d.due = err.Error(), min(d.due, now+retryInterval)
-	case power == fenceagent.Off && d.peer == lease.PeerPresent:
+	case readings.Off() != nil && d.peer == lease.PeerPresent:
 		d.offWhileUp, d.due = d.offWhileUp+1, now+retryInterval
 	}
 	f.publish()

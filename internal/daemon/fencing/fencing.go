@@ -59,12 +59,12 @@ func (f *Fencing) device(name string) *device {
 func (f *Fencing) Reconfigured() {
 	c := f.host.Config()
 	var next []*device
-	for _, configured := range c.Fencing {
+	for _, configured := range wirings(c.Fencing) {
 		if configured.Node == c.Name {
 			continue
 		}
-		d := &device{FenceDevice: configured}
-		if old := f.device(configured.Node); old != nil && old.FenceDevice == configured {
+		d := &device{wiring: configured}
+		if old := f.device(configured.Node); old != nil && old.equal(&configured) {
 			d, old.due = old, 0
 		} else if old != nil {
 			d.peer, d.maintenance, d.hostID, d.status = old.peer, old.maintenance, old.hostID, old.status
@@ -170,14 +170,14 @@ func peerState(s *api.Snapshot, n *api.Node) lease.PeerState {
 func (f *Fencing) publish() {
 	in := &inputs{agents: agents{}, peers: map[string]lease.PeerState{}}
 	for _, d := range f.devices {
-		if d.agent == nil {
+		if d.agents == nil {
 			continue
 		}
-		l := lease.FenceDevice{Node: d.Node, Config: fmt.Sprintf("%x", d.agent.Digest())}
+		l := lease.FenceDevice{Node: d.Node, Config: fmt.Sprintf("%x", d.agents.Digest())}
 		if d.hostID != 0 {
 			l.Host = fmt.Sprintf("%x", d.hostID)
 		}
-		in.devices, in.agents[d.Node] = append(in.devices, l), d.agent
+		in.devices, in.agents[d.Node] = append(in.devices, l), d.agents
 		if !d.contradicted() { // otherwise its "off" proves nothing, and only a lost node is fenced
 			in.peers[d.Node] = d.peer
 		}
@@ -194,7 +194,7 @@ func (f *Fencing) report() {
 		next.HostID = f.hostID
 	}
 	for _, d := range f.devices {
-		if d.problem() != "" {
+		if d.obstacle() != "" {
 			next.Unusable = append(next.Unusable, d.Node)
 		}
 	}

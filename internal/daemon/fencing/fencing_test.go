@@ -16,13 +16,13 @@ import (
 // TestContradictedDeviceIsNotUsed: a device that says "off" for a running node would prove anything.
 func TestContradictedDeviceIsNotUsed(t *testing.T) {
 	f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
-	d := &device{agent: &fenceagent.Agent{}, peer: lease.PeerLost, offWhileUp: 2}
+	d := &device{agents: fenceagent.Set{{}}, peer: lease.PeerLost, offWhileUp: 2}
 	d.Node, d.status.Verification, f.devices = "n2", lease.Verified, []*device{d}
 	f.publish()
 	if f.runner.inputs.Load().peers["n2"] == lease.PeerLost || !strings.Contains(d.problem(), "another host") {
 		t.Errorf("it is used, and its problem is %q", d.problem())
 	}
-	d.notePower(1, fenceagent.On)
+	d.noteReadings(1, fenceagent.Readings{{Power: fenceagent.On}})
 	f.publish()
 	if f.runner.inputs.Load().peers["n2"] != lease.PeerLost || d.problem() != "" {
 		t.Errorf(`after an "on" it is not used, and its problem is %q`, d.problem())
@@ -60,7 +60,7 @@ func TestReplacedHost(t *testing.T) {
 		"another router ID": {gone, {Name: "n2", RouterID: 3, State: api.NodeUp, Evidence: discovery.NodeEvidence{Report: 1, HostID: 9}}},
 	} {
 		f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
-		d := &device{agent: &fenceagent.Agent{}}
+		d := &device{agents: fenceagent.Set{{}}}
 		d.Node, f.devices = "n2", []*device{d}
 		f.Observe(&api.Snapshot{Nodes: []api.Node{former}})
 		f.Observe(&api.Snapshot{Nodes: nodes})
@@ -79,7 +79,7 @@ func TestReplacedHost(t *testing.T) {
 // TestUnidentifiedHost: a verified device is not used for a node that reports no host ID, and the operator must know.
 func TestUnidentifiedHost(t *testing.T) {
 	f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
-	d := &device{agent: &fenceagent.Agent{}}
+	d := &device{agents: fenceagent.Set{{}}}
 	d.Node, f.devices = "n2", []*device{d}
 	s := &api.Snapshot{At: time.Unix(100, 0), Nodes: []api.Node{{Name: "n2", State: api.NodeUp}}}
 	f.Observe(s)
@@ -110,7 +110,7 @@ func TestWrongHostHasARemedy(t *testing.T) {
 // TestMaintenance: a node that is lost in maintenance mode is not fenced automatically, even if its flags are gone.
 func TestMaintenance(t *testing.T) {
 	f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
-	d := &device{agent: &fenceagent.Agent{}}
+	d := &device{agents: fenceagent.Set{{}}}
 	d.Node, f.devices = "n2", []*device{d}
 	for i, step := range []struct {
 		node api.Node

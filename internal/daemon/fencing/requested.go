@@ -1,7 +1,6 @@
 package fencing
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -19,9 +18,7 @@ func (f *Fencing) fenceIfRequested(now time.Duration) {
 	}
 	d.requestBusy = true
 	go func() {
-		ctx, cancel := context.WithTimeout(f.ctx, commandTimeout)
-		defer cancel()
-		_, err := f.powerOff(ctx, d.Node)
+		_, err := f.powerOff(f.ctx, d)
 		f.host.Do(func() { f.requestEnded(d, err) })
 	}()
 }
@@ -34,7 +31,7 @@ func (f *Fencing) requester(now time.Duration) *device {
 		return nil
 	}
 	d := f.devices[i]
-	usable := d.status.Verification == lease.Verified && d.problem() == ""
+	usable := d.status.Verification == lease.Verified && d.obstacle() == ""
 	if !usable || d.power == fenceagent.Off || d.requestBusy || d.status.Active || now < d.requestRetry {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 	"srr/internal/lease"
 )
 
-type agents map[string]*fenceagent.Agent // by node
+type agents map[string]fenceagent.Set // by node
 
 // inputs are what the lease manager needs from the loop. They are immutable.
 type inputs struct {
@@ -33,8 +33,11 @@ func (s *status) explain(err error) string {
 	if errors.Is(err, lease.ErrAgentFailed) && s.agentFault != "" {
 		return s.agentFault
 	}
+	if errors.Is(err, lease.ErrAgentTimeout) && s.Last.Manual {
+		return err.Error() + "; if the device needs longer, raise timeout in its entry under fencing"
+	}
 	if errors.Is(err, lease.ErrStillAlive) {
-		return err.Error() + "; power that host on with srrctl fence " + s.Node + " --on, then correct the options file"
+		return err.Error() + "; restore the power with srrctl fence " + s.Node + " --on, then correct the options file, or add an entry for each power supply"
 	}
 	return err.Error()
 }
@@ -127,15 +130,18 @@ func (r *runner) startAgents(m *lease.Manager) {
 	}
 }
 
-func runAgent(ctx context.Context, a *fenceagent.Agent, run lease.AgentRun) (code int, err error) {
+func runAgent(ctx context.Context, a fenceagent.Set, run lease.AgentRun) (code int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, run.Deadline-clock.SinceBoot())
 	defer cancel()
 	if run.Action == lease.ActionOff {
 		return lease.ExitSuccess, a.Switch(ctx, fenceagent.Off)
 	}
-	power, err := a.Status(ctx)
-	if power == fenceagent.Off {
-		return lease.ExitOff, err
+	readings := a.Status(ctx)
+	switch {
+	case readings.Power() == fenceagent.Off:
+		return lease.ExitOff, nil
+	case readings.Off() != nil:
+		return lease.ExitPartlyOff, readings.Err()
 	}
-	return lease.ExitSuccess, err
+	return lease.ExitSuccess, readings.Err()
 }

@@ -2,6 +2,7 @@ package fencing
 
 import (
 	"context"
+	"strings"
 
 	"srr/internal/alarm"
 	"srr/internal/api"
@@ -13,13 +14,32 @@ import (
 // View returns the devices for a snapshot. It is called in the loop.
 func (f *Fencing) View() (all []api.FenceDevice) {
 	for _, d := range f.devices {
-		v := api.FenceDevice{Node: d.Node, Agent: d.Agent, Power: string(d.power), Fault: d.testFault(), Verified: d.status.Verification == lease.Verified}
-		if d.testedAt != 0 {
-			v.TestedAt = subsystem.WallTime(d.testedAt)
-		}
-		all = append(all, v)
+		all = append(all, d.view())
 	}
 	return all
+}
+
+func (d *device) view() api.FenceDevice {
+	v := api.FenceDevice{
+		Node: d.Node, Power: string(d.power), Fault: d.testFault(), Verified: d.status.Verification == lease.Verified,
+		TookSeconds: d.status.Took.Seconds(), WindowSeconds: d.status.Window.Seconds(), TooSlow: d.slowness() != "",
+	}
+	if d.testedAt != 0 {
+		v.TestedAt = subsystem.WallTime(d.testedAt)
+	}
+	var names []string
+	for i, part := range d.parts {
+		names = append(names, part.Agent)
+		p := api.FencePart{Agent: part.Agent, OptionsFile: part.OptionsFile}
+		if d.readings != nil {
+			p.Power = string(d.readings[i].Power)
+		}
+		if len(d.parts) > 1 {
+			v.Parts = append(v.Parts, p)
+		}
+	}
+	v.Agent = strings.Join(names, " + ")
+	return v
 }
 
 // Alarms implements subsystem.Subsystem.
@@ -50,7 +70,7 @@ func (f *Fencing) Diagnose(ctx context.Context, r *subsystem.Report) error {
 				finding.Is = v.Agent + " " + problem
 			}
 			if !v.Ready() {
-				finding.Level, finding.Want = doctor.Warn, "a verified device that passes its test"
+				finding.Level, finding.Want = doctor.Warn, "a verified device that passes its test, and is fast enough for the lease"
 				finding.Gain = "strict services fail over before their leases expire"
 			}
 			r.Add(finding)

@@ -13,7 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// legacyNumber is the device number of /dev/watchdog, an alias of watchdog0 unless an older kind of driver has taken it.
+// legacyNumber is the device number of /dev/watchdog, an alias of watchdog0. If a driver without an entry in sysfs has
+// taken it, the kernel numbers the other devices from watchdog1.
 var legacyNumber = unix.Mkdev(10, 130)
 
 // Problem is why a device cannot be used.
@@ -58,7 +59,7 @@ func (in inspector) check(path string, timeout time.Duration) error {
 		return &Problem{path + " does not exist", "load the driver of the host's watchdog, give the virtual machine one, or " + otherDevice, true}
 	}
 	if errors.Is(err, errUnlisted) {
-		return &Problem{Cause: err.Error(), Remedy: "drivers without an entry there, such as ipmi_watchdog, are not supported; name one that is listed, such as /dev/watchdog0, in watchdog-device"}
+		return &Problem{Cause: err.Error(), Remedy: "drivers without an entry there, such as ipmi_watchdog, are not supported; name a device that has one in watchdog-device"}
 	}
 	if err != nil {
 		return &Problem{Cause: err.Error(), Remedy: otherDevice}
@@ -102,18 +103,11 @@ func (in inspector) entry(number uint64) string {
 	for _, dir := range dirs {
 		dev, _ := os.ReadFile(filepath.Join(dir, "dev")) // empty if the device has just been removed
 		if strings.TrimSpace(string(dev)) == fmt.Sprintf("%d:%d", unix.Major(number), unix.Minor(number)) ||
-			number == legacyNumber && in.ownsLegacy(dir) {
+			number == legacyNumber && filepath.Base(dir) == "watchdog0" {
 			return dir
 		}
 	}
 	return ""
-}
-
-// ownsLegacy reports whether /dev/watchdog is an alias of an entry. The kernel then gives both the same parent device.
-func (in inspector) ownsLegacy(dir string) bool {
-	parent, _ := filepath.EvalSymlinks(filepath.Join(dir, "device")) // empty for softdog
-	legacyParent, _ := filepath.EvalSymlinks(filepath.Join(in.sys, "class/misc/watchdog/device"))
-	return filepath.Base(dir) == "watchdog0" && parent == legacyParent
 }
 
 // heldByInit reports whether process 1 has the device open. Only root can see that.

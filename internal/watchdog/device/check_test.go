@@ -46,37 +46,12 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// entry adds a device to a sysfs, and returns its directory. Parent is empty for a device without hardware.
-func entry(t *testing.T, sys, name, number, parent string) string {
-	dir := filepath.Join(sys, "class", name)
-	must(t, os.MkdirAll(dir, 0o700))
-	must(t, os.WriteFile(filepath.Join(dir, "dev"), []byte(number+"\n"), 0o600))
-	if parent != "" {
-		must(t, os.MkdirAll(filepath.Join(sys, parent), 0o700))
-		must(t, os.Symlink(filepath.Join(sys, parent), filepath.Join(dir, "device")))
-	}
-	return dir
-}
-
-// TestLegacyDevice: ipmi_watchdog takes /dev/watchdog without a parent, and watchdog0 is then another driver's.
-func TestLegacyDevice(t *testing.T) {
-	for _, c := range []struct {
-		legacyParent, parent string
-		alias                bool
-	}{{"iTCO_wdt", "iTCO_wdt", true}, {"", "", true}, {"", "iTCO_wdt", false}} {
-		in := inspector{sys: t.TempDir()}
-		entry(t, in.sys, "misc/watchdog", "10:130", c.legacyParent)
-		dir := entry(t, in.sys, "watchdog/watchdog0", "248:0", c.parent)
-		if got := in.entry(legacyNumber); (got == dir) != c.alias {
-			t.Errorf("%+v: %q", c, got)
-		}
-	}
-}
-
 func TestCausedBoot(t *testing.T) {
 	for status, want := range map[string]bool{"": false, "0": false, "1": false, "32": true, "33": true} {
 		in := inspector{sys: t.TempDir()}
-		dir := entry(t, in.sys, "watchdog/watchdog0", "1:3", "")
+		dir := filepath.Join(in.sys, "class/watchdog/watchdog0")
+		must(t, os.MkdirAll(dir, 0o700))
+		must(t, os.WriteFile(filepath.Join(dir, "dev"), []byte("1:3\n"), 0o600))
 		must(t, os.WriteFile(filepath.Join(dir, "bootstatus"), []byte(status+"\n"), 0o600))
 		if in.causedBoot("/dev/null") != want || in.causedBoot("/dev/zero") {
 			t.Errorf("bootstatus %q: want %t for that device only", status, want)

@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/agent"
 	"srr/internal/fenceagent"
 )
 
@@ -129,10 +128,10 @@ func reviewFenceOptions(ctx context.Context, d fenceagent.Device, query metadata
 	var warnings []error
 	m, err := query(ctx)
 	if err != nil {
-		warnings = append(warnings, &agent.Warning{Why: "the options are not checked: " + err.Error(), Hint: "use an agent that has the action metadata"})
+		warnings = append(warnings, fenceagent.Objection{Cause: "the options are not checked: " + err.Error(), Remedy: "use an agent that has the action metadata"})
 	}
 	for _, o := range loaded.Review(m) {
-		warnings = append(warnings, &agent.Warning{Why: o.Cause, Hint: o.Remedy})
+		warnings = append(warnings, o)
 	}
 	return errors.Join(warnings...)
 }

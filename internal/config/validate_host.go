@@ -11,6 +11,7 @@ import (
 	"srr/internal/agent"
 	"srr/internal/agent/kinds"
 	"srr/internal/agent/ocf"
+	"srr/internal/fenceagent"
 )
 
 // maxParallelChecks limits concurrent host checks: each may spawn a process.
@@ -152,6 +153,10 @@ func (l *loader) report(q *hostCheck, err error) {
 	}
 	if d, ok := errors.AsType[*agent.Warning](err); ok {
 		l.warnAt(q.at, d.Hint, "%s", d)
+		return
+	}
+	if o, ok := errors.AsType[fenceagent.Objection](err); ok { // it must not block a change of the shared settings
+		l.warnings = append(l.warnings, Problem{Position: q.at, Message: o.Cause, Hint: o.Remedy, Advisory: true})
 		return
 	}
 	if m, ok := errors.AsType[*ocf.ConfigError](err); ok {

@@ -107,6 +107,8 @@ func (p *parameter) needed() bool {
 // Objection is a probable mistake in the configuration of a device. It does not keep the device from being used.
 type Objection struct{ Cause, Remedy string }
 
+func (o Objection) Error() string { return o.Cause + "; " + o.Remedy }
+
 // Review compares the options with the agent's metadata, which is nil if the agent has none. Like the errors of Load, the
 // objections never quote the file.
 func (a *Agent) Review(m *Metadata) (all []Objection) {

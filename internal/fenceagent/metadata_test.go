@@ -16,7 +16,7 @@ func TestReview(t *testing.T) {
 		{"fence_ipmilan", "ip=a\n\npasword=hunter2", "line 3: fence_ipmilan has no such option"},
 		{"fence_ipmilan", "IP=a", "line 1: fence_ipmilan has no such option"},
 		{"fence_ipmilan", "ip=a\npcmk_host_list=n1", "line 2: fence_ipmilan has no such option"},
-		{"fence_ipmilan", "ip=a\nlanplus=hunter2", "the value of lanplus is invalid write one of 1, 0"},
+		{"fence_ipmilan", "ip=a\nlanplus=hunter2", "the value of lanplus is invalid; write one of 1, 0"},
 		{"fence_ipmilan", "ip=a\nprivlvl=hunter2", "write one of callback, user"},
 		{"fence_ipmilan", "ip=a\npower_wait=2s", "write a whole number"},
 		{"fence_dummy", "status_file=/a\ndelay=15", "line 2: delay slows every failover"},

@@ -2,6 +2,7 @@ package leasetest
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"srr/internal/lease"
@@ -17,7 +18,8 @@ type witnessWorld struct {
 	bid       [5]uint64        // the newest set for which the host may have written a bid
 	tolerance time.Duration    // that a srrd reads when it starts
 	winners   map[uint64]string
-	ties      int // concessions
+	conceded  map[seat]bool
+	sets      map[uint64][]lease.Member // the members of each decided set
 }
 
 // witnessDevice is shared storage that only keeps blocks.
@@ -33,7 +35,8 @@ var witnessDevices = []string{"/dev/lun0", "/dev/lun1"}
 
 // useWitness makes the first two hosts and a storage witness the configured voters.
 func (w *world) useWitness() {
-	w.witness = &witnessWorld{devices: map[string]*witnessDevice{}, winners: map[uint64]string{}, faults: w.random.IntN(50) * w.random.IntN(2)}
+	w.witness = &witnessWorld{devices: map[string]*witnessDevice{}, faults: w.random.IntN(50) * w.random.IntN(2)}
+	w.witness.winners, w.witness.conceded, w.witness.sets = map[uint64]string{}, map[seat]bool{}, map[uint64][]lease.Member{}
 	for _, path := range witnessDevices {
 		w.witness.devices[path] = &witnessDevice{blocks: map[int][]byte{}, shown: map[int][]byte{}}
 	}
@@ -145,11 +148,28 @@ func (w *world) breakWitness() {
 	}
 }
 
-// checkRace checks a request of a host to its own voter that the voter has carried out.
+// checkOneSuccessor checks that a race and a change never decide different sets of one version.
+func (w *world) checkOneSuccessor(h *host) {
+	set := h.disk.head.Set
+	if h.disk.head.Sealed {
+		set = h.disk.head.Next
+	}
+	if known, decided := w.witness.sets[set.Version]; decided && !slices.Equal(known, set.Members) {
+		w.fail("two-sets", "set %d has the members %v, and at %s %v", set.Version, names(known), h.name, names(set.Members))
+	}
+	w.witness.sets[set.Version] = set.Members
+}
+
+// checkRace checks a request that a voter has carried out.
 func (w *world) checkRace(h *host, q *lease.Request, a *lease.Response) {
+	w.checkOneSuccessor(h)
 	switch {
 	case q.Kind == lease.Concede && a.Verdict == lease.Yes:
-		w.witness.ties++
+		w.witness.conceded[seat{voter: a.StorageID, set: q.Set}] = true
+	case q.Kind == lease.Bid && a.Verdict == lease.Yes && w.witness.conceded[seat{voter: a.StorageID, set: q.Set}]:
+		w.fail("broken-promise", "%s bids in a race that it has conceded", h.name)
+	case q.Kind == lease.Choose && a.Verdict == lease.Yes && !w.calm && (w.kind == changing || w.kind == faulty) && w.random.IntN(8) == 0:
+		w.at(w.now, func() { w.isolateFor(h, min(2*length, w.mended-w.now)) }) // after its response, and before the Seal
 	case q.Kind == lease.Win && a.Verdict == lease.Moved && w.witness.winners[q.Set] == "":
 		w.logf("%s wins the race for set %d", h.name, q.Set)
 		w.witness.winners[q.Set] = h.name

@@ -20,7 +20,7 @@ func TestPairedSchedules(t *testing.T) {
 			t.Errorf("seed %d: %v", seed, v)
 		}
 		races += len(w.witness.winners)
-		ties += w.witness.ties
+		ties += len(w.witness.conceded)
 	}
 	t.Logf("%d races, %d concessions", races, ties)
 	if races < 50 || ties < 5 {

@@ -301,7 +301,7 @@ func (p *Proposer) HandleStorage(now time.Duration, resp *StorageResponse) {
 	if s.fault == "" {
 		s.roundTrip = now - access.sent
 		s.readMarks(p.node, resp)
-		a.handleSlot(access, resp)
+		a.handleSlot(s, access, resp)
 	} else {
 		s.id = StorageID{}
 	}
@@ -321,13 +321,15 @@ func (p *Proposer) HandleStorage(now time.Duration, resp *StorageResponse) {
 // maxStorageFault is the length of the longest fault of a storage witness, in bytes.
 const maxStorageFault = 1000
 
-func (a *arbiter) handleSlot(access *storageAccess, resp *StorageResponse) {
+func (a *arbiter) handleSlot(s *storage, access *storageAccess, resp *StorageResponse) {
 	r := &a.race
 	if access.race == 0 || access.race != r.version || resp.StorageID != a.proposer.set.Storage.StorageID {
 		return
 	}
 	r.bid = r.bid || access.bids
-	r.observe(decodeSlot(resp.StorageID, r.version, resp.Blocks[markBlocks:]))
+	slot := decodeSlot(resp.StorageID, r.version, resp.Blocks[markBlocks:])
+	slot.outdated = slot.outdated || s.supersedes(r.version)
+	r.observe(slot)
 }
 
 // restorePair changes to a new pair of the same servers, once the peer has responded for a while. That

@@ -26,7 +26,7 @@ type raceSlot struct {
 	bids       [2]bool
 	concession bool
 	used       bool // some block is damaged, or not from an earlier set
-	reused     bool // some block is from a later set, so this node is outdated
+	outdated   bool // the storage shows a later set, so this node must neither bid nor win
 }
 
 func decodeSlot(id StorageID, version uint64, blocks [][]byte) (s raceSlot) {
@@ -38,7 +38,7 @@ func decodeSlot(id StorageID, version uint64, blocks [][]byte) (s raceSlot) {
 		}
 		marked := state == damaged || written >= version
 		s.used = s.used || marked
-		s.reused = s.reused || written > version
+		s.outdated = s.outdated || written > version
 		if row == concessionRow {
 			s.concession = written == version
 		} else {
@@ -66,7 +66,7 @@ func (r *race) rivalHasBid() bool { return r.slot.bids[1-r.row] }
 // nextWrite returns the row that this node has to write while it races, or -1.
 func (r *race) nextWrite() int {
 	switch {
-	case !r.read || r.slot.reused:
+	case !r.read || r.slot.outdated:
 	case r.conceded && !r.slot.concession:
 		return concessionRow
 	case r.ready && !r.conceded && !r.bid && (!r.rivalHasBid() || r.slot.bids[r.row]):
@@ -86,7 +86,7 @@ func (r *race) write(id StorageID, row int, req *StorageRequest) {
 func (r *race) observe(slot raceSlot) {
 	r.slot = slot
 	r.read = true
-	if !slot.reused && (r.bid && !r.rivalHasBid() || r.row == 0 && slot.concession) {
+	if !slot.outdated && (r.bid && !r.rivalHasBid() || r.row == 0 && slot.concession) {
 		r.won = true
 	}
 }

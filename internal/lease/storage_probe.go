@@ -125,6 +125,12 @@ func (s *storage) readMarks(self string, resp *StorageResponse) {
 	}
 }
 
+// supersedes reports whether a server has marked the storage in a set that proves this node's state outdated, as after
+// the restore of a snapshot. The direct successor proves nothing: a win may be needed to complete the change to it.
+func (s *storage) supersedes(version uint64) bool {
+	return max(s.marks[0].set, s.marks[1].set) > version+1
+}
+
 // foreign returns a server of another quorum that has used the storage; empty: there is none. That quorum's bids would
 // count in this one's races, and it may still depend on them.
 func (s *storage) foreign(set *Set, own StorageID) string {

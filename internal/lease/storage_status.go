@@ -58,11 +58,11 @@ func (m *Manager) CandidateFault(now time.Duration) string {
 	return a.accessFault(now, s)
 }
 
-// OutbidBy returns the peer whose bid keeps this server from continuing alone; empty: there is none. The peer has won
+// OutbidBy returns the peer whose bid or later set keeps this server from continuing alone; empty: there is none. The peer has won
 // the race, or may have, so only its return or a recovery gives this server a quorum.
 func (m *Manager) OutbidBy(now time.Duration) string {
 	a := &m.proposer.arbiter
-	if !a.racing(now) || a.race.won || !a.race.rivalHasBid() {
+	if !a.racing(now) || a.race.won || !a.race.rivalHasBid() && !a.race.slot.outdated {
 		return ""
 	}
 	return a.peer.node

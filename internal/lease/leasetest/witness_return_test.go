@@ -1,0 +1,50 @@
+package leasetest
+
+import (
+	"testing"
+	"time"
+)
+
+// calmPair returns two servers with a storage witness and one unit, without other hosts or faults. The run ends after 30 leases.
+func calmPair(seed uint64) (w *world, a, b *host) {
+	w = newWorld(seed, nil)
+	w.useWitness()
+	w.calm = true
+	w.kind = surviving
+	w.ends = 30 * length
+	w.truth.units["one"] = &unit{services: []string{"one"}, hosts: []int{0, 1}}
+	for _, h := range w.hosts[2:] {
+		h.lost = true
+	}
+	w.operate(w.hosts[0])
+	return w, w.hosts[0], w.hosts[1]
+}
+
+// inSteps schedules one action every three leases.
+func (w *world) inSteps(steps ...func()) {
+	for i, step := range steps {
+		w.at(time.Duration(i+1)*3*length, step)
+	}
+}
+
+func partition(a, b *host) { a.cut[b.index], b.cut[a.index] = true, true }
+
+// TestRestoredServerDoesNotRace: a server returns from a snapshot of a set whose race it has won, and cannot reach its
+// peer, which has the later records.
+func TestRestoredServerDoesNotRace(t *testing.T) {
+	for seed := range uint64(6) {
+		w, a, b := calmPair(seed)
+		restore := func() {
+			b.disk = b.old.copy()
+			partition(a, b)
+			if seed%2 == 0 {
+				a.powerOff()
+			}
+			b.powerOn()
+		}
+		w.inSteps(func() { b.old = b.disk.copy() }, a.powerOff, a.powerOn, b.powerOff, restore)
+		if v := w.play(); v != nil || b.disk.head.Set.Alone() != "" || len(w.witness.winners) != 2 {
+			t.Errorf("seed %d: %v; alone: %q; winners %v", seed, v, b.disk.head.Set.Alone(), w.witness.winners)
+		}
+	}
+}

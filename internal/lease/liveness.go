@@ -123,8 +123,8 @@ func (m *Manager) Change(now time.Duration, members []Member) error {
 }
 
 // CheckRecovery returns the voters that a recovery would remove; see Proposer.CheckRecovery.
-func (m *Manager) CheckRecovery(members []Member) (lost []Member, err error) {
-	return m.proposer.CheckRecovery(members)
+func (m *Manager) CheckRecovery(now time.Duration, members []Member) (lost []Member, err error) {
+	return m.proposer.CheckRecovery(now, members)
 }
 
 // Recover replaces the voters after the loss of a majority; see Proposer.Recover.

@@ -29,7 +29,7 @@ func TestProbe(t *testing.T) {
 	call(moment, "n1, n2, pi")
 	b.off("pi")
 	call(probeTimeout+moment, "n1, n2")
-	if _, err := h.CheckRecovery(h.Voters().Members[:2]); err == nil || h.proposer.livenessOf("pi").missed > 0 {
+	if _, err := h.CheckRecovery(b.now, h.Voters().Members[:2]); err == nil || h.proposer.livenessOf("pi").missed > 0 {
 		t.Errorf("a roll call counts towards the loss of a voter: %v", err)
 	}
 	if err := h.Change(b.now, append(slices.Clone(h.Voters().Members[:2]), b.add("x"))); err != nil {

@@ -18,8 +18,8 @@ import (
 //   - Every proposer keeps sending Exclude to the lost voters. A voter promises nothing right after its start, so one
 //     that returns is excluded before it can join a majority.
 //
-// If the voters are partitioned rather than lost, they keep granting leases: a split brain. That cannot be detected
-// from this side, which is why an operator has to confirm the loss.
+// If the voters are partitioned rather than lost, they keep granting leases: a split brain. Only a storage witness
+// can show that from this side, and only while both servers reach it, which is why an operator has to confirm the loss.
 
 // recovery is the additional state of a change that recovers from a lost majority.
 type recovery struct {
@@ -32,7 +32,7 @@ type recovery struct {
 const recoveryGrace = 2 * time.Second
 
 // CheckRecovery returns the voters that a recovery to the given members would remove, or why it is not allowed.
-func (p *Proposer) CheckRecovery(members []Member) (lost []Member, err error) {
+func (p *Proposer) CheckRecovery(now time.Duration, members []Member) (lost []Member, err error) {
 	switch {
 	case p.set.Version == 0:
 		return nil, errors.New("the quorum has never formed, so there is nothing to recover: quorum.voters defines the initial voters")
@@ -53,12 +53,16 @@ func (p *Proposer) CheckRecovery(members []Member) (lost []Member, err error) {
 	if len(left) >= majority(p.set.Members) {
 		return nil, fmt.Errorf("%s respond and form a majority, which can change the voters without a recovery", strings.Join(left, ", "))
 	}
+	if p.arbiter.peerOutlivesContact(now) {
+		return nil, fmt.Errorf("%s does not respond, but has recently written to the storage witness, so it is not lost: repair the link to it, "+
+			"or power it off and try again after %s", p.arbiter.peer.node, p.arbiter.timing.evidenceAge())
+	}
 	return lost, checkLeft(members)
 }
 
 // Recover starts a recovery, if CheckRecovery allows it. longest bounds the leases that the lost voters have granted.
 func (p *Proposer) Recover(now time.Duration, members []Member, longest time.Duration) error {
-	if _, err := p.CheckRecovery(members); err != nil {
+	if _, err := p.CheckRecovery(now, members); err != nil {
 		return err
 	}
 	c := &change{proposer: p, number: p.number(), promises: promises{}, giveUp: now + changeTimeout, loss: &recovery{began: now, longest: longest}}

@@ -29,7 +29,7 @@ func (b *testCluster) back(nodes ...string) {
 
 func (b *testCluster) recover(node string, lost string, members ...Member) {
 	b.t.Helper()
-	gone, err := b.nodes[node].CheckRecovery(members)
+	gone, err := b.nodes[node].CheckRecovery(b.now, members)
 	if err != nil || nodes(gone) != lost {
 		b.t.Fatalf("lost are %s: %v", nodes(gone), err)
 	}

@@ -195,6 +195,18 @@ func (a *arbiter) checkSharing(now time.Duration, tested bool) {
 	}
 }
 
+// peerOutlivesContact reports whether the peer, with its voting state, has read a recent mark that this node wrote after
+// the peer had fallen silent.
+func (a *arbiter) peerOutlivesContact(now time.Duration) bool {
+	set := &a.proposer.set
+	s, row := a.storage(set.Storage.Device), index(set.Hosts(), a.peer.node)
+	if s == nil || row < 0 || s.marks[row].voter != set.Hosts()[row].StorageID {
+		return false
+	}
+	confirmed := s.confirmed[a.peer.node]
+	return a.recent(now, confirmed) && confirmed > a.peer.heard+a.timing.grace()
+}
+
 // recent reports whether evidence still counts.
 func (a *arbiter) recent(now, evidence time.Duration) bool {
 	return evidence > 0 && now < evidence+a.timing.evidenceAge()

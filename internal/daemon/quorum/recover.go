@@ -34,7 +34,7 @@ func (l *leases) recover(now time.Duration, self string, c *api.VoterChange) (me
 			Advice: fmt.Sprintf("--longest-lease %s, or more if any node, including the lost ones, is configured with a longer lease", l.length),
 		}
 	}
-	lost, err := l.manager.CheckRecovery(members)
+	lost, err := l.manager.CheckRecovery(now, members)
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,8 @@ package leasetest
 import (
 	"testing"
 	"time"
+
+	"srr/internal/lease"
 )
 
 // calmPair returns two servers with a storage witness and one unit, without other hosts or faults. The run ends after 30 leases.
@@ -45,6 +47,29 @@ func TestRestoredServerDoesNotRace(t *testing.T) {
 		w.inSteps(func() { b.old = b.disk.copy() }, a.powerOff, a.powerOn, b.powerOff, restore)
 		if v := w.play(); v != nil || b.disk.head.Set.Alone() != "" || len(w.witness.winners) != 2 {
 			t.Errorf("seed %d: %v; alone: %q; winners %v", seed, v, b.disk.head.Set.Alone(), w.witness.winners)
+		}
+	}
+}
+
+// TestNoRecoveryBesideALivePeer: the loser of a partition sees on the storage that the winner is not lost.
+func TestNoRecoveryBesideALivePeer(t *testing.T) {
+	for seed := range uint64(3) {
+		w, a, b := calmPair(seed)
+		var winner, loser *host
+		var refusals []error
+		split := func() {
+			winner, loser = a, b
+			if b.disk.head.Set.Alone() != "" {
+				winner, loser = b, a
+			}
+		}
+		check := func() {
+			_, err := loser.proposer.CheckRecovery(loser.clock(), []lease.Member{loser.member()})
+			refusals = append(refusals, err)
+		}
+		w.inSteps(func() { partition(a, b) }, split, check, func() { winner.powerOff() }, check, func() { winner.wipe() }, func() { winner.powerOn() }, check)
+		if v := w.play(); v != nil || refusals[0] == nil || refusals[1] != nil || refusals[2] != nil {
+			t.Errorf("seed %d: %v; refusals while the winner runs, is off, and has lost its state: %v", seed, v, refusals)
 		}
 	}
 }

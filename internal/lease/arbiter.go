@@ -187,10 +187,11 @@ func (a *arbiter) handleResponse(now time.Duration, from string, resp *Response)
 }
 
 // handlePeer counts a response unless this node would be better off alone: the peer has lost its state as a member, or
-// it cannot write while this node can.
+// it cannot write while this node can. Nor does a voter of another quorum count, whose records a reunion would discard.
 func (a *arbiter) handlePeer(now time.Duration, resp *Response) {
 	set := &a.proposer.set
-	if set.paired() && !has(set.Members, resp.StorageID) || resp.WriteFault() != "" && !a.own.faulty {
+	inOtherQuorum := resp.Set.Version > 0 && !a.proposer.overlaps(&resp.Set)
+	if !has(set.Hosts(), resp.StorageID) && (set.paired() || inOtherQuorum) || resp.WriteFault() != "" && !a.own.faulty {
 		return
 	}
 	if !a.peerResponds(now) {

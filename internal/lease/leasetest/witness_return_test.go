@@ -73,3 +73,23 @@ func TestNoRecoveryBesideALivePeer(t *testing.T) {
 		}
 	}
 }
+
+// TestVoterOfAnotherQuorumIsNotReadmitted: the peer of a server that was thought lost has become a voter of a new quorum.
+// The readmission would discard its records.
+func TestVoterOfAnotherQuorumIsNotReadmitted(t *testing.T) {
+	w, a, b := calmPair(0)
+	clear(w.truth.units)
+	rebuild := func() {
+		b.wipe()
+		for _, h := range w.hosts[1:4] {
+			h.file = []lease.Member{b.member(), w.hosts[2].member(), w.hosts[3].member()}
+			h.lost = false
+			h.powerOn()
+		}
+		w.operate(b)
+	}
+	w.inSteps(b.powerOff, a.powerOff, rebuild, func() {}, a.powerOn)
+	if v := w.play(); v != nil || len(b.disk.head.Set.Members) != 3 {
+		t.Errorf("%v; the voters of %s are %v", v, b.name, names(b.disk.head.Set.Listed()))
+	}
+}

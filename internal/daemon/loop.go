@@ -132,6 +132,7 @@ func (d *Daemon) loop(ctx context.Context) error {
 		default:
 			afterStall()
 		}
+		d.quorum.SetIsolated(d.core.Isolated())
 		began := bootTime()
 		deferred = began < rested && !d.applier.Due(began)
 		if deferred {

@@ -37,7 +37,7 @@ type leases struct {
 	client       *votes.Client
 	enforcer     Enforcer
 	enforcerDown atomic.Bool // it has not been running for a while
-	isolated     atomic.Bool // the core is cut off
+	isolated     atomic.Bool // see Quorum.SetIsolated
 	mailbox
 
 	// The lease goroutine owns these.

@@ -34,11 +34,9 @@ func StorageCluster(c *config.Config) storagewitness.Cluster {
 	return storagewitness.Cluster{Name: c.Cluster, Addresses: c.OwnAddresses(), Devices: c.OwnDevices()}
 }
 
-// setIsolated passes on whether the core is cut off. It is called in the loop. On a LAN without a router that only means
-// that the peer is silent, which is no reason to delay the bid.
-func (q *Quorum) setIsolated(cutOff bool) {
-	isolated := cutOff && !q.host.Config().Join.StartWhenCutOff
-	if q.leases().isolated.Swap(isolated) != isolated {
+// SetIsolated says whether this node has lost its network, and so lets its peer win a race. It is called in the loop.
+func (q *Quorum) SetIsolated(isolated bool) {
+	if l := q.leases(); l != nil && l.isolated.Swap(isolated) != isolated {
 		q.Wake()
 	}
 }

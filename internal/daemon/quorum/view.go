@@ -23,7 +23,6 @@ func (q *Quorum) Observe(s *api.Snapshot) {
 		q.strict = strictUnits(s)
 		movable := movableUnits(s, q.strict)
 		l.movable.Store(&movable)
-		q.setIsolated(s.Gate.State == api.GateCutOff)
 	}
 }
 

@@ -142,3 +142,20 @@ func TestLastStandbyGoesLongAfterTheRest(t *testing.T) {
 		t.Error("the holder has withdrawn its address")
 	}
 }
+
+// An isolated server lets its peer win the race on a storage witness. It must not wait for a peer that has failed.
+func TestIsolationWithCarrier(t *testing.T) {
+	w, all := routers(t, 2, true)
+	isolate(w, w.hosts[0], true)
+	runBalancers(w, all, time.Second)
+	isolated := func(i int) bool { return all[i].node.Isolated() }
+	if !always(w, all, 10*time.Second, func() bool { return isolated(0) && !isolated(1) }) {
+		t.Errorf("isolated: the holder %v, the standby %v", isolated(0), isolated(1))
+	}
+	all[0].blocked[all[1].id], all[1].blocked[all[0].id] = false, false
+	runBalancers(w, all, 5*time.Second)
+	all[1].powerOff()
+	if !always(w, all, 5*time.Second, func() bool { return !isolated(0) }) {
+		t.Error("the holder is isolated, although its gateway has failed long before its peer")
+	}
+}

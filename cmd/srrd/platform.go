@@ -59,7 +59,7 @@ type hostProber struct{ services.Prober }
 
 // CheckStorage implements config.StorageProber.
 func (hostProber) CheckStorage(ctx context.Context, c *config.Config) error {
-	return storagewitness.CheckFor(ctx, quorum.StorageCluster(c), c.Quorum.Storage.Device)
+	return storagewitness.Check(ctx, quorum.StorageCluster(c), c.Quorum.Storage.Device)
 }
 
 func sameFile(a, b string) bool {

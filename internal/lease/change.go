@@ -314,7 +314,7 @@ func listed(voters []Member) string {
 func (c *change) handleProposed(now time.Duration, voter int, resp *Response) {
 	if c.bootstraps() {
 		first := Set{Version: 1, Members: c.want, Storage: c.storage}
-		if !sameList(resp.Set.Listed(), first.Listed()) {
+		if !SameList(resp.Set.Listed(), first.Listed()) {
 			c.problem = fmt.Sprintf("the file of %s names the voters %s, that of %s names %s",
 				c.asked[voter].Node, listed(resp.Set.Listed()), c.proposer.node, listed(first.Listed()))
 			c.proposer.conflicts[c.asked[voter].Node] = c.problem

@@ -9,7 +9,7 @@ func (v *Voter) SetConfigured(file []Member) { v.listed = file }
 
 // SetConfigured replaces the configured voters. It has the effect of a restart on a bootstrap, and none on a set.
 func (m *Manager) SetConfigured(now time.Duration, file []Member) {
-	if sameList(m.file, file) {
+	if SameList(m.file, file) {
 		return
 	}
 	m.file = file

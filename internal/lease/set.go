@@ -124,8 +124,8 @@ func checkLeft(voters []Member) error {
 	return nil
 }
 
-// sameList reports whether two lists have the same names, addresses and devices, ignoring order and storage IDs.
-func sameList(a, b []Member) bool {
+// SameList reports whether two lists have the same names, addresses and devices, ignoring order and storage IDs.
+func SameList(a, b []Member) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(v Member) bool {
 		i := index(b, v.Node)
 		return i < 0 || b[i].Place() != v.Place()

@@ -73,7 +73,7 @@ func (c *voterChange) poll(now time.Duration) (done bool) {
 // fulfils reports whether a new set is the wanted one. A race or a reunion leaves the same list, so it can resemble the
 // readmission of a voter.
 func fulfils(after, before *lease.Set, want []lease.Member, statuses []lease.VoterStatus) bool {
-	if !samePlaces(after.Listed(), want) || after.Alone() != "" {
+	if !lease.SameList(after.Listed(), want) || after.Alone() != "" {
 		return false
 	}
 	if !keepsPair(after, before) || lease.NewSet(want).Storage == after.Storage {
@@ -85,15 +85,7 @@ func fulfils(after, before *lease.Set, want []lease.Member, statuses []lease.Vot
 
 // keepsPair reports whether two sets have the same servers and the same storage witness, as after a race or a reunion.
 func keepsPair(after, before *lease.Set) bool {
-	return after.Storage.IsStorage() && after.Storage == before.Storage && samePlaces(after.Listed(), before.Listed())
-}
-
-func samePlaces(a, b []lease.Member) bool {
-	missing := func(m lease.Member) bool {
-		i := indexOf(b, m.Node)
-		return i < 0 || b[i].Place() != m.Place()
-	}
-	return len(a) == len(b) && !slices.ContainsFunc(a, missing)
+	return after.Storage.IsStorage() && after.Storage == before.Storage && lease.SameList(after.Listed(), before.Listed())
 }
 
 func describeVoters(s *lease.Set) string {

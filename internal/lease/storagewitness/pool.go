@@ -85,12 +85,7 @@ func (p *Pool) Check(ctx context.Context, c Cluster, path string) error {
 
 // Check is Pool.Check for the commands of the program srrd. The daemon uses Quorum.CheckStorage instead, because its
 // control group may not open devices.
-func Check(path, cluster string) error {
-	return CheckFor(context.Background(), Cluster{Name: cluster}, path)
-}
-
-// CheckFor is Check with knowledge of the cluster's own addresses and devices.
-func CheckFor(ctx context.Context, c Cluster, path string) error {
+func Check(ctx context.Context, c Cluster, path string) error {
 	return NewPool(Helpers(subprocess.Resident{Log: slog.Default()})).Check(ctx, c, path)
 }
 

@@ -42,7 +42,7 @@ func TestHelperRefusesPaths(t *testing.T) {
 		dir:                  "is a directory",
 		"/dev/srr-test-none": "does not exist",
 	} {
-		wantText(t, Check(path, "main"), want)
+		wantText(t, Check(t.Context(), Cluster{Name: "main"}, path), want)
 		wantText(t, p.Perform(t.Context(), cluster, lease.StorageRequest{Device: path, Create: true}).Fault, want)
 	}
 	if files, _ := filepath.Glob(dir + "/*"); len(files) != 2 {

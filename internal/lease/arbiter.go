@@ -187,10 +187,11 @@ func (a *arbiter) handleResponse(now time.Duration, from string, resp *Response)
 }
 
 // handlePeer counts a response unless this node would be better off alone: the peer has lost its state as a member, or
-// it cannot write while this node can.
+// it cannot write while this node can. Nor does a voter of another quorum count, whose records a reunion would discard.
 func (a *arbiter) handlePeer(now time.Duration, resp *Response) {
 	set := &a.proposer.set
-	if set.paired() && !has(set.Members, resp.StorageID) || resp.WriteFault() != "" && !a.own.faulty {
+	inOtherQuorum := resp.Set.Version > 0 && !a.proposer.overlaps(&resp.Set)
+	if !has(set.Hosts(), resp.StorageID) && (set.paired() || inOtherQuorum) || resp.WriteFault() != "" && !a.own.faulty {
 		return
 	}
 	if !a.peerResponds(now) {
@@ -301,7 +302,7 @@ func (p *Proposer) HandleStorage(now time.Duration, resp *StorageResponse) {
 	if s.fault == "" {
 		s.roundTrip = now - access.sent
 		s.readMarks(p.node, resp)
-		a.handleSlot(access, resp)
+		a.handleSlot(s, access, resp)
 	} else {
 		s.id = StorageID{}
 	}
@@ -321,13 +322,15 @@ func (p *Proposer) HandleStorage(now time.Duration, resp *StorageResponse) {
 // maxStorageFault is the length of the longest fault of a storage witness, in bytes.
 const maxStorageFault = 1000
 
-func (a *arbiter) handleSlot(access *storageAccess, resp *StorageResponse) {
+func (a *arbiter) handleSlot(s *storage, access *storageAccess, resp *StorageResponse) {
 	r := &a.race
 	if access.race == 0 || access.race != r.version || resp.StorageID != a.proposer.set.Storage.StorageID {
 		return
 	}
 	r.bid = r.bid || access.bids
-	r.observe(decodeSlot(resp.StorageID, r.version, resp.Blocks[markBlocks:]))
+	slot := decodeSlot(resp.StorageID, r.version, resp.Blocks[markBlocks:])
+	slot.outdated = slot.outdated || s.supersedes(r.version)
+	r.observe(slot)
 }
 
 // restorePair changes to a new pair of the same servers, once the peer has responded for a while. That

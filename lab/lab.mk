@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-nfs journey-files journey-system journey-packages versus-keepalived lab-keepalived
+.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-storage-witness journey-nfs journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
 # The lab runs the programs of `make build`, so that they are compiled once.
 lab-build: build
@@ -164,11 +164,16 @@ journey-ansible:
 	@$(MAKE) --no-print-directory journey-files JOURNEY=short
 	$(GO) test -tags lab -count 1 -timeout 20m -v -exec "$(LAB_SUDO)" -run TestAnsible ./lab/journey -ansible
 
-# docs/shared-disk.md on two guests with one disk and a watchdog each. They have a system of their own, so
+# docs/shared-disk.md on two guests with two shared disks and a watchdog each. They have a system of their own, so
 # that the other journeys do not install its packages.
 journey-shared-disk:
 	@$(MAKE) --no-print-directory journey-files JOURNEY=full JOURNEY_SYSTEM="bookworm build/debian-shared-disk lvm2 resource-agents psmisc"
 	@$(LAB_SUDO) build/srr-lab journey-shared-disk $(JOURNEY_FLAGS)
+
+# The cluster of docs/postgresql.md with a file on an NFS server as its witness, while each part fails.
+journey-storage-witness:
+	@$(MAKE) --no-print-directory journey-files JOURNEY=short JOURNEY_SYSTEM="bookworm build/debian-storage-witness postgresql nfs-kernel-server"
+	@$(LAB_SUDO) build/srr-lab journey-storage-witness $(JOURNEY_FLAGS)
 
 # docs/nfs.md on two guests with Debian 13, while a third one holds a lock and writes.
 journey-nfs:

@@ -72,7 +72,7 @@ func journeySharedDisk() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "journey-shared-disk",
 		Short: "Run the guide for shared disks on Debian guests with a watchdog",
-		Long: `journey-shared-disk boots two Debian guests that share a disk, and a witness, and runs the
+		Long: `journey-shared-disk boots two Debian guests that share a data disk and a witness disk, and runs the
 commands and files of the guide on them. The active guest then suffers a kernel panic, a partition
 with a busy mount, and the death of all SRR processes. It fails if the file system is mounted twice,
 loses a write or is damaged. "make journey-shared-disk" first builds what the guests need.`,
@@ -85,6 +85,27 @@ loses a write or is damaged. "make journey-shared-disk" first builds what the gu
 		},
 	}
 	return withJourneyFlags(cmd, &o, "docs/shared-disk.md", "build/debian-shared-disk")
+}
+
+func journeyStorageWitness() *cobra.Command {
+	o := journey.Options{Out: os.Stdout}
+	cmd := &cobra.Command{
+		Use:   "journey-storage-witness",
+		Short: "Run PostgreSQL on a mirror on two Debian guests, with a file on an NFS server as the witness",
+		Long: `journey-storage-witness builds the cluster of the PostgreSQL tutorial with a storage witness on a
+third guest, which is only an NFS server. While a client writes, each guest loses power, the network
+is partitioned, and the NFS server stalls. It fails if a row is lost, PostgreSQL runs twice, or a
+fault that needs no failover interrupts the client. "make journey-storage-witness" first builds what
+the guests need.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := errors.Join(absolute(&o.System), absolute(&o.Files)); err != nil {
+				return err
+			}
+			return journey.StorageWitness(cmd.Context(), o)
+		},
+	}
+	return withJourneyFlags(cmd, &o, "docs/postgresql.md", "build/debian-storage-witness")
 }
 
 func journeyNFS() *cobra.Command {

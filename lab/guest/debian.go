@@ -21,9 +21,9 @@ type Debian struct {
 	Agent  string  // the program built from ./agent
 	Data   []int64 // sizes of /dev/vdb and further disks
 	Seed   uint64  // selects the writes that disks lose
-	// Shared, if set, returns a guest's path to a disk that all guests share. It follows the other disks, and
-	// is not affected by a guest's power cut.
-	Shared func(guest string) nbd.Disk
+	// Shared, if set, returns a guest's paths to the disks that all guests share. They follow the other disks, and
+	// are not affected by a guest's power cut.
+	Shared func(guest string) []nbd.Disk
 	// Watchdog adds an i6300esb. Its reset ends the emulator, as a reboot does.
 	Watchdog bool
 }
@@ -73,7 +73,9 @@ func (d Debian) Install(ctx context.Context, l *lab.Lab) (map[string]*Guest, err
 			err = g.attach(system, d.Data...)
 		}
 		if err == nil && d.Shared != nil {
-			err = g.addServer(d.Shared(g.Name))
+			for _, disk := range d.Shared(g.Name) {
+				err = errors.Join(err, g.addServer(disk))
+			}
 		}
 		if err != nil {
 			return nil, fmt.Errorf("install %s: %w", g.Name, err)

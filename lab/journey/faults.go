@@ -100,7 +100,7 @@ func (s *storm) startResync(ctx context.Context) error {
 		if err := s.redundant(ctx); err != nil {
 			return err
 		}
-		if err := s.partitioned(ctx, s.on(s.primary, ballast), s.standby); err != nil {
+		if err := s.partitioned(s.primary, []string{s.standby}, s.on(s.primary, ballast))(ctx); err != nil {
 			return err
 		}
 		all, err := s.awaitMirrors(ctx, "a resync", func(all []*api.Mirror) bool { return !none(resyncing)(all) || none(degraded)(all) })
@@ -125,23 +125,6 @@ func (s *storm) startVerification(ctx context.Context) error {
 	}
 }
 
-// partitioned runs a task while the primary and these hosts cannot reach each other. The client reaches them all, so
-// that it would see a split brain. Packets are lost silently, to an unused MAC address.
-func (s *storm) partitioned(ctx context.Context, during task, others ...string) error {
-	var cut, heal []task
-	for _, other := range others {
-		for from, to := range map[string]string{s.primary: other, other: s.primary} {
-			n, err := s.lab.Topology().Node(to)
-			if err != nil {
-				return err
-			}
-			cut = append(cut, s.on(from, fmt.Sprintf("ip neigh replace %s dev eth0 lladdr 02:00:00:00:00:01 nud permanent", n.RouterID)))
-			heal = append(heal, s.on(from, fmt.Sprintf("ip neigh delete %s dev eth0", n.RouterID)))
-		}
-	}
-	return inOrder(ctx, slices.Concat(cut, []task{during}, heal)...)
-}
-
 // pause waits for a random number of seconds in a range.
 func (s *storm) pause(least, most int) task {
 	d := time.Duration(least+s.rand.IntN(most-least+1)) * time.Second
@@ -149,12 +132,12 @@ func (s *storm) pause(least, most int) task {
 }
 
 func (s *storm) separateServers(ctx context.Context) error {
-	return s.partitioned(ctx, s.pause(3, 12+toleranceSeconds), s.standby)
+	return s.partitioned(s.primary, []string{s.standby}, s.pause(3, 12+toleranceSeconds))(ctx)
 }
 
 // isolatePrimary outlasts the lease.
 func (s *storm) isolatePrimary(ctx context.Context) error {
-	return s.partitioned(ctx, s.pause(12+2*toleranceSeconds, 20+2*toleranceSeconds), s.standby, witness)
+	return s.partitioned(s.primary, []string{s.standby, witness}, s.pause(12+2*toleranceSeconds, 20+2*toleranceSeconds))(ctx)
 }
 
 // pauseStandby has no counterpart for the primary: a guest whose clock stands still cannot notice the end of its lease.

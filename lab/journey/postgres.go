@@ -30,7 +30,7 @@ type postgres struct {
 	observer observer
 	// start runs a client in the background, until the journey ends.
 	start func(client func(context.Context))
-	// failures of the writer before the upgrade.
+	// failures of the writer before a step that must cause none.
 	failures int
 	// inspect may check the replicas after the rows have been read.
 	inspect task
@@ -129,6 +129,11 @@ func (p *postgres) fill(ctx context.Context) error {
 	_, err := p.shell(ctx, "db1", fmt.Sprintf(`echo 'host postgres shop 192.0.2.0/24 trust' >>/etc/postgresql/15/main/pg_hba.conf
 cd /; runuser -u postgres -- /usr/lib/postgresql/15/bin/psql -c '%s'`, existingDatabase))
 	return err
+}
+
+// onServers runs a script on both servers in parallel.
+func (p *postgres) onServers(script string) task {
+	return func(ctx context.Context) error { return p.step(ctx, manual.Step{Hosts: servers, Text: script}) }
 }
 
 func (p *postgres) observe(context.Context) error {

@@ -56,7 +56,7 @@ func SharedDisk(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	d.site, err = newSite(ctx, o, topology("shared-disk", sharedServers, witnesses))
+	d.site, err = newSite(ctx, o, topology("shared-disk", sharedServers, nil))
 	if err != nil {
 		return err
 	}
@@ -174,12 +174,15 @@ func (d *sharedDisk) recovered(name, successor string, repairs ...task) task {
 		if err := d.writtenBy(ctx, successor); err != nil {
 			return err
 		}
+		if err := d.alone(successor)(ctx); err != nil {
+			return err
+		}
 		fmt.Fprintf(d.Out, "        %s mounted %.1f s after the reset of %s\n", successor, d.shared.findings().gap.Seconds(), name)
 		if err := d.powerOn(ctx, name); err != nil {
 			return err
 		}
 		d.stopWriting[name] = d.appender.start(d.lifetime, name, d.hosts[name])
-		if err := inOrder(ctx, append(repairs, d.protected(name))...); err != nil {
+		if err := inOrder(ctx, append(repairs, d.paired(sharedServers), d.protected(name))...); err != nil {
 			return err
 		}
 		return d.writtenBy(ctx, successor)

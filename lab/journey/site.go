@@ -17,6 +17,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sync/errgroup"
 
+	"srr/internal/mirror/nbd"
 	"srr/lab"
 	"srr/lab/guest"
 	"srr/lab/machine"
@@ -48,6 +49,9 @@ const client = "client"
 // dataSize is that of /dev/vdb.
 const dataSize = 192 << 20
 
+// witnessSize is that of a disk for a storage witness: the least that the manual asks for.
+const witnessSize = 1 << 20
+
 // host is a machine on which a reader types commands.
 type host interface {
 	// RunWith returns the standard output of a command. If it fails, the error has the output.
@@ -75,7 +79,7 @@ type site struct {
 	Options
 	lab        *lab.Lab
 	disks      []int64        // the sizes of a guest's disks, from /dev/vdb on
-	shared     *mountObserver // if set, the guests share its disk, and have a watchdog
+	shared     *mountObserver // if set, the guests share its disk and one for a storage witness, and have a watchdog
 	hosts      map[string]host
 	guests     map[string]*guest.Guest
 	containers map[string]container
@@ -132,7 +136,9 @@ func newSite(ctx context.Context, o Options, t lab.Topology) (s *site, err error
 func (s *site) boot(ctx context.Context) (err error) {
 	system := guest.Debian{System: s.System, Agent: filepath.Join(s.Files, "agent"), Data: s.disks, Seed: s.Seed}
 	if s.shared != nil {
-		system.Shared, system.Watchdog = s.shared.path, true
+		lun := guest.NewDisk(nil, witnessSize)
+		system.Shared = func(name string) []nbd.Disk { return []nbd.Disk{s.shared.path(name), lun} }
+		system.Watchdog = true
 	}
 	s.guests, err = system.Install(ctx, s.lab)
 	if err != nil {

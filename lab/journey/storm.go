@@ -250,11 +250,6 @@ cat $ext4 $xfs | cksum >/root/cksum`, ext4Device, xfsDevice, ext4Mount, xfsMount
 	return err
 }
 
-// onServers runs a script on both servers in parallel.
-func (s *storm) onServers(script string) task {
-	return func(ctx context.Context) error { return s.step(ctx, manual.Step{Hosts: servers, Text: script}) }
-}
-
 // retryScript repeats a script until it succeeds: a cluster that is recovering may refuse a command.
 func (s *storm) retryScript(name, script string) task {
 	return func(ctx context.Context) error {

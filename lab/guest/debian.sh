@@ -39,7 +39,7 @@ mkdir -p "$root/lib/modules/$version"
 	cd "$modules/$version"
 	for file in modules.* kernel/lib kernel/crypto kernel/arch/x86/crypto \
 		kernel/net/core kernel/net/netfilter kernel/net/ipv4 kernel/net/ipv6 kernel/net/sunrpc kernel/net/dns_resolver \
-		kernel/fs/ext4 kernel/fs/jbd2 kernel/fs/mbcache.ko* kernel/fs/xfs kernel/fs/nfs* kernel/fs/lockd kernel/fs/netfs \
+		kernel/fs/ext4 kernel/fs/jbd2 kernel/fs/mbcache.ko* kernel/fs/xfs kernel/fs/nfs* kernel/fs/lockd kernel/fs/netfs kernel/fs/fscache \
 		kernel/drivers/virtio kernel/drivers/block kernel/drivers/char/virtio_console.ko* kernel/drivers/md/dm-mod.ko* \
 		kernel/drivers/watchdog/watchdog.ko* kernel/drivers/watchdog/i6300esb.ko* kernel/drivers/watchdog/softdog.ko* \
 		kernel/drivers/watchdog/iTCO_*.ko* kernel/drivers/mfd/lpc_ich.ko* kernel/drivers/mfd/intel_pmc_bxt.ko* \

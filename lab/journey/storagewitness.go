@@ -86,7 +86,7 @@ func (w *storageWitness) hooks() map[string]hook {
 func (w *storageWitness) addStorage(ctx context.Context) error {
 	return inOrder(ctx,
 		w.on(nas, exportShare), w.onServers(mountShare),
-		w.on("db1", "srrctl quorum set db1 db2 "+nasVoter+" --yes"), w.paired(servers))
+		w.on("db1", "srrctl quorum set db1 db2 "+nasVoter), w.paired(servers))
 }
 
 func (w *storageWitness) run(ctx context.Context, sections []manual.Section) error {
@@ -119,8 +119,8 @@ func (w *storageWitness) stages() []stage {
 			w.forALease(w.reportedDown, w.restart("db2"), w.restart("db1"), w.reportedDown), w.servedBy("db1"),
 			w.on(nas, "fsfreeze --unfreeze /srv/witness"))},
 		{"Exchange for a witness host, and back", w.undisturbed("db1",
-			w.joinHost, w.on("db1", "srrctl quorum replace "+nas+" "+witness+" --yes"), w.hostsVote, w.green, w.servedBy("db1"),
-			w.on("db2", "srrctl quorum replace "+witness+" "+nasVoter+" --yes"))},
+			w.joinHost, w.on("db1", "srrctl quorum replace "+nas+" "+witness), w.hostsVote, w.green, w.servedBy("db1"),
+			w.on("db2", "srrctl quorum replace "+witness+" "+nasVoter))},
 	}
 }
 

@@ -13,25 +13,32 @@ type arbiter struct {
 	timing     pairTiming
 	isolated   bool
 
-	nextPoll  time.Duration
-	own, peer contact
-	race      race
-	asked     Kind // of the own voter, since the last poll
-	storages  []*storage
-	requests  []StorageRequest
+	nextPoll time.Duration
+	own      ownVoter
+	peer     contact
+	race     race
+	asked    Kind // of the own voter, since the last poll
+	storages []*storage
+	requests []StorageRequest
 
 	restored time.Duration // when this node last began to restore the pair
 	pause    time.Duration // until it may do so again
 }
 
-// contact is what the polls show of a voter.
-type contact struct {
-	node      string
+// ownVoter is what the polls show of this node's voter.
+type ownVoter struct {
 	storageID StorageID
-	heard     time.Duration // its last response that counts
-	since     time.Duration // the first one after a silence; 0: none yet
-	quiet     bool          // it grants no new lease
-	faulty    bool          // it cannot write
+	quiet     bool // it grants no new lease
+	faulty    bool // it cannot write
+}
+
+// contact is what the polls show of the peer's voter.
+type contact struct {
+	node   string
+	heard  time.Duration // its last response that counts
+	since  time.Duration // the first one after a silence; 0: none yet
+	quiet  bool          // it grants no new lease
+	tested bool          // its node can use the storage witness
 }
 
 // raceClaim is the claim number of Bid, Concede and Win. Their round has the version of the set and the kind.
@@ -67,7 +74,7 @@ func (a *arbiter) devices() (all []string) {
 	if votes && p.set.Storage.IsStorage() {
 		all = append(all, p.set.Storage.Device)
 	}
-	if a.configured.Storage.IsStorage() && (votes || index(a.configured.Members, p.node) >= 0) {
+	if a.configured.Storage.IsStorage() && index(a.configured.Members, p.node) >= 0 {
 		all = append(all, a.configured.Storage.Device)
 	}
 	return slices.Compact(all)
@@ -126,7 +133,7 @@ func (a *arbiter) follow(now time.Duration) {
 	a.asked = 0
 	a.peer.quiet = false
 	s := a.storage(p.set.Storage.Device)
-	if s == nil || a.race.row < 0 {
+	if s == nil || a.race.row < 0 || p.set.Version == 0 {
 		a.peer = contact{}
 		return
 	}
@@ -148,9 +155,11 @@ func (a *arbiter) poll(now time.Duration) {
 		a.pollOwnVoter()
 		return
 	}
+	tested := a.witnessFault(now) == ""
 	for _, m := range p.set.Hosts() {
-		p.send(m, Request{Kind: Read, Round: pollRound})
+		p.send(m, Request{Kind: Read, Round: pollRound, Tested: tested && m.Node == p.node})
 	}
+	a.checkSharing(now, tested)
 }
 
 // pollOwnVoter learns the StorageID for the marks of a server whose storage witness does not vote yet.
@@ -171,7 +180,7 @@ func (a *arbiter) handleResponse(now time.Duration, from string, resp *Response)
 		a.advance(now)
 	case resp.Claim != 0 || resp.Round != pollRound:
 	case from == p.node:
-		a.own = contact{storageID: resp.StorageID, quiet: resp.Wait > 0, faulty: resp.WriteFault() != ""}
+		a.own = ownVoter{storageID: resp.StorageID, quiet: resp.Wait > 0, faulty: resp.WriteFault() != ""}
 	case from == a.peer.node:
 		a.handlePeer(now, resp)
 	}
@@ -189,6 +198,7 @@ func (a *arbiter) handlePeer(now time.Duration, resp *Response) {
 	}
 	a.peer.heard = now
 	a.peer.quiet = resp.Verdict == Yes && resp.Wait > 0
+	a.peer.tested = resp.Tested
 	a.race.ready = false
 }
 
@@ -213,7 +223,7 @@ func (a *arbiter) advance(now time.Duration) {
 		p.send(p.set.Hosts()[a.race.row], Request{Kind: kind, Claim: raceClaim, Round: a.race.version<<8 | uint64(kind)})
 	}
 	for _, s := range a.storages {
-		races := racing && s.device == p.set.Storage.Device
+		races := racing && s.device == p.set.Storage.Device && !s.split
 		urgent := races && s.fault == "" && a.race.nextWrite() >= 0 && s.id == p.set.Storage.StorageID
 		if races {
 			s.next = min(s.next, now+a.timing.pollInterval()/2)
@@ -243,7 +253,7 @@ func (a *arbiter) access(now time.Duration, s *storage, races bool) {
 	case races && row >= 0 && !a.replaced(s):
 		a.race.write(p.set.Storage.StorageID, row, &req)
 		s.pending.bids = row != concessionRow
-	case now >= s.nextMark && s.id != StorageID{} && s.foreign(&p.set, a.own.storageID) == "":
+	case now >= s.nextMark && s.id != StorageID{} && a.markBlock(s) >= 0 && s.foreign(&p.set, a.own.storageID) == "":
 		s.writeMark(now, a.mark(req.Number), a.markBlock(s), &req)
 		s.nextMark = now + a.testInterval(now, s)
 	}

@@ -63,6 +63,9 @@ type storage struct {
 	confirmed map[string]time.Duration // by server: when this node wrote the newest mark that it has seen
 	roundTrip time.Duration
 	since     time.Duration // when the storage began or ceased to work
+
+	doubted time.Duration // since when both servers can use it without a confirmation; 0: that is not so
+	split   bool          // that has lasted, so each server has its own copy and could win there
 }
 
 // storageAccess is a pending StorageRequest.
@@ -74,28 +77,17 @@ type storageAccess struct {
 	bids    bool
 }
 
-// markBlock returns the block that this node has used before, or else one that no other server of the quorum uses. The
-// two servers search from opposite ends: each reads only after its own write, so they would not notice a collision.
+// markBlock returns the block for this node's mark, or -1. The first two belong to the servers for which the storage
+// votes, and the others to those for which it is only configured.
 func (a *arbiter) markBlock(s *storage) int {
 	p := a.proposer
-	if at := slices.IndexFunc(s.marks[:], func(m mark) bool { return m.node == p.node }); at >= 0 {
-		return at
+	if i := index(p.set.Hosts(), p.node); i >= 0 && p.set.Version > 0 && s.id == p.set.Storage.StorageID {
+		return i
 	}
-	pair := p.set.Hosts()
-	servers := slices.Concat(pair, a.configured.Members)
-	if s.device == a.configured.Storage.Device && index(a.configured.Members, p.node) >= 0 {
-		pair = a.configured.Hosts()
+	if i := index(a.configured.Hosts(), p.node); i >= 0 {
+		return 2 + i
 	}
-	at := 0
-	for i := range s.marks {
-		if index(servers, s.marks[i].node) < 0 {
-			at = i
-			if index(pair, p.node) == 0 {
-				break
-			}
-		}
-	}
-	return at
+	return -1
 }
 
 // writeMark adds this node's next mark to a request.
@@ -155,7 +147,7 @@ func (s *storage) foreign(set *Set, own StorageID) string {
 // accessFault returns why this node cannot use the storage; empty: it has recently read back what it wrote.
 func (a *arbiter) accessFault(now time.Duration, s *storage) string {
 	switch user := s.foreign(&a.proposer.set, a.own.storageID); {
-	case s.pending != nil && now > s.pending.sent+a.timing.markInterval():
+	case s.pending != nil && now > s.pending.sent+a.timing.markInterval()+a.timing.tolerance:
 		return s.device + " does not respond"
 	case s.fault != "":
 		return s.fault
@@ -181,8 +173,23 @@ func (a *arbiter) sharingFault(now time.Duration, s *storage, server string) str
 		"without a cache; srrctl status on %[2]s shows whether it can use it", a.proposer.node, server, s.device)
 }
 
-// recent reports whether evidence still counts. A confirmation takes up to three intervals: this node's write, the
-// peer's read and write, and this node's read.
+// checkSharing detects that the servers use different copies of the storage witness, as after a volume was cloned. This
+// node then takes no part in races until it sees its peer's writes again.
+func (a *arbiter) checkSharing(now time.Duration, tested bool) {
+	s := a.storage(a.proposer.set.Storage.Device)
+	switch {
+	case a.recent(now, s.confirmed[a.peer.node]):
+		s.doubted, s.split = 0, false
+	case !tested || !a.peer.tested || !a.peerResponds(now):
+		s.doubted = 0
+	case s.doubted == 0:
+		s.doubted = now
+	case now >= s.doubted+a.timing.evidenceAge()/2:
+		s.split = true
+	}
+}
+
+// recent reports whether evidence still counts.
 func (a *arbiter) recent(now, evidence time.Duration) bool {
 	return evidence > 0 && now < evidence+a.timing.evidenceAge()
 }
@@ -196,8 +203,8 @@ func (a *arbiter) admit(now time.Duration, witness *Member, servers []Member, cr
 		return "", false
 	}
 	s := a.storage(witness.Device)
-	if s == nil {
-		return fmt.Sprintf("quorum.voters of %s must list this node as a voter, and %s: {device: %s}", a.proposer.node, witness.Node, witness.Device), true
+	if s == nil || a.markBlock(s) < 0 {
+		return fmt.Sprintf("quorum.voters of %s must list this node and %s: {device: %s}", a.proposer.node, witness.Node, witness.Device), true
 	}
 	if refusal := s.refusal; refusal != "" {
 		s.refusal = ""

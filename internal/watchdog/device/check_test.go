@@ -23,7 +23,7 @@ func TestCheck(t *testing.T) {
 		{path: "/dev/null", attribute: "min_timeout", value: "6", want: "only 6s or more: raise quorum.lease"},
 		{path: "/dev/null", attribute: "max_timeout", value: "4", want: "only 4s or less: lower quorum.lease"},
 		{path: "/dev/null", held: true, want: "systemd holds /dev/null: set RuntimeWatchdogSec=0"},
-		{path: "/dev/zero", want: "is not a device in /sys/class/watchdog"},
+		{path: "/dev/zero", want: "is not a device in /sys/class/watchdog: drivers without an entry there, such as ipmi_watchdog"},
 		{path: filepath.Join(t.TempDir(), "none"), want: "does not exist: load the driver"},
 	} {
 		in := inspector{sys: t.TempDir(), initFiles: t.TempDir()}
@@ -42,6 +42,19 @@ func TestCheck(t *testing.T) {
 		}
 		if got := fmt.Sprint(in.check(c.path, 5*time.Second)); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestCausedBoot(t *testing.T) {
+	for status, want := range map[string]bool{"": false, "0": false, "1": false, "32": true, "33": true} {
+		in := inspector{sys: t.TempDir()}
+		dir := filepath.Join(in.sys, "class/watchdog/watchdog0")
+		must(t, os.MkdirAll(dir, 0o700))
+		must(t, os.WriteFile(filepath.Join(dir, "dev"), []byte("1:3\n"), 0o600))
+		must(t, os.WriteFile(filepath.Join(dir, "bootstatus"), []byte(status+"\n"), 0o600))
+		if in.causedBoot("/dev/null") != want || in.causedBoot("/dev/zero") {
+			t.Errorf("bootstatus %q: want %t for that device only", status, want)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (q *Quorum) startStorageWorker(ctx context.Context, device string) (storage
 }
 
 // CheckStorage returns why a path cannot be the storage witness of this server, with the remedy. It writes nothing, needs
-// no voters, and may take five seconds, so it is not for the loop.
+// no voters, and may wait for hung storage, so it is not for the loop.
 func (q *Quorum) CheckStorage(ctx context.Context, path string) error {
 	return q.storage.Check(ctx, StorageCluster(q.host.Config().Config), path)
 }

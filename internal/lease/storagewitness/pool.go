@@ -27,8 +27,9 @@ type Starter func(ctx context.Context, device string) (Worker, error)
 const (
 	// jobTimeout is when a worker is replaced. It outlasts the usual failover of a storage controller.
 	jobTimeout = time.Minute
-	// checkTimeout is the same for a check, for which an operator waits.
-	checkTimeout = 5 * time.Second
+	// checkTimeout is the same for a check, for which an operator waits. It includes the start of the worker, so an
+	// overloaded host gets most of the 25 s in which a server of a shared cluster must validate a change.
+	checkTimeout = 20 * time.Second
 	// idleTimeout is when a worker without jobs ends, and so releases a device that is no longer a witness.
 	idleTimeout = 15 * time.Second
 	// maxStuck is the number of workers for a device that may have outlived Stop. The second one gets a chance because the
@@ -72,7 +73,7 @@ func (p *Pool) Perform(ctx context.Context, c Cluster, req lease.StorageRequest)
 }
 
 // Check returns why a path neither is a storage witness of the cluster nor can become one, with the remedy. It writes
-// nothing, and returns within five seconds.
+// nothing, and returns within checkTimeout.
 func (p *Pool) Check(ctx context.Context, c Cluster, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()

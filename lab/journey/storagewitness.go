@@ -28,8 +28,9 @@ echo '/srv/witness 192.0.2.0/24(rw,sync,no_root_squash,no_subtree_check,mountpoi
 mount /srv/witness
 systemctl enable --now nfs-server
 sync`
+	// A slow guest may need longer for the mount at boot than systemd allows by default.
 	mountShare = `mkdir /mnt/witness
-echo '` + nas + `:/srv/witness /mnt/witness nfs vers=4.2,hard 0 0' >>/etc/fstab
+echo '` + nas + `:/srv/witness /mnt/witness nfs vers=4.2,hard,x-systemd.mount-timeout=infinity 0 0' >>/etc/fstab
 mount /mnt/witness`
 )
 

@@ -35,18 +35,25 @@ type ownVoter struct {
 // contact is what the polls show of the peer's voter.
 type contact struct {
 	node   string
-	heard  time.Duration // its last response that counts
+	heard  time.Duration // when the last poll was sent that it has answered
 	since  time.Duration // the first one after a silence; 0: none yet
 	quiet  bool          // it grants no new lease
 	tested bool          // its node can use the storage witness
 }
 
 // raceClaim is the claim number of Bid, Concede and Win. Their round has the version of the set and the kind.
-// pollRound marks the heartbeats of the arbiter, which are more frequent than those that decide on liveness.
+// pollRound marks the heartbeats of the arbiter, which are more frequent than those that decide on liveness. The other
+// bits of their round are the time at which they were sent.
 const (
 	raceClaim = excludeClaim - 2
 	pollRound = 1 << 63
 )
+
+func pollRequest(now time.Duration) Request {
+	return Request{Kind: Read, Round: pollRound | uint64(now)}
+}
+
+func isPoll(claim, round uint64) bool { return claim == 0 && round&pollRound != 0 }
 
 // UseStorage gives the proposer the configured voters, and the settings for the timers of a storage witness.
 func (p *Proposer) UseStorage(file []Member, length, tolerance time.Duration) {
@@ -152,22 +159,24 @@ func (a *arbiter) poll(now time.Duration) {
 	a.nextPoll = now + interval
 	a.asked = 0
 	if a.peer.node == "" {
-		a.pollOwnVoter()
+		a.pollOwnVoter(now)
 		return
 	}
 	tested := a.witnessFault(now) == ""
 	for _, m := range p.set.Hosts() {
-		p.send(m, Request{Kind: Read, Round: pollRound, Tested: tested && m.Node == p.node})
+		req := pollRequest(now)
+		req.Tested = tested && m.Node == p.node
+		p.send(m, req)
 	}
 	a.checkSharing(now, tested)
 }
 
 // pollOwnVoter learns the StorageID for the marks of a server whose storage witness does not vote yet.
-func (a *arbiter) pollOwnVoter() {
+func (a *arbiter) pollOwnVoter(now time.Duration) {
 	p := a.proposer
 	servers := slices.Concat(p.set.Hosts(), a.configured.Members)
 	if i := index(servers, p.node); i >= 0 {
-		p.send(servers[i], Request{Kind: Read, Round: pollRound})
+		p.send(servers[i], pollRequest(now))
 	}
 }
 
@@ -178,7 +187,7 @@ func (a *arbiter) handleResponse(now time.Duration, from string, resp *Response)
 	case resp.Claim == raceClaim && from == p.node && resp.Round>>8 == a.race.version:
 		a.race.handleResponse(Kind(resp.Round), resp.Verdict)
 		a.advance(now)
-	case resp.Claim != 0 || resp.Round != pollRound:
+	case !isPoll(resp.Claim, resp.Round):
 	case from == p.node:
 		a.own = ownVoter{storageID: resp.StorageID, quiet: resp.Wait > 0, faulty: resp.WriteFault() != ""}
 	case from == a.peer.node:
@@ -197,10 +206,11 @@ func (a *arbiter) handlePeer(now time.Duration, resp *Response) {
 	if !a.peerResponds(now) {
 		a.peer.since = now
 	}
-	a.peer.heard = now
+	sent := time.Duration(resp.Round &^ pollRound) // as for a lease, so that a peer that is too slow counts as silent
+	a.peer.heard = max(a.peer.heard, min(sent, now))
 	a.peer.quiet = resp.Verdict == Yes && resp.Wait > 0
 	a.peer.tested = resp.Tested
-	a.race.ready = false
+	a.race.ready = a.race.ready && a.racing(now)
 }
 
 func (a *arbiter) peerResponds(now time.Duration) bool {

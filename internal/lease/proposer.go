@@ -111,6 +111,7 @@ func (p *Proposer) HandleResponse(now time.Duration, from string, resp *Response
 	}
 	if absent {
 		p.recordResponse(now, &p.set.Absent, resp)
+		p.lastResponse[from] = now // so that HasQuorum holds while it rejoins
 		if p.overlaps(&resp.Set) {
 			p.Learn(now, resp.Set)
 		}

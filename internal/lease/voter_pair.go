@@ -40,7 +40,7 @@ func (v *Voter) win(self int, resp *Response) Save {
 // relayTest tells the peer whether this voter's node can use the storage witness.
 func (v *Voter) relayTest(from string, req *Request, resp *Response) {
 	h := &v.head
-	if req.Claim != 0 || req.Round != pollRound {
+	if !isPoll(req.Claim, req.Round) {
 		return
 	}
 	if i := index(h.Set.Members, from); i >= 0 && h.Set.Members[i].StorageID == h.StorageID {

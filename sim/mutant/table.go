@@ -105,6 +105,7 @@ var mutants = []mutant{
 	witnessBug("never restore the pair", edit{"arbiter.go", `p.set.Alone() == p.node && a.witnessFault(now) == ""`, "false"}),
 	witnessBug("let an isolated server bid first", edit{"race.go", "case isolated:", "case isolated && !holds:"}),
 	witnessBug("let the standby bid first", edit{"race.go", "return max(holder+t.grace(), t.length*2/5)", "return holder / 2"}),
+	witnessBug("count a late response as a prompt one", edit{"arbiter.go", "min(sent, now))", "max(sent, now))"}),
 	witnessBug("race within the tolerance", edit{"race.go", "holder := t.tolerance + t.grace()", "holder := t.grace()"}),
 	witnessBug("storage that caches reads", edit{"leasetest/witness.go", "\tmaps.Copy(visible, d.shown)\n", "if w.storageFault() { clear(visible) }\n"}),
 	witnessBug("storage that loses writes", edit{"leasetest/witness.go", "\t\td.blocks[req.WriteAt] = req.Write\n", "if !w.storageFault() { d.blocks[req.WriteAt] = req.Write }\n"}),

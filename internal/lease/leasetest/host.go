@@ -26,6 +26,7 @@ type host struct {
 	frozen    time.Duration // srrd is frozen until then
 	asleep    time.Duration // the whole machine is paused until then
 	diskStall time.Duration // the voter's disk completes no new write until then
+	slowSince time.Duration // from then on it responds ever later, but without a gap; 0: never
 	writing   time.Duration // since when it has a write pending; 0: it has none
 
 	disk       disk

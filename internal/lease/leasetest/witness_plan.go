@@ -128,6 +128,7 @@ const (
 	holderIsolated
 	standbyOff
 	standbyIsolated
+	standbySlow
 	linkCut
 	storageDown
 	storageHung
@@ -165,6 +166,8 @@ func (w *world) failForGood(fault int, u *unit, holder, standby *host) {
 		standby.powerOff()
 	case standbyIsolated:
 		w.isolate(standby, true, true)
+	case standbySlow:
+		standby.slowSince = w.now
 	case linkCut:
 		holder.cut[standby.index], standby.cut[holder.index] = true, true
 	case storageDown:

@@ -219,6 +219,9 @@ func (w *world) send(from, to *host, deliver func()) {
 		case !w.calm && w.random.IntN(30) == 0:
 			d = w.between(0, 2*length) // long enough to arrive in a later phase
 		}
+		if from != to && from.slowSince > 0 {
+			d += w.now - from.slowSince
+		}
 		w.at(w.now+d, func() { to.process(to.life, deliver) })
 	}
 }

@@ -91,7 +91,7 @@ func (q *Quorum) Needed() int {
 // Needs reports whether a voter counts, and the quorum would be lost without it.
 func (q *Quorum) Needs(v *Voter) bool {
 	switch {
-	case v.Fault != "", v.IsStorage():
+	case v.Fault != "", v.IsStorage(), q.OutbidBy != "":
 		return false
 	case q.Alone != "":
 		return v.Name == q.Alone

@@ -22,7 +22,7 @@ func TestPairLoss(t *testing.T) {
 		{apitest.Pair(apitest.PeerDown), "degraded", "n1 continues alone, and its loss stops group/shop until n2 has rejoined", "n1"},
 		{apitest.Pair(apitest.PeerDown, apitest.StorageDown), "degraded", "n1 continues alone", "n1"},
 		{apitest.Pair(apitest.Rejoining), "degraded", "n1 continues alone", "n1"},
-		{apitest.Pair(apitest.Outbid), "lost", "n2 may have continued alone, so group/shop cannot run here", "n1"},
+		{apitest.Pair(apitest.Outbid), "lost", "n2 may have continued alone, so group/shop cannot run here", ""},
 	} {
 		q := c.s.Quorum
 		var needs []string

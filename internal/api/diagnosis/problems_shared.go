@@ -69,3 +69,15 @@ func isVacant(s *api.Snapshot, n *api.Node) bool {
 	m := s.Shared.Member(n.Name)
 	return m != nil && m.State == api.MemberVacant
 }
+
+const startsAloneAdvice = "a server that reaches no other member waits for join.alone-after (1m by default) after srrd starts; if that has passed: "
+
+// reachesNoMember reports whether a shared cluster has other members, and this server reaches none. s may be nil.
+func reachesNoMember(s *api.Shared) bool {
+	if s == nil || len(s.Members) < 2 {
+		return false
+	}
+	return !slices.ContainsFunc(s.Members, func(m api.SharedMember) bool {
+		return !m.Self && m.State != api.MemberUnreachable && m.State != api.MemberVacant
+	})
+}

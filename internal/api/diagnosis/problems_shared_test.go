@@ -59,3 +59,19 @@ func TestLostMember(t *testing.T) {
 		}
 	}
 }
+
+// TestServerThatStartsAlone: srrctl activate does not end the wait for the shared history.
+func TestServerThatStartsAlone(t *testing.T) {
+	for peer, want := range map[string]string{api.MemberUnreachable: "join.alone-after", api.MemberCurrent: "srrctl activate db"} {
+		s := &api.Snapshot{
+			RouterID: 1, Node: "n1", Medium: api.Medium{State: api.MediumUp}, Gate: api.Gate{State: api.GateOpen},
+			Nodes:    []api.Node{{RouterID: 1, Name: "n1", Self: true, State: api.NodeUp}},
+			Services: []api.Service{{Name: "db"}},
+			Shared:   &api.Shared{Members: []api.SharedMember{{Name: "n1", Self: true, State: api.MemberCurrent}, {Name: "n2", State: peer}}},
+		}
+		problems := diagnosis.Problems(s)
+		if !slices.ContainsFunc(problems, func(p api.Problem) bool { return strings.Contains(p.Advice, want) }) {
+			t.Errorf("n2 is %s: got %+v", peer, problems)
+		}
+	}
+}

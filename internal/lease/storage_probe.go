@@ -169,8 +169,8 @@ func (a *arbiter) sharingFault(now time.Duration, s *storage, server string) str
 	if server == a.proposer.node || a.recent(now, s.confirmed[server]) {
 		return ""
 	}
-	return fmt.Sprintf("%s and %s do not see each other's writes to %s: both must have it in quorum.voters, and reach the same storage "+
-		"without a cache; srrctl status on %[2]s shows whether it can use it", a.proposer.node, server, s.device)
+	return fmt.Sprintf("%s and %s do not see each other's writes to %s: the path must lead to the same storage on both, "+
+		"without a cache, and be in the configuration of both; srrctl status on %[2]s shows whether it can use it", a.proposer.node, server, s.device)
 }
 
 // checkSharing detects that the servers use different copies of the storage witness, as after a volume was cloned. This

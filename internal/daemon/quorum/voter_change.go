@@ -120,8 +120,8 @@ func (c *voterChange) timedOut(now time.Duration) error {
 	if len(c.silent) == 0 && lease.NewSet(c.want).Storage.IsStorage() {
 		return &api.Refusal{
 			Rule: "voters", Text: c.awaits + "; nothing was changed",
-			Advice: "run srrd check-config on both servers: each needs a version of SRR that supports storage witnesses, " +
-				"access to the storage, and the device in its loaded configuration",
+			Advice: "compare the WWN of the device, or the source of the mount, on both servers; each also needs a version of SRR " +
+				"that supports storage witnesses and, unless the cluster is shared, the path in quorum.voters",
 		}
 	}
 	text := c.awaits

@@ -138,22 +138,26 @@ func (st *Storage) queryNodes(ctx context.Context, nodes []string, q server.Requ
 	return answers, failed
 }
 
-// processStart is how long a command waits for a mirror process to listen.
-const processStart = 5 * time.Second
+// processStart is how long a command waits for a mirror process to listen. The tolerance extends that, up to
+// slowestStart, which is well below the time for which a client waits.
+const (
+	processStart = 5 * time.Second
+	slowestStart = 25 * time.Second
+)
 
 // queryDevices is queryNodes for a new replica. Its mirror may have been defined a moment ago, and a node starts its
 // mirror process only then.
 func (st *Storage) queryDevices(ctx context.Context, nodes []string, q server.Request) (answers []server.Response, failed []error) {
-	retryRefused(ctx, func() []error {
+	retryRefused(ctx, st.host.Config().Tolerance, func() []error {
 		answers, failed = st.queryNodes(ctx, nodes, q)
 		return failed
 	})
 	return answers, failed
 }
 
-// retryRefused repeats a query while a connection is refused, for processStart at most.
-func retryRefused(ctx context.Context, query func() []error) {
-	ctx, cancel := context.WithTimeout(ctx, processStart)
+// retryRefused repeats a query while a connection is refused, until the process must have started.
+func retryRefused(ctx context.Context, tolerance time.Duration, query func() []error) {
+	ctx, cancel := context.WithTimeout(ctx, min(processStart+tolerance, slowestStart))
 	defer cancel()
 	for errors.Is(errors.Join(query()...), syscall.ECONNREFUSED) {
 		if !clock.Pause(ctx, 200*time.Millisecond) {

@@ -129,12 +129,12 @@ func TestWaitForTheMirrorProcess(t *testing.T) {
 		lasts, want time.Duration
 	}{
 		{syscall.ECONNREFUSED, time.Second, time.Second},
-		{syscall.ECONNREFUSED, time.Hour, processStart},
+		{syscall.ECONNREFUSED, time.Hour, processStart + 3*time.Second},
 		{syscall.EHOSTUNREACH, time.Hour, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			retryRefused(t.Context(), func() []error {
+			retryRefused(t.Context(), 3*time.Second, func() []error {
 				if time.Since(began) < c.lasts {
 					return []error{nil, c.err}
 				}

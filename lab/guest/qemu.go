@@ -73,7 +73,7 @@ func (g *Guest) command() []string {
 	for i := range g.servers {
 		argv = append(argv,
 			"-blockdev", fmt.Sprintf("driver=nbd,node-name=disk%d,server.type=unix,server.path=%s", i, g.diskSocket(i)),
-			"-device", fmt.Sprintf("virtio-blk-pci,drive=disk%d,logical_block_size=4096,physical_block_size=4096", i))
+			"-device", fmt.Sprintf("virtio-blk-pci,drive=disk%d,serial=disk%[1]d,logical_block_size=4096,physical_block_size=4096", i))
 	}
 	return argv
 }

@@ -8,6 +8,7 @@ import (
 // The operations on a mirrored disk.
 const (
 	MirrorCreate  = "create"  // once: one node's replica is the source of the initial resync
+	MirrorAdopt   = "adopt"   // instead of create: the data on one node's device become those of the disk
 	MirrorAdd     = "add"     // add a replica on a node, for example after its device was replaced
 	MirrorAccept  = "accept"  // continue from a replica that is out of date, or of which the voters have no record
 	MirrorDiscard = "discard" // discard the data of a replica that accept has set aside
@@ -22,15 +23,15 @@ const (
 // MirrorChange requests an operation on a mirrored disk.
 type MirrorChange struct {
 	Service string `json:"service"`
-	// Do is one of create, add, accept, discard, remove, upgrade, grow, verify and stop-verify.
+	// Do is one of create, adopt, add, accept, discard, remove, upgrade, grow, verify and stop-verify.
 	Do string `json:"do"`
 	// Node is the node whose replica is affected.
 	Node string `json:"node"`
 	// Make is the type of the file system that create makes; missing: none.
 	Make string `json:"make,omitempty"`
-	// Overwrite lets create and add use devices that contain data.
+	// Overwrite lets create and add use devices that contain data, and adopt replace an existing mirror.
 	Overwrite bool `json:"overwrite,omitempty"`
-	// Accepted confirms the data loss that accept causes. Without it, the response only describes that loss.
+	// Accepted confirms the data loss that accept causes, or the doubts of adopt. Without it, the response only describes them.
 	Accepted bool `json:"accepted,omitempty"`
 	// Keep is the node whose data verify keeps where no majority decides; missing: it only reports those ranges.
 	Keep string `json:"keep,omitempty"`

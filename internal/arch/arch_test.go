@@ -14,7 +14,7 @@ import (
 // pure packages use no socket, file, clock, goroutine, log or randomness, and
 // import no packages of this module except pure ones.
 var pure = []string{
-	"base/timerheap", "tolerance", "compat", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
+	"base/timerheap", "tolerance", "compat", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "mirror/drbd", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
 	"routing/linkwatch", "discovery/merge",
 	"ospf/packet", "ospf/lsdb", "ospf/spf", "watchdog", "watchdog/watchdogtest",
 }

@@ -70,7 +70,10 @@ func digest(s *Service) (d [8]byte) {
 
 // local are the properties that a running instance cannot change, but that may differ between nodes.
 func local(s *Service) []property {
-	return []property{{"scope.link", s.Scope.Link}, {"mirror.device", s.Agent.Mirror.Device}, {"per-node.parameters", s.Agent.NodeText()}}
+	return []property{
+{"scope.link", s.Scope.Link}, {"mirror.device", s.Agent.Mirror.Device}, {"mirror.metadata", s.Agent.Mirror.Metadata},
+{"per-node.parameters", s.Agent.NodeText()},
+}
 }
 
 // live are the properties that a reload changes at once, besides those of plainKeys.
@@ -107,6 +110,7 @@ func live(s *Service) []property {
 		{"routes", entries(s.Routes)},
 		{"mirror.timeout", DurationText(s.Agent.Mirror.Timeout)},
 		{"mirror.verify-every", DurationText(s.Agent.Mirror.VerifyEvery)},
+		{"mirror.drbd-metadata", s.Agent.Mirror.DRBDMetadata},
 		{"mirror.mkfs-options", quoted(s.Agent.Mirror.MkfsOptions)},
 	}
 	for p := range service.NumPrimitives {

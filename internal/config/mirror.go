@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 )
 
@@ -40,8 +42,14 @@ func (v *validator) mirror(name string, s *ServiceSection) {
 		v.failAt(v.where(&s.Mirror), "add "+v.file.Node.Name+" to quorum.voters", "a node with a replica must be a voter: the other nodes take its address from quorum.voters")
 	}
 	for _, other := range v.names {
+		if dir := v.file.Services[other].mountPoint(); dir != "" && strings.HasPrefix(s.Mirror.Metadata, filepath.Clean(dir)+"/") {
+			v.failAt(v.where(&s.Mirror.Metadata), "name a file on a local file system", "%s is below %s, which service %s mounts on one node at a time", s.Mirror.Metadata, dir, other)
+		}
 		if o := v.file.Services[other]; other < name && o.runsOn(v.node) {
 			v.uniquePath(&s.Mirror.Device, o.Mirror.Device, other)
+			v.uniquePath(&s.Mirror.Device, o.Mirror.Metadata, other)
+			v.uniquePath(&s.Mirror.Metadata, o.Mirror.Device, other)
+			v.uniquePath(&s.Mirror.Metadata, o.Mirror.Metadata, other)
 			v.uniquePath(&s.Mirror.Mount, o.Mirror.Mount, other)
 			v.uniquePath(&s.Mirror.Socket, o.Mirror.Socket, other)
 		}

@@ -82,7 +82,7 @@ func (v *validator) storageWitness() {
 	for _, name := range v.names {
 		s := v.file.Services[name]
 		switch dir := s.mountPoint(); {
-		case s.Mirror.Device == w.Device:
+		case s.Mirror.Device == w.Device, s.Mirror.Metadata == w.Device:
 			v.failAt(at, independentStorage, "%s holds a replica of the mirrored disk %s", w.Device, name)
 		case s.OCF != "" && s.Parameters["device"] == w.Device:
 			v.failAt(at, independentStorage, "%s is the device of service %s", w.Device, name)
@@ -161,6 +161,7 @@ func (c *Config) OwnDevices() map[string]string {
 	for i := range c.Services {
 		s := &c.Services[i]
 		own[s.Agent.Mirror.Device] = "the replica of the mirrored disk " + s.Name
+		own[s.Agent.Mirror.Metadata] = "the metadata of the mirrored disk " + s.Name
 		own[s.Agent.Parameters["device"]] = "the device of service " + s.Name
 	}
 	maps.DeleteFunc(own, func(path, _ string) bool { return !filepath.IsAbs(path) })

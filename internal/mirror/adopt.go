@@ -36,7 +36,7 @@ func adoptedID(mirror string, h *Head) string {
 // aside. Heads are by node, and have that one; fresh is a random identity.
 func Adopt(node string, heads map[string]Head, fresh string) (Record, error) {
 	own := heads[node]
-	r := Record{Mirror: origin(own.Mirror) + fresh[len(origin(fresh)):], Size: own.Size}
+	r := Record{Mirror: origin(own.Mirror) + fresh[len(origin(fresh)):], Size: own.Size, Pad: own.Pad, Sector: own.Sector}
 	if own.Format == LatestFormat {
 		r.Upgrade()
 	}

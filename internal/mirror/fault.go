@@ -18,6 +18,8 @@ const (
 	FaultUnrecorded  FaultCode = "unrecorded"    // the device holds a replica, and the voters have no record
 	FaultNoRecordYet FaultCode = "no-record-yet" // the voters have not responded, which needs no operator
 	FaultOccupied    FaultCode = "occupied"      // the device has data that only --overwrite may destroy
+	FaultInUse       FaultCode = "in-use"        // another program holds the device
+	FaultForeign     FaultCode = "foreign"       // the device may not be the one to which the external metadata belongs
 )
 
 // Errorf is like fmt.Errorf, and attaches the code to the error.

@@ -45,7 +45,8 @@ func (r *Record) headFormat() int {
 
 // NewHead is the header of a replica that is being created.
 func (r *Record) NewHead(c *Replica, g Geometry) Head {
-	return Head{Mirror: r.Mirror, ID: c.ID, Geometry: g, Generation: 1, Format: r.headFormat()}
+	g.Pad = r.Pad
+	return Head{Mirror: r.Mirror, ID: c.ID, Geometry: g, Generation: 1, Format: r.headFormat(), Sector: r.Sector}
 }
 
 // convert raises the generation without waiting for a write.

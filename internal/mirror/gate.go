@@ -21,6 +21,10 @@ type Head struct {
 	Blank bool `json:",omitempty"`
 	// Synced is the last op at which the replica was up to date; see rank.go. Zero: it is unknown.
 	Synced Position `json:",omitzero"`
+	// Sector is as in the Record.
+	Sector int `json:",omitempty"`
+	// Suspect is the evidence that the data were changed outside SRR, until the next generation; see Distrust.
+	Suspect string `json:",omitempty"`
 }
 
 // Hello is the first message of a primary on a connection to a replica. Its field names are a wire format.
@@ -145,6 +149,9 @@ func (g *Gate) Advance(op *Op) {
 	}
 	if at := (Position{g.head.Epoch, op.Number}); op.Kind != Checkpoint && op.Generation != 0 && at.compare(g.head.Synced) > 0 {
 		g.head.Synced = at
+	}
+	if op.Generation != 0 {
+		g.head.Suspect = ""
 	}
 	g.head.Generation, g.head.Format = max(g.head.Generation, op.Generation), max(g.head.Format, op.Format)
 }

@@ -15,11 +15,17 @@ import "fmt"
 const MaxGeneration = 1 << 33
 
 // StaleError reports a replica whose generation is older than the recorded one.
-type StaleError struct{ Header, Recorded uint64 }
+type StaleError struct {
+	Header, Recorded uint64
+	External         bool // the mirror has external metadata
+}
 
 func (*StaleError) faultCode() FaultCode { return FaultStale }
 
 func (e *StaleError) Error() string {
+	if e.External && e.Header == 0 { // see Distrust
+		return "the replica was written or restored outside SRR, and needs a full resync"
+	}
 	has := fmt.Sprintf("generation %d", e.Header)
 	if e.Header == 0 {
 		has = "a header from before the upgrade of its format"
@@ -34,7 +40,7 @@ func (h *Primary) checkGeneration(p *peer, generation uint64) error {
 		known.Generation = max(known.Generation, c.Generation)
 	}
 	if h.record.Stale(&known, generation) {
-		return &StaleError{generation, known.Generation}
+		return &StaleError{generation, known.Generation, h.record.External()}
 	}
 	return nil
 }

@@ -27,6 +27,8 @@ const (
 type Geometry struct {
 	Size   int64 // of the disk, in bytes
 	Region int64 // in bytes
+	// Pad is how much of the last block does not exist, because an adopted device ends there. It reads as zeros.
+	Pad int64 `json:",omitempty"`
 }
 
 // Regions returns the number of regions.

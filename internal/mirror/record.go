@@ -30,6 +30,11 @@ type Record struct {
 	// Resize: the file system has not followed the last growth yet.
 	Resize bool   `json:"resize,omitempty"`
 	Verify Verify `json:"verify,omitzero"`
+	// Sector is the sector size of a mirror with external metadata; 0: each header is at the start of its device.
+	Sector int   `json:"sector,omitempty"`
+	Pad    int64 `json:"pad,omitempty"` // as in Geometry
+	// Adopted is the fingerprint of the device whose data the first replica keeps; empty: the mirror began without data.
+	Adopted string `json:"adopted,omitempty"`
 }
 
 // MaxRecord is the longest record that the voters accept, in bytes.
@@ -70,7 +75,11 @@ func Parse(data string) (r Record, err error) {
 	if data == "" {
 		return Record{}, ErrNotCreated
 	}
-	if err := json.Unmarshal([]byte(data), &r); err != nil {
+	either := struct {
+		*Record
+		envelope
+	}{&r, envelope{&r}}
+	if err := json.Unmarshal([]byte(data), &either); err != nil {
 		return Record{}, fmt.Errorf("the voters' record of the mirror is invalid: %w", err)
 	}
 	if len(r.Copies) == 0 || len(r.Copies) > MaxReplicas || r.Mirror == "" {
@@ -94,7 +103,11 @@ func (r *Record) String() string {
 }
 
 func (r *Record) encode() string {
-	b, _ := json.Marshal(r) // strings and numbers always encode
+	var value any = r
+	if r.External() {
+		value = envelope{r}
+	}
+	b, _ := json.Marshal(value) // strings and numbers always encode
 	return string(b)
 }
 
@@ -153,7 +166,7 @@ func (r *Record) MayStartFrom(node string, generation uint64) error {
 		return err
 	}
 	if own := r.Of(node); r.Stale(own, generation) {
-		return &StaleError{generation, own.Generation}
+		return &StaleError{generation, own.Generation, r.External()}
 	}
 	return nil
 }

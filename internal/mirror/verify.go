@@ -113,9 +113,9 @@ func (r *Record) grow(size int64) {
 		return
 	}
 	if r.Fresh == 0 {
-		r.Fresh = r.Size
+		r.Fresh = r.Usable() - r.Usable()%BlockSize // the padding of the last block becomes data
 	}
-	r.Size, r.Resize = size, true
+	r.Size, r.Pad, r.Resize = size, 0, true
 }
 
 // VerifyState is the state of a verification, for display.

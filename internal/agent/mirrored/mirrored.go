@@ -13,6 +13,7 @@ import (
 	"srr/internal/agent/process"
 	"srr/internal/base/clock"
 	"srr/internal/mirror"
+	"srr/internal/mirror/drbd"
 	"srr/internal/mirror/server"
 	"srr/internal/service"
 )
@@ -21,6 +22,10 @@ import (
 type Spec struct {
 	// Block device or file that holds the replica of this node. Nothing else on the host may use it.
 	Device string `yaml:"device" need:"required" is:"path" pernode:"yes"`
+	// File or small block device for the metadata of this node's replica. The data then begin at the first byte of device, so that `srrctl mirror adopt` can keep existing data. Set it on all nodes of a mirror or on none, before the mirror is created.
+	Metadata string `yaml:"metadata" is:"path" pernode:"yes"`
+	// DRBD's external metadata for device, as in its meta-disk: PATH or PATH[INDEX]. It is only read, by `srrctl mirror adopt` and `add`. Internal metadata needs no key.
+	DRBDMetadata string `yaml:"drbd-metadata" is:"path" pernode:"yes" reload:"live"`
 	// Directory at which the disk is mounted on the active node. Without it, the disk is the block device /dev/srr/NAME.
 	Mount string `yaml:"mount" is:"path"`
 	// Options of that mount, as for mount -o, such as noatime,nodev.
@@ -53,6 +58,9 @@ func (s Spec) String() string {
 	if s.Takeover == "fast" {
 		text += ", fast"
 	}
+	if s.Metadata != "" {
+		text += ", external metadata"
+	}
 	return text
 }
 
@@ -66,6 +74,14 @@ func (s Spec) Refuse() (what, hint string) {
 	}
 	if s.MountOptions != "" && s.Mount == "" {
 		return "mount-options is set without mount", "add mount, or remove mount-options"
+	}
+	switch metaDisk, _, err := drbd.MetaDisk(s.DRBDMetadata); {
+	case err != nil:
+		return "drbd-metadata " + err.Error(), "copy the value of meta-disk"
+	case metaDisk != "" && s.Metadata == "":
+		return "drbd-metadata is set without metadata", "add metadata, or remove drbd-metadata"
+	case s.Metadata != "" && (s.Metadata == s.Device || s.Metadata == metaDisk):
+		return "metadata would overwrite " + s.Metadata, "name a file or a small device of its own"
 	}
 	if s.MkfsOptions != nil && s.Socket != "" {
 		return "mkfs-options is set, but SRR makes no file system behind a socket", "remove mkfs-options"

@@ -22,7 +22,7 @@ var mirrorCommands = []*Spec{
 			Short: "Create the replicas of a new mirrored disk",
 			Long: `Creates a replica on the device of this node and of every other node that has the
 service. The initial resync begins when the service starts. A device that holds data is
-refused. Existing data is not imported: copy it to the disk once that is mounted.`,
+refused. To keep the data that a device has, use srrctl mirror adopt.`,
 			Example: "  srrctl mirror create disk --ext4",
 		},
 		Params: []Param{
@@ -40,6 +40,38 @@ refused. Existing data is not imported: copy it to the disk once that is mounted
 		Forms: []Form{{
 			Title: "Create mirror", Risky: true,
 			Effect: "Creates a replica on every node that has the service. This node is the source of the initial resync. Existing data is not imported.",
+			Scope:  ForDisk, Offered: func(t *Target) bool { return !created(t) && !t.mirror().Unheard && !t.mirror().Unrecorded },
+		}},
+	},
+	{
+		Words: "mirror adopt", Request: &api.MirrorChange{Do: api.MirrorAdopt},
+		Help: Help{
+			Usage: "SERVICE",
+			Short: "Create a mirrored disk from the data on this node's device",
+			Long: `Makes the device of this node, a DRBD backing device or a plain disk, the first replica.
+Nothing is copied or erased. The mirror needs the key metadata, and the device must be
+unused: unmount it, and run drbdadm down on all nodes.
+
+A device that DRBD did not leave up to date, or whose peer has newer data, is refused. If
+that cannot be determined, the command lists its doubts and needs --yes. The devices of
+the other nodes stay as they are until srrctl mirror add.`,
+			Example: `  srrctl mirror adopt disk
+  srrctl mirror add disk n2 --overwrite --wait`,
+		},
+		Params: []Param{
+			disk,
+			{
+				Name: "overwrite", Kind: Switch, Label: "Replace an existing mirror and its metadata; the data on the device stay",
+				Flag: "overwrite", Usage: "replace an existing mirror and its metadata; the data on the device stay",
+			},
+			{
+				Name: Confirmed, Kind: Switch, Rule: "adopt", Label: "I know that this device has the newest data",
+				Flag: "yes", Usage: "confirm that the device has the newest data, where that cannot be determined",
+			},
+		},
+		Forms: []Form{{
+			Title: "Adopt device", Risky: true,
+			Effect: "The data on the device of this node become those of the disk. Nothing is copied or erased, and the devices of the other nodes stay as they are.",
 			Scope:  ForDisk, Offered: func(t *Target) bool { return !created(t) && !t.mirror().Unheard && !t.mirror().Unrecorded },
 		}},
 	},

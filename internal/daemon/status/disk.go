@@ -74,7 +74,7 @@ func (d *Disk) View(node string) *api.Mirror {
 	}
 	m := &api.Mirror{Holder: d.Copies != nil && d.Primary == "", ProgressFrom: d.Primary, Reconnects: d.Reconnects, Copies: []api.MirrorCopy{}}
 	r, err := mirror.Parse(d.Data)
-	m.SizeBytes = r.Size
+	m.SizeBytes = r.Usable()
 	if err != nil {
 		m.Unrecorded = d.ProblemCode == mirror.FaultUnrecorded
 		m.Unheard = !d.Heard && !m.Unrecorded

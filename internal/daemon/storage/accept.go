@@ -72,6 +72,8 @@ func (s survey) lines(r *mirror.Record, chosen string) (lines []string) {
 		switch {
 		case has && !h.Related(&own):
 			line += "; a replica of another mirror, which is left alone"
+		case h.Suspect != "":
+			line += "; CHANGED OUTSIDE SRR: " + h.Suspect
 		case r.Lists(node, h) && r.Stale(r.Of(node), h.Generation):
 			line += fmt.Sprintf("; stale, it had reached generation %d", r.Of(node).Generation)
 		case h.Resyncing: // A resync takes current generations, which say nothing about its data.
@@ -129,6 +131,9 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 		return "", &api.Refusal{Rule: "mirror", Text: c.Node + " has no readable replica of " + c.Service, List: lines, Advice: "repair its device, or name a node that has a replica"}
 	case r.Demote(c.Node, h.Generation):
 		loss = "the replica of " + c.Node + " was restored from a snapshot or backup. What was written since then is not on it; the other replicas are set aside"
+		if h.Suspect != "" {
+			loss = "the replica of " + c.Node + " was written or restored outside SRR. The disk continues with its present content, so check the file system and the data; the other replicas are set aside"
+		}
 		err = r.Accept(c.Node, time.Now())
 	default:
 		loss = r.Loss(c.Node)

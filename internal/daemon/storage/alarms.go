@@ -104,6 +104,8 @@ func replicaAdvice(service, node string, problem mirror.FaultCode) string {
 	switch problem {
 	case mirror.FaultStale:
 		return "start a node with an up-to-date replica, which resyncs this one: srrctl show " + service
+	case mirror.FaultForeign:
+		return "check that mirror.device and mirror.metadata of " + service + " lead to the right devices on " + node
 	case mirror.FaultUnrecorded:
 		return "compare the replicas: srrctl mirror accept " + service + " " + node
 	}

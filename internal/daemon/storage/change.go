@@ -70,8 +70,22 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 	}
 	nodes := nodesWith(st.host.Snapshot(), c.Service, c.Node, st.host.Config().SharedNodes(c.Service)...)
 	job := &mirrorJob{MirrorChange: &c, spec: spec, nodes: nodes}
+	if c.Do == api.MirrorAdopt {
+		if reply, err = st.adoptDevice(ctx, job); err != nil {
+			err = refusedMirror(c.Service, err)
+		}
+		return reply, err
+	}
 	job.checkNodes = func(nodes []string, size int64) (err error) {
-		answers, failed := st.queryDevices(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite})
+		external := spec.Metadata != ""
+		data, _ := st.client.Record(st.id(c.Service))
+		if r, err := mirror.Parse(data); err == nil && c.Do == api.MirrorAdd {
+			external = r.External()
+			if err := st.mayAddExternal(ctx, job, &r); err != nil {
+				return err
+			}
+		}
+		answers, failed := st.queryDevices(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite, External: external})
 		job.latest = unsupported(nodes, answers, failed) == nil
 		if c.Do == api.MirrorAdd { // first: an older version takes a replica of format 2 for foreign data, and suggests --overwrite
 			if err := st.mayAdd(c.Service, c.Node, answers[0], failed[0]); err != nil {
@@ -164,7 +178,10 @@ func retryRefused(ctx context.Context, query func() []error) {
 
 // localRoom has the mirror process examine the local device: srrd's unit denies srrd access to devices.
 func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
-	answers, failed := st.queryDevices(ctx, []string{st.host.Config().Name}, server.Request{Service: c.Service, Overwrite: c.Overwrite, Primary: true})
+	answers, failed := st.queryDevices(ctx, []string{st.host.Config().Name}, server.Request{Service: c.Service, Overwrite: c.Overwrite, Primary: true, External: c.spec.Metadata != ""})
+	if c.spec.Metadata != "" && failed[0] == nil && !answers[0].External {
+		return 0, errNoSurvey
+	}
 	c.localLatest = answers[0].Format >= mirror.LatestFormat
 	switch a := answers[0]; {
 	case a.Unfit != "":
@@ -174,7 +191,7 @@ func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
 	}
 	// The process is unreachable, or of a version that reports no size. Outside its unit, srrd can open the device.
 	state := st.client.State(st.id(c.Service))
-	room, err := state.Examine(c.spec.Device, c.Overwrite)
+	room, err := state.Examine(c.spec.Device, c.spec.Metadata, c.Overwrite)
 	if !errors.Is(err, fs.ErrPermission) {
 		return room, err
 	}
@@ -226,7 +243,7 @@ func (st *Storage) changeInUse(ctx context.Context, c *mirrorJob) error {
 		err = change.Make(&r)
 	}
 	if err == nil && c.Do == api.MirrorAdd {
-		err = c.checkNodes([]string{c.Node}, r.Size)
+		err = c.checkNodes([]string{c.Node}, r.Usable())
 	}
 	if err != nil {
 		return err
@@ -259,11 +276,17 @@ func (st *Storage) changeUnused(ctx context.Context, c *mirrorJob) error {
 		c.replicas = st.surveyReplicas(ctx, c.Service)
 	}
 	edit, err := st.mirrorEdit(c)
-	if err == nil {
-		err = st.amend(ctx, c.Service, edit)
+	if err != nil {
+		return err
 	}
+	return st.amendUnused(ctx, c.Service, edit)
+}
+
+// amendUnused is amend that refuses while a node holds the lease.
+func (st *Storage) amendUnused(ctx context.Context, service string, edit func(lease.Value) (string, error)) error {
+	err := st.amend(ctx, service, edit)
 	if errors.Is(err, lease.ErrHeld) {
-		return &api.Refusal{Rule: "in-use", Text: "a node is the primary, or may still be", Advice: "srrctl stop " + c.Service + ", and try again"}
+		return &api.Refusal{Rule: "in-use", Text: "a node is the primary, or may still be", Advice: "srrctl stop " + service + ", and try again"}
 	}
 	return err
 }
@@ -282,7 +305,7 @@ func (st *Storage) refuseIfInUse(c *api.MirrorChange, inUse bool) error {
 		r.Advice = "give the command on " + on + ": nothing has to stop for it"
 	case c.Do == api.MirrorAccept:
 		r.Text, r.Advice = r.Text+", and its replica is up to date: nothing has to be accepted", "srrctl show "+c.Service+" shows the state of the replicas"
-	case c.Do == api.MirrorCreate && !c.Overwrite:
+	case (c.Do == api.MirrorCreate || c.Do == api.MirrorAdopt) && !c.Overwrite:
 		r.Text, r.Advice = "it was created before, and "+r.Text, "srrctl show "+c.Service+" shows the state of the replicas"
 	case c.Do == api.MirrorCreate:
 		r.Text, r.Advice = r.Text+", and --overwrite would erase all data on the disk", "if that is meant: "+r.Advice
@@ -326,7 +349,7 @@ func (st *Storage) mirrorEdit(c *mirrorJob) (func(lease.Value) (string, error), 
 	if c.Do == api.MirrorAdd {
 		data, _ := st.client.Record(st.id(c.Service))
 		known, _ := mirror.Parse(data) // Without a record any size will do.
-		unfit = c.checkNodes([]string{c.Node}, known.Size)
+		unfit = c.checkNodes([]string{c.Node}, known.Usable())
 	}
 	return func(k lease.Value) (string, error) {
 		r, err := mirror.Parse(mirrorData(k))
@@ -371,6 +394,9 @@ func (st *Storage) mirrorCreation(c *mirrorJob) (func(lease.Value) (string, erro
 	}
 	if c.latest && c.localLatest {
 		r.Upgrade()
+	}
+	if c.spec.Metadata != "" {
+		r.Externalize(r.Size, mirror.SectorSize)
 	}
 	return func(k lease.Value) (string, error) {
 		r.Losses = k.Recoveries

@@ -75,6 +75,12 @@ func mirrorData(k lease.Value) string {
 	return k.Data
 }
 
+// external reports whether a mirror is configured with external metadata.
+func (p *participant) external(service string) bool {
+	s := p.host.Config().Service(service)
+	return s != nil && s.Agent.Mirror.Metadata != ""
+}
+
 // obstacle says what the disk waits for on this node, as in "disk waits for n1"; empty: nothing.
 func (p *participant) obstacle(service string, s *server.State, data string) string {
 	r, err := mirror.Parse(data)
@@ -82,6 +88,8 @@ func (p *participant) obstacle(service string, s *server.State, data string) str
 	switch {
 	case errors.Is(err, mirror.ErrNotCreated) && s.ProblemCode == mirror.FaultUnrecorded:
 		return "cannot start: " + s.Problem
+	case errors.Is(err, mirror.ErrNotCreated) && p.external(service):
+		return "was never created: srrctl mirror adopt " + service + " keeps the data on a device"
 	case errors.Is(err, mirror.ErrNotCreated):
 		return "was never created: srrctl mirror create " + service
 	case err != nil:

@@ -150,7 +150,7 @@ func (d *Disk) saveBitmap(first, after int) error {
 	for i, w := range d.dirty[first:after] {
 		binary.LittleEndian.PutUint64(blocks[i*8:], w)
 	}
-	if err := d.store(blocks, bitmapAt+int64(first)*8); err != nil {
+	if err := d.header().store(blocks, bitmapAt+int64(first)*8); err != nil {
 		return err
 	}
 	for i := first; i < after; i++ {

@@ -38,15 +38,19 @@ func open(path string) (*os.File, bool, error) {
 		exclusive, err := os.OpenFile(path, os.O_RDWR|unix.O_DIRECT|unix.O_CLOEXEC|unix.O_EXCL, 0)
 		f.Close()
 		if errors.Is(err, unix.EBUSY) {
-			return nil, true, fmt.Errorf("%s is in use: it is mounted, or part of LVM, RAID or another mirror (lsblk %s)", path, path)
+			return nil, true, errInUse(path)
 		}
 		return exclusive, true, err
 	}
 	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		f.Close()
-		return nil, false, fmt.Errorf("%s is in use by another process", path)
+		return nil, false, mirror.FaultInUse.Errorf("%s is in use by another process", path)
 	}
 	return f, false, nil
+}
+
+func errInUse(path string) error {
+	return mirror.FaultInUse.Errorf("%s is in use: it is mounted, or part of DRBD, LVM, RAID or another mirror (lsblk %[1]s)", path)
 }
 
 func sizeOf(f *os.File) (int64, error) { return f.Seek(0, io.SeekEnd) }
@@ -89,9 +93,15 @@ func Fit(path string, room, size int64) error {
 }
 
 // ReplicaError: a device that was to get a new replica already holds one.
-type ReplicaError struct{ Path, Mirror string }
+type ReplicaError struct {
+	Path, Mirror string
+	External     bool // Path has only the metadata
+}
 
 func (e *ReplicaError) Error() string {
+	if e.External {
+		return fmt.Sprintf("%s holds the metadata of a replica of mirror %s", e.Path, e.Mirror)
+	}
 	return fmt.Sprintf("%s holds a replica of mirror %s, which can be read with srrd expose-replica %[1]s", e.Path, e.Mirror)
 }
 
@@ -101,8 +111,8 @@ func checkEmpty(f *os.File, path string, size int64, device bool) error {
 	if err != nil || !used {
 		return err
 	}
-	if d := (&Disk{file: f}); d.load(f) == nil {
-		return &ReplicaError{path, d.head.Mirror}
+	if d := (&Disk{handle: handle{file: f}}); d.load(f) == nil {
+		return &ReplicaError{Path: path, Mirror: d.head.Mirror}
 	}
 	what := "data"
 	if device {
@@ -135,7 +145,7 @@ func Create(path string, h mirror.Head, overwrite bool) error {
 			return err
 		}
 	}
-	d := &Disk{file: f, path: path, geometry: h.Geometry, bitmap: bitmap{dirty: mirror.All(h.Regions())}}
+	d := &Disk{handle: handle{file: f, path: path}, geometry: h.Geometry, bitmap: bitmap{dirty: mirror.All(h.Regions())}}
 	d.probe(f)
 	if err := d.wipe(size); err != nil {
 		return err

@@ -2,9 +2,11 @@
 // no tool of the host finds a file system there, mounts it, or assembles anything:
 //
 //	0, 4 KiB     the head, twice: the newer intact one counts
-//	8 KiB        reserved
+//	8 KiB        the seal, twice; only in external metadata
 //	64 KiB       the dirty bitmap: a bit for each region written since all replicas were in sync
 //	1 MiB        the data
+//
+// With external metadata the header is on another device or in a file, and the data begin at the first byte.
 package disk
 
 import (
@@ -12,12 +14,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"sync"
 	"sync/atomic"
 	"unsafe"
-
-	"golang.org/x/sys/unix"
 
 	"srr/internal/mirror"
 )
@@ -30,9 +29,8 @@ const (
 
 // Disk is an open replica. It is safe for concurrent use.
 type Disk struct {
-	file *os.File
-	aio  *aio
-	path string
+	handle             // of the data
+	external *external // nil: the header is in front of the data
 	// rewrite is as in loadHead.
 	rewrite bool
 	// unreadable is as in Mended.
@@ -56,7 +54,7 @@ func Open(path string) (*Disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &Disk{file: f, path: path}
+	d := &Disk{handle: handle{file: f, path: path}}
 	d.probe(f)
 	if err := d.load(f); err != nil {
 		f.Close()
@@ -73,108 +71,57 @@ func Open(path string) (*Disk, error) {
 // Close releases the device.
 func (d *Disk) Close() error {
 	d.aio.close()
+	if d.external != nil {
+		defer d.external.metadata.file.Close()
+	}
 	return d.file.Close()
 }
-
-// Offset converts an offset in the disk to an offset on the device.
-func Offset(off int64) int64 { return header + off }
 
 // Path returns the path of the device.
 func (d *Disk) Path() string { return d.path }
 
 // Gone reports whether the path no longer leads to the open device. A device that reappears is a new one to the kernel,
 // even under the same name. See also CheckHead.
-func (d *Disk) Gone() bool {
-	opened, err := d.file.Stat()
-	if err != nil || d.replaced.Load() {
-		return true
-	}
-	now, err := os.Stat(d.path)
-	return err != nil || !os.SameFile(opened, now)
-}
+func (d *Disk) Gone() bool { return d.replaced.Load() || d.gone() || d.external != nil && d.header().gone() }
 
 // ReadAt reads data.
 func (d *Disk) ReadAt(p []byte, off int64) (int, error) {
-	if done, err := d.async(aioRead, p, header+off, 0); err != nil {
-		return 0, fmt.Errorf("read %s: %w", d.path, err)
-	} else if done {
-		return len(p), nil
+	stored, err := d.stored(off, int64(len(p)))
+	if err != nil {
+		return 0, err
 	}
-	n, err := d.file.ReadAt(p, header+off)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return n, fmt.Errorf("read %s: %w", d.path, err)
+	if n, err := d.read(p[:stored], d.Offset(off)); err != nil {
+		return n, err
 	}
-	return n, err
+	clear(p[stored:])
+	return len(p), nil
 }
 
 // WriteAt marks the regions dirty, then writes the data. They are durable after Flush, or at once with durable.
 func (d *Disk) WriteAt(p []byte, off int64, durable bool) error {
-	if err := d.Mark(off, int64(len(p))); err != nil {
-		return err
-	}
-	if durable {
-		return d.store(p, header+off)
-	}
-	return d.write(p, header+off, 0)
-}
-
-// Flush returns when all earlier writes are durable.
-func (d *Disk) Flush() error {
-	done, err := d.async(aioFlush, nil, 0, 0)
-	if !done && err == nil {
-		err = d.control(unix.Fdatasync)
-	}
-	if err != nil {
-		return fmt.Errorf("flush %s: %w", d.path, err)
-	}
-	return nil
-}
-
-// store writes durably.
-func (d *Disk) store(p []byte, off int64) error { return d.write(p, off, unix.RWF_DSYNC) }
-
-func (d *Disk) write(p []byte, off int64, flags int) error {
-	done, err := d.async(aioWrite, p, off, flags)
-	for !done && err == nil {
-		err = d.control(func(fd int) error {
-			n, err := unix.Pwritev2(fd, [][]byte{p}, off, flags)
-			switch {
-			case errors.Is(err, unix.EINTR):
-				return nil
-			case err != nil:
-				return err
-			case n == 0:
-				return io.ErrShortWrite
-			}
-			p, off, done = p[n:], off+int64(n), n == len(p)
-			return nil
-		})
-	}
-	if err != nil {
-		return fmt.Errorf("write to %s: %w", d.path, err)
-	}
-	return nil
-}
-
-// async is aio.do on the device.
-func (d *Disk) async(command uint16, p []byte, off int64, flags int) (done bool, err error) {
-	err = d.control(func(fd int) (err error) {
-		done, err = d.aio.do(command, fd, p, off, flags)
-		return err
+	return d.change(off, int64(len(p)), func(at, length int64) error {
+		if durable {
+			return d.store(p[:length], at)
+		}
+		return d.write(p[:length], at, 0)
 	})
-	return done, err
 }
 
-// control makes a system call, during which Close cannot free the descriptor for another file.
-func (d *Disk) control(call func(fd int) error) error {
-	raw, err := d.file.SyscallConn()
+// change is the only way in which data are changed. When the metadata durably allows for it, it calls write with the
+// range on the device.
+func (d *Disk) change(off, length int64, write func(at, length int64) error) error {
+	stored, err := d.stored(off, length)
 	if err != nil {
 		return err
 	}
-	if closed := raw.Control(func(fd uintptr) { err = call(int(fd)) }); closed != nil {
-		return closed
+	if err := d.Mark(off, length); err != nil {
+		return err
 	}
-	return err
+	if err := d.external.beginWrite(off, length); err != nil {
+		return err
+	}
+	defer d.external.endWrite()
+	return write(d.Offset(off), stored)
 }
 
 func (d *Disk) load(device io.ReaderAt) (err error) {
@@ -182,8 +129,14 @@ func (d *Disk) load(device io.ReaderAt) (err error) {
 	if err != nil {
 		return err
 	}
-	if size, err := sizeOf(d.file); err != nil || size < header+d.head.Size {
-		return errors.Join(fmt.Errorf("it has %d bytes, and needs %d", size, header+d.head.Size), err)
+	switch {
+	case d.head.External() && d.external == nil:
+		return errors.New("it holds only the metadata of a replica, whose data begin at the first byte of another device")
+	case !d.head.External() && d.external != nil:
+		return errors.New("it holds a whole replica, not external metadata")
+	}
+	if size, err := sizeOf(d.file); err != nil || size < d.Offset(d.head.Usable()) {
+		return errors.Join(fmt.Errorf("it has %d bytes, and needs %d", size, d.Offset(d.head.Usable())), err)
 	}
 	d.geometry = d.head.Geometry
 	d.dirty = mirror.NewDirtyBitmap(d.geometry.Regions())

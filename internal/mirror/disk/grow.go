@@ -8,6 +8,9 @@ import (
 
 // Fits refuses a size for which the device is too small. The device may have been enlarged since Open.
 func (d *Disk) Fits(size int64) error {
+	if d.external != nil {
+		return d.fitsExternal(size)
+	}
 	has, err := sizeOf(d.file)
 	if err != nil {
 		return fmt.Errorf("read the size of %s: %w", d.path, err)
@@ -18,6 +21,20 @@ func (d *Disk) Fits(size int64) error {
 	return nil
 }
 
+func (d *Disk) fitsExternal(size int64) error {
+	if size <= d.Head().Size {
+		return nil
+	}
+	d.external.mu.Lock()
+	superblock := d.external.seal.DRBD.At
+	d.external.mu.Unlock()
+	room, err := roomToGrow(&d.handle, superblock)
+	if err == nil && room < size {
+		err = fmt.Errorf("%s has %d bytes, and needs %d since the mirror has grown: enlarge the device", d.path, room, size)
+	}
+	return err
+}
+
 // Grow enlarges the replica to Plan(size). Dirty ranges stay dirty, wherever it is interrupted; the new range is not
 // marked. No data may be written meanwhile. After an error the device has the old or the new header, so one must be
 // saved before data are written again.
@@ -25,6 +42,13 @@ func (d *Disk) Grow(size int64) error {
 	to, err := Plan(size)
 	if err != nil {
 		return err
+	}
+	if d.external != nil { // The padding of the last block becomes data, which changes its checksum.
+		d.external.renewing.Lock()
+		defer d.external.renewing.Unlock()
+		if err := d.external.unseal(d.Head().Size-mirror.BlockSize, mirror.BlockSize); err != nil {
+			return err
+		}
 	}
 	d.growing.Lock()
 	defer d.growing.Unlock()
@@ -61,6 +85,9 @@ func (d *Disk) growth(to mirror.Geometry) []func() error {
 	}
 	clearSurplus := func() error {
 		d.geometry, d.dirty, d.durable = to, folded, newMarked(len(folded))
+		if d.external != nil {
+			d.external.end.Store(to.Size)
+		}
 		for i, w := range folded {
 			d.durable[i].Store(w)
 		}

@@ -10,6 +10,7 @@ import (
 	"hash/crc32"
 	"io"
 	"slices"
+	"strconv"
 
 	"srr/internal/mirror"
 )
@@ -19,6 +20,8 @@ import (
 const (
 	headMagic = "SRRMIRR"
 	headText  = 24
+	// externalDigit takes the place of the format in external metadata, so that versions without that refuse it.
+	externalDigit = 3
 )
 
 // ErrNoReplica reports a device without a replica.
@@ -53,7 +56,7 @@ func (d *Disk) CheckHead() error {
 	d.saving.Lock()
 	defer d.saving.Unlock()
 	b := Aligned(2 * mirror.BlockSize)
-	if _, err := d.file.ReadAt(b, 0); err != nil {
+	if _, err := d.header().file.ReadAt(b, 0); err != nil {
 		return nil
 	}
 	for block := range slices.Chunk(b, mirror.BlockSize) {
@@ -64,7 +67,7 @@ func (d *Disk) CheckHead() error {
 		}
 	}
 	d.replaced.Store(true)
-	return fmt.Errorf("the content of %s was replaced while it was open", d.path)
+	return fmt.Errorf("the content of %s was replaced while it was open", d.header().path)
 }
 
 func (d *Disk) writeHead(h mirror.Head) error {
@@ -73,7 +76,7 @@ func (d *Disk) writeHead(h mirror.Head) error {
 	if err != nil {
 		return err
 	}
-	if err := d.store(b, int64(next%2)*mirror.BlockSize); err != nil {
+	if err := d.header().store(b, int64(next%2)*mirror.BlockSize); err != nil {
 		return err // a retry goes to the same block, not over the only intact head
 	}
 	d.number = next
@@ -114,18 +117,38 @@ func (d *Disk) loadHead(device io.ReaderAt) (rewrite bool, err error) {
 }
 
 func encodeHead(h mirror.Head, number uint64) ([]byte, error) {
-	text, err := json.Marshal(h)
+	return frame(headMagic+strconv.Itoa(digit(&h)), number, h)
+}
+
+func digit(h *mirror.Head) int {
+	if h.External() {
+		return externalDigit
+	}
+	return max(h.Format, 1)
+}
+
+// frame returns a block with a magic of 8 bytes, a sequence number, and a value as JSON.
+func frame(magic string, number uint64, value any) ([]byte, error) {
+	text, err := json.Marshal(value)
 	if err != nil || len(text) > mirror.BlockSize-headText {
 		return nil, errors.Join(errors.New("the header does not fit into a block"), err)
 	}
 	b := Aligned(mirror.BlockSize)
-	copy(b, headMagic)
-	b[len(headMagic)] = '0' + byte(max(h.Format, 1))
+	copy(b, magic)
 	binary.LittleEndian.PutUint64(b[8:], number)
 	binary.LittleEndian.PutUint32(b[16:], uint32(len(text)))
 	copy(b[headText:], text)
 	binary.LittleEndian.PutUint32(b[20:], checksum(b))
 	return b, nil
+}
+
+// unframe returns the JSON and the number of an intact block.
+func unframe(b []byte) (text []byte, number uint64, valid bool) {
+	length := binary.LittleEndian.Uint32(b[16:])
+	if length > uint32(len(b)-headText) || binary.LittleEndian.Uint32(b[20:]) != checksum(b) {
+		return nil, 0, false
+	}
+	return b[headText:][:length], binary.LittleEndian.Uint64(b[8:]), true
 }
 
 // checksum returns the CRC of a head, excluding the checksum field.
@@ -135,16 +158,16 @@ func checksum(b []byte) uint32 {
 
 // decodeHead returns ErrNoReplica for a block that is no head, or a damaged one.
 func decodeHead(b []byte) (h mirror.Head, number uint64, err error) {
-	length := int(binary.LittleEndian.Uint32(b[16:]))
-	if !bytes.HasPrefix(b, []byte(headMagic)) || length > len(b)-headText || binary.LittleEndian.Uint32(b[20:]) != checksum(b) {
+	text, number, valid := unframe(b)
+	if !valid || !bytes.HasPrefix(b, []byte(headMagic)) {
 		return h, 0, ErrNoReplica
 	}
 	format := int(b[len(headMagic)]) - '0'
-	if format > mirror.LatestFormat {
-		return h, 0, fmt.Errorf("it has format %d, and this version supports up to %d: upgrade SRR on this node", format, mirror.LatestFormat)
+	if format > externalDigit {
+		return h, 0, fmt.Errorf("it has format %d, and this version supports up to %d: upgrade SRR on this node", format, externalDigit)
 	}
-	if json.Unmarshal(b[headText:][:length], &h) != nil || max(h.Format, 1) != format || h.Size <= 0 || h.Region <= 0 || h.Regions() > maxRegions {
+	if json.Unmarshal(text, &h) != nil || digit(&h) != format || h.Pad < 0 || h.Pad >= mirror.BlockSize || h.Size <= 0 || h.Region <= 0 || h.Regions() > maxRegions {
 		return h, 0, ErrNoReplica
 	}
-	return h, binary.LittleEndian.Uint64(b[8:]), nil
+	return h, number, nil
 }

@@ -16,20 +16,25 @@ import (
 
 // ReadHead returns the header of the replica on a device. It neither locks the device nor writes to it.
 func ReadHead(path string) (mirror.Head, error) {
-	const flags = os.O_RDONLY | unix.O_NONBLOCK // a FIFO would block
-	f, err := os.OpenFile(path, flags|unix.O_DIRECT, 0)
-	if errors.Is(err, unix.EINVAL) { // a file system without O_DIRECT
-		f, err = os.OpenFile(path, flags, 0)
-	}
+	f, err := openToRead(path, 0)
 	if err != nil {
 		return mirror.Head{}, err
 	}
 	defer f.Close()
-	d := &Disk{file: f, path: path}
+	d := &Disk{handle: handle{file: f, path: path}}
 	if err := d.load(f); err != nil {
 		return mirror.Head{}, fmt.Errorf("read the replica on %s: %w", path, err)
 	}
 	return d.head, nil
+}
+
+func openToRead(path string, flags int) (*os.File, error) {
+	flags |= os.O_RDONLY | unix.O_NONBLOCK // a FIFO would block
+	f, err := os.OpenFile(path, flags|unix.O_DIRECT, 0)
+	if errors.Is(err, unix.EINVAL) { // a file system without O_DIRECT
+		return os.OpenFile(path, flags, 0)
+	}
+	return f, err
 }
 
 // Expose attaches the data of a replica to a read-only loop device, and returns that device's path.

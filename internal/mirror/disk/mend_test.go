@@ -41,7 +41,7 @@ func TestBadSectorInHeader(t *testing.T) {
 			first := open1(t, path)
 			first.Clear(first.Bitmap())
 			h.Epoch++
-			d := &Disk{file: first.file, path: path}
+			d := &Disk{handle: handle{file: first.file, path: path}}
 			err := errors.Join(first.SaveHead(h), d.load(spoiled{d.file, []int64{x.bad}}))
 			if err != nil || !errors.Is(d.Mended(), syscall.EIO) {
 				t.Fatalf("%v; mended: %v", err, d.Mended())
@@ -61,7 +61,7 @@ func TestBadSectorInHeader(t *testing.T) {
 func TestUnreadableHeads(t *testing.T) {
 	path := file(t, 9<<20)
 	create(t, path)
-	d := &Disk{file: open1(t, path).file}
+	d := &Disk{handle: handle{file: open1(t, path).file}}
 	if err := d.load(spoiled{d.file, []int64{0, mirror.BlockSize}}); !errors.Is(err, syscall.EIO) || errors.Is(err, ErrNoReplica) {
 		t.Error(err)
 	}

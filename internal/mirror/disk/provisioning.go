@@ -1,7 +1,6 @@
 package disk
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -31,7 +30,7 @@ func (p *provisioning) probe(f *os.File) {
 		p.frees.Store(unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, s.Size+header, header) == nil)
 		return
 	}
-	dir := fmt.Sprintf("/sys/dev/block/%d:%d", unix.Major(s.Rdev), unix.Minor(s.Rdev))
+	dir := sysfs(s.Rdev)
 	if _, err := os.Stat(dir + "/dm"); err == nil {
 		p.thin = thinVolumeOf(s.Rdev)
 	}

@@ -20,13 +20,19 @@ func IsZero(block []byte) bool { return bytes.Equal(block, zeroBlock[:]) }
 // Zero marks the regions, and then makes a range read as zeros. It is durable after Flush. Without allocate
 // a thin device frees the space, or at least takes no more.
 func (d *Disk) Zero(off, length int64, allocate bool) error {
-	if err := d.Mark(off, length); err != nil {
-		return err
-	}
-	if err := d.zero(header+off, length, allocate); err != nil {
-		return fmt.Errorf("zero a range of %s: %w", d.path, err)
-	}
-	return nil
+	return d.change(off, length, func(at, length int64) (err error) {
+		partial := length % mirror.BlockSize // the last block of an adopted device
+		if length > partial {
+			err = d.zero(at, length-partial, allocate)
+		}
+		if err == nil && partial > 0 {
+			err = d.write(Aligned(int(partial)), at+length-partial, 0)
+		}
+		if err != nil {
+			return fmt.Errorf("zero a range of %s: %w", d.path, err)
+		}
+		return nil
+	})
 }
 
 func (d *Disk) zero(at, length int64, allocate bool) error {
@@ -171,14 +177,14 @@ func (d *Disk) Holes() mirror.DirtyBitmap {
 	holes, began := mirror.NewDirtyBitmap(g.Regions()), time.Now()
 	_ = d.control(func(fd int) error {
 		for off, skip := int64(0), g.Region; off < g.Size && time.Since(began) < holesTime; {
-			data, err := unix.Seek(fd, header+off, unix.SEEK_DATA)
+			data, err := unix.Seek(fd, d.Offset(off), unix.SEEK_DATA)
 			if errors.Is(err, unix.ENXIO) { // The missing tail of a truncated file is not a hole.
 				data, err = unix.Seek(fd, 0, unix.SEEK_END)
 			}
-			if err != nil || data < header+off {
+			if err != nil || data < d.Offset(off) {
 				return err
 			}
-			data = min(data-header, g.Size)
+			data = min(data-d.Offset(0), g.Size)
 			first, after := g.Covered(off, data-off)
 			for i := first; i < after; i++ {
 				holes.Set(i)

@@ -6,6 +6,7 @@ package nbd
 import "io"
 
 // BlockSize is the unit of requests: offsets, lengths and buffers are multiples of it, as O_DIRECT requires.
+// A Sectored disk has another one.
 const BlockSize = 4096
 
 // Disk is the backend of a Server. Requests run concurrently, and may take as long as they need. Every error becomes
@@ -18,6 +19,18 @@ type Disk interface {
 	WriteAt(p []byte, off int64, fua bool) error
 	// Flush returns when all writes that had completed before it are durable.
 	Flush() error
+}
+
+// Sectored is a Disk whose size and requests are multiples of a smaller unit than BlockSize. Its buffers are aligned
+// only to that.
+type Sectored interface{ SectorSize() int }
+
+// sectorSize returns the unit of a disk's requests.
+func sectorSize(d Disk) uint32 {
+	if s, is := d.(Sectored); is {
+		return uint32(s.SectorSize())
+	}
+	return BlockSize
 }
 
 // Zeroer is a Disk whose clients may use TRIM and WRITE_ZEROES. A range may be up to 4 GiB long.

@@ -66,6 +66,7 @@ type handshake struct {
 	w     io.Writer
 	name  string      // of the only export; clients may leave it out
 	size  int64       // of the disk
+	sector uint32 // see sectorSize
 	flags uint16      // its transmissionFlags
 	claim func() bool // claims the disk for this client; false: it is in use
 
@@ -173,7 +174,7 @@ func (h *handshake) handleInfo(o option, data []byte) (done bool, err error) {
 	}
 	export := binary.BigEndian.AppendUint16(nil, infoExport)
 	blocks := binary.BigEndian.AppendUint16(nil, infoBlockSize)
-	for _, size := range []uint32{BlockSize, BlockSize, memorySize} { // smallest, preferred, longest
+	for _, size := range []uint32{h.sector, BlockSize, memorySize} { // smallest, preferred, longest
 		blocks = binary.BigEndian.AppendUint32(blocks, size)
 	}
 	return o == optionGo, errors.Join(

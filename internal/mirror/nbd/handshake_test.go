@@ -92,7 +92,7 @@ func TestHandshake(t *testing.T) {
 		taken := false
 		h := handshake{
 			flags: 13,
-			r:     bufio.NewReader(bytes.NewReader(c.says)), w: &says, name: "web", size: 5 * BlockSize,
+			r:     bufio.NewReader(bytes.NewReader(c.says)), w: &says, name: "web", size: 5 * BlockSize, sector: BlockSize,
 			claim: func() bool { taken = true; return true },
 		}
 		err := h.run()

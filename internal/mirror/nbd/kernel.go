@@ -160,7 +160,7 @@ func backend(name string) *nl.RtAttr {
 
 // connect makes the kernel use a socket for a device that was free, and returns its number.
 func connect(fd uintptr, d Disk, name string, timeout time.Duration) (index int, err error) {
-	answer, err := execute(kernelConnect, number64(attributeSize, uint64(d.Size())), number64(attributeBlockSize, BlockSize),
+	answer, err := execute(kernelConnect, number64(attributeSize, uint64(d.Size())), number64(attributeBlockSize, uint64(sectorSize(d))),
 		seconds(timeout), number64(attributeDeadConnTimeout, deadConnTimeout),
 		number64(attributeServerFlags, uint64(transmissionFlags(d))), sockets(fd), backend(name))
 	if err != nil {

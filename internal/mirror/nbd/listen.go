@@ -68,7 +68,7 @@ func (s *Server) serveClient(conn net.Conn, name string) error {
 		}
 	}()
 	r := bufio.NewReader(conn)
-	h := handshake{r: r, w: conn, name: name, size: s.disk.Size(), flags: transmissionFlags(s.disk), claim: take}
+	h := handshake{r: r, w: conn, name: name, size: s.disk.Size(), sector: sectorSize(s.disk), flags: transmissionFlags(s.disk), claim: take}
 	_ = conn.SetDeadline(time.Now().Add(handshakeTime))
 	err := h.run()
 	_ = conn.SetDeadline(time.Time{})

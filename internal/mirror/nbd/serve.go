@@ -43,8 +43,8 @@ type Server struct {
 
 // NewServer reserves the memory for all requests.
 func NewServer(d Disk) (*Server, error) {
-	if size := d.Size(); size <= 0 || size%BlockSize != 0 {
-		return nil, fmt.Errorf("a disk of %d bytes: the size has to be a multiple of %d", size, BlockSize)
+	if size := d.Size(); size <= 0 || size%int64(sectorSize(d)) != 0 {
+		return nil, fmt.Errorf("a disk of %d bytes: the size has to be a multiple of %d", size, sectorSize(d))
 	}
 	m, err := newMemory()
 	if err != nil {

@@ -71,7 +71,7 @@ func (q *request) check(d Disk) syscall.Errno {
 		return syscall.EINVAL
 	case q.command == commandFlush:
 		return 0
-	case q.length == 0, q.hasData() && q.length > memorySize, q.length%BlockSize != 0, q.offset%BlockSize != 0:
+	case q.length == 0, q.hasData() && q.length > memorySize, q.length%sectorSize(d) != 0, q.offset%uint64(sectorSize(d)) != 0:
 		return syscall.EINVAL
 	case q.offset <= math.MaxInt64 && int64(q.offset) <= d.Size()-int64(q.length):
 		return 0

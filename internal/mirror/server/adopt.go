@@ -19,21 +19,21 @@ type Inspection struct {
 
 // inspect also works on a node without the service, which may have the disk under its former name.
 func (p *process) inspect(service string) *Inspection {
-	in, device := &Inspection{Others: map[string]string{}}, ""
+	in, l := &Inspection{Others: map[string]string{}}, disk.Location{}
 	p.mu.Lock()
 	for name, u := range p.units {
 		u.mu.Lock()
 		if name == service {
-			device = u.desired.Device
+			l = u.desired.location()
 		} else if u.mirror != "" {
 			in.Others[u.mirror] = cmp.Or(u.desired.Name, name)
 		}
 		u.mu.Unlock()
 	}
 	p.mu.Unlock()
-	if device == "" {
+	if l.Device == "" {
 		in.Problem = "the service is not configured there"
-	} else if h, err := disk.ReadHead(device); err != nil {
+	} else if h, err := l.ReadHead(); err != nil {
 		in.Problem = err.Error()
 	} else {
 		in.Head = &h
@@ -53,7 +53,7 @@ func (u *unit) withoutRecord(w *DesiredMirror) error {
 	if u.replica != nil { // the voters have lost their state while this process ran
 		u.closeReplica()
 	}
-	if _, err := disk.ReadHead(w.Device); err != nil {
+	if _, err := w.location().ReadHead(); err != nil {
 		return errNoRecordYet
 	}
 	return mirror.FaultUnrecorded.Errorf("%s holds a replica of which the voters have no record: srrctl mirror accept %s %s", w.Device, w.name(), node)

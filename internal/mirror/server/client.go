@@ -56,7 +56,7 @@ func (c *Client) Set(o Desired) {
 			if was := now.of(w.Service); was != nil {
 				w.Settings.Successors = was.Settings.Successors
 				was.Name, was.Device, was.Use, was.Peers, was.Settings = w.Name, w.Device, w.Use, w.Peers, w.Settings
-				was.Mkfs = w.Mkfs
+				was.Mkfs, was.Metadata, was.DRBDMetadata = w.Mkfs, w.Metadata, w.DRBDMetadata
 				*w = *was
 			}
 		}

@@ -52,6 +52,13 @@ type DesiredMirror struct {
 	Resync   uint64                    // epoch of a lease under which outdated replicas are to be resynced, also without Serve; 0: none
 	Settings mirror.Settings
 	Mkfs     []string // options for the creation of the file system
+
+	Metadata     string // as in disk.Location. Older versions ignore it, and refuse the record of such a mirror
+	DRBDMetadata string // DRBD's external metadata, as for drbd.MetaDisk
+}
+
+func (w *DesiredMirror) location() disk.Location {
+	return disk.Location{Device: w.Device, Metadata: w.Metadata}
 }
 
 func (w *DesiredMirror) name() string { return cmp.Or(w.Name, w.Service) }
@@ -111,11 +118,12 @@ type State struct {
 func (s *State) Faulty() bool { return s.Problem != "" && s.ProblemCode != mirror.FaultNoRecordYet }
 
 // Examine is disk.Examine for a device that the process may have open for this very mirror.
-func (s *State) Examine(device string, overwrite bool) (int64, error) {
+func (s *State) Examine(device, metadata string, overwrite bool) (int64, error) {
+	l := disk.Location{Device: device, Metadata: metadata}
 	if s.Device == device {
-		return disk.Room(device)
+		return l.Room()
 	}
-	return disk.Examine(device, overwrite)
+	return l.Examine(overwrite)
 }
 
 // channel is a connection between srrd and the process.

@@ -59,7 +59,7 @@ func (d *device) path() string { return filepath.Join(Devices, d.name) }
 
 // open reuses the device that the previous process left, if any: its requests wait in the kernel.
 func (d *device) open(file string) error {
-	server, err := nbd.NewServer(d.volume)
+	server, err := nbd.NewServer(d.volume.export())
 	if err != nil {
 		return err
 	}

@@ -82,7 +82,7 @@ func (s *socket) removeStale() error {
 func (s *socket) open(string) (err error) {
 	from := s.suspended.take(s.name, s.volume.epoch())
 	defer from.close()
-	s.server, err = nbd.NewServer(s.volume)
+	s.server, err = nbd.NewServer(s.volume.export())
 	if err != nil {
 		return err
 	}

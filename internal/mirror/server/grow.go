@@ -8,7 +8,6 @@ import (
 
 	"srr/internal/mirror"
 	"srr/internal/mirror/blockdev"
-	"srr/internal/mirror/disk"
 )
 
 // A growth begins in the record, and everything else follows that, also after a crash or a failover:
@@ -49,9 +48,9 @@ func (c *Replica) growTo(size int64) error {
 // room handles the request that precedes a growth.
 func (u *unit) room(*Request) (int64, error) {
 	u.mu.Lock()
-	device := u.desired.Device
+	l := u.desired.location()
 	u.mu.Unlock()
-	return disk.Room(device)
+	return l.RoomToGrow()
 }
 
 // stepGrowth takes a disk that is in use one step towards the size in the record. A failure is only reported.
@@ -146,7 +145,7 @@ func (d *device) startResize(done func()) {
 	go func() {
 		defer done()
 		defer cancel()
-		err := block.Resize(ctx, d.volume.Size())
+		err := block.Resize(ctx, d.volume.geometry.Usable())
 		kernel.ResendTimeout()
 		r.inKernel.Store(false)
 		done()

@@ -51,7 +51,7 @@ func (s *Listener) serve(_ context.Context, conn *transport.Conn) error {
 	if g.Question != nil {
 		g.Question.from = node
 		a := s.handleRequest(g.Question)
-		a.Format = mirror.LatestFormat
+		a.Format, a.External = mirror.LatestFormat, true
 		return writeGreeting(conn, a)
 	}
 	if g.Fetch != nil {

@@ -8,16 +8,15 @@ import (
 
 	"srr/internal/base/atomicfile"
 	"srr/internal/mirror"
-	"srr/internal/mirror/disk"
 )
 
 // mayOverwrite consumes the --overwrite with which a replica was added. The voters keep that permission until a primary
 // reaches the replica, and by then a reboot may have given the device's name to another disk. So this node records that
 // it has used the permission before it destroys any data.
 func mayOverwrite(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) (bool, error) {
-	room, err := disk.Examine(w.Device, true)
+	room, err := w.location().Examine(true)
 	if err == nil {
-		err = disk.Fit(w.Device, room, r.Size)
+		err = w.location().Fit(room, r.Usable())
 	}
 	if err != nil { // nothing will be overwritten, so the permission stays
 		return false, err

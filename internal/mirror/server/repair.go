@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"srr/internal/mirror"
-	"srr/internal/mirror/disk"
 )
 
 // repair rewrites a range of the local replica from another one. No other op writes to the range meanwhile.
@@ -26,7 +25,7 @@ func (f *Volume) repair(op *mirror.Op) error {
 				what = "a range that differed from the other replicas"
 			}
 			f.log.Warn(what+" was rewritten from another replica; check the device",
-				"device", f.local.disk.Path(), "sector", disk.Offset(op.Off)/512, "bytes", op.Length, "from", node)
+				"device", f.local.disk.Path(), "sector", f.local.disk.Offset(op.Off)/512, "bytes", op.Length, "from", node)
 			return nil
 		}
 		break
@@ -36,7 +35,7 @@ func (f *Volume) repair(op *mirror.Op) error {
 	}
 	for off := op.Off; off < op.Off+op.Length; off += mirror.BlockSize {
 		if _, err := f.local.disk.ReadAt(data[:mirror.BlockSize], off); err != nil && !f.salvage(data[:mirror.BlockSize], off) {
-			err = fmt.Errorf("sector %d of %s (block %d of the disk) is unreadable: %w; %w", disk.Offset(off)/512, f.local.disk.Path(), off/mirror.BlockSize, err, why)
+			err = fmt.Errorf("sector %d of %s (block %d of the disk) is unreadable: %w; %w", f.local.disk.Offset(off)/512, f.local.disk.Path(), off/mirror.BlockSize, err, why)
 			f.log.Error("an unreadable block cannot be repaired", "err", err)
 			return err
 		}
@@ -61,7 +60,7 @@ func (f *Volume) salvage(block []byte, off int64) bool {
 		})
 		if err == nil {
 			f.log.Warn("an unreadable block was rewritten from a replica that the failover had outdated; check the device",
-				"device", f.local.disk.Path(), "sector", disk.Offset(off)/512, "from", node)
+				"device", f.local.disk.Path(), "sector", f.local.disk.Offset(off)/512, "from", node)
 		}
 		return err == nil
 	}

@@ -60,7 +60,7 @@ func (c *Replica) open(h mirror.Hello, hangUp func()) (mirror.Welcome, error) {
 	if !c.gate.Admits(h) {
 		return mirror.Welcome{}, errStaleConnection
 	}
-	if err := c.disk.Flush(); err != nil {
+	if err := c.disk.Sync(); err != nil {
 		c.loseCache()
 		return mirror.Welcome{}, err
 	}
@@ -107,7 +107,7 @@ func (c *Replica) do(h mirror.Hello, op *mirror.Op, data []byte) (sums []mirror.
 	case op.Kind == mirror.Clear:
 		c.disk.Clear(op.Bitmap)
 	case op.Kind == mirror.Flush:
-		err = c.flush()
+		err = c.flush(c.disk.Flush)
 	default:
 		err = c.advance(op)
 	}
@@ -136,8 +136,8 @@ func (c *Replica) compare(h mirror.Hello, op *mirror.Op) ([]mirror.Sum, error) {
 	return checksums(h.Key, data)
 }
 
-func (c *Replica) flush() error {
-	err := c.disk.Flush()
+func (c *Replica) flush(how func() error) error {
+	err := how()
 	if err != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -154,7 +154,7 @@ func (c *Replica) loseCache() {
 
 // advance flushes, then stores the op's dirty bits and generation.
 func (c *Replica) advance(op *mirror.Op) error {
-	if err := c.flush(); err != nil {
+	if err := c.flush(c.disk.Sync); err != nil {
 		return err
 	}
 	if op.Bitmap != nil {

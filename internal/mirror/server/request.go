@@ -22,6 +22,10 @@ type Request struct {
 	Primary   bool  // the node must also be able to serve the disk to applications
 	Inspect   bool  // only the Inspection is wanted
 	Grow      bool  // only the Room of the device is wanted, which may hold the replica
+	// Survey: only the Candidate is wanted. With Primary the node must be able to adopt its device.
+	Survey bool `json:",omitempty"`
+	// External: the mirror has external metadata.
+	External bool `json:",omitempty"`
 
 	OfPrimary *PrimaryRequest `json:",omitempty"`
 
@@ -37,6 +41,9 @@ type Response struct {
 	Room int64 `json:"room,omitempty"` // bytes of data that fit on it; older versions leave it 0
 	// Format is the latest on-disk format that the process supports; older versions leave it 0.
 	Format int `json:"format,omitempty"`
+	// External: the process supports external metadata.
+	External  bool       `json:"external,omitempty"`
+	Candidate *Candidate `json:"candidate,omitempty"`
 
 	Inspection *Inspection `json:"inspection,omitempty"` // older versions leave it nil
 	Progress   *Progress   `json:"progress,omitempty"`   // for a PrimaryRequest
@@ -82,15 +89,20 @@ func (p *process) handleRequest(q *Request) reply {
 	if u == nil {
 		return reply{Error: "it does not have the disk configured"}
 	}
-	examine := u.examine
-	if q.Grow {
-		examine = u.room
+	var a Response
+	var err error
+	switch {
+	case q.Survey:
+		a.Candidate, err = u.survey(q)
+	case q.Grow:
+		a.Room, err = u.room(q)
+	default:
+		a.Room, err = u.examine(q)
 	}
-	room, err := examine(q)
 	if err != nil {
 		return reply{Response: Response{Unfit: err.Error(), UnfitCode: mirror.CodeOf(err)}}
 	}
-	return reply{Response: Response{Room: room}}
+	return reply{Response: a}
 }
 
 // examine returns the room on the device, or the reason why openReplica would not create a replica there.
@@ -99,13 +111,16 @@ func (u *unit) examine(q *Request) (int64, error) {
 	defer u.opening.Unlock()
 	u.mu.Lock()
 	device, use, recorded, node := u.desired.Device, u.desired.Use, u.desired.Data != "", u.node
-	name := cmp.Or(u.desired.Name, q.Service)
+	name, l := cmp.Or(u.desired.Name, q.Service), u.desired.location()
 	u.mu.Unlock()
+	if err := checkLayout(l, q.External); err != nil {
+		return 0, err
+	}
 	s := u.state()
 	if s.Device == device && !q.Overwrite {
 		return 0, mirror.FaultOccupied.Errorf("%s already holds a replica of this disk: an out-of-date replica is resynced automatically, and --overwrite rebuilds it", device)
 	}
-	room, err := s.Examine(device, q.Overwrite)
+	room, err := s.Examine(device, l.Metadata, q.Overwrite)
 	if _, is := errors.AsType[*disk.ReplicaError](err); is {
 		err = fmt.Errorf("%w. To compare it with the others, or continue from it: srrctl mirror accept %s %s", err, name, node)
 		if recorded { // The disk has other replicas, and nothing else gives this node one.
@@ -118,5 +133,5 @@ func (u *unit) examine(q *Request) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return room, disk.Fit(device, room, q.Size)
+	return room, l.Fit(room, q.Size)
 }

@@ -12,7 +12,7 @@ import (
 
 // resyncs reports whether the desired state asks for a volume under that epoch, even without a frontend.
 func (u *unit) resyncs(w *DesiredMirror, epoch uint64) bool {
-	return epoch != 0 && w.Resync == epoch && w.Lease.Epoch == epoch && !w.Suspend && w.Device == u.replica.disk.Path()
+	return epoch != 0 && w.Resync == epoch && w.Lease.Epoch == epoch && !w.Suspend && w.location() == u.replica.disk.Location()
 }
 
 // beginResync starts a resync if one is requested. After a failure the next one needs a new lease.

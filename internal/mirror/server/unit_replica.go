@@ -62,7 +62,7 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 	own := r.Of(node)
 	if c := u.replica; c != nil {
 		u.gone = c.disk.Gone()
-		if !u.gone && own != nil && c.disk.Path() == w.Device && c.disk.Head().ID == own.ID {
+		if !u.gone && own != nil && c.disk.Location() == w.location() && c.disk.Head().ID == own.ID {
 			return nil
 		}
 		u.closeReplica()
@@ -70,14 +70,13 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 	if own == nil {
 		return fmt.Errorf("the mirror has no replica on %s yet: srrctl mirror add %s %s", node, w.name(), node)
 	}
-	d, err := disk.Open(w.Device)
-	if own.New && (errors.Is(err, disk.ErrNoReplica) || err == nil && d.Head().ID != own.ID) {
-		if err == nil {
-			d.Close()
-		}
-		if err = create(w, &r, own); err == nil {
-			d, err = disk.Open(w.Device)
-		}
+	if err := checkLayout(w.location(), r.External()); err != nil {
+		return err
+	}
+	d, err := openOrCreate(w, &r, own)
+	if r.External() && (mirror.CodeOf(err) == mirror.FaultForeign || errors.Is(err, disk.ErrNoReplica)) {
+		return mirror.FaultForeign.Errorf("%w. Check device and metadata in the configuration. To resync this device from another replica: srrctl mirror add %s %s --overwrite. Only if there is none: srrctl mirror adopt %[2]s --overwrite",
+			err, w.name(), node)
 	}
 	if err == nil {
 		err = relabel(d, &r, node)
@@ -92,6 +91,9 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 	}
 	if err := d.Mended(); err != nil {
 		u.log.Warn("an unreadable sector of the replica's header was rewritten; check the device", "device", w.Device, "err", err)
+	}
+	if evidence := d.Head().Suspect; evidence != "" {
+		u.log.Warn("the replica was changed outside SRR, and does not count as up to date", "device", w.Device, "evidence", evidence)
 	}
 	if d.Exposes() {
 		u.log.Warn("the thin pool of the replica does not zero new chunks, so zeros can turn into old data after a resync; run lvchange --zero y on the pool", "device", w.Device)
@@ -111,6 +113,39 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 	return nil
 }
 
+// checkLayout refuses a configuration that does not match the mirror: the data would be shifted by the size of a header.
+func checkLayout(l disk.Location, external bool) error {
+	switch {
+	case external && l.Metadata == "":
+		return errors.New("the mirror has external metadata, and the service has no mirror.metadata: add that key")
+	case !external && l.Metadata != "":
+		return errors.New("the mirror has its metadata at the start of each device, and the service has mirror.metadata: remove that key")
+	}
+	return nil
+}
+
+// openOrCreate creates a new replica, unless that was done before.
+func openOrCreate(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) (*disk.Disk, error) {
+	l := w.location()
+	if own.New && r.External() { // Open would refuse the metadata of a device that was replaced.
+		if h, err := l.ReadHead(); err == nil && h.ID == own.ID {
+			return l.Open()
+		}
+	} else {
+		d, err := l.Open()
+		if other := errors.Is(err, disk.ErrNoReplica) || err == nil && d.Head().ID != own.ID; !own.New || !other {
+			return d, err
+		}
+		if err == nil {
+			d.Close()
+		}
+	}
+	if err := create(w, r, own); err != nil {
+		return nil, err
+	}
+	return l.Open()
+}
+
 // closeReplica closes the local replica, when its device is gone or was replaced, or another one is configured.
 func (u *unit) closeReplica() {
 	u.mu.Lock()
@@ -128,15 +163,18 @@ func create(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) error {
 	if err != nil {
 		return err
 	}
+	h := r.NewHead(own, g)
+	if r.Adopted != "" && own.Good {
+		return w.location().Adopt(h, r.Adopted, own.Overwrite)
+	}
 	overwrite := false
 	if own.Overwrite {
 		if overwrite, err = mayOverwrite(w, r, own); err != nil {
 			return err
 		}
 	}
-	h := r.NewHead(own, g)
 	h.Blank = own.Good // the first one, from which the others are zeroed without being read
-	return disk.Create(w.Device, h, overwrite)
+	return w.location().Create(h, overwrite)
 }
 
 // bootID returns the host's boot ID.

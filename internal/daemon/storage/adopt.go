@@ -1,0 +1,227 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"srr/internal/api"
+	"srr/internal/lease"
+	"srr/internal/mirror"
+	"srr/internal/mirror/drbd"
+	"srr/internal/mirror/server"
+)
+
+// adoptDevice creates a mirror whose only replica is the device of this node, with the data that it has.
+func (st *Storage) adoptDevice(ctx context.Context, c *mirrorJob) (api.Reply, error) {
+	if self := st.host.Config().Name; c.Node != self {
+		return api.Reply{}, &api.Refusal{Rule: "mirror", Text: "a node adopts only its own device, and this is " + self, Advice: "give the command on " + api.Truncate(c.Node, 64)}
+	}
+	if c.spec.Metadata == "" {
+		return api.Reply{}, &api.Refusal{
+			Rule: "mirror", Text: c.Service + " has no mirror.metadata, so its header would overwrite the start of the data",
+			Advice: "add metadata, a file or a small device, to the mirror on every node",
+		}
+	}
+	if err := st.refuseIfInUse(c.MirrorChange, false); err != nil {
+		return api.Reply{}, err
+	}
+	a := adoption{MirrorChange: c.MirrorChange, nodes: c.nodes}
+	for _, node := range st.host.Config().SharedNodes(c.Service) { // A node that is down may have the newer data.
+		if !slices.Contains(a.nodes, node) {
+			a.nodes = append(a.nodes, node)
+		}
+	}
+	a.answers, a.failed = st.queryDevices(ctx, a.nodes[:1], server.Request{Service: c.Service, Survey: true, Primary: true})
+	answers, failed := st.queryDevices(ctx, a.nodes[1:], server.Request{Service: c.Service, Survey: true})
+	a.answers, a.failed = append(a.answers, answers...), append(a.failed, failed...)
+	mirrorID, replicaID := newID(), newID()
+	if err := st.amendUnused(ctx, c.Service, func(k lease.Value) (string, error) { return a.record(k, mirrorID, replicaID) }); err != nil {
+		return api.Reply{}, err
+	}
+	st.awaitShown(ctx, c.Service, mirror.Change{Node: c.Node, ID: replicaID})
+	size := a.answers[0].Candidate.Size()
+	return api.Reply{Text: fmt.Sprintf("%s has adopted %s of %s, with %s (%d bytes). That is its only replica, and no other device was changed. For each further one: srrctl mirror add %[1]s NODE --overwrite",
+		c.Service, c.spec.Device, c.Node, api.ByteSize(size), size)}, nil
+}
+
+// adoption decides whether a device may be adopted.
+type adoption struct {
+	*api.MirrorChange
+	nodes   []string // the adopting one comes first
+	answers []server.Response
+	failed  []error
+
+	obstacles []string // no flag overrides them
+	doubts    []string // the operator may accept them
+	stale     []string // reasons why DRBD's metadata rules the device out
+}
+
+// record returns the record of the new mirror, or refuses.
+func (a *adoption) record(k lease.Value, mirrorID, replicaID string) (string, error) {
+	old, _ := mirror.Parse(k.Data) // k.Data says whether there is one
+	if err := a.judge(k.Data != "", old.External() && old.Of(a.Node) != nil); err != nil {
+		return "", err
+	}
+	own := a.answers[0].Candidate
+	r := mirror.Record{
+		Mirror: mirrorID, Losses: k.Recoveries, Adopted: own.Fingerprint,
+		Copies: []mirror.Replica{{Node: a.Node, ID: replicaID, Good: true, New: true, Overwrite: a.Overwrite}},
+	}
+	r.Externalize(own.Size(), own.Sector)
+	return r.String(), nil
+}
+
+// judge refuses unless the device is known to have the newest data, or the operator accepts the doubts. With listed,
+// the existing record has a replica on it.
+func (a *adoption) judge(recorded, listed bool) error {
+	own, err := candidate(a.answers[0], a.failed[0])
+	if err != nil {
+		return &api.Refusal{Rule: "mirror", Text: "the device of " + a.Node + " cannot be adopted: " + err.Error(), Advice: "fix that, and give the command again"}
+	}
+	existing := a.existing(recorded)
+	if existing != nil && !a.Overwrite {
+		return &api.Refusal{
+			Rule: "mirror", Text: a.Service + " is a mirror already, and DRBD's metadata does not say which of its replicas is the newest", List: existing,
+			Advice: fmt.Sprintf("srrctl mirror accept %s %s compares the replicas. Only to start again from the data on this device: srrctl mirror adopt %[1]s --overwrite", a.Service, a.Node),
+		}
+	}
+	a.obstacles, a.doubts, a.stale = nil, nil, nil
+	if existing != nil {
+		a.doubts = append(a.doubts, "the existing mirror is replaced; writes that only its other replicas have are not used")
+	}
+	a.judgeOwn(own)
+	a.judgePeers(own)
+	if listed || own.Mirror != "" { // SRR may have resynced the device since DRBD left it.
+		a.doubts = append(a.doubts, a.stale...)
+	} else {
+		a.obstacles = append(a.obstacles, a.stale...)
+	}
+	switch {
+	case a.obstacles != nil:
+		return &api.Refusal{
+			Rule: "mirror", Text: "the device of " + a.Node + " cannot be adopted; nothing was changed", List: a.obstacles,
+			Advice: "let DRBD connect until it shows UpToDate on all nodes, run drbdadm down on each, and give the command again; or give it on the node with the newest data",
+		}
+	case a.doubts != nil && !a.Accepted:
+		confirmed := *a.MirrorChange
+		confirmed.Node, confirmed.Accepted = "", true
+		return &api.Refusal{
+			Rule: "adopt", Text: "it is not certain that the device of " + a.Node + " has the newest data; nothing was changed", List: a.doubts,
+			Advice: "if you know that it has: srrctl " + confirmed.CommandLine(),
+		}
+	}
+	return nil
+}
+
+// errNoSurvey is the response of a version without external metadata.
+var errNoSurvey = errors.New("its mirror process is of an older version, which cannot use external metadata: upgrade SRR there")
+
+func candidate(a server.Response, failed error) (*server.Candidate, error) {
+	switch {
+	case failed != nil:
+		return nil, fmt.Errorf("its mirror process could not be asked: %w", failed)
+	case !a.External:
+		return nil, errNoSurvey
+	case a.Unfit != "" || a.Candidate == nil:
+		return nil, errors.New(a.Unfit)
+	}
+	return a.Candidate, nil
+}
+
+// existing lists the signs of an earlier mirror.
+func (a *adoption) existing(recorded bool) (list []string) {
+	if recorded {
+		list = append(list, "the voters have a record of it")
+	}
+	for i, node := range a.nodes {
+		if c := a.answers[i].Candidate; c != nil && c.Mirror != "" {
+			list = append(list, node+" has the metadata of a replica")
+		}
+	}
+	return list
+}
+
+func (a *adoption) judgeOwn(own *server.Candidate) {
+	switch s := own.DRBD; {
+	case own.Empty:
+		a.doubts = append(a.doubts, a.Node+": the device looks empty")
+	case s == nil:
+	case s.Unfit() != "":
+		a.stale = append(a.stale, a.Node+": "+s.Unfit())
+	case s.Crashed:
+		a.doubts = append(a.doubts, a.Node+": DRBD has crashed as the primary, and has not resynced its peer since")
+	}
+}
+
+func (a *adoption) judgePeers(own *server.Candidate) {
+	compared := false
+	for i := 1; i < len(a.nodes); i++ {
+		node := a.nodes[i]
+		peer, err := candidate(a.answers[i], a.failed[i])
+		switch {
+		case a.answers[i].UnfitCode == mirror.FaultInUse: // DRBD or an application may still write there
+			a.obstacles = append(a.obstacles, node+": "+a.answers[i].Unfit)
+		case err != nil:
+			a.doubts = append(a.doubts, node+": "+err.Error())
+		case own.DRBD != nil && peer.DRBD != nil:
+			compared = true
+			a.compare(own.DRBD, node, peer.DRBD)
+		case peer.DRBD != nil:
+			a.doubts = append(a.doubts, node+": its device has DRBD metadata, and that of "+a.Node+" has none")
+		case !peer.Empty:
+			a.doubts = append(a.doubts, node+": its device has data of unknown age. If DRBD's metadata is external, name it in mirror.drbd-metadata")
+		}
+	}
+	if own.DRBD != nil && !compared {
+		a.doubts = append(a.doubts, "no DRBD peer was found to compare with; one that was the primary later has newer data")
+	}
+}
+
+func (a *adoption) compare(own *drbd.Superblock, node string, peer *drbd.Superblock) {
+	switch relation := own.Compare(peer); {
+	case relation == drbd.Newer:
+		a.stale = append(a.stale, node+": DRBD's generation UUIDs show that its data are newer")
+	case relation == drbd.Diverged && peer.Consistent:
+		a.stale = append(a.stale, node+": DRBD's generation UUIDs show a split brain, or another resource")
+	case relation == drbd.Diverged:
+		a.doubts = append(a.doubts, node+": its data are Inconsistent, and of a generation that "+a.Node+" does not know")
+	case relation == drbd.Same && (peer.Primary || peer.Crashed):
+		a.doubts = append(a.doubts, node+": DRBD has crashed there as the primary, so its last writes may be missing here")
+	}
+}
+
+// mayAddExternal refuses a node that cannot use external metadata, and a former peer on which DRBD has continued.
+func (st *Storage) mayAddExternal(ctx context.Context, c *mirrorJob, r *mirror.Record) error {
+	if !r.External() {
+		return nil
+	}
+	nodes := []string{c.Node}
+	for _, replica := range r.Copies {
+		if replica.Good && replica.Node != c.Node {
+			nodes = append(nodes, replica.Node)
+		}
+	}
+	answers, failed := st.queryDevices(ctx, nodes, server.Request{Service: c.Service, Survey: true})
+	peer, err := candidate(answers[0], failed[0])
+	if err != nil && (failed[0] != nil || !answers[0].External) { // checkDevices reports the others
+		return &api.Refusal{Rule: "mirror", Text: "the device of " + c.Node + " cannot be examined: " + err.Error(), Advice: "fix that, and give the command again"}
+	}
+	if err != nil || peer.DRBD == nil || r.Of(c.Node) != nil {
+		return nil
+	}
+	var relations []drbd.Relation
+	for _, a := range answers[1:] {
+		if a.Candidate != nil && a.Candidate.DRBD != nil {
+			relations = append(relations, a.Candidate.DRBD.Compare(peer.DRBD))
+		}
+	}
+	if len(relations) == 0 || !peer.DRBD.Consistent || slices.Contains(relations, drbd.Same) || slices.Contains(relations, drbd.Older) {
+		return nil
+	}
+	return &api.Refusal{
+		Rule: "mirror", Text: "DRBD has written data on " + c.Node + " that the adopted device never had; nothing was changed",
+		Advice: "save what you need from it, run drbdadm invalidate there while DRBD is down, and give the command again",
+	}
+}

@@ -10,7 +10,7 @@ export DEBIAN_FRONTEND := noninteractive
 
 # What tests, demonstration and benchmarks run on. The compiler is for the race
 # detector; nothing that is built for use needs it. Debian 12 has promtool only in prometheus.
-PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-dev bird2 dbus iputils-ping curl systemd e2fsprogs python3-aiosmtpd qemu-utils prometheus fence-agents ipmitool openipmi bind9 knot rpm
+PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-dev bird2 dbus iputils-ping curl systemd e2fsprogs drbd-utils xfsprogs python3-aiosmtpd qemu-utils prometheus fence-agents ipmitool openipmi bind9 knot rpm
 
 # What the browser tests need besides.
 BROWSER_PACKAGES := chromium fonts-dejavu-core

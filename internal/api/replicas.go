@@ -20,6 +20,8 @@ type Mirror struct {
 	SizeBytes    int64  `json:"size_bytes,omitempty"`
 	// Format is the on-disk format: 1, or 2 after srrctl mirror upgrade; missing: there is no record.
 	Format int `json:"format,omitempty"`
+	// ExternalMetadata: the replicas have their metadata in a file or on another device, so that a device can be adopted.
+	ExternalMetadata bool `json:"external_metadata,omitempty"`
 	// Unheard: the responding node has no information about the mirror from the voters yet.
 	Unheard bool `json:"unheard,omitempty"`
 	// Unrecorded: the voters have no record of the mirror, but the responding node's device holds a replica.

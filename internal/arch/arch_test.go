@@ -124,6 +124,7 @@ var allowed = map[string][]string{
 	"lease/storagewitness":           {"base/memlock", "base/subprocess"},
 	"lease/votes":                    {"base/clock", "transport"},
 	"mirror/nbd":                     {"base/batchio", "base/listener", "platform/distro"},
+	"mirror/drbd/drbdtest":           {},
 	"mirror/nbd/nbdtest":             {},
 	"mirror/disk":                    {"base/batchio"},
 	"mirror/blockdev":                {"base/subprocess", "mirror/nbd", "platform/distro"},

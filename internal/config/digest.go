@@ -71,9 +71,11 @@ func digest(s *Service) (d [8]byte) {
 // local are the properties that a running instance cannot change, but that may differ between nodes.
 func local(s *Service) []property {
 	return []property{
-{"scope.link", s.Scope.Link}, {"mirror.device", s.Agent.Mirror.Device}, {"mirror.metadata", s.Agent.Mirror.Metadata},
-{"per-node.parameters", s.Agent.NodeText()},
-}
+		{"scope.link", s.Scope.Link},
+		{"mirror.device", s.Agent.Mirror.Device},
+		{"mirror.metadata", s.Agent.Mirror.Metadata},
+		{"per-node.parameters", s.Agent.NodeText()},
+	}
 }
 
 // live are the properties that a reload changes at once, besides those of plainKeys.

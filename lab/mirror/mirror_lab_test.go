@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -42,6 +43,7 @@ type bed struct {
 }
 
 // newBed starts two servers and a witness. more has further keys of the mirror, such as ", takeover: fast".
+// {dir} in it is the directory of the device.
 func newBed(t *testing.T, lease time.Duration, more string) *bed {
 	t.Helper()
 	voters := "{n1: 10.0.0.1, n2: 10.0.0.2, pi: 10.71.3.3}"
@@ -70,7 +72,7 @@ func startBed(t *testing.T, topology, more string, on cluster.Preferences, c clu
 	device := b.Lab.Path("{host}", "disk", "copy")
 	c.Binary, c.Restart = labtest.Built("srrd"), 100*time.Millisecond
 	c.Services = []cluster.Service{{Name: service, On: on, Settings: []string{
-		fmt.Sprintf("mirror: {device: %s, socket: /run/disk.sock%s}", device, more),
+		fmt.Sprintf("mirror: {device: %s, socket: /run/disk.sock%s}", device, strings.ReplaceAll(more, "{dir}", filepath.Dir(device))),
 	}}}
 	b.Cluster, err = cluster.Start(b.Lab, c)
 	b.Must(err)

@@ -72,7 +72,7 @@ the other nodes stay as they are until srrctl mirror add.`,
 		Forms: []Form{{
 			Title: "Adopt device", Risky: true,
 			Effect: "The data on the device of this node become those of the disk. Nothing is copied or erased, and the devices of the other nodes stay as they are.",
-			Scope:  ForDisk, Offered: func(t *Target) bool { return !created(t) && !t.mirror().Unheard && !t.mirror().Unrecorded },
+			Scope:  ForDisk, Offered: func(t *Target) bool { return t.mirror().ExternalMetadata && !t.mirror().Unheard && !running(t) },
 		}},
 	},
 	{

@@ -24,7 +24,7 @@ func (v *view) replicaProblems(svc *api.Service) (p []finding) {
 		return p
 	}
 	if len(m.Copies) == 0 {
-		if len(svc.Instances) == 1 && !m.Unrecorded {
+		if len(svc.Instances) == 1 && !m.Unrecorded && !m.ExternalMetadata {
 			add(alarm.ReplicaMissing, "configured on "+svc.Instances[0].Title()+" only: a mirrored disk needs a second node", advise("configure it there, too; then: srrctl mirror create "+svc.Name))
 		}
 		return p
@@ -48,7 +48,11 @@ func (v *view) replicaProblems(svc *api.Service) (p []finding) {
 		}
 	}
 	if len(svc.Running()) == 0 && !slices.ContainsFunc(m.Copies, mayHaveData) {
-		add(alarm.ReplicasLost, "no replica is usable", advise("repair a device; "+Recreation(svc.Name, len(svc.Instances))))
+		lastResort := Recreation(svc.Name, len(svc.Instances))
+		if m.ExternalMetadata {
+			lastResort = "if only its metadata is lost, or its identity has changed: srrctl mirror adopt " + svc.Name + " --overwrite"
+		}
+		add(alarm.ReplicasLost, "no replica is usable", advise("repair a device; "+lastResort))
 	}
 	p = append(p, v.staleReplicaProblems(svc)...)
 	if text := m.Differences(); text != "" && !m.Holder { // The primary has an alarm, of which it notifies itself.

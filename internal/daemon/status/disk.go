@@ -23,6 +23,7 @@ type Disk struct {
 	Problem string                // why the copy of this node cannot be used
 
 	ProblemCode mirror.FaultCode
+	External    bool // it is configured with external metadata
 	VerifyEvery time.Duration
 	Reconnects  uint64 // of the kernel's device on this node
 }
@@ -74,7 +75,7 @@ func (d *Disk) View(node string) *api.Mirror {
 	}
 	m := &api.Mirror{Holder: d.Copies != nil && d.Primary == "", ProgressFrom: d.Primary, Reconnects: d.Reconnects, Copies: []api.MirrorCopy{}}
 	r, err := mirror.Parse(d.Data)
-	m.SizeBytes = r.Usable()
+	m.SizeBytes, m.ExternalMetadata = r.Usable(), r.External() || err != nil && d.External
 	if err != nil {
 		m.Unrecorded = d.ProblemCode == mirror.FaultUnrecorded
 		m.Unheard = !d.Heard && !m.Unrecorded
@@ -169,6 +170,8 @@ func copyChanges(s *api.Snapshot, u service.Unit) (out []string) {
 		}
 		if m.Unrecorded {
 			out = append(out, fmt.Sprintf("to compare the replicas, and continue from one: srrctl mirror accept %s %s", svc.Name, s.Node))
+		} else if len(m.Copies) == 0 && m.ExternalMetadata {
+			out = append(out, "on the node whose device has the data: srrctl mirror adopt "+svc.Name)
 		} else if len(m.Copies) == 0 {
 			out = append(out, "srrctl mirror create "+svc.Name)
 		}

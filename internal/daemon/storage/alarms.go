@@ -24,7 +24,7 @@ func (st *Storage) Disk(service string) *status.Disk {
 	state := st.client.State(st.id(service))
 	v := &status.Disk{
 		Copies: state.Copies, Verify: state.Verify, Problem: state.Problem, ProblemCode: state.ProblemCode,
-		VerifyEvery: s.Agent.Mirror.VerifyEvery, Reconnects: state.Reconnects,
+		VerifyEvery: s.Agent.Mirror.VerifyEvery, Reconnects: state.Reconnects, External: s.Agent.Mirror.Metadata != "",
 	}
 	if p := st.polled[service]; p.current(clock.SinceBoot()) != nil && state.Copies == nil {
 		v.Primary, v.Copies, v.Verify = p.from, p.progress.Copies, p.progress.Verify

@@ -101,7 +101,7 @@ func desired(c *config.Config) server.Desired {
 			d.Mirrors = append(d.Mirrors, server.DesiredMirror{
 				Service: c.ServiceID(s.Name), Name: s.Name, Device: m.Device, State: c.Paths.State, Peers: peers, Settings: settings,
 				Use: server.Use{Mount: m.Mount, MountOptions: m.MountOptions, Socket: m.Socket}, Mkfs: m.MkfsOptions,
-Metadata: m.Metadata, DRBDMetadata: m.DRBDMetadata,
+				Metadata: m.Metadata, DRBDMetadata: m.DRBDMetadata,
 			})
 		}
 	}

@@ -82,7 +82,9 @@ func (d *Disk) Path() string { return d.path }
 
 // Gone reports whether the path no longer leads to the open device. A device that reappears is a new one to the kernel,
 // even under the same name. See also CheckHead.
-func (d *Disk) Gone() bool { return d.replaced.Load() || d.gone() || d.external != nil && d.header().gone() }
+func (d *Disk) Gone() bool {
+	return d.replaced.Load() || d.gone() || d.external != nil && d.header().gone()
+}
 
 // ReadAt reads data.
 func (d *Disk) ReadAt(p []byte, off int64) (int, error) {

@@ -29,12 +29,15 @@ func (d *Disk) header() *handle {
 	return &d.handle
 }
 
+// Offset converts an offset in the disk to an offset on a device that also has the header.
+func Offset(off int64) int64 { return header + off }
+
 // Offset converts an offset in the disk to an offset on the device.
 func (d *Disk) Offset(off int64) int64 {
 	if d.external != nil {
 		return off
 	}
-	return header + off
+	return Offset(off)
 }
 
 // stored returns how much of a range exists on the device: the padding of the last block does not.

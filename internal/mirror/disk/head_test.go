@@ -75,8 +75,8 @@ func TestLaterVersion(t *testing.T) {
 		t.Errorf("the head is %q", strings.TrimRight(newest, "\x00"))
 	}
 	d.Close()
-	heads(t, path, func(b []byte) { b[len(headMagic)] = '3' })
-	if _, err := Open(path); err == nil || errors.Is(err, ErrNoReplica) || !strings.Contains(err.Error(), "format 3") {
+	heads(t, path, func(b []byte) { b[len(headMagic)] = '4' })
+	if _, err := Open(path); err == nil || errors.Is(err, ErrNoReplica) || !strings.Contains(err.Error(), "format 4") {
 		t.Errorf("a later format: %v", err)
 	}
 }

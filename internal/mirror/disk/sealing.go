@@ -251,6 +251,9 @@ func (d *Disk) checkSeal() (err error) {
 	}
 	found := d.observe(x.seal.blocks())
 	evidence := x.seal.refutedBy(found)
+	if evidence == "" && !slices.Contains(x.seal.blocks(), 0) { // A mount since the crash may have gone unnoticed.
+		return d.MarkAll(mirror.All(d.geometry.Regions()))
+	}
 	if evidence == "" {
 		return nil
 	}

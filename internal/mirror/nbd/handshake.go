@@ -62,13 +62,13 @@ var errAborted = errors.New("the client aborted the NBD handshake")
 
 // handshake is the fixed newstyle negotiation with one client.
 type handshake struct {
-	r     *bufio.Reader
-	w     io.Writer
-	name  string      // of the only export; clients may leave it out
-	size  int64       // of the disk
-	sector uint32 // see sectorSize
-	flags uint16      // its transmissionFlags
-	claim func() bool // claims the disk for this client; false: it is in use
+	r      *bufio.Reader
+	w      io.Writer
+	name   string      // of the only export; clients may leave it out
+	size   int64       // of the disk
+	sector uint32      // see sectorSize
+	flags  uint16      // its transmissionFlags
+	claim  func() bool // claims the disk for this client; false: it is in use
 
 	noZeroes bool
 }

@@ -37,6 +37,7 @@ type node struct {
 	name     string
 	identity Identity
 	path     string
+	metadata string // as in disk.Location
 	address  netip.AddrPort
 	disk     *disk.Disk
 	copy     *Replica
@@ -78,7 +79,7 @@ func newCluster(t testing.TB) *cluster {
 // start begins to serve the replica of a node, at the same address each time.
 func (n *node) start() {
 	n.c.t.Helper()
-	d, err := disk.Open(n.path)
+	d, err := disk.Location{Device: n.path, Metadata: n.metadata}.Open()
 	if err != nil {
 		n.c.t.Fatal(err)
 	}

@@ -209,10 +209,10 @@ func TestCreateAnew(t *testing.T) {
 	}
 	opened("m")
 	s := x.unit.state()
-	if _, err := s.Examine(x.c.nodes["n2"].path, true); err == nil {
+	if _, err := s.Examine(x.c.nodes["n2"].path, "", true); err == nil {
 		t.Error("a device is taken that somebody else uses")
 	}
-	if got, err := s.Examine(x.path, true); err != nil || got != size {
+	if got, err := s.Examine(x.path, "", true); err != nil || got != size {
 		t.Fatalf("%d bytes, %v", got, err)
 	}
 	r, err := mirror.Create([]string{"n1", "n2"}, "n1", size, "", true, func() string { return "new" })

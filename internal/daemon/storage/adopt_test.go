@@ -1,0 +1,74 @@
+package storage
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"srr/internal/api"
+	"srr/internal/lease"
+	"srr/internal/mirror"
+	"srr/internal/mirror/disk"
+	"srr/internal/mirror/drbd"
+	"srr/internal/mirror/server"
+)
+
+func surveyed(s disk.Survey, metadataOf string) server.Response {
+	s.Room, s.Sector, s.Fingerprint = 8<<20, 512, "f"
+	return server.Response{External: true, Candidate: &server.Candidate{Survey: s, Mirror: metadataOf}}
+}
+
+func leftByDRBD(change func(*drbd.Superblock)) server.Response {
+	s := &drbd.Superblock{Size: 4<<20 + 512, Current: 0x20, Earlier: []uint64{0x10}, Consistent: true, UpToDate: true}
+	change(s)
+	return surveyed(disk.Survey{DRBD: s}, "")
+}
+
+func TestAdoption(t *testing.T) {
+	const never = "never"
+	current := leftByDRBD(func(*drbd.Superblock) {})
+	outdated := leftByDRBD(func(s *drbd.Superblock) { s.UpToDate = false })
+	primary := leftByDRBD(func(s *drbd.Superblock) { s.Primary = true })
+	plain, empty := surveyed(disk.Survey{}, ""), surveyed(disk.Survey{Empty: true}, "")
+	inUse := server.Response{External: true, Unfit: "in use", UnfitCode: mirror.FaultInUse}
+	for name, c := range map[string]struct {
+		own, peer server.Response
+		down      error
+		record    string
+		needs     string // the flags
+	}{
+		"equal":           {own: current, peer: current},
+		"older peer":      {own: current, peer: leftByDRBD(func(s *drbd.Superblock) { s.Current, s.Earlier = 0x10, nil })},
+		"single server":   {own: plain, peer: empty},
+		"newer peer":      {own: current, peer: leftByDRBD(func(s *drbd.Superblock) { s.Current, s.Earlier = 0x30, []uint64{0x20} }), needs: never},
+		"split brain":     {own: current, peer: leftByDRBD(func(s *drbd.Superblock) { s.Current = 0x30 }), needs: never},
+		"outdated":        {own: outdated, peer: current, needs: never},
+		"crashed":         {own: primary, peer: current, needs: never},
+		"in use":          {own: inUse, peer: current, needs: never},
+		"peer in use":     {own: current, peer: inUse, needs: never},
+		"older version":   {own: server.Response{Room: 1 << 30}, peer: empty, needs: never},
+		"invalidated":     {own: current, peer: leftByDRBD(func(s *drbd.Superblock) { s.Current, s.Consistent = 0x30, false }), needs: "yes"},
+		"peer crashed":    {own: current, peer: primary, needs: "yes"},
+		"peer down":       {own: current, down: errors.New("no answer"), needs: "yes"},
+		"no DRBD peer":    {own: current, peer: empty, needs: "yes"},
+		"unknown data":    {own: plain, peer: plain, needs: "yes"},
+		"wrong node":      {own: empty, peer: current, needs: "yes"},
+		"recorded":        {own: current, peer: current, record: "{}", needs: "yes overwrite"},
+		"record was lost": {own: plain, peer: surveyed(disk.Survey{Empty: true}, "m"), needs: "yes overwrite"},
+		"resynced since":  {own: surveyed(outdated.Candidate.Survey, "m"), peer: current, needs: "yes overwrite"},
+	} {
+		for _, flags := range []string{"", "yes", "overwrite", "yes overwrite"} {
+			a := adoption{
+				MirrorChange: &api.MirrorChange{Service: "disk", Node: "n1", Accepted: strings.Contains(flags, "yes"), Overwrite: strings.Contains(flags, "overwrite")},
+				nodes:        []string{"n1", "n2"}, answers: []server.Response{c.own, c.peer}, failed: []error{nil, c.down},
+			}
+			data, err := a.record(lease.Value{Data: c.record}, "m2", "a")
+			if (err == nil) != strings.Contains(flags, c.needs) {
+				t.Errorf("%s with %q: %v", name, flags, err)
+			}
+			if r, _ := mirror.Parse(data); err == nil && (len(r.Copies) != 1 || r.MayStart("n1") != nil || r.Usable() != c.own.Candidate.Size() || r.Make != "") {
+				t.Errorf("%s: %s", name, data)
+			}
+		}
+	}
+}

@@ -107,3 +107,19 @@ func TestMountOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestMetadataNeedsItsOwnPlace(t *testing.T) {
+	for services, want := range map[string]string{
+		`disk: {mirror: {device: /dev/a, metadata: /dev/a}}`:                                       "would overwrite /dev/a",
+		`disk: {mirror: {device: /dev/a, metadata: /dev/b, drbd-metadata: "/dev/b[1]"}}`:           "would overwrite /dev/b",
+		`disk: {mirror: {device: /dev/a, metadata: /m, drbd-metadata: "/dev/b[x]"}}`:               "PATH[INDEX]",
+		`disk: {mirror: {device: /dev/a, metadata: /srv/m, mount: /srv}}`:                          "is below /srv",
+		`a: {mirror: {device: /dev/a, metadata: /m}}, b: {mirror: {device: /dev/b, metadata: /m}}`: "already used",
+		`a: {mirror: {device: /dev/a}}, b: {mirror: {device: /dev/b, metadata: /dev/a}}`:           "already used",
+	} {
+		inDir(t, head+"quorum: {voters: {n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3}}\nservices: {"+services+"}\n")
+		if _, err := Load(t.Context(), "srr.yaml", Source{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", services, err)
+		}
+	}
+}

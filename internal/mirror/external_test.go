@@ -39,7 +39,7 @@ func TestDistrustedNeedsAccept(t *testing.T) {
 	if err := r.MayStartFrom("n1", h.Generation); !errors.As(err, new(*StaleError)) {
 		t.Errorf("before its first generation was recorded: %v", err)
 	}
-	rebuilt, err := Adopt("n1", map[string]Head{"n1": h}, "0123456789abcdef")
+	rebuilt, err := Rebuild("n1", map[string]Head{"n1": h}, "0123456789abcdef")
 	if err != nil || rebuilt.Usable() != r.Usable() || rebuilt.Sector != r.Sector {
 		t.Errorf("the record from its header is %s, %v", rebuilt.String(), err)
 	}

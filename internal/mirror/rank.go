@@ -21,7 +21,7 @@ func (p Position) compare(o Position) int {
 // Newer reports whether a replica may have acknowledged writes that another one lacks. Neither may be Resyncing. For the
 // header of an older version, generation and epoch are the best guess.
 func (h *Head) Newer(o *Head) bool {
-	sameEpochs := h.Mirror == o.Mirror // they start again with each adoption
+	sameEpochs := h.Mirror == o.Mirror // they start again with each rebuild
 	switch {
 	case sameEpochs && h.Synced != Position{} && o.Synced != Position{}:
 		return h.Synced.compare(o.Synced) > 0

@@ -78,8 +78,6 @@ func (s Spec) Refuse() (what, hint string) {
 	switch metaDisk, _, err := drbd.MetaDisk(s.DRBDMetadata); {
 	case err != nil:
 		return "drbd-metadata " + err.Error(), "copy the value of meta-disk"
-	case metaDisk != "" && s.Metadata == "":
-		return "drbd-metadata is set without metadata", "add metadata, or remove drbd-metadata"
 	case s.Metadata != "" && (s.Metadata == s.Device || s.Metadata == metaDisk):
 		return "metadata would overwrite " + s.Metadata, "name a file or a small device of its own"
 	}

@@ -119,8 +119,8 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 	var loss string
 	switch h, has := s.heads()[c.Node]; {
 	case has && !r.Lists(c.Node, h):
-		loss = adoptionLoss(c, &r)
-		r, err = s.adopt(c)
+		loss = rebuildLoss(c, &r)
+		r, err = s.rebuild(c)
 		r.Losses = k.Recoveries
 	case err != nil:
 		return "", &api.Refusal{
@@ -152,7 +152,7 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 	return r.String(), err
 }
 
-func adoptionLoss(c *mirrorJob, r *mirror.Record) string {
+func rebuildLoss(c *mirrorJob, r *mirror.Record) string {
 	why := "the voters have no record of " + c.Service + ", so one is built from the headers"
 	if r.Mirror != "" {
 		why = "the voters' record of " + c.Service + " does not list the replica of " + c.Node + ", so it is replaced by one built from the headers"
@@ -160,8 +160,8 @@ func adoptionLoss(c *mirrorJob, r *mirror.Record) string {
 	return why + ". The disk continues from " + c.Node + ", and the other replicas are set aside with their data. A resync that an older version took part in leaves no mark in the header: check the file system and the data"
 }
 
-// adopt refuses while a node has the disk under another name, and so under another lease.
-func (s survey) adopt(c *mirrorJob) (mirror.Record, error) {
+// rebuild refuses while a node has the disk under another name, and so under another lease.
+func (s survey) rebuild(c *mirrorJob) (mirror.Record, error) {
 	heads := s.heads()
 	for _, node := range slices.Sorted(maps.Keys(s.found)) {
 		if other := s.found[node].Others[heads[c.Node].Mirror]; other != "" {
@@ -171,5 +171,5 @@ func (s survey) adopt(c *mirrorJob) (mirror.Record, error) {
 			}
 		}
 	}
-	return mirror.Adopt(c.Node, heads, newID())
+	return mirror.Rebuild(c.Node, heads, newID())
 }

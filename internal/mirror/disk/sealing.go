@@ -242,7 +242,8 @@ func (d *Disk) newSeal() error {
 // it, so one that may be another device is refused instead.
 func (d *Disk) checkSeal() (err error) {
 	x := d.external
-	if x.seal, err = loadSeal(x.metadata.file); err != nil {
+	x.seal, err = loadSeal(x.metadata.file)
+	if err != nil {
 		return mirror.FaultForeign.Errorf("%s cannot be recognized by the metadata in %s: %w", d.path, x.metadata.path, err)
 	}
 	if is := identify(d.file); x.seal.Identity != "" && is != x.seal.Identity {

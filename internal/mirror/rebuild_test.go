@@ -6,7 +6,7 @@ import (
 )
 
 // TestAdopt: a new lease with a low epoch opens an adopted replica, and no former primary or record does.
-func TestAdopt(t *testing.T) {
+func TestRebuild(t *testing.T) {
 	const old = "0123456789abcdef"
 	g := Geometry{Size: 8 << 20, Region: 1 << 20}
 	heads := map[string]Head{
@@ -14,7 +14,7 @@ func TestAdopt(t *testing.T) {
 		"n2": {Mirror: old, ID: "b", Geometry: g, Epoch: 91, Generation: 8},
 		"n3": {Mirror: "ffffffff89abcdef", ID: "c", Geometry: g},
 	}
-	r, err := Adopt("n2", heads, "1111111122222222")
+	r, err := Rebuild("n2", heads, "1111111122222222")
 	if err != nil || letters(&r) != "AU" || r.Size != g.Size || len(r.Mirror) != len(old) || !r.Of("n1").Full || r.Of("n2").Full {
 		t.Fatalf("%+v, %v", r, err)
 	}
@@ -37,7 +37,7 @@ func TestAdopt(t *testing.T) {
 		t.Error("a record lists a replica that it has not adopted")
 	}
 	heads["n2"] = h // n1 has not relabeled its header yet, and turns out to be the better one
-	if r, err = Adopt("n1", heads, "3333333344444444"); err != nil || letters(&r) != "UA" {
+	if r, err = Rebuild("n1", heads, "3333333344444444"); err != nil || letters(&r) != "UA" {
 		t.Errorf("a second adoption: %+v, %v", r, err)
 	}
 }

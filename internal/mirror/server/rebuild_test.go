@@ -31,7 +31,7 @@ func TestAdoption(t *testing.T) {
 	if h == nil || h.Epoch != 5 {
 		t.Fatalf("the header is %+v", h)
 	}
-	r, err := mirror.Adopt("n1", map[string]mirror.Head{"n1": *h}, "0123456789abcdef")
+	r, err := mirror.Rebuild("n1", map[string]mirror.Head{"n1": *h}, "0123456789abcdef")
 	if err != nil {
 		t.Fatal(err)
 	}

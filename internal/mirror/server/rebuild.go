@@ -7,7 +7,7 @@ import (
 	"srr/internal/mirror/disk"
 )
 
-// The mirror process's part in adopting a replica from its header; see mirror.Adopt.
+// The mirror process's part in rebuilding a record from the headers; see mirror.Rebuild.
 
 // Inspection describes the replica found on a node, regardless of the voters' record.
 type Inspection struct {
@@ -59,10 +59,10 @@ func (u *unit) withoutRecord(w *DesiredMirror) error {
 	return mirror.FaultUnrecorded.Errorf("%s holds a replica of which the voters have no record: srrctl mirror accept %s %s", w.Device, w.name(), node)
 }
 
-// relabel gives an adopted replica its new identity. It closes the disk if that fails.
+// relabel gives a replica its identity in a rebuilt record. It closes the disk if that fails.
 func relabel(d *disk.Disk, r *mirror.Record, node string) error {
-	h, adopted := r.Relabel(node, d.Head())
-	if !adopted {
+	h, relabeled := r.Relabel(node, d.Head())
+	if !relabeled {
 		return nil
 	}
 	err := d.SaveHead(h)

@@ -20,10 +20,22 @@ func TestPairedSchedules(t *testing.T) {
 			t.Errorf("seed %d: %v", seed, v)
 		}
 		races += len(w.witness.winners)
-		ties += w.witness.ties
+		ties += len(w.witness.conceded)
 	}
 	t.Logf("%d races, %d concessions", races, ties)
 	if races < 50 || ties < 5 {
 		t.Error("the schedules hardly race")
+	}
+}
+
+// TestClonedWitness: both servers would win, each on its own copy.
+func TestClonedWitness(t *testing.T) {
+	for seed := range uint64(5) {
+		w := newWorld(seed, nil)
+		w.useWitness()
+		w.planClone()
+		if v := w.play(); v != nil || len(w.witness.winners) > 0 {
+			t.Errorf("seed %d: %v; winners %v", seed, v, w.witness.winners)
+		}
 	}
 }

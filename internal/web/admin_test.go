@@ -46,6 +46,8 @@ func (f *fakeQuorumAdmin) ChangeMirror(_ context.Context, c api.MirrorChange) (a
 	switch {
 	case c.Do == api.MirrorAccept && !c.Accepted:
 		return api.Reply{}, &api.Refusal{Rule: "accept", Text: "the writes of the last 9 min are lost", List: []string{"n1: generation 7", "n3: generation 6"}, Advice: "bring n1 back, and nothing is lost"}
+	case c.Do == api.MirrorAdopt && !c.Accepted:
+		return api.Reply{}, &api.Refusal{Rule: "adopt", Text: "it is not certain that the device of n1 has the newest data", List: []string{"n2: no answer"}}
 	case c.Do == api.MirrorRemove && c.Node == "n1":
 		return api.Reply{}, &api.Refusal{Rule: "in-use", Text: "n1 is the primary", Advice: "srrctl move disk OTHER-NODE"}
 	}
@@ -108,6 +110,7 @@ func TestAdminCommandsEqualSrrctl(t *testing.T) {
 	}{s.fake, s.council}, s.fake)
 	cases := map[string]struct{ entered, confirmed, srrctl string }{
 		"mirror-create":  {"make=xfs&overwrite=true", "", "mirror create disk --xfs --overwrite"},
+		"mirror-adopt":   {"overwrite=true", "true", "mirror adopt disk --overwrite --yes"},
 		"mirror-add":     {"node=n2", "", "mirror add disk n2"},
 		"mirror-accept":  {"node=n3", "true", "mirror accept disk n3 --yes"},
 		"mirror-discard": {"node=n3", "", "mirror discard disk n3"},

@@ -49,9 +49,9 @@ func (n *node) virtualAddresses(i *instance, lists []*Statement) error {
 				family = a.Addr()
 			}
 			if inAdverts && family.Is4() != a.Addr().Is4() {
-				n.add(Ignored, s.Place, "%s is not of its instance's address family, so keepalived never set it: add it to addresses if you need it", a.Addr())
+				n.Add(Ignored, s.Place, "%s is not of its instance's address family, so keepalived never set it: add it to addresses if you need it", a.Addr())
 			} else if why := a.unusable(); why != "" {
-				n.add(LeftOut, s.Place, "%s %s", a.Addr(), why)
+				n.Add(LeftOut, s.Place, "%s %s", a.Addr(), why)
 			} else {
 				i.addresses = append(i.addresses, a)
 			}
@@ -68,7 +68,7 @@ func (n *node) virtualAddress(s *Statement, device string) (a address, err error
 		case isAddress && !a.IsValid():
 			a.Prefix = p
 		case isAddress:
-			n.add(Ignored, s.Place, "%s: each address needs a line of its own", p.Addr())
+			n.Add(Ignored, s.Place, "%s: each address needs a line of its own", p.Addr())
 		case word == "dev":
 			w++
 			a.device = s.word(w)
@@ -77,27 +77,27 @@ func (n *node) virtualAddress(s *Statement, device string) (a address, err error
 			a.label = s.word(w)
 		case word == "use_vmac":
 			_, why := reason(word)
-			n.add(LeftOut, s.Place, "%s: %s", word, why)
+			n.Add(LeftOut, s.Place, "%s: %s", word, why)
 		case valueOption.MatchString(word):
 			w++
 			fallthrough
 		case flagOption.MatchString(word):
-			n.add(LeftOut, s.Place, "%s: srrd has no such option for an address", word)
+			n.Add(LeftOut, s.Place, "%s: srrd has no such option for an address", word)
 		case !a.IsValid():
-			return a, s.errorf("%s", noAddress)
+			return a, s.Errorf("%s", noAddress)
 		default:
-			n.add(LeftOut, s.Place, "unknown word after %s; keepalived may have rejected the address because of it", a.Addr())
+			n.Add(LeftOut, s.Place, "unknown word after %s; keepalived may have rejected the address because of it", a.Addr())
 		}
 	}
 	if !a.IsValid() {
-		return a, s.errorf("%s", noAddress)
+		return a, s.Errorf("%s", noAddress)
 	}
 	if a.device != "" && !deviceName.MatchString(a.device) {
-		return a, s.errorf("the interface name of %s is not valid: if it is a placeholder, import the file as it is on the node", a.Addr())
+		return a, s.Errorf("the interface name of %s is not valid: if it is a placeholder, import the file as it is on the node", a.Addr())
 	}
 	if suffix, ok := strings.CutPrefix(a.label, a.device+":"); a.label != "" && a.label != a.device &&
 		(!ok || a.device == "" || !labelSuffix.MatchString(suffix) || len(a.label) > maxLabel || a.Addr().Is6()) {
-		n.add(LeftOut, s.Place, "label: srrd takes only INTERFACE:NAME of at most %d characters, for IPv4, so ifconfig does not show the address", maxLabel)
+		n.Add(LeftOut, s.Place, "label: srrd takes only INTERFACE:NAME of at most %d characters, for IPv4, so ifconfig does not show the address", maxLabel)
 		a.label = ""
 	}
 	return a, nil

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"srr/internal/importing"
 )
 
 // cluster holds all nodes of an import. Much of srr.yaml has to be identical on all of them.
@@ -16,7 +18,7 @@ type cluster struct {
 	nodes    []*node
 	peers    []Peer
 	services []*service
-	names    namer // shared by services and groups
+	names    importing.Namer // shared by services and groups
 }
 
 // service is one virtual router, which each node may call by another name.
@@ -85,7 +87,7 @@ func (c *cluster) plan() error {
 		return c.noServicesError()
 	}
 	for _, s := range c.services {
-		s.names = []string{c.names.next(s.first.name)}
+		s.names = []string{c.names.Next(s.first.name, "vip")}
 		s.unit = &unit{services: []*service{s}}
 	}
 	for _, n := range c.nodes {
@@ -112,7 +114,7 @@ func (c *cluster) noServicesError() error {
 			why = "; " + note.Place.String() + ": " + note.Text
 		}
 	}
-	return c.nodes[0].instances[0].errorf("no instance has an address that can be moved, or a notify script%s", why)
+	return c.nodes[0].instances[0].Errorf("no instance has an address that can be moved, or a notify script%s", why)
 }
 
 // ownAddresses leaves each address to one instance, and removes the addresses of nodes.
@@ -122,9 +124,9 @@ func (c *cluster) ownAddresses(n *node) {
 		i.addresses = slices.DeleteFunc(i.addresses, func(a address) bool {
 			switch before, twice := seen[a.Addr()]; {
 			case c.isPeer(a.Addr()):
-				c.add(LeftOut, a.Place, "%s is the address of a node, which cannot move: give the node another one", a.Addr())
+				c.Add(LeftOut, a.Place, "%s is the address of a node, which cannot move: give the node another one", a.Addr())
 			case twice:
-				c.add(LeftOut, a.Place, "%s is already used at %s, and an address belongs to one service", a.Addr(), before)
+				c.Add(LeftOut, a.Place, "%s is already used at %s, and an address belongs to one service", a.Addr(), before)
 			default:
 				seen[a.Addr()] = a.Place
 				return false
@@ -140,7 +142,7 @@ func (c *cluster) dropEmpty(s *service) bool {
 		if i.hasWork() || i.group.needs(i) {
 			return false
 		}
-		c.add(LeftOut, i.Place, "%s has neither an address nor a notify script: no service is created for it, its tracked items are not checked, and its routes are not set", label("vrrp_instance", i.name))
+		c.Add(LeftOut, i.Place, "%s has neither an address nor a notify script: no service is created for it, its tracked items are not checked, and its routes are not set", label("vrrp_instance", i.name))
 		return true
 	})
 	return len(s.on) == 0
@@ -171,7 +173,7 @@ func (c *cluster) join(n *node, g *syncGroup) {
 		}
 	}
 	if u != nil && u.group == "" {
-		u.group = c.names.next(g.name)
+		u.group = c.names.Next(g.name, "vip")
 	}
 }
 
@@ -184,12 +186,12 @@ func (c *cluster) split(s *service) {
 		// Each address has to be in the same service on all nodes, however they list them.
 		slices.SortFunc(i.addresses, func(a, b address) int { return a.Addr().Compare(b.Addr()) })
 		for len(s.names)*maxAddresses < len(i.addresses) {
-			s.names = append(s.names, c.names.next(s.names[0]))
+			s.names = append(s.names, c.names.Next(s.names[0], "vip"))
 		}
-		c.add(Changed, i.Place, "a service has at most %d addresses: %s becomes several that move together", maxAddresses, label("vrrp_instance", i.name))
+		c.Add(Changed, i.Place, "a service has at most %d addresses: %s becomes several that move together", maxAddresses, label("vrrp_instance", i.name))
 	}
 	if len(s.names) > 1 && s.unit.group == "" {
-		s.unit.group = c.names.next(s.names[0] + "-all")
+		s.unit.group = c.names.Next(s.names[0]+"-all", "vip")
 	}
 }
 
@@ -198,19 +200,19 @@ func (c *cluster) compare(s *service) {
 	for _, n := range c.nodes {
 		i := s.on[n]
 		if i == nil {
-			c.add(Changed, s.first.Place, "%s has no such instance, so it cannot run %s", n.name, s.names[0])
+			c.Add(Changed, s.first.Place, "%s has no such instance, so it cannot run %s", n.name, s.names[0])
 			continue
 		}
 		if !maps.Equal(prefixes(i), prefixes(s.first)) {
-			c.add(Changed, i.Place, "the addresses of %s differ from those at %s: make them equal, or srrd raises an alarm", s.names[0], s.first.Place)
+			c.Add(Changed, i.Place, "the addresses of %s differ from those at %s: make them equal, or srrd raises an alarm", s.names[0], s.first.Place)
 		}
 		if i.id != s.first.id {
-			c.add(Changed, i.Place, "virtual_router_id differs from that at %s, so both nodes had the address at once: now only one has it", s.first.Place)
+			c.Add(Changed, i.Place, "virtual_router_id differs from that at %s, so both nodes had the address at once: now only one has it", s.first.Place)
 		}
 		if slices.ContainsFunc(s.unit.services, func(o *service) bool {
 			return o != s && o.on[n] != nil && (i.group == nil || o.on[n].group != i.group)
 		}) {
-			c.add(Changed, i.Place, "the sync groups of the nodes differ: %s is in group %s on all of them", s.names[0], s.unit.group)
+			c.Add(Changed, i.Place, "the sync groups of the nodes differ: %s is in group %s on all of them", s.names[0], s.unit.group)
 		}
 	}
 }

@@ -32,16 +32,16 @@ func (n *node) command(s *Statement) (c *command, rest []string) {
 	}
 	switch {
 	case err != nil:
-		n.add(Ignored, s.Place, "%s never ran: %v", s.keyword(), err)
+		n.Add(Ignored, s.Place, "%s never ran: %v", s.keyword(), err)
 	case len(w) == 0:
-		n.add(Ignored, s.Place, "%s names no program", s.keyword())
+		n.Add(Ignored, s.Place, "%s names no program", s.keyword())
 	case holdsPassword(w):
-		n.add(LeftOut, s.Place, "%s seems to contain a password, which is not copied: put the command into a script that only its user can read, name that script here, and import again", s.keyword())
+		n.Add(LeftOut, s.Place, "%s seems to contain a password, which is not copied: put the command into a script that only its user can read, name that script here, and import again", s.keyword())
 	case len(w) == 1 && redirection.MatchString(w[0]):
 		// keepalived gives this one form to a shell, and /dev/tcp exists in bash only.
 		return &command{Place: s.Place, words: []string{"/bin/bash", "-c", w[0]}}, outer[2:]
 	case !path.IsAbs(w[0]) && !programName.MatchString(w[0]):
-		n.add(LeftOut, s.Place, "%s begins neither with an absolute path nor with the name of a program", s.keyword())
+		n.Add(LeftOut, s.Place, "%s begins neither with an absolute path nor with the name of a program", s.keyword())
 	default:
 		n.warnCommand(s, w)
 		if path.IsAbs(w[0]) {
@@ -55,14 +55,14 @@ func (n *node) command(s *Statement) (c *command, rest []string) {
 // warnCommand adds notes for a command that is imported unchanged, but probably does not work as intended.
 func (n *node) warnCommand(s *Statement, w []string) {
 	if slices.ContainsFunc(w, operator.MatchString) && !slices.Contains(w, "-c") {
-		n.add(Changed, s.Place, "%s: as in keepalived 2, the command runs without a shell, so |, && and > are plain arguments: put it into a script if it needs a shell", s.keyword())
+		n.Add(Changed, s.Place, "%s: as in keepalived 2, the command runs without a shell, so |, && and > are plain arguments: put it into a script if it needs a shell", s.keyword())
 	}
 	line := strings.Join(w, " ")
 	if strings.Contains(line, "{{") || strings.Contains(line, "${") {
-		n.add(Changed, s.Place, "%s: what looks like a placeholder of a template is kept as text", s.keyword())
+		n.Add(Changed, s.Place, "%s: what looks like a placeholder of a template is kept as text", s.keyword())
 	}
 	if namesKeepalived(strings.Join(w[1:], " ")) || path.Base(w[0]) == "keepalived" {
-		n.add(Changed, s.Place, "%s names keepalived, which no longer runs: stopping it moves no address, and testing for it always fails", s.keyword())
+		n.Add(Changed, s.Place, "%s names keepalived, which no longer runs: stopping it moves no address, and testing for it always fails", s.keyword())
 	}
 }
 
@@ -86,11 +86,11 @@ func (n *node) runAs(c *command, user []string) bool {
 		c.user = n.user
 	}
 	if len(c.user) > 2 {
-		n.add(Ignored, c.Place, "the text after the script's user and group is ignored")
+		n.Add(Ignored, c.Place, "the text after the script's user and group is ignored")
 		c.user = c.user[:2]
 	}
 	if slices.ContainsFunc(c.user, func(name string) bool { return !userName.MatchString(name) }) {
-		n.add(Ignored, c.Place, "the script never ran: its user or group is not a valid name (arguments must be inside the same quotes as the program)")
+		n.Add(Ignored, c.Place, "the script never ran: its user or group is not a valid name (arguments must be inside the same quotes as the program)")
 		return false
 	}
 	return true

@@ -25,12 +25,12 @@ const homeIsRoot = "seems to need files in /root, and checks run with HOME=/: se
 // examine scans the scripts that a command names for dependencies on keepalived. Its notes never quote them.
 func (c *cluster) examine(cmd *command, isCheck bool) {
 	if len(cmd.user) == 0 {
-		c.add(Changed, Place{File: cmd.File}, "scripts without a user run as root; keepalived used the user keepalived_script if it existed")
+		c.Add(Changed, Place{File: cmd.File}, "scripts without a user run as root; keepalived used the user keepalived_script if it existed")
 	}
 	// A command with a user of its own gets no HOME.
 	homeless := isCheck && !cmd.changesUser()
 	if homeless && usesHome.MatchString(strings.Join(cmd.words, " ")) {
-		c.add(Changed, cmd.Place, "the command %s", homeIsRoot)
+		c.Add(Changed, cmd.Place, "the command %s", homeIsRoot)
 	}
 	for k, word := range cmd.words {
 		if cmd.main == "" || !path.IsAbs(word) || !scriptName.MatchString(word) && (k > 0 || systemProgram.MatchString(word)) {
@@ -39,13 +39,13 @@ func (c *cluster) examine(cmd *command, isCheck bool) {
 		text, err := c.readScript(cmd.main, word)
 		switch {
 		case err != nil && isCheck:
-			c.add(Changed, cmd.Place, "the script was not read, because it is not among the copied files: if it triggers a failover by stopping keepalived, it must exit with 1 instead")
+			c.Add(Changed, cmd.Place, "the script was not read, because it is not among the copied files: if it triggers a failover by stopping keepalived, it must exit with 1 instead")
 		case err == nil && !strings.HasPrefix(text, "\x7fELF"):
 			if k == 0 && !strings.HasPrefix(text, "#!") {
-				c.add(Changed, cmd.Place, "the script does not begin with #!, so srrd cannot run it: add #!/bin/sh as its first line")
+				c.Add(Changed, cmd.Place, "the script does not begin with #!, so srrd cannot run it: add #!/bin/sh as its first line")
 			}
 			if homeless && usesHome.MatchString(text) && !strings.Contains(text, "HOME=") {
-				c.add(Changed, cmd.Place, "the script %s", homeIsRoot)
+				c.Add(Changed, cmd.Place, "the script %s", homeIsRoot)
 			}
 			c.examineText(cmd.Place, text, isCheck)
 		}
@@ -69,11 +69,11 @@ func (c *cluster) examineText(at Place, text string, isCheck bool) {
 		line, _, _ = strings.Cut(" "+strings.TrimSpace(line), " #")
 		switch names := namesKeepalived(line); {
 		case names && stopsDaemon.MatchString(line):
-			c.add(Changed, at, "line %d of the script stops keepalived, which no longer moves the address: a check has to exit with 1 instead, and a notify script to run srrctl move SERVICE NODE", number)
+			c.Add(Changed, at, "line %d of the script stops keepalived, which no longer moves the address: a check has to exit with 1 instead, and a notify script to run srrctl move SERVICE NODE", number)
 		case names && !message.MatchString(line):
-			c.add(Changed, at, "line %d of the script names keepalived, which no longer runs: make sure that the script neither needs nor starts it", number)
+			c.Add(Changed, at, "line %d of the script names keepalived, which no longer runs: make sure that the script neither needs nor starts it", number)
 		case isCheck && startsDaemon.MatchString(line):
-			c.add(Changed, at, "line %d of the script seems to start a daemon, and srrd kills what a check leaves running: start it with systemctl", number)
+			c.Add(Changed, at, "line %d of the script seems to start a daemon, and srrd kills what a check leaves running: start it with systemctl", number)
 		}
 	}
 }

@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"srr/internal/importing"
 )
 
 // Source is the keepalived.conf of one node.
@@ -50,12 +51,8 @@ type Node struct {
 	Files    []File
 }
 
-// File is a file for /etc/srr of its node.
-type File struct {
-	Name    string // relative to that directory
-	Text    string
-	Program bool
-}
+// File is a file for /etc/srr of its node, named relative to that directory.
+type File = importing.File
 
 // Peer is a node with the address at which the others reach it.
 type Peer struct {
@@ -78,19 +75,19 @@ func (p *Peer) has(a netip.Addr) bool { return p.Address == a || slices.Contains
 // Import translates the files of the nodes of one cluster. An input error with a known location is an *Error.
 func Import(files Files, o Options) (*Result, error) {
 	switch {
-	case !validName.MatchString(o.Cluster):
-		return nil, fmt.Errorf("--cluster %q: %s", o.Cluster, nameRule)
+	case !importing.ValidName.MatchString(o.Cluster):
+		return nil, fmt.Errorf("--cluster %q: %s", o.Cluster, importing.NameRule)
 	case len(o.Sources) == 0 || len(o.Sources) > maxPeers:
 		return nil, fmt.Errorf("give one file for each node, at most %d", maxPeers)
 	}
-	c := &cluster{notes: new(notes), disk: files, name: o.Cluster, names: namer{}}
+	c := &cluster{notes: new(notes), disk: files, name: o.Cluster, names: importing.Namer{}}
 	for _, s := range o.Sources {
 		statements, said, err := Read(files, s.Path, s.Name)
 		if err != nil {
 			return nil, err
 		}
 		*c.notes = append(*c.notes, said...)
-		n := &node{notes: c.notes, file: s.Path, name: nodeName(s.Name), probes: map[string]*probe{}}
+		n := &node{notes: c.notes, file: s.Path, name: importing.NodeName(s.Name), probes: map[string]*probe{}}
 		if err := n.parse(statements); err != nil {
 			return nil, err
 		}
@@ -110,58 +107,20 @@ func Import(files Files, o Options) (*Result, error) {
 	for _, n := range c.nodes {
 		r.Nodes = append(r.Nodes, c.files(n))
 	}
-	r.Notes = c.sorted()
+	r.Notes = c.Sorted()
 	return r, nil
-}
-
-const (
-	maxName  = 32
-	nameRule = "a name has 1 to 32 of a-z, 0-9, _ and -, and begins with a letter or digit"
-)
-
-var (
-	validName = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,31}$`)
-	notInName = regexp.MustCompile(`[^a-z0-9_-]+`)
-)
-
-// asName makes a name for srr.yaml of any text; it is empty if nothing of it can be used.
-func asName(text string) string {
-	name := strings.Trim(notInName.ReplaceAllString(strings.ToLower(text), "-"), "-_")
-	return name[:min(len(name), maxName)]
-}
-
-// nodeName cuts a host name at its first dot, as srrd does; an address stays whole.
-func nodeName(text string) string {
-	if _, err := netip.ParseAddr(text); err != nil {
-		text, _, _ = strings.Cut(text, ".")
-	}
-	return asName(text)
-}
-
-// namer hands out each name once: VI_1 and vi_1 are two instances.
-type namer map[string]bool
-
-func (taken namer) next(text string) string {
-	base := cmp.Or(asName(text), "vip")
-	name := base
-	for i := 2; taken[name]; i++ {
-		suffix := fmt.Sprintf("-%d", i)
-		name = base[:min(len(base), maxName-len(suffix))] + suffix
-	}
-	taken[name] = true
-	return name
 }
 
 // nameNodes names the nodes, skipping a candidate name that two nodes share: many files have the router_id of the
 // example that they were copied from.
 func (c *cluster) nameNodes() error {
 	for _, propose := range []func(*node) string{
-		func(n *node) string { return nodeName(n.routerID) },
+		func(n *node) string { return importing.NodeName(n.routerID) },
 		func(n *node) string {
-			return asName(strings.NewReplacer("keepalived", "", ".conf", "").Replace(filepath.Base(n.file)))
+			return importing.AsName(strings.NewReplacer("keepalived", "", ".conf", "").Replace(filepath.Base(n.file)))
 		},
 		func(n *node) string {
-			return nodeName(filepath.Base(strings.TrimSuffix(filepath.Dir(n.file), "keepalived")))
+			return importing.NodeName(filepath.Base(strings.TrimSuffix(filepath.Dir(n.file), "keepalived")))
 		},
 	} {
 		names, uses := make([]string, len(c.nodes)), map[string]int{}
@@ -177,7 +136,7 @@ func (c *cluster) nameNodes() error {
 	}
 	for i, n := range c.nodes {
 		if n.name == "" {
-			return Place{File: n.file}.errorf("the node's name cannot be derived: give it as NAME=%s", n.file)
+			return Place{File: n.file}.Errorf("the node's name cannot be derived: give it as NAME=%s", n.file)
 		}
 		if slices.ContainsFunc(c.nodes[:i], func(o *node) bool { return o.name == n.name }) {
 			return errors.New("two nodes are called " + n.name)

@@ -51,11 +51,11 @@ func (r *reader) file(at Place, name string) error {
 	r.read++
 	switch {
 	case slices.Contains(r.including, filepath.Clean(name)):
-		return at.errorf("%s includes itself", name)
+		return at.Errorf("%s includes itself", name)
 	case len(r.including) > maxDepth:
-		return at.errorf("includes are nested more than %d deep", maxDepth)
+		return at.Errorf("includes are nested more than %d deep", maxDepth)
 	case r.read > maxFiles:
-		return at.errorf("more than %d files are included", maxFiles)
+		return at.Errorf("more than %d files are included", maxFiles)
 	}
 	text, err := r.files.Read(name, maxSize-r.size+1)
 	if bad, ok := errors.AsType[*fs.PathError](err); ok {
@@ -64,11 +64,11 @@ func (r *reader) file(at Place, name string) error {
 	r.size += len(text)
 	switch {
 	case err != nil && at.Line == 0:
-		return at.errorf("cannot be read: %v", err)
+		return at.Errorf("cannot be read: %v", err)
 	case err != nil:
-		return at.errorf("%s cannot be read: %v", name, err)
+		return at.Errorf("%s cannot be read: %v", name, err)
 	case r.size > maxSize:
-		return at.errorf("the file and what it includes are larger than %d MiB", maxSize>>20)
+		return at.Errorf("the file and what it includes are larger than %d MiB", maxSize>>20)
 	}
 	r.including = append(r.including, filepath.Clean(name))
 	defer func() { r.including = r.including[:len(r.including)-1] }()
@@ -86,7 +86,7 @@ const home = "/etc/keepalived/"
 
 func (r *reader) include(at Place, pattern string) error {
 	if strings.Contains(pattern, `"`) {
-		r.notes.addFailedInclude(Ignored, at, "keepalived treats the quotes as part of the file name, and finds no such file")
+		r.notes = append(r.notes, failedInclude(Ignored, at, "keepalived treats the quotes as part of the file name, and finds no such file"))
 		return nil
 	}
 	dir := filepath.Dir(at.File)
@@ -94,7 +94,7 @@ func (r *reader) include(at Place, pattern string) error {
 		// The file is a copy from another node. This host's own directory would give that node the priorities of this
 		// host.
 		dir, pattern = filepath.Dir(r.main), rest
-		r.notes.add(Changed, at, "include: read from %s, because the main file is not in %s", filepath.Join(dir, rest), home)
+		r.notes.Add(Changed, at, "include: read from %s, because the main file is not in %s", filepath.Join(dir, rest), home)
 	} else if filepath.IsAbs(pattern) {
 		dir = "/"
 	}
@@ -106,7 +106,7 @@ func (r *reader) include(at Place, pattern string) error {
 		return err
 	}
 	if len(names) == 0 {
-		r.notes.addFailedInclude(LeftOut, at, "no file matches "+filepath.Join(dir, pattern)+": if the node has such files, copy them and import again")
+		r.notes = append(r.notes, failedInclude(LeftOut, at, "no file matches "+filepath.Join(dir, pattern)+": if the node has such files, copy them and import again"))
 	}
 	for _, name := range names {
 		if err := r.file(at, name); err != nil {
@@ -120,7 +120,7 @@ func (r *reader) include(at Place, pattern string) error {
 func (r *reader) glob(at Place, dir, pattern string) (names []string, err error) {
 	r.read++
 	if r.read > maxFiles {
-		return nil, at.errorf("more than %d files are included", maxFiles)
+		return nil, at.Errorf("more than %d files are included", maxFiles)
 	}
 	if m := alternatives.FindStringSubmatch(pattern); m != nil {
 		for one := range strings.SplitSeq(m[2], ",") {
@@ -133,7 +133,7 @@ func (r *reader) glob(at Place, dir, pattern string) (names []string, err error)
 		return names, nil
 	}
 	if names, err = r.files.Glob(filepath.Join(literally.Replace(dir), strings.ReplaceAll(pattern, "[!", "[^"))); err != nil {
-		return nil, at.errorf("include: %v", err)
+		return nil, at.Errorf("include: %v", err)
 	}
 	return slices.DeleteFunc(names, func(name string) bool {
 		return filepath.Base(name)[0] == '.' && filepath.Base(pattern)[0] != '.'

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"srr/internal/importing"
 )
 
 // instance is a vrrp_instance.
@@ -70,11 +72,11 @@ func (n *node) instance(block *Statement) error {
 		}
 	}
 	if i.nopreempt != nil && (i.master || i.priority == ownerPriority) {
-		n.add(Ignored, i.nopreempt.Place, "nopreempt has no effect with state MASTER or priority 255: to prevent failback, add failback-delay: never to the service")
+		n.Add(Ignored, i.nopreempt.Place, "nopreempt has no effect with state MASTER or priority 255: to prevent failback, add failback-delay: never to the service")
 		i.nopreempt = nil
 	}
 	if i.delay > 0 && (i.master || i.priority == ownerPriority || n.strict) {
-		n.add(Ignored, i.Place, "preempt_delay has no effect with state MASTER, priority 255 or vrrp_strict: to delay failback, add failback-delay to the service")
+		n.Add(Ignored, i.Place, "preempt_delay has no effect with state MASTER, priority 255 or vrrp_strict: to delay failback, add failback-delay to the service")
 		i.delay = 0
 	}
 	if err := n.virtualAddresses(i, lists); err != nil {
@@ -110,7 +112,7 @@ func (n *node) virtualMAC(i *instance, s *Statement) {
 	if i.vmac == "" {
 		i.vmac = n.defaultVMACName(i)
 	}
-	n.add(LeftOut, s.Place, "use_vmac: %s, or keep it with iface-macvlan and the parameters {device: %s, name: %s, mac: %q} (virtual-mac.md)",
+	n.Add(LeftOut, s.Place, "use_vmac: %s, or keep it with iface-macvlan and the parameters {device: %s, name: %s, mac: %q} (virtual-mac.md)",
 		ownMAC, i.device, i.vmac, mac)
 }
 
@@ -137,12 +139,12 @@ func (n *node) ownInterface(i *instance) {
 	at := slices.IndexFunc(i.tracks, func(t track) bool { return t.key == "track_interface "+i.device })
 	switch {
 	case at >= 0 && (watched || i.untracked):
-		n.add(Ignored, i.tracks[at].Place, "%s is the instance's own interface, for which this line and its weight have no effect", i.tracks[at].key)
+		n.Add(Ignored, i.tracks[at].Place, "%s is the instance's own interface, for which this line and its weight have no effect", i.tracks[at].key)
 		i.tracks = slices.Delete(i.tracks, at, at+1)
 	case at >= 0:
 		i.tracks[at].weighing = weighing{}
 	case deviceName.MatchString(i.device) && !i.untracked && !watched && len(i.addresses) > 0:
-		n.add(Changed, i.Place, "no address is on %s, so a loss of its carrier no longer causes FAULT: to keep that behavior, list it in track_interface and import again", i.device)
+		n.Add(Changed, i.Place, "no address is on %s, so a loss of its carrier no longer causes FAULT: to keep that behavior, list it in track_interface and import again", i.device)
 	}
 }
 
@@ -160,7 +162,7 @@ func (n *node) setting(i *instance, s *Statement) {
 		state := n.value(s)
 		i.master = i.master || state == "MASTER"
 		if state != "MASTER" && state != "BACKUP" {
-			n.add(Ignored, s.Place, "state is neither MASTER nor BACKUP: BACKUP is assumed")
+			n.Add(Ignored, s.Place, "state is neither MASTER nor BACKUP: BACKUP is assumed")
 		}
 	case "nopreempt":
 		n.only(s, 1)
@@ -171,7 +173,7 @@ func (n *node) setting(i *instance, s *Statement) {
 	case "garp_master_refresh":
 		i.refresh = new(n.refreshInterval(s))
 	case "preempt_delay":
-		i.delay = within(n.notes, s.Place, "preempt_delay", n.seconds(s, 0), [2]time.Duration{0, 24 * time.Hour})
+		i.delay = importing.Within(n.notes, s.Place, "preempt_delay", n.seconds(s, 0), [2]time.Duration{0, 24 * time.Hour})
 	case "dont_track_primary":
 		i.untracked = true
 		n.leaveOut(s)
@@ -199,10 +201,10 @@ func (n *node) refreshOf(i *instance) time.Duration {
 }
 
 func (n *node) authentication(block *Statement) {
-	n.add(Needless, block.Place, "authentication: the password is not copied: nodes authenticate each other with certificates")
+	n.Add(Needless, block.Place, "authentication: the password is not copied: nodes authenticate each other with certificates")
 	for _, s := range block.Block {
 		if s.keyword() == "auth_pass" && len(s.word(1)) > 8 {
-			n.add(Ignored, s.Place, "auth_pass: keepalived used only the first 8 characters")
+			n.Add(Ignored, s.Place, "auth_pass: keepalived used only the first 8 characters")
 		}
 	}
 }
@@ -214,7 +216,7 @@ func (n *node) unicastPeers(i *instance, block *Statement) error {
 			return err
 		}
 		if len(s.Words) > 1 {
-			n.add(LeftOut, s.Place, "unicast_peer %s: only the address is imported from this line", a)
+			n.Add(LeftOut, s.Place, "unicast_peer %s: only the address is imported from this line", a)
 		}
 		i.peers = append(i.peers, peerLine{s.Place, a})
 	}
@@ -224,11 +226,11 @@ func (n *node) unicastPeers(i *instance, block *Statement) error {
 // entries returns the lines of a list.
 func (n *node) entries(list *Statement) []*Statement {
 	if len(list.Words) > 1 {
-		n.add(Ignored, list.Place, "%s: only the text between braces is read", list.keyword())
+		n.Add(Ignored, list.Place, "%s: only the text between braces is read", list.keyword())
 	}
 	for _, s := range list.Block {
 		if len(s.Block) > 0 {
-			n.add(Ignored, s.Place, "an entry of %s has no block: is a } missing above?", list.keyword())
+			n.Add(Ignored, s.Place, "an entry of %s has no block: is a } missing above?", list.keyword())
 		}
 	}
 	return list.Block
@@ -238,12 +240,12 @@ func hostAddress(s *Statement, text string) (netip.Addr, error) {
 	text, _, _ = strings.Cut(text, "/") // keepalived ignores a prefix length here.
 	a, err := netip.ParseAddr(text)
 	if err != nil {
-		return a, s.errorf("%s", noAddress)
+		return a, s.Errorf("%s", noAddress)
 	}
 	return a, nil
 }
 
 // label names an instance or group in notes and comments. The name may be any text.
 func label(keyword, name string) string {
-	return printable(keyword + " " + cmp.Or(name[:min(len(name), 64)], `""`))
+	return importing.Printable(keyword + " " + cmp.Or(name[:min(len(name), 64)], `""`))
 }

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"srr/internal/importing"
 )
 
 // node is the parsed configuration of one node.
@@ -56,7 +58,7 @@ func (n *node) parse(file []*Statement) error {
 			n.leaveOut(s)
 		}
 		if len(n.instances)+len(n.groups) > maxInstances {
-			return s.errorf("more than %d instances and sync groups", maxInstances)
+			return s.Errorf("more than %d instances and sync groups", maxInstances)
 		}
 	}
 	if len(n.instances) == 0 {
@@ -72,16 +74,16 @@ func (n *node) parse(file []*Statement) error {
 func (n *node) noInstancesError() error {
 	why := ": it has no vrrp_instance"
 	if n.balanced > 0 {
-		why = ", " + count(n.balanced, "load-balancing service") + " left out"
+		why = ", " + importing.Count(n.balanced, "load-balancing service") + " left out"
 	}
 	// No report is printed after an error, and a failed include may be the cause.
 	for _, note := range *n.notes {
-		if note.failedInclude {
+		if note.FailedInclude {
 			why += "; " + note.Place.String() + ": " + note.Text
 			break
 		}
 	}
-	return Place{File: n.file}.errorf("no address that moves in this file%s", why)
+	return Place{File: n.file}.Errorf("no address that moves in this file%s", why)
 }
 
 func (n *node) globals(block *Statement) {
@@ -111,20 +113,20 @@ func (n *node) virtualServer(s *Statement) {
 		}
 		for _, script := range append(slices.Clone(in.Block), in) {
 			if k := script.keyword(); k == "notify_down" || k == "quorum_down" {
-				n.add(LeftOut, script.Place, "%s: if this script triggers a failover by stopping keepalived, that no longer works: give the service a check", k)
+				n.Add(LeftOut, script.Place, "%s: if this script triggers a failover by stopping keepalived, that no longer works: give the service a check", k)
 			}
 		}
 	}
-	n.add(LeftOut, s.Place, "%s with %s: %s", strings.Join(s.Words, " "), count(servers, "real server"), noBalancing)
+	n.Add(LeftOut, s.Place, "%s with %s: %s", strings.Join(s.Words, " "), importing.Count(servers, "real server"), noBalancing)
 }
 
 // named reports whether a block has one name that is not taken; keepalived skips it otherwise.
 func (n *node) named(s *Statement, taken bool) bool {
 	switch {
 	case len(s.Words) != 2 || s.Block == nil:
-		n.add(Ignored, s.Place, "%s needs one name and a block", s.keyword())
+		n.Add(Ignored, s.Place, "%s needs one name and a block", s.keyword())
 	case taken:
-		n.add(Ignored, s.Place, "%s %s is already defined above", s.keyword(), s.word(1))
+		n.Add(Ignored, s.Place, "%s %s is already defined above", s.keyword(), s.word(1))
 	default:
 		return true
 	}
@@ -147,7 +149,7 @@ func (n *node) syncGroup(block *Statement) {
 		case !isKnown(k) && s.Block == nil:
 			g.listed = append(g.listed, s)
 			if len(g.listed) == 1 {
-				n.add(Changed, s.Place, "names outside of group { } are imported as members, as in old versions of keepalived; 2.2 ignores them")
+				n.Add(Changed, s.Place, "names outside of group { } are imported as members, as in old versions of keepalived; 2.2 ignores them")
 			}
 		default:
 			n.leaveOut(s)
@@ -160,16 +162,16 @@ func (n *node) findMembers(g *syncGroup) {
 		for _, name := range s.Words {
 			switch i := n.find(name); {
 			case i == nil:
-				n.add(Ignored, s.Place, "sync group %s: there is no instance %s", g.name, name)
+				n.Add(Ignored, s.Place, "sync group %s: there is no instance %s", g.name, name)
 			case i.group != nil:
-				n.add(Ignored, s.Place, "instance %s is in sync group %s already", name, i.group.name)
+				n.Add(Ignored, s.Place, "instance %s is in sync group %s already", name, i.group.name)
 			default:
 				i.group, g.members = g, append(g.members, i)
 			}
 		}
 	}
 	if len(g.members) == 0 {
-		n.add(Ignored, g.Place, "sync group %s has no members, so its scripts never run", g.name)
+		n.Add(Ignored, g.Place, "sync group %s has no members, so its scripts never run", g.name)
 	}
 }
 
@@ -189,14 +191,14 @@ func (n *node) value(s *Statement) string {
 // only adds a note if a statement has more words than keepalived reads.
 func (n *node) only(s *Statement, words int) {
 	if len(s.Words) > words || len(s.Block) > 0 {
-		n.add(Ignored, s.Place, "%s: the rest of the line is not read: each keyword needs a line of its own", s.keyword())
+		n.Add(Ignored, s.Place, "%s: the rest of the line is not read: each keyword needs a line of its own", s.keyword())
 	}
 }
 
 func (n *node) number(s *Statement, least, most, otherwise int) int {
 	v, err := strconv.Atoi(n.value(s))
 	if err != nil || v < least || v > most {
-		n.add(Ignored, s.Place, "%s is not a number from %d to %d: %d is used", s.keyword(), least, most, otherwise)
+		n.Add(Ignored, s.Place, "%s is not a number from %d to %d: %d is used", s.keyword(), least, most, otherwise)
 		return otherwise
 	}
 	return v
@@ -208,7 +210,7 @@ func (n *node) seconds(s *Statement, otherwise time.Duration) time.Duration {
 	text := n.value(s)
 	d, err := time.ParseDuration(text + "s")
 	if err != nil || !decimal.MatchString(text) {
-		n.add(Ignored, s.Place, "%s is not a number of seconds: the default is used", s.keyword())
+		n.Add(Ignored, s.Place, "%s is not a number of seconds: the default is used", s.keyword())
 	}
 	if d == 0 || !decimal.MatchString(text) {
 		return otherwise

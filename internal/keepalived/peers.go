@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"srr/internal/importing"
 )
 
 const (
@@ -49,7 +51,7 @@ func (c *cluster) findPeers(flags []string) error {
 		return fmt.Errorf("%s would be a cluster by itself: give the files of the other nodes too, or add --peers NAME=ADDRESS for each", c.peers[0].Name)
 	}
 	for _, p := range given {
-		c.add(LeftOut, Place{File: "--peers"}, "no file was given for %s, so nothing is written for it: it needs the same peers and services", p.Name)
+		c.Add(LeftOut, Place{File: "--peers"}, "no file was given for %s, so nothing is written for it: it needs the same peers and services", p.Name)
 	}
 	return nil
 }
@@ -87,7 +89,7 @@ func (c *cluster) noteUnusedPaths() {
 		}
 		devices = append(devices, i.device)
 		if len(devices) > 1+len(c.peers[0].Links) && len(i.peers) == 0 {
-			c.add(Changed, i.Place, "VRRP ran on %d interfaces or more, and the nodes are connected by fewer networks: for redundant links, "+
+			c.Add(Changed, i.Place, "VRRP ran on %d interfaces or more, and the nodes are connected by fewer networks: for redundant links, "+
 				"give each node its address in each network, as in --peers %s=ADDRESS+ADDRESS", len(devices), n.name)
 			return
 		}
@@ -100,12 +102,12 @@ func parsePeers(flags []string) (peers []Peer, err error) {
 		var all []netip.Addr
 		for word := range strings.SplitSeq(text, "+") {
 			a, err := netip.ParseAddr(word)
-			if err != nil || nodeName(name) == "" || len(all) == maxLinks || slices.Contains(all, a) {
+			if err != nil || importing.NodeName(name) == "" || len(all) == maxLinks || slices.Contains(all, a) {
 				return nil, fmt.Errorf("--peers %q: write NAME=ADDRESS, such as n1=192.0.2.1, or up to %d different addresses with + between them", f, maxLinks)
 			}
 			all = append(all, a)
 		}
-		peer := Peer{Name: nodeName(name), Address: all[0]}
+		peer := Peer{Name: importing.NodeName(name), Address: all[0]}
 		peer.Links = append(peer.Links, all[1:]...)
 		peers = append(peers, peer)
 	}
@@ -119,7 +121,7 @@ func validatePeers(peers []Peer) error {
 	for i, p := range peers {
 		for _, a := range append([]netip.Addr{p.Address}, p.Links...) {
 			if !reachable(a) {
-				return fmt.Errorf("%s cannot be reached at %s, which is link-local or not a unicast address: give another with --peers %[1]s=ADDRESS", p.Name, printable(a.String()))
+				return fmt.Errorf("%s cannot be reached at %s, which is link-local or not a unicast address: give another with --peers %[1]s=ADDRESS", p.Name, importing.Printable(a.String()))
 			}
 			if k := slices.IndexFunc(peers[:i], func(o Peer) bool { return o.Name != p.Name && o.has(a) }); k >= 0 {
 				return fmt.Errorf("%s and %s both have the address %s: give each its own with --peers, by these names", peers[k].Name, p.Name, a)
@@ -190,15 +192,15 @@ func (c *cluster) checkUnknownPeers(unicast *service, explicit bool) error {
 	for _, n := range c.nodes {
 		for _, i := range n.instances {
 			if i.source.IsValid() && !c.isPeer(i.source) {
-				c.add(LeftOut, i.Place, "the source address %s is not used: a node has at most %d addresses, and none that is link-local or virtual", i.source, maxLinks)
+				c.Add(LeftOut, i.Place, "the source address %s is not used: a node has at most %d addresses, and none that is link-local or virtual", i.source, maxLinks)
 			}
 			for _, p := range i.peers {
 				switch {
 				case c.isPeer(p.Addr):
 				case i == unicast.on[n] && !explicit:
-					return p.errorf("%s is not among the nodes whose files were given: give its file too, or add --peers NAME=%[1]s", p.Addr)
+					return p.Errorf("%s is not among the nodes whose files were given: give its file too, or add --peers NAME=%[1]s", p.Addr)
 				default:
-					c.add(LeftOut, p.Place, "unicast_peer %s is not among peers: add it to the addresses of its node, or as a further node", p.Addr)
+					c.Add(LeftOut, p.Place, "unicast_peer %s is not among peers: add it to the addresses of its node, or as a further node", p.Addr)
 				}
 			}
 		}

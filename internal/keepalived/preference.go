@@ -13,7 +13,7 @@ func (c *cluster) prefer(u *unit) {
 			if k == 0 {
 				u.preference[n] = i.priority
 			} else if i.priority != u.preference[n] {
-				c.add(Changed, i.Place, "a group has one preference: priority %d of its first member is used, not %d, which may prefer another node", u.preference[n], i.priority)
+				c.Add(Changed, i.Place, "a group has one preference: priority %d of its first member is used, not %d, which may prefer another node", u.preference[n], i.priority)
 			}
 			if i.nopreempt != nil { // A group of keepalived waits for its last member.
 				u.nopreempt[n] = i.nopreempt
@@ -27,11 +27,11 @@ func (c *cluster) prefer(u *unit) {
 		return
 	}
 	for _, s := range u.nopreempt {
-		c.add(Changed, s.Place, "nopreempt: all nodes get preference %d, so the service stays where it is, and may begin on or fail over to any of them", defaultPriority)
+		c.Add(Changed, s.Place, "nopreempt: all nodes get preference %d, so the service stays where it is, and may begin on or fail over to any of them", defaultPriority)
 	}
 	for n := range u.preference {
 		for _, t := range u.weights[n] {
-			c.add(Ignored, t.Place, "%s: with nopreempt its weight never moved the address, and a failure still does not: to fail over by it, remove the weight and import again", t.key)
+			c.Add(Ignored, t.Place, "%s: with nopreempt its weight never moved the address, and a failure still does not: to fail over by it, remove the weight and import again", t.key)
 		}
 		u.preference[n] = defaultPriority
 	}
@@ -52,7 +52,7 @@ func (c *cluster) weighted(members []*instance) (all []track) {
 	}
 	for k, i := range members {
 		if counts[k] != len(all) {
-			c.add(Changed, i.Place, "the members of the sync group have different weights: each now counts for the whole group, and can move it")
+			c.Add(Changed, i.Place, "the members of the sync group have different weights: each now counts for the whole group, and can move it")
 		}
 	}
 	return all
@@ -98,7 +98,7 @@ func (c *cluster) noteIdleWeights(u *unit) {
 			bridged = bridged || other != n && most >= least
 		}
 		if len(tracks) > 0 && len(u.preference) > 1 && !bridged {
-			c.add(Changed, tracks[0].Place, "%s: the weights are smaller than the difference between the priorities, so a failed script causes no failover, "+
+			c.Add(Changed, tracks[0].Place, "%s: the weights are smaller than the difference between the priorities, so a failed script causes no failover, "+
 				"even if the script stops keepalived: to fail over by it, remove the weight and import again", tracks[0].key)
 		}
 	}
@@ -109,9 +109,9 @@ func (c *cluster) bounds(u *unit) {
 	for n, tracks := range u.weights {
 		file := slices.IndexFunc(tracks, func(t track) bool { return t.probe.file != "" })
 		if _, most := u.priorities(n); file >= 0 {
-			c.add(Changed, tracks[file].Place, "%s: a product below -253 lowers the preference to 0 instead of causing FAULT, so this node still takes the address when no other can", tracks[file].key)
+			c.Add(Changed, tracks[file].Place, "%s: a product below -253 lowers the preference to 0 instead of causing FAULT, so this node still takes the address when no other can", tracks[file].key)
 		} else if len(tracks) > 0 && most >= ownerPriority {
-			c.add(Changed, tracks[0].Place, "the weights can raise the priority to %d: keepalived capped it at 254, where nodes tied, but srrd prefers the higher one", most)
+			c.Add(Changed, tracks[0].Place, "the weights can raise the priority to %d: keepalived capped it at 254, where nodes tied, but srrd prefers the higher one", most)
 		}
 	}
 }

@@ -58,10 +58,10 @@ func Read(files Files, path, id string) ([]*Statement, []Note, error) {
 		return nil, nil, err
 	}
 	if last := r.open[len(r.open)-1]; len(r.open) > 1 {
-		return nil, nil, last.errorf("the block that begins here is not closed: a } is missing in it")
+		return nil, nil, last.Errorf("the block that begins here is not closed: a } is missing in it")
 	}
 	if r.firstCondition.Line != 0 && !r.nodeNamed {
-		r.notes.add(LeftOut, r.firstCondition, "no line with @ names %s: is that keepalived's host name or --config-id on that node?", id)
+		r.notes.Add(LeftOut, r.firstCondition, "no line with @ names %s: is that keepalived's host name or --config-id on that node?", id)
 	}
 	return r.open[0].Block, r.notes, nil
 }
@@ -75,9 +75,9 @@ func (r *reader) text(file, text string) error {
 		line = strings.TrimRight(line, "\r\n")
 		switch {
 		case strings.Contains(line, "\x00"):
-			return at.errorf("the line contains a zero byte: the file is not text, or was saved as UTF-16")
+			return at.Errorf("the line contains a zero byte: the file is not text, or was saved as UTF-16")
 		case conflict.MatchString(line):
-			return at.errorf("a git conflict marker: finish the merge first")
+			return at.Errorf("a git conflict marker: finish the merge first")
 		case r.defining != "":
 			if err := r.continueDefinition(at, line); err != nil {
 				return err
@@ -97,11 +97,11 @@ func (r *reader) line(at Place, line string, depth int) (err error) {
 	r.work += len(line)
 	switch {
 	case len(line) > maxLine:
-		return at.errorf("the line is longer than the %d bytes that keepalived reads", maxLine)
+		return at.Errorf("the line is longer than the %d bytes that keepalived reads", maxLine)
 	case depth > maxDepth:
-		return at.errorf("variables are nested more than %d deep: does one contain itself?", maxDepth)
+		return at.Errorf("variables are nested more than %d deep: does one contain itself?", maxDepth)
 	case r.lines > maxLines || r.work > maxWork:
-		return at.errorf("with includes and repetitions expanded, there are more than %d lines or %d MiB", maxLines, maxWork>>20)
+		return at.Errorf("with includes and repetitions expanded, there are more than %d lines or %d MiB", maxLines, maxWork>>20)
 	}
 	if line, err = r.condition(at, line); err != nil || line == "" || r.define(line) {
 		return err
@@ -139,7 +139,7 @@ var (
 // refuseTemplate rejects template placeholders, except between quotes, where a command may legitimately have such text.
 func refuseTemplate(at Place, line string) error {
 	if template.MatchString(inQuotes.ReplaceAllString(line, `""`)) {
-		return at.errorf("a placeholder of a template, or a variable that is not defined: import the file as it is on the node")
+		return at.Errorf("a placeholder of a template, or a variable that is not defined: import the file as it is on the node")
 	}
 	return nil
 }
@@ -161,7 +161,7 @@ func (r *reader) statements(at Place, line string) error {
 		in := r.open[len(r.open)-1]
 		switch {
 		case piece == "}" && len(r.open) == 1:
-			r.notes.add(Ignored, at, "this } closes no block: does one above it end too early?")
+			r.notes.Add(Ignored, at, "this } closes no block: does one above it end too early?")
 		case piece == "}":
 			r.open = r.open[:len(r.open)-1]
 		case piece != "{":
@@ -169,9 +169,9 @@ func (r *reader) statements(at Place, line string) error {
 				in.Block = append(in.Block, &Statement{Place: at, Words: w, Text: piece})
 			}
 		case len(in.Block) == 0 || in.Block[len(in.Block)-1].Block != nil:
-			return at.errorf("there is no keyword before this {")
+			return at.Errorf("there is no keyword before this {")
 		case len(r.open) > maxDepth:
-			return at.errorf("blocks are nested more than %d deep", maxDepth)
+			return at.Errorf("blocks are nested more than %d deep", maxDepth)
 		default:
 			owner := in.Block[len(in.Block)-1]
 			owner.Block = []*Statement{}

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"srr/internal/importing"
 )
 
 func outline(block []*Statement) string {
@@ -140,7 +142,7 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		block, _, err := readText(text, "n1")
-		if bad, ok := errors.AsType[*Error](err); err != nil && (!ok || bad.File == "" || bad.Error() != printable(bad.Error())) {
+		if bad, ok := errors.AsType[*Error](err); err != nil && (!ok || bad.File == "" || bad.Error() != importing.Printable(bad.Error())) {
 			t.Fatalf("%q", err)
 		}
 		for len(block) > 0 {

@@ -91,5 +91,5 @@ func (n *node) leaveOut(s *Statement) {
 	if len(s.Block) > 0 {
 		what += " with its block"
 	}
-	n.add(kind, s.Place, "%s: %s", what, why)
+	n.Add(kind, s.Place, "%s: %s", what, why)
 }

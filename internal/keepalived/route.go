@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"srr/internal/config/sketch"
 )
 
 // route is an entry of virtual_routes.
@@ -25,7 +27,7 @@ const (
 func (n *node) virtualRoutes(i *instance, list *Statement) {
 	for _, s := range n.entries(list) {
 		if r, why := parseRoute(s); why != "" {
-			n.add(LeftOut, s.Place, "the route %s, so %s", why, byHooks)
+			n.Add(LeftOut, s.Place, "the route %s, so %s", why, byHooks)
 		} else if !slices.ContainsFunc(i.routes, func(o route) bool { return o.String() == r.String() }) {
 			i.routes = append(i.routes, r)
 		}
@@ -109,15 +111,15 @@ func (r *route) unusable() string {
 
 // String formats the route for srr.yaml.
 func (r route) String() string {
-	text := "{to: " + scalar(r.to.String())
+	text := "{to: " + sketch.Scalar(r.to.String())
 	if r.via.IsValid() {
-		text += ", via: " + scalar(r.via.String())
+		text += ", via: " + sketch.Scalar(r.via.String())
 	}
 	if r.device != "" {
-		text += ", dev: " + scalar(r.device)
+		text += ", dev: " + sketch.Scalar(r.device)
 	}
 	if r.src.IsValid() {
-		text += ", src: " + scalar(r.src.String())
+		text += ", src: " + sketch.Scalar(r.src.String())
 	}
 	if r.metric != 0 {
 		text += fmt.Sprintf(", metric: %d", r.metric)

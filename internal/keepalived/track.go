@@ -49,10 +49,10 @@ func (n *node) hook(h *hooks, s *Statement) bool {
 		}
 	case "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop":
 		if h.notify[k] != nil {
-			n.add(Ignored, s.Place, "%s already appears above, and only the first counts", k)
+			n.Add(Ignored, s.Place, "%s already appears above, and only the first counts", k)
 		} else if c, user := n.command(s); c != nil && n.runAs(c, user) {
 			if len(user) > 0 && user[0] != "root" {
-				n.add(Changed, s.Place, "%s: the word after the script is its user, not an argument; if there is no such user, the script never ran", k)
+				n.Add(Changed, s.Place, "%s: the word after the script is its user, not an argument; if there is no such user, the script never ran", k)
 			}
 			if h.notify == nil {
 				h.notify = map[string]*command{}
@@ -77,13 +77,13 @@ func (n *node) track(h *hooks, list string, s *Statement) {
 	}
 	switch {
 	case len(s.Words) > 1 && (s.word(1) != "weight" || len(s.Words) == 2):
-		n.add(Ignored, s.Place, "%s: only weight and a number may follow the name, so the line is not used", t.key)
+		n.Add(Ignored, s.Place, "%s: only weight and a number may follow the name, so the line is not used", t.key)
 		return
 	case slices.ContainsFunc(h.tracks, func(o track) bool { return o.key == t.key }):
-		n.add(Ignored, s.Place, "%s is listed twice", t.key)
+		n.Add(Ignored, s.Place, "%s is listed twice", t.key)
 		return
 	case len(h.tracks) == maxTracks:
-		n.add(LeftOut, s.Place, "%s: a service gets at most %d checks", t.key, maxTracks)
+		n.Add(LeftOut, s.Place, "%s: a service gets at most %d checks", t.key, maxTracks)
 		return
 	case len(s.Words) > 1:
 		n.weigh(&t.weighing, s.Place, s.Words[2:])
@@ -103,7 +103,7 @@ func (n *node) weigh(w *weighing, at Place, words []string) {
 		case i == 1 && (word == "reverse" || word == "noreverse"):
 			w.reverse = word == "reverse"
 		default:
-			n.add(Ignored, at, "weight takes a number from -253 to 253, and perhaps reverse")
+			n.Add(Ignored, at, "weight takes a number from -253 to 253, and perhaps reverse")
 		}
 	}
 }
@@ -142,7 +142,7 @@ func (n *node) script(p *probe, block []*Statement) {
 			var rest []string
 			p.command, rest = n.command(s)
 			if len(rest) > 0 {
-				n.add(Ignored, s.Place, "script: only the first word is used: arguments must be inside the same quotes as the program")
+				n.Add(Ignored, s.Place, "script: only the first word is used: arguments must be inside the same quotes as the program")
 			}
 		case "interval":
 			p.interval = n.seconds(s, time.Second)
@@ -184,7 +184,7 @@ func (n *node) process(p *probe, block []*Statement) {
 		return
 	}
 	if holdsPassword(name) {
-		n.add(LeftOut, p.Place, "%s seems to contain a password, which is not copied", p.label)
+		n.Add(LeftOut, p.Place, "%s seems to contain a password, which is not copied", p.label)
 		return
 	}
 	pattern := regexp.QuoteMeta(strings.Join(name, " "))
@@ -208,7 +208,7 @@ func (n *node) trackedFile(p *probe, block []*Statement) {
 		case s.keyword() != "file":
 			n.leaveOut(s)
 		case !path.IsAbs(name) || path.Clean(name) != name || !fitsYAML([]string{name}):
-			n.add(LeftOut, s.Place, "file is not an absolute path")
+			n.Add(LeftOut, s.Place, "file is not an absolute path")
 		default:
 			const isZero = `! grep -Eqs '^[[:space:]]*[-+]?0*[1-9]' "$0"`
 			p.file, p.command = name, &command{Place: s.Place, words: []string{"/bin/sh", "-c", isZero, name}, user: []string{"root"}}
@@ -226,7 +226,7 @@ func (n *node) settleTracks() {
 	}
 	for _, p := range n.probes {
 		if !p.tracked {
-			n.add(Ignored, p.Place, "%s is not tracked by any instance", p.label)
+			n.Add(Ignored, p.Place, "%s is not tracked by any instance", p.label)
 		}
 	}
 }
@@ -239,13 +239,13 @@ func (n *node) usable(tracks []track, weights bool) (kept []track) {
 		}
 		switch {
 		case defined == nil:
-			n.add(Ignored, t.Place, "%s is not defined, so this check never ran", t.key)
+			n.Add(Ignored, t.Place, "%s is not defined, so this check never ran", t.key)
 		case t.probe == nil:
-			n.add(Ignored, t.Place, "%s is defined only further down, so this check never ran: to enable it, move %s up and import again", t.key, defined.Place)
+			n.Add(Ignored, t.Place, "%s is defined only further down, so this check never ran: to enable it, move %s up and import again", t.key, defined.Place)
 		case t.probe.command == nil:
-			n.add(LeftOut, t.Place, "%s has no command that can be used: the service runs without this check", t.key)
+			n.Add(LeftOut, t.Place, "%s has no command that can be used: the service runs without this check", t.key)
 		case t.weight != 0 && !weights && !strings.HasPrefix(t.key, "track_interface "):
-			n.add(Ignored, t.Place, "%s has a weight, so it has no effect in a sync group or with priority 255: to enable it, remove the weight and import again", t.key)
+			n.Add(Ignored, t.Place, "%s has a weight, so it has no effect in a sync group or with priority 255: to enable it, remove the weight and import again", t.key)
 		default:
 			if !weights {
 				t.weight = 0

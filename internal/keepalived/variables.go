@@ -31,7 +31,7 @@ func (r *reader) condition(at Place, line string) (string, error) {
 }
 
 func (r *reader) whichNode(at Place) error {
-	return at.errorf("the line depends on the node that reads it: give the file once for each node as NAME=%s, with the names that follow @", r.main)
+	return at.Errorf("the line depends on the node that reads it: give the file once for each node as NAME=%s, with the names that follow @", r.main)
 }
 
 var (
@@ -69,7 +69,7 @@ func (r *reader) continueDefinition(at Place, line string) error {
 		r.variables[name] = strings.TrimPrefix(r.variables[name]+"\n"+text, "\n")
 	}
 	if len(r.variables[name]) > maxValue {
-		return at.errorf("the variable is longer than %d KiB", maxValue>>10)
+		return at.Errorf("the variable is longer than %d KiB", maxValue>>10)
 	}
 	return nil
 }
@@ -89,14 +89,14 @@ func (r *reader) replace(at Place, line string) (out string, changed bool, err e
 		case name == "_PWD":
 			value, err = filepath.Abs(filepath.Dir(at.File))
 			if !includeLine.MatchString(line) {
-				r.notes.add(Changed, at, "$_PWD is taken as %s: correct that if the file is elsewhere on its node", value)
+				r.notes.Add(Changed, at, "$_PWD is taken as %s: correct that if the file is elsewhere on its node", value)
 			}
 		default:
 			return use
 		}
 		size += len(value)
 		if size > maxValue {
-			err = at.errorf("with its variables the line is longer than %d KiB", maxValue>>10)
+			err = at.Errorf("with its variables the line is longer than %d KiB", maxValue>>10)
 			return ""
 		}
 		changed = true
@@ -110,7 +110,7 @@ func (r *reader) replace(at Place, line string) (out string, changed bool, err e
 func (r *reader) repeat(at Place, line string, depth int) error {
 	m := sequence.FindStringSubmatch(line)
 	if m == nil {
-		return at.errorf("only ~SEQ(NAME, FIRST, STEP, LAST) is supported, and ~LST is not: write out the lines that it generates")
+		return at.Errorf("only ~SEQ(NAME, FIRST, STEP, LAST) is supported, and ~LST is not: write out the lines that it generates")
 	}
 	bounds, _, err := r.replace(at, m[3])
 	if err != nil {
@@ -118,7 +118,7 @@ func (r *reader) repeat(at Place, line string, depth int) error {
 	}
 	first, step, last, ok := steps(bounds)
 	if !ok {
-		return at.errorf("~SEQ needs one to three numbers that lead from the first to the last")
+		return at.Errorf("~SEQ needs one to three numbers that lead from the first to the last")
 	}
 	base := 10
 	if m[1] == "x" {

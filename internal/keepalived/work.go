@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/config/sketch"
+	"srr/internal/importing"
 )
 
 // programs writes the check, the weights and the hooks of a service, and returns its script if it needs one.
@@ -36,7 +37,7 @@ func (c *cluster) programs(b *strings.Builder, n *node, s *service) []File {
 		fmt.Fprintf(b, "    hooks:\n      - %s\n", strings.Join(lines, "\n      - "))
 	}
 	if len(i.addresses) == 0 {
-		c.add(Changed, i.Place, "%s has no address, so it is a resource: if srrd on its node stops responding while the host is reachable, no other node becomes master (dead-after)", sh.service)
+		c.Add(Changed, i.Place, "%s has no address, so it is a resource: if srrd on its node stops responding while the host is reachable, no other node becomes master (dead-after)", sh.service)
 	}
 	return sh.files()
 }
@@ -83,11 +84,11 @@ func (c *cluster) check(b *strings.Builder, sh *script, tracks []track) {
 	at := tracks[0].Place
 	all = all.within(c.notes, at)
 	fmt.Fprintf(b, "    check:\n      command: %s\n      standby: true\n      required: true\n      %s\n", sketch.List(sh.check(tracks)), all.keys("\n      "))
-	c.add(Changed, Place{File: at.File}, "when a check without a weight fails on all nodes, the master keeps the address and gets no FAULT notification; with keepalived no node had the address")
+	c.Add(Changed, Place{File: at.File}, "when a check without a weight fails on all nodes, the master keeps the address and gets no FAULT notification; with keepalived no node had the address")
 	if slices.ContainsFunc(tracks, func(t track) bool {
 		return t.probe.interval != all.interval || t.probe.fall != all.fall || t.probe.rise != all.rise
 	}) {
-		c.add(Changed, at, "a service has one check: these %d run one after the other, every %s, with fall %d and rise %d, so a failure may be noticed sooner or later than before", len(tracks), all.interval, all.fall, all.rise)
+		c.Add(Changed, at, "a service has one check: these %d run one after the other, every %s, with fall %d and rise %d, so a failure may be noticed sooner or later than before", len(tracks), all.interval, all.fall, all.rise)
 	}
 }
 
@@ -113,7 +114,7 @@ func (c *cluster) writeWeights(b *strings.Builder, sh *script, tracks []track, a
 		fmt.Fprintf(b, "%s      # %s\n      - ", heading, p.label)
 		heading = ""
 		if p.file != "" {
-			fmt.Fprintf(b, "{file: %s, weight: %d, interval: %s", scalar(p.file), t.weight, p.interval)
+			fmt.Fprintf(b, "{file: %s, weight: %d, interval: %s", sketch.Scalar(p.file), t.weight, p.interval)
 		} else {
 			c.examine(p.command, true)
 			fmt.Fprintf(b, "{command: %s, weight: %d, %s", sketch.List(sh.call(p.command)), t.weight, p.lasting(advert, t.reverse).within(c.notes, t.Place).keys(", "))
@@ -136,9 +137,9 @@ var polled = schedule{500 * time.Millisecond, 3 * time.Second, 1, 1}
 
 func (s schedule) within(n *notes, at Place) schedule {
 	return schedule{
-		within(n, at, "interval", s.interval, [2]time.Duration{100 * time.Millisecond, 24 * time.Hour}),
-		within(n, at, "timeout", s.timeout, [2]time.Duration{10 * time.Millisecond, time.Hour}),
-		within(n, at, "fall", s.fall, [2]int{1, maxResults}), within(n, at, "rise", s.rise, [2]int{1, maxResults}),
+		importing.Within(n, at, "interval", s.interval, [2]time.Duration{100 * time.Millisecond, 24 * time.Hour}),
+		importing.Within(n, at, "timeout", s.timeout, [2]time.Duration{10 * time.Millisecond, time.Hour}),
+		importing.Within(n, at, "fall", s.fall, [2]int{1, maxResults}), importing.Within(n, at, "rise", s.rise, [2]int{1, maxResults}),
 	}
 }
 

@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"srr/internal/config/sketch"
+	"srr/internal/importing"
 )
 
 // Every text of a keepalived.conf that comes into the YAML goes through sketch.List or
-// sketch.Name, which quote it, or through printable if it is in a comment.
+// sketch.Name, which quote it, or through importing.Printable if it is in a comment.
 
 // servicesFile is separate from srr.yaml, so that the nodes can form a cluster, which needs a running srrd, while
 // keepalived still has the addresses.
@@ -24,7 +25,7 @@ func (c *cluster) files(n *node) Node {
 	fmt.Fprintf(&b, "cluster: %s\nnode:\n  name: %s\n", sketch.Name(c.name), sketch.Name(n.name))
 	fmt.Fprintf(&b, "  heartbeat: %s # as advert_int; a node is lost after three, and the default is 250ms\npeers:\n", c.heartbeat())
 	for _, p := range c.peers {
-		addresses := scalar(p.Address.String())
+		addresses := sketch.Scalar(p.Address.String())
 		if len(p.Links) > 0 {
 			addresses = sketch.List(p.addresses())
 		}
@@ -53,14 +54,8 @@ func (c *cluster) files(n *node) Node {
 	return out
 }
 
-// scalar formats a text as one YAML value, also valid inside braces.
-func scalar(text string) string {
-	list := sketch.List([]string{text})
-	return list[1 : len(list)-1]
-}
-
 // clip keeps a path in a comment far below the longest line that srrd reads.
-func clip(path string) string { return printable(path[max(0, len(path)-200):]) }
+func clip(path string) string { return importing.Printable(path[max(0, len(path)-200):]) }
 
 // heartbeat returns the shortest advert_int rather than srrd's default, since a longer interval was probably chosen on
 // purpose.
@@ -74,24 +69,15 @@ func (c *cluster) heartbeat() time.Duration {
 			}
 		}
 	}
-	beat := within(c.notes, at, "advert_int", shortest, [2]time.Duration{10 * time.Millisecond, 10 * time.Second})
+	beat := importing.Within(c.notes, at, "advert_int", shortest, [2]time.Duration{10 * time.Millisecond, 10 * time.Second})
 	for _, n := range c.nodes {
 		for _, i := range n.instances {
 			if i.advert != shortest {
-				c.add(Changed, i.Place, "advert_int %s: a node has one heartbeat for all services, here %s", i.advert, beat)
+				c.Add(Changed, i.Place, "advert_int %s: a node has one heartbeat for all services, here %s", i.advert, beat)
 			}
 		}
 	}
 	return beat
-}
-
-// within clamps a value to the range that srr.yaml accepts.
-func within[T int | time.Duration](n *notes, at Place, what string, v T, bounds [2]T) T {
-	taken := min(max(v, bounds[0]), bounds[1])
-	if taken != v {
-		n.add(Changed, at, "%s %v is outside the range that srrd accepts: it becomes %v", what, v, taken)
-	}
-	return taken
 }
 
 func (c *cluster) service(b *strings.Builder, out *Node, n *node, s *service) {
@@ -133,7 +119,7 @@ func (c *cluster) routes(b *strings.Builder, i *instance) {
 	heading := "    routes:\n"
 	for _, r := range i.routes {
 		if len(i.addresses) == 0 {
-			c.add(LeftOut, r.Place, "the route belongs to an instance without an address, so %s", byHooks)
+			c.Add(LeftOut, r.Place, "the route belongs to an instance without an address, so %s", byHooks)
 			continue
 		}
 		fmt.Fprintf(b, "%s      - %s\n", heading, r)

@@ -174,6 +174,9 @@ func List(list []string) string {
 	return "[" + strings.Join(out, ", ") + "]"
 }
 
+// Scalar writes a text as one YAML value, also valid inside braces.
+func Scalar(s string) string { return text(s) }
+
 // names writes a list of names as YAML; "" if it is empty.
 func names(list []string) string {
 	if len(list) == 0 {

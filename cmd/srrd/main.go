@@ -117,7 +117,7 @@ like "srrctl reload-config".`,
 	}
 	root.PersistentFlags().StringVarP(&path, "config", "c", config.DefaultPath, "configuration file; the conf.d directory next to it is also read")
 	logFlags(root, &json, &debug)
-	root.AddCommand(checkConfig(&path), initialise(&path), importKeepalived(), switchOver(&path), cleanUp(), exposeReplica(), notifyTest(&path), demonstrate(), simulate(), simulationHelper(), consoleHelper(), resident(enforcer.Command, enforcer.Run), resident(server.Command, server.Run), deviceHelper(), storageHelper())
+	root.AddCommand(checkConfig(&path), initialise(&path), importCommand(), switchOver(&path), cleanUp(), exposeReplica(), notifyTest(&path), demonstrate(), simulate(), simulationHelper(), consoleHelper(), resident(enforcer.Command, enforcer.Run), resident(server.Command, server.Run), deviceHelper(), storageHelper())
 	root.CompletionOptions.HiddenDefaultCmd = true
 	manual.Page(root, 8)
 	manual.StrictHelp(root)

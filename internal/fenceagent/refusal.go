@@ -9,7 +9,7 @@ import (
 // RefuseOption returns why an options file of this device cannot hold an option; "" if it can. The reason never quotes
 // the value.
 func (d Device) RefuseOption(name, value string) string {
-	key := option{name, value}.key()
+	key := option{name: name}.key()
 	switch {
 	case !optionName.MatchString(name):
 		return "it is not the name of an option"

@@ -38,3 +38,29 @@ func TestImport(t *testing.T) {
 		t.Errorf("%+v, %v", c, err)
 	}
 }
+
+func TestImportPacemaker(t *testing.T) {
+	const files = "../../internal/pacemaker/testdata/postgresql/"
+	dir := t.TempDir()
+	run := func(names ...string) (string, error) {
+		var out strings.Builder
+		args := []string{"import", "--output", dir}
+		for _, name := range names {
+			args = append(args, files+name)
+		}
+		root := command()
+		root.SetArgs(args)
+		root.SetOut(&out)
+		err := root.Execute()
+		return out.String(), err
+	}
+	if out, err := run("cib.xml", "corosync.conf"); err == nil || !strings.Contains(out, "Refused:") {
+		t.Errorf("without DRBD's configuration: %v\n%s", err, out)
+	}
+	if out, err := run("corosync.conf", "drbd.xml", "cib.xml"); err != nil || !strings.Contains(out, dir+"/services/db.yaml") {
+		t.Errorf("%v\n%s", err, out)
+	}
+	if _, err := os.Stat(dir + "/fence/db1"); err != nil {
+		t.Error(err)
+	}
+}

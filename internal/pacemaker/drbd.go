@@ -2,7 +2,6 @@ package pacemaker
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -168,8 +167,8 @@ func (c *cluster) mountMirror(m *mirror, fs *resource) *service {
 	m.mount = cmp.Or(strings.TrimRight(fs.parameters.text("directory"), "/"), "/")
 	m.mountOptions = fs.parameters.text("options")
 	fs.noteParameters("device directory options fstype")
-	fs.unit.changed(fs.Place, "%s and DRBD resource %s become the mirror %s, which starts in the place of %s, and detects the type of the file system",
-		fs, clip(m.resource), s.name, fs)
+	fs.unit.changed(fs.Place, "%s and DRBD resource %s become the mirror %s, which starts where the mount did, and detects the type of the file system",
+		fs, clip(m.resource), s.name)
 	return s
 }
 
@@ -194,7 +193,7 @@ func (c *cluster) redirect(s *service, v value) string {
 			return path
 		}
 		s.dependsOn = appendNew(s.dependsOn, disk)
-		device := fmt.Sprintf("/dev/srr/%s", disk.name)
+		device := "/dev/srr/" + disk.name
 		u.changed(v.Place, "the parameter %s of %s names %s instead of the DRBD device", clip(v.name), r, device)
 		return device
 	})

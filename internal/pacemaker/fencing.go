@@ -31,7 +31,9 @@ const (
 
 var agentName = regexp.MustCompile(`^fence_[\w.-]+$`)
 
-func (c *cluster) fencingEnabled() bool { return c.properties.flag(true, "stonith-enabled") }
+func (c *cluster) fencingEnabled() bool {
+	return c.properties.flag(true, "fencing-enabled", "stonith-enabled")
+}
 
 // readFencing gives each node the devices of one fencing level, or else one device. In srrd all devices of a node must
 // succeed, while those of Pacemaker are alternatives.
@@ -77,7 +79,7 @@ func (c *cluster) usable(r *resource) bool {
 	why := ""
 	switch {
 	case !c.fencingEnabled() || r.disabled():
-		c.Add(importing.Ignored, r.Place, "fence device %s: it is stopped, or stonith-enabled is false", r)
+		c.Add(importing.Ignored, r.Place, "fence device %s: it is stopped, or fencing is disabled", r)
 		return false
 	case r.unit.refused():
 		why = "a part of its definition, or of its group, is refused"
@@ -87,7 +89,7 @@ func (c *cluster) usable(r *resource) bool {
 		why = "srrd needs a device that switches the power off, and reports that"
 	case !agentName.MatchString(r.kind):
 		why = "srrd runs only the agents of the package fence-agents"
-	case !among(cmp.Or(r.parameters.text("pcmk_off_action"), "off"), "off"):
+	case cmp.Or(r.parameters.text("pcmk_off_action"), "off") != "off":
 		why = "pcmk_off_action replaces the action off"
 	}
 	device := fenceagent.Device{Agent: r.kind}

@@ -110,7 +110,7 @@ func (c *cluster) steps(dir string) []step {
 		steps = append(steps, newStep("Copy "+path(fenceDir)+" to /etc/srr/fence on each node, with mode 600 for its files. Then, on one node:",
 			"srrctl config apply "+path(settingsFile)))
 	}
-	steps = append(steps, newStep("Stop Pacemaker, Corosync, and any SBD or DRBD on all nodes, and disable them at boot. The services are down from here on."))
+	steps = append(steps, newStep("Stop the resources, then Pacemaker, Corosync, and any SBD or DRBD on all nodes, and disable them at boot. What was refused stays down."))
 	if c.needsVoter() {
 		steps = slices.Insert(steps, c.voterPosition(steps), c.voterStep())
 	}

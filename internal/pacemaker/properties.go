@@ -57,7 +57,7 @@ func (c *cluster) readProperty(v value) {
 		"pe-error-series-max pe-warn-series-max pe-input-series-max"
 	boolean := isTrue(v.text) || isFalse(v.text)
 	switch {
-	case v.name == "cluster-name", boolean && among(v.name, "stonith-enabled symmetric-cluster stop-all-resources have-watchdog"):
+	case v.name == "cluster-name", boolean && among(v.name, "fencing-enabled stonith-enabled symmetric-cluster stop-all-resources have-watchdog"):
 	case v.name == "maintenance-mode" && isFalse(v.text), v.name == "placement-strategy" && v.text == "default", v.name == "no-quorum-policy" && v.text == "stop":
 	case among(v.name, bookkeeping):
 		c.Add(importing.Needless, v.Place, "property %s", v.name)
@@ -98,6 +98,7 @@ func (c *cluster) noteDifferences() {
 	}
 	c.Add(importing.Changed, at, "the status section is not read: services start on their best node, without fail counts; among equal nodes srrd chooses by lot, and does not rebalance")
 	c.Add(importing.Changed, at, "without migration-threshold a service fails over after 3 restarts; restarts count for 10 minutes, and without failure-timeout a node is tried again after 10 minutes")
+	c.Add(importing.Changed, at, "each service lists its nodes, so a node that you add later runs none until you list it")
 	c.Add(importing.Changed, at, "an operation without a timeout gets the one that its agent or unit advises, instead of 20 s")
 	if slices.ContainsFunc(units, func(u *unit) bool { return len(u.services) > 1 }) {
 		c.Add(importing.Changed, at, "a group runs whole or not at all: if a critical member can run on no node, the others stop too")

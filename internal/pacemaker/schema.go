@@ -74,11 +74,19 @@ func (c *cluster) noteUnknown(e *element) {
 }
 
 // among reports whether a word is in a list that is separated by spaces.
-func among(word, words string) bool { return slices.Contains(strings.Fields(words), word) }
+func among(word, words string) bool {
+	for listed := range strings.FieldsSeq(words) {
+		if listed == word {
+			return true
+		}
+	}
+	return false
+}
 
 // resolveReferences replaces each element that has an id-ref by a copy of the one that it names. One that names nothing
 // keeps its id-ref, which unknown reports.
 func (c *cluster) resolveReferences() error {
+	const copyCost = 10
 	type key struct{ name, id string }
 	targets := map[key]*element{}
 	c.configuration.walk(func(e *element) {
@@ -88,8 +96,8 @@ func (c *cluster) resolveReferences() error {
 	})
 	var expand func(e *element, depth int) (*element, error)
 	expand = func(e *element, depth int) (_ *element, err error) {
-		if depth > maxDepth || !c.spend(1) {
-			return nil, e.Errorf("the references of id-ref form a cycle, or expand to more than %d elements", maxWork)
+		if depth > maxDepth || !c.spend(copyCost) {
+			return nil, e.Errorf("the references of id-ref form a cycle, or the configuration expands to more than %d elements", maxWork/copyCost)
 		}
 		copied := *e
 		if target := targets[key{e.name, e.attr("id-ref")}]; target != nil {

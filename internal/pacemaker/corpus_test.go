@@ -95,7 +95,7 @@ func placementIn(c *cluster, status string) map[string]*node {
 }
 
 // explanations are the notes that state a difference of placement.
-var explanations = regexp.MustCompile(`no order between groups|optional colocation|becomes avoid|does not avoid|left by a move|becomes weights|` +
+var explanations = regexp.MustCompile(`no order between groups|optional colocation|becomes avoid|does not avoid|left by a move|` +
 	`does not manage the clone|runs no part of the group|becomes a ban|is not a server|outweighs only some|activate: manual from the group|resource-stickiness`)
 
 func comparePlacement(t *testing.T, name string, c *cluster, summary string, counts map[string]int) {
@@ -103,13 +103,15 @@ func comparePlacement(t *testing.T, name string, c *cluster, summary string, cou
 	current, _, _ = strings.Cut(current, "Transition Summary")
 	var online []*node
 	if m := onlineNodes.FindStringSubmatch(revised); m != nil {
-		online = slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return !among(n.uname, m[1]) })
+		online = slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool {
+			return !among(n.uname, m[1]) || strings.Contains(summary, "do_shutdown on "+n.uname+"\n")
+		})
 	}
 	before, want := placementIn(c, current), placementIn(c, revised)
 	got := simulate(t, c, online, before)
 	for _, u := range c.imported() {
-		if slices.ContainsFunc(u.members(), (*resource).promotable) {
-			counts["group: not compared, the agent's score decides"]++
+		if slices.ContainsFunc(u.members(), (*resource).promotable) || len(u.pings) > 0 {
+			counts["group: not compared, a promotion score or ping decides"]++
 			continue
 		}
 		verdict, difference := "group: same services on the same node", ""
@@ -157,7 +159,7 @@ func simulate(t *testing.T, c *cluster, online []*node, before map[string]*node)
 		}
 	}
 	settle := func() {
-		if err := w.Run(nil, w.Queue.Now()+90*time.Second, func() bool { return false }); err != nil {
+		if err := w.Run(nil, w.Queue.Now()+30*time.Second, func() bool { return false }); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -183,11 +185,17 @@ func simulate(t *testing.T, c *cluster, online []*node, before map[string]*node)
 		w.Host(n.name).PowerOn()
 	}
 	settle()
-	for _, verb := range []string{"move %s %s", "unmove %s%.0s"} {
-		for _, u := range c.imported() {
-			if n := before[u.anchor().from.id]; slices.Contains(online, n) && slices.Contains(u.nodes, n) {
-				do("do %s %s", n.name, fmt.Sprintf(verb, u.anchor().name, n.name))
-			}
+	var undo []string
+	for _, u := range c.imported() {
+		if n := before[u.anchor().from.id]; slices.Contains(online, n) && slices.Contains(u.nodes, n) {
+			do("do %s move %s %s", n.name, u.anchor().name, n.name)
+			undo = append(undo, fmt.Sprintf("do %s unmove %s", n.name, u.anchor().name))
+		}
+	}
+	if len(undo) > 0 {
+		settle()
+		for _, command := range undo {
+			do("%s", command)
 		}
 		settle()
 	}

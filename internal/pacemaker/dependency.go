@@ -1,8 +1,6 @@
 package pacemaker
 
-import (
-	"slices"
-)
+import "slices"
 
 func dependencies(s *service) []*service { return s.dependsOn }
 

@@ -217,6 +217,7 @@ func TestMapping(t *testing.T) {
 		"shared disk":     {cib{resources: filesystem("/dev/sdb")}, []string{"exclusion: strict", "shared: true watchdog: required", "srrctl node add witness=ADDRESS"}},
 		"mount after ip":  {cib{resources: drbd + wrap("group", "g", dummy("a"), filesystem("/dev/drbd/by-res/r0"), dummy("b")), constraints: onDRBD}, []string{"fs: group: g nodes: [db1, db2] depends-on: [a] exclusion: strict mirror:", "b: group: g nodes: [db1, db2] depends-on: [fs]"}},
 		"raw DRBD device": {cib{resources: drbd + wrap("group", "g", dummy("a", params("path=/dev/drbd0"))), constraints: onDRBD}, []string{"depends-on: [disk]", "path: /dev/srr/disk", "!mount:"}},
+		"LVM on DRBD":     {cib{resources: drbd + wrap("group", "g", primitive("vg", "ocf:heartbeat:LVM-activate"), filesystem("/dev/vg/data")), constraints: onDRBD}, []string{"depends-on: [disk]", "change the filter in lvm.conf", "!watchdog"}},
 		"foreign DRBD":    {cib{resources: filesystem("/dev/drbd0")}, []string{"names a DRBD device", refused}},
 		"mount by UUID":   {cib{resources: drbd + wrap("group", "g", filesystem("UUID=1")), constraints: onDRBD}, []string{"by label or UUID", refused}},
 		"fencing off":     {cib{resources: dummy("a") + pdu("p")}, []string{"fencing is disabled", "!settings.yaml", "!on-stop-failure"}},

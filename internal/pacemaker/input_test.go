@@ -52,7 +52,7 @@ func TestBadInput(t *testing.T) {
 		"drbdadm dump-xml > drbd.xml":                    with("resource r0 {\n}"),
 		"cib.xml:4: the id a is also used in line 3":     with(string(cib{resources: dummy("a") + dummy("a")}.source().Data)),
 		"form a cycle":                                   with(`<configuration><rule id="r"><rule id-ref="r"/></rule></configuration>`),
-		"expands to more than":                            with("<configuration>" + doubling.String() + "</configuration>"),
+		"expands to more than":                           with("<configuration>" + doubling.String() + "</configuration>"),
 		"too many combinations":                          with(string(cib{resources: many.String(), constraints: "<rsc_order>" + set("", all...) + set("", all...) + "</rsc_order>"}.source().Data)),
 		"add --peers db1=ADDRESS,db2=ADDRESS":            {good},
 		"none of the files is a CIB":                     {corosync},

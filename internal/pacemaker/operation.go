@@ -77,7 +77,7 @@ func (c *cluster) readOperations(r *resource) {
 		op.noteSettings(u)
 	}
 	switch {
-	case s == nil && len(r.operations) > 0:
+	case s == nil && len(r.operations)+len(c.operationDefaults) > 0:
 		u.notes.Add(importing.Needless, r.Place, "the operations of %s: srrd does the work of this agent itself, with its own timeouts", r)
 	case s != nil:
 		s.takeMonitors(monitors)

@@ -71,13 +71,13 @@ func (c *cluster) translate(u *unit) {
 	if len(u.services) > 1 {
 		u.name = c.groupName(u)
 	}
-	c.chooseExclusion(u)
 	for _, r := range members {
 		c.readMeta(r)
 		c.readOperations(r)
 	}
 	c.applyOptionalOrders(u)
 	c.linkServices(u)
+	c.chooseExclusion(u)
 	u.markManual()
 	u.markOptional()
 	c.rankNodes(u)
@@ -193,15 +193,16 @@ func (s *service) passwordFile() string { return "passwords/" + s.name + ".yaml"
 
 // chooseExclusion makes a unit strict if Pacemaker did not let it run twice, or if that would destroy data.
 func (c *cluster) chooseExclusion(u *unit) {
-	mirrored, storage, roles := false, false, false
+	u.strict = c.fencingEnabled() || c.stopsWithoutQuorum()
 	for _, s := range u.services {
-		mirrored = mirrored || s.mirror != nil
-		roles = roles || s.from.promotable()
-		if s.ocf.Storage() || strings.HasSuffix(s.systemdUnit, ".mount") {
-			storage = true
-			u.sharedDisk = u.sharedDisk || !among(s.parameters["fstype"], "nfs nfs4 cifs smbfs glusterfs ceph tmpfs none")
+		storage := s.ocf.Storage() || strings.HasSuffix(s.systemdUnit, ".mount")
+		u.strict = u.strict || storage || s.mirror != nil || s.from.promotable()
+		if storage && !among(s.parameters["fstype"], "nfs nfs4 cifs smbfs glusterfs ceph tmpfs none") && !s.onMirror() {
+			u.sharedDisk = true
 		}
 	}
-	u.sharedDisk = u.sharedDisk && !mirrored
-	u.strict = mirrored || storage || roles || c.fencingEnabled() || c.stopsWithoutQuorum()
+}
+
+func (s *service) onMirror() bool {
+	return slices.ContainsFunc(s.from.unit.services, func(t *service) bool { return t.mirror != nil && reaches(s, t, dependencies) })
 }

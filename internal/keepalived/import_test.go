@@ -14,6 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"srr/internal/config"
+	"srr/internal/importing"
 )
 
 var update = flag.Bool("update", false, "write the goldens anew")
@@ -228,7 +229,7 @@ func TestWriteKeepsWhatExists(t *testing.T) {
 	}
 	dir := t.TempDir()
 	mine := filepath.Join(dir, "b", "srr.yaml")
-	if err := (File{Text: "mine"}).write(mine); err != nil {
+	if err := importing.Write(dir, []File{{Name: "b/srr.yaml", Text: "mine"}}, false); err != nil {
 		t.Fatal(err)
 	}
 	err = r.Write(dir, false)

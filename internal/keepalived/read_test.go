@@ -101,7 +101,7 @@ func TestUnreadable(t *testing.T) {
 func TestDisk(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "copy [1]")
 	for name, text := range map[string]string{"f": "include *.conf", "a.conf": "a", "b.conf/c": "c", "g": "include pipe", "h": "include loop/h"} {
-		if err := (File{Text: text}).write(filepath.Join(dir, name)); err != nil {
+		if err := importing.Write(dir, []File{{Name: name, Text: text}}, false); err != nil {
 			t.Fatal(err)
 		}
 	}

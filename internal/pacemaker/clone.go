@@ -9,13 +9,15 @@ import (
 )
 
 // clusterAgents need Corosync or Pacemaker themselves, or coordinate their instances through them.
-const clusterAgents = "controld o2cb lvmlockd clvm clvmd cmirrord CTDB remote attribute ClusterMon SysInfo SystemHealth HealthCPU HealthIOWait " +
+const clusterAgents = "controld o2cb lvmlockd clvm clvmd cmirrord CTDB attribute ClusterMon SysInfo SystemHealth HealthCPU HealthIOWait " +
 	"HealthSMART ifspeed ethmonitor NodeUtilization storage-mon azure-events azure-events-az booth-site drbd-attr " +
 	"pgsqlms galera rabbitmq-cluster rabbitmq-server-ha ag SAPHana SAPHanaController SAPHanaTopology SAPHanaFilesystem"
 
 // checkAgent refuses a primitive that srrd cannot run in any form.
 func (r *resource) checkAgent() {
 	switch {
+	case r.isOCF("remote"):
+		r.unit.refuse(r.Place, "%s is a remote node, and srrd has none: imported services run only on the servers", r)
 	case r.isOCF(clusterAgents) || r.isOCF("ping pingd") && !r.cloned():
 		r.unit.refuse(r.Place, "the agent %s of %s works only with Pacemaker", clip(r.agent()), r)
 	case r.isOCF("Filesystem") && among(r.parameters.text("fstype"), "gfs gfs2 ocfs2"):

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"srr/internal/config"
+	"srr/internal/importing"
 	core "srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/script"
@@ -96,7 +97,7 @@ func placementIn(c *cluster, status string) map[string]*node {
 
 // explanations are the notes that state a difference of placement.
 var explanations = regexp.MustCompile(`no order between groups|optional colocation|becomes avoid|does not avoid|left by a move|` +
-	`does not manage the clone|runs no part of the group|becomes a ban|is not a server|outweighs only some|activate: manual from the group|resource-stickiness`)
+	`does not manage the clone|runs no part of the group|becomes a ban|is not a server|outweighs only some|activate: manual from the group|resource-stickiness|multiple-active`)
 
 func comparePlacement(t *testing.T, name string, c *cluster, summary string, counts map[string]int) {
 	current, revised, _ := strings.Cut(summary, "Revised Cluster Status")
@@ -122,13 +123,16 @@ func comparePlacement(t *testing.T, name string, c *cluster, summary string, cou
 			case ours == theirs:
 			case ours != nil && theirs != nil && together && slices.Contains(u.nodes, theirs) && u.preference[ours] == u.preference[theirs]:
 				verdict = "group: same services together, on another of equal nodes"
+				if s == u.anchor() && len(u.scores) > 0 {
+					t.Logf("%s: %s has location constraints, and %s ties with Pacemaker's %s", name, u.name, ours.name, theirs.name)
+				}
 			default:
 				difference = fmt.Sprintf("%s runs on %q, with Pacemaker on %q", s.name, cmp.Or(ours, &node{}).name, cmp.Or(theirs, &node{}).name)
 			}
 		}
 		if difference != "" {
 			verdict = "group: differs, as a note states"
-			if note := explanation(u); note != "" {
+			if note := explanation(c, u, want[u.anchor().from.id]); note != "" {
 				t.Logf("%s: %s: %s", name, difference, note)
 			} else {
 				verdict = "group: differs without a note"
@@ -139,7 +143,14 @@ func comparePlacement(t *testing.T, name string, c *cluster, summary string, cou
 	}
 }
 
-func explanation(u *unit) string {
+func explanation(c *cluster, u *unit, pacemakers *node) string {
+	const onlyServers = "imported services run only on the servers"
+	for _, other := range c.units {
+		stated := slices.ContainsFunc(other.refusals, func(n importing.Note) bool { return strings.Contains(n.Text, onlyServers) })
+		if stated && pacemakers != nil && !slices.Contains(c.nodes, pacemakers) {
+			return onlyServers
+		}
+	}
 	for _, note := range u.notes {
 		if found := explanations.FindString(note.Text); found != "" {
 			return found

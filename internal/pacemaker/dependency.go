@@ -15,7 +15,15 @@ func (c *cluster) linkServices(u *unit) {
 			}
 		}
 	}
-	// A mirror that mounts takes the place of its Filesystem. What lay between DRBD and the Filesystem now precedes both.
+	// A mirror that mounts takes the place of its Filesystem. What lay between DRBD and the Filesystem now precedes both,
+	// and still follows whatever preceded DRBD.
+	for _, r := range u.members() {
+		for _, drbd := range slices.Clone(r.after) {
+			if drbd.isDRBD() {
+				r.after = appendNew(r.after, drbd.after...)
+			}
+		}
+	}
 	for _, onDRBD := range []bool{false, true} {
 		for _, r := range u.members() {
 			for _, first := range r.after {

@@ -178,11 +178,8 @@ var drbdPath = regexp.MustCompile(`/dev/drbd[\w./-]*`)
 func (c *cluster) redirect(s *service, v value) string {
 	r, u := s.from, s.from.unit
 	mirrored := slices.ContainsFunc(u.members(), (*resource).isDRBD)
-	switch {
-	case mirrored && r.isOCF("Filesystem") && v.name == "device" && byContent.MatchString(v.text):
+	if mirrored && r.isOCF("Filesystem") && v.name == "device" && byContent.MatchString(v.text) {
 		u.refuse(v.Place, "%s finds its device by label or UUID, which the backing device of a mirror has too; name the DRBD device instead", r)
-	case mirrored && r.isOCF("LVM LVM-activate ZFS"):
-		u.changed(r.Place, "%s: LVM or ZFS must look for its devices in /dev/srr, and must ignore the backing devices; change the filter in lvm.conf", r)
 	}
 	return drbdPath.ReplaceAllStringFunc(v.text, func(path string) string {
 		disk := find(u.services, func(t *service) bool { return t.mirror != nil && slices.Contains(t.mirror.paths, path) })

@@ -187,7 +187,7 @@ func (c *cluster) addFenceEntries(r *resource, n *node) {
 		}
 	}
 	if len(dropped) > 0 {
-		c.Add(importing.LeftOut, r.Place, "%s of fence device %s: srrd powers off without a delay, since two nodes never fence each other", list(dropped), r)
+		c.Add(importing.LeftOut, r.Place, "%s of fence device %s: srrd only powers off, with its own timeouts, and needs no delay: two nodes never fence each other", list(dropped), r)
 	}
 	c.Add(importing.Changed, r.Place, "fence device %s is used once srrctl fence has verified it, and the node stays off; its operations and meta attributes are not imported", r)
 	key := cmp.Or(r.parameters.text("pcmk_host_argument"), "plug")

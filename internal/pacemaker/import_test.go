@@ -218,10 +218,14 @@ func TestMapping(t *testing.T) {
 		"mount after ip":  {cib{resources: drbd + wrap("group", "g", dummy("a"), filesystem("/dev/drbd/by-res/r0"), dummy("b")), constraints: onDRBD}, []string{"fs: group: g nodes: [db1, db2] depends-on: [a] exclusion: strict mirror:", "b: group: g nodes: [db1, db2] depends-on: [fs]"}},
 		"raw DRBD device": {cib{resources: drbd + wrap("group", "g", dummy("a", params("path=/dev/drbd0"))), constraints: onDRBD}, []string{"depends-on: [disk]", "path: /dev/srr/disk", "!mount:"}},
 		"LVM on DRBD":     {cib{resources: drbd + wrap("group", "g", primitive("vg", "ocf:heartbeat:LVM-activate"), filesystem("/dev/vg/data")), constraints: onDRBD}, []string{"depends-on: [disk]", "change the filter in lvm.conf", "!watchdog"}},
-		"foreign DRBD":    {cib{resources: filesystem("/dev/drbd0")}, []string{"names a DRBD device", refused}},
-		"mount by UUID":   {cib{resources: drbd + wrap("group", "g", filesystem("UUID=1")), constraints: onDRBD}, []string{"by label or UUID", refused}},
-		"fencing off":     {cib{resources: dummy("a") + pdu("p")}, []string{"fencing is disabled", "!settings.yaml", "!on-stop-failure"}},
-		"alternatives":    {cib{properties: "fencing-enabled=true", resources: dummy("a") + pdu("p") + pdu("q")}, []string{"[fence/db1-2] ip=p password=hunter2 plug=2", "no alternative devices", "!ip=q", "on-stop-failure: fence"}},
+		"start before DRBD": {
+			cib{resources: drbd + dummy("a") + wrap("group", "g", dummy("b"), filesystem("/dev/drbd0")), constraints: onDRBD + `<rsc_colocation id="x" rsc="g" with-rsc="a" score="INFINITY"/><rsc_order id="y" first="a" then="ms"/>`},
+			[]string{"b: group: g nodes: [db1, db2] depends-on: [a]", "fs: group: g nodes: [db1, db2] depends-on: [b]"},
+		},
+		"foreign DRBD":  {cib{resources: filesystem("/dev/drbd0")}, []string{"names a DRBD device", refused}},
+		"mount by UUID": {cib{resources: drbd + wrap("group", "g", filesystem("UUID=1")), constraints: onDRBD}, []string{"by label or UUID", refused}},
+		"fencing off":   {cib{resources: dummy("a") + pdu("p")}, []string{"fencing is disabled", "!settings.yaml", "!on-stop-failure"}},
+		"alternatives":  {cib{properties: "fencing-enabled=true", resources: dummy("a") + pdu("p") + pdu("q")}, []string{"[fence/db1-2] ip=p password=hunter2 plug=2", "no alternative devices", "!ip=q", "on-stop-failure: fence"}},
 		"fencing levels": {
 			cib{properties: fenced, resources: dummy("a") + pdu("p") + pdu("q") + primitive("k", "stonith:fence_kdump"), sections: `<fencing-topology><fencing-level id="two" target="db2" index="2" devices="p,q"/><fencing-level id="one" target="db2" index="1" devices="k"/></fencing-topology>`},
 			[]string{"[fence/db2] ip=p", "[fence/db2-2] ip=q", "fencing-level one:", "!fencing-level two:"},

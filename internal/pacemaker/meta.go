@@ -20,7 +20,7 @@ func (r *resource) checkMeta() {
 		case v.name == "is-managed" && isFalse(text), v.name == "maintenance" && isTrue(text):
 			r.unit.refuse(v.Place, "%s is not managed (%s), and srrd would start and stop it; let Pacemaker manage it, and export the CIB again", r, v.name)
 		case v.name == "remote-node", v.name == "container":
-			r.unit.refuse(v.Place, "%s has %s, and srrd has no guest nodes", r, v.name)
+			r.unit.refuse(v.Place, "%s has %s, and srrd has no guest nodes: imported services run only on the servers", r, v.name)
 		case v.name == "target-role" && !among(text, "started stopped master promoted default"):
 			r.unit.refuse(v.Place, "the target-role of %s keeps it from being promoted, or is not understood", r)
 		case among(v.name, "clone-node-max promoted-node-max master-node-max") && text != "1" && r.promotable():
@@ -48,7 +48,7 @@ func (c *cluster) readMeta(r *resource) {
 		case v.name == "allow-migrate":
 			u.leftOut(v.Place, "meta attribute allow-migrate: srrd has no live migration, so a move is a stop and a start")
 		case v.name == "multiple-active":
-			u.leftOut(v.Place, "meta attribute multiple-active: srrd stops the instances that it did not start")
+			u.leftOut(v.Place, "meta attribute multiple-active: srrd stops the instances that it did not start, and then runs one")
 		case v.name == "requires":
 			u.leftOut(v.Place, "meta attribute requires: a strict service needs a quorum, and any other needs nothing")
 		default:

@@ -2,6 +2,7 @@ package pacemaker
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"srr/internal/importing"
@@ -92,7 +93,7 @@ func (c *cluster) order(o ordering) {
 		u.leftOut(o.Place, "%s (%s %s, then %s %s): services stop in the reverse order of their starts", o.label(), clip(o.firstAction), o.first, clip(o.thenAction), o.then)
 	case o.first.unit != u || o.then.cloned():
 		u.leftOut(o.Place, "%s: srrd has no order between groups, so %s starts without waiting for %s, and does not stop with it", o.label(), o.then, o.first)
-	case o.then.promotable() && o.thenAction == "start":
+	case o.then.promotable() && o.thenAction == "start" && !slices.ContainsFunc(o.then.members, (*resource).isDRBD):
 		u.leftOut(o.Place, "%s: the instances of %s start on all nodes without waiting for %s", o.label(), o.then, o.first)
 	case !mandatory:
 		u.optional = append(u.optional, o)

@@ -75,7 +75,7 @@ func (r *Result) Report(w io.Writer, dir string) {
 	if len(r.Files) == 0 {
 		return
 	}
-	fmt.Fprint(w, "\nNext, as root, after you have reviewed the files and the list above (the guide is docs/from-pacemaker.md):\n")
+	fmt.Fprint(w, "\nNext, as root, after you have reviewed the files and the list above (see docs/pacemaker.md):\n")
 	for i, step := range c.steps(dir) {
 		fmt.Fprintf(w, "  %d. %s\n", i+1, strings.ReplaceAll(importing.Printable(step.text)+step.commands, "\n", "\n       "))
 	}

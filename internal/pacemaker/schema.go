@@ -60,7 +60,7 @@ func (c *cluster) unknown(e *element) (at importing.Place, what string) {
 		if !among(child.name, known.children) {
 			return child.Place, fmt.Sprintf("the element %s in %s is not understood", clip(child.name), e.label())
 		}
-		if at, what = c.unknown(child); what != "" {
+		if at, what := c.unknown(child); what != "" {
 			return at, what
 		}
 	}
@@ -108,7 +108,8 @@ func (c *cluster) resolveReferences() error {
 		}
 		copied.children = slices.Clone(copied.children)
 		for i, child := range copied.children {
-			if copied.children[i], err = expand(child, depth+1); err != nil {
+			copied.children[i], err = expand(child, depth+1)
+			if err != nil {
 				return nil, err
 			}
 		}

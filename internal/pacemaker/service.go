@@ -106,6 +106,9 @@ func (c *cluster) translateAgent(r *resource) {
 	default:
 		s.ocf = ocf.Name(r.agent())
 		c.takeParameters(s)
+		if r.isOCF("LVM LVM-activate ZFS") && slices.ContainsFunc(u.members(), (*resource).isDRBD) {
+			u.changed(r.Place, "%s: LVM or ZFS must look for its devices in /dev/srr, and must ignore the backing devices; change the filter in lvm.conf", r)
+		}
 		if r.provider == "pacemaker" {
 			u.changed(r.Place, "the agent %s of %s is part of Pacemaker: keep it installed", clip(r.agent()), r)
 		}

@@ -24,7 +24,7 @@ func (q *Quorum) startStorageWorker(ctx context.Context, device string) (storage
 }
 
 // CheckStorage returns why a path cannot be the storage witness of this server, with the remedy. It writes nothing, needs
-// no voters, and may take five seconds, so it is not for the loop.
+// no voters, and may wait for hung storage, so it is not for the loop.
 func (q *Quorum) CheckStorage(ctx context.Context, path string) error {
 	return q.storage.Check(ctx, StorageCluster(q.host.Config().Config), path)
 }
@@ -34,11 +34,9 @@ func StorageCluster(c *config.Config) storagewitness.Cluster {
 	return storagewitness.Cluster{Name: c.Cluster, Addresses: c.OwnAddresses(), Devices: c.OwnDevices()}
 }
 
-// setIsolated passes on whether the core is cut off. It is called in the loop. On a LAN without a router that only means
-// that the peer is silent, which is no reason to delay the bid.
-func (q *Quorum) setIsolated(cutOff bool) {
-	isolated := cutOff && !q.host.Config().Join.StartWhenCutOff
-	if q.leases().isolated.Swap(isolated) != isolated {
+// SetIsolated says whether this node has lost its network, and so lets its peer win a race. It is called in the loop.
+func (q *Quorum) SetIsolated(isolated bool) {
+	if l := q.leases(); l != nil && l.isolated.Swap(isolated) != isolated {
 		q.Wake()
 	}
 }

@@ -140,7 +140,7 @@ func (c *cluster) voterPosition(steps []step) int {
 func (c *cluster) voterStep() step {
 	const witness = "srrctl node add witness=%s --witness"
 	if len(c.nodes) == 1 {
-		return newStep("Strict services need three voters. Add two servers or witnesses with srrctl node add.")
+		return newStep("Strict services need three voters. Add two servers or witnesses:", fmt.Sprintf(witness, "ADDRESS"))
 	}
 	storage := "srrctl quorum set " + strings.Join(names(c.nodes), " ") + " lun="
 	if disk := c.sbdDevice(); disk != "" {

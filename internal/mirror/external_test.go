@@ -51,3 +51,11 @@ func TestGrowthSynchronizesThePadding(t *testing.T) {
 		t.Errorf("%s, %v", r.String(), err)
 	}
 }
+
+// TestDistrustedSuppliesNothing: the primary still counts it as up to date until it has reconnected.
+func TestDistrustedSuppliesNothing(t *testing.T) {
+	h := Head{Epoch: 7, Boot: "b", Generation: 5, Sector: SectorSize}
+	if !NewGate(h, "b").Supplies(7, 5, false) || NewGate(h.Distrust("mounted"), "b").Supplies(7, 5, false) {
+		t.Error("only the unchanged replica may supply reads and repairs")
+	}
+}

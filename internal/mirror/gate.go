@@ -133,8 +133,8 @@ func (g *Gate) Supplies(epoch, generation uint64, donor bool) bool {
 	h := g.head
 	// A new epoch does not rely on writes that were never flushed, so a donor may have lost them.
 	current := h.Epoch == epoch && !g.CacheLost() || donor && h.Epoch < epoch
-	// An up-to-date replica without a generation was checked when it connected.
-	restored := h.Generation < generation && (h.Generation != 0 || donor)
+	// An up-to-date replica without a generation was checked when it connected, unless Distrust has taken that since.
+	restored := h.Generation < generation && (h.Generation != 0 || donor || h.External())
 	return current && !restored
 }
 

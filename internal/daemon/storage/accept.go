@@ -133,6 +133,7 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 		loss = "the replica of " + c.Node + " was restored from a snapshot or backup. What was written since then is not on it; the other replicas are set aside"
 		if h.Suspect != "" {
 			loss = "the replica of " + c.Node + " was written or restored outside SRR. The disk continues with its present content, so check the file system and the data; the other replicas are set aside"
+			r.Of(c.Node).New, r.Of(c.Node).Overwrite = false, false // It exists, even if no primary has recorded that.
 		}
 		err = r.Accept(c.Node, time.Now())
 	default:

@@ -111,3 +111,16 @@ func TestAcceptInterruptedResync(t *testing.T) {
 		}
 	}
 }
+
+// TestAcceptBeforeFirstStart: the adopted device was changed while the record still lists its replica as new.
+func TestAcceptBeforeFirstStart(t *testing.T) {
+	r := mirror.Record{Mirror: "m", Copies: []mirror.Replica{{Node: "n1", ID: "a", Good: true, New: true, Overwrite: true}}}
+	r.Externalize(4<<20, mirror.SectorSize)
+	h := r.NewHead(&r.Copies[0], mirror.Geometry{Size: r.Size}).Distrust("mounted")
+	j := job(api.MirrorAccept, "n1")
+	j.Accepted = true
+	data, err := survey{found: map[string]*server.Inspection{"n1": {Head: &h}}}.accept(j, lease.Value{Data: r.String()})
+	if got, _ := mirror.Parse(data); err != nil || got.MayStartFrom("n1", h.Generation) != nil || got.Of("n1").Overwrite {
+		t.Errorf("%s, %v", data, err)
+	}
+}

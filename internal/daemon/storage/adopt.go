@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"srr/internal/api"
 	"srr/internal/lease"
@@ -41,7 +42,7 @@ func (st *Storage) adoptDevice(ctx context.Context, c *mirrorJob) (api.Reply, er
 		return api.Reply{}, err
 	}
 	st.awaitShown(ctx, c.Service, mirror.Change{Node: c.Node, ID: replicaID})
-	size := a.answers[0].Candidate.Size()
+	size := a.size()
 	return api.Reply{Text: fmt.Sprintf("%s has adopted %s of %s, with %s (%d bytes). That is its only replica, and no other device was changed. For each further one: srrctl mirror add %[1]s NODE --overwrite",
 		c.Service, c.spec.Device, c.Node, api.ByteSize(size), size)}, nil
 }
@@ -52,6 +53,8 @@ type adoption struct {
 	nodes   []string // the adopting one comes first
 	answers []server.Response
 	failed  []error
+	// replaced is the existing record, if it has a replica on the device.
+	replaced *mirror.Record
 
 	obstacles []string // no flag overrides them
 	doubts    []string // the operator may accept them
@@ -61,7 +64,11 @@ type adoption struct {
 // record returns the record of the new mirror, or refuses.
 func (a *adoption) record(k lease.Value, mirrorID, replicaID string) (string, error) {
 	old, _ := mirror.Parse(k.Data) // k.Data says whether there is one
-	if err := a.judge(k.Data != "", old.External() && old.Of(a.Node) != nil); err != nil {
+	a.replaced = nil
+	if old.External() && old.Of(a.Node) != nil {
+		a.replaced = &old
+	}
+	if err := a.judge(k.Data != ""); err != nil {
 		return "", err
 	}
 	own := a.answers[0].Candidate
@@ -69,13 +76,21 @@ func (a *adoption) record(k lease.Value, mirrorID, replicaID string) (string, er
 		Mirror: mirrorID, Losses: k.Recoveries, Adopted: own.Fingerprint,
 		Copies: []mirror.Replica{{Node: a.Node, ID: replicaID, Good: true, New: true, Overwrite: a.Overwrite}},
 	}
-	r.Externalize(own.Size(), own.Sector)
+	r.Externalize(a.size(), own.Sector)
 	return r.String(), nil
 }
 
-// judge refuses unless the device is known to have the newest data, or the operator accepts the doubts. With listed,
-// the existing record has a replica on it.
-func (a *adoption) judge(recorded, listed bool) error {
+// size is that of the adopted data. DRBD's metadata does not know that the replaced mirror has grown.
+func (a *adoption) size() int64 {
+	own := a.answers[0].Candidate
+	if a.replaced != nil && a.replaced.Usable() <= own.Room {
+		return max(own.Size(), a.replaced.Usable())
+	}
+	return own.Size()
+}
+
+// judge refuses unless the device is known to have the newest data, or the operator accepts the doubts.
+func (a *adoption) judge(recorded bool) error {
 	own, err := candidate(a.answers[0], a.failed[0])
 	if err != nil {
 		return &api.Refusal{Rule: "mirror", Text: "the device of " + a.Node + " cannot be adopted: " + err.Error(), Advice: "fix that, and give the command again"}
@@ -91,9 +106,10 @@ func (a *adoption) judge(recorded, listed bool) error {
 	if existing != nil {
 		a.doubts = append(a.doubts, "the existing mirror is replaced; writes that only its other replicas have are not used")
 	}
+	a.judgeReplica()
 	a.judgeOwn(own)
 	a.judgePeers(own)
-	if listed || own.Mirror != "" { // SRR may have resynced the device since DRBD left it.
+	if a.replaced != nil || own.Mirror != "" { // SRR may have resynced the device since DRBD left it.
 		a.doubts = append(a.doubts, a.stale...)
 	} else {
 		a.obstacles = append(a.obstacles, a.stale...)
@@ -141,6 +157,17 @@ func (a *adoption) existing(recorded bool) (list []string) {
 		}
 	}
 	return list
+}
+
+// judgeReplica adds what the voters know of the device. DRBD's metadata says nothing about the time since the first adoption.
+func (a *adoption) judgeReplica() {
+	if a.replaced == nil || a.replaced.Of(a.Node).Good {
+		return
+	}
+	a.doubts = append(a.doubts, "the device is NOT UP TO DATE; the disk "+a.replaced.Lacks(a.Node, time.Now()))
+	if a.replaced.Of(a.Node).Mixed {
+		a.doubts = append(a.doubts, a.Node+": a resync may have been interrupted, which leaves an inconsistent mix of old and new blocks")
+	}
 }
 
 func (a *adoption) judgeOwn(own *server.Candidate) {

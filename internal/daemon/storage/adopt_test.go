@@ -72,3 +72,42 @@ func TestAdoption(t *testing.T) {
 		}
 	}
 }
+
+// again adopts the device of n1, which has a replica in the record.
+func again(old mirror.Record, size int64, accepted bool) (mirror.Record, error) {
+	old.Mirror = "m"
+	old.Externalize(size, mirror.SectorSize)
+	current := leftByDRBD(func(*drbd.Superblock) {})
+	a := adoption{
+		MirrorChange: &api.MirrorChange{Service: "disk", Node: "n1", Accepted: accepted, Overwrite: true},
+		nodes:        []string{"n1", "n2"}, answers: []server.Response{current, current}, failed: []error{nil, nil},
+	}
+	data, err := a.record(lease.Value{Data: old.String()}, "m2", "a")
+	r, _ := mirror.Parse(data)
+	return r, err
+}
+
+// TestAdoptionKeepsTheSize: DRBD's external metadata still has the size from before the mirror has grown.
+func TestAdoptionKeepsTheSize(t *testing.T) {
+	const ofDRBD = 4<<20 + 512
+	for size, want := range map[int64]int64{6 << 20: 6 << 20, 2 << 20: ofDRBD, 16 << 20: ofDRBD} {
+		r, err := again(mirror.Record{Copies: []mirror.Replica{{Node: "n1", Good: true}}}, size, true)
+		if err != nil || r.Usable() != want {
+			t.Errorf("a mirror of %d bytes has %d afterwards: %v", size, r.Usable(), err)
+		}
+	}
+}
+
+// TestAdoptionOfOutdatedReplica: DRBD's metadata calls both replicas up to date, however old one is by now.
+func TestAdoptionOfOutdatedReplica(t *testing.T) {
+	for want, own := range map[string]mirror.Replica{
+		"has been outdated since":      {Node: "n1", Since: 5},
+		"has never completed a resync": {Node: "n1"},
+		"inconsistent":                 {Node: "n1", Since: 5, Mixed: true},
+	} {
+		_, err := again(mirror.Record{Copies: []mirror.Replica{own, {Node: "n2", Good: true}}}, 4<<20, false)
+		if r, is := errors.AsType[*api.Refusal](err); !is || !strings.Contains(strings.Join(r.List, "\n"), want) {
+			t.Errorf("no %q in %#v", want, err)
+		}
+	}
+}

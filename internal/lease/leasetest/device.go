@@ -87,7 +87,7 @@ func (u *user) checkRanks(id uint64, block int) {
 	w, r := u.storage.host.world, u.primary.Record()
 	for _, old := range r.Copies {
 		o := w.replica(old.Node)
-		if w.first || old.Good || o.head.Resyncing || o.cache[block].id >= int(id) || u.resyncs(old.Node) {
+		if w.first || old.Good || o.head.Resyncing || o.head.Suspect != "" || o.cache[block].id >= int(id) || u.resyncs(old.Node) {
 			continue
 		}
 		for _, good := range r.Copies {
@@ -114,8 +114,15 @@ func (s *storage) snapshot() {
 			w.at(w.now+100*time.Millisecond, restore)
 			return
 		}
+		dataOnly := head.Generation%2 == 0 && s.mayRestore(0)
 		s.host.powerOff()
-		w.logf("the device of %s is restored to generation %d", s.host.name, head.Generation)
+		if dataOnly { // as with external metadata, whose seal detects it
+			w.logf("the device of %s is restored without its metadata", s.host.name)
+			w.reached.outsideChanges++
+			head, marks = s.head.Distrust("restored"), s.marks
+		} else {
+			w.logf("the device of %s is restored to generation %d", s.host.name, head.Generation)
+		}
 		s.head, s.marks, s.data, s.cache = head, marks, data, data
 		w.at(w.now+w.between(0, length), s.host.powerOn)
 	}

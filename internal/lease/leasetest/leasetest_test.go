@@ -43,7 +43,7 @@ func TestMirrorWorks(t *testing.T) {
 		for what, n := range map[string]int{
 			"primaries": c.takes, "flushes": c.flushes, "salvaged blocks": c.salvages, "zeroed ranges": r.zeros, "comparisons": r.compares,
 			"sweeps during a resync": r.checkpointClears, "growths": r.growths, "verifications": r.verifications, "corruptions": r.corruptions,
-			"quick restores": r.quickRestores, "blocks read from a standby": r.remoteReads,
+			"quick restores": r.quickRestores, "blocks read from a standby": r.remoteReads, "changes outside SRR": r.outsideChanges,
 		} {
 			counts[what] += n
 		}
@@ -51,8 +51,8 @@ func TestMirrorWorks(t *testing.T) {
 	for schedule := range 40 {
 		play(schedule)
 	}
-	// Only about one schedule in fifty sweeps during a resync. The search begins at one that is known to.
-	for schedule := 95; schedule < 400 && counts["sweeps during a resync"] == 0; schedule++ {
+	// Few schedules sweep during a resync. The search begins at one that is known to.
+	for schedule := 353; schedule < 700 && counts["sweeps during a resync"] == 0; schedule++ {
 		play(schedule)
 	}
 	t.Log(counts)

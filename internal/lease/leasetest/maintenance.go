@@ -9,7 +9,7 @@ import (
 
 // reached counts the situations that the mirror schedules have reached, for the test of their coverage.
 type reached struct {
-	checkpointClears, zeros, compares, growths, verifications, corruptions, quickRestores, remoteReads int
+	checkpointClears, zeros, compares, growths, verifications, corruptions, quickRestores, remoteReads, outsideChanges int
 }
 
 // planUpkeep draws operator actions on a mirror: limiting its resyncs, verifying it, and growing it.

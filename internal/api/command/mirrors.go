@@ -22,7 +22,7 @@ var mirrorCommands = []*Spec{
 			Short: "Create the replicas of a new mirrored disk",
 			Long: `Creates a replica on the device of this node and of every other node that has the
 service. The initial resync begins when the service starts. A device that holds data is
-refused. To keep the data that a device has, use srrctl mirror adopt.`,
+refused. To keep the data that a device has, use srrctl mirror adopt SERVICE.`,
 			Example: "  srrctl mirror create disk --ext4",
 		},
 		Params: []Param{
@@ -54,7 +54,7 @@ unused: unmount it, and run drbdadm down on all nodes.
 
 A device that DRBD did not leave up to date, or whose peer has newer data, is refused. If
 that cannot be determined, the command lists its doubts and needs --yes. The devices of
-the other nodes stay as they are until srrctl mirror add.`,
+the other nodes stay as they are until srrctl mirror add SERVICE NODE.`,
 			Example: `  srrctl mirror adopt disk
   srrctl mirror add disk n2 --overwrite --wait`,
 		},

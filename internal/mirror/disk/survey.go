@@ -119,7 +119,7 @@ func (s *Survey) checkEmpty(path string, overwrite bool) error {
 	if s.Empty || overwrite {
 		return nil
 	}
-	return mirror.FaultOccupied.Errorf("%s has %s on it: with --overwrite the data of the mirror replace that. A new mirror keeps the data with srrctl mirror adopt", path, nameOf(path, "data"))
+	return mirror.FaultOccupied.Errorf("%s has %s on it: with --overwrite the data of the mirror replace that. A new mirror keeps the data with srrctl mirror adopt SERVICE", path, nameOf(path, "data"))
 }
 
 func sectorSize(f *os.File) int {

@@ -55,8 +55,8 @@ type MirrorCopy struct {
 	// SlowSeconds is how far the replica's responses lag behind the others, if writes keep waiting for it. Only the
 	// primary reports it.
 	SlowSeconds float64 `json:"slow_seconds,omitempty"`
-	// Unconfirmed: the replica has missed no write, so its state is good, but its node is not heard. It provides no
-	// redundancy.
+	// Unconfirmed: the replica has missed no write, so its state is good, but its node is not heard, or cannot start
+	// from it. It provides no redundancy.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 

@@ -175,7 +175,7 @@ func copyChanges(s *api.Snapshot, u service.Unit) (out []string) {
 		} else if len(m.Copies) == 0 {
 			out = append(out, "srrctl mirror create "+svc.Name)
 		}
-		good, there := goodReplicas(s, m)
+		good, there := goodReplicas(s, svc)
 		for k := range m.Copies {
 			switch c := &m.Copies[k]; {
 			case good == "":
@@ -191,15 +191,26 @@ func copyChanges(s *api.Snapshot, u service.Unit) (out []string) {
 }
 
 // goodReplicas names the nodes with good replicas, and reports whether one of them is reachable.
-func goodReplicas(s *api.Snapshot, m *api.Mirror) (names string, there bool) {
+func goodReplicas(s *api.Snapshot, svc *api.Service) (names string, there bool) {
 	var all []string
-	for i := range m.Copies {
-		if c := &m.Copies[i]; c.State == api.CopyGood {
+	for i := range svc.Mirror.Copies {
+		if c := &svc.Mirror.Copies[i]; c.State == api.CopyGood && !rejected(s, svc, c) {
 			n, err := s.FindNode(c.Node)
 			all, there = append(all, c.Node), there || err == nil && n.State != api.NodeDown
 		}
 	}
 	return strings.Join(all, " and "), there
+}
+
+// rejected reports whether another node cannot start a stopped disk from a replica that the voters call good. One with
+// external metadata may have been changed outside SRR, of which the voters hear only from the next primary.
+func rejected(s *api.Snapshot, svc *api.Service, c *api.MirrorCopy) bool {
+	n, err := s.FindNode(c.Node)
+	if err != nil || n.Self || n.State != api.NodeUp || c.State != api.CopyGood || !svc.Mirror.ExternalMetadata {
+		return false
+	}
+	instance := svc.On(n.RouterID)
+	return instance != nil && instance.Has(api.FlagOutOfDate) && len(svc.Running()) == 0
 }
 
 // markUnreachableReplicas marks the replicas on silent or unreachable nodes. The primary drops a replica only when it misses a
@@ -214,6 +225,8 @@ func markUnreachableReplicas(s *api.Snapshot) {
 				c.Problem, c.Unconfirmed = "the node cannot be reached", c.State == api.CopyGood
 			case c.State == api.CopyGood && (err != nil || n.State == api.NodeSilent && !diagnosis.Restarting(s, n.RouterID)):
 				c.Problem, c.Unconfirmed = "srrd on that node is not heard", true
+			case rejected(s, &s.Services[i], c):
+				c.Problem, c.Unconfirmed = "that node cannot start from it, and says why in its status", true
 			}
 		}
 	}

@@ -178,3 +178,24 @@ func TestDifferencesStand(t *testing.T) {
 	r.StopVerify()
 	check("stopped at its start")
 }
+
+// TestBothReplicasChanged: the record calls both good, and each node knows only of its own that it was changed.
+func TestBothReplicasChanged(t *testing.T) {
+	r := mirror.Record{Mirror: "m", Copies: []mirror.Replica{{Node: "n1", Good: true}, {Node: "n2", Good: true}}}
+	r.Externalize(4<<20, mirror.SectorSize)
+	for want, flags := range map[string][]string{"[_?]": {api.FlagOutOfDate}, "[_U]": nil} {
+		d := Disk{Heard: true, Data: r.String(), Problem: "changed", ProblemCode: mirror.FaultStale}
+		s := api.Snapshot{
+			RouterID: 1, Node: "n1", Nodes: []api.Node{{RouterID: 1, Name: "n1", Self: true, State: api.NodeUp}, {RouterID: 2, Name: "n2", State: api.NodeUp}},
+			Services: []api.Service{{Name: "disk", Mirror: d.View("n1"), Instances: []api.Instance{
+				{RouterID: 1, Node: "n1", State: "active/stopped", Hold: api.Released, Flags: []string{api.FlagOutOfDate}},
+				{RouterID: 2, Node: "n2", State: "active/stopped", Hold: api.Released, Flags: flags},
+			}}},
+		}
+		markUnreachableReplicas(&s)
+		advice := strings.Join(copyChanges(&s, service.Unit{Name: "disk"}), "\n")
+		if got := s.Services[0].Mirror.Marks(); got != want || strings.Contains(advice, "srrctl mirror accept disk n1") != (flags != nil) {
+			t.Errorf("%s, want %s; the advice is %q", got, want, advice)
+		}
+	}
+}

@@ -101,9 +101,23 @@ func (m *mirror) readReplica(n *node, number string, volume *element) {
 		m.devices[n] = disk
 		m.paths = appendNew(m.paths, "/dev/drbd/by-disk/"+strings.TrimPrefix(disk, "/dev/"))
 	}
-	if meta := cmp.Or(volume.child("meta-disk"), volume.child("flexible-meta-disk")).content(); strings.HasPrefix(meta, "/") {
-		m.drbdMetadata[n] = meta
+	meta := cmp.Or(volume.child("meta-disk"), volume.child("flexible-meta-disk"))
+	switch path, index := meta.content(), meta.attr("index"); {
+	case !strings.HasPrefix(path, "/"):
+	case index != "":
+		m.drbdMetadata[n] = path + "[" + index + "]"
+	default:
+		m.drbdMetadata[n] = path
 	}
+}
+
+// commonMetadata returns DRBD's external metadata if it is the same on all nodes, or "".
+func (m *mirror) commonMetadata(nodes []*node) string {
+	first := m.drbdMetadata[nodes[0]]
+	if slices.ContainsFunc(nodes, func(n *node) bool { return m.drbdMetadata[n] != first }) {
+		return ""
+	}
+	return first
 }
 
 func (c *cluster) readDRBDOptions(r *resource, e *element) {

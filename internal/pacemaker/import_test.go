@@ -127,12 +127,22 @@ func TestPostgreSQLOnDRBD(t *testing.T) {
 		"uses protocol A":                    replaced(drbd, `value="C"`, `value="A"`),
 		"is stacked":                         replaced(drbd, "/dev/vdc", "/dev/drbd7"),
 		"db2 has no backing device":          replaced(drbd, "/dev/vdc", "none"),
-		"adopt pgdata --drbd-metadata /dev/": replaced(drbd, "internal", "/dev/vdd"),
 		`has no DRBD resource "r0"`:          replaced(drbd, `"r0"`, `"r1"`),
 	} {
 		expect(t, []Source{cib, corosync, changed}, want)
 	}
 	expect(t, []Source{replaced(cib, `"promoted-max" value="1"`, `"promoted-max" value="2"`), corosync, drbd}, "dual-primary DRBD", "!Files:")
+}
+
+// TestExternalDRBDMetadata: without it, srrctl mirror adopt cannot tell an outdated replica.
+func TestExternalDRBDMetadata(t *testing.T) {
+	cib, corosync, drbd := example(t, "cib.xml"), example(t, "corosync.conf"), example(t, "drbd.xml")
+	expect(t, []Source{cib, corosync, replaced(drbd, "<meta-disk>internal", `<meta-disk index="2">/dev/vdd`)},
+		`pgdata.meta drbd-metadata: "/dev/vdd[2]" mount:`, "db2: {mirror: {device: /dev/vdc}}", "!--drbd-metadata")
+	for host, disk := range map[string]string{"db1": "/dev/vdb", "db2": "/dev/vdc"} {
+		one := replaced(drbd, disk+"</disk>", disk+"</disk><meta-disk>/dev/vdd</meta-disk>")
+		expect(t, []Source{cib, corosync, one}, "pgdata.meta mount:", "drbd-metadata: /dev/vdd}}", host+": {mirror: {")
+	}
 }
 
 func TestMapping(t *testing.T) {

@@ -165,11 +165,7 @@ func (c *cluster) mirrorSteps() []step {
 			if s.mirror == nil {
 				continue
 			}
-			command := "srrctl mirror adopt " + s.name
-			if metadata := s.mirror.drbdMetadata[u.nodes[0]]; metadata != "" {
-				command += " --drbd-metadata " + sketch.ShellQuote(metadata)
-			}
-			adopt = append(adopt, fmt.Sprintf("%s    # on %s", command, u.nodes[0].name))
+			adopt = append(adopt, fmt.Sprintf("srrctl mirror adopt %s    # on %s", s.name, u.nodes[0].name))
 			for _, n := range u.nodes[1:] {
 				add = append(add, fmt.Sprintf("srrctl mirror add %s %s --overwrite --wait    # on %s", s.name, n.name, u.nodes[0].name))
 			}

@@ -153,6 +153,9 @@ func (s *service) writeAgent(y *yamlText) {
 		y.line(2, "mirror:")
 		y.line(3, "device: %s", sketch.Scalar(s.mirror.devices[s.from.unit.nodes[0]]))
 		y.line(3, "metadata: /var/lib/srr/%s.meta", s.name)
+		if metadata := s.mirror.commonMetadata(s.from.unit.nodes); metadata != "" {
+			y.line(3, "drbd-metadata: %s", sketch.Scalar(metadata))
+		}
 		if s.mirror.mount != "" {
 			y.line(3, "mount: %s", sketch.Scalar(s.mirror.mount))
 		}
@@ -205,8 +208,8 @@ func (s *service) writePerNode(y *yamlText) {
 		if len(u.services) == 1 && u.preference != nil {
 			keys = append(keys, fmt.Sprintf("preference: %d", u.preference[n]))
 		}
-		if s.mirror != nil && s.mirror.devices[n] != s.mirror.devices[u.nodes[0]] {
-			keys = append(keys, fmt.Sprintf("mirror: {device: %s}", sketch.Scalar(s.mirror.devices[n])))
+		if own := s.mirrorKeys(n); own != nil {
+			keys = append(keys, "mirror: {"+strings.Join(own, ", ")+"}")
 		}
 		if len(keys) == 0 {
 			continue
@@ -217,6 +220,21 @@ func (s *service) writePerNode(y *yamlText) {
 		}
 		y.line(3, "%s: {%s}", sketch.Name(n.name), strings.Join(keys, ", "))
 	}
+}
+
+// mirrorKeys returns those that differ on a node.
+func (s *service) mirrorKeys(n *node) (keys []string) {
+	m, nodes := s.mirror, s.from.unit.nodes
+	if m == nil {
+		return nil
+	}
+	if m.devices[n] != m.devices[nodes[0]] {
+		keys = append(keys, "device: "+sketch.Scalar(m.devices[n]))
+	}
+	if m.drbdMetadata[n] != m.commonMetadata(nodes) {
+		keys = append(keys, "drbd-metadata: "+sketch.Scalar(m.drbdMetadata[n]))
+	}
+	return keys
 }
 
 func (s *service) passwordText() string {

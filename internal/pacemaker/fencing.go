@@ -63,7 +63,7 @@ func (c *cluster) readFencing() {
 	}
 	for _, r := range devices {
 		if !used[r.element] {
-			c.Add(importing.LeftOut, r.Place, "fence device %s: it is the first choice for no node, or pcmk_host_list does not say which node it powers off", r)
+			c.Add(importing.LeftOut, r.Place, "fence device %s: it is the first choice for no node, or its host list or map does not say which node it powers off", r)
 		}
 	}
 	for _, level := range levels {
@@ -89,6 +89,8 @@ func (c *cluster) usable(r *resource) bool {
 		why = "srrd needs a device that switches the power off, and reports that"
 	case !agentName.MatchString(r.kind):
 		why = "srrd runs only the agents of the package fence-agents"
+	case strings.Contains(r.parameters.text("pcmk_host_map"), `\`):
+		why = "pcmk_host_map has a backslash, whose meaning depends on the version of Pacemaker"
 	case cmp.Or(r.parameters.text("pcmk_off_action"), "off") != "off":
 		why = "pcmk_off_action replaces the action off"
 	}
@@ -150,14 +152,28 @@ func targets(level *element, n *node) bool {
 	return strings.EqualFold(level.attr("target"), n.uname)
 }
 
+// hasOneTarget reports whether a device switches the same machine, whichever node it is asked for.
+func (r *resource) hasOneTarget() bool {
+	p := r.parameters
+	argument := p.text("pcmk_host_argument")
+	if argument == "none" || cmp.Or(p.text("plug"), p.text("port"), p.text(argument)) != "" {
+		return true
+	}
+	addressed := cmp.Or(p.text("ip"), p.text("ipaddr")) != ""
+	return among(r.kind, withoutPlug) && (addressed || argument == "" && !p.flag(false, "port_as_ip"))
+}
+
 // plugs returns the outlets at which a device switches a node: none if it does not, and "" if it needs no further option.
 func (r *resource) plugs(n *node) []string {
 	p := r.parameters
-	fixed := p.text("plug") != "" || p.text("port") != "" || p.text("pcmk_host_argument") == "none" || among(r.kind, withoutPlug)
-	for _, entry := range strings.FieldsFunc(p.text("pcmk_host_map"), func(c rune) bool { return strings.ContainsRune("; \t", c) }) {
+	fixed := r.hasOneTarget()
+	entries := strings.FieldsFunc(p.text("pcmk_host_map"), func(c rune) bool { return strings.ContainsRune("; \t", c) })
+	for _, entry := range entries {
 		i := strings.IndexAny(entry, ":=")
 		switch {
 		case i < 0 || !strings.EqualFold(entry[:i], n.uname):
+		case fixed && len(entries) > 1: // It would power off the wrong node.
+			return nil
 		case fixed:
 			return []string{""}
 		default:

@@ -240,7 +240,17 @@ func TestMapping(t *testing.T) {
 			cib{properties: fenced, resources: dummy("a") + pdu("p") + pdu("q") + primitive("k", "stonith:fence_kdump"), sections: `<fencing-topology><fencing-level id="two" target="db2" index="2" devices="p,q"/><fencing-level id="one" target="db2" index="1" devices="k"/></fencing-topology>`},
 			[]string{"[fence/db2] ip=p", "[fence/db2-2] ip=q", "fencing-level one:", "!fencing-level two:"},
 		},
-		"one BMC for two": {cib{properties: fenced, resources: dummy("a") + primitive("b", "stonith:fence_ipmilan", params("ip=x", "pcmk_host_list=db1 db2"))}, []string{"does not say which node", "!settings.yaml"}},
+		"one BMC for two":  {cib{properties: fenced, resources: dummy("a") + primitive("b", "stonith:fence_ipmilan", params("ip=x", "pcmk_host_list=db1 db2"))}, []string{"does not say which node", "!settings.yaml"}},
+		"one BMC in a map": {cib{properties: fenced, resources: dummy("a") + primitive("b", "stonith:fence_ipmilan", params("ip=x", "pcmk_host_map=db1:1;db2:2"))}, []string{"does not say which node", "!settings.yaml"}},
+		"BMCs in a map": {
+			cib{properties: fenced, resources: dummy("a") + primitive("b", "stonith:fence_ipmilan", params("pcmk_host_argument=ip", "pcmk_host_map=db1:bmc1;db2:bmc2"))},
+			[]string{"[fence/db1] ip=bmc1 [fence/db2] ip=bmc2"},
+		},
+		"BMCs as plugs": {
+			cib{properties: fenced, resources: dummy("a") + primitive("b", "stonith:fence_ipmilan", params("port_as_ip=1", "pcmk_host_map=db1:bmc1;db2:bmc2"))},
+			[]string{"[fence/db2] port_as_ip=1 plug=bmc2"},
+		},
+		"space in a plug": {cib{properties: fenced, resources: dummy("a") + primitive("b", "stonith:fence_vmware_rest", params(`pcmk_host_map=db1:db\ 1;db2:db\ 2`))}, []string{"has a backslash", "!settings.yaml"}},
 		"SBD":             {cib{properties: fenced, resources: dummy("a") + primitive("s", "stonith:fence_sbd", params("devices=/dev/sdx,/dev/sdy"))}, []string{"srrctl quorum set db1 db2 lun=/dev/sdx", "shared: true watchdog: required"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -55,7 +55,10 @@ func (c *cluster) adoptDRBD(r *resource) {
 		if fs := m.soleFilesystem(u); fs != nil {
 			r.services = append(r.services, c.mountMirror(m, fs))
 		} else {
-			c.newService(r, serviceName).mirror = m
+			s := c.newService(r, serviceName)
+			s.mirror = m
+			u.changed(r.Place, "volume %s of DRBD resource %s becomes the device /dev/srr/%s; change the files that name the DRBD device, such as mount units or definitions of virtual machines",
+				clip(number), clip(name), s.name)
 		}
 	}
 }

@@ -20,6 +20,8 @@ type Mirror struct {
 	SizeBytes    int64  `json:"size_bytes,omitempty"`
 	// Format is the on-disk format: 1, or 2 after srrctl mirror upgrade; missing: there is no record.
 	Format int `json:"format,omitempty"`
+	// ExternalMetadata: the replicas have their metadata in a file or on another device, so that a device can be adopted.
+	ExternalMetadata bool `json:"external_metadata,omitempty"`
 	// Unheard: the responding node has no information about the mirror from the voters yet.
 	Unheard bool `json:"unheard,omitempty"`
 	// Unrecorded: the voters have no record of the mirror, but the responding node's device holds a replica.
@@ -53,8 +55,8 @@ type MirrorCopy struct {
 	// SlowSeconds is how far the replica's responses lag behind the others, if writes keep waiting for it. Only the
 	// primary reports it.
 	SlowSeconds float64 `json:"slow_seconds,omitempty"`
-	// Unconfirmed: the replica has missed no write, so its state is good, but its node is not heard. It provides no
-	// redundancy.
+	// Unconfirmed: the replica has missed no write, so its state is good, but its node is not heard, or cannot start
+	// from it. It provides no redundancy.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 

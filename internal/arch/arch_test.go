@@ -14,7 +14,7 @@ import (
 // pure packages use no socket, file, clock, goroutine, log or randomness, and
 // import no packages of this module except pure ones.
 var pure = []string{
-	"base/timerheap", "tolerance", "compat", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
+	"base/timerheap", "tolerance", "compat", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "mirror/drbd", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
 	"routing/linkwatch", "discovery/merge",
 	"ospf/packet", "ospf/lsdb", "ospf/spf", "watchdog", "watchdog/watchdogtest",
 }
@@ -63,7 +63,9 @@ var allowed = map[string][]string{
 	"checking/weights":               {"checking"},
 	"agent/preflight":                {"agent", "agent/process", "base/cgroup", "base/clock", "base/safepath"},
 	"journal":                        {"base/atomicfile"},
-	"keepalived":                     {"config/sketch", "base/atomicfile"},
+	"keepalived":                     {"config/sketch", "importing"},
+	"importing":                      {"base/atomicfile"},
+	"pacemaker":                      {"agent/ocf", "config", "config/sketch", "fenceagent", "importing"},
 	"api":                            {},
 	"alarm/tracking":                 {"api", "identity"},
 	"api/apiserver":                  {"api", "api/command", "base/atomicfile", "base/clock", "identity"},
@@ -124,6 +126,7 @@ var allowed = map[string][]string{
 	"lease/storagewitness":           {"base/memlock", "base/subprocess"},
 	"lease/votes":                    {"base/clock", "transport"},
 	"mirror/nbd":                     {"base/batchio", "base/listener", "platform/distro"},
+	"mirror/drbd/drbdtest":           {},
 	"mirror/nbd/nbdtest":             {},
 	"mirror/disk":                    {"base/batchio"},
 	"mirror/blockdev":                {"base/subprocess", "mirror/nbd", "platform/distro"},

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"srr/internal/importing"
 )
 
 func outline(block []*Statement) string {
@@ -99,7 +101,7 @@ func TestUnreadable(t *testing.T) {
 func TestDisk(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "copy [1]")
 	for name, text := range map[string]string{"f": "include *.conf", "a.conf": "a", "b.conf/c": "c", "g": "include pipe", "h": "include loop/h"} {
-		if err := (File{Text: text}).write(filepath.Join(dir, name)); err != nil {
+		if err := importing.Write(dir, []File{{Name: name, Text: text}}, false); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -140,7 +142,7 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		block, _, err := readText(text, "n1")
-		if bad, ok := errors.AsType[*Error](err); err != nil && (!ok || bad.File == "" || bad.Error() != printable(bad.Error())) {
+		if bad, ok := errors.AsType[*Error](err); err != nil && (!ok || bad.File == "" || bad.Error() != importing.Printable(bad.Error())) {
 			t.Fatalf("%q", err)
 		}
 		for len(block) > 0 {

@@ -72,6 +72,8 @@ func (s survey) lines(r *mirror.Record, chosen string) (lines []string) {
 		switch {
 		case has && !h.Related(&own):
 			line += "; a replica of another mirror, which is left alone"
+		case h.Suspect != "":
+			line += "; CHANGED OUTSIDE SRR: " + h.Suspect
 		case r.Lists(node, h) && r.Stale(r.Of(node), h.Generation):
 			line += fmt.Sprintf("; stale, it had reached generation %d", r.Of(node).Generation)
 		case h.Resyncing: // A resync takes current generations, which say nothing about its data.
@@ -117,8 +119,8 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 	var loss string
 	switch h, has := s.heads()[c.Node]; {
 	case has && !r.Lists(c.Node, h):
-		loss = adoptionLoss(c, &r)
-		r, err = s.adopt(c)
+		loss = rebuildLoss(c, &r)
+		r, err = s.rebuild(c)
 		r.Losses = k.Recoveries
 	case err != nil:
 		return "", &api.Refusal{
@@ -129,6 +131,10 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 		return "", &api.Refusal{Rule: "mirror", Text: c.Node + " has no readable replica of " + c.Service, List: lines, Advice: "repair its device, or name a node that has a replica"}
 	case r.Demote(c.Node, h.Generation):
 		loss = "the replica of " + c.Node + " was restored from a snapshot or backup. What was written since then is not on it; the other replicas are set aside"
+		if h.Suspect != "" {
+			loss = "the replica of " + c.Node + " was written or restored outside SRR. The disk continues with its present content, so check the file system and the data; the other replicas are set aside"
+			r.Of(c.Node).New, r.Of(c.Node).Overwrite = false, false // It exists, even if no primary has recorded that.
+		}
 		err = r.Accept(c.Node, time.Now())
 	default:
 		loss = r.Loss(c.Node)
@@ -147,7 +153,7 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 	return r.String(), err
 }
 
-func adoptionLoss(c *mirrorJob, r *mirror.Record) string {
+func rebuildLoss(c *mirrorJob, r *mirror.Record) string {
 	why := "the voters have no record of " + c.Service + ", so one is built from the headers"
 	if r.Mirror != "" {
 		why = "the voters' record of " + c.Service + " does not list the replica of " + c.Node + ", so it is replaced by one built from the headers"
@@ -155,8 +161,8 @@ func adoptionLoss(c *mirrorJob, r *mirror.Record) string {
 	return why + ". The disk continues from " + c.Node + ", and the other replicas are set aside with their data. A resync that an older version took part in leaves no mark in the header: check the file system and the data"
 }
 
-// adopt refuses while a node has the disk under another name, and so under another lease.
-func (s survey) adopt(c *mirrorJob) (mirror.Record, error) {
+// rebuild refuses while a node has the disk under another name, and so under another lease.
+func (s survey) rebuild(c *mirrorJob) (mirror.Record, error) {
 	heads := s.heads()
 	for _, node := range slices.Sorted(maps.Keys(s.found)) {
 		if other := s.found[node].Others[heads[c.Node].Mirror]; other != "" {
@@ -166,5 +172,5 @@ func (s survey) adopt(c *mirrorJob) (mirror.Record, error) {
 			}
 		}
 	}
-	return mirror.Adopt(c.Node, heads, newID())
+	return mirror.Rebuild(c.Node, heads, newID())
 }

@@ -24,7 +24,7 @@ func (st *Storage) Disk(service string) *status.Disk {
 	state := st.client.State(st.id(service))
 	v := &status.Disk{
 		Copies: state.Copies, Verify: state.Verify, Problem: state.Problem, ProblemCode: state.ProblemCode,
-		VerifyEvery: s.Agent.Mirror.VerifyEvery, Reconnects: state.Reconnects,
+		VerifyEvery: s.Agent.Mirror.VerifyEvery, Reconnects: state.Reconnects, External: s.Agent.Mirror.Metadata != "",
 	}
 	if p := st.polled[service]; p.current(clock.SinceBoot()) != nil && state.Copies == nil {
 		v.Primary, v.Copies, v.Verify = p.from, p.progress.Copies, p.progress.Verify
@@ -104,6 +104,8 @@ func replicaAdvice(service, node string, problem mirror.FaultCode) string {
 	switch problem {
 	case mirror.FaultStale:
 		return "start a node with an up-to-date replica, which resyncs this one: srrctl show " + service
+	case mirror.FaultForeign:
+		return "check that mirror.device and mirror.metadata of " + service + " lead to the right devices on " + node
 	case mirror.FaultUnrecorded:
 		return "compare the replicas: srrctl mirror accept " + service + " " + node
 	}

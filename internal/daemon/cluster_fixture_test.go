@@ -192,7 +192,7 @@ func (m *member) startAsConfigured() {
 	m.enforcer = &fakeEnforcer{}
 	d, err := daemon.New(t.Context(), daemon.Options{
 		Config: filepath.Join(m.dir, "srr.yaml"), Software: "test", Log: slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", m.name),
-		Platform:   &daemon.Platform{Kernel: &addresstest.Kernel{}, Groups: cgrouptest.Plain(t), Enforcer: m.enforcer, Storage: m.storage.start},
+		Platform:   &daemon.Platform{Kernel: &addresstest.Kernel{}, Groups: cgrouptest.Plain(t), Enforcer: m.enforcer, Storage: m.startStorageWorker},
 		Extensions: []func(subsystem.Host, *network.Network) subsystem.Subsystem{m.newCloud},
 	})
 	if err != nil {

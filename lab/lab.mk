@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-storage-witness journey-nfs journey-files journey-system journey-packages versus-keepalived lab-keepalived
+.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-storage-witness journey-from-pacemaker journey-nfs journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
 # The lab runs the programs of `make build`, so that they are compiled once.
 lab-build: build
@@ -174,6 +174,12 @@ journey-shared-disk:
 journey-storage-witness:
 	@$(MAKE) --no-print-directory journey-files JOURNEY=short JOURNEY_SYSTEM="bookworm build/debian-storage-witness postgresql nfs-kernel-server"
 	@$(LAB_SUDO) build/srr-lab journey-storage-witness $(JOURNEY_FLAGS)
+
+# docs/from-pacemaker.md on two guests that begin as a Pacemaker cluster with DRBD and PostgreSQL.
+PACEMAKER_PACKAGES := postgresql pacemaker pacemaker-cli-utils corosync drbd-utils resource-agents psmisc
+journey-from-pacemaker:
+	@$(MAKE) --no-print-directory journey-files JOURNEY=short JOURNEY_SYSTEM="bookworm build/debian-pacemaker $(PACEMAKER_PACKAGES)"
+	@$(LAB_SUDO) build/srr-lab journey-from-pacemaker $(JOURNEY_FLAGS)
 
 # docs/nfs.md on two guests with Debian 13, while a third one holds a lock and writes.
 journey-nfs:

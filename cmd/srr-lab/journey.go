@@ -108,6 +108,26 @@ the guests need.`,
 	return withJourneyFlags(cmd, &o, "docs/postgresql.md", "build/debian-storage-witness")
 }
 
+func journeyFromPacemaker() *cobra.Command {
+	o := journey.Options{Out: os.Stdout}
+	cmd := &cobra.Command{
+		Use:   "journey-from-pacemaker",
+		Short: "Migrate a Pacemaker cluster with DRBD and PostgreSQL on two Debian guests, while a client writes",
+		Long: `journey-from-pacemaker builds a Pacemaker cluster on two guests, and runs the commands of the
+migration guide on them: to SRR, back to Pacemaker, and to SRR again. It prints the downtime of each
+change, and then cuts the power of the active guest. It fails if a row is lost or PostgreSQL runs
+twice. "make journey-from-pacemaker" first builds what the guests need.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := errors.Join(absolute(&o.System), absolute(&o.Files)); err != nil {
+				return err
+			}
+			return journey.FromPacemaker(cmd.Context(), o)
+		},
+	}
+	return withJourneyFlags(cmd, &o, "docs/from-pacemaker.md", "build/debian-pacemaker")
+}
+
 func journeyNFS() *cobra.Command {
 	o := journey.Options{Out: os.Stdout}
 	cmd := &cobra.Command{

@@ -123,8 +123,10 @@ func (p *postgres) hooks() map[string]hook {
 
 // fill sets up the precondition of the tutorial on db1: a database with rows, which admits its client.
 func (p *postgres) fill(ctx context.Context) error {
-	if _, err := p.shell(ctx, "witness", "systemctl stop postgresql@15-main"); err != nil {
-		return err
+	if p.hosts[witness] != nil {
+		if _, err := p.shell(ctx, witness, "systemctl stop postgresql@15-main"); err != nil {
+			return err
+		}
 	}
 	_, err := p.shell(ctx, "db1", fmt.Sprintf(`echo 'host postgres shop 192.0.2.0/24 trust' >>/etc/postgresql/15/main/pg_hba.conf
 cd /; runuser -u postgres -- /usr/lib/postgresql/15/bin/psql -c '%s'`, existingDatabase))

@@ -84,6 +84,8 @@ type site struct {
 	guests     map[string]*guest.Guest
 	containers map[string]container
 	transcript *os.File
+	// witnessDisk makes the guests share a disk for a storage witness, after their own disks.
+	witnessDisk bool
 	// tolerance is that of the cluster.
 	tolerance time.Duration
 	// responses are those that the client gets from its service.
@@ -135,8 +137,11 @@ func newSite(ctx context.Context, o Options, t lab.Topology) (s *site, err error
 // boot starts all hosts, and gives them each other's names and the first package.
 func (s *site) boot(ctx context.Context) (err error) {
 	system := guest.Debian{System: s.System, Agent: filepath.Join(s.Files, "agent"), Data: s.disks, Seed: s.Seed}
+	lun := guest.NewDisk(nil, witnessSize)
+	if s.witnessDisk {
+		system.Shared = func(string) []nbd.Disk { return []nbd.Disk{lun} }
+	}
 	if s.shared != nil {
-		lun := guest.NewDisk(nil, witnessSize)
 		system.Shared = func(name string) []nbd.Disk { return []nbd.Disk{s.shared.path(name), lun} }
 		system.Watchdog = true
 	}

@@ -14,7 +14,7 @@ import (
 // pure packages use no socket, file, clock, goroutine, log or randomness, and
 // import no packages of this module except pure ones.
 var pure = []string{
-	"base/timerheap", "tolerance", "compat", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
+	"base/timerheap", "tolerance", "compat", "alarm", "node/apply", "base/routerid", "service", "node/selection", "lease", "lease/driver", "cluster/history", "mirror", "mirror/drbd", "node/membership", "node", "discovery", "discovery/signed", "discovery/opaque", "discovery/peers",
 	"routing/linkwatch", "discovery/merge",
 	"ospf/packet", "ospf/lsdb", "ospf/spf", "watchdog", "watchdog/watchdogtest",
 }
@@ -63,7 +63,9 @@ var allowed = map[string][]string{
 	"checking/weights":               {"checking"},
 	"agent/preflight":                {"agent", "agent/process", "base/cgroup", "base/clock", "base/safepath"},
 	"journal":                        {"base/atomicfile"},
-	"keepalived":                     {"config/sketch", "base/atomicfile"},
+	"keepalived":                     {"config/sketch", "importing"},
+	"importing":                      {"base/atomicfile"},
+	"pacemaker":                      {"agent/ocf", "config", "config/sketch", "fenceagent", "importing"},
 	"api":                            {},
 	"alarm/tracking":                 {"api", "identity"},
 	"api/apiserver":                  {"api", "api/command", "base/atomicfile", "base/clock", "identity"},
@@ -142,7 +144,7 @@ var allowed = map[string][]string{
 	"daemon/fencing":                 {"api", "api/diagnosis", "base…", "config", "daemon/quorum", "daemon/subsystem", "fenceagent", "frr/doctor", "journal"},
 	"daemon/notices":                 {"api", "config", "daemon/subsystem", "notify"},
 	"daemon/pki":                     {"alarm/tracking", "api", "base/clock", "config", "daemon/subsystem", "discovery/direct", "identity…", "members", "transport"},
-	"daemon/quorum":                  {"agent/systemd", "api", "api/diagnosis", "base…", "config", "daemon/subsystem", "enforcer", "frr/doctor", "identity", "journal", "lease/storagewitness", "lease/votes", "lease/witness"},
+	"daemon/quorum":                  {"agent/systemd", "api", "api/diagnosis", "base…", "config", "daemon/subsystem", "enforcer", "frr/doctor", "identity", "journal", "lease/storagewitness", "lease/votes", "lease/witness", "watchdog/device"},
 	"daemon/services":                {"agent…", "api", "api/diagnosis", "base…", "checking…", "config", "daemon/status", "daemon/subsystem", "dnsupdate", "frr/doctor", "journal", "mirror/server", "notify", "notify/hooks", "routing…", "platform"},
 	"daemon/storage":                 {"transport", "agent…", "api", "base…", "config", "config/document", "daemon/quorum", "daemon/status", "daemon/subsystem", "identity", "journal", "mirror/server"},
 	"daemon/webconsole":              {"api", "base…", "config", "console", "daemon/pki", "daemon/subsystem", "frr/doctor", "identity…", "members", "web"},

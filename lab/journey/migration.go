@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"srr/lab/manual"
@@ -59,9 +60,22 @@ func (m *migration) read(page string) ([]manual.Section, error) {
 	index := func(title string) int {
 		return slices.IndexFunc(sections, func(s manual.Section) bool { return s.Title == title })
 	}
-	attempt := sections[index(checkSection) : index(startSection)+1]
+	attempt := secondAttempt(sections[index(checkSection) : index(startSection)+1])
 	back := index(restartSection) + 1
 	return slices.Concat(sections[:back], attempt, sections[back:]), nil
+}
+
+// secondAttempt copies sections, with the flags that the guide prescribes after the way back.
+func secondAttempt(first []manual.Section) []manual.Section {
+	second := slices.Clone(first)
+	for i := range second {
+		steps := slices.Clone(second[i].Steps)
+		for j := range steps {
+			steps[j].Text = strings.Replace(steps[j].Text, "mirror adopt", "mirror adopt --overwrite --yes", 1)
+		}
+		second[i].Steps = steps
+	}
+	return second
 }
 
 func (m *migration) hooks() map[string]hook {

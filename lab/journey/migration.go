@@ -40,6 +40,8 @@ func FromPacemaker(ctx context.Context, o Options) error {
 	}
 	m.tolerance = restartTolerance
 	m.witnessDisk = true
+	// At the full rate, the commits over DRBD take most of an emulated CPU.
+	m.writer.rest = 250 * time.Millisecond
 	return m.conclude(ctx, func(ctx context.Context) error {
 		if err := m.phase(ctx, "Build the Pacemaker cluster", m.buildPacemaker, m.observe, m.write); err != nil {
 			return err

@@ -27,6 +27,8 @@ func note(id int) string { return fmt.Sprintf("%x", md5.Sum([]byte(strconv.Itoa(
 type writer struct {
 	dial dialer
 	addr string
+	// rest lengthens the pause between two commits.
+	rest time.Duration
 	// answered is called after each commit.
 	answered func(time.Time)
 
@@ -41,7 +43,7 @@ func (w *writer) run(ctx context.Context) {
 	id := existingRows
 	for ; ctx.Err() == nil; _ = poll.Sleep(ctx, 500*time.Millisecond) {
 		err := w.inSession(ctx, func(s *session) error {
-			for ; ; _ = poll.Sleep(ctx, 50*time.Millisecond) {
+			for ; ; _ = poll.Sleep(ctx, 50*time.Millisecond+w.rest) {
 				id++
 				if _, err := s.query(fmt.Sprintf("insert into orders values (%d, '%s')", id, note(id))); err != nil {
 					return err

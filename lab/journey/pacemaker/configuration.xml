@@ -49,6 +49,7 @@
           <nvpair id="postgres-pgdata" name="pgdata" value="/var/lib/postgresql/15/main"/>
           <nvpair id="postgres-config" name="config" value="/etc/postgresql/15/main/postgresql.conf"/>
           <nvpair id="postgres-logfile" name="logfile" value="/var/log/postgresql/postgresql-15-main.log"/>
+          <nvpair id="postgres-socketdir" name="socketdir" value="/var/run/postgresql"/>
         </instance_attributes>
         <operations>
           <op id="postgres-monitor" name="monitor" interval="30s"/>

@@ -17,8 +17,8 @@
           <nvpair id="drbd-resource" name="drbd_resource" value="r0"/>
         </instance_attributes>
         <operations>
-          <op id="drbd-monitor-promoted" name="monitor" interval="59s" role="Promoted"/>
-          <op id="drbd-monitor-unpromoted" name="monitor" interval="61s" role="Unpromoted"/>
+          <op id="drbd-monitor-promoted" name="monitor" interval="299s" role="Promoted"/>
+          <op id="drbd-monitor-unpromoted" name="monitor" interval="301s" role="Unpromoted"/>
         </operations>
       </primitive>
     </clone>
@@ -30,7 +30,7 @@
           <nvpair id="pgdisk-fstype" name="fstype" value="ext4"/>
         </instance_attributes>
         <operations>
-          <op id="pgdisk-monitor" name="monitor" interval="60s"/>
+          <op id="pgdisk-monitor" name="monitor" interval="300s"/>
         </operations>
       </primitive>
       <primitive id="pgip" class="ocf" provider="heartbeat" type="IPaddr2">
@@ -39,7 +39,7 @@
           <nvpair id="pgip-netmask" name="cidr_netmask" value="24"/>
         </instance_attributes>
         <operations>
-          <op id="pgip-monitor" name="monitor" interval="60s"/>
+          <op id="pgip-monitor" name="monitor" interval="300s"/>
         </operations>
       </primitive>
       <primitive id="postgres" class="ocf" provider="heartbeat" type="pgsql">
@@ -52,7 +52,7 @@
           <nvpair id="postgres-socketdir" name="socketdir" value="/var/run/postgresql"/>
         </instance_attributes>
         <operations>
-          <op id="postgres-monitor" name="monitor" interval="30s"/>
+          <op id="postgres-monitor" name="monitor" interval="120s"/>
         </operations>
       </primitive>
     </group>

@@ -67,13 +67,13 @@ func (m *migration) read(page string) ([]manual.Section, error) {
 	return slices.Concat(sections[:back], attempt, sections[back:]), nil
 }
 
-// secondAttempt copies sections, with the flags that the guide prescribes after the way back.
+// secondAttempt copies sections, with the additions that the guide prescribes after the way back.
 func secondAttempt(first []manual.Section) []manual.Section {
 	second := slices.Clone(first)
 	for i := range second {
 		steps := slices.Clone(second[i].Steps)
 		for j := range steps {
-			steps[j].Text = strings.Replace(steps[j].Text, "mirror adopt", "mirror adopt --overwrite --yes", 1)
+			steps[j].Text = strings.Replace(steps[j].Text, "mirror adopt pgdisk\n", "mirror adopt pgdisk --overwrite --yes\nsrrctl run pg\n", 1)
 		}
 		second[i].Steps = steps
 	}

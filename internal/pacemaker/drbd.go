@@ -202,7 +202,7 @@ func (c *cluster) redirect(s *service, v value) string {
 		disk := find(u.services, func(t *service) bool { return t.mirror != nil && slices.Contains(t.mirror.paths, path) })
 		if disk == nil || disk.mirror.mount != "" {
 			if !u.refused() {
-				u.refuse(v.Place, "the parameter %s of %s names a DRBD device that no DRBD resource of its group provides to it", clip(v.name), r)
+				u.refuse(v.Place, "the parameter %s of %s names a DRBD device that no DRBD resource of its group provides to it; check for a mandatory colocation with the promoted DRBD clone", clip(v.name), r)
 			}
 			return path
 		}

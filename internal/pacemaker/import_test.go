@@ -134,6 +134,14 @@ func TestPostgreSQLOnDRBD(t *testing.T) {
 	expect(t, []Source{replaced(cib, `"promoted-max" value="1"`, `"promoted-max" value="2"`), corosync, drbd}, "dual-primary DRBD", "!Files:")
 }
 
+// TestAdvice: the report says what an operator must do, also where the input is not that of the guide.
+func TestAdvice(t *testing.T) {
+	cib, corosync, drbd := example(t, "cib.xml"), example(t, "corosync.conf"), example(t, "drbd.xml")
+	expect(t, []Source{cib, corosync, drbd}, "docs/from-pacemaker.md", "tolerance: 3s", "on all nodes at once", "!property stop-all-resources", "!stays down until")
+	stopped := replaced(cib, "</cluster_property_set>", `<nvpair id="halt" name="stop-all-resources" value="true"/></cluster_property_set>`)
+	expect(t, []Source{stopped, corosync, drbd}, "property stop-all-resources: every service gets activate: manual", "stays down until")
+}
+
 // TestExternalDRBDMetadata: without it, srrctl mirror adopt cannot tell an outdated replica.
 func TestExternalDRBDMetadata(t *testing.T) {
 	cib, corosync, drbd := example(t, "cib.xml"), example(t, "corosync.conf"), example(t, "drbd.xml")

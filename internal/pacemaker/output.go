@@ -75,7 +75,7 @@ func (r *Result) Report(w io.Writer, dir string) {
 	if len(r.Files) == 0 {
 		return
 	}
-	fmt.Fprint(w, "\nNext, as root, after you have reviewed the files and the list above (see docs/pacemaker.md):\n")
+	fmt.Fprint(w, "\nNext, as root, after you have reviewed the files and the list above (see docs/from-pacemaker.md):\n")
 	for i, step := range c.steps(dir) {
 		fmt.Fprintf(w, "  %d. %s\n", i+1, strings.ReplaceAll(importing.Printable(step.text)+step.commands, "\n", "\n       "))
 	}
@@ -99,7 +99,8 @@ func (c *cluster) steps(dir string) []step {
 		peers = append(peers, n.name+"="+strings.Join(n.addressTexts(), "+"))
 	}
 	steps := []step{
-		newStep("On "+first+", found the cluster. It has no services, so Pacemaker is not disturbed:",
+		newStep("On "+first+", found the cluster. It has no services, so Pacemaker is not disturbed. "+
+			`For virtual machines, first add "tolerance: 3s" to the file (see docs/stalls.md):`,
 			"install -D -m 600 "+path(first+"/srr.yaml")+" /etc/srr/srr.yaml", "srrd init --yes --shared --peers "+strings.Join(peers, ","), "systemctl enable --now srrd"),
 		newStep("On each other node, run the srrctl join command that this prints."),
 	}
@@ -110,12 +111,19 @@ func (c *cluster) steps(dir string) []step {
 		steps = append(steps, newStep("Copy "+path(fenceDir)+" to /etc/srr/fence on each node, with mode 600 for its files. Then, on one node:",
 			"srrctl config apply "+path(settingsFile)))
 	}
-	steps = append(steps, newStep("Stop the resources, then Pacemaker, Corosync, and any SBD or DRBD on all nodes, and disable them at boot. What was refused stays down."))
+	steps = append(steps, newStep("Stop the resources on all nodes at once. Then stop Pacemaker, Corosync, and any SBD or DRBD, and mask their units. What was refused stays down."))
 	if c.needsVoter() {
 		steps = slices.Insert(steps, c.voterPosition(steps), c.voterStep())
 	}
 	steps = append(steps, newStep("On one node:", "srrctl config apply "+path(servicesDir)))
+	if slices.ContainsFunc(c.imported(), (*unit).hasManualService) {
+		steps[len(steps)-1].text = "On one node. What has activate: manual stays down until you remove that key:"
+	}
 	return append(steps, c.mirrorSteps()...)
+}
+
+func (u *unit) hasManualService() bool {
+	return slices.ContainsFunc(u.services, func(s *service) bool { return s.manual })
 }
 
 // sbdDevice returns the first disk of SBD that the CIB names, or "".

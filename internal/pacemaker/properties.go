@@ -57,6 +57,8 @@ func (c *cluster) readProperty(v value) {
 		"pe-error-series-max pe-warn-series-max pe-input-series-max"
 	boolean := isTrue(v.text) || isFalse(v.text)
 	switch {
+	case v.name == "stop-all-resources" && isTrue(v.text):
+		c.Add(importing.Changed, v.Place, "property stop-all-resources: every service gets activate: manual; if you have set it only for the migration, delete it from this file and import again")
 	case v.name == "cluster-name", boolean && among(v.name, "fencing-enabled stonith-enabled symmetric-cluster stop-all-resources have-watchdog"):
 	case v.name == "maintenance-mode" && isFalse(v.text), v.name == "placement-strategy" && v.text == "default", v.name == "no-quorum-policy" && v.text == "stop":
 	case among(v.name, bookkeeping):

@@ -211,7 +211,7 @@ func (a *adoption) compare(own *drbd.Superblock, node string, peer *drbd.Superbl
 	case relation == drbd.Newer:
 		a.stale = append(a.stale, node+": DRBD's generation UUIDs show that its data are newer")
 	case relation == drbd.Diverged && peer.Consistent:
-		a.stale = append(a.stale, node+": DRBD's generation UUIDs show a split brain, or another resource")
+		a.stale = append(a.stale, node+": DRBD's generation UUIDs show a split brain, or another resource; resolve a split brain with DRBD first, which discards one side")
 	case relation == drbd.Diverged:
 		a.doubts = append(a.doubts, node+": its data are Inconsistent, and of a generation that "+a.Node+" does not know")
 	case relation == drbd.Same && (peer.Primary || peer.Crashed):

@@ -63,7 +63,7 @@ func (p *printer) printQuorum(q *api.Quorum, now time.Time) {
 	}
 	head1 := rated(diagnosis.QuorumBadge(q).Level, fmt.Sprintf("%d of %d voters answer %s", q.Healthy(), len(q.Voters), q.Node))
 	switch {
-	case q.Storage() != nil:
+	case q.Storage() != nil && q.Healthy() < len(q.Voters): // a server can answer and not count
 		head1.text = fmt.Sprintf("%d of %d voters count for %s", q.Healthy(), len(q.Voters), q.Node)
 	case q.Responding() > q.Healthy():
 		head1.text += " and can write"

@@ -80,6 +80,7 @@ func TestVoterOfAnotherQuorumIsNotReadmitted(t *testing.T) {
 	w, a, b := calmPair(0)
 	clear(w.truth.units)
 	rebuild := func() {
+		clear(w.witness.sets) // the new quorum numbers its own sets
 		b.wipe()
 		for _, h := range w.hosts[1:4] {
 			h.file = []lease.Member{b.member(), w.hosts[2].member(), w.hosts[3].member()}

@@ -16,7 +16,7 @@ import (
 // TestLaterFormat: after a downgrade the voter refuses to vote, and leaves its file as it is.
 func TestLaterFormat(t *testing.T) {
 	log := slog.New(slog.DiscardHandler)
-	for key, value := range map[string]string{"lease/": `"AwE="`, "lease/disk": `"AgE="`, "lease2/": `{}`} {
+	for key, value := range map[string]string{"lease/": `"AwE="`, "lease/disk": `"AwE="`, "lease2/": `{}`} {
 		c := &config.Config{Name: "n1"}
 		c.Paths.State = t.TempDir()
 		dir := filepath.Join(c.Paths.State, "votes")

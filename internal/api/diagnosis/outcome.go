@@ -7,13 +7,15 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 
 const (
 	// stableAfter is how long a restarted service must run. A program with a wrong argument starts, and exits at once.
 	stableAfter = 1500 * time.Millisecond
-	// downAfter is how long no node must try to start a service. It exceeds the 5 s for which starts wait for a rollout.
+	// downAfter is how long no further node must try to start a service. It exceeds the 5 s for which starts wait for a
+	// rollout.
 	downAfter = 6 * time.Second
 )
 
@@ -36,13 +38,38 @@ const (
 type progress struct {
 	phase phase
 	since time.Duration
+	// downSince is when the service was last seen to go down. Nodes that have failed retry in turn every 5 s, so their
+	// attempts leave it unchanged. It is valid if wentDown is set.
+	downSince time.Duration
+	wentDown  bool
+	failedOn  map[routerid.ID]bool
+}
+
+// advance records the phase at a time, given the instances of the service's unit.
+func (p *progress) advance(now time.Duration, is phase, instances []*api.Instance) {
+	if is != p.phase {
+		p.phase = is
+		p.since = now
+	}
+	for _, inst := range instances {
+		switch {
+		case inst.State == service.FailedReleased.String():
+			p.failedOn[inst.RouterID] = true
+		case is != down && inst.Occupies() && !p.failedOn[inst.RouterID]:
+			p.wentDown = false
+		}
+	}
+	if is == down && !p.wentDown {
+		p.wentDown = true
+		p.downSince = now
+	}
 }
 
 // NewOutcome follows the services that ran. It expects those in restarted to stop first.
 func NewOutcome(ran, restarted []string) *Outcome {
 	o := &Outcome{open: map[string]*progress{}}
 	for _, name := range ran {
-		o.open[name] = &progress{}
+		o.open[name] = &progress{failedOn: map[routerid.ID]bool{}}
 	}
 	for _, name := range restarted {
 		if p := o.open[name]; p != nil {
@@ -66,13 +93,11 @@ func (o *Outcome) Observe(now time.Duration, s *api.Snapshot) (done bool) {
 			delete(o.open, name)
 			continue
 		}
-		if is != p.phase {
-			p.phase, p.since = is, now
-		}
+		p.advance(now, is, v.unitInstances(name))
 		switch {
 		case is == running && now >= p.since+stableAfter:
 			delete(o.open, name)
-		case is == down && now >= p.since+downAfter:
+		case is == down && now >= p.downSince+downAfter:
 			if problems == nil {
 				problems = Problems(s)
 			}
@@ -101,6 +126,20 @@ func (v *view) phaseOf(svc *api.Service) (_ phase, deliberate bool) {
 		return starting, false
 	}
 	return down, false
+}
+
+// unitInstances returns the instances of a service and of the other members of its unit.
+func (v *view) unitInstances(name string) (all []*api.Instance) {
+	svc := v.services[name]
+	if svc == nil || v.units[svc.Unit()] == nil {
+		return nil
+	}
+	for _, member := range v.units[svc.Unit()].Members {
+		if m := v.services[member]; m != nil {
+			all = append(all, m.Select(v.reachable)...)
+		}
+	}
+	return all
 }
 
 // isChanging reports whether a member of a unit is starting or stopping.

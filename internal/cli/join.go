@@ -42,7 +42,7 @@ CA, so the node accepts no other server.`,
 			if err != nil {
 				return a.usage(fmt.Errorf("token %w", err))
 			}
-			if err := enrol.CheckServer(server); err != nil {
+			if err := identity.CheckServer(server); err != nil {
 				return a.usage(fmt.Errorf("token needs --server: the console of this host, such as n1.example.org:8443: %w", err))
 			}
 			span, err := parseSpan(valid)

@@ -140,7 +140,7 @@ var nodePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
 func (a *app) connectRemote(r remote) (*client.Client, error) {
 	address := strings.TrimSuffix(strings.TrimPrefix(r.server, "https://"), "/")
-	if err := contexts.CheckAddress(address); err != nil {
+	if err := identity.CheckServer(address); err != nil {
 		return nil, a.usage(fmt.Errorf("%w: want https://HOST:PORT, such as https://n1.example.org:8443", err))
 	}
 	if r.on != "" && !nodePattern.MatchString(r.on) {

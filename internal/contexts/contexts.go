@@ -96,7 +96,7 @@ func (c *Cluster) check() error {
 		return errors.New("~ is not expanded: write file names in full, or relative to this file's directory")
 	}
 	for _, address := range c.Consoles {
-		if err := CheckAddress(address); err != nil {
+		if err := identity.CheckServer(address); err != nil {
 			return fmt.Errorf("%w; write a console like n1.example.org:8443", err)
 		}
 	}
@@ -115,18 +115,6 @@ func (c *Cluster) resolve(dir string) {
 	if _, err := os.Stat(beside); err == nil {
 		c.CRL = cmp.Or(c.CRL, beside)
 	}
-}
-
-// CheckAddress validates the HOST:PORT of a console.
-func CheckAddress(s string) error {
-	host, port, err := net.SplitHostPort(s)
-	if err == nil && (host == "" || port == "" || strings.ContainsAny(s, "/\\@?# \t\n")) {
-		err = errors.New("want HOST:PORT")
-	}
-	if err != nil {
-		return fmt.Errorf("server %.80q: %w", s, err)
-	}
-	return nil
 }
 
 // Host returns the host of a valid address.

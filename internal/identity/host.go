@@ -2,6 +2,8 @@ package identity
 
 import (
 	"crypto/x509"
+	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -32,4 +34,16 @@ func (p *TrustBundle) Reachable(at string) string {
 		}
 	}
 	return at
+}
+
+// CheckServer returns an error unless s is HOST:PORT.
+func CheckServer(s string) error {
+	host, port, err := net.SplitHostPort(s)
+	if err == nil && (host == "" || port == "" || strings.ContainsAny(s, "/\\@?# \t\n")) {
+		err = errors.New("want HOST:PORT")
+	}
+	if err != nil {
+		return fmt.Errorf("server %.80q: %w", s, err)
+	}
+	return nil
 }

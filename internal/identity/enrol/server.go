@@ -247,7 +247,7 @@ func issue(c *ca.CA, n ca.Node, keys ca.NodeKeys, now time.Time) (*enrolResponse
 
 // NewToken makes a token at the CA for a node that enrols at server.
 func NewToken(c *ca.CA, server string, n ca.Node, valid time.Duration, now time.Time) (Token, error) {
-	if err := CheckServer(server); err != nil {
+	if err := identity.CheckServer(server); err != nil {
 		return Token{}, err
 	}
 	t, err := c.NewToken(n, valid, now)

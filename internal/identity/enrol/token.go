@@ -15,10 +15,10 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"strings"
 
+	"srr/internal/identity"
 	"srr/internal/identity/ca"
 )
 
@@ -64,19 +64,7 @@ func ParseToken(s string) (Token, error) {
 	}
 	b = b[:end]
 	t := Token{ID: ca.TokenID(b[:8]), Secret: [32]byte(b[8:40]), CA: [32]byte(b[40:72]), Server: string(b[72:])}
-	return t, CheckServer(t.Server)
-}
-
-// CheckServer returns an error unless s is HOST:PORT.
-func CheckServer(s string) error {
-	host, port, err := net.SplitHostPort(s)
-	if err == nil && (host == "" || port == "" || strings.ContainsAny(s, "/@? \t\n")) {
-		err = errors.New("want HOST:PORT")
-	}
-	if err != nil {
-		return fmt.Errorf("server %.80q: %w", s, err)
-	}
-	return nil
+	return t, identity.CheckServer(t.Server)
 }
 
 // request is the body of an enrolment request.

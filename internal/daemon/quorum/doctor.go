@@ -3,7 +3,6 @@ package quorum
 import (
 	"context"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/frr/doctor"
+	"srr/internal/routing/subnet"
 )
 
 // shortestLease lets strict services survive a stall of nearly 3 s. They stop after half of the lease time without a
@@ -24,7 +24,7 @@ func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
 		on, within := r.Router.NoticesWithin()
 		r.Add(leaseFinding(c.Quorum.Lease, on, within))
 		if self, known := c.VoteAddress(c.Name); known {
-			r.Add(voterFinding(self.Addr(), localAddresses()))
+			r.Add(voterFinding(self.Addr(), subnet.Own()))
 		}
 	}
 	r.Add(watchdogFindings(q.host.Snapshot().Quorum)...)
@@ -65,14 +65,4 @@ func voterFinding(a netip.Addr, local []netip.Addr) doctor.Finding {
 		f.Gain = "other nodes can reach this voter"
 	}
 	return f
-}
-
-func localAddresses() (all []netip.Addr) {
-	found, _ := net.InterfaceAddrs() // after an error, the finding reports the address as missing
-	for _, a := range found {
-		if p, err := netip.ParsePrefix(a.String()); err == nil {
-			all = append(all, p.Addr())
-		}
-	}
-	return all
 }

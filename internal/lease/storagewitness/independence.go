@@ -2,9 +2,10 @@ package storagewitness
 
 import (
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
+
+	"srr/internal/routing/subnet"
 )
 
 const independenceRemedy = "use storage that works without either server, and that no service uses"
@@ -17,19 +18,11 @@ func checkServer(address string, c *Cluster) error {
 	}
 	server = server.Unmap().WithZone("")
 	what := c.Addresses[server]
-	if what == "" && isLocal(server) {
+	if what == "" && (server.IsLoopback() || slices.Contains(subnet.Own(), server)) {
 		what = "an address of this server"
 	}
 	if what != "" {
 		return fmt.Errorf("is served from %s, %s: %s", server, what, independenceRemedy)
 	}
 	return nil
-}
-
-func isLocal(a netip.Addr) bool {
-	own, _ := net.InterfaceAddrs()
-	return a.IsLoopback() || slices.ContainsFunc(own, func(o net.Addr) bool {
-		prefix, err := netip.ParsePrefix(o.String())
-		return err == nil && prefix.Addr() == a
-	})
 }

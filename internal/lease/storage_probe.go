@@ -68,15 +68,6 @@ type storage struct {
 	split   bool          // that has lasted, so each server has its own copy and could win there
 }
 
-// storageAccess is a pending StorageRequest.
-type storageAccess struct {
-	number  uint64
-	sent    time.Duration
-	creates bool
-	race    uint64 // version of the set whose slot it reads; 0: none
-	bids    bool
-}
-
 // markBlock returns the block for this node's mark, or -1. The first two belong to the servers for which the storage
 // votes, and the others to those for which it is only configured.
 func (a *arbiter) markBlock(s *storage) int {

@@ -52,7 +52,7 @@ func (a *arbiter) witnessStatus(now time.Duration) VoterStatus {
 func (m *Manager) CandidateFault(now time.Duration) string {
 	a := &m.proposer.arbiter
 	s := a.storage(a.configured.Storage.Device)
-	if s == nil || m.proposer.set.Version > 0 && s.device == m.proposer.set.Storage.Device {
+	if s == nil || m.proposer.set.Version > 0 && a.votes(s) {
 		return ""
 	}
 	return a.accessFault(now, s)

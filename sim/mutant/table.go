@@ -89,7 +89,7 @@ var mutants = []mutant{
 
 	// The storage witness.
 	witnessBug("read before the write", edit{"race.go", "r.bid && !r.rivalHasBid() ||", "r.ready && !r.rivalHasBid() ||"}),
-	witnessBug("count a failed write", edit{"arbiter.go", "\t\ts.id = StorageID{}\n", "s.id = StorageID{}\na.race.bid = a.race.bid || access.bids\n"}),
+	witnessBug("count a failed write", edit{"storage_access.go", "\t\ts.id = StorageID{}\n", "s.id = StorageID{}\na.race.bid = a.race.bid || access.bids\n"}),
 	witnessBug("take a damaged bid for none", edit{"race.go", "state == damaged || written >= version", "state != damaged && written >= version"}),
 	witnessBug("use one slot for all sets", edit{"race.go", "int(version%slots)*slotBlocks", "int(version%1)*slotBlocks"}),
 	witnessBug("win a tie without a concession", edit{"race.go", "r.row == 0 && slot.concession", "r.row == 0 && r.bid"}),

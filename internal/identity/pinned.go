@@ -53,7 +53,16 @@ func (s *Store) readPins(old *Pins) *Pins {
 	return old
 }
 
-// repinLocked puts pins in force although other files are damaged.
+// repin puts the stored pins in force, if the cluster is shared already.
+func (s *Store) repin() {
+	s.replacing.Lock()
+	defer s.replacing.Unlock()
+	if old := s.current.Load().pins; old != nil {
+		s.repinLocked(s.readPins(old))
+	}
+}
+
+// repinLocked puts pins in force without the other files, which may be damaged or changing.
 func (s *Store) repinLocked(pins *Pins) {
 	m := *s.current.Load()
 	if pins == nil || reflect.DeepEqual(pins, m.pins) {

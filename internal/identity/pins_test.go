@@ -1,6 +1,7 @@
 package identity_test
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"srr/internal/base/routerid"
@@ -96,6 +98,32 @@ func TestPinsAloneAuthenticateMembers(t *testing.T) {
 	if n1.MemberRevoked("n2") || n1.Named("pi").Kind != identity.KindWitness {
 		t.Errorf("n2 is revoked: %t; pi is %v", n1.MemberRevoked("n2"), n1.Named("pi"))
 	}
+}
+
+// TestPinsApplyWhileFilesChange: the mirror process only polls, and each member that joins changes the files again.
+func TestPinsApplyWhileFilesChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := identitytest.New(t, "main")
+		n1, n2 := newPinnedMember(t, p, "n1", 1, time.Hour), newPinnedMember(t, p, "n2", 2, time.Hour)
+		successor := newPinnedMember(t, identitytest.New(t, "main"), "n2", 2, time.Hour)
+		n1.repin(t, identity.Pins{Members: []identity.Pin{n1.pin, n2.pin}})
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go n1.Run(ctx)
+
+		replaced := identity.Pins{Members: []identity.Pin{n1.pin, successor.pin}, Removed: []identity.Pin{n2.pin}}
+		if err := identity.WritePins(n1.dir, replaced); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second) // one poll
+		synctest.Wait()
+		if err := successor.acceptedBy(t, n1.Store); err != nil {
+			t.Errorf("the new key: %v", err)
+		}
+		if err := n2.acceptedBy(t, n1.Store); !errors.Is(err, identity.ErrRevoked) {
+			t.Errorf("the replaced key: %v", err)
+		}
+	})
 }
 
 func TestRemovalSurvivesDamagedFiles(t *testing.T) {

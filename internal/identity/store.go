@@ -186,7 +186,8 @@ func (s *Store) HasNodeCertificate() bool { return s.current.Load().node != nil 
 func (s *Store) Revoked() bool { return s.current.Load().revokedOwn }
 
 // Run reloads changed files and logs expiry warnings until ctx ends. A change is loaded once the files are the same in
-// two consecutive polls.
+// two consecutive polls. Pins do not wait for that: they are replaced atomically, and may change in every poll while
+// members join.
 func (s *Store) Run(ctx context.Context) {
 	last, told := "", map[string]time.Time{}
 	for {
@@ -197,7 +198,11 @@ func (s *Store) Run(ctx context.Context) {
 		case <-clock.Next(interval):
 		}
 		now := s.fingerprint()
-		if now == last && now != *s.loadedFingerprint.Load() {
+		switch {
+		case now == *s.loadedFingerprint.Load():
+		case now != last:
+			s.repin()
+		default:
 			if err := s.Reload(); err != nil {
 				s.o.Log.Error("the certificates have changed and cannot be used; the old ones are kept", "err", err)
 			} else {

@@ -30,13 +30,13 @@ build:
 	@mkdir -p build
 	@contrib/packages/licenses.sh build/third-party-licenses.gz
 	version=$$(contrib/packages/version.sh) && \
-		$(GO) build -buildvcs=false -ldflags "-X srr/internal/version.stamp=$$version" -o build/ ./cmd/srrd ./cmd/srrctl ./cmd/srr-lab
+		$(GO) build -buildvcs=false -ldflags "-X srr/internal/base/version.stamp=$$version" -o build/ ./cmd/srrd ./cmd/srrctl ./cmd/srr-lab
 
 # srrctl as a remote client, in build/OS-ARCH.
 CLIENTS ?= darwin-arm64 darwin-amd64 windows-amd64
 clients:
 	version=$$(contrib/packages/version.sh) && for c in $(CLIENTS); do \
-		GOOS=$${c%-*} GOARCH=$${c#*-} $(GO) build -buildvcs=false -ldflags "-X srr/internal/version.stamp=$$version" -o build/$$c/ ./cmd/srrctl || exit 1; done
+		GOOS=$${c%-*} GOARCH=$${c#*-} $(GO) build -buildvcs=false -ldflags "-X srr/internal/base/version.stamp=$$version" -o build/$$c/ ./cmd/srrctl || exit 1; done
 
 # The daemons of these packages are neither started nor enabled.
 deps:
@@ -85,7 +85,7 @@ unit:
 	$(GO) test -p 6 -timeout 10m ./...
 
 # These packages and their slow tests run in one goroutine, so the race detector adds nothing to `make unit`.
-SEQUENTIAL := node|mirror|lease|lease/leasetest|cluster/history|discovery/opaque|discovery/peers|daemon/status
+SEQUENTIAL := node|mirror|lease|sharedconfig/history|medium/ospf/opaque|medium/peers/protocol|status
 # Nor does it to these tests, which compare texts over simulated clusters, or parse thousands of certificates.
 SEQUENTIAL_TESTS := TestOneTruth|TestHintsCanBeTyped|TestAlertRules|TestLargeLists|TestManyMembers
 RACE_PACKAGES = $(shell $(GO) list ./internal/... ./lab/... | grep -vxE 'srr/internal/($(SEQUENTIAL))')
@@ -164,10 +164,10 @@ flood-short: lab-build
 
 # The console in a real browser, alone and on a cluster of the lab: two minutes.
 # Pictures of all pages are left in build/screenshots.
-BROWSER_FILES = $(shell grep -l '^//go:build browser' internal/web/*_test.go)
+BROWSER_FILES = $(shell grep -l '^//go:build browser' internal/console/*_test.go)
 browser: lab-build
 	@$(MAKE) --no-print-directory deps PACKAGES="$(PACKAGES) $(BROWSER_PACKAGES)"
-	$(GO) test -tags browser -count 1 -timeout 10m -run '$(call tests-in,$(BROWSER_FILES))' ./internal/web
+	$(GO) test -tags browser -count 1 -timeout 10m -run '$(call tests-in,$(BROWSER_FILES))' ./internal/console
 	$(GO) test -tags browser -count 1 -run TestDemoInBrowser ./cmd/srrd
 	$(GO) test -tags lab,browser -count 1 -timeout 10m -exec "$(SUDO)" -run Browser ./lab/console
 
@@ -184,8 +184,8 @@ JOBS ?= $(shell nproc)
 sim: FROM ?= 0
 sim: lab-build
 	build/srrd sim --from $(FROM) --seeds $$(($(SEEDS) - $(FROM))) --jobs $(JOBS)
-	GOMAXPROCS=$(JOBS) $(GO) test ./internal/discovery/peers -run 'TestSchedules|TestHealthyHolder' -seeds $(SEEDS) -timeout 0
-	GOMAXPROCS=$(JOBS) $(GO) test ./internal/lease/leasetest -seeds $(SEEDS) -stride 7 -timeout 0
+	GOMAXPROCS=$(JOBS) $(GO) test ./internal/medium/peers/protocol -run 'TestSchedules|TestHealthyHolder' -seeds $(SEEDS) -timeout 0
+	GOMAXPROCS=$(JOBS) $(GO) test ./sim/leases -seeds $(SEEDS) -stride 7 -timeout 0
 
 # A crash at 80 steps of each scenario, where `make unit` takes a few.
 sim-crash:

@@ -97,7 +97,7 @@ lab-frr: lab-build
 # IDs for it: ten minutes for each.
 VERSIONS ?= 200000
 lab-soak: lab-build
-	$(call on-each-frr,$(GO) test -tags lab -count 1 -timeout 60m -v -exec "$$frr" -run TestManyVersions ./internal/discovery/ospf -versions $(VERSIONS))
+	$(call on-each-frr,$(GO) test -tags lab -count 1 -timeout 60m -v -exec "$$frr" -run TestManyVersions ./internal/medium/ospf -versions $(VERSIONS))
 
 # Peers on a plain LAN while programs want all processors: nobody may be taken for dead.
 BUSY ?= 1h

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"srr/internal/daemon/simulation"
+	"srr/internal/status/simulation"
 	"srr/sim/host"
 	"srr/sim/property"
 )

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"srr/internal/daemon/demo"
+	"srr/internal/demo"
 )
 
 func demonstrate() *cobra.Command {

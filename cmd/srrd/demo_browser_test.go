@@ -14,7 +14,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"srr/internal/web/browsertest"
+	"srr/internal/console/browsertest"
 )
 
 // startDemo runs srrd demo as an unprivileged user, in an empty home directory and without a PATH, and returns its URL. When

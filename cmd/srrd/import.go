@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"srr/internal/keepalived"
-	"srr/internal/pacemaker"
+	"srr/internal/migrate/keepalived"
+	"srr/internal/migrate/pacemaker"
 )
 
 // importFlags are the flags of srrd import.

@@ -40,7 +40,7 @@ func TestImport(t *testing.T) {
 }
 
 func TestImportPacemaker(t *testing.T) {
-	const files = "../../internal/pacemaker/testdata/postgresql/"
+	const files = "../../internal/migrate/pacemaker/testdata/postgresql/"
 	dir := t.TempDir()
 	run := func(names ...string) (string, error) {
 		var out strings.Builder

@@ -6,15 +6,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/agent/kinds"
+	"srr/internal/base/subnet"
 	"srr/internal/config/wizard"
+	"srr/internal/doctor/hostcheck"
 	"srr/internal/identity"
-	"srr/internal/identity/enrol"
-	"srr/internal/platform"
-	"srr/internal/routing/subnet"
+	"srr/internal/pki/enrol"
 )
 
 // isVirtual is replaced by tests.
-var isVirtual = platform.Virtual
+var isVirtual = hostcheck.Virtual
 
 func initialise(path *string) *cobra.Command {
 	var o wizard.Options

@@ -22,19 +22,19 @@ import (
 	"srr/internal/base/cgroup"
 	"srr/internal/base/memlock"
 	"srr/internal/base/sighup"
+	"srr/internal/base/version"
 	"srr/internal/cli/manual"
 	"srr/internal/config"
+	"srr/internal/console"
 	"srr/internal/daemon"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/pki"
-	"srr/internal/enforcer"
-	"srr/internal/fenceagent"
+	"srr/internal/fencing/enforcer"
+	"srr/internal/fencing/fenceagent"
 	"srr/internal/lease/storagewitness"
-	"srr/internal/lease/witness"
 	"srr/internal/mirror/blockdev"
 	"srr/internal/mirror/server"
-	"srr/internal/version"
-	"srr/internal/web"
+	"srr/internal/witness"
 )
 
 // The garbage collector runs when the heap has grown by gcPercent, so that a srrd with 1,000 services, which needs 30
@@ -155,11 +155,11 @@ func logFlags(cmd *cobra.Command, json, debug *bool) {
 func consoleHelper() *cobra.Command {
 	var json, debug bool
 	cmd := &cobra.Command{
-		Use: web.Command, Hidden: true, Args: cobra.NoArgs,
+		Use: console.Command, Hidden: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log, end := logger(json, debug)
 			defer end()
-			return web.Run(cmd.Context(), log)
+			return console.Run(cmd.Context(), log)
 		},
 	}
 	logFlags(cmd, &json, &debug)

@@ -9,14 +9,14 @@ import (
 	"srr/internal/config/wizard"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/services"
+	"srr/internal/doctor/hostcheck"
 	"srr/internal/lease/storagewitness"
-	"srr/internal/platform"
 )
 
 // Tests replace these.
 var (
-	inspect       platform.Inspector = platform.Inspect
-	inspectKernel platform.Inspector = platform.InspectKernel
+	inspect       hostcheck.Inspector = hostcheck.Inspect
+	inspectKernel hostcheck.Inspector = hostcheck.InspectKernel
 	// installedConfig is the file that the systemd units read.
 	installedConfig = config.DefaultPath
 )
@@ -24,11 +24,11 @@ var (
 // checkServer refuses a host on which no server should be set up. A host that has a configuration is refused only for
 // what cannot work: init also enrolls an existing node again, and prints the tokens of new ones.
 func checkServer(ctx context.Context, o wizard.Options, ospf bool) error {
-	refused := platform.Unsupported
+	refused := hostcheck.Unsupported
 	if _, err := os.Stat(o.File); err == nil {
-		refused = platform.Broken
+		refused = hostcheck.Broken
 	}
-	if err := inspect.Check(ctx, platform.Needs{OSPF: ospf, VTY: o.VTY}).Err(refused); err != nil {
+	if err := inspect.Check(ctx, hostcheck.Needs{OSPF: ospf, VTY: o.VTY}).Err(refused); err != nil {
 		return fmt.Errorf("this host does not meet the requirements, and nothing was changed:\n%w", err)
 	}
 	return nil
@@ -41,17 +41,17 @@ func checkPlatform(ctx context.Context, c *config.Config) error {
 		return nil
 	}
 	facts := inspect(ctx, c.PlatformNeeds())
-	installed := facts.Systemd == platform.Present && sameFile(c.Path, installedConfig)
-	found := platform.Judge(facts, c.PlatformNeeds())
-	for _, f := range found.AtLeast(platform.Limited) {
-		if !installed || f.Level < platform.Broken {
+	installed := facts.Systemd == hostcheck.Present && sameFile(c.Path, installedConfig)
+	found := hostcheck.Judge(facts, c.PlatformNeeds())
+	for _, f := range found.AtLeast(hostcheck.Limited) {
+		if !installed || f.Level < hostcheck.Broken {
 			c.Warnings = append(c.Warnings, config.Problem{Message: f.Found, Hint: f.Remedy})
 		}
 	}
 	if !installed {
 		return nil
 	}
-	return found.Err(platform.Broken)
+	return found.Err(hostcheck.Broken)
 }
 
 // hostProber is the config.Prober of check-config.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"srr/internal/platform"
-	"srr/internal/platform/platformtest"
+	"srr/internal/doctor/hostcheck"
+	"srr/internal/doctor/hostcheck/hosttest"
 )
 
 // asLegacyHost is the environment variable that makes the test binary find control groups v1.
@@ -18,20 +18,20 @@ const asLegacyHost = "SRRD_TEST_LEGACY_HOST"
 
 // Tests do not depend on the host that runs them.
 func init() {
-	inspect = platformtest.Host(platformtest.Debian12)
+	inspect = hosttest.Host(hosttest.Debian12)
 	if os.Getenv(asLegacyHost) != "" {
-		inspect = platformtest.Host(platformtest.RHEL8)
+		inspect = hosttest.Host(hosttest.RHEL8)
 	}
 	inspectKernel = inspect
 	isVirtual = func() bool { return false }
 }
 
 // runOn runs a command of srrd on a host whose systemd units read the file installed.
-func runOn(host platform.Facts, installed string, args ...string) (output string, err error) {
-	defer func(all, kernel platform.Inspector, file string) {
+func runOn(host hostcheck.Facts, installed string, args ...string) (output string, err error) {
+	defer func(all, kernel hostcheck.Inspector, file string) {
 		inspect, inspectKernel, installedConfig = all, kernel, file
 	}(inspect, inspectKernel, installedConfig)
-	inspect, inspectKernel, installedConfig = platformtest.Host(host), platformtest.Host(host), installed
+	inspect, inspectKernel, installedConfig = hosttest.Host(host), hosttest.Host(host), installed
 	var out strings.Builder
 	root := command()
 	root.SetArgs(args)
@@ -63,15 +63,15 @@ func writeConfig(t *testing.T, text string) string {
 // TestInitRefusesPlatform: init names the remedy, and writes nothing.
 func TestInitRefusesPlatform(t *testing.T) {
 	for _, c := range []struct {
-		host        platform.Facts
+		host        hostcheck.Facts
 		flags, want string
 	}{
-		{platformtest.RHEL8, "--peers n1=192.0.2.1", "grubby"},
-		{platformtest.Ubuntu2004, "--peers n1=192.0.2.1", "Linux 5.10 or later"},
-		{platformtest.RHEL9, "--router-id 10.0.0.1", "without the OSPF API"},
-		{platformtest.RHEL9, "--ospf-interface missing0 --frr-only", "without the OSPF API"},
-		{platformtest.RHEL9, "--shared --peers n1=192.0.2.1 --router-ids n1=10.0.0.1", "without the OSPF API"},
-		{platformtest.RHEL9, "--peers n1", "is not NAME=ADDRESS"}, // without OSPF, the platform check passes
+		{hosttest.RHEL8, "--peers n1=192.0.2.1", "grubby"},
+		{hosttest.Ubuntu2004, "--peers n1=192.0.2.1", "Linux 5.10 or later"},
+		{hosttest.RHEL9, "--router-id 10.0.0.1", "without the OSPF API"},
+		{hosttest.RHEL9, "--ospf-interface missing0 --frr-only", "without the OSPF API"},
+		{hosttest.RHEL9, "--shared --peers n1=192.0.2.1 --router-ids n1=10.0.0.1", "without the OSPF API"},
+		{hosttest.RHEL9, "--peers n1", "is not NAME=ADDRESS"}, // without OSPF, the platform check passes
 	} {
 		dir := t.TempDir()
 		args := append([]string{"init", "--yes", "--vty", dir, "--config", filepath.Join(dir, "srr.yaml")}, strings.Fields(c.flags)...)
@@ -84,16 +84,16 @@ func TestInitRefusesPlatform(t *testing.T) {
 
 // TestInitOnExistingNode: a node that works on an unsupported host can still run init, unless that would break it.
 func TestInitOnExistingNode(t *testing.T) {
-	oldSystemd := platformtest.Debian12
+	oldSystemd := hosttest.Debian12
 	oldSystemd.SystemdVersion = 239
 	for _, c := range []struct {
-		host    platform.Facts
+		host    hostcheck.Facts
 		refusal string
 	}{
 		{oldSystemd, ""},
-		{platformtest.Ubuntu2004, ""},
-		{platformtest.RHEL8, "only control groups v1"},
-		{platformtest.RHEL9, "without the OSPF API"},
+		{hosttest.Ubuntu2004, ""},
+		{hosttest.RHEL8, "only control groups v1"},
+		{hosttest.RHEL9, "without the OSPF API"},
 	} {
 		file := writeConfig(t, ospfServer)
 		output, err := runOn(c.host, file, "init", "--yes", "--force", "--cluster", "c", "--name", "n1", "--router-id", "10.0.0.1", "--vty", t.TempDir(), "--config", file)
@@ -108,7 +108,7 @@ func TestInitOnVirtualMachine(t *testing.T) {
 	isVirtual = func() bool { return true }
 	for flag, want := range map[string]bool{"--yes": true, "--tolerance=0": false} {
 		file := writeConfig(t, ospfServer)
-		output, err := runOn(platformtest.Debian12, file, "init", "--yes", "--force", flag, "--name", "n1", "--router-id", "10.0.0.1", "--vty", t.TempDir(), "--config", file)
+		output, err := runOn(hosttest.Debian12, file, "init", "--yes", "--force", flag, "--name", "n1", "--router-id", "10.0.0.1", "--vty", t.TempDir(), "--config", file)
 		if text, _ := os.ReadFile(file); err != nil || strings.Contains(string(text), "\ntolerance: 3s\n") != want {
 			t.Errorf("%s: %s\n%s", flag, output, text)
 		}
@@ -117,21 +117,21 @@ func TestInitOnVirtualMachine(t *testing.T) {
 
 // TestCheckConfigPlatform: a fault of the host is an error only for the installed file, and only if that cannot work.
 func TestCheckConfigPlatform(t *testing.T) {
-	container, oldKernel := platformtest.RHEL8, platformtest.Ubuntu2004
-	container.Systemd = platform.Absent
+	container, oldKernel := hosttest.RHEL8, hosttest.Ubuntu2004
+	container.Systemd = hostcheck.Absent
 	for name, c := range map[string]struct {
-		host             platform.Facts
+		host             hostcheck.Facts
 		text             string
 		installed, valid bool
 		want             string
 	}{
-		"supported":               {platformtest.Debian12, programServer, true, true, "no problem found"},
-		"unknown":                 {platform.Facts{}, programServer, true, true, "no problem found"},
-		"hybrid":                  {platformtest.SLES15SP5, programServer, true, true, "1 warning\nthis host has hybrid"},
-		"control groups v1":       {platformtest.RHEL8, ospfServer, true, false, "only control groups v1"},
-		"file for another host":   {platformtest.RHEL8, ospfServer, false, true, "only control groups v1"},
+		"supported":               {hosttest.Debian12, programServer, true, true, "no problem found"},
+		"unknown":                 {hostcheck.Facts{}, programServer, true, true, "no problem found"},
+		"hybrid":                  {hosttest.SLES15SP5, programServer, true, true, "1 warning\nthis host has hybrid"},
+		"control groups v1":       {hosttest.RHEL8, ospfServer, true, false, "only control groups v1"},
+		"file for another host":   {hosttest.RHEL8, ospfServer, false, true, "only control groups v1"},
 		"container":               {container, ospfServer, true, true, "v2 are not mounted"},
-		"no OSPF API":             {platformtest.RHEL9, ospfServer, true, false, "without the OSPF API"},
+		"no OSPF API":             {hosttest.RHEL9, ospfServer, true, false, "without the OSPF API"},
 		"old kernel, no programs": {oldKernel, ospfServer, true, true, "clone3"},
 		"old kernel, a program":   {oldKernel, programServer, true, false, "clone3"},
 	} {
@@ -148,15 +148,15 @@ func TestCheckConfigPlatform(t *testing.T) {
 // TestStartupPlatform: only a server without control groups v2 cannot start.
 func TestStartupPlatform(t *testing.T) {
 	for _, c := range []struct {
-		host   platform.Facts
+		host   hostcheck.Facts
 		text   string
 		starts bool
 	}{
-		{platformtest.RHEL8, ospfServer, false},
-		{platformtest.RHEL8, witnessOnly, true},
-		{platformtest.RHEL9, programServer, true},
-		{platformtest.Ubuntu2004, programServer, true},
-		{platformtest.SLES15SP5, programServer, true},
+		{hosttest.RHEL8, ospfServer, false},
+		{hosttest.RHEL8, witnessOnly, true},
+		{hosttest.RHEL9, programServer, true},
+		{hosttest.Ubuntu2004, programServer, true},
+		{hosttest.SLES15SP5, programServer, true},
 	} {
 		file := writeConfig(t, c.text)
 		if output, err := runOn(c.host, file, "check-config", "--startup", file); (err == nil) != c.starts {

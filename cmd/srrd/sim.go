@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"srr/internal/daemon/simulation"
+	"srr/internal/status/simulation"
 	"srr/sim"
 )
 

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/daemon/services"
-	"srr/internal/keepalived/switchover"
+	"srr/internal/migrate/keepalived/switchover"
 )
 
 func switchOver(path *string) *cobra.Command {

@@ -23,9 +23,9 @@ import (
 	"srr/internal/api/client"
 	"srr/internal/base/clock"
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
+	"srr/internal/pki/pkitest"
 	"srr/internal/transport/porttest"
 )
 
@@ -107,7 +107,7 @@ func (h *host) quorum() api.Quorum {
 }
 
 // witnesses creates three machines, each with a minimal configuration and a certificate.
-func witnesses(t *testing.T, pki *identitytest.PKI) (hosts []*host, voters []lease.Member) {
+func witnesses(t *testing.T, pki *pkitest.PKI) (hosts []*host, voters []lease.Member) {
 	t.Helper()
 	root, err := os.MkdirTemp("", "srr-witness") // other users cannot access t.TempDir
 	if err != nil {
@@ -185,7 +185,7 @@ func (c *leaseClient) await(what string, ok func() bool) {
 // TestWitnesses: an unprivileged srrd with a witness configuration votes. Two of three voters suffice for a lease, and
 // a restarted voter keeps its state.
 func TestWitnesses(t *testing.T) {
-	pki := identitytest.New(t, "shop")
+	pki := pkitest.New(t, "shop")
 	hosts, voters := witnesses(t, pki)
 	for _, h := range hosts {
 		h.start()
@@ -228,7 +228,7 @@ func TestWitnesses(t *testing.T) {
 
 // TestNobodyReadsTheLog: srrd survives the exit of its log's reader, such as journald.
 func TestNobodyReadsTheLog(t *testing.T) {
-	hosts, _ := witnesses(t, identitytest.New(t, "shop"))
+	hosts, _ := witnesses(t, pkitest.New(t, "shop"))
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -271,7 +271,7 @@ func memory(pid int) string {
 
 // TestWitnessChangesNoVoters: the refusal says where to run the command.
 func TestWitnessChangesNoVoters(t *testing.T) {
-	hosts, _ := witnesses(t, identitytest.New(t, "shop"))
+	hosts, _ := witnesses(t, pkitest.New(t, "shop"))
 	h := hosts[0]
 	h.start()
 	defer h.end(syscall.SIGTERM)
@@ -284,7 +284,7 @@ func TestWitnessChangesNoVoters(t *testing.T) {
 
 // TestWitnessNamesItsUnit: a restart of srrd.service would stop the sandboxed unit and replace it.
 func TestWitnessNamesItsUnit(t *testing.T) {
-	hosts, _ := witnesses(t, identitytest.New(t, "shop"))
+	hosts, _ := witnesses(t, pkitest.New(t, "shop"))
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

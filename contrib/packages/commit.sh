@@ -4,7 +4,7 @@
 set -eu
 cd "$(dirname "$0")/../.."
 
-if grep -xE '[0-9]+ [0-9a-f]+' internal/version/COMMIT; then
+if grep -xE '[0-9]+ [0-9a-f]+' internal/base/version/COMMIT; then
 	exit 0
 fi
 # Without this check, git would report the commit of an enclosing repository.

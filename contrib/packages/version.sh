@@ -3,7 +3,7 @@
 # release with the time and the hash of the commit. A shallow clone has neither tags nor a count of commits.
 set -eu
 here=$(dirname "$0")
-release=$(cat "$here/../../internal/version/VERSION")
+release=$(cat "$here/../../internal/base/version/VERSION")
 
 if [ -n "${VERSION:-}" ]; then
 	version=$VERSION

@@ -6,22 +6,22 @@ import (
 	"strings"
 	"testing"
 
-	"srr/internal/version"
+	"srr/internal/base/version"
 )
 
 const versionScript = "contrib/packages/version.sh"
 
 // versionTree is a source tree after the release 1.0.0, without a repository.
 func versionTree(t *testing.T) tree {
-	tr := copyTree(t, "contrib/packages", "internal/version")
-	tr.write("internal/version/VERSION", "1.0.0\n")
-	tr.write("internal/version/COMMIT", "$Format:%ct %H$\n") // expanded if this test runs from an archive
+	tr := copyTree(t, "contrib/packages", "internal/base/version")
+	tr.write("internal/base/version/VERSION", "1.0.0\n")
+	tr.write("internal/base/version/COMMIT", "$Format:%ct %H$\n") // expanded if this test runs from an archive
 	return tr
 }
 
 // TestLastRelease: the changelog describes the last release, and a plain go build does not claim to be it.
 func TestLastRelease(t *testing.T) {
-	release := strings.TrimSpace(read(t, "../../internal/version/VERSION"))
+	release := strings.TrimSpace(read(t, "../../internal/base/version/VERSION"))
 	if got := version.Version(); got != release+"+dev" {
 		t.Errorf("without a stamp the version is %s", got)
 	}
@@ -39,9 +39,9 @@ func TestVersionOrder(t *testing.T) {
 		tr.commit(at)
 		ascending = append(ascending, tr.run(versionScript))
 	}
-	tr.write("internal/version/version.go", "edited")
+	tr.write("internal/base/version/version.go", "edited")
 	ascending = append(ascending, tr.run(versionScript), "1.0.1~rc1", "1.0.1", "1.1.0")
-	tr.write("internal/version/VERSION", "10.10.10\n") // the longest version fits
+	tr.write("internal/base/version/VERSION", "10.10.10\n") // the longest version fits
 	ascending = append(ascending, tr.run(versionScript))
 
 	for name, less := range map[string]func(a, b string) bool{

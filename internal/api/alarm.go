@@ -3,7 +3,7 @@ package api
 import (
 	"cmp"
 
-	"srr/internal/alarm"
+	"srr/internal/status/alarm"
 )
 
 // NewAlarm sets an alarm's code, and fills in that code's default severity, advice and action unless the alarm has its

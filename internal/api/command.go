@@ -147,5 +147,5 @@ func (r *Request) CommandLine() string {
 // MaxAuditText bounds each text of an audit entry, in bytes.
 const MaxAuditText = 300
 
-// MaxReason is the longest reason that fits in a record (discovery.Intent), in bytes.
+// MaxReason is the longest reason that fits in a record (medium.Intent), in bytes.
 const MaxReason = 64

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"srr/internal/base/compat"
 	"srr/internal/base/routerid"
-	"srr/internal/compat"
 )
 
 // Event is an entry of a node's journal.

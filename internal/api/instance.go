@@ -3,9 +3,9 @@ package api
 import (
 	"time"
 
+	"srr/internal/base/compat"
 	"srr/internal/base/routerid"
-	"srr/internal/compat"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // Service is one service on all its nodes.
@@ -101,8 +101,8 @@ type Instance struct {
 	// Preflight is missing if srrd on that node is an older version.
 	Preflight *Preflight `json:"preflight,omitempty"`
 	// Evidence is the input to the verdicts.
-	Evidence     discovery.InstanceEvidence `json:"-"`
-	ProbeResults discovery.ProbeResults     `json:"-"`
+	Evidence     medium.InstanceEvidence `json:"-"`
+	ProbeResults medium.ProbeResults     `json:"-"`
 	// Split: the active node does not respond to this one on a LAN of the service.
 	Split bool `json:"-"`
 	// CheckDiffers: its health check differs from the responding node's.

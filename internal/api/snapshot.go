@@ -5,10 +5,10 @@ import (
 	"strconv"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
+	"srr/internal/status/alarm"
 )
 
 // Snapshot is the whole cluster as one node sees it. It is immutable once published.
@@ -132,7 +132,7 @@ type Node struct {
 	Boot        string    `json:"boot,omitempty"`
 	Incarnation uint64    `json:"incarnation,omitempty"`
 	// Evidence is the content of that confirmation.
-	Evidence discovery.NodeEvidence `json:"-"`
+	Evidence medium.NodeEvidence `json:"-"`
 	// Expected is the configuration key that names the node: peers or voters. Missing: it was only discovered.
 	Expected string `json:"expected,omitempty"`
 	// LastSeen is when its srrd was last heard, also before a restart; missing: it is heard now, or never was.

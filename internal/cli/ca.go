@@ -16,7 +16,7 @@ import (
 
 	"srr/internal/base/atomicfile"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
+	"srr/internal/pki/ca"
 )
 
 const caLong = `The cluster's certificate authority (CA) issues certificates for members and users. It

@@ -16,7 +16,7 @@ import (
 	"srr/internal/base/atomicfile"
 	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
+	"srr/internal/pki/ca"
 )
 
 func (a *app) caIssue() *cobra.Command {

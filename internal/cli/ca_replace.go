@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
+	"srr/internal/pki/ca"
 )
 
 func (a *app) caReplace() *cobra.Command {

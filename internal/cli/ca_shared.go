@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
+	"srr/internal/pki/ca"
 )
 
 // What replaces the commands for members' certificates in a shared cluster.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
+	"srr/internal/pki/ca"
 )
 
 func TestCAInSharedCluster(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/enrol"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/enrol"
 )
 
 // files runs srrctl on certificates in a directory of its own. No daemon runs.

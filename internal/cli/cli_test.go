@@ -16,8 +16,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
-	"srr/internal/platform"
-	"srr/internal/platform/platformtest"
+	"srr/internal/doctor/hostcheck"
+	"srr/internal/doctor/hostcheck/hosttest"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -29,7 +29,7 @@ type shell struct {
 	env    map[string]string
 	stdin  string
 	tty    bool
-	host   platform.Facts
+	host   hostcheck.Facts
 	now    func() time.Time // nil: apitest.Now
 	// printed, unless nil, is called with each write of a command.
 	printed func(text string)
@@ -65,7 +65,7 @@ func (s *shell) run(ctx context.Context, args ...string) (code int, out, errOut 
 		Getenv:     func(k string) string { return s.env[k] },
 		Now:        now,
 		InTerminal: s.tty, OutTerminal: s.tty,
-		Inspect: platformtest.Host(s.host),
+		Inspect: hosttest.Host(s.host),
 	})
 	return code, o.text.String(), e.text.String()
 }

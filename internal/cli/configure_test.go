@@ -7,13 +7,13 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
-	"srr/internal/console"
+	"srr/internal/console/backend"
 	"srr/internal/identity"
 )
 
 // fakeFiles is the editor of one node. It can be set to refuse a definition.
 type fakeFiles struct {
-	console.Configurator
+	backend.Configurator
 	refuses, text string
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api/client"
-	"srr/internal/contexts"
+	"srr/internal/api/contexts"
 )
 
 // probeTimeout is how long a console may take to answer before the next one is tried.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 // printReplicas prints the replicas of a mirrored disk.

@@ -14,7 +14,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/command"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 // drainWaits makes drain wait until no service is left on the node, because operators run "drain && reboot".

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 // defaultEventLimit applies if neither --limit nor --since is given.

@@ -5,22 +5,22 @@ import (
 	"errors"
 
 	"srr/internal/api/client"
-	"srr/internal/platform"
+	"srr/internal/doctor/hostcheck"
 )
 
 // hasDaemon: srrd can run on this operating system.
 const hasDaemon = true
 
-type inspector = platform.Inspector
+type inspector = hostcheck.Inspector
 
-var inspectHost inspector = platform.Inspect
+var inspectHost inspector = hostcheck.Inspect
 
 // explainUnreachable reports why no srrd can run on this host.
 func (a *app) explainUnreachable(ctx context.Context, err error) {
 	if _, local := errors.AsType[*client.Unreachable](err); !local {
 		return
 	}
-	for _, f := range a.Inspect.Check(ctx, platform.Needs{}).AtLeast(platform.Fatal) {
+	for _, f := range a.Inspect.Check(ctx, hostcheck.Needs{}).AtLeast(hostcheck.Fatal) {
 		a.printError("%s", f.Error())
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/enrol"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/enrol"
 )
 
 func (a *app) token() *cobra.Command {

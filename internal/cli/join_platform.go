@@ -8,23 +8,23 @@ import (
 	"fmt"
 	"os"
 
+	"srr/internal/doctor/hostcheck"
 	"srr/internal/identity"
-	"srr/internal/identity/enrol"
-	"srr/internal/platform"
+	"srr/internal/pki/enrol"
 )
 
 // enrolIfFit uses a token, unless this host does not meet the requirements of the role that the token grants. A host
 // that has a main file may be a working node that needs new certificates, and is refused only if srrd cannot run.
 func (a *app) enrolIfFit(ctx context.Context, t enrol.Token, mainFile string) (enrol.Enrolled, error) {
-	refused := platform.Unsupported
+	refused := hostcheck.Unsupported
 	if _, err := os.Stat(mainFile); err == nil {
-		refused = platform.Fatal
+		refused = hostcheck.Fatal
 	}
 	unfit := enrol.UnfitForServer
-	faults := a.Inspect.Check(ctx, platform.Needs{}).Err(refused)
+	faults := a.Inspect.Check(ctx, hostcheck.Needs{}).Err(refused)
 	if faults == nil {
 		unfit = enrol.UnfitForOSPF
-		faults = a.Inspect.Check(ctx, platform.Needs{OSPF: true}).Err(refused)
+		faults = a.Inspect.Check(ctx, hostcheck.Needs{OSPF: true}).Err(refused)
 	}
 	if faults == nil {
 		unfit = enrol.UnfitForNothing

@@ -9,28 +9,28 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/doctor/hostcheck"
+	"srr/internal/doctor/hostcheck/hosttest"
 	"srr/internal/identity"
-	"srr/internal/identity/enrol"
-	"srr/internal/platform"
-	"srr/internal/platform/platformtest"
+	"srr/internal/pki/enrol"
 )
 
 // TestJoinPlatform: a host is refused only for a role that it cannot fill, and the token remains valid.
 func TestJoinPlatform(t *testing.T) {
 	const server, witness = "n2 --router-id 10.0.0.2", "pi"
 	for name, c := range map[string]struct {
-		host             platform.Facts
+		host             hostcheck.Facts
 		ospf, configured bool
 		node, refusal    string
 	}{
-		"server with control groups v1":    {platformtest.RHEL8, false, false, server, "grubby"},
-		"witness with control groups v1":   {platformtest.RHEL8, true, false, witness, ""},
-		"OSPF without the API":             {platformtest.RHEL9, true, false, server, "without the OSPF API"},
-		"peers without the API":            {platformtest.RHEL9, false, false, server, ""},
-		"new server on an old kernel":      {platformtest.Ubuntu2004, false, false, server, "Linux 5.10"},
-		"existing server on an old kernel": {platformtest.Ubuntu2004, true, true, server, ""},
-		"existing server with groups v1":   {platformtest.RHEL8, false, true, server, "grubby"},
-		"hybrid control groups":            {platformtest.SLES15SP5, true, false, server, ""},
+		"server with control groups v1":    {hosttest.RHEL8, false, false, server, "grubby"},
+		"witness with control groups v1":   {hosttest.RHEL8, true, false, witness, ""},
+		"OSPF without the API":             {hosttest.RHEL9, true, false, server, "without the OSPF API"},
+		"peers without the API":            {hosttest.RHEL9, false, false, server, ""},
+		"new server on an old kernel":      {hosttest.Ubuntu2004, false, false, server, "Linux 5.10"},
+		"existing server on an old kernel": {hosttest.Ubuntu2004, true, true, server, ""},
+		"existing server with groups v1":   {hosttest.RHEL8, false, true, server, "grubby"},
+		"hybrid control groups":            {hosttest.SLES15SP5, true, false, server, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			here, there := newFiles(t), newFiles(t)
@@ -57,7 +57,7 @@ func TestJoinPlatform(t *testing.T) {
 			if _, err := os.Stat(there.dir); err == nil {
 				t.Error("the refused join wrote files")
 			}
-			there.host = platformtest.Debian12
+			there.host = hosttest.Debian12
 			there.do("join --config "+mainFile, "")
 		})
 	}
@@ -65,7 +65,7 @@ func TestJoinPlatform(t *testing.T) {
 
 // TestDoctorWithoutDaemon: doctor names the fault of the host that keeps srrd from running.
 func TestDoctorWithoutDaemon(t *testing.T) {
-	s := &shell{env: map[string]string{"SRR_SOCKET": "/nonexistent"}, host: platformtest.RHEL8}
+	s := &shell{env: map[string]string{"SRR_SOCKET": "/nonexistent"}, host: hosttest.RHEL8}
 	if code, _, errOut := s.run(t.Context(), "doctor"); code != exitUnreachable || !strings.Contains(errOut, "only control groups v1") {
 		t.Errorf("code %d: %s", code, errOut)
 	}

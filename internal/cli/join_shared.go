@@ -15,10 +15,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"srr/internal/cluster"
-	"srr/internal/cluster/setup"
 	"srr/internal/identity"
-	"srr/internal/identity/enrol"
+	"srr/internal/pki/enrol"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/setup"
 )
 
 // defaultMainFile is the file that the systemd units read.
@@ -37,7 +37,7 @@ func (f *memberFlags) add(c *cobra.Command, a *app) {
 }
 
 func hasSharedState(pki string) bool {
-	_, err := os.Lstat(filepath.Join(pki, cluster.Dir))
+	_, err := os.Lstat(filepath.Join(pki, sharedconfig.Dir))
 	return err == nil
 }
 

@@ -2,7 +2,7 @@ package cli
 
 import (
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 // levelStyle has the color of each level. The others are plain.

@@ -13,10 +13,10 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/command"
-	"srr/internal/api/diagnosis"
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/service"
+	"srr/internal/status/diagnosis"
 )
 
 // moveWaits adds --wait and --or-back to move, for scripts that continue only after the move.

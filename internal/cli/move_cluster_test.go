@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/daemon/status"
+	"srr/internal/status"
 	"srr/sim/host"
 	"srr/sim/script"
 )

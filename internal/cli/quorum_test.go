@@ -7,7 +7,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 // quorumLost is a node that has lost a majority of the voters.

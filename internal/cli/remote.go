@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"srr/internal/api/client"
-	"srr/internal/contexts"
+	"srr/internal/api/contexts"
 	"srr/internal/identity"
 )
 

@@ -14,23 +14,23 @@ import (
 	"srr/internal/api/apitest"
 	"srr/internal/base/routerid"
 	"srr/internal/console"
-	"srr/internal/console/consoletest"
+	"srr/internal/console/backend"
+	"srr/internal/console/backend/backendtest"
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
 	"srr/internal/identity/login"
-	"srr/internal/web"
+	"srr/internal/pki/pkitest"
 )
 
 // remoteUser runs srrctl against real consoles from a host without srrd.
 type remoteUser struct {
 	*shell // runs commands as the operator anna; its fake is n1
 	t      *testing.T
-	pki    *identitytest.PKI
+	pki    *pkitest.PKI
 	n1     string // HOST:PORT
 }
 
 func newAfar(t *testing.T) remoteUser {
-	p := identitytest.New(t, "prod")
+	p := pkitest.New(t, "prod")
 	f := apitest.NewFake()
 	a := remoteUser{&shell{fake: f}, t, p, serveConsole(t, p, "n1", apitest.N1, f, "127.0.0.1:0")}
 	a.env = map[string]string{"SRR_SERVER": a.n1, "SRR_CA": a.file("ca.crt", identity.EncodeCertificates(p.CA.Certificate)), "SRR_CERT": a.as("anna", identity.Operator)}
@@ -38,18 +38,18 @@ func newAfar(t *testing.T) remoteUser {
 }
 
 // serveConsole serves a node's console until the test ends, and returns its address.
-func serveConsole(t *testing.T, p *identitytest.PKI, name string, id routerid.ID, f *apitest.Fake, address string) string {
+func serveConsole(t *testing.T, p *pkitest.PKI, name string, id routerid.ID, f *apitest.Fake, address string) string {
 	t.Helper()
 	return serveEditable(t, p, name, id, f, address, nil)
 }
 
-func serveEditable(t *testing.T, p *identitytest.PKI, name string, id routerid.ID, f *apitest.Fake, address string, files console.Configurator) string {
+func serveEditable(t *testing.T, p *pkitest.PKI, name string, id routerid.ID, f *apitest.Fake, address string, files backend.Configurator) string {
 	t.Helper()
 	a, _ := apitest.Serve(t, f, f)
 	log, store := slog.New(slog.DiscardHandler), p.Store(name, id)
-	back := console.New(console.Options{API: a, Snapshot: f.Snapshot, Identity: store, Sessions: new(login.SessionStore), Configurator: files, Log: log})
-	s := web.New(web.Options{Srrd: consoletest.Connect(t, back), Snapshot: f.Snapshot, Identity: store, Settings: back.Settings(), Log: log})
-	l, err := web.Listen(t.Context(), address)
+	back := backend.New(backend.Options{API: a, Snapshot: f.Snapshot, Identity: store, Sessions: new(login.SessionStore), Configurator: files, Log: log})
+	s := console.New(console.Options{Srrd: backendtest.Connect(t, back), Snapshot: f.Snapshot, Identity: store, Settings: back.Settings(), Log: log})
+	l, err := console.Listen(t.Context(), address)
 	if err != nil {
 		t.Fatal(err)
 	}

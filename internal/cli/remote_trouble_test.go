@@ -12,13 +12,13 @@ import (
 
 	"srr/internal/api/apitest"
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/pkitest"
 )
 
 // TestRemoteTrouble: each kind of connection failure has its own message and remedy.
 func TestRemoteTrouble(t *testing.T) {
 	a := newAfar(t)
-	other := identitytest.New(t, "prod")
+	other := pkitest.New(t, "prod")
 	dave := a.as("dave", identity.Operator)
 	elsewhere := serveConsole(t, a.pki, "n2", apitest.N2, apitest.NewFake(), "127.0.0.2:0")
 	open := a.as("open", identity.Operator)
@@ -73,7 +73,7 @@ func TestRemoteTrouble(t *testing.T) {
 // request is being written.
 func TestRefusalIsHeard(t *testing.T) {
 	a := newAfar(t)
-	eve := a.pem(identitytest.New(t, "prod").User("eve", identity.Administrator))
+	eve := a.pem(pkitest.New(t, "prod").User("eve", identity.Administrator))
 	for range 100 {
 		if code, _, errOut := a.run(t.Context(), "--cert", eve, "status"); code != exitRefused {
 			t.Fatalf("exit code %d, want %d; %s", code, exitRefused, errOut)

@@ -13,11 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
-	"srr/internal/cluster/setup"
 	"srr/internal/identity"
-	"srr/internal/identity/enrol"
+	"srr/internal/pki/enrol"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
+	"srr/internal/sharedconfig/setup"
 )
 
 func (a *app) clusterRestore() *cobra.Command {
@@ -74,7 +74,7 @@ func (a *app) restore(ctx context.Context, saved *setup.Saved, site setup.Site, 
 	if err := a.writeMainFile(file); err != nil {
 		return err
 	}
-	root := cluster.Root{Cluster: saved.Cluster, Author: node, Summary: "restore the backup of revision " + saved.Head.Short(), Trust: saved.Trust, Documents: saved.Documents}
+	root := sharedconfig.Root{Cluster: saved.Cluster, Author: node, Summary: "restore the backup of revision " + saved.Head.Short(), Trust: saved.Trust, Documents: saved.Documents}
 	if err := setup.Found(a.pki, root, func() error { return nil }); err != nil {
 		return fmt.Errorf("%w; move %s away, and repeat the command", err, a.pki)
 	}

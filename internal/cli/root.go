@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"srr/internal/base/version"
 	"srr/internal/cli/manual"
-	"srr/internal/version"
 )
 
 const rootLong = `srrctl shows and controls a cluster of srrd daemons through the daemon of this

@@ -15,9 +15,9 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/command"
-	"srr/internal/api/diagnosis"
 	"srr/internal/base/clock"
 	"srr/internal/base/textdiff"
+	"srr/internal/status/diagnosis"
 )
 
 // changeOptions are the flags that all changes of a shared cluster take.

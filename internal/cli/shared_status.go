@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 // printShared prints the state of the shared configuration in one line.

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 func (a *app) show() *cobra.Command {

@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
 	"srr/internal/base/redact"
-	"srr/internal/version"
+	"srr/internal/base/version"
+	"srr/internal/status/diagnosis"
 )
 
 func (a *app) support() *cobra.Command {

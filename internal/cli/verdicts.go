@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 // servedCell is the short form of whether a service is served.

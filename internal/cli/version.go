@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"srr/internal/version"
+	"srr/internal/base/version"
 )
 
 func (a *app) versionCommand() *cobra.Command {

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 // reconnectPause is the delay between attempts to reconnect to the daemon.

@@ -11,10 +11,10 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/base/subnet"
+	"srr/internal/medium"
 	"srr/internal/routing"
 	"srr/internal/routing/lan"
-	"srr/internal/routing/subnet"
 )
 
 // ServiceAddress is a host route, 10.71.100.1, or an address of a LAN: 192.0.2.80/24, perhaps with
@@ -149,8 +149,8 @@ func (s *Service) setAddresses(all []ServiceAddress) {
 
 // addresses rejects addresses that are unusable or already belong to a service.
 func (v *validator) addresses(name string, s *ServiceSection, owner map[addr]string, self routerid.ID) {
-	if len(s.Addresses) > discovery.MaxAddresses {
-		v.failAt(v.where(&s.Addresses), "", "%d addresses, at most %d fit into a record", len(s.Addresses), discovery.MaxAddresses)
+	if len(s.Addresses) > medium.MaxAddresses {
+		v.failAt(v.where(&s.Addresses), "", "%d addresses, at most %d fit into a record", len(s.Addresses), medium.MaxAddresses)
 	}
 	for i, a := range s.Addresses {
 		at := v.where(&s.Addresses[i], &s.Addresses)

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
-	"srr/internal/discovery/signed"
 	"srr/internal/identity"
+	"srr/internal/medium"
+	"srr/internal/medium/signed"
 	"srr/internal/service"
 )
 
@@ -72,9 +72,9 @@ func (l *loader) build(f *File, files []string, host string) *Config {
 		s.Document, s.Where = l.documentOf(s.Where), l.origin(s.Where)
 	}
 	l.dropForeign(f, c)
-	if len(f.Services) > discovery.MaxInstances {
+	if len(f.Services) > medium.MaxInstances {
 		l.warnAt(l.where(&f.Services), "spread them over more nodes",
-			"%d services: other nodes store at most %d records per node, and ignore the rest", len(f.Services), discovery.MaxInstances)
+			"%d services: other nodes store at most %d records per node, and ignore the rest", len(f.Services), medium.MaxInstances)
 	}
 	l.ports(f, c)
 	return c

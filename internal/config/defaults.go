@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/agent/kinds"
-	"srr/internal/tolerance"
+	"srr/internal/base/tolerance"
 )
 
 // All defaults are in this file.

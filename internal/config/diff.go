@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"srr/internal/base/redact"
-	"srr/internal/discovery/signed"
 	"srr/internal/identity"
 	"srr/internal/lease"
+	"srr/internal/medium/signed"
 )
 
 var (

@@ -15,7 +15,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/ocf"
-	"srr/internal/dnsupdate"
+	"srr/internal/routing/dnsupdate"
 )
 
 // DNSUpdateSection is the section dns-update of a service. Keys with need:"merged" are required once per-node has been

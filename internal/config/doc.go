@@ -15,12 +15,12 @@ import (
 
 	"srr/internal/agent/kinds"
 	"srr/internal/base/routerid"
-	"srr/internal/discovery/signed"
-	"srr/internal/dnsupdate"
+	"srr/internal/fencing/watchdog"
 	"srr/internal/identity"
+	"srr/internal/medium/signed"
 	"srr/internal/routing"
+	"srr/internal/routing/dnsupdate"
 	"srr/internal/service"
-	"srr/internal/watchdog"
 )
 
 // DefaultPath is where srrd looks for its configuration.

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/fenceagent"
+	"srr/internal/fencing/fenceagent"
 )
 
 // FenceSection is one entry of fencing.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // FuzzLoad: no input makes the loader panic, hang, or accept a nameless entry, and every problem has a position.
@@ -54,7 +54,7 @@ func checkConfig(t *testing.T, c *Config) {
 		t.Errorf("accepted %+v", c)
 	}
 	for _, s := range c.Services {
-		if !validName.MatchString(s.Name) || len(s.Addresses) > discovery.MaxAddresses || len(s.DependsOn) > discovery.MaxDepends {
+		if !validName.MatchString(s.Name) || len(s.Addresses) > medium.MaxAddresses || len(s.DependsOn) > medium.MaxDepends {
 			t.Errorf("accepted %+v", s)
 		}
 		for p, set := range s.Primitives {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // dependencies checks that the dependencies in each group are acyclic, and that those of a critical member are
@@ -12,9 +12,9 @@ import (
 func (v *validator) dependencies() {
 	for _, name := range v.names {
 		s := v.file.Services[name]
-		if len(s.DependsOn) > discovery.MaxDepends {
+		if len(s.DependsOn) > medium.MaxDepends {
 			v.failAt(v.where(&s.DependsOn), "", "%d dependencies, at most %d fit into a record",
-				len(s.DependsOn), discovery.MaxDepends)
+				len(s.DependsOn), medium.MaxDepends)
 		}
 		for i := range s.DependsOn {
 			v.dependency(name, s, i)

@@ -12,7 +12,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 
 	"srr/internal/base/routerid"
-	"srr/internal/tolerance"
+	"srr/internal/base/tolerance"
 )
 
 // JoinFile returns the srr.yaml of a new member. It has the settings of c that must be equal on all nodes and are not

@@ -9,7 +9,7 @@ import (
 
 	"srr/internal/agent/kinds"
 	"srr/internal/agent/ocf"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -89,9 +89,9 @@ func (v *validator) promotable(s *ServiceSection) {
 		v.failAt(at, "remove the key; if external software elects a leader, write check: {leader: true, …}", "only ocf agents can be promotable")
 	case !v.has(&s.Exclusion):
 		v.failAt(at, "add exclusion: strict, or exclusion: convergent if that does no harm", "a network partition would promote one instance on each side")
-	case len(s.Addresses) > discovery.MaxAddressesPromotable || len(s.DependsOn) > discovery.MaxDependsPromotable:
+	case len(s.Addresses) > medium.MaxAddressesPromotable || len(s.DependsOn) > medium.MaxDependsPromotable:
 		v.failAt(at, "move the rest to another service of its group", "a promotable service has at most %d addresses, and depends on at most %d others",
-			discovery.MaxAddressesPromotable, discovery.MaxDependsPromotable)
+			medium.MaxAddressesPromotable, medium.MaxDependsPromotable)
 	}
 }
 

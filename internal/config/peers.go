@@ -11,8 +11,8 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery/peers"
-	"srr/internal/routing/subnet"
+	"srr/internal/base/subnet"
+	"srr/internal/medium/peers/protocol"
 )
 
 // PeersPort is the default port of peers, next to the ports for votes and mirrors.
@@ -79,8 +79,8 @@ func (l *loader) peers(f *File, c *Config) {
 			l.peer(Peer{name, a.AddrPort, a.id}, l.where(a), c)
 		}
 	}
-	if len(f.Peers) > peers.MaxPeers {
-		l.failAt(at, "split them into two clusters, or use OSPF", "%d peers, at most %d", len(f.Peers), peers.MaxPeers)
+	if len(f.Peers) > protocol.MaxPeers {
+		l.failAt(at, "split them into two clusters, or use OSPF", "%d peers, at most %d", len(f.Peers), protocol.MaxPeers)
 	}
 	self, listed := c.Peer(c.Name)
 	switch {

@@ -1,10 +1,10 @@
 package config
 
-import "srr/internal/platform"
+import "srr/internal/doctor/hostcheck"
 
 // PlatformNeeds returns what the configuration of a server requires of its host.
-func (c *Config) PlatformNeeds() platform.Needs {
-	all := platform.Needs{OSPF: !c.Direct, VTY: c.Routing.VTY}
+func (c *Config) PlatformNeeds() hostcheck.Needs {
+	all := hostcheck.Needs{OSPF: !c.Direct, VTY: c.Routing.VTY}
 	for i := range c.Services {
 		one := c.Services[i].PlatformNeeds()
 		all.Processes = all.Processes || one.Processes
@@ -14,8 +14,8 @@ func (c *Config) PlatformNeeds() platform.Needs {
 }
 
 // PlatformNeeds returns what the service requires of its host.
-func (s *Service) PlatformNeeds() platform.Needs {
-	return platform.Needs{
+func (s *Service) PlatformNeeds() hostcheck.Needs {
+	return hostcheck.Needs{
 		Processes: s.Agent.Traits().Groups || s.Check.Kind == CheckCommand,
 		Helpers:   s.Strict || s.Agent.Mirror.Device != "",
 	}

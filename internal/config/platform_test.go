@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"srr/internal/platform"
-	"srr/internal/platform/platformtest"
+	"srr/internal/doctor/hostcheck"
+	"srr/internal/doctor/hostcheck/hosttest"
 )
 
 // TestServicesWithoutClone3: only the services that cannot work fail their preflight. With systemd's scopes, the enforcer
@@ -20,11 +20,11 @@ services:
   unit: {unit: web.service}
   vip: {addresses: [10.1.0.3]}
 `})
-	for layout, want := range map[platform.Layout][]string{
-		platform.Unified: {"checked", "job"},
-		platform.Hybrid:  {"checked", "disk", "job", "strict"},
+	for layout, want := range map[hostcheck.Layout][]string{
+		hostcheck.Unified: {"checked", "job"},
+		hostcheck.Hybrid:  {"checked", "disk", "job", "strict"},
 	} {
-		host := platformtest.Ubuntu2004
+		host := hosttest.Ubuntu2004
 		host.Cgroups = layout
 		var failed []string
 		for i := range c.Services {
@@ -41,7 +41,7 @@ services:
 		t.Errorf("the node needs only %+v", all)
 	}
 	c.Services = nil
-	if err := platformtest.Ubuntu2004.KernelFault(c.PlatformNeeds()); err != nil {
+	if err := hosttest.Ubuntu2004.KernelFault(c.PlatformNeeds()); err != nil {
 		t.Errorf("with voters alone: %v", err)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/tolerance"
 	"srr/internal/lease"
-	"srr/internal/tolerance"
 )
 
 // VotesPort is the default port of voters, next to the console's.

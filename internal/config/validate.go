@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/tolerance"
 	"srr/internal/service"
-	"srr/internal/tolerance"
 )
 
 type addr = netip.Addr

@@ -11,7 +11,7 @@ import (
 	"srr/internal/agent"
 	"srr/internal/agent/kinds"
 	"srr/internal/agent/ocf"
-	"srr/internal/fenceagent"
+	"srr/internal/fencing/fenceagent"
 )
 
 // maxParallelChecks limits concurrent host checks: each may spawn a process.

@@ -3,8 +3,8 @@ package config
 import (
 	"errors"
 
-	"srr/internal/watchdog"
-	"srr/internal/watchdog/device"
+	"srr/internal/fencing/watchdog"
+	"srr/internal/fencing/watchdog/device"
 )
 
 // WatchdogSettings returns the settings for the enforcer. They are zero on a node without voters.

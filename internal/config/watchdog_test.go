@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/watchdog"
+	"srr/internal/fencing/watchdog"
 )
 
 // unusedProber turns the host checks on for a file without services.

@@ -1,225 +1,135 @@
 package console
 
 import (
-	"context"
-	"crypto/tls"
-	"errors"
-	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"net/url"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/client"
-	"srr/internal/base/tlsalert"
-	"srr/internal/contexts"
+	"srr/internal/status/diagnosis"
 )
 
-// The page of other clusters divides its work by trust. srrd holds the viewers' keys, and connects only to the consoles
-// in root's file, only for their snapshots. It does not decode a response: the confined console does.
+// maxProblemText bounds each text of another cluster on the page, in bytes.
+const maxProblemText = 300
+
+// clusterSummary is what the page shows of a snapshot.
+type clusterSummary struct {
+	Banner         banner
+	Subject, Worst string // the worst problem; "": there is none
+	More           int    // further problems
+	Node, Software string // of the responding node
+}
+
+// summarize assesses a cluster as its own overview does. The result is small, whatever the snapshot.
+func summarize(s *api.Snapshot) *clusterSummary {
+	short := func(text string, n int) string { return api.Visible(api.Truncate(text, n)) }
+	problems := headlines(diagnosis.Fold(diagnosis.Problems(s)))
+	sum := &clusterSummary{Banner: countUp(s, problems), Node: short(s.Node, 64), Software: short(s.Software, 32)}
+	sum.Banner.Alone = short(sum.Banner.Alone, maxProblemText)
+	if n := sum.Banner.Critical + sum.Banner.Warning; n > 0 { // A notice is no problem.
+		sum.Subject, sum.Worst, sum.More = short(problems[0].Subject, 64), short(problems[0].Text, maxProblemText), n-1
+	}
+	return sum
+}
+
+// clusterRow is one cluster on the page.
+type clusterRow struct {
+	ID, Name   string
+	Address    string          // of the console to link to; "": this one
+	Others     []string        // addresses of its other consoles
+	Summary    *clusterSummary // nil: its state is unknown
+	Fault      string          // why it is unknown
+	LastAnswer time.Time       // if it is unknown; zero: none
+}
+
+// clusterState is a row's state, from worst to best.
+type clusterState int
 
 const (
-	// ClusterTimeout bounds one request to another cluster's console.
-	ClusterTimeout = 5 * time.Second
-	// ClusterFilesTimeout bounds the wait for the clusters file, or for the certificates before that request.
-	ClusterFilesTimeout = 2 * time.Second
-	// maxFileReads bounds the threads that read and verify these files.
-	maxFileReads = 8
-	// MaxClusterSnapshot bounds its response, in bytes.
-	MaxClusterSnapshot = 8 << 20
+	clusterCritical clusterState = iota
+	clusterUnknown
+	clusterWarning
+	clusterUnconfirmed
+	clusterHealthy
 )
 
-// ClusterList is what the console learns of the clusters file.
-type ClusterList struct {
-	Clusters []ListedCluster `json:"clusters"`
-	Fault    string          `json:"fault,omitempty"` // why the file is unusable; Clusters is then its last valid content
+var clusterStates = [...]struct{ word, class string }{
+	clusterCritical:    {"critical", "bad"},
+	clusterUnknown:     {"unknown", "warn"},
+	clusterWarning:     {"degraded", "warn"},
+	clusterUnconfirmed: {"unconfirmed", "note"},
+	clusterHealthy:     {"healthy", "ok"},
 }
 
-// ListedCluster is another cluster with the addresses of its consoles.
-type ListedCluster struct {
-	Name     string   `json:"name"`
-	Consoles []string `json:"consoles"`
+func (s clusterState) Word() string  { return clusterStates[s].word }
+func (s clusterState) Class() string { return clusterStates[s].class }
+
+// State assesses the row.
+func (r clusterRow) State() clusterState {
+	switch s := r.Summary; {
+	case s == nil:
+		return clusterUnknown
+	case s.Banner.Critical > 0:
+		return clusterCritical
+	case s.Banner.Warning > 0:
+		return clusterWarning
+	case s.Banner.Class != levelClass[diagnosis.LevelGood]:
+		return clusterUnconfirmed
+	}
+	return clusterHealthy
 }
 
-// otherClusters is the state of these routes.
-type otherClusters struct {
-	listed  atomic.Pointer[[]contexts.Cluster]
-	reading atomic.Int32 // requests in progress
-
-	mu      sync.Mutex
-	slots   chan struct{}   // semaphore for file reads
-	pending map[string]bool // what is being read
+type clustersData struct {
+	Configured bool
+	Fault      string // of the clusters file
+	Counts     []clusterCount
+	Rows       []clusterRow
 }
 
-// readFiles runs read in one of a few slots, and fails as busy after ClusterFilesTimeout. A read from a hung disk cannot
-// be cancelled and keeps its slot. It is therefore not repeated until it ends, or it would take all of them.
-func readFiles[T any](ctx context.Context, o *otherClusters, what string, read func() (T, error)) (T, error) {
-	var none T
-	busy := &api.Error{Kind: api.KindBusy, Text: fmt.Sprintf("cannot read %s within %s; check the disk", what, ClusterFilesTimeout)}
-	if !o.begin(what) {
-		return none, busy
-	}
-	ctx, cancel := context.WithTimeout(ctx, ClusterFilesTimeout)
-	defer cancel()
-	select {
-	case o.slots <- struct{}{}:
-	case <-ctx.Done():
-		o.end(what)
-		return none, busy
-	}
-	var value T
-	done := make(chan error, 1)
-	go func() {
-		var err error
-		value, err = read()
-		<-o.slots
-		o.end(what)
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		return value, err
-	case <-ctx.Done():
-		return none, busy
-	}
+type clusterCount struct {
+	State clusterState
+	N     int
 }
 
-// begin marks a read as pending, and reports false if it already is.
-func (o *otherClusters) begin(what string) bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.slots == nil {
-		o.slots = make(chan struct{}, maxFileReads)
-		o.pending = map[string]bool{}
-	}
-	if o.pending[what] {
-		return false
-	}
-	o.pending[what] = true
-	return true
-}
-
-func (o *otherClusters) end(what string) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	delete(o.pending, what)
-}
-
-func (o *otherClusters) all() []contexts.Cluster {
-	if all := o.listed.Load(); all != nil {
-		return *all
-	}
-	return nil
-}
-
-// listClusters reads the file again, so that changes need no reload.
-func (s *Server) listClusters(r *http.Request) (any, error) {
-	var list ClusterList
-	if s.opt.Clusters == "" {
-		return list, nil
-	}
-	read := func() ([]contexts.Cluster, error) { return contexts.Read(s.opt.Clusters) }
-	if all, err := readFiles(r.Context(), &s.others, s.opt.Clusters, read); err != nil {
-		list.Fault = err.Error()
-	} else {
-		s.others.listed.Store(&all)
-	}
-	for _, c := range s.others.all() {
-		list.Clusters = append(list.Clusters, ListedCluster{c.Name, c.Consoles})
-	}
-	return list, nil
-}
-
-// relaySnapshot passes on the snapshot of one console of a listed cluster.
-func (s *Server) relaySnapshot(w http.ResponseWriter, r *http.Request) {
-	defer s.others.reading.Add(-1)
-	if s.others.reading.Add(1) > 2*contexts.MaxClusters {
-		s.opt.API.Respond(w, r, nil, &api.Error{Kind: api.KindBusy, Text: "too many requests to other clusters at once"})
-		return
-	}
-	fail := func(err error) {
-		if _, busy := errors.AsType[*api.Error](err); !busy {
-			err = &api.Error{Kind: api.KindUnreachable, Text: api.Truncate(err.Error(), 600)}
+// clusters lists this cluster and the others, the worst first. It waits for none of them.
+func (s *Server) clusters(v *visit) (page, error) {
+	d := clustersData{Configured: s.opt.Settings.Clusters}
+	others, fault := s.fleet.rows(time.Now())
+	own := clusterRow{ID: "this-cluster", Name: v.snap.Cluster, Summary: summarize(&v.snap)}
+	d.Rows, d.Fault = append([]clusterRow{own}, others...), fault
+	slices.SortStableFunc(d.Rows, func(a, b clusterRow) int { return int(a.State() - b.State()) })
+	for _, r := range d.Rows {
+		if n := len(d.Counts); n == 0 || d.Counts[n-1].State != r.State() {
+			d.Counts = append(d.Counts, clusterCount{State: r.State()})
 		}
-		s.opt.API.Respond(w, r, nil, err)
+		d.Counts[len(d.Counts)-1].N++
 	}
-	address := r.URL.Query().Get("console")
-	cluster, listed := s.others.find(r.URL.Query().Get("cluster"), address)
-	if !listed {
-		fail(errors.New("the clusters file does not list this console"))
-		return
-	}
-	read := func() (*tls.Config, error) { return viewerTLS(cluster, address) }
-	config, err := readFiles(r.Context(), &s.others, "the certificates of "+cluster.Name, read)
-	if err != nil {
-		fail(err)
-		return
-	}
-	ctx, cancel := context.WithTimeout(r.Context(), ClusterTimeout)
-	defer cancel()
-	body, err := openSnapshot(ctx, cluster, address, config)
-	if err != nil {
-		fail(err)
-		return
-	}
-	defer body.Close()
-	if _, err := io.Copy(w, io.LimitReader(body, MaxClusterSnapshot+1)); err != nil {
-		panic(http.ErrAbortHandler) // or a truncated response would look complete
-	}
+	return page{Title: "Clusters", Name: "clusters", Data: d, Live: everySecond, Help: "clusters"}, nil
 }
 
-// find returns a listed cluster, if address is one of its consoles.
-func (o *otherClusters) find(name, address string) (contexts.Cluster, bool) {
-	for _, c := range o.all() {
-		if c.Name == name && slices.Contains(c.Consoles, address) {
-			return c, true
-		}
+// withClusters adds the page to the menu, before its last item, if other clusters are configured.
+func (s *Server) withClusters(v *visit, menu []navItem) []navItem {
+	if !s.opt.Settings.Clusters || len(menu) == 0 {
+		return menu
 	}
-	return contexts.Cluster{}, false
+	return slices.Insert(menu, len(menu)-1, navItem{Title: "Clusters", Path: "/clusters", Here: v.r.URL.Path == "/clusters"})
 }
 
-// viewerTLS reads and verifies the certificates for a console.
-func viewerTLS(cluster contexts.Cluster, address string) (*tls.Config, error) {
-	now := time.Now()
-	user, err := cluster.Read(now)
-	if err != nil {
-		return nil, err
+// consoleURL returns the overview of the console at an address from the clusters file, or of this one for "".
+func consoleURL(address string) string {
+	if address == "" {
+		return "/"
 	}
-	if err := user.CheckViewer(now); err != nil {
-		return nil, err
-	}
-	return user.TLS(contexts.Host(address))
+	return (&url.URL{Scheme: "https", Host: address, Path: "/"}).String()
 }
 
-func openSnapshot(ctx context.Context, cluster contexts.Cluster, address string, config *tls.Config) (io.ReadCloser, error) {
-	to := url.URL{Scheme: "https", Host: address, Path: "/" + api.Version + "/snapshot"}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, to.String(), nil)
-	if err != nil {
-		return nil, err
+// URL leads to the row's console.
+func (r clusterRow) URL() string { return consoleURL(r.Address) }
+
+// OtherConsoles returns links to the cluster's further consoles.
+func (r clusterRow) OtherConsoles() (links []nodeLink) {
+	for _, address := range r.Others {
+		links = append(links, nodeLink{Title: address, URL: consoleURL(address)})
 	}
-	// A new connection proves that srrd runs there, since it signs the handshake, but not that its event loop does. With
-	// a blocked loop the console goes on serving its last snapshot, which the reader detects because it does not change.
-	resp, err := tlsalert.On(&http.Transport{
-		TLSClientConfig: config, TLSHandshakeTimeout: ClusterTimeout, DialContext: (&net.Dialer{Timeout: ClusterTimeout}).DialContext,
-		DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxForwardedHead,
-	}).RoundTrip(request)
-	if _, refused := errors.AsType[*tlsalert.Refused](err); refused {
-		return nil, fmt.Errorf("%s does not accept %s: it has expired or was revoked", address, cluster.Cert)
-	}
-	if err != nil && ctx.Err() != nil {
-		return nil, fmt.Errorf("%s does not answer within %s", address, ClusterTimeout)
-	}
-	if err != nil {
-		return nil, &client.NoConsole{Address: address, Cause: err}
-	}
-	if resp.StatusCode != http.StatusOK {
-		resp.Body.Close()
-		return nil, fmt.Errorf("%s answered with status %d (%s)", address, resp.StatusCode, http.StatusText(resp.StatusCode))
-	}
-	return resp.Body, nil
+	return links
 }

@@ -10,13 +10,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/internal/api"
+	"srr/internal/base/tolerance"
 	"srr/internal/config"
-	"srr/internal/frr/doctor"
-	"srr/internal/tolerance"
+	"srr/internal/doctor/frrcheck"
 )
 
 // About implements apiserver.Host.
-func (b *backend) About(ctx context.Context) (api.About, error) {
+func (b *apiBackend) About(ctx context.Context) (api.About, error) {
 	d := b.d
 	self := d.snapshot.Load()
 	a := api.About{Node: self.Node, RouterID: self.RouterID, Certificates: d.pki.Certificates(time.Now()), Timers: ownTimers(d.config.Load().Config)}
@@ -31,13 +31,13 @@ func (b *backend) About(ctx context.Context) (api.About, error) {
 }
 
 // addRouterInfo adds FRR's version and timers.
-func (b *backend) addRouterInfo(ctx context.Context, a *api.About) {
-	if v, err := doctor.ReadVersion(ctx, b.d.network.VTY()); err != nil {
+func (b *apiBackend) addRouterInfo(ctx context.Context, a *api.About) {
+	if v, err := frrcheck.ReadVersion(ctx, b.d.network.VTY()); err != nil {
 		a.Unread = append(a.Unread, err.Error())
 	} else {
 		a.Versions = append(a.Versions, api.Fact{Name: "FRR", Value: v})
 	}
-	timers, unread := doctor.ReadTimers(ctx, b.d.network.VTY())
+	timers, unread := frrcheck.ReadTimers(ctx, b.d.network.VTY())
 	for _, t := range timers {
 		a.Timers = append(a.Timers, api.Fact{On: t.On, Name: t.Name, Value: t.Is})
 	}

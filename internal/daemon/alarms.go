@@ -3,9 +3,9 @@ package daemon
 import (
 	"time"
 
-	"srr/internal/alarm/tracking"
 	"srr/internal/api"
 	"srr/internal/journal"
+	"srr/internal/status/alarm/tracking"
 )
 
 // syncAlarms returns all alarms from outside the core, and logs those that have begun, changed or ended.

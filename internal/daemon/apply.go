@@ -3,7 +3,7 @@ package daemon
 import (
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -48,7 +48,7 @@ func (w world) Wake(after time.Duration) { time.AfterFunc(after, func() { w.d.ho
 
 func (w world) Route(o *node.Output, again bool) bool        { return w.d.network.Route(o, again) }
 func (w world) Lease(wanted map[service.Unit]node.WantLease) { w.d.quorum.Want(wanted) }
-func (w world) Flood(records []discovery.Record)             { w.d.network.Flood(records) }
+func (w world) Flood(records []medium.Record)                { w.d.network.Flood(records) }
 func (w world) Call(calls map[string]node.Call)              { w.d.services.Call(calls) }
 
 func (w world) Check(o *node.Output) {

@@ -12,7 +12,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/base/clock"
-	"srr/internal/console"
+	"srr/internal/console/backend"
 	"srr/internal/identity"
 	"srr/internal/identity/login"
 	"srr/internal/journal"
@@ -34,7 +34,7 @@ func TestRefusedDeedsAreCounted(t *testing.T) {
 		defer d.auditor.trail.Close(t.Context())
 		d.snapshot.Store(&api.Snapshot{Node: "n1"})
 		read := func(q api.EventQuery) (out []string) {
-			for e, err := range (&backend{d: d}).Events(t.Context(), q) {
+			for e, err := range (&apiBackend{d: d}).Events(t.Context(), q) {
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -87,7 +87,7 @@ func TestNamesThatANodeBrings(t *testing.T) {
 		users = append(users, identity.User{Name: fmt.Sprint("u", i), Node: "n2"}, pass.User())
 	}
 	for _, u := range users {
-		d.audit(apiserver.AuditEntry{Caller: console.CallerOf(u, ""), What: "drain", Result: "refused: no"})
+		d.audit(apiserver.AuditEntry{Caller: backend.CallerOf(u, ""), What: "drain", Result: "refused: no"})
 	}
 	if err := d.auditor.trail.Close(t.Context()); err != nil {
 		t.Fatal(err)

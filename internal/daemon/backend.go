@@ -14,16 +14,16 @@ import (
 	"srr/internal/daemon/fencing"
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/quorum"
-	"srr/internal/daemon/status"
 	"srr/internal/daemon/storage"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/journal"
 	"srr/internal/node"
 	"srr/internal/service"
+	"srr/internal/status"
 )
 
-// backend implements the API. Its methods run on the API's goroutines and reach the core only through the loop.
-type backend struct{ d *Daemon }
+// apiBackend implements the API. Its methods run on the API's goroutines and reach the core only through the loop.
+type apiBackend struct{ d *Daemon }
 
 // admin carries out the quorum, mirror and fence commands.
 type admin struct {
@@ -38,10 +38,10 @@ var _ interface {
 	apiserver.Fencer
 } = admin{}
 
-func (b *backend) Snapshot() api.Snapshot { return *b.d.freshSnapshot() }
+func (b *apiBackend) Snapshot() api.Snapshot { return *b.d.freshSnapshot() }
 
 // Do carries out a command.
-func (b *backend) Do(ctx context.Context, c api.Command) (api.Reply, error) {
+func (b *apiBackend) Do(ctx context.Context, c api.Command) (api.Reply, error) {
 	if c.Verb == api.ReloadConfig {
 		return b.d.reload(ctx, c.Pending)
 	}
@@ -145,7 +145,7 @@ func (d *Daemon) command(c api.Command) (string, error) {
 }
 
 // Explain returns the core's reasons for the placement of a unit.
-func (b *backend) Explain(ctx context.Context, u service.Unit) (api.Explain, error) {
+func (b *apiBackend) Explain(ctx context.Context, u service.Unit) (api.Explain, error) {
 	var e node.Explanation
 	var ok bool
 	if err := b.d.inLoop(ctx, func() { e, ok = b.d.core.Explain(subsystem.Now(), u) }); err != nil {
@@ -158,7 +158,7 @@ func (b *backend) Explain(ctx context.Context, u service.Unit) (api.Explain, err
 }
 
 // Events reads the journal or the audit trail.
-func (b *backend) Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Event, error] {
+func (b *apiBackend) Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Event, error] {
 	return func(yield func(api.Event, error) bool) {
 		query := journal.Query{After: q.After, Since: q.Since, Node: q.Node, Service: q.Service, Limit: q.Limit, Follow: q.Follow}
 		events := b.d.events.Events(ctx, query)

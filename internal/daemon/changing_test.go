@@ -20,7 +20,7 @@ import (
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/routing/address/addresstest"
 	"srr/internal/service"
@@ -284,20 +284,20 @@ func TestPendingAddress(t *testing.T) {
 	d.active("web")
 	d.put("srr.yaml", main1+"  web: {addresses: [10.1.0.1, 10.1.0.9]}\n")
 	const n2 = routerid.ID(0x0a000002)
-	seen := func(counter uint64, flags discovery.InstanceFlags, addresses ...string) {
-		b := &discovery.Instance{Service: "db", State: service.Started, Flags: flags}
+	seen := func(counter uint64, flags medium.InstanceFlags, addresses ...string) {
+		b := &medium.Instance{Service: "db", State: service.Started, Flags: flags}
 		for _, a := range addresses {
 			b.Addresses = append(b.Addresses, netip.MustParseAddr(a))
 		}
-		r := discovery.Record{Author: n2, Boot: discovery.BootID{2}, Version: discovery.Version{Incarnation: 1, Counter: counter}, Instance: b}
-		d.host.Step(node.Medium{Event: discovery.Seen{Record: r}})
+		r := medium.Record{Author: n2, Boot: medium.BootID{2}, Version: medium.Version{Incarnation: 1, Counter: counter}, Instance: b}
+		d.host.Step(node.Medium{Event: medium.Seen{Record: r}})
 	}
-	d.host.Step(node.Medium{Event: discovery.Up{}})
-	d.host.Step(node.Medium{Event: discovery.Reachable{Routers: map[routerid.ID]discovery.Reach{n2: {State: discovery.ReachUp}}}})
-	d.host.Step(node.Medium{Event: discovery.Seen{Record: discovery.Record{
-		Author: n2, Boot: discovery.BootID{2}, Version: discovery.Version{Incarnation: 1, Counter: 1}, Node: &discovery.Node{Name: "n2"},
+	d.host.Step(node.Medium{Event: medium.Up{}})
+	d.host.Step(node.Medium{Event: medium.Reachable{Routers: map[routerid.ID]medium.Reach{n2: {State: medium.ReachUp}}}})
+	d.host.Step(node.Medium{Event: medium.Seen{Record: medium.Record{
+		Author: n2, Boot: medium.BootID{2}, Version: medium.Version{Incarnation: 1, Counter: 1}, Node: &medium.Node{Name: "n2"},
 	}}})
-	seen(2, discovery.Announced, "10.1.0.2", "10.1.0.9")
+	seen(2, medium.Announced, "10.1.0.2", "10.1.0.9")
 	err := d.Reload(t.Context())
 	if r, ok := errors.AsType[*api.Refusal](err); !ok || len(r.List) != 1 || !strings.Contains(r.List[0], "db on n2 announces 10.1.0.9") || !strings.HasPrefix(r.Advice, "srrctl reload-config --pending;") {
 		t.Fatalf("%+v", err)
@@ -321,7 +321,7 @@ func TestPendingAddress(t *testing.T) {
 	if has() != 1 {
 		t.Error("taken while the other one is moved")
 	}
-	seen(4, discovery.Announced, "10.1.0.2")
+	seen(4, medium.Announced, "10.1.0.2")
 	if has() != 2 || d.files.pending != nil {
 		t.Errorf("%v is free, and does not come: %+v", "10.1.0.9", d.files.pending)
 	}
@@ -352,7 +352,7 @@ func TestDoubts(t *testing.T) {
 func TestDetachLooksFirst(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [10.1.0.1]}\n")
 	detach := func() error {
-		_, err := (&backend{d.Daemon}).Do(t.Context(), api.Command{Verb: api.Detach, Author: "op"})
+		_, err := (&apiBackend{d.Daemon}).Do(t.Context(), api.Command{Verb: api.Detach, Author: "op"})
 		return err
 	}
 	d.put("srr.yaml", main1+"  a: {adresses: [10.1.0.1]}\n")

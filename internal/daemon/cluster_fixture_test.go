@@ -21,13 +21,13 @@ import (
 	"srr/internal/daemon"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/enforcer"
-	"srr/internal/identity/identitytest"
+	"srr/internal/fencing/enforcer"
+	"srr/internal/fencing/watchdog"
 	"srr/internal/lease"
+	"srr/internal/pki/pkitest"
 	"srr/internal/routing"
 	"srr/internal/routing/address/addresstest"
 	"srr/internal/transport/porttest"
-	"srr/internal/watchdog"
 	"srr/lab/statuscheck"
 )
 
@@ -37,7 +37,7 @@ import (
 // cluster is a set of daemons.
 type cluster struct {
 	t         testing.TB
-	pki       *identitytest.PKI
+	pki       *pkitest.PKI
 	members   []*member
 	voters    []string                  // quorum.voters
 	device    string                    // of the storage witness lun in quorum.voters; empty: there is none
@@ -71,7 +71,7 @@ type member struct {
 
 // newCluster configures n1 to nN, of which the first three vote. It starts none.
 func newCluster(t testing.TB, size int, services string) *cluster {
-	c := &cluster{t: t, pki: identitytest.New(t, "main"), voters: []string{"n1", "n2", "n3"}, lease: 10 * time.Second, holders: map[netip.Addr]*member{}}
+	c := &cluster{t: t, pki: pkitest.New(t, "main"), voters: []string{"n1", "n2", "n3"}, lease: 10 * time.Second, holders: map[netip.Addr]*member{}}
 	root, err := os.MkdirTemp("", "srr") // short, for the sockets
 	if err != nil {
 		t.Fatal(err)

@@ -18,9 +18,9 @@ import (
 	"srr/internal/daemon"
 	"srr/internal/lease"
 	"srr/internal/lease/storagewitness"
-	"srr/internal/lease/witness"
 	"srr/internal/routing"
 	"srr/internal/transport/porttest"
+	"srr/internal/witness"
 )
 
 // storagePath is a member's path to the storage witness, which is a plain file.

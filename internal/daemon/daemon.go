@@ -10,11 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"srr/internal/alarm/tracking"
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/base/cgroup"
-	"srr/internal/daemon/availability"
 	"srr/internal/daemon/fencing"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/notices"
@@ -24,12 +22,14 @@ import (
 	"srr/internal/daemon/shared"
 	"srr/internal/daemon/storage"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/doctor/hostcheck"
 	"srr/internal/journal"
 	"srr/internal/lease/storagewitness"
 	"srr/internal/node"
 	"srr/internal/node/apply"
-	"srr/internal/platform"
 	"srr/internal/routing/address"
+	"srr/internal/status/alarm/tracking"
+	"srr/internal/status/availability"
 )
 
 // Options configure a Daemon.
@@ -40,7 +40,7 @@ type Options struct {
 	HelperFlags []string // make a subprocess log like Log
 	// Inspect gathers the facts of the platform check. InspectKernel gathers those that the start waits for. If they are
 	// nil, there is no check.
-	Inspect, InspectKernel platform.Inspector
+	Inspect, InspectKernel hostcheck.Inspector
 	// Platform replaces the host; nil: the real one.
 	Platform *Platform
 	// Extensions construct further subsystems.

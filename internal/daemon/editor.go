@@ -10,7 +10,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/console"
+	"srr/internal/console/backend"
 	"srr/internal/daemon/services"
 )
 
@@ -20,15 +20,15 @@ type editor struct {
 	state string // paths.state
 }
 
-// Versions implements console.Configurator.
-func (c *editor) Versions(_ context.Context, name string) ([]console.Version, error) {
+// Versions implements backend.Configurator.
+func (c *editor) Versions(_ context.Context, name string) ([]backend.Version, error) {
 	if !config.ValidName(name) {
 		return nil, nil
 	}
 	return versions(c.state, name)
 }
 
-// Text implements console.Configurator.
+// Text implements backend.Configurator.
 func (c *editor) Text(_ context.Context, name string) (string, error) {
 	text, err := config.ServiceText(c.d.opt.Config, name)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -3,9 +3,9 @@ package daemon
 import (
 	"time"
 
-	"srr/internal/daemon/status"
 	"srr/internal/journal"
 	"srr/internal/node"
+	"srr/internal/status"
 )
 
 // logEvent writes one event: each change of state makes exactly one line in

@@ -25,7 +25,7 @@ func TestJournalSaysNames(t *testing.T) {
 	events.Append(journal.Event{Node: "n1", Reason: "node 10.0.0.2", Detail: "cannot be reached"})
 	d.logEvent(node.Event{Kind: node.EventPeer, Subject: "10.0.0.2", Detail: "can be reached"})
 	want := []string{"node 10.0.0.2", "node n2"}
-	for e, err := range (&backend{d: d}).Events(t.Context(), api.EventQuery{}) {
+	for e, err := range (&apiBackend{d: d}).Events(t.Context(), api.EventQuery{}) {
 		if err != nil || len(want) == 0 || e.Reason != want[0] {
 			t.Fatalf("%+v, %v, want %q", e, err, want)
 		}

@@ -5,34 +5,34 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/frr/doctor"
-	"srr/internal/platform"
+	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor/hostcheck"
+	"srr/internal/status/diagnosis"
 )
 
 // LSDB implements apiserver.Inspector.
-func (b *backend) LSDB(ctx context.Context, q api.LSDBQuery) ([]api.LSA, error) {
+func (b *apiBackend) LSDB(ctx context.Context, q api.LSDBQuery) ([]api.LSA, error) {
 	return b.d.network.LSDB(ctx, q)
 }
 
 // Outputs implements apiserver.Inspector.
-func (b *backend) Outputs(ctx context.Context, name, primitive string) ([]api.Output, error) {
+func (b *apiBackend) Outputs(ctx context.Context, name, primitive string) ([]api.Output, error) {
 	return b.d.services.Outputs(ctx, name, primitive)
 }
 
 // Status implements apiserver.Inspector.
-func (b *backend) Status(ctx context.Context, name string) (api.Output, error) {
+func (b *apiBackend) Status(ctx context.Context, name string) (api.Output, error) {
 	return b.d.services.Status(ctx, name)
 }
 
 // CheckRuns implements apiserver.Host.
-func (b *backend) CheckRuns(ctx context.Context, name string) ([]api.CheckRun, error) {
+func (b *apiBackend) CheckRuns(ctx context.Context, name string) ([]api.CheckRun, error) {
 	return b.d.services.CheckRuns(ctx, name)
 }
 
 // Doctor implements apiserver.Inspector.
-func (b *backend) Doctor(ctx context.Context) ([]api.Check, error) {
+func (b *apiBackend) Doctor(ctx context.Context) ([]api.Check, error) {
 	var report subsystem.Report
 	for _, s := range b.d.subsystems {
 		if err := s.Diagnose(ctx, &report); err != nil {
@@ -44,9 +44,9 @@ func (b *backend) Doctor(ctx context.Context) ([]api.Check, error) {
 	for _, f := range host {
 		checks = append(checks, platformView(f))
 	}
-	noAPI := host.Named(platform.FRR).Err(platform.Broken) != nil
+	noAPI := host.Named(hostcheck.FRR).Err(hostcheck.Broken) != nil
 	for _, f := range report.Findings {
-		if noAPI && f.Name == doctor.APIFinding {
+		if noAPI && f.Name == frrcheck.APIFinding {
 			f.Lines = nil // this ospfd would not start with -a
 		}
 		checks = append(checks, findingView(f))
@@ -54,11 +54,11 @@ func (b *backend) Doctor(ctx context.Context) ([]api.Check, error) {
 	return append(checks, diagnosis.PreflightChecks(b.d.snapshot.Load())...), nil
 }
 
-var checkResults = map[doctor.Level]string{
-	doctor.OK: api.CheckOK, doctor.Warn: api.CheckAdvice, doctor.Fail: api.CheckBad, doctor.Unknown: api.CheckUnknown,
+var checkResults = map[frrcheck.Level]string{
+	frrcheck.OK: api.CheckOK, frrcheck.Warn: api.CheckAdvice, frrcheck.Fail: api.CheckBad, frrcheck.Unknown: api.CheckUnknown,
 }
 
-func findingView(f doctor.Finding) api.Check {
+func findingView(f frrcheck.Finding) api.Check {
 	name := f.Name
 	if f.On != "" {
 		name += " " + f.On

@@ -7,14 +7,14 @@ import (
 
 	"srr/internal/config"
 	"srr/internal/daemon/services"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // TestTooManyServices: other nodes store a limited number of records per node. More services are accepted, with a
 // warning.
 func TestTooManyServices(t *testing.T) {
 	d := newReloadable(t, "  s0: {addresses: [10.9.0.0]}\n")
-	for _, n := range []int{discovery.MaxInstances, discovery.MaxInstances + 1} {
+	for _, n := range []int{medium.MaxInstances, medium.MaxInstances + 1} {
 		var text, out strings.Builder
 		for i := range n {
 			fmt.Fprintf(&text, "  s%d: {addresses: [10.9.%d.%d]}\n", i, i/256, i%256)
@@ -27,9 +27,9 @@ func TestTooManyServices(t *testing.T) {
 		if err != nil || len(d.config.Load().Services) != n {
 			t.Fatalf("%d of %d are in force: %v", len(d.config.Load().Services), n, err)
 		}
-		warning := fmt.Sprintf("%d services: other nodes store at most %d records per node", n, discovery.MaxInstances)
+		warning := fmt.Sprintf("%d services: other nodes store at most %d records per node", n, medium.MaxInstances)
 		for what, output := range map[string]string{"check-config": out.String(), "reload": strings.Join(reply.Warnings, "\n")} {
-			if strings.Contains(output, warning) != (n > discovery.MaxInstances) {
+			if strings.Contains(output, warning) != (n > medium.MaxInstances) {
 				t.Errorf("%s, %d services: %.300s", what, n, output)
 			}
 		}

@@ -15,15 +15,15 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/cli"
-	replicated "srr/internal/cluster"
-	"srr/internal/cluster/history"
-	"srr/internal/cluster/setup"
 	"srr/internal/config"
 	"srr/internal/daemon"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/lease/witness"
+	"srr/internal/pki/ca"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
+	"srr/internal/sharedconfig/setup"
 	"srr/internal/transport/porttest"
+	"srr/internal/witness"
 )
 
 // newHost returns an empty host at 127.0.0.N.
@@ -140,7 +140,7 @@ func foundCluster(t *testing.T) *cluster {
 	m := c.members[0]
 	c.shared, c.voters, m.pki = true, nil, filepath.Join(m.dir, "pki")
 	trust := &history.Trust{Members: []history.Member{{Name: m.name, RouterID: config.Peer{Address: m.peer}.RouterID(), Peer: m.peer, Vote: m.vote}}}
-	if err := setup.Found(m.pki, replicated.Root{Cluster: "main", Author: m.name, Trust: trust}, func() error { return nil }); err != nil {
+	if err := setup.Found(m.pki, sharedconfig.Root{Cluster: "main", Author: m.name, Trust: trust}, func() error { return nil }); err != nil {
 		t.Fatal(err)
 	}
 	c.start()

@@ -14,7 +14,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/daemon"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
+	"srr/internal/pki/ca"
 )
 
 const strictDB = "  db: {addresses: [10.71.100.9], exclusion: strict}\n"

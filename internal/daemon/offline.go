@@ -7,13 +7,13 @@ import (
 	"srr/internal/config"
 	"srr/internal/daemon/notices"
 	"srr/internal/daemon/pki"
-	"srr/internal/platform"
+	"srr/internal/doctor/hostcheck"
 )
 
 // This file has the commands of srrd that use the configuration without starting a daemon.
 
 // CheckStartup returns the error in the configuration or the platform with which New would fail. It changes nothing.
-func CheckStartup(ctx context.Context, path string, inspectKernel platform.Inspector) error {
+func CheckStartup(ctx context.Context, path string, inspectKernel hostcheck.Inspector) error {
 	c, err := config.Load(ctx, path, atStart)
 	if err == nil && !c.Witness() {
 		err = pki.CheckStartup(c)

@@ -14,8 +14,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/config"
-	"srr/internal/console"
-	"srr/internal/daemon/availability"
+	"srr/internal/console/backend"
 	"srr/internal/daemon/fencing"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/notices"
@@ -26,11 +25,12 @@ import (
 	"srr/internal/daemon/storage"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/daemon/webconsole"
+	"srr/internal/doctor/hostcheck"
 	"srr/internal/journal"
 	"srr/internal/lease"
 	"srr/internal/node"
 	"srr/internal/node/apply"
-	"srr/internal/platform"
+	"srr/internal/status/availability"
 )
 
 // New reads the configuration and the saved state, opens the subsystems, and probes for running services.
@@ -121,7 +121,7 @@ func (d *Daemon) openState(c *config.Config) (_ map[string]node.Saved, err error
 }
 
 // openSubsystems is the wiring. A new subsystem is one more line in the list at its end.
-func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes *process.Host, host platform.Facts) (err error) {
+func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes *process.Host, host hostcheck.Facts) (err error) {
 	replaced, bus, peerPort, store := cmp.Or(d.opt.Platform, &Platform{}), &systemd.LazyBus{}, http.NewServeMux(), d.pki.Store()
 	d.pki.Register(peerPort)
 
@@ -156,7 +156,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	})
 	d.closers.addContext("services", d.services.Close)
 	d.notices = notices.New(d.host)
-	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&backend{d}}, Admin: admin{d.quorum, d.storage, d.fencing}, Identity: store, Prober: services.Prober{}})
+	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&apiBackend{d}}, Admin: admin{d.quorum, d.storage, d.fencing}, Identity: store, Prober: services.Prober{}})
 	d.shared.Register(peerPort)
 	d.pki.SetAdmit(d.shared.Admit)
 	d.openAPI()
@@ -179,7 +179,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 }
 
 func (d *Daemon) openAPI() {
-	b := &backend{d}
+	b := &apiBackend{d}
 	d.server = apiserver.New(b, b, d.log)
 	d.server.SetSimulator(&simulator{d})
 	d.server.SetHost(b)
@@ -193,7 +193,7 @@ func (d *Daemon) newConsole(c *config.Config, peerPort *http.ServeMux) subsystem
 	if !c.Console.Listen.IsValid() {
 		return subsystem.Base{}
 	}
-	o := console.Options{API: d.server, Snapshot: (&backend{d}).Snapshot, Surveyor: d.network, Router: d.network.VTY(), BGP: c.Routing.BGP}
+	o := backend.Options{API: d.server, Snapshot: (&apiBackend{d}).Snapshot, Surveyor: d.network, Router: d.network.VTY(), BGP: c.Routing.BGP}
 	o.Connected, o.Clusters = c.Routing.Connected, c.Console.Clusters
 	if c.Console.Edit {
 		o.Configurator = &editor{d, c.Paths.State}

@@ -5,7 +5,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/platform"
+	"srr/internal/doctor/hostcheck"
 )
 
 // PlatformError is a host on which srrd cannot run, which a retry cannot fix.
@@ -15,10 +15,10 @@ func (e *PlatformError) Error() string { return e.Err.Error() }
 func (e *PlatformError) Unwrap() error { return e.Err }
 
 // checkKernel judges the facts that decide whether a server starts.
-func checkKernel(ctx context.Context, inspect platform.Inspector, c *config.Config) (platform.Facts, error) {
+func checkKernel(ctx context.Context, inspect hostcheck.Inspector, c *config.Config) (hostcheck.Facts, error) {
 	needs := c.PlatformNeeds()
 	facts := inspect.Facts(ctx, needs)
-	if err := platform.Judge(facts, needs).Err(platform.Fatal); err != nil {
+	if err := hostcheck.Judge(facts, needs).Err(hostcheck.Fatal); err != nil {
 		return facts, &PlatformError{err}
 	}
 	return facts, nil
@@ -26,17 +26,17 @@ func checkKernel(ctx context.Context, inspect platform.Inspector, c *config.Conf
 
 // logPlatform logs the faults of the host. It runs in the background, because it queries other programs.
 func (d *Daemon) logPlatform(ctx context.Context, c *config.Config) {
-	for _, f := range d.opt.Inspect.Check(ctx, c.PlatformNeeds()).AtLeast(platform.Limited) {
+	for _, f := range d.opt.Inspect.Check(ctx, c.PlatformNeeds()).AtLeast(hostcheck.Limited) {
 		d.log.Warn("this host does not meet a requirement", "what", f.Name, "why", f.Found, "do", f.Remedy)
 	}
 }
 
-func platformView(f platform.Finding) api.Check {
+func platformView(f hostcheck.Finding) api.Check {
 	c := api.Check{Name: f.Name, Result: api.CheckOK, Found: f.Found, Want: f.Remedy}
 	switch {
-	case f.Level >= platform.Broken:
+	case f.Level >= hostcheck.Broken:
 		c.Result = api.CheckBad
-	case f.Level >= platform.Limited:
+	case f.Level >= hostcheck.Limited:
 		c.Result = api.CheckAdvice
 	}
 	return c

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // TestEvidenceFollowsReload: a reload changes the digest of the check, and has the new needs examined.
@@ -15,11 +15,11 @@ func TestEvidenceFollowsReload(t *testing.T) {
 	d.services.FirstReport()
 	d.active("a")
 	go d.services.Run(t.Context())
-	evidence := func() (e discovery.InstanceEvidence) {
+	evidence := func() (e medium.InstanceEvidence) {
 		d.host.Do(func() { e = d.core.Snapshot().Instances[0].Evidence })
 		return e
 	}
-	await := func(result discovery.Preflight, fault string) {
+	await := func(result medium.Preflight, fault string) {
 		t.Helper()
 		eventually(t, "the result of the preflight", func() bool { e := evidence(); return e.Preflight == result && strings.Contains(e.Fault, fault) })
 	}
@@ -31,7 +31,7 @@ func TestEvidenceFollowsReload(t *testing.T) {
 		}
 	}
 	before := evidence()
-	if before.Preflight != discovery.PreflightPassed || before.CheckDigest == 0 {
+	if before.Preflight != medium.PreflightPassed || before.CheckDigest == 0 {
 		t.Fatalf("at the start: %+v", before)
 	}
 
@@ -43,13 +43,13 @@ func TestEvidenceFollowsReload(t *testing.T) {
 	if evidence().CheckDigest == before.CheckDigest {
 		t.Error("the digest is that of the former check")
 	}
-	await(discovery.PreflightPassed, "")
+	await(medium.PreflightPassed, "")
 	if err := os.Remove(program); err != nil {
 		t.Fatal(err)
 	}
 	d.services.RepeatPreflight("a")
-	await(discovery.PreflightFailed, "there is no ")
+	await(medium.PreflightFailed, "there is no ")
 
 	reload("addresses: [10.1.0.1], preflight: [/bin/sh, -c, 'echo $SRR_SERVICE is misconfigured; exit 1']")
-	await(discovery.PreflightFailed, "a is misconfigured")
+	await(medium.PreflightFailed, "a is misconfigured")
 }

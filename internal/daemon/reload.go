@@ -9,7 +9,7 @@ import (
 	"srr/internal/base/sdnotify"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/keepalived/switchover"
+	"srr/internal/migrate/keepalived/switchover"
 )
 
 // files is how the configuration files relate to the configuration in force.

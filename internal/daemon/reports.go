@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 )
 
@@ -13,13 +13,13 @@ import (
 const reportBatchDelay = 1500 * time.Millisecond
 
 // nodeRecords caches the last node record of each author. Entries only save work, so any may be dropped.
-type nodeRecords map[routerid.ID]discovery.Record
+type nodeRecords map[routerid.ID]medium.Record
 
 // maxNodeRecords bounds the cache: any router that can flood LSAs can use arbitrary router IDs.
 const maxNodeRecords = 1024
 
 // isRepeat stores a node record, and reports whether it differs from its predecessor only by the next report number.
-func (m *nodeRecords) isRepeat(r *discovery.Record) bool {
+func (m *nodeRecords) isRepeat(r *medium.Record) bool {
 	if r.Node == nil {
 		return false
 	}
@@ -41,7 +41,7 @@ func (p *publisher) observe(inputs []node.Input, now time.Duration) {
 	for _, in := range inputs {
 		_, report := in.(node.Report)
 		m, _ := in.(node.Medium)
-		seen, isRecord := m.Event.(discovery.Seen)
+		seen, isRecord := m.Event.(medium.Seen)
 		switch {
 		case isRecord && !p.records.isRepeat(&seen.Record):
 			p.schedule(now + publishLag)

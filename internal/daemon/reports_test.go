@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 )
 
 func TestReportsShareOneSnapshot(t *testing.T) {
-	record := func(report uint32, flags discovery.NodeFlags) []node.Input {
-		body := &discovery.Node{Flags: flags, Evidence: discovery.NodeEvidence{Report: report}}
-		return []node.Input{node.Medium{Event: discovery.Seen{Record: discovery.Record{Author: 2, Node: body}}}}
+	record := func(report uint32, flags medium.NodeFlags) []node.Input {
+		body := &medium.Node{Flags: flags, Evidence: medium.NodeEvidence{Report: report}}
+		return []node.Input{node.Medium{Event: medium.Seen{Record: medium.Record{Author: 2, Node: body}}}}
 	}
 	var p publisher
 	p.observe(record(1, 0), time.Second)
@@ -32,7 +32,7 @@ func TestReportsShareOneSnapshot(t *testing.T) {
 	if !p.idle(at + reportBatchDelay) {
 		t.Error("further reports hold the snapshot up")
 	}
-	p.observe(record(4, discovery.Drained), at+reportBatchDelay)
+	p.observe(record(4, medium.Drained), at+reportBatchDelay)
 	if p.due == 0 {
 		t.Error("a change that comes with a report is not shown at once")
 	}
@@ -44,11 +44,11 @@ func TestOwnReportEndsReuse(t *testing.T) {
 	d.host.Step(node.Report{})
 	p := publisher{coreVersion: d.core.Output().Version}
 	p.core.Gate.State, p.core.Services = api.GateOpen, slices.Repeat([]api.Service{{Runs: api.Running}}, 1000)
-	if !p.reusable(discovery.ReportEvery, d.core.Output().Version) {
+	if !p.reusable(medium.ReportEvery, d.core.Output().Version) {
 		t.Fatal("the snapshot is not reused at rest")
 	}
 	d.host.Step(node.Report{})
-	if p.reusable(discovery.ReportEvery, d.core.Output().Version) {
+	if p.reusable(medium.ReportEvery, d.core.Output().Version) {
 		t.Error("the snapshot is reused after a report")
 	}
 }

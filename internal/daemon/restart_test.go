@@ -19,7 +19,7 @@ func TestRestartWithOtherPaths(t *testing.T) {
 		if !ok || strings.Contains(r.Advice, "services keep running") != stays {
 			t.Errorf("%s: the reload says %+v", paths, r)
 		}
-		if _, err := (&backend{d.Daemon}).Do(t.Context(), api.Command{Verb: api.Detach, Author: "op"}); (err == nil) != stays || d.exit.detach != stays {
+		if _, err := (&apiBackend{d.Daemon}).Do(t.Context(), api.Command{Verb: api.Detach, Author: "op"}); (err == nil) != stays || d.exit.detach != stays {
 			t.Errorf("%s: an operator's detach: %v, detaching %t", paths, err, d.exit.detach)
 		}
 		d = newReloadable(t, services)

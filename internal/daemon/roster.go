@@ -13,13 +13,13 @@ import (
 	"sync"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
 	"srr/internal/base/atomicfile"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
-	"srr/internal/daemon/status"
 	"srr/internal/identity"
 	"srr/internal/lease"
+	"srr/internal/status"
+	"srr/internal/status/diagnosis"
 )
 
 // rosterName is the file of the nodes seen before. It is not part of state.jsonl, so that no claim

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"srr/internal/config"
-	"srr/internal/daemon/status"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/status"
 )
 
 func TestRosterFile(t *testing.T) {

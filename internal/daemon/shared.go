@@ -9,7 +9,7 @@ import (
 )
 
 // sharedDaemon implements shared.Daemon.
-type sharedDaemon struct{ *backend }
+type sharedDaemon struct{ *apiBackend }
 
 func (s sharedDaemon) Reconfigure(ctx context.Context, edit func(*config.Config) (*config.Config, error)) error {
 	d := s.d

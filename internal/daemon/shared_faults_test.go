@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"srr/internal/api"
-	replicated "srr/internal/cluster"
 	"srr/internal/config"
 	"srr/internal/identity"
 	"srr/internal/service"
+	"srr/internal/sharedconfig"
 )
 
-func (m *member) historyDir() string { return filepath.Join(m.pki, replicated.Dir, "history") }
+func (m *member) historyDir() string { return filepath.Join(m.pki, sharedconfig.Dir, "history") }
 
 // failWrites makes each write to the history of a running member fail, even for root.
 func (m *member) failWrites() (repair func()) {
@@ -105,7 +105,7 @@ func TestSharedDamagedState(t *testing.T) {
 		{"applied.json truncated", func() error { return os.Truncate(config.SharedPath(n2.pki), 10) }},
 		{"history deleted", func() error { return os.RemoveAll(n2.historyDir()) }},
 		{"root altered", func() error {
-			var b replicated.Batch
+			var b sharedconfig.Batch
 			text, _ := os.ReadFile(file(0))
 			if err := json.Unmarshal(text, &b); err != nil {
 				return err
@@ -124,7 +124,7 @@ func TestSharedDamagedState(t *testing.T) {
 		n2.start()
 		c.awaitCurrent(n2, n1)
 	}
-	if _, err := replicated.ReadTrust(n2.pki); err != nil {
+	if _, err := sharedconfig.ReadTrust(n2.pki); err != nil {
 		t.Error(err)
 	}
 }
@@ -136,7 +136,7 @@ func TestSharedOldDiskSnapshot(t *testing.T) {
 	n1, n2 := c.members[0], c.members[1]
 	old, next := netip.MustParseAddr(convergentSubnet+"1"), netip.MustParseAddr(convergentSubnet+"2")
 	n2.change(applying("  web: {addresses: [" + old.String() + "]}\n"))
-	dir, saved := filepath.Join(n2.pki, replicated.Dir), filepath.Join(n2.dir, "snapshot")
+	dir, saved := filepath.Join(n2.pki, sharedconfig.Dir), filepath.Join(n2.dir, "snapshot")
 	if err := os.CopyFS(saved, os.DirFS(dir)); err != nil {
 		t.Fatal(err)
 	}

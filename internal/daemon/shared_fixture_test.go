@@ -12,7 +12,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/daemon"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
+	"srr/internal/pki/ca"
 	"srr/internal/service"
 )
 

@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
 	"srr/internal/config"
-	"srr/internal/daemon/simulation"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
+	"srr/internal/status/diagnosis"
+	"srr/internal/status/simulation"
 	"srr/sim/network"
 	"srr/sim/whatif"
 )
@@ -102,9 +102,9 @@ const timersTimeout = 3 * time.Second
 func (s *simulator) timers(ctx context.Context, p *whatif.Snapshot) {
 	ctx, cancel := context.WithTimeout(ctx, timersTimeout)
 	defer cancel()
-	t, err := doctor.ReadDetection(ctx, s.d.network.VTY())
+	t, err := frrcheck.ReadDetection(ctx, s.d.network.VTY())
 	if err != nil {
-		t = doctor.Detection{Hello: 10 * time.Second, Dead: 40 * time.Second, Retransmit: 5 * time.Second, LSInterval: 5 * time.Second, LSArrival: time.Second}
+		t = frrcheck.Detection{Hello: 10 * time.Second, Dead: 40 * time.Second, Retransmit: 5 * time.Second, LSInterval: 5 * time.Second, LSArrival: time.Second}
 		p.Assumed = append(p.Assumed, "OSPF's timers are FRR's defaults: "+err.Error())
 	}
 	p.Timers = network.Timers{

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/daemon/status"
+	"srr/internal/status"
 )
 
 // publisher schedules snapshots, at most one per publishEvery and for about a tenth of the loop's time, so that they do

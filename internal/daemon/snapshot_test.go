@@ -58,7 +58,7 @@ func TestWhatPeopleSeeIsFresh(t *testing.T) {
 // TestWhoAsksGetsNoAgedSnapshot: the first reader of a stale snapshot triggers a rebuild, and the second does not.
 func TestWhoAsksGetsNoAgedSnapshot(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [198.51.100.1]}\n")
-	b := &backend{d.Daemon}
+	b := &apiBackend{d.Daemon}
 	d.publish()
 	d.view.stale.Store(true)
 	if first, second := b.Snapshot().Sequence, b.Snapshot().Sequence; first != 2 || second != 2 {

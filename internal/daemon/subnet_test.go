@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"srr/internal/api"
+	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/config/wizard"
 	"srr/internal/daemon/services"
-	"srr/internal/routing/subnet"
 )
 
 // TestOwnLAN: a host route to an address in a connected subnet, as with keepalived, reaches no client. Commands that

@@ -6,11 +6,11 @@ import (
 	"net/netip"
 
 	"srr/internal/api"
+	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/keepalived/switchover"
+	"srr/internal/migrate/keepalived/switchover"
 	"srr/internal/routing/address"
-	"srr/internal/routing/subnet"
 	"srr/internal/service"
 )
 

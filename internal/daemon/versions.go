@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"srr/internal/base/atomicfile"
-	"srr/internal/console"
+	"srr/internal/console/backend"
 )
 
 // maxVersions is how many earlier texts of a service are kept.
@@ -42,7 +42,7 @@ func keepVersion(state, name, text string, now time.Time) error {
 }
 
 // versions returns the saved definitions, newest first.
-func versions(state, name string) (out []console.Version, err error) {
+func versions(state, name string) (out []backend.Version, err error) {
 	root, err := os.OpenRoot(filepath.Join(state, "configured", name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -61,7 +61,7 @@ func versions(state, name string) (out []console.Version, err error) {
 			return nil, fmt.Errorf("read the previous definitions of %s: %w", name, err)
 		}
 		ms, _ := strconv.ParseInt(strings.TrimSuffix(f, ".yaml"), 10, 64) // validated by versionFiles
-		out = append(out, console.Version{At: time.UnixMilli(ms), Text: string(text)})
+		out = append(out, backend.Version{At: time.UnixMilli(ms), Text: string(text)})
 	}
 	return out, nil
 }

@@ -8,13 +8,13 @@ import (
 	"testing"
 
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/pkitest"
 )
 
 // TestTrustBundle: a process with the bundle and no key acts as a server while srrd signs, never as a client, and verifies
 // peers as the store does.
 func TestTrustBundle(t *testing.T) {
-	p := identitytest.New(t, "prod")
+	p := pkitest.New(t, "prod")
 	dir := p.Node("n1", 1)
 	own, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "prod", Node: "n1", RouterID: 1})
 	if err != nil {
@@ -49,7 +49,7 @@ func TestTrustBundle(t *testing.T) {
 
 // TestOnlyHandshakesAreSigned, whatever is asked for.
 func TestOnlyHandshakesAreSigned(t *testing.T) {
-	own := identity.NewConsole(identitytest.New(t, "prod").Store("n1", 1))
+	own := identity.NewConsole(pkitest.New(t, "prod").Store("n1", 1))
 	hash := sha256.Sum256(nil)
 	padding := strings.Repeat(" ", 64)
 	for message, good := range map[string]bool{

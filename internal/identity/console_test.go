@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/pkitest"
 )
 
 func serving(c tls.Certificate) *tls.Config {
@@ -23,7 +23,7 @@ func serving(c tls.Certificate) *tls.Config {
 
 // A console certificate does not authenticate a node, as client or as server.
 func TestConsoleIsNoNode(t *testing.T) {
-	p := identitytest.New(t, "prod")
+	p := pkitest.New(t, "prod")
 	console, n2 := p.Console(p.Node("n1", 1)), p.Store("n2", 2)
 	h, err := identity.HolderOf("prod", console.Leaf.URIs)
 	if want := (identity.Holder{Kind: identity.KindConsole, Name: "n1", RouterID: 1}); err != nil || h != want {
@@ -49,13 +49,13 @@ func TestConsoleIsNoNode(t *testing.T) {
 type consoleHost struct {
 	*testing.T
 	*identity.Console
-	pki   *identitytest.PKI
+	pki   *pkitest.PKI
 	dir   string
 	store *identity.Store
 }
 
 func newConsoleHost(t *testing.T, valid time.Duration) *consoleHost {
-	h := &consoleHost{T: t, pki: identitytest.New(t, "prod")}
+	h := &consoleHost{T: t, pki: pkitest.New(t, "prod")}
 	h.dir = h.pki.NodeFor("n1", 1, valid)
 	var err error
 	h.store, err = identity.Open(identity.StoreOptions{Dir: h.dir, Cluster: "prod", Node: "n1", RouterID: 1})

@@ -14,13 +14,13 @@ import (
 	"time"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/pkitest"
 )
 
 // TestRevocationsOnlyGrow: a restored CA signs a CRL with a higher number and without an entry.
 func TestRevocationsOnlyGrow(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	o := identity.StoreOptions{Dir: p.Node("n1", 1), Cluster: "main", Node: "n1", RouterID: 1}
 	shorter, err := p.CA.CRL(time.Now())
 	if err != nil {
@@ -69,7 +69,7 @@ func TestRevocationsOnlyGrow(t *testing.T) {
 
 func TestRevocationPassesDamagedFiles(t *testing.T) {
 	for _, name := range []string{identity.FileCRLs, identity.FileNodeKey} {
-		p := identitytest.New(t, "main")
+		p := pkitest.New(t, "main")
 		dir := p.Node("n1", 1)
 		s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "n1", RouterID: 1})
 		if err != nil {
@@ -90,7 +90,7 @@ func TestRevocationPassesDamagedFiles(t *testing.T) {
 }
 
 // signCRL returns a CRL of the serial numbers from first on.
-func signCRL(t *testing.T, p *identitytest.PKI, number, first, count int64, extensions ...pkix.Extension) []byte {
+func signCRL(t *testing.T, p *pkitest.PKI, number, first, count int64, extensions ...pkix.Extension) []byte {
 	t.Helper()
 	key, err := identity.ReadKey(p.KeyFile())
 	if err != nil {
@@ -128,7 +128,7 @@ func serials(lists []*x509.RevocationList) int {
 
 // TestLargeLists: what is merged and written can be read at the next start.
 func TestLargeLists(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	dir := p.Node("n1", 1)
 	s := open(t, dir, true)
 	offer(t, s, signCRL(t, p, 1, 0, 15_000))
@@ -147,7 +147,7 @@ func TestLargeLists(t *testing.T) {
 
 // TestCAThatDropsEntries: each CRL of an older CA host has a new entry, and lacks one that has expired.
 func TestCAThatDropsEntries(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	dir := p.Node("n1", 1)
 	s := open(t, dir, true)
 	for i := range int64(41) {
@@ -163,7 +163,7 @@ func TestCAThatDropsEntries(t *testing.T) {
 
 // TestListsOfUserCA: only the newest CRL of each scope counts, whether it comes by hand or from a member.
 func TestListsOfUserCA(t *testing.T) {
-	p, company := identitytest.New(t, "main"), identitytest.New(t, "company")
+	p, company := pkitest.New(t, "main"), pkitest.New(t, "company")
 	dir := p.Node("n1", 1)
 	users := filepath.Join(dir, identity.DirUsers)
 	if err := errors.Join(os.Mkdir(users, 0o755), os.WriteFile(filepath.Join(users, "company.crt"), identity.EncodeCertificates(company.CA.Certificate), 0o644)); err != nil {
@@ -188,7 +188,7 @@ func TestListsOfUserCA(t *testing.T) {
 
 // TestRevocationIsReadBesideDamage: the mirror process learns of revocations from the file.
 func TestRevocationIsReadBesideDamage(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	dir, n2 := p.Node("n1", 1), shown(t, p.Node("n2", 2))
 	s := open(t, dir, false)
 	p.Revoke("node/n2", dir)
@@ -203,7 +203,7 @@ func TestRevocationIsReadBesideDamage(t *testing.T) {
 // TestUnwritableLists: the failure is reported, and the file is written as soon as that is possible.
 func TestUnwritableLists(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := identitytest.New(t, "main")
+		p := pkitest.New(t, "main")
 		dir := p.Node("n1", 1)
 		s, path := open(t, dir, true), filepath.Join(dir, identity.FileCRLs)
 		if err := errors.Join(os.Remove(path), os.MkdirAll(filepath.Join(path, "obstacle"), 0o755)); err != nil {
@@ -229,7 +229,7 @@ func TestUnwritableLists(t *testing.T) {
 
 // TestReloadUndoesNoRevocation: a reload that began before a CRL arrived ends after it.
 func TestReloadUndoesNoRevocation(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	s := open(t, p.Node("n1", 1), true)
 	for i := range int64(20) {
 		lists, _ := identity.ParseCRLs(signCRL(t, p, i, 0, i+1))

@@ -5,12 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/pkitest"
 )
 
 // TestInventory: the node's own certificates come first, with their names and expiry.
 func TestInventory(t *testing.T) {
-	p := identitytest.New(t, "shop")
+	p := pkitest.New(t, "shop")
 	all := p.Store("n1", 0x0a000001).Inventory()
 	var files []string
 	for _, h := range all {

@@ -16,8 +16,8 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/pkitest"
 )
 
 const year = 365 * 24 * time.Hour
@@ -56,7 +56,7 @@ func warns(s *identity.Store, text string) bool {
 // before is accepted, in both directions, and only until it is revoked.
 func TestKnownKeysOutlastDates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := identitytest.New(t, "main")
+		p := pkitest.New(t, "main")
 		dir := p.Node("n1", 1)
 		otherKey := shown(t, p.Node("n2", 2))
 		time.Sleep(time.Minute)
@@ -115,7 +115,7 @@ func TestKnownKeysOutlastDates(t *testing.T) {
 
 // TestClockSetBack: the bubble's clock is in 2000, long before the certificates were issued.
 func TestClockSetBack(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	dir, known := p.Node("n1", 1), shown(t, p.Node("n2", 2))
 	if err := os.WriteFile(filepath.Join(dir, identity.FileMembers), identity.EncodeCertificates(known.PeerCertificates[0]), 0o644); err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func TestClockSetBack(t *testing.T) {
 func TestDamageIsReportedAtOnce(t *testing.T) {
 	for _, file := range []string{identity.FileCA, identity.FileNode, identity.FileNodeKey, identity.FileRecords, "."} {
 		synctest.Test(t, func(t *testing.T) {
-			dir := identitytest.New(t, "main").Node("n1", 1)
+			dir := pkitest.New(t, "main").Node("n1", 1)
 			s, path, aside := open(t, dir, true), filepath.Join(dir, file), filepath.Join(t.TempDir(), "aside")
 			if err := os.Rename(path, aside); err != nil {
 				t.Fatal(err)
@@ -154,7 +154,7 @@ func TestDamageIsReportedAtOnce(t *testing.T) {
 
 // TestRevocationsOutlastTheirFile: neither an older crl.pem nor that of another CA takes a revocation back.
 func TestRevocationsOutlastTheirFile(t *testing.T) {
-	p, other := identitytest.New(t, "main"), identitytest.New(t, "main")
+	p, other := pkitest.New(t, "main"), pkitest.New(t, "main")
 	dir, n2 := p.Node("n1", 1), p.Node("n2", 2)
 	p.Revoke("node/n2", dir)
 	s := open(t, dir, true)
@@ -169,7 +169,7 @@ func TestRevocationsOutlastTheirFile(t *testing.T) {
 }
 
 // certified returns the state of a connection with n2, whose certificate was issued a while ago.
-func certified(t *testing.T, p *identitytest.PKI, id routerid.ID, keys *ca.PrivateKeys, ago, valid time.Duration) tls.ConnectionState {
+func certified(t *testing.T, p *pkitest.PKI, id routerid.ID, keys *ca.PrivateKeys, ago, valid time.Duration) tls.ConnectionState {
 	t.Helper()
 	certs, err := p.CA.IssueNode(ca.Node{Name: "n2", RouterID: id}, keys.Public(), valid, time.Now().Add(-ago))
 	if err != nil {
@@ -198,7 +198,7 @@ func trustOnly(t *testing.T, s *identity.Store, dir string, cas ...*x509.Certifi
 func TestKeyInUseIsKnown(t *testing.T) {
 	for _, other := range []string{"out of use after a restore", "revoked", "longer-lived, from the old CA", "later, from a removed CA"} {
 		synctest.Test(t, func(t *testing.T) {
-			p, old, keys := identitytest.New(t, "main"), identitytest.New(t, "main"), newKeys(t)
+			p, old, keys := pkitest.New(t, "main"), pkitest.New(t, "main"), newKeys(t)
 			dir := p.Node("n1", 1)
 			s := open(t, dir, true)
 			trustOnly(t, s, dir, p.CA.Certificate, old.CA.Certificate)
@@ -237,7 +237,7 @@ func TestKeyInUseIsKnown(t *testing.T) {
 
 // TestRevokedAfterNewRouterID: no CRL can list the certificate that the node had from a removed CA.
 func TestRevokedAfterNewRouterID(t *testing.T) {
-	p, old := identitytest.New(t, "main"), identitytest.New(t, "main")
+	p, old := pkitest.New(t, "main"), pkitest.New(t, "main")
 	dir := p.Node("n1", 1)
 	s := open(t, dir, true)
 	trustOnly(t, s, dir, p.CA.Certificate, old.CA.Certificate)
@@ -253,7 +253,7 @@ func TestRevokedAfterNewRouterID(t *testing.T) {
 // TestManyMembers: no key is lost to the size of the cluster, or to a damaged entry beside it.
 func TestManyMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := identitytest.New(t, "main")
+		p := pkitest.New(t, "main")
 		dir := p.Node("n1", 1)
 		s := open(t, dir, true)
 		const count = 1100

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/pkitest"
 )
 
 // TestOfferUndoesNoRevocation: the CA has just written a list, which this node has not read yet, and
 // another node offers the one before it.
 func TestOfferUndoesNoRevocation(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	dir := p.Node("n1", 1)
 	n1, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "n1", RouterID: 1})
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/pkitest"
 )
 
 // pinnedMember is an open directory of certificates.
@@ -27,7 +27,7 @@ type pinnedMember struct {
 	pin identity.Pin
 }
 
-func newPinnedMember(t *testing.T, p *identitytest.PKI, name string, id routerid.ID, valid time.Duration) pinnedMember {
+func newPinnedMember(t *testing.T, p *pkitest.PKI, name string, id routerid.ID, valid time.Duration) pinnedMember {
 	dir := p.Issue(ca.Node{Name: name, RouterID: id}, valid)
 	s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: name, RouterID: id})
 	if err != nil {
@@ -62,7 +62,7 @@ func (m pinnedMember) acceptedBy(t *testing.T, s *identity.Store) error {
 }
 
 func TestPinsAloneAuthenticateMembers(t *testing.T) {
-	ours, foreign := identitytest.New(t, "main"), identitytest.New(t, "main")
+	ours, foreign := pkitest.New(t, "main"), pkitest.New(t, "main")
 	n1, stranger := newPinnedMember(t, ours, "n1", 1, time.Hour), newPinnedMember(t, ours, "n4", 4, time.Hour)
 	listed, expired := newPinnedMember(t, ours, "n2", 2, time.Hour), newPinnedMember(t, foreign, "n3", 3, -time.Minute)
 	witness, renumbered := newPinnedMember(t, foreign, "pi", 0, time.Hour), newPinnedMember(t, ours, "n5", 5, time.Hour)
@@ -88,7 +88,7 @@ func TestPinsAloneAuthenticateMembers(t *testing.T) {
 				t.Errorf("%s: %v", m.pin.Name, err)
 			}
 		}
-		for p, want := range map[*identitytest.PKI]bool{ours: true, foreign: false} {
+		for p, want := range map[*pkitest.PKI]bool{ours: true, foreign: false} {
 			user := tls.ConnectionState{HandshakeComplete: true, PeerCertificates: []*x509.Certificate{p.User("anna", identity.Viewer).Leaf}}
 			if _, err := s.User(user); (err == nil) != want {
 				t.Errorf("a user: %v, want accepted: %t", err, want)
@@ -103,9 +103,9 @@ func TestPinsAloneAuthenticateMembers(t *testing.T) {
 // TestPinsApplyWhileFilesChange: the mirror process only polls, and each member that joins changes the files again.
 func TestPinsApplyWhileFilesChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := identitytest.New(t, "main")
+		p := pkitest.New(t, "main")
 		n1, n2 := newPinnedMember(t, p, "n1", 1, time.Hour), newPinnedMember(t, p, "n2", 2, time.Hour)
-		successor := newPinnedMember(t, identitytest.New(t, "main"), "n2", 2, time.Hour)
+		successor := newPinnedMember(t, pkitest.New(t, "main"), "n2", 2, time.Hour)
 		n1.repin(t, identity.Pins{Members: []identity.Pin{n1.pin, n2.pin}})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
@@ -127,7 +127,7 @@ func TestPinsApplyWhileFilesChange(t *testing.T) {
 }
 
 func TestRemovalSurvivesDamagedFiles(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	n1, n2 := newPinnedMember(t, p, "n1", 1, time.Hour), newPinnedMember(t, p, "n2", 2, time.Hour)
 	pins := identity.Pins{Members: []identity.Pin{n1.pin}, Removed: []identity.Pin{n2.pin}}
 	n2.repin(t, pins)

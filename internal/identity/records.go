@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery/signed"
+	"srr/internal/medium/signed"
 )
 
 // RecordsUse is the extended key usage of a record-signing key. Above all, it differs from those of TLS.

@@ -15,17 +15,17 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
-	"srr/internal/discovery/signed"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/identitytest"
-	"srr/internal/members"
+	"srr/internal/medium"
+	"srr/internal/medium/signed"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/pkitest"
+	"srr/internal/transport/members"
 )
 
 // Record keys work end to end, from the CA's files to verification.
 func TestRecordKeys(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	a, b := p.Store("n1", 1), p.Store("n2", 2)
 	signer := b.Signer()
 	author, key, err := a.Certify(signer.Certificate)
@@ -36,7 +36,7 @@ func TestRecordKeys(t *testing.T) {
 	if err != nil || !ed25519.Verify(key, []byte("hello"), sig) {
 		t.Fatal(err)
 	}
-	if n := len(signer.Certificate); n > discovery.MaxCertificate*3/4 {
+	if n := len(signer.Certificate); n > medium.MaxCertificate*3/4 {
 		t.Errorf("a certificate of %d bytes leaves little room", n)
 	}
 	book := signed.NewKeyring(a)
@@ -46,7 +46,7 @@ func TestRecordKeys(t *testing.T) {
 	for name, der := range map[string][]byte{
 		"of TLS":             block(t, filepath.Join(p.Node("n3", 3), identity.FileNode)),
 		"of a user":          p.User("anna", identity.Administrator).Certificate[0],
-		"of another cluster": block(t, filepath.Join(identitytest.New(t, "main").Node("n2", 2), identity.FileRecords)),
+		"of another cluster": block(t, filepath.Join(pkitest.New(t, "main").Node("n2", 2), identity.FileRecords)),
 		"of the CA":          p.CA.Certificate.Raw,
 		"nothing":            nil,
 		"garbage":            []byte("garbage"),
@@ -72,7 +72,7 @@ func block(t *testing.T, path string) []byte {
 
 // Every node with the CRL rejects a revoked key.
 func TestRevokedRecordKey(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	dir := p.Node("n1", 1)
 	s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "n1", RouterID: 1})
 	if err != nil {
@@ -95,7 +95,7 @@ func TestRevokedRecordKey(t *testing.T) {
 // The files may appear after srrd has started. If they then vanish, the keys are kept: the other nodes ignore a node
 // that stops signing.
 func TestFilesComeAndGo(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	dir := filepath.Join(t.TempDir(), "pki")
 	s := identity.New(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "n1", RouterID: 1})
 	if err := s.Reload(); !errors.Is(err, identity.ErrNoPKI) || s.HasNodeCertificate() || s.Signer() != nil {
@@ -118,7 +118,7 @@ func TestFilesComeAndGo(t *testing.T) {
 
 // Revocations spread from node to node, and cannot be undone.
 func TestCRLsSpread(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	dir := p.Node("n1", 1)
 	open := func(dir, name string, id routerid.ID) *identity.Store {
 		s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: name, RouterID: id})
@@ -147,7 +147,7 @@ func TestCRLsSpread(t *testing.T) {
 	}
 	for name, text := range map[string][]byte{
 		"the same": fresh, "an older one": old, "nothing": nil,
-		"of another cluster": fetch(identitytest.New(t, "main").Store("n1", 1)),
+		"of another cluster": fetch(pkitest.New(t, "main").Store("n1", 1)),
 	} {
 		if news, err := n2.Offer(text); err != nil || news {
 			t.Errorf("%s: %t %v", name, news, err)
@@ -170,7 +170,7 @@ func TestCRLsSpread(t *testing.T) {
 
 // A request reaches only the intended node, over TLS, and follows no redirect.
 func TestFetchCRLs(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	dir := p.Node("n1", 1)
 	n2 := p.Store("n2", 2)
 	gone := p.Store("n3", 3).Signer().Certificate

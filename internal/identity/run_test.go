@@ -13,15 +13,15 @@ import (
 	"time"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/pkitest"
 )
 
 // Changed files are reloaded. Inconsistent ones are reported once and change nothing. An approaching expiry is reported
 // once a day.
 func TestRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := identitytest.New(t, "main")
+		p := pkitest.New(t, "main")
 		dir := p.Node("n1", 1)
 		var log lines
 		s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "n1", RouterID: 1, Log: slog.New(slog.NewTextHandler(&log, nil))})
@@ -95,7 +95,7 @@ func (l *lines) take() string {
 }
 
 // short replaces the certificates of n1 by some that end in eleven hours.
-func short(t *testing.T, p *identitytest.PKI, dir string) {
+func short(t *testing.T, p *pkitest.PKI, dir string) {
 	t.Helper()
 	keys, err := ca.NewPrivateKeys()
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // DefaultDir is where a node keeps its certificates.
@@ -345,8 +345,8 @@ func (m *material) readOwn(s *Store) error {
 	if err := m.verifyOwn(s, KindRecords, chain, RecordsUse); err != nil {
 		return fmt.Errorf("%s: %w", s.path(FileRecords), err)
 	}
-	if _, ok := chain[0].PublicKey.(ed25519.PublicKey); !ok || len(chain[0].Raw) > discovery.MaxCertificate {
-		return fmt.Errorf("%s: want an Ed25519 key and at most %d bytes", s.path(FileRecords), discovery.MaxCertificate)
+	if _, ok := chain[0].PublicKey.(ed25519.PublicKey); !ok || len(chain[0].Raw) > medium.MaxCertificate {
+		return fmt.Errorf("%s: want an Ed25519 key and at most %d bytes", s.path(FileRecords), medium.MaxCertificate)
 	}
 	m.records = &RecordKey{chain[0], key}
 	return nil

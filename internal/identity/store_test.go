@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/pkitest"
 )
 
 // shake connects a client to a server and returns the server's connection state.
@@ -130,7 +130,7 @@ func pair(t *testing.T, dir, cert, key string) tls.Certificate {
 
 // Certificates of several CAs map to the expected users and roles.
 func TestWhoIsWho(t *testing.T) {
-	p, other := identitytest.New(t, "main"), identitytest.New(t, "main")
+	p, other := pkitest.New(t, "main"), pkitest.New(t, "main")
 	accepted, unknown := newForeign(t, "Example"), newForeign(t, "Example")
 	dir := p.Node("n1", 1)
 	users := filepath.Join(dir, identity.DirUsers)
@@ -231,7 +231,7 @@ func TestWhoIsWho(t *testing.T) {
 	}
 }
 
-func caKey(t *testing.T, p *identitytest.PKI) any {
+func caKey(t *testing.T, p *pkitest.PKI) any {
 	t.Helper()
 	key, err := identity.ReadKey(p.KeyFile())
 	if err != nil {
@@ -242,7 +242,7 @@ func caKey(t *testing.T, p *identitytest.PKI) any {
 
 // A node connects only to the intended node.
 func TestNodeToNode(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	a, b := p.Store("n1", 1), p.Store("n2", 2)
 	state, err := shake(t, b.ServerTLS(), a.ClientTLS(2))
 	if name, ok := b.Node(state); err != nil || name != "n1" || !ok {
@@ -258,7 +258,7 @@ func TestNodeToNode(t *testing.T) {
 	}
 	for name, server := range map[string]*tls.Config{
 		"another node":    a.ServerTLS(),
-		"another cluster": identitytest.New(t, "main").Store("n2", 2).ServerTLS(),
+		"another cluster": pkitest.New(t, "main").Store("n2", 2).ServerTLS(),
 		"a user":          {Certificates: []tls.Certificate{p.User("n2", identity.Viewer)}},
 	} {
 		if _, err := shake(t, server, a.ClientTLS(2)); err == nil {
@@ -269,7 +269,7 @@ func TestNodeToNode(t *testing.T) {
 
 // A session ticket would bypass certificate verification.
 func TestNoResumption(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	s := p.Store("n1", 1)
 	client := p.Client(p.User("anna", identity.Viewer))
 	client.ClientSessionCache = tls.NewLRUClientSessionCache(4)
@@ -282,7 +282,7 @@ func TestNoResumption(t *testing.T) {
 
 // A revocation takes effect on an open connection.
 func TestRevokedInTheMiddle(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	dir := p.Node("n1", 1)
 	s, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "n1", RouterID: 1})
 	if err != nil {
@@ -304,7 +304,7 @@ func TestRevokedInTheMiddle(t *testing.T) {
 
 // Unusable files are refused with advice, and the loaded state is kept.
 func TestBadFiles(t *testing.T) {
-	p, other := identitytest.New(t, "main"), identitytest.New(t, "main")
+	p, other := pkitest.New(t, "main"), pkitest.New(t, "main")
 	for name, c := range map[string]struct {
 		damage func(dir string)
 		want   string
@@ -320,7 +320,7 @@ func TestBadFiles(t *testing.T) {
 		}, "srrctl ca issue node n1"},
 		"records for TLS": {func(d string) { os.Rename(d+"/records.key", d+"/node.key"); os.Rename(d+"/records.crt", d+"/node.crt") }, "usage"},
 		"another CA":      {func(d string) { os.Remove(d + "/crl.pem"); os.Rename(other.Node("n1", 1)+"/ca.crt", d+"/ca.crt") }, "unknown authority"},
-		"another cluster": {func(d string) { os.Rename(identitytest.New(t, "lab").Node("n1", 1)+"/ca.crt", d+"/ca.crt") }, `belongs to cluster "lab"`},
+		"another cluster": {func(d string) { os.Rename(pkitest.New(t, "lab").Node("n1", 1)+"/ca.crt", d+"/ca.crt") }, `belongs to cluster "lab"`},
 		"no CA":           {func(d string) { os.Rename(d+"/node.crt", d+"/ca.crt") }, "is not a CA"},
 		"a forged list": {func(d string) {
 			lists, _ := identity.ReadCRLs(d + "/crl.pem")
@@ -349,7 +349,7 @@ func TestBadFiles(t *testing.T) {
 }
 
 func TestWarnings(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	s := p.Store("n1", 1)
 	at := func(d time.Duration) string {
 		var all []string

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/pkitest"
 )
 
 // TestUserTLS: a user's client accepts only the requested node.
 func TestUserTLS(t *testing.T) {
-	p := identitytest.New(t, "shop")
+	p := pkitest.New(t, "shop")
 	n2 := p.Store("n2", 0x0a000002).ServerTLS()
 	n3, ours := p.Store("n3", 0x0a000003).ServerTLS(), p.Node("n4", 0x0a000004)
 	p.Revoke("node/n3", ours)
@@ -51,7 +51,7 @@ func TestUserTLS(t *testing.T) {
 		{"by address", "127.0.0.1", n2, cas, fine, lists},
 		{"for another node", "n1", n2, cas, otherNode, lists},
 		{"for another router ID", "10.0.0.1", n2, cas, otherNode, lists},
-		{"of another CA of that name", "n2", n2, []*x509.Certificate{identitytest.New(t, "shop").CA.Certificate}, unknown, nil},
+		{"of another CA of that name", "n2", n2, []*x509.Certificate{pkitest.New(t, "shop").CA.Certificate}, unknown, nil},
 		{"after its end", "n1", ended, cas, invalid, lists},
 		{"a user as a node", "anna", &tls.Config{Certificates: []tls.Certificate{p.User("anna", identity.Administrator)}, MinVersion: tls.VersionTLS13}, cas, usage, lists},
 		{"revoked", "n3", n3, cas, revoked, lists},
@@ -68,7 +68,7 @@ func TestUserTLS(t *testing.T) {
 	if _, err := identity.UserTLS([]*x509.Certificate{p.User("anna", identity.Viewer).Leaf}, nil, tls.Certificate{}, "n2"); err == nil || !strings.Contains(err.Error(), "names no cluster") {
 		t.Errorf("a user as a CA: %v", err)
 	}
-	if _, err := identity.UserTLS([]*x509.Certificate{identitytest.New(t, "shop").CA.Certificate}, lists, tls.Certificate{}, "n2"); err == nil || !strings.Contains(err.Error(), "not an accepted CA") {
+	if _, err := identity.UserTLS([]*x509.Certificate{pkitest.New(t, "shop").CA.Certificate}, lists, tls.Certificate{}, "n2"); err == nil || !strings.Contains(err.Error(), "not an accepted CA") {
 		t.Errorf("the list of another CA: %v", err)
 	}
 }
@@ -95,7 +95,7 @@ func shakeHands(t *testing.T, server, client *tls.Config) error {
 }
 
 // endedNode is n1, whose certificate has ended.
-func endedNode(t *testing.T, p *identitytest.PKI) *tls.Config {
+func endedNode(t *testing.T, p *pkitest.PKI) *tls.Config {
 	t.Helper()
 	keys, err := ca.NewPrivateKeys()
 	if err != nil {

@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/pkitest"
 )
 
 // TestWitness: a witness is accepted for voting, and nowhere else.
 func TestWitness(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	n1, pi := p.Store("n1", 1), p.Store("pi", 0)
 	if !pi.HasNodeCertificate() || pi.Signer() != nil {
 		t.Error("a witness speaks, and signs no records")
@@ -50,7 +50,7 @@ func TestWitness(t *testing.T) {
 
 // TestWitnessOrNode: the certificate's kind must match the configuration.
 func TestWitnessOrNode(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	for name, c := range map[string]struct {
 		dir  string
 		o    identity.StoreOptions
@@ -68,7 +68,7 @@ func TestWitnessOrNode(t *testing.T) {
 }
 
 func TestWitnessRevoked(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	dir, pi := p.Node("n1", 1), p.Store("pi", 0)
 	p.Revoke("node/pi", dir)
 	n1, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "main", Node: "n1", RouterID: 1})

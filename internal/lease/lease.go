@@ -40,5 +40,5 @@
 //
 // Fencing ends the reservations of a node that is proven to be powered off: see Manager.SetFenceDevices.
 //
-// Package leasetest simulates all this with seeded schedules.
+// Package sim/leases simulates all this with seeded schedules.
 package lease

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -50,12 +50,12 @@ func (n *Node) activated(i *instance, r service.Result) {
 	i.want.active = false
 	if r.Outcome == service.OK {
 		if i.failure.Code == service.FailActivate {
-			i.failure.Failure = discovery.Failure{}
+			i.failure.Failure = medium.Failure{}
 		}
 		n.set(i, service.EvActivated, service.PrimitiveOK, "")
 		return
 	}
-	i.failure.Failure = discovery.Failure{Code: service.FailActivate, Exit: r.Code, Text: r.Text, Count: i.failure.Count + 1}
+	i.failure.Failure = medium.Failure{Code: service.FailActivate, Exit: r.Code, Text: r.Text, Count: i.failure.Count + 1}
 	n.set(i, service.EvActivateFailed, service.PrimitiveFailed, r.Text)
 }
 
@@ -100,7 +100,7 @@ func (n *Node) deactivated(i *instance) {
 }
 
 // refused handles the medium's rejection of the node record or of an instance record.
-func (n *Node) refused(e discovery.Refused) {
+func (n *Node) refused(e medium.Refused) {
 	if e.Key.Service != "" {
 		n.recordRefused(n.instances[e.Key.Service], e.Err)
 		return

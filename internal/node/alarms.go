@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
+	"srr/internal/status/alarm"
 )
 
 // Alarm is a persistent condition that needs an operator's attention.
@@ -196,7 +196,7 @@ func (n *Node) emitAlarmChanges(told *[]Alarm, now []Alarm) {
 }
 
 // toleranceAlarm reports whether a peer has another tolerance. The shorter one then decides what a stall costs.
-func (n *Node) toleranceAlarm(r *discovery.Record) (a Alarm, differs bool) {
+func (n *Node) toleranceAlarm(r *medium.Record) (a Alarm, differs bool) {
 	own := n.opt.Tolerance.Truncate(time.Millisecond)
 	if r == nil || r.Node.Tolerance == own || !n.peers.Up(r.Author) {
 		return a, false

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // Leases go by service name, and files change one node at a time. So that a renamed strict service does
@@ -83,7 +83,7 @@ func (n *Node) noteAliases(u *unit) {
 	for _, i := range u.members {
 		for _, a := range i.spec.Addresses {
 			for _, k := range n.peers.WithAddress(a) {
-				if r, _ := n.peers.Announces(k); r.Instance.Flags.Has(discovery.Strict) && n.instances[k.Service] == nil {
+				if r, _ := n.peers.Announces(k); r.Instance.Flags.Has(medium.Strict) && n.instances[k.Service] == nil {
 					if u.aliases.byAddress == nil {
 						u.aliases.byAddress = map[string]routerid.ID{}
 					}
@@ -96,14 +96,14 @@ func (n *Node) noteAliases(u *unit) {
 
 // markAliased marks the units whose aliases an instance record of another node may change. Nil stands for
 // a node record or a flush, which may tell that a service was removed.
-func (n *Node) markAliased(b *discovery.Instance) {
+func (n *Node) markAliased(b *medium.Instance) {
 	if b != nil && n.instances[b.Service] != nil {
 		return
 	}
 	for _, i := range n.order {
 		u := i.unit
 		shares := func() bool { return len(without(i.spec.Addresses, b.Addresses)) < len(i.spec.Addresses) }
-		if u.Strict && (len(u.aliases.byAddress) > 0 || b != nil && b.Flags.Has(discovery.Strict) && shares()) {
+		if u.Strict && (len(u.aliases.byAddress) > 0 || b != nil && b.Flags.Has(medium.Strict) && shares()) {
 			n.mark(u)
 		}
 	}

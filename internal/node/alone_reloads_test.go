@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -108,7 +108,7 @@ func (c *chaos) amiss(u service.Unit) string {
 		if started {
 			runs = append(runs, name)
 		}
-		if usable && !lacks && !core.Self().Flags.Has(discovery.DrainHard) && core.Snapshot().Intents[u].Kind != discovery.IntentStopped {
+		if usable && !lacks && !core.Self().Flags.Has(medium.DrainHard) && core.Snapshot().Intents[u].Kind != medium.IntentStopped {
 			could = append(could, name)
 		}
 	}

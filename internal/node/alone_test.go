@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -91,7 +91,7 @@ func (m *mixed) obeyed() string {
 		case drain:
 		case accepted && !strings.Contains(reply, "waits") && !m.runs(u, name):
 			return u + " does not run on " + name + " though it was moved there\n" + m.all()
-		case !accepted && could && !runs && !strings.Contains(reply, "held off") && !core.Self().Flags.Has(discovery.Drained) && !m.maintained():
+		case !accepted && could && !runs && !strings.Contains(reply, "held off") && !core.Self().Flags.Has(medium.Drained) && !m.maintained():
 			return "the move of " + u + " to " + name + " was refused\n" + m.all()
 		}
 	}
@@ -145,7 +145,7 @@ func (m *mixed) unserved(u string) string {
 			runs = append(runs, name)
 			maintained = maintained || m.hosts[name].core.Self().Maintenance()
 		}
-		if m.could(u, name) && m.hosts[name].core.Snapshot().Intents[spec.Unit()].Kind != discovery.IntentStopped {
+		if m.could(u, name) && m.hosts[name].core.Snapshot().Intents[spec.Unit()].Kind != medium.IntentStopped {
 			could = append(could, name)
 		}
 	}
@@ -169,5 +169,5 @@ func (m *mixed) could(u, name string) bool {
 		})
 		lacks = lacks || m.specs[name][member].Critical && s != service.Stopped
 	}
-	return usable && !lacks && self.GateOpen && !self.Maintenance() && !self.Flags.Has(discovery.DrainHard)
+	return usable && !lacks && self.GateOpen && !self.Maintenance() && !self.Flags.Has(medium.DrainHard)
 }

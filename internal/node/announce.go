@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -222,7 +222,7 @@ func (n *Node) announcedFirst(i *instance, a netip.Addr) string {
 }
 
 // older reports whether this node already announces the address and has the older claim.
-func (n *Node) older(i *instance, a netip.Addr, r *discovery.Record) bool {
+func (n *Node) older(i *instance, a netip.Addr, r *medium.Record) bool {
 	if !i.address.Announced || slices.Contains(i.address.withheld, a) {
 		return false
 	}
@@ -252,7 +252,7 @@ func (i *instance) isAnnounced() bool {
 
 // leftOut returns the addresses on lost LANs, from a yield until the node has regained one of the others. No host would
 // contest them, so each test for the others would announce them for a moment.
-func (i *instance) leftOut() discovery.AddressSet {
+func (i *instance) leftOut() medium.AddressSet {
 	if i.unit.yieldsUntil == 0 {
 		return 0
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -31,14 +31,14 @@ func (i *instance) isAnycast() bool {
 }
 
 // yield returns why the instance would withdraw if enough others served.
-func (n *Node) yield(i *instance) discovery.Yield {
+func (n *Node) yield(i *instance) medium.Yield {
 	switch {
 	case i.anycast.failing || i.restart.died:
-		return discovery.YieldUnhealthy
-	case (i.want.keep > 0 || n.baseFlags().Has(discovery.Drained)) && !n.maintenance():
-		return discovery.YieldDrained
+		return medium.YieldUnhealthy
+	case (i.want.keep > 0 || n.baseFlags().Has(medium.Drained)) && !n.maintenance():
+		return medium.YieldDrained
 	}
-	return discovery.NoYield
+	return medium.NoYield
 }
 
 // stepAnycast applies the rule to an instance.
@@ -53,21 +53,21 @@ func (n *Node) stepAnycast(i *instance) {
 		return
 	}
 	n.watchSilent(i)
-	i.unit.recalled = n.baseFlags().Has(discovery.Drained) && (i.unit.recalled || !i.state.Held())
+	i.unit.recalled = n.baseFlags().Has(medium.Drained) && (i.unit.recalled || !i.state.Held())
 	if y := n.yield(i); y != a.yield {
 		a.yield, a.echoedAt, i.changed = y, 0, true
 	}
 	if i.state != service.Started {
 		return
 	}
-	if a.yield != discovery.NoYield && a.echoedAt == 0 && i.yieldEchoed() {
+	if a.yield != medium.NoYield && a.echoedAt == 0 && i.yieldEchoed() {
 		a.echoedAt = n.now.Boot
 	}
-	withdraws := a.yield != discovery.NoYield && n.mayWithdraw(i)
+	withdraws := a.yield != medium.NoYield && n.mayWithdraw(i)
 	switch was := a.withdrawnAt != 0; {
-	case withdraws && !was && a.yield == discovery.YieldUnhealthy:
+	case withdraws && !was && a.yield == medium.YieldUnhealthy:
 		n.emitCall(i, service.Withdrawn, "it is unhealthy")
-	case was && a.yield == discovery.NoYield:
+	case was && a.yield == medium.NoYield:
 		n.emitCall(i, service.Reannounced, "it is healthy")
 	case was && !withdraws:
 		n.emitCall(i, service.Reannounced, tooFew(i, n.othersAssumed(i)))
@@ -87,7 +87,7 @@ func (n *Node) rollingRestartDue(i *instance) bool {
 	case !i.unit.Anycast || i.state != service.Started || a.withdrawnAt != 0:
 		return true
 	default:
-		return a.failing && (!i.address.Announced || n.othersVerified(i, discovery.YieldUnhealthy)+n.othersFailingBehind(i) >= i.want.keep)
+		return a.failing && (!i.address.Announced || n.othersVerified(i, medium.YieldUnhealthy)+n.othersFailingBehind(i) >= i.want.keep)
 	}
 }
 
@@ -123,7 +123,7 @@ func (i *instance) linger() time.Duration {
 
 // notNeeded keeps an anycast service off a node that is drained or in maintenance.
 func notNeeded(n *Node, u *unit) objection {
-	if !u.Anycast || !n.baseFlags().Has(discovery.Drained) && !n.maintenance() || n.othersAssumed(u.members[0]) < u.members[0].spec.Anycast {
+	if !u.Anycast || !n.baseFlags().Has(medium.Drained) && !n.maintenance() || n.othersAssumed(u.members[0]) < u.members[0].spec.Anycast {
 		return objection{}
 	}
 	return objection{detail: "this node is drained or in maintenance, and enough others serve it"}
@@ -131,11 +131,11 @@ func notNeeded(n *Node, u *unit) objection {
 
 // drainedAnycast stops the instance of a drained node once it may withdraw.
 func drainedAnycast(n *Node, i *instance) objection {
-	if !i.unit.Anycast || !n.baseFlags().Has(discovery.Drained) {
+	if !i.unit.Anycast || !n.baseFlags().Has(medium.Drained) {
 		return objection{}
 	}
 	switch at := i.anycast.withdrawnAt; {
-	case n.admin.flags.Has(discovery.DrainHard):
+	case n.admin.flags.Has(medium.DrainHard):
 		return objection{reason: service.Drained}
 	case i.unit.recalled && at == 0:
 	case i.unit.recalled && n.now.Boot < at+recalledFor:

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -19,7 +19,7 @@ const silentServesFor = 3 * time.Second
 type anycast struct {
 	failing     bool // its check has reported down, and not up since
 	lastUp      bool // its latest check has succeeded, regardless of the rise threshold
-	yield       discovery.Yield
+	yield       medium.Yield
 	echoedAt    time.Duration // when the medium echoed yield; 0: it has not
 	withdrawnAt time.Duration // 0: it is not withdrawn
 }
@@ -37,10 +37,10 @@ func (i *instance) yieldEchoed() bool {
 // othersVerified counts the peers on which an instance may rely when it withdraws. Their checks must be up. Among
 // instances that yield at the same time, the unhealthy ones go first, then the drained ones by router ID, so no two rely
 // on each other.
-func (n *Node) othersVerified(i *instance, own discovery.Yield) (count int) {
+func (n *Node) othersVerified(i *instance, own medium.Yield) (count int) {
 	for _, f := range i.unit.view.facts[1:] {
-		if f.Reachable && slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool {
-			stays := m.Anycast.Yield == discovery.NoYield || own == discovery.YieldUnhealthy || own == discovery.YieldDrained && f.Node > n.opt.RouterID
+		if f.Reachable && slices.ContainsFunc(f.Members, func(m *medium.Instance) bool {
+			stays := m.Anycast.Yield == medium.NoYield || own == medium.YieldUnhealthy || own == medium.YieldDrained && f.Node > n.opt.RouterID
 			return stays && i.servedBy(m) && (m.Health == service.Up || m.CheckInterval == 0)
 		}) {
 			count++
@@ -65,8 +65,8 @@ func (n *Node) othersAssumed(i *instance) (count int) {
 // rolling restart.
 func (n *Node) othersFailingBehind(i *instance) (count int) {
 	for _, f := range i.unit.view.facts[1:] {
-		if f.Reachable && n.opt.RouterID < f.Node && slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool {
-			return m.Anycast.Yield == discovery.YieldUnhealthy && m.Flags.Has(discovery.Announced) && m.Digest == i.spec.Digest
+		if f.Reachable && n.opt.RouterID < f.Node && slices.ContainsFunc(f.Members, func(m *medium.Instance) bool {
+			return m.Anycast.Yield == medium.YieldUnhealthy && m.Flags.Has(medium.Announced) && m.Digest == i.spec.Digest
 		}) {
 			count++
 		}
@@ -75,7 +75,7 @@ func (n *Node) othersFailingBehind(i *instance) (count int) {
 }
 
 // servedBy reports whether a peer's instance serves all addresses that this one could announce.
-func (i *instance) servedBy(m *discovery.Instance) bool {
+func (i *instance) servedBy(m *medium.Instance) bool {
 	return m.Serving() && !slices.ContainsFunc(i.spec.Addresses, func(a netip.Addr) bool {
 		return !slices.Contains(m.Addresses, a) && !slices.Contains(i.address.withheld, a)
 	})
@@ -92,14 +92,14 @@ func (i *instance) withdrawnAnycast() bool {
 }
 
 // floodedAnycast returns the anycast part of the instance's record.
-func (i *instance) floodedAnycast() discovery.Anycast {
+func (i *instance) floodedAnycast() medium.Anycast {
 	if !i.unit.Anycast {
-		return discovery.Anycast{}
+		return medium.Anycast{}
 	}
-	return discovery.Anycast{Min: i.spec.Anycast, Yield: i.anycast.yield}
+	return medium.Anycast{Min: i.spec.Anycast, Yield: i.anycast.yield}
 }
 
 // sibling reports whether a node's instances run beside that of this node.
-func (u *unit) sibling(members []*discovery.Instance) bool {
+func (u *unit) sibling(members []*medium.Instance) bool {
 	return u.Anycast && len(members) == 1 && members[0].Anycast.Min > 0
 }

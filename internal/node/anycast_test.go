@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -17,34 +17,34 @@ type anycastCluster struct {
 	*node.Node
 	now   node.Now
 	specs []service.Spec
-	peers []discovery.Record
+	peers []medium.Record
 }
 
 func newAnycastCluster(nodes, services int) *anycastCluster {
 	c := &anycastCluster{now: node.Now{Boot: time.Hour, Wall: wallStart}}
-	var set discovery.Node
+	var set medium.Node
 	for k := range services {
 		s := testSpec(fmt.Sprint("s", k))
 		s.Addresses, s.Primitives = []netip.Addr{netip.AddrFrom4([4]byte{10, 71, byte(k >> 8), byte(k)})}, [service.NumPrimitives]bool{}
 		s.Anycast, s.HasCheck, s.CheckInterval = 1, true, time.Second
 		c.specs = append(c.specs, s)
-		set.Instances, set.InstanceSet = set.Instances+1, discovery.AddToSet(set.InstanceSet, s.Name)
+		set.Instances, set.InstanceSet = set.Instances+1, medium.AddToSet(set.InstanceSet, s.Name)
 	}
 	c.Node = node.New(c.now, node.Options{Name: "n1", RouterID: crowdSelf, Seed: 1, Services: c.specs})
-	inputs := []node.Input{node.Medium{Event: discovery.Links{Full: []routerid.ID{crowdRouter}}}, node.Medium{Event: crowd{others: nodes - 1}.reach(true)}}
+	inputs := []node.Input{node.Medium{Event: medium.Links{Full: []routerid.ID{crowdRouter}}}, node.Medium{Event: crowd{others: nodes - 1}.reach(true)}}
 	for k := range nodes - 1 {
-		r := discovery.Record{Author: crowdVictim + routerid.ID(k), Nonce: 7, Version: discovery.Version{Incarnation: 1, Counter: 1}}
-		r.Node = &discovery.Node{Name: fmt.Sprint("m", k), Flags: discovery.Settled, Instances: set.Instances, InstanceSet: set.InstanceSet}
-		inputs = append(inputs, node.Medium{Event: discovery.Seen{Record: r}})
+		r := medium.Record{Author: crowdVictim + routerid.ID(k), Nonce: 7, Version: medium.Version{Incarnation: 1, Counter: 1}}
+		r.Node = &medium.Node{Name: fmt.Sprint("m", k), Flags: medium.Settled, Instances: set.Instances, InstanceSet: set.InstanceSet}
+		inputs = append(inputs, node.Medium{Event: medium.Seen{Record: r}})
 		for _, s := range c.specs {
-			r.Node, r.Instance = nil, &discovery.Instance{
-				Service: s.Name, Addresses: s.Addresses, State: service.Started, Flags: discovery.Announced, Health: service.Up,
-				CheckInterval: time.Second, DeadAfter: 7 * time.Second, Anycast: discovery.Anycast{Min: 1},
+			r.Node, r.Instance = nil, &medium.Instance{
+				Service: s.Name, Addresses: s.Addresses, State: service.Started, Flags: medium.Announced, Health: service.Up,
+				CheckInterval: time.Second, DeadAfter: 7 * time.Second, Anycast: medium.Anycast{Min: 1},
 			}
-			c.peers, inputs = append(c.peers, r), append(inputs, node.Medium{Event: discovery.Seen{Record: r}})
+			c.peers, inputs = append(c.peers, r), append(inputs, node.Medium{Event: medium.Seen{Record: r}})
 		}
 	}
-	c.Step(c.now, append(inputs, node.Medium{Event: discovery.Up{}})...)
+	c.Step(c.now, append(inputs, node.Medium{Event: medium.Up{}})...)
 	for range 12 {
 		c.now.Boot += time.Second
 		c.Step(c.now, append(c.feedback(), c.checks(service.Up)...)...)
@@ -56,7 +56,7 @@ func newAnycastCluster(nodes, services int) *anycastCluster {
 func (c *anycastCluster) feedback() (inputs []node.Input) {
 	o := c.Output()
 	for _, r := range o.Records {
-		inputs = append(inputs, node.Medium{Event: discovery.Seen{Record: r}})
+		inputs = append(inputs, node.Medium{Event: medium.Seen{Record: r}})
 	}
 	for name, w := range o.Routes {
 		inputs = append(inputs, node.Routed{Service: name, Route: node.Route{Owned: true, Announced: w.Announce}})
@@ -98,9 +98,9 @@ func BenchmarkAnycastChecksFail(b *testing.B) {
 		c.Step(c.now, c.feedback()...)
 		for _, r := range c.peers {
 			failing := *r.Instance
-			failing.Health, failing.Anycast.Yield = service.Down, discovery.YieldUnhealthy
+			failing.Health, failing.Anycast.Yield = service.Down, medium.YieldUnhealthy
 			r.Instance, r.Version.Counter = &failing, 2
-			c.Step(c.now, node.Medium{Event: discovery.Seen{Record: r}})
+			c.Step(c.now, node.Medium{Event: medium.Seen{Record: r}})
 			c.Output()
 		}
 	}

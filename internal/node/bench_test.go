@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -20,7 +20,7 @@ func BenchmarkNodeLoss(b *testing.B) {
 		b.StopTimer()
 		n, now := watching(services)
 		b.StartTimer()
-		n.Step(now, node.Medium{Event: discovery.Reachable{Routers: reach(0x0a0000fe)}})
+		n.Step(now, node.Medium{Event: medium.Reachable{Routers: reach(0x0a0000fe)}})
 		o := n.Output()
 		b.StopTimer()
 		starting := 0
@@ -36,10 +36,10 @@ func BenchmarkNodeLoss(b *testing.B) {
 	}
 }
 
-func reach(ids ...routerid.ID) map[routerid.ID]discovery.Reach {
-	m := map[routerid.ID]discovery.Reach{}
+func reach(ids ...routerid.ID) map[routerid.ID]medium.Reach {
+	m := map[routerid.ID]medium.Reach{}
 	for _, id := range ids {
-		m[id] = discovery.Reach{State: discovery.ReachUp, Source: "spf"}
+		m[id] = medium.Reach{State: medium.ReachUp, Source: "spf"}
 	}
 	return m
 }
@@ -55,31 +55,31 @@ func watching(services int) (*node.Node, node.Now) {
 		o.Services = append(o.Services, s)
 	}
 	n := node.New(now, o)
-	step := func(e discovery.Event) { n.Step(now, node.Medium{Event: e}) }
-	step(discovery.Links{Full: []routerid.ID{0x0a0000fe}})
-	step(discovery.Reachable{Routers: reach(0x0a0000fe, 0x0a000002)})
-	other := discovery.Record{Author: 0x0a000002, Nonce: 7, Version: discovery.Version{Incarnation: 1}}
-	say := func(r discovery.Record) {
+	step := func(e medium.Event) { n.Step(now, node.Medium{Event: e}) }
+	step(medium.Links{Full: []routerid.ID{0x0a0000fe}})
+	step(medium.Reachable{Routers: reach(0x0a0000fe, 0x0a000002)})
+	other := medium.Record{Author: 0x0a000002, Nonce: 7, Version: medium.Version{Incarnation: 1}}
+	say := func(r medium.Record) {
 		other.Version.Counter++
 		r.Author, r.Nonce, r.Version = other.Author, other.Nonce, other.Version
-		step(discovery.Seen{Record: r})
+		step(medium.Seen{Record: r})
 	}
-	say(discovery.Record{Node: &discovery.Node{Name: "n2", Flags: discovery.Settled}})
+	say(medium.Record{Node: &medium.Node{Name: "n2", Flags: medium.Settled}})
 	for i := range services {
-		say(discovery.Record{Instance: &discovery.Instance{
+		say(medium.Record{Instance: &medium.Instance{
 			Service: fmt.Sprintf("s%d", i), Addresses: o.Services[i].Addresses, State: service.Started,
 			Preference: 100, Claim: 1, DeadAfter: 7 * time.Second,
 		}})
 	}
-	step(discovery.Up{})
+	step(medium.Up{})
 	for _, r := range n.Output().Records {
-		step(discovery.Seen{Record: r})
+		step(medium.Seen{Record: r})
 	}
 	for range 20 {
 		now.Boot += time.Second
 		n.Step(now, node.Tick{})
 		for _, r := range n.Output().Records {
-			n.Step(now, node.Medium{Event: discovery.Seen{Record: r}})
+			n.Step(now, node.Medium{Event: medium.Seen{Record: r}})
 		}
 	}
 	return n, now

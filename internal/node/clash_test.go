@@ -7,18 +7,18 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/alarm"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
+	"srr/internal/status/alarm"
 )
 
 // TestAnnouncedBy: a reload asks whether an address that it would give to a running service is
 // announced by another one.
 func TestAnnouncedBy(t *testing.T) {
 	at := node.Now{Boot: time.Hour, Wall: wallStart}
-	n := node.New(at, node.Options{Cluster: "test", Name: "n1", RouterID: 0x0a000001, Boot: discovery.BootID{1}})
-	n.Step(at, node.Medium{Event: discovery.Up{}})
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: reach(0x0a000002)}})
+	n := node.New(at, node.Options{Cluster: "test", Name: "n1", RouterID: 0x0a000001, Boot: medium.BootID{1}})
+	n.Step(at, node.Medium{Event: medium.Up{}})
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: reach(0x0a000002)}})
 	n.Step(at, seen(nodeOf(0x0a000002, 1)))
 	a, free := netip.MustParseAddr("10.71.9.3"), netip.MustParseAddr("10.71.9.4")
 	db := stranger(0x0a000002, 1, "db")
@@ -28,7 +28,7 @@ func TestAnnouncedBy(t *testing.T) {
 		t.Errorf("it has the address and does not announce it: %s", by)
 	}
 	announced := *db.Instance // copy, since the core keeps the record
-	announced.Flags |= discovery.Announced
+	announced.Flags |= medium.Announced
 	db.Version.Counter, db.Instance = 2, &announced
 	n.Step(at, seen(db))
 	if by := n.Others().AnnouncedBy("web", a); !strings.Contains(by, "db on 10.0.0.2 announces 10.71.9.3") {
@@ -50,8 +50,8 @@ func TestClashIsAState(t *testing.T) {
 	clash := func() bool {
 		return slices.ContainsFunc(h.core.Alarms(), func(a node.Alarm) bool { return a.Code == alarm.Clash })
 	}
-	r := h.lsdb[discovery.Key{Author: w.hosts["n1"].id, Service: "aa"}]
-	for _, flags := range []discovery.InstanceFlags{discovery.Announced, 0, discovery.Announced} {
+	r := h.lsdb[medium.Key{Author: w.hosts["n1"].id, Service: "aa"}]
+	for _, flags := range []medium.InstanceFlags{medium.Announced, 0, medium.Announced} {
 		b := *r.Instance
 		b.Flags = flags
 		r.Instance = &b
@@ -61,7 +61,7 @@ func TestClashIsAState(t *testing.T) {
 			t.Errorf("the other one announces: %v, alarm: %v\n%s", flags != 0, clash(), out.String())
 		}
 	}
-	h.core.Step(w.time(), node.Medium{Event: discovery.Reachable{Routers: reach()}})
+	h.core.Step(w.time(), node.Medium{Event: medium.Reachable{Routers: reach()}})
 	if clash() {
 		t.Error("the other one cannot be reached, and the alarm goes on")
 	}

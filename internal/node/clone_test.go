@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -81,11 +81,11 @@ func (c *chaos) cloneFault(of string) string {
 func TestSupersededBootReturns(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: reach(other)}})
-	of := func(boot byte, incarnation uint64) discovery.Record {
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: reach(other)}})
+	of := func(boot byte, incarnation uint64) medium.Record {
 		r := nodeOf(other, incarnation)
-		r.Boot, r.Nonce = discovery.BootID{boot}, incarnation
-		r.Node.Flags, r.Node.Instances = discovery.Settled, 0
+		r.Boot, r.Nonce = medium.BootID{boot}, incarnation
+		r.Node.Flags, r.Node.Instances = medium.Settled, 0
 		return r
 	}
 	free := func(want bool, when string) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -229,13 +229,13 @@ func (n *Node) nodeVerb(c Command) (string, error) {
 	case Drain:
 		return n.drain(c)
 	case Undrain:
-		n.admin.flags &^= discovery.Drained | discovery.DrainHard
+		n.admin.flags &^= medium.Drained | medium.DrainHard
 		is = "not drained"
 	case MaintenanceOn:
-		n.admin.flags |= discovery.Maintenance
+		n.admin.flags |= medium.Maintenance
 		is = "in maintenance"
 	case MaintenanceOff:
-		n.admin.flags &^= discovery.Maintenance
+		n.admin.flags &^= medium.Maintenance
 		is = "out of maintenance"
 	case Shutdown:
 		if unmovable := n.cannotMove(); len(unmovable) > 0 && !c.Stop {
@@ -244,7 +244,7 @@ func (n *Node) nodeVerb(c Command) (string, error) {
 		n.leave()
 		return "the services of this node move to other nodes, then srrd exits", nil
 	case Detach:
-		n.admin.flags |= discovery.Detached
+		n.admin.flags |= medium.Detached
 		for _, i := range n.instances {
 			i.changed = true
 		}
@@ -269,9 +269,9 @@ func (n *Node) drain(c Command) (string, error) {
 	if unmovable := n.cannotMove(); len(unmovable) > 0 && !c.Stop {
 		return "", refuse("no other node could take %s; --stop stops them instead", strings.Join(unmovable, ", "))
 	}
-	n.admin.flags |= discovery.Drained
+	n.admin.flags |= medium.Drained
 	if c.Stop {
-		n.admin.flags |= discovery.DrainHard
+		n.admin.flags |= medium.DrainHard
 	}
 	n.saveNode()
 	n.markAll()

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -14,7 +14,7 @@ import (
 // add configures a service.
 func (n *Node) add(s service.Spec) *instance {
 	i := &instance{spec: s, state: service.Inactive, changed: true, entry: entry{reason: service.AtStartUp, since: n.now.Boot, wall: n.now.Wall}}
-	i.record.hash = discovery.AddToSet(0, s.Name)
+	i.record.hash = medium.AddToSet(0, s.Name)
 	// A disable survives restarts of the daemon and removal from the configuration file.
 	saved, was := n.store.get(instanceKey(s.Name))
 	if s.Activation == service.ActivateDisabled || was && (saved.State == service.Disabled || saved.Disabled) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -20,7 +20,7 @@ func (n *Node) confirm(c Command) (string, error) {
 	}
 	if _, known := n.peers.Confirmation(c.Node, c.Subject); !known && !n.roomToConfirm(c.Subject) {
 		return "", refuse("this node already distributes the maximum of %d confirmations; run the command on another node, "+
-			"preferably one where %s is configured", discovery.MaxConfirmed, c.Subject)
+			"preferably one where %s is configured", medium.MaxConfirmed, c.Subject)
 	}
 	learn := n.peers.Confirm
 	if c.Node == n.opt.RouterID {
@@ -38,12 +38,12 @@ func (n *Node) confirm(c Command) (string, error) {
 
 // toConfirm returns the confirmation for a command, or an error if none is needed. It returns neither if only the
 // voters track the service; the caller then notifies them.
-func (n *Node) toConfirm(c Command) (conf discovery.Confirmation, err error) {
+func (n *Node) toConfirm(c Command) (conf medium.Confirmation, err error) {
 	if c.Node == n.opt.RouterID {
 		if i := n.instances[c.Subject]; !n.isOrphan(c.Subject) && (i == nil || i.state != service.FailedHeld) {
 			return conf, refuse("%s has not failed to stop on this node: there is nothing to confirm", c.Subject)
 		}
-		return discovery.Confirmation{Service: c.Subject, Node: c.Node, Boot: n.opt.Boot, Incarnation: n.flood.incarnation}, nil
+		return medium.Confirmation{Service: c.Subject, Node: c.Node, Boot: n.opt.Boot, Incarnation: n.flood.incarnation}, nil
 	}
 	if who := n.peers.Reporter(c.Subject, c.Node); who != 0 {
 		return conf, refuse("this node has no record of %s running on %s; confirm it on %s, which has one", c.Subject, c.Node, who)
@@ -99,5 +99,5 @@ func (n *Node) roomToConfirm(name string) bool {
 	if n.uncarried(name) {
 		same = n.uncarried
 	}
-	return len(n.peers.Confirmations(same)) < discovery.MaxConfirmed
+	return len(n.peers.Confirmations(same)) < medium.MaxConfirmed
 }

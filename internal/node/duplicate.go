@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // duplicate tracks another node that uses this node's router ID (docs/decisions/holds.md).
@@ -20,9 +20,9 @@ const answerEvery = time.Second
 
 // foreignRecord handles a record with this router ID that this process did not write. An older incarnation is
 // attributed to a previous run of this node, and so is the first newer one that arrives while it joins.
-func (n *Node) foreignRecord(r discovery.Record) {
+func (n *Node) foreignRecord(r medium.Record) {
 	if !n.medium.up || r.Version.Incarnation < n.flood.incarnation {
-		return // discovery.Up covers the records that existed before
+		return // medium.Up covers the records that existed before
 	}
 	d := &n.duplicate
 	if !n.gate.open && !n.flood.overtaken && !d.here {
@@ -34,7 +34,7 @@ func (n *Node) foreignRecord(r discovery.Record) {
 		n.markAll()
 	}
 	if r.Node != nil {
-		d.incarnation, d.knows = r.Version.Incarnation, r.Node.Flags.Has(discovery.Duplicate)
+		d.incarnation, d.knows = r.Version.Incarnation, r.Node.Flags.Has(medium.Duplicate)
 	}
 }
 
@@ -60,7 +60,7 @@ func (n *Node) checkDuplicate() {
 func (d *duplicate) unaware(own uint64) bool { return d.here && !d.knows && d.incarnation >= own }
 
 // echo handles a record with this node's router ID: either the echo of an own record or evidence of a duplicate.
-func (n *Node) echo(r discovery.Record) {
+func (n *Node) echo(r medium.Record) {
 	if r.Nonce != n.flood.nonce || r.Boot != n.opt.Boot {
 		n.foreignRecord(r)
 		return

@@ -5,21 +5,21 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
-// The core floods evidence for status displays (discovery.NodeEvidence). No ranking depends on it; readyOn reads it to
+// The core floods evidence for status displays (medium.NodeEvidence). No ranking depends on it; readyOn reads it to
 // decide whether a reset, or giving up a slow restart, would help.
 
 // Report confirms this node's evidence to the others. It is due at the start, and every
-// discovery.ReportEvery. Before the first one, records carry no evidence.
+// medium.ReportEvery. Before the first one, records carry no evidence.
 type Report struct{}
 
 // Preflight reports whether a service could be started here.
 type Preflight struct {
 	Service string
-	Result  discovery.Preflight
+	Result  medium.Preflight
 	Fault   string // why it has not passed
 }
 
@@ -38,7 +38,7 @@ type Fencing struct {
 // ProbedOutside reports what this node observes of a service from outside.
 type ProbedOutside struct {
 	Service      string
-	ProbeResults discovery.ProbeResults
+	ProbeResults medium.ProbeResults
 }
 
 func (ProbedOutside) isInput() {}
@@ -49,9 +49,9 @@ func (Voters) isInput()        {}
 
 // evidence is the status evidence of one instance.
 type evidence struct {
-	preflight    discovery.Preflight
+	preflight    medium.Preflight
 	fault        string
-	probeResults discovery.ProbeResults
+	probeResults medium.ProbeResults
 	blocked      string        // a hold that needs an operator, and of which only this node may know
 	checkedAt    time.Duration // time of the last health check result; 0: none yet
 	failing      bool          // that result was neither up nor standby
@@ -71,7 +71,7 @@ func (n *Node) stepReport() {
 
 // checkOverdueAfter leaves room for a check that runs into its timeout, and for a queue of checks.
 func checkOverdueAfter(s *service.Spec) time.Duration {
-	return 3*s.CheckInterval + s.Timeout[service.Check] + discovery.ReportEvery
+	return 3*s.CheckInterval + s.Timeout[service.Check] + medium.ReportEvery
 }
 
 // checksRun reports whether the health check runs in the current state.
@@ -97,7 +97,7 @@ func (n *Node) stepProbedOutside(in ProbedOutside) {
 func (n *Node) stepVoters(in Voters) {
 	var usable []uint32
 	for _, name := range in.Usable {
-		usable = append(usable, discovery.NameHash(name))
+		usable = append(usable, medium.NameHash(name))
 	}
 	if in.Total != n.condition.evidence.Voters || !slices.Equal(usable, n.condition.evidence.Usable) {
 		n.condition.evidence.Voters, n.condition.evidence.Usable, n.stale = in.Total, usable, true
@@ -106,8 +106,8 @@ func (n *Node) stepVoters(in Voters) {
 
 func (n *Node) stepFencing(in Fencing) {
 	var hashes []uint32
-	for _, name := range in.Unusable[:min(len(in.Unusable), discovery.MaxUnfenceable)] {
-		hashes = append(hashes, discovery.NameHash(name))
+	for _, name := range in.Unusable[:min(len(in.Unusable), medium.MaxUnfenceable)] {
+		hashes = append(hashes, medium.NameHash(name))
 	}
 	if e := &n.condition.evidence; in.HostID != e.HostID || !slices.Equal(hashes, e.Unfenceable) {
 		e.HostID, e.Unfenceable, n.stale = in.HostID, hashes, true
@@ -124,31 +124,31 @@ func (n *Node) noteCheck(i *instance, health service.Health) {
 	}
 }
 
-func (i *instance) checkAge() discovery.CheckAge {
+func (i *instance) checkAge() medium.CheckAge {
 	switch e := &i.evidence; {
 	case !i.checksRun():
-		return discovery.CheckCurrent
+		return medium.CheckCurrent
 	case e.overdue:
-		return discovery.CheckOverdue
+		return medium.CheckOverdue
 	case e.checkedAt == 0, e.checkedAt < i.since && !i.spec.OnStandby: // a standby check outlasts starts and stops
-		return discovery.CheckAwaited
+		return medium.CheckAwaited
 	}
-	return discovery.CheckCurrent
+	return medium.CheckCurrent
 }
 
-func (n *Node) instanceEvidence(i *instance) discovery.InstanceEvidence {
+func (n *Node) instanceEvidence(i *instance) medium.InstanceEvidence {
 	if n.condition.evidence.Report == 0 {
-		return discovery.InstanceEvidence{}
+		return medium.InstanceEvidence{}
 	}
-	e := discovery.InstanceEvidence{
-		Preflight: max(i.evidence.preflight, discovery.PreflightPending), Fault: i.evidence.fault, Check: i.checkAge(),
+	e := medium.InstanceEvidence{
+		Preflight: max(i.evidence.preflight, medium.PreflightPending), Fault: i.evidence.fault, Check: i.checkAge(),
 		NeedsNeighbor: n.needsNeighbor(i.unit), CheckDigest: i.spec.CheckDigest,
 		Unpublished: i.spec.PublishEvery != 0 && i.serving.publish.fault != "",
 		ProbeFailed: i.probeFault() != "",
 		Unfit:       i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
 	}
 	if why := cmp.Or(i.evidence.blocked, i.address.Barred); why != "" && i.state == service.Stopped {
-		e.Preflight = discovery.PreflightFailed
+		e.Preflight = medium.PreflightFailed
 		e.Fault = why
 	}
 	return e
@@ -159,9 +159,9 @@ func (n *Node) needsNeighbor(u *unit) bool {
 	return !n.opt.StartCutOff && (!n.opt.Direct || !u.onLAN() || u.mustHaveStopped())
 }
 
-func (n *Node) nodeEvidence() discovery.NodeEvidence {
+func (n *Node) nodeEvidence() medium.NodeEvidence {
 	if n.condition.evidence.Report == 0 {
-		return discovery.NodeEvidence{}
+		return medium.NodeEvidence{}
 	}
 	e := n.condition.evidence
 	if links, _ := n.peers.Links(); len(links.Full) == 1 {
@@ -170,8 +170,8 @@ func (n *Node) nodeEvidence() discovery.NodeEvidence {
 	for _, i := range n.order {
 		failed := i.state == service.Refused
 		e.ActivationFailed = e.ActivationFailed || failed
-		if (failed || i.state == service.Inactive && !i.want.active && !i.want.disabled) && len(e.Inactive) < discovery.MaxInactive {
-			e.Inactive = append(e.Inactive, discovery.NameHash(i.spec.Name))
+		if (failed || i.state == service.Inactive && !i.want.active && !i.want.disabled) && len(e.Inactive) < medium.MaxInactive {
+			e.Inactive = append(e.Inactive, medium.NameHash(i.spec.Name))
 		}
 	}
 	return e

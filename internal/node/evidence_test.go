@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -28,23 +28,23 @@ func newStandby(o node.Options, change func(*service.Spec)) *standby {
 	o.Name, o.RouterID, o.Services = "n1", 0x0a000001, []service.Spec{spec}
 	s := &standby{now: node.Now{Boot: time.Hour, Wall: wallStart}, options: o}
 	s.Node = node.New(s.now, o)
-	s.step(node.Medium{Event: discovery.Links{Full: []routerid.ID{holderID}}}, node.Medium{Event: discovery.Reachable{Routers: reach(holderID)}})
-	s.step(s.holderReports(1), s.fromHolder(discovery.Record{Instance: &discovery.Instance{
+	s.step(node.Medium{Event: medium.Links{Full: []routerid.ID{holderID}}}, node.Medium{Event: medium.Reachable{Routers: reach(holderID)}})
+	s.step(s.holderReports(1), s.fromHolder(medium.Record{Instance: &medium.Instance{
 		Service: "web", Addresses: spec.Addresses, State: service.Started, Preference: 200, Claim: 1, DeadAfter: spec.DeadAfter,
-	}}), node.Medium{Event: discovery.Up{}})
+	}}), node.Medium{Event: medium.Up{}})
 	s.pass(20 * time.Second)
 	return s
 }
 
-func (s *standby) fromHolder(r discovery.Record) node.Input {
+func (s *standby) fromHolder(r medium.Record) node.Input {
 	s.counter++
-	r.Author, r.Nonce, r.Version = holderID, 7, discovery.Version{Incarnation: 1, Counter: s.counter}
-	return node.Medium{Event: discovery.Seen{Record: r}}
+	r.Author, r.Nonce, r.Version = holderID, 7, medium.Version{Incarnation: 1, Counter: s.counter}
+	return node.Medium{Event: medium.Seen{Record: r}}
 }
 
 func (s *standby) holderReports(report uint32) node.Input {
-	return s.fromHolder(discovery.Record{Node: &discovery.Node{
-		Name: "n2", Flags: discovery.Settled, Instances: 1, InstanceSet: discovery.AddToSet(0, "web"), Evidence: discovery.NodeEvidence{Report: report},
+	return s.fromHolder(medium.Record{Node: &medium.Node{
+		Name: "n2", Flags: medium.Settled, Instances: 1, InstanceSet: medium.AddToSet(0, "web"), Evidence: medium.NodeEvidence{Report: report},
 	}})
 }
 
@@ -53,10 +53,10 @@ func (s *standby) step(facts ...node.Input) (flooded []string) {
 	before := slices.Clone(s.Output().Records)
 	s.Step(s.now, facts...)
 	for _, r := range s.Output().Records {
-		if !slices.ContainsFunc(before, func(b discovery.Record) bool { return b.Version == r.Version }) {
+		if !slices.ContainsFunc(before, func(b medium.Record) bool { return b.Version == r.Version }) {
 			flooded = append(flooded, r.Key().Service)
 		}
-		s.Step(s.now, node.Medium{Event: discovery.Seen{Record: r}})
+		s.Step(s.now, node.Medium{Event: medium.Seen{Record: r}})
 	}
 	return flooded
 }
@@ -69,7 +69,7 @@ func (s *standby) pass(d time.Duration) {
 }
 
 // evidence returns the evidence that the node floods.
-func (s *standby) evidence() (n discovery.NodeEvidence, i discovery.InstanceEvidence) {
+func (s *standby) evidence() (n medium.NodeEvidence, i medium.InstanceEvidence) {
 	for _, r := range s.Output().Records {
 		if r.Node != nil {
 			n = r.Node.Evidence
@@ -84,23 +84,23 @@ func leader(s *service.Spec) { s.HasCheck, s.Leader, s.CheckInterval = true, tru
 
 func TestEvidenceIsALevel(t *testing.T) {
 	s := newStandby(node.Options{}, func(*service.Spec) {})
-	passed := node.Preflight{Service: "web", Result: discovery.PreflightPassed}
-	failed := node.Preflight{Service: "web", Result: discovery.PreflightFailed, Fault: "no such file"}
+	passed := node.Preflight{Service: "web", Result: medium.PreflightPassed}
+	failed := node.Preflight{Service: "web", Result: medium.PreflightFailed, Fault: "no such file"}
 	voters := node.Voters{Total: 3, Usable: []string{"n1", "n2"}}
 	for k, c := range []struct {
 		fact    node.Input
 		flooded []string
-		want    discovery.Preflight
+		want    medium.Preflight
 	}{
-		{voters, nil, discovery.PreflightUnreported},
-		{node.Report{}, []string{"web", ""}, discovery.PreflightPending},
-		{passed, []string{"web"}, discovery.PreflightPassed},
-		{passed, nil, discovery.PreflightPassed},
-		{voters, nil, discovery.PreflightPassed},
-		{node.Report{}, []string{""}, discovery.PreflightPassed},
-		{node.Voters{Total: 3, Usable: []string{"n1"}}, []string{""}, discovery.PreflightPassed},
-		{node.Preflight{Service: "gone"}, nil, discovery.PreflightPassed},
-		{failed, []string{"web"}, discovery.PreflightFailed},
+		{voters, nil, medium.PreflightUnreported},
+		{node.Report{}, []string{"web", ""}, medium.PreflightPending},
+		{passed, []string{"web"}, medium.PreflightPassed},
+		{passed, nil, medium.PreflightPassed},
+		{voters, nil, medium.PreflightPassed},
+		{node.Report{}, []string{""}, medium.PreflightPassed},
+		{node.Voters{Total: 3, Usable: []string{"n1"}}, []string{""}, medium.PreflightPassed},
+		{node.Preflight{Service: "gone"}, nil, medium.PreflightPassed},
+		{failed, []string{"web"}, medium.PreflightFailed},
 	} {
 		flooded := s.step(c.fact)
 		if _, e := s.evidence(); !slices.Equal(flooded, c.flooded) || e.Preflight != c.want {
@@ -114,7 +114,7 @@ func TestEvidenceIsALevel(t *testing.T) {
 
 func TestCheckEvidence(t *testing.T) {
 	s := newStandby(node.Options{}, leader)
-	want := func(when string, age discovery.CheckAge, unfit bool) {
+	want := func(when string, age medium.CheckAge, unfit bool) {
 		t.Helper()
 		if _, e := s.evidence(); e.Check != age || e.Unfit != unfit {
 			t.Errorf("%s: %+v", when, e)
@@ -122,9 +122,9 @@ func TestCheckEvidence(t *testing.T) {
 	}
 	check := func(h service.Health) []string { return s.step(node.Checked{Service: "web", Health: h, Last: h}) }
 	s.step(node.Report{})
-	want("before the first result", discovery.CheckAwaited, false)
+	want("before the first result", medium.CheckAwaited, false)
 	check(service.Standby)
-	want("another node leads", discovery.CheckCurrent, false)
+	want("another node leads", medium.CheckCurrent, false)
 	for range 5 {
 		s.pass(time.Minute)
 		if flooded := append(check(service.Standby), s.step(node.Report{})...); !slices.Equal(flooded, []string{""}) {
@@ -132,25 +132,25 @@ func TestCheckEvidence(t *testing.T) {
 		}
 	}
 	check(service.Down)
-	want("the check fails", discovery.CheckCurrent, true)
+	want("the check fails", medium.CheckCurrent, true)
 	check(service.Standby)
 	s.pass(time.Minute)
 	s.step(node.Report{})
-	want("a late result", discovery.CheckCurrent, false)
+	want("a late result", medium.CheckCurrent, false)
 	s.pass(2 * time.Minute)
 	s.step(node.Report{})
-	want("no more results", discovery.CheckOverdue, false)
+	want("no more results", medium.CheckOverdue, false)
 	check(service.Standby)
-	want("a result at last", discovery.CheckCurrent, false)
+	want("a result at last", medium.CheckCurrent, false)
 }
 
 func TestEvidenceAfterReload(t *testing.T) {
 	for _, activation := range []service.Activation{testSpec("web").Activation, service.ActivateManual} {
 		s := newStandby(node.Options{}, func(s *service.Spec) { s.Activation = activation })
-		s.step(node.Report{}, node.Preflight{Service: "web", Result: discovery.PreflightPassed})
+		s.step(node.Report{}, node.Preflight{Service: "web", Result: medium.PreflightPassed})
 		s.options.Services[0].CheckDigest, s.options.StartCutOff = 7, true
 		s.Reconfigure(s.now, s.options)
-		want := discovery.InstanceEvidence{Preflight: discovery.PreflightPassed, CheckDigest: 7}
+		want := medium.InstanceEvidence{Preflight: medium.PreflightPassed, CheckDigest: 7}
 		if got := s.Snapshot().Instances[0].Evidence; got != want {
 			t.Errorf("activation %v: %+v", activation, got)
 		}
@@ -166,7 +166,7 @@ func TestReportsEvaluateNoUnit(t *testing.T) {
 	if due := s.DueAfter(s.holderReports(2), node.Report{}, node.Voters{Total: 3}); due != 0 {
 		t.Errorf("%d units are evaluated", due)
 	}
-	if s.DueAfter(node.Medium{Event: discovery.Reachable{}}) == 0 {
+	if s.DueAfter(node.Medium{Event: medium.Reachable{}}) == 0 {
 		t.Error("the loss of a node evaluates no unit either")
 	}
 }
@@ -184,11 +184,11 @@ func TestNeedsNeighbor(t *testing.T) {
 		})
 		s.step(node.Report{})
 		_, e := s.evidence()
-		links, left := discovery.Links{}, reach()
+		links, left := medium.Links{}, reach()
 		if o.Direct && onLAN {
-			links, left = discovery.Links{Full: []routerid.ID{carrier}, LANOnly: true}, reach(carrier)
+			links, left = medium.Links{Full: []routerid.ID{carrier}, LANOnly: true}, reach(carrier)
 		}
-		s.step(node.Medium{Event: links}, node.Medium{Event: discovery.Reachable{Routers: left}})
+		s.step(node.Medium{Event: links}, node.Medium{Event: medium.Reachable{Routers: left}})
 		s.pass(2 * time.Minute)
 		if state, _ := s.State("web"); state.Held() == e.NeedsNeighbor {
 			t.Errorf("peers %v, start when cut off %v, on a LAN %v, verified %v: %s with %+v", o.Direct, o.StartCutOff, onLAN, verified, state, e)
@@ -199,7 +199,7 @@ func TestNeedsNeighbor(t *testing.T) {
 // A standby publishes a probe result only when it changes, so a reload must not forget it.
 func TestReloadKeepsProbeResults(t *testing.T) {
 	s := newStandby(node.Options{}, func(*service.Spec) {})
-	want := discovery.ProbeResults{Claim: 1, Rival: 9}
+	want := medium.ProbeResults{Claim: 1, Rival: 9}
 	s.step(node.ProbedOutside{Service: "web", ProbeResults: want})
 	command := func(verb node.Verb) {
 		if _, err := s.Command(s.now, node.Command{Verb: verb, Subject: "web"}); err != nil {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
 	"srr/internal/service"
@@ -15,7 +15,7 @@ import (
 // Explanation describes the placement of a unit, as this node sees it.
 type Explanation struct {
 	Unit       service.Unit
-	Intent     discovery.Intent
+	Intent     medium.Intent
 	MoveSpent  bool
 	Candidates []RankedCandidate // best first
 	// Blocked is the hold that prevents other nodes from starting the unit, or "".

@@ -3,7 +3,7 @@ package node
 import (
 	"slices"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -52,9 +52,9 @@ func preflightNotPassed(n *Node, u *unit) objection {
 	for _, i := range u.members {
 		switch e := &i.evidence; {
 		case !i.state.Active():
-		case e.preflight == discovery.PreflightPending:
+		case e.preflight == medium.PreflightPending:
 			return objection{detail: "it fails back when the preflight of " + i.spec.Name + " has passed on this node"}
-		case e.preflight >= discovery.PreflightFailed:
+		case e.preflight >= medium.PreflightFailed:
 			return objection{detail: "it does not fail back while the preflight of " + i.spec.Name + " fails on this node: " + e.fault}
 		}
 	}
@@ -85,7 +85,7 @@ func failbackDelayed(n *Node, u *unit) objection {
 		return objection{}
 	}
 	delay, since := u.failbackDelay(), u.aheadSince
-	if slices.ContainsFunc(u.view.of(u.view.holder).Members, func(m *discovery.Instance) bool { return m.Colocated }) {
+	if slices.ContainsFunc(u.view.of(u.view.holder).Members, func(m *medium.Instance) bool { return m.Colocated }) {
 		since = min(since, n.returnedAt(u.view.holder)) // the holder's rank has dropped; this node may long have been ready
 	}
 	if delay == service.NeverFailBack && n.byPreference(u) {
@@ -118,7 +118,7 @@ func returnsEarly(n *Node, i *instance) objection {
 	u := i.unit
 	v := &u.view
 	if n.gate.open || v.holder == 0 || i.state != service.Started || u.failbackDelay() == 0 || !n.byPreference(u) ||
-		!anyHasFlag(v.of(v.holder), discovery.Announced) ||
+		!anyHasFlag(v.of(v.holder), medium.Announced) ||
 		slices.ContainsFunc(u.members, func(m *instance) bool { return m.address.Announced || m.spec.Release != service.ReleaseAddress }) {
 		return objection{}
 	}

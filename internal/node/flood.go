@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/base/tolerance"
+	"srr/internal/medium"
 	"srr/internal/service"
-	"srr/internal/tolerance"
 )
 
 // flood is the state of the records that this node publishes.
@@ -17,22 +17,22 @@ type flood struct {
 	counter     uint64 // of the newest record
 	settled     bool   // all instances held when the incarnation began have been echoed
 	node        ownRecord
-	records     []discovery.Record // all own records, sorted; nil: must be rebuilt
+	records     []medium.Record // all own records, sorted; nil: must be rebuilt
 }
 
 // ownRecord is a record of this node, together with its echo from the medium.
 type ownRecord struct {
-	rec    discovery.Record // zero version: not flooded
+	rec    medium.Record // zero version: not flooded
 	madeAt time.Duration
-	echo   discovery.Version // newest version echoed
+	echo   medium.Version // newest version echoed
 }
 
 // instanceRecord is the own record of an instance.
 type instanceRecord struct {
 	ownRecord
-	body    discovery.Instance // buffer for instanceBody
-	hash    uint32             // of the name, as in membership.Set
-	unknown []routerid.ID      // nodes that went silent while holding the service
+	body    medium.Instance // buffer for instanceBody
+	hash    uint32          // of the name, as in membership.Set
+	unknown []routerid.ID   // nodes that went silent while holding the service
 }
 
 // echoed reports whether the medium holds a record of i that was written after its current state was entered.
@@ -41,11 +41,11 @@ func (n *Node) echoed(i *instance) bool {
 }
 
 // write makes a new version of a record.
-func (n *Node) write(o *ownRecord, node *discovery.Node, inst *discovery.Instance) {
+func (n *Node) write(o *ownRecord, node *medium.Node, inst *medium.Instance) {
 	n.flood.counter++
-	o.rec = discovery.Record{
+	o.rec = medium.Record{
 		Author: n.opt.RouterID, Boot: n.opt.Boot, Nonce: n.flood.nonce,
-		Version: discovery.Version{Incarnation: n.flood.incarnation, Counter: n.flood.counter},
+		Version: medium.Version{Incarnation: n.flood.incarnation, Counter: n.flood.counter},
 		Node:    node, Instance: inst,
 	}
 	o.madeAt = n.now.Boot

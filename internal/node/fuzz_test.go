@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -50,7 +50,7 @@ func feed(t *testing.T, b []byte) string {
 	c := &choices{b: b}
 	now := node.Now{Boot: time.Hour, Wall: wallStart}
 	n := node.New(now, node.Options{
-		Cluster: "c", Name: "n1", RouterID: 0x0a000001, Boot: discovery.BootID{1}, Seed: 7, Services: fuzzed(c),
+		Cluster: "c", Name: "n1", RouterID: 0x0a000001, Boot: medium.BootID{1}, Seed: 7, Services: fuzzed(c),
 	})
 	out := ""
 	for len(c.b) > 0 {
@@ -82,7 +82,7 @@ func checkOutput(t *testing.T, n *node.Node, now node.Now) {
 		t.Errorf("the deadline %s has passed at %s: the loop would spin", d, now.Boot)
 	}
 	for _, r := range o.Records {
-		if _, err := discovery.Encode("c", r); err != nil {
+		if _, err := medium.Encode("c", r); err != nil {
 			t.Error(err)
 		}
 	}
@@ -138,17 +138,17 @@ func (c *choices) input(n *node.Node) node.Input {
 	name := fuzzNames[c.next(len(fuzzNames))]
 	switch c.next(12) {
 	case 0, 1, 2:
-		return node.Medium{Event: discovery.Seen{Record: c.record(name)}}
+		return node.Medium{Event: medium.Seen{Record: c.record(name)}}
 	case 3:
 		r := c.record(name)
-		return node.Medium{Event: discovery.Gone{Key: r.Key(), Version: r.Version}}
+		return node.Medium{Event: medium.Gone{Key: r.Key(), Version: r.Version}}
 	case 4:
 		return node.Medium{Event: c.level()}
 	case 5:
-		return node.Medium{Event: discovery.Up{OwnHighest: uint64(c.next(4))}}
+		return node.Medium{Event: medium.Up{OwnHighest: uint64(c.next(4))}}
 	case 6:
 		return []node.Input{
-			node.Medium{Event: discovery.Down{Err: errors.New("end of file")}},
+			node.Medium{Event: medium.Down{Err: errors.New("end of file")}},
 			node.Durable{Err: errors.New("full")},
 			node.Durable{},
 			node.Paused{For: time.Second},
@@ -183,12 +183,12 @@ func (c *choices) echo(n *node.Node) node.Input {
 	if len(rs) == 0 {
 		return node.Tick{}
 	}
-	return node.Medium{Event: discovery.Seen{Record: rs[c.next(len(rs))]}}
+	return node.Medium{Event: medium.Seen{Record: rs[c.next(len(rs))]}}
 }
 
-func (c *choices) level() discovery.Event {
+func (c *choices) level() medium.Event {
 	if c.next(2) == 0 {
-		l := discovery.Links{Waiting: c.next(4) / 3, Exchanging: c.next(4) / 3}
+		l := medium.Links{Waiting: c.next(4) / 3, Exchanging: c.next(4) / 3}
 		if c.next(4) > 0 {
 			l.Full = []routerid.ID{0x0a0000fe}
 		}
@@ -200,31 +200,31 @@ func (c *choices) level() discovery.Event {
 			ids = append(ids, id)
 		}
 	}
-	return discovery.Reachable{Routers: reach(ids...)}
+	return medium.Reachable{Routers: reach(ids...)}
 }
 
 // record returns an arbitrary record of any author, including the node itself.
-func (c *choices) record(name string) discovery.Record {
-	r := discovery.Record{
-		Author: c.router(), Boot: discovery.BootID{byte(c.next(3))}, Nonce: uint64(c.next(3)),
-		Version: discovery.Version{Incarnation: uint64(1 + c.next(4)), Counter: uint64(1 + c.next(8))},
+func (c *choices) record(name string) medium.Record {
+	r := medium.Record{
+		Author: c.router(), Boot: medium.BootID{byte(c.next(3))}, Nonce: uint64(c.next(3)),
+		Version: medium.Version{Incarnation: uint64(1 + c.next(4)), Counter: uint64(1 + c.next(8))},
 	}
-	conf := discovery.Confirmation{Service: name, Node: c.router(), Boot: discovery.BootID{byte(c.next(3))}, Incarnation: uint64(c.next(4))}
-	in := discovery.Intent{
-		Kind: discovery.IntentKind(c.next(4)), Target: c.router(), Author: "op",
-		Version: discovery.IntentVersion{Counter: uint64(c.next(4)), Stopped: c.next(2) == 0, Author: c.router()},
+	conf := medium.Confirmation{Service: name, Node: c.router(), Boot: medium.BootID{byte(c.next(3))}, Incarnation: uint64(c.next(4))}
+	in := medium.Intent{
+		Kind: medium.IntentKind(c.next(4)), Target: c.router(), Author: "op",
+		Version: medium.IntentVersion{Counter: uint64(c.next(4)), Stopped: c.next(2) == 0, Author: c.router()},
 	}
 	if c.next(3) == 0 {
-		r.Node = &discovery.Node{
-			Name: "n", Flags: discovery.NodeFlags(c.next(256))<<2 | discovery.NodeFlags(c.next(256)), Instances: c.next(4),
-			Confirmed: []discovery.Confirmation{conf}, Intents: []discovery.UnitIntent{{Unit: service.Unit{Name: "web"}, Intent: in}},
+		r.Node = &medium.Node{
+			Name: "n", Flags: medium.NodeFlags(c.next(256))<<2 | medium.NodeFlags(c.next(256)), Instances: c.next(4),
+			Confirmed: []medium.Confirmation{conf}, Intents: []medium.UnitIntent{{Unit: service.Unit{Name: "web"}, Intent: in}},
 		}
 		return r
 	}
-	r.Instance = &discovery.Instance{
-		Service: name, State: service.State(c.next(11)), Flags: discovery.InstanceFlags(c.next(64)),
+	r.Instance = &medium.Instance{
+		Service: name, State: service.State(c.next(11)), Flags: medium.InstanceFlags(c.next(64)),
 		Preference: c.next(3) * 100, Claim: uint64(c.next(5)), DeadAfter: time.Duration(c.next(3)) * 7 * time.Second,
-		Critical: c.next(2) == 0, Intent: in, Confirmed: []discovery.Confirmation{conf}, Unknown: []routerid.ID{c.router()},
+		Critical: c.next(2) == 0, Intent: in, Confirmed: []medium.Confirmation{conf}, Unknown: []routerid.ID{c.router()},
 	}
 	if name != "web" && c.next(4) > 0 {
 		r.Instance.Group = "shop"

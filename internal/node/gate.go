@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 const (
@@ -47,7 +47,7 @@ func (n *Node) closeGate(why string) {
 	n.markAll()
 }
 
-func (n *Node) linksChanged(l discovery.Links) {
+func (n *Node) linksChanged(l medium.Links) {
 	was := n.peers.Alone()
 	before, _ := n.peers.Links()
 	n.peers.SetLinks(l)

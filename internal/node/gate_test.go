@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -14,26 +14,26 @@ import (
 func TestGate(t *testing.T) {
 	const router = routerid.ID(0x0a0000fb)
 	full := []routerid.ID{router}
-	up := map[routerid.ID]discovery.Reach{router: {State: discovery.ReachUp}}
+	up := map[routerid.ID]medium.Reach{router: {State: medium.ReachUp}}
 	for name, c := range map[string]struct {
-		links discovery.Links
-		reach map[routerid.ID]discovery.Reach
+		links medium.Links
+		reach map[routerid.ID]medium.Reach
 		start bool // when cut off
 		ready node.Ready
 		opens time.Duration // 0: never
 	}{
-		"everything still":          {links: discovery.Links{Full: full}, reach: up, opens: time.Second},
-		"waiting":                   {links: discovery.Links{Full: full, Waiting: 1}, reach: up, opens: time.Minute},
-		"a database exchange":       {links: discovery.Links{Full: full, Exchanging: 1}, reach: up, opens: time.Minute},
-		"Full, not yet reachable":   {links: discovery.Links{Full: full}, opens: time.Minute},
+		"everything still":          {links: medium.Links{Full: full}, reach: up, opens: time.Second},
+		"waiting":                   {links: medium.Links{Full: full, Waiting: 1}, reach: up, opens: time.Minute},
+		"a database exchange":       {links: medium.Links{Full: full, Exchanging: 1}, reach: up, opens: time.Minute},
+		"Full, not yet reachable":   {links: medium.Links{Full: full}, opens: time.Minute},
 		"no router":                 {},
 		"no router, and start then": {start: true, opens: time.Minute},
-		"addresses not announced":   {links: discovery.Links{Full: full}, reach: up, ready: node.Ready{Pending: true}},
+		"addresses not announced":   {links: medium.Links{Full: full}, reach: up, ready: node.Ready{Pending: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			at := node.Now{Boot: time.Hour, Wall: wallStart}
 			n := node.New(at, node.Options{RouterID: 0x0a000001, StartCutOff: c.start, Services: []service.Spec{testSpec("web")}})
-			for _, e := range []discovery.Event{discovery.Up{}, c.links, discovery.Reachable{Routers: c.reach}} {
+			for _, e := range []medium.Event{medium.Up{}, c.links, medium.Reachable{Routers: c.reach}} {
 				n.Step(at, node.Medium{Event: e})
 			}
 			n.Step(at, c.ready)
@@ -53,20 +53,20 @@ func TestGateAfterLong(t *testing.T) {
 	const router = routerid.ID(0x0a0000fb)
 	at := node.Now{Boot: time.Hour, Wall: wallStart}
 	n := node.New(at, node.Options{RouterID: 0x0a000001, Services: []service.Spec{testSpec("web")}})
-	tell := func(after time.Duration, events ...discovery.Event) {
+	tell := func(after time.Duration, events ...medium.Event) {
 		at = node.Now{Boot: time.Hour + after, Wall: wallStart.Add(after)}
 		for _, e := range events {
 			n.Step(at, node.Medium{Event: e})
 		}
 		n.Step(at, node.Tick{})
 	}
-	tell(0, discovery.Up{}, discovery.Links{})
-	tell(10*time.Minute, discovery.Links{Full: []routerid.ID{router}})
+	tell(0, medium.Up{}, medium.Links{})
+	tell(10*time.Minute, medium.Links{Full: []routerid.ID{router}})
 	tell(10*time.Minute + 5*time.Second)
 	if n.Self().GateOpen {
 		t.Error("it joins before its neighbor can be reached")
 	}
-	tell(10*time.Minute+6*time.Second, discovery.Reachable{Routers: map[routerid.ID]discovery.Reach{router: {State: discovery.ReachUp}}})
+	tell(10*time.Minute+6*time.Second, medium.Reachable{Routers: map[routerid.ID]medium.Reach{router: {State: medium.ReachUp}}})
 	if n.Self().GateOpen {
 		t.Error("it joins as soon as its neighbor can be reached")
 	}

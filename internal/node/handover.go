@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -31,7 +31,7 @@ func (n *Node) couldLeave(u *unit) bool { return n.whyStays(u) == "" }
 // whyStays returns why the best other node cannot take the unit, or "" if any node can.
 func (n *Node) whyStays(u *unit) string {
 	if u.Anycast {
-		if others := n.othersVerified(u.members[0], discovery.NoYield); others < u.members[0].spec.Anycast {
+		if others := n.othersVerified(u.members[0], medium.NoYield); others < u.members[0].spec.Anycast {
 			return tooFew(u.members[0], others)
 		}
 		return ""
@@ -54,7 +54,7 @@ func (n *Node) whyStays(u *unit) string {
 // whyNotDrained says why an instance runs on although the node is drained; "" if another node may
 // take it any moment, or if it need not leave.
 func (n *Node) whyNotDrained(i *instance) string {
-	if !n.admin.flags.Has(discovery.Drained) || i.state != service.Starting && i.state != service.Started {
+	if !n.admin.flags.Has(medium.Drained) || i.state != service.Starting && i.state != service.Started {
 		return ""
 	}
 	if n.maintenance() && !n.yieldsInMaintenance(i.unit) {
@@ -81,7 +81,7 @@ func (n *Node) cannotTake(u *unit, c *selection.Candidate) string {
 		return "in maintenance"
 	case c.HeldOff:
 		return "held off after a failure"
-	case n.admin.flags.Has(discovery.DrainHard) && c.Node == u.view.awaited:
+	case n.admin.flags.Has(medium.DrainHard) && c.Node == u.view.awaited:
 		return "still joining"
 	}
 	if b := n.blockerFor(u, c.Node); b != nil && !b.transient() {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 )
 
@@ -15,11 +15,11 @@ import (
 func TestBoundsOfDoubt(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: reach(other)}})
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: reach(other)}})
 	for k := range 100 {
 		at.Boot += time.Second
-		boot := discovery.BootID{3, byte(k), byte(k >> 8)}
-		say := func(r discovery.Record) {
+		boot := medium.BootID{3, byte(k), byte(k >> 8)}
+		say := func(r medium.Record) {
 			r.Boot, r.Nonce = boot, uint64(k)
 			n.Step(at, seen(r))
 		}
@@ -32,7 +32,7 @@ func TestBoundsOfDoubt(t *testing.T) {
 	r := nodeOf(other, 1000)
 	for k := range 20000 {
 		r.Version.Counter++
-		r.Node = &discovery.Node{Confirmed: []discovery.Confirmation{{Service: "web", Node: routerid.ID(0x0b000000 + k), Incarnation: 1}}}
+		r.Node = &medium.Node{Confirmed: []medium.Confirmation{{Service: "web", Node: routerid.ID(0x0b000000 + k), Incarnation: 1}}}
 		n.Step(at, seen(r))
 	}
 	if got := n.Remembers(); got > 3*4096 {

@@ -3,15 +3,15 @@ package node
 import (
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
-// Input is an event for Step. Events of a discovery.Medium are wrapped in Medium.
+// Input is an event for Step. Events of a medium.Medium are wrapped in Medium.
 type Input interface{ isInput() }
 
 // Medium is an event of the medium.
-type Medium struct{ Event discovery.Event }
+type Medium struct{ Event medium.Event }
 
 // Tick reports only that time has passed.
 type Tick struct{}
@@ -54,8 +54,8 @@ type Route struct {
 	// Unreached is set if one of the addresses cannot be announced. Other nodes are then preferred, but the service
 	// runs here if there are none, since its other addresses may work.
 	Unreached bool
-	LostLinks LinkSet              // those that are the cause of Unreached
-	Lost      discovery.AddressSet // the addresses on them
+	LostLinks LinkSet           // those that are the cause of Unreached
+	Lost      medium.AddressSet // the addresses on them
 	// Carried is set if the link or routing session of an address is known to be up, regardless of the medium.
 	Carried bool
 	// Awaited is set if the route of WantRoute.Successor for one of the addresses is known to be missing.
@@ -65,7 +65,7 @@ type Route struct {
 	Barred string
 
 	// LAN is the result of probes on the LANs of the addresses.
-	LAN discovery.LANReport
+	LAN medium.LANReport
 	// Unconfirmed is set if the holder does not respond on one of those LANs, or has only just begun to respond again.
 	Unconfirmed bool
 	// Contended is set if another host is waiting to take one of the announced addresses, or has one that is to be announced.
@@ -160,35 +160,35 @@ func (n *Node) handleInput(in Input) {
 	}
 }
 
-func (n *Node) stepMedium(e discovery.Event) {
+func (n *Node) stepMedium(e medium.Event) {
 	switch e := e.(type) {
-	case discovery.Up:
+	case medium.Up:
 		n.mediumUp(e)
-	case discovery.Down:
+	case medium.Down:
 		n.mediumDown(e)
-	case discovery.Seen:
+	case medium.Seen:
 		if e.Record.Author == n.opt.RouterID {
 			n.echo(e.Record)
 		} else {
 			n.handlePeerRecord(e.Record)
 		}
-	case discovery.Gone:
+	case medium.Gone:
 		if e.Key.Author != n.opt.RouterID {
 			n.peers.Gone(e)
 			if n.instances[e.Key.Service] == nil {
 				n.markAliased(nil)
 			}
 		}
-	case discovery.Reachable:
+	case medium.Reachable:
 		n.peers.Reach(e.Routers)
 		n.markAll()
-	case discovery.Links:
+	case medium.Links:
 		n.linksChanged(e)
-	case discovery.Rejected:
+	case medium.Rejected:
 		n.journal.rejections.record(e, n.now)
-	case discovery.Refused:
+	case medium.Refused:
 		n.refused(e)
-	case discovery.Polled:
+	case medium.Polled:
 		n.medium.polling = ""
 		if e.Err != nil {
 			n.medium.polling = e.Err.Error()
@@ -197,7 +197,7 @@ func (n *Node) stepMedium(e discovery.Event) {
 }
 
 // handlePeerRecord handles a record of another node.
-func (n *Node) handlePeerRecord(r discovery.Record) { n.peers.Seen(r) }
+func (n *Node) handlePeerRecord(r medium.Record) { n.peers.Seen(r) }
 
 func (n *Node) stepDurable(err error) {
 	n.condition.notDurable, n.stale = "", true

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -109,7 +109,7 @@ type activationRequests struct {
 
 // failure is the last failure of an instance. The zero value means none, or cleared.
 type failure struct {
-	discovery.Failure
+	medium.Failure
 	at      time.Duration
 	before  bool // it was restored from a previous run of srrd and is unresolved
 	heldOff bool // it has timed out, and the node displaces no holder

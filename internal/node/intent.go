@@ -3,7 +3,7 @@ package node
 import (
 	"cmp"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/service"
 )
@@ -13,7 +13,7 @@ func compareUnits(a, b service.Unit) int {
 }
 
 // learnIntent keeps the highest version of a unit's register.
-func (n *Node) learnIntent(key service.Unit, in discovery.Intent) {
+func (n *Node) learnIntent(key service.Unit, in medium.Intent) {
 	u := n.units[key]
 	if u == nil || !u.intent.Version.Less(in.Version) {
 		return
@@ -22,7 +22,7 @@ func (n *Node) learnIntent(key service.Unit, in discovery.Intent) {
 }
 
 // learnIntents merges the intents that a record carries.
-func (n *Node) learnIntents(r *discovery.Record) {
+func (n *Node) learnIntents(r *medium.Record) {
 	if r.Instance != nil {
 		n.learnIntent(membership.UnitOf(r.Instance), r.Instance.Intent)
 		return
@@ -32,7 +32,7 @@ func (n *Node) learnIntents(r *discovery.Record) {
 	}
 }
 
-func (n *Node) setIntent(u *unit, in discovery.Intent) {
+func (n *Node) setIntent(u *unit, in medium.Intent) {
 	u.intent = in
 	for _, i := range u.members {
 		i.changed = true
@@ -43,21 +43,21 @@ func (n *Node) setIntent(u *unit, in discovery.Intent) {
 }
 
 // intentAuthor formats the author of an intent, and its reason if there is one.
-func intentAuthor(in *discovery.Intent) string {
+func intentAuthor(in *medium.Intent) string {
 	if in.Reason == "" {
 		return in.Author
 	}
 	return in.Author + ": " + in.Reason
 }
 
-func describeIntent(in discovery.Intent) string {
+func describeIntent(in medium.Intent) string {
 	s := in.Author + ": "
 	switch in.Kind {
-	case discovery.IntentRun:
+	case medium.IntentRun:
 		s += "run on the best node"
-	case discovery.IntentStopped:
+	case medium.IntentStopped:
 		s += "stop"
-	case discovery.IntentPrefer:
+	case medium.IntentPrefer:
 		s += "move to " + in.Target.String()
 		if !in.Until.IsZero() {
 			s += " until " + in.Until.UTC().Format("2006-01-02 15:04:05Z")
@@ -73,17 +73,17 @@ func describeIntent(in discovery.Intent) string {
 
 // moveOver reports whether the unit's intent is a move that its target has declared finished.
 func (u *unit) moveOver() bool {
-	return u.intent.Kind == discovery.IntentPrefer && u.spent == u.intent.Version
+	return u.intent.Kind == medium.IntentPrefer && u.spent == u.intent.Version
 }
 
 // learnPause keeps the highest count of a member's register.
-func (n *Node) learnPause(theirs *discovery.Instance) {
+func (n *Node) learnPause(theirs *medium.Instance) {
 	if i := n.instances[theirs.Service]; i != nil && theirs.Paused > i.paused {
 		n.setPause(i, theirs.Paused, "")
 	}
 }
 
-func (n *Node) setPause(i *instance, p discovery.Pause, author string) {
+func (n *Node) setPause(i *instance, p medium.Pause, author string) {
 	detail := "run this member"
 	if p.Stopped() {
 		detail = "stop this member and its dependents"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -17,9 +17,9 @@ import (
 // LANReports is the sum of the other nodes' reports about the LANs of a service.
 type LANReports struct {
 	Holder routerid.ID // the other node that announces its addresses; 0: none
-	// Silent, Heard and WasConnected are as in discovery.LANReport, for the addresses as they are configured here.
-	Silent, Heard, WasConnected discovery.AddressSet
-	Neighbors                   discovery.Neighbors
+	// Silent, Heard and WasConnected are as in medium.LANReport, for the addresses as they are configured here.
+	Silent, Heard, WasConnected medium.AddressSet
+	Neighbors                   medium.Neighbors
 }
 
 // lanState is the state of an instance with an address on a LAN.
@@ -47,7 +47,7 @@ func (i *instance) collectLANReports() (r LANReports) {
 			continue
 		}
 		m := i.recordOn(f.Node)
-		if m.Flags.Has(discovery.Announced) && (i.state != service.Started || !i.address.Announced) {
+		if m.Flags.Has(medium.Announced) && (i.state != service.Started || !i.address.Announced) {
 			r.Holder = f.Node
 		}
 		r.Silent |= m.LAN.Silent.Translate(m.Addresses, i.spec.Addresses)
@@ -64,13 +64,13 @@ func (i *instance) collectLANReports() (r LANReports) {
 func (n *Node) coAnnounces(i *instance) bool {
 	u, v := i.unit, &i.unit.view
 	lan := &i.address.lan
-	split := i.address.LAN.Split == discovery.AllOf(i.spec.Addresses) && lan.reports.Holder != 0 && i.state == service.Stopped
+	split := i.address.LAN.Split == medium.AllOf(i.spec.Addresses) && lan.reports.Holder != 0 && i.state == service.Stopped
 	takesOver := lan.coAnnounces && lan.reports.Holder == 0 && v.self == 0 && (i.state == service.Stopped || i.state == service.Starting)
 	if !split && !takesOver {
 		return false
 	}
 	bare := len(u.members) == 1 && !hasProcesses(&i.spec) && !i.spec.Primitives[service.Publish] && i.spec.Release == service.ReleaseAddress
-	if !bare || u.Strict || v.self < 0 || u.intent.Kind == discovery.IntentStopped || i.paused.Stopped() {
+	if !bare || u.Strict || v.self < 0 || u.intent.Kind == medium.IntentStopped || i.paused.Stopped() {
 		return false
 	}
 	c := &v.order[v.self]
@@ -89,7 +89,7 @@ func (n *Node) describeSplit(i *instance) string {
 	if holder == 0 {
 		k := slices.IndexFunc(v.facts[1:], func(f selection.Facts) bool {
 			m := i.recordOn(f.Node)
-			return f.Reachable && m.LAN.Split != 0 && !m.Flags.Has(discovery.Unreached)
+			return f.Reachable && m.LAN.Split != 0 && !m.Flags.Has(medium.Unreached)
 		})
 		if k < 0 || i.state != service.Started {
 			return ""

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -19,7 +19,7 @@ const (
 // the unit has failed or is in maintenance. It also ends failures that turn out not to be specific to this node.
 func (n *Node) lastResort(u *unit) {
 	n.excuseTimeouts(u)
-	if !n.medium.up || !n.gate.open || n.peers.Alone() || n.needsWitness(u) || u.intent.Kind == discovery.IntentStopped || n.maintenance() ||
+	if !n.medium.up || !n.gate.open || n.peers.Alone() || n.needsWitness(u) || u.intent.Kind == medium.IntentStopped || n.maintenance() ||
 		len(u.view.blockers) > 0 { // a possible holder has not failed, even if its srrd is silent
 		return
 	}
@@ -77,9 +77,9 @@ func (n *Node) oldestFailure(u *unit) (who routerid.ID, all bool) {
 
 // unavailable reports whether a node starts nothing for a reason other than its failure, such as an unfinished stop.
 func (v *view) unavailable(id routerid.ID) bool {
-	const rest = discovery.CutOff | discovery.JoinGate | discovery.Maintenance | discovery.DrainHard | discovery.NodeLeaving
+	const rest = medium.CutOff | medium.JoinGate | medium.Maintenance | medium.DrainHard | medium.NodeLeaving
 	f := v.of(id)
-	return f.Flags&rest != 0 || slices.ContainsFunc(f.Members, (*discovery.Instance).Released)
+	return f.Flags&rest != 0 || slices.ContainsFunc(f.Members, (*medium.Instance).Released)
 }
 
 func failureClaim(f *selection.Facts) uint64 {
@@ -107,7 +107,7 @@ func (n *Node) excuseTimeouts(u *unit) {
 func (n *Node) failsEverywhere(i *instance) bool {
 	v := &i.unit.view
 	m := i.recordOn(v.holder)
-	if m.State != service.Started || m.Health != service.Down || !i.spec.Resource() && !m.Flags.Has(discovery.Announced) {
+	if m.State != service.Started || m.Health != service.Down || !i.spec.Resource() && !m.Flags.Has(medium.Announced) {
 		return false
 	}
 	for k := range v.order {

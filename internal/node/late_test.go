@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -26,8 +26,8 @@ func TestFlushOvertakesSuccessor(t *testing.T) {
 			n.Step(at, seen(r))
 		}
 	}
-	up := discovery.Reach{State: discovery.ReachUp, Source: "spf"}
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: map[routerid.ID]discovery.Reach{other: up}}})
+	up := medium.Reach{State: medium.ReachUp, Source: "spf"}
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: map[routerid.ID]medium.Reach{other: up}}})
 	stopped := stranger(other, 1, "web")
 	stopped.Instance.State = service.Stopped
 	n.Step(at, seen(nodeOf(other, 1)))
@@ -78,8 +78,8 @@ func TestFlushOvertakesSuccessor(t *testing.T) {
 func TestLostSuccessorOfAHolder(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)
-	up := discovery.Reach{State: discovery.ReachUp, Source: "spf"}
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: map[routerid.ID]discovery.Reach{other: up}}})
+	up := medium.Reach{State: medium.ReachUp, Source: "spf"}
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: map[routerid.ID]medium.Reach{other: up}}})
 	of := nodeOf(other, 1)
 	n.Step(at, seen(of))
 	at.Boot += 10 * time.Second // it is in sight

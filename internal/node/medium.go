@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
-// medium is this node's connection to the others.
-type medium struct {
+// mediumState is this node's connection to the others.
+type mediumState struct {
 	up           bool
 	since        time.Duration // when it came up
 	lostAt       time.Duration // when it was last lost
@@ -26,7 +26,7 @@ type medium struct {
 const firstMediumWait = 5 * time.Second
 
 // mediumUp begins a new incarnation, so the peers treat this node as restarted.
-func (n *Node) mediumUp(e discovery.Up) {
+func (n *Node) mediumUp(e medium.Up) {
 	m := &n.medium
 	m.up, m.ever, m.since, m.fault, m.cause = true, true, n.now.Boot, "", ""
 	n.flood.overtaken = false
@@ -63,7 +63,7 @@ func (n *Node) renumber(highest uint64) {
 }
 
 // why returns why the medium is down. A refusal takes precedence, since it is more recent than the loss.
-func (m *medium) why() string {
+func (m *mediumState) why() string {
 	if m.up {
 		return ""
 	}
@@ -71,7 +71,7 @@ func (m *medium) why() string {
 }
 
 // mediumDown handles the loss of the medium, after which no records are sent or received.
-func (n *Node) mediumDown(e discovery.Down) {
+func (n *Node) mediumDown(e medium.Down) {
 	m := &n.medium
 	m.fault, m.cause = n.opt.texts().lost, ""
 	if e.Err != nil {

@@ -3,7 +3,7 @@ package node
 import (
 	"slices"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -22,8 +22,8 @@ func holdsStarted(u *unit) bool {
 	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.state == service.Started })
 }
 
-func startedIn(ms []*discovery.Instance) bool {
-	return slices.ContainsFunc(ms, func(m *discovery.Instance) bool { return m.State == service.Started })
+func startedIn(ms []*medium.Instance) bool {
+	return slices.ContainsFunc(ms, func(m *medium.Instance) bool { return m.State == service.Started })
 }
 
 func failedOrStopping(s service.State) bool {

@@ -3,7 +3,7 @@ package node_test
 import (
 	"testing"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 )
 
@@ -19,12 +19,12 @@ func TestMissing(t *testing.T) {
 		}
 	}
 	want("it is there", 0)
-	n.Step(now, node.Medium{Event: discovery.Reachable{Routers: reach(0x0a0000fe)}})
+	n.Step(now, node.Medium{Event: medium.Reachable{Routers: reach(0x0a0000fe)}})
 	want("it is gone, and its record is there", 0)
-	flushed := discovery.Version{Incarnation: 1, Counter: 99}
-	n.Step(now, node.Medium{Event: discovery.Gone{Key: discovery.Key{Author: 0x0a000002, Service: "s0"}, Version: flushed}})
-	n.Step(now, node.Medium{Event: discovery.Gone{Key: discovery.Key{Author: 0x0a000002}, Version: flushed}})
+	flushed := medium.Version{Incarnation: 1, Counter: 99}
+	n.Step(now, node.Medium{Event: medium.Gone{Key: medium.Key{Author: 0x0a000002, Service: "s0"}, Version: flushed}})
+	n.Step(now, node.Medium{Event: medium.Gone{Key: medium.Key{Author: 0x0a000002}, Version: flushed}})
 	want("nothing is left of it", 1)
-	n.Step(now, node.Medium{Event: discovery.Reachable{Routers: reach(0x0a0000fe, 0x0a000002)}})
+	n.Step(now, node.Medium{Event: medium.Reachable{Routers: reach(0x0a0000fe, 0x0a000002)}})
 	want("it can be reached again, but its srrd is not heard", 1)
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 )
 
@@ -16,7 +16,7 @@ import (
 // converged. The peers persist its decision, so that it outlasts the target.
 func (n *Node) finishMove(u *unit) {
 	in := &u.intent
-	if in.Kind != discovery.IntentPrefer || u.spent == in.Version {
+	if in.Kind != medium.IntentPrefer || u.spent == in.Version {
 		return
 	}
 	if in.Target != n.opt.RouterID {
@@ -72,30 +72,30 @@ func (n *Node) unitVerb(u *unit, c Command) (string, error) {
 	if !n.canFlood(u) {
 		return "", refuse("no member of %s is active on this node, which cannot distribute any more commands; run the command on a node where it is active", u.Key)
 	}
-	if u.intent.Version.Counter >= discovery.MaxNumber {
+	if u.intent.Version.Counter >= medium.MaxNumber {
 		return "", refuse("the stop or move recorded for %s has reached the highest possible version number; to reset it, "+
 			"stop srrd and remove its state on every node that has it", u.Key)
 	}
 	if c.Verb == Run || c.Verb == Start && c.Until.IsZero() {
-		if names := n.resumeMembers(u, c); len(names) > 0 && u.intent.Kind != discovery.IntentStopped {
+		if names := n.resumeMembers(u, c); len(names) > 0 && u.intent.Kind != medium.IntentStopped {
 			return fmt.Sprintf("%s: run %s again", u.Key, strings.Join(names, ", ")), nil
 		}
 	}
-	if c.Verb == Start && u.intent.Kind == discovery.IntentStopped && c.Until.IsZero() {
+	if c.Verb == Start && u.intent.Kind == medium.IntentStopped && c.Until.IsZero() {
 		c.Verb = Run
 	}
 	when := ""
-	in := discovery.Intent{Author: clip(c.Author, 32), Reason: clip(c.Reason, 64)}
+	in := medium.Intent{Author: clip(c.Author, 32), Reason: clip(c.Reason, 64)}
 	switch c.Verb {
 	case Stop:
-		in.Kind = discovery.IntentStopped
+		in.Kind = medium.IntentStopped
 	case Run:
-		in.Kind = discovery.IntentRun
+		in.Kind = medium.IntentRun
 	case Unmove:
-		if u.intent.Kind != discovery.IntentPrefer {
+		if u.intent.Kind != medium.IntentPrefer {
 			return "", refuse("%s has not been moved", u.Key)
 		}
-		in.Kind = discovery.IntentRun
+		in.Kind = medium.IntentRun
 	case Start, Move:
 		if u.Anycast {
 			return "", refuse("%s is an anycast service, which runs on every node; to take one node out, run `srrctl drain` or `srrctl deactivate %[1]s` there", u.Key)
@@ -111,11 +111,11 @@ func (n *Node) unitVerb(u *unit, c Command) (string, error) {
 			return "", err
 		}
 		when += u.preflightWarning(c.Node)
-		in.Kind, in.Target = discovery.IntentPrefer, c.Node
+		in.Kind, in.Target = medium.IntentPrefer, c.Node
 		in.Until = n.expiry(c.Until)
 	}
-	in.Version = discovery.IntentVersion{
-		Counter: u.intent.Version.Counter + 1, Stopped: in.Kind == discovery.IntentStopped,
+	in.Version = medium.IntentVersion{
+		Counter: u.intent.Version.Counter + 1, Stopped: in.Kind == medium.IntentStopped,
 		Incarnation: n.flood.incarnation, Author: n.opt.RouterID,
 	}
 	n.setIntent(u, in)
@@ -135,8 +135,8 @@ func (n *Node) expiry(until time.Time) time.Time {
 // canFlood reports whether an intent can be flooded, in a member's record or in the node record.
 func (n *Node) canFlood(u *unit) bool {
 	full := n.uncarriedIntents()
-	return len(full) < discovery.MaxIntents || slices.ContainsFunc(u.members, n.flooded) ||
-		slices.ContainsFunc(full, func(x discovery.UnitIntent) bool { return x.Unit == u.Key })
+	return len(full) < medium.MaxIntents || slices.ContainsFunc(u.members, n.flooded) ||
+		slices.ContainsFunc(full, func(x medium.UnitIntent) bool { return x.Unit == u.Key })
 }
 
 // movable returns an error if the unit cannot move to the node, or else describes any delay. Transient conditions,
@@ -184,7 +184,7 @@ func (n *Node) movable(u *unit, id routerid.ID) (when string, err error) {
 // preflightWarning is the end of the reply to a move to a node whose preflight has failed.
 func (u *unit) preflightWarning(id routerid.ID) string {
 	for _, m := range u.view.of(id).Members {
-		if m.Evidence.Preflight == discovery.PreflightFailed && !m.State.Held() {
+		if m.Evidence.Preflight == medium.PreflightFailed && !m.State.Held() {
 			return "; warning: the preflight of " + m.Service + " has failed there, so its start may fail: " + m.Evidence.Fault
 		}
 	}
@@ -194,7 +194,7 @@ func (u *unit) preflightWarning(id routerid.ID) string {
 // failedOn names a service of the unit that is held off on a node.
 func (u *unit) failedOn(id routerid.ID) string {
 	for _, m := range u.view.of(id).Members {
-		if m.Flags.Has(discovery.HeldOff) {
+		if m.Flags.Has(medium.HeldOff) {
 			return m.Service
 		}
 	}
@@ -205,7 +205,7 @@ func (u *unit) failedOn(id routerid.ID) string {
 func (u *unit) missingOn(id routerid.ID) string {
 	there := u.view.of(id).Members
 	for _, name := range u.Services {
-		if !slices.ContainsFunc(there, func(m *discovery.Instance) bool { return m.Service == name }) {
+		if !slices.ContainsFunc(there, func(m *medium.Instance) bool { return m.Service == name }) {
 			return name
 		}
 	}
@@ -217,7 +217,7 @@ func (n *Node) maintenanceHolder(u *unit) routerid.ID {
 	if n.maintenance() && holdsStarted(u) {
 		return n.opt.RouterID
 	}
-	if p := n.peers.Node(u.view.holder); p != nil && p.Flags.Has(discovery.Maintenance) {
+	if p := n.peers.Node(u.view.holder); p != nil && p.Flags.Has(medium.Maintenance) {
 		return p.ID
 	}
 	return 0

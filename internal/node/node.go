@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/service"
 )
@@ -29,7 +29,7 @@ type Options struct {
 	Cluster  string
 	Name     string // host name
 	RouterID routerid.ID
-	Boot     discovery.BootID
+	Boot     medium.BootID
 	Seed     uint64 // random: nonces and jitter come from it
 	Software string
 	Console  netip.AddrPort // of this node, as others reach it; zero: none
@@ -85,7 +85,7 @@ type Node struct {
 
 	// The peers, the connection to them, and the records published to them.
 	peers     *membership.View
-	medium    medium
+	medium    mediumState
 	gate      gate
 	flood     flood
 	duplicate duplicate
@@ -111,8 +111,8 @@ type Node struct {
 
 // adminState is the administrative state of this node, as set by operators.
 type adminState struct {
-	flags   discovery.NodeFlags // Drained, DrainHard, Maintenance, Detached
-	leaving bool                // srrd has been shutting down since leaveAt
+	flags   medium.NodeFlags // Drained, DrainHard, Maintenance, Detached
+	leaving bool             // srrd has been shutting down since leaveAt
 	leaveAt time.Duration
 	rollout rollout
 }
@@ -126,7 +126,7 @@ type condition struct {
 	watchdogRequired bool
 	fencingUnits     int         // for how many units this node asks to be fenced
 	probingPeer      routerid.ID // a node whose probes new services wait for; 0: none
-	evidence         discovery.NodeEvidence
+	evidence         medium.NodeEvidence
 }
 
 func (o *Options) defaults() {
@@ -146,7 +146,7 @@ func New(now Now, opt Options) *Node {
 	n := &Node{
 		opt: opt, now: now, stale: true,
 		peers:     membership.New(opt.RouterID, now.Boot, opt.membershipOptions()),
-		medium:    medium{awaitedUntil: now.Boot + firstMediumWait + opt.Tolerance},
+		medium:    mediumState{awaitedUntil: now.Boot + firstMediumWait + opt.Tolerance},
 		gate:      gate{first: true},
 		instances: map[string]*instance{},
 		units:     map[service.Unit]*unit{},
@@ -222,7 +222,7 @@ func (n *Node) Step(now Now, facts ...Input) {
 		n.handleInput(in)
 		n.handlePeerEvents()
 		if m, ok := in.(Medium); ok {
-			if _, lost := m.Event.(discovery.Down); lost {
+			if _, lost := m.Event.(medium.Down); lost {
 				n.settle() // the resulting stops must happen even if the medium is back in this batch
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/node/selection"
 	"srr/internal/service"
@@ -24,7 +24,7 @@ func TestHighestNumbers(t *testing.T) {
 	}{
 		"an ordinary one":      {saved: 7, claim: selection.FirstClaim},
 		"a newer one":          {saved: 7777, claim: 7778},
-		"the highest":          {saved: discovery.MaxNumber, refused: true, claim: discovery.MaxNumber},
+		"the highest":          {saved: medium.MaxNumber, refused: true, claim: medium.MaxNumber},
 		"one that none may be": {saved: math.MaxUint64, claim: selection.FirstClaim},
 	} {
 		at := node.Now{Boot: time.Hour, Wall: wallStart}
@@ -34,10 +34,10 @@ func TestHighestNumbers(t *testing.T) {
 		n := node.New(at, node.Options{
 			Cluster: "test", Name: "n1", RouterID: 0x0a000001, StartCutOff: true, Services: []service.Spec{spec},
 			Saved: map[string]node.Saved{"unit/service/web": {
-				Unit: web, Claim: c.saved, Intent: discovery.Intent{Kind: discovery.IntentRun, Version: discovery.IntentVersion{Counter: c.saved}},
+				Unit: web, Claim: c.saved, Intent: medium.Intent{Kind: medium.IntentRun, Version: medium.IntentVersion{Counter: c.saved}},
 			}},
 		})
-		n.Step(at, node.Medium{Event: discovery.Up{}}, node.Medium{Event: discovery.Links{Full: []routerid.ID{1}}})
+		n.Step(at, node.Medium{Event: medium.Up{}}, node.Medium{Event: medium.Links{Full: []routerid.ID{1}}})
 		for range 100 {
 			at.Boot += time.Second
 			n.Step(at, node.Tick{})
@@ -49,11 +49,11 @@ func TestHighestNumbers(t *testing.T) {
 		if errors.Is(err, node.ErrRefused) != c.refused {
 			t.Errorf("%s: stop answers %v", name, err)
 		}
-		if stopped := n.Snapshot().Intents[web].Kind == discovery.IntentStopped; stopped == c.refused {
+		if stopped := n.Snapshot().Intents[web].Kind == medium.IntentStopped; stopped == c.refused {
 			t.Errorf("%s: stop is kept: %v", name, stopped)
 		}
 		for _, r := range n.Output().Records {
-			if _, err := discovery.Encode("test", r); err != nil {
+			if _, err := medium.Encode("test", r); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 			if r.Instance != nil && r.Instance.Claim != c.claim {

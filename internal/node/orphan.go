@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/service"
 )
@@ -14,7 +14,7 @@ import (
 // boot exited (docs/decisions/holds.md). srrd cannot stop it. Unless its addresses alone release it, it is flooded as
 // FailedHeld.
 type orphan struct {
-	body   discovery.Instance
+	body   medium.Instance
 	record ownRecord
 	// until is when flooding ends: never if it needs a confirmation, and 0 if it is not flooded.
 	until     time.Duration
@@ -30,9 +30,9 @@ func (n *Node) findOrphans() {
 		if !about || n.instances[name] != nil || s.Boot != n.opt.Boot || !s.State.Held() {
 			continue
 		}
-		a := &orphan{body: discovery.Instance{
+		a := &orphan{body: medium.Instance{
 			Service: name, State: service.FailedHeld, Scope: s.Scope, Digest: s.Digest,
-			Failure: discovery.Failure{Code: service.FailStray, Text: "it is no longer configured", Count: 1},
+			Failure: medium.Failure{Code: service.FailStray, Text: "it is no longer configured", Count: 1},
 		}}
 		switch {
 		case s.Unit.Name == "": // saved by an older srrd
@@ -68,7 +68,7 @@ func (n *Node) isOrphan(name string) bool {
 }
 
 // orphansIn returns the current records of a unit's flooded orphans, sorted.
-func (n *Node) orphansIn(u *unit) (bodies []*discovery.Instance) {
+func (n *Node) orphansIn(u *unit) (bodies []*medium.Instance) {
 	for _, name := range n.orphanNames() {
 		if b := n.orphanBody(n.orphans[name]); membership.UnitOf(b) == u.Key {
 			bodies = append(bodies, b)
@@ -89,7 +89,7 @@ func (n *Node) orphanNames() (names []string) {
 }
 
 // orphanBody returns an orphan's record, with the same preference as the other members of its unit.
-func (n *Node) orphanBody(a *orphan) *discovery.Instance {
+func (n *Node) orphanBody(a *orphan) *medium.Instance {
 	if u := n.units[membership.UnitOf(&a.body)]; u != nil {
 		a.body.Preference = u.members[0].spec.Preference
 	}
@@ -107,7 +107,7 @@ func (n *Node) confirmOrphan(name string) {
 
 // withdrawOrphan marks the orphan as leaving, and schedules the flush of its record.
 func (n *Node) withdrawOrphan(a *orphan) {
-	a.body.State, a.body.Failure, a.body.Flags = service.Stopped, discovery.Failure{}, discovery.Leaving
+	a.body.State, a.body.Failure, a.body.Flags = service.Stopped, medium.Failure{}, medium.Leaving
 	if a.until != 0 {
 		a.until = n.now.Boot + flushAfter
 		n.wakeAt(nil, a.until)

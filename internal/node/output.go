@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -22,7 +22,7 @@ import (
 // after the address is owned, an address is announced after the service has started and been checked, and the release
 // is flooded after the withdrawal.
 type Output struct {
-	Records []discovery.Record
+	Records []medium.Record
 	Routes  map[string]WantRoute
 	Calls   map[string]Call
 	// Checks are the services whose checks should run.
@@ -114,7 +114,7 @@ type hostState struct {
 	successor                                      routerid.ID
 	lifetime                                       time.Duration
 	lan                                            LANReports
-	leftOut                                        discovery.AddressSet
+	leftOut                                        medium.AddressSet
 }
 
 // buildHostState updates the maps that Shown covers. The maps of an output are immutable, so they are

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -122,7 +122,7 @@ func (n *Node) mayHandOver(u *unit) bool {
 	if v.outranks == 0 || len(v.unit.Elsewhere) > 0 || !u.mayOverlap() || !n.serves(u) || n.maintenance() {
 		return false
 	}
-	return !slices.ContainsFunc(v.of(v.outranks).Members, func(m *discovery.Instance) bool { return !m.Flags.Has(discovery.Overlap) })
+	return !slices.ContainsFunc(v.of(v.outranks).Members, func(m *medium.Instance) bool { return !m.Flags.Has(medium.Overlap) })
 }
 
 // betterServes reports whether a better node announces the unit. It need not be the successor, since an even better
@@ -130,7 +130,7 @@ func (n *Node) mayHandOver(u *unit) bool {
 // reports Unreached.
 func (v *view) betterServes() bool {
 	return slices.ContainsFunc(v.order[:max(v.self, 0)], func(c selection.Candidate) bool {
-		return c.Eligible() && (c.Node == v.outranks || !c.Unreached) && anyHasFlag(v.of(c.Node), discovery.Announced)
+		return c.Eligible() && (c.Node == v.outranks || !c.Unreached) && anyHasFlag(v.of(c.Node), medium.Announced)
 	})
 }
 
@@ -144,7 +144,7 @@ func (n *Node) followSuccessor(u *unit) {
 	// The timers do not run while its route is missing, since a stop would leave the clients unserved.
 	o.unrouted = u.routeAwaited(v.of(o.to))
 	n.noteSince(&o.servesAt, serves && !o.unrouted)
-	n.noteSince(&o.preparedAt, (serves || anyHasFlag(v.of(o.to), discovery.Prepared)) && !o.unrouted)
+	n.noteSince(&o.preparedAt, (serves || anyHasFlag(v.of(o.to), medium.Prepared)) && !o.unrouted)
 	o.idle = o.idle && o.preparedAt != 0
 	// An exiting daemon has no time to drain (see handOverFor), and unreachable connections never close.
 	o.draining = u.drainFor() > 0 && !o.idle && !serves && !n.admin.leaving && !v.unreached() && !n.announcer.lost
@@ -168,8 +168,8 @@ func (n *Node) followSuccessor(u *unit) {
 // other addresses is not waited for.
 func (u *unit) routeAwaited(successor *selection.Facts) bool {
 	return slices.ContainsFunc(u.members, func(i *instance) bool {
-		return i.address.Awaited && slices.ContainsFunc(successor.Members, func(m *discovery.Instance) bool {
-			return m.Service == i.spec.Name && m.Flags.Has(discovery.Announced) && len(without(i.spec.Addresses, m.Addresses)) == 0
+		return i.address.Awaited && slices.ContainsFunc(successor.Members, func(m *medium.Instance) bool {
+			return m.Service == i.spec.Name && m.Flags.Has(medium.Announced) && len(without(i.spec.Addresses, m.Addresses)) == 0
 		})
 	})
 }
@@ -211,8 +211,8 @@ func (n *Node) followHolder(u *unit, was routerid.ID) {
 	}
 	if f := v.handsOver(); f != nil {
 		o.from, o.prepared = f.Node, u.works()
-		o.waits = !o.prepared || anyHasFlag(f, discovery.Draining)
-	} else if was != 0 && (!n.gate.open || v.of(was).Reachable && anyHasFlag(v.of(was), discovery.Announced)) {
+		o.waits = !o.prepared || anyHasFlag(f, medium.Draining)
+	} else if was != 0 && (!n.gate.open || v.of(was).Reachable && anyHasFlag(v.of(was), medium.Announced)) {
 		o.from, o.prepared, o.waits, o.paused = was, u.works(), true, true
 	}
 }
@@ -220,7 +220,7 @@ func (n *Node) followHolder(u *unit, was routerid.ID) {
 // handsOver returns the facts of a reachable peer that reports HandsOver, or nil.
 func (v *view) handsOver() *selection.Facts {
 	for k := 1; k < len(v.facts); k++ {
-		if f := &v.facts[k]; f.Reachable && anyHasFlag(f, discovery.HandsOver) {
+		if f := &v.facts[k]; f.Reachable && anyHasFlag(f, medium.HandsOver) {
 			return f
 		}
 	}
@@ -249,7 +249,7 @@ func (u *unit) startBlocked() string {
 func (u *unit) mayStartBeside(b *blocker) bool {
 	f := u.view.of(b.node)
 	return b.hold.HandsOver() && !f.Unknown && u.mayOverlap() &&
-		!slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Holds() && !m.Flags.Has(discovery.HandsOver) }) &&
+		!slices.ContainsFunc(f.Members, func(m *medium.Instance) bool { return m.Holds() && !m.Flags.Has(medium.HandsOver) }) &&
 		!slices.ContainsFunc(u.view.unit.Elsewhere, func(e selection.Elsewhere) bool { return e.Node == b.node && e.Instance.Holds() })
 }
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 )
 
@@ -14,9 +14,9 @@ import (
 func TestOwnPastComesLate(t *testing.T) {
 	n, at := joined(t)
 	before := n.Self().Incarnation
-	past := discovery.Record{
-		Author: 0x0a000001, Nonce: 99, Version: discovery.Version{Incarnation: before + 1000, Counter: 5},
-		Node: &discovery.Node{Name: "n1"},
+	past := medium.Record{
+		Author: 0x0a000001, Nonce: 99, Version: medium.Version{Incarnation: before + 1000, Counter: 5},
+		Node: &medium.Node{Name: "n1"},
 	}
 	n.Step(at, seen(past))
 	if got := n.Self().Incarnation; got != before+1001 {
@@ -28,8 +28,8 @@ func TestOwnPastComesLate(t *testing.T) {
 		}
 	}
 	past.Version.Incarnation += 1000
-	past.Node.Flags = discovery.Duplicate
-	n.Step(at, node.Medium{Event: discovery.Seen{Record: past}})
+	past.Node.Flags = medium.Duplicate
+	n.Step(at, node.Medium{Event: medium.Seen{Record: past}})
 	if got := n.Self().Incarnation; got != before+1001 {
 		t.Errorf("it went on to incarnation %d: two nodes with one router ID would never come to rest", got)
 	}
@@ -42,7 +42,7 @@ func TestTwoLivesInOneSecond(t *testing.T) {
 	for life := range time.Duration(3) {
 		at := node.Now{Boot: time.Hour, Wall: wallStart.Add(life * 100 * time.Millisecond)}
 		n := node.New(at, node.Options{Cluster: "test", Name: "n1", RouterID: 0x0a000001})
-		n.Step(at, node.Medium{Event: discovery.Up{}})
+		n.Step(at, node.Medium{Event: medium.Up{}})
 		if got := n.Self().Incarnation; got <= last {
 			t.Errorf("incarnation %d after %d", got, last)
 		}

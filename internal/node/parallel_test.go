@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -23,10 +23,10 @@ func TestParallelStarts(t *testing.T) {
 	at := node.Now{Boot: time.Hour, Wall: wallStart}
 	n := node.New(at, node.Options{RouterID: 0x0a000001, ParallelStarts: 2, Services: specs})
 	router := routerid.ID(0x0a0000fb)
-	for _, e := range []discovery.Event{
-		discovery.Up{},
-		discovery.Links{Full: []routerid.ID{router}},
-		discovery.Reachable{Routers: map[routerid.ID]discovery.Reach{router: {State: discovery.ReachUp}}},
+	for _, e := range []medium.Event{
+		medium.Up{},
+		medium.Links{Full: []routerid.ID{router}},
+		medium.Reachable{Routers: map[routerid.ID]medium.Reach{router: {State: medium.ReachUp}}},
 	} {
 		n.Step(at, node.Medium{Event: e})
 	}

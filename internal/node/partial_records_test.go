@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -20,7 +20,7 @@ func TestGuessedOutranksNobody(t *testing.T) {
 		w.command(line)
 	}
 	other, here := w.hosts["n1"], w.hosts["n2"]
-	told := map[string]discovery.Record{}
+	told := map[string]medium.Record{}
 	for _, r := range other.core.Output().Records {
 		if r.Instance != nil {
 			b := *r.Instance

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -17,8 +17,8 @@ func TestPartnersOfOneThatHangs(t *testing.T) {
 	spec := testSpec("web")
 	spec.Primitives[service.Join], spec.Primitives[service.Leave] = true, true
 	at := node.Now{Boot: time.Hour, Wall: wallStart}
-	n := node.New(at, node.Options{Cluster: "test", Name: "n1", RouterID: 0x0a000001, Boot: discovery.BootID{1}, Services: []service.Spec{spec}})
-	n.Step(at, node.Medium{Event: discovery.Up{}})
+	n := node.New(at, node.Options{Cluster: "test", Name: "n1", RouterID: 0x0a000001, Boot: medium.BootID{1}, Services: []service.Spec{spec}})
+	n.Step(at, node.Medium{Event: medium.Up{}})
 	call := func() (node.Call, bool) { c, ok := n.Output().Calls["web"]; return c, ok }
 	here := map[string]bool{}
 	told := 0

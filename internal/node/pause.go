@@ -4,7 +4,7 @@ import (
 	"math"
 	"strings"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -21,7 +21,7 @@ func (n *Node) stopMember(i *instance, c Command) (string, error) {
 			"stop srrd and remove its state on every node that has it", name)
 	}
 	if !i.paused.Stopped() {
-		n.setPause(i, i.paused+1, intentAuthor(&discovery.Intent{Author: c.Author, Reason: c.Reason}))
+		n.setPause(i, i.paused+1, intentAuthor(&medium.Intent{Author: c.Author, Reason: c.Reason}))
 	}
 	var stopped []string
 	for _, m := range i.unit.members {

@@ -1,7 +1,7 @@
 package node
 
 import (
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/service"
 )
@@ -68,7 +68,7 @@ func (n *Node) confirmChanged(e *membership.Event) {
 
 // confirmHere handles a confirmation that a service is stopped on this node, and reports whether it is new. It
 // applies only to an orphan or a service that could not be stopped, in the current boot and incarnation.
-func (n *Node) confirmHere(c discovery.Confirmation, why service.Reason) bool {
+func (n *Node) confirmHere(c medium.Confirmation, why service.Reason) bool {
 	i, orphan := n.instances[c.Service], n.isOrphan(c.Service)
 	switch {
 	case n.peers.IsConfirmed(c.Node, c.Service, c.Boot, c.Incarnation):

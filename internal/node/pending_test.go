@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -19,7 +19,7 @@ func TestFlushOvertakesNodeRecord(t *testing.T) {
 	old := stranger(other, 1, "web")
 	old.Instance.State = service.Stopped
 	again := stranger(other, 2, "web")
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: reach(other)}}, seen(nodeOf(other, 1)), seen(old))
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: reach(other)}}, seen(nodeOf(other, 1)), seen(old))
 	at.Boot += 10 * time.Second
 	n.Step(at, seen(again))
 	n.Step(at, gone(nodeOf(other, 1)))
@@ -38,12 +38,12 @@ func TestPastOutlivesSRRD(t *testing.T) {
 	n, at := joined(t)
 	n.Step(at, seen(nodeOf(other, 7)), seen(stranger(other, 7, "web")))
 	again := node.New(at, node.Options{
-		Cluster: "test", Name: "n1", RouterID: 0x0a000001, Boot: discovery.BootID{1},
+		Cluster: "test", Name: "n1", RouterID: 0x0a000001, Boot: medium.BootID{1},
 		Services: []service.Spec{testSpec("web")}, Saved: n.TakeSaves(),
 	})
 	past := nodeOf(other, 3)
-	past.Node = &discovery.Node{Name: "x", Flags: discovery.Settled}
-	again.Step(at, node.Medium{Event: discovery.Up{}}, node.Medium{Event: discovery.Reachable{Routers: reach(other)}}, seen(past))
+	past.Node = &medium.Node{Name: "x", Flags: medium.Settled}
+	again.Step(at, node.Medium{Event: medium.Up{}}, node.Medium{Event: medium.Reachable{Routers: reach(other)}}, seen(past))
 	if e, _ := again.Explain(at, service.Unit{Name: "web"}); e.Blocked == "" {
 		t.Error("the record of an earlier life ends the doubt about what the later one started")
 	}
@@ -58,7 +58,7 @@ func TestNodeRecordLost(t *testing.T) {
 	stopped.Instance.State, stopped.Instance.DeadAfter = service.Stopped, 7*time.Second
 	started := stranger(other, 1, "web")
 	started.Version.Counter, started.Instance.DeadAfter = 5, 7*time.Second
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: reach(other)}}, seen(nodeOf(other, 1)), seen(stopped))
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: reach(other)}}, seen(nodeOf(other, 1)), seen(stopped))
 	blocked := func(after time.Duration, facts ...node.Input) bool {
 		at.Boot += after
 		n.Step(at, facts...)
@@ -84,7 +84,7 @@ func TestNodeRecordLost(t *testing.T) {
 func TestConfirmWhatWaits(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: reach(other)}}, seen(stranger(other, 1, "web")))
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: reach(other)}}, seen(stranger(other, 1, "web")))
 	blocked := func() string {
 		e, _ := n.Explain(at, service.Unit{Name: "web"})
 		return e.Blocked

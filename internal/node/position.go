@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -63,7 +63,7 @@ func (n *Node) serves(u *unit) bool {
 // join gate opens: it was cut off, or has lost its medium (docs/decisions/placement.md).
 func (v *view) joins(id routerid.ID) bool {
 	f := v.of(id)
-	return f.Flags&(discovery.CutOff|discovery.JoinGate) != 0 && !slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool {
-		return m.State == service.Starting || m.Flags.Has(discovery.Announced)
+	return f.Flags&(medium.CutOff|medium.JoinGate) != 0 && !slices.ContainsFunc(f.Members, func(m *medium.Instance) bool {
+		return m.State == service.Starting || m.Flags.Has(medium.Announced)
 	})
 }

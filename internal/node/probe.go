@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -139,7 +139,7 @@ func (n *Node) probing() bool {
 func (n *Node) checkProbingPeers() {
 	var id routerid.ID
 	for _, p := range n.peers.Nodes() {
-		if p.Record != nil && p.Flags.Has(discovery.Probing) && n.peers.Up(p.ID) {
+		if p.Record != nil && p.Flags.Has(medium.Probing) && n.peers.Up(p.ID) {
 			id = p.ID
 			break
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
 	"srr/internal/service"
@@ -69,7 +69,7 @@ func (u *unit) noteServer() {
 // successor has failed, the last holder that can still serve. It returns 0 in a failover.
 func (u *unit) lastServer() routerid.ID {
 	v := &u.view
-	startFailed := func(m *discovery.Instance) bool { return m.Failed() && m.Failure.Code == service.FailStart }
+	startFailed := func(m *medium.Instance) bool { return m.Failed() && m.Failure.Code == service.FailStart }
 	if id := v.healthyHolder(); id != 0 || !slices.ContainsFunc(v.members, startFailed) {
 		return id
 	}
@@ -124,7 +124,7 @@ func (n *Node) collectPeerFacts(u *unit, p *membership.Node) {
 		n.wakeAt(u, h.Until)
 		v.block(blocker{node: p.ID, service: name, hold: h, terse: n.opt.TerseHints})
 		if h.Until == never && p.FellSilent(name) {
-			v.unknown = append(v.unknown, discovery.Key{Author: p.ID, Service: name})
+			v.unknown = append(v.unknown, medium.Key{Author: p.ID, Service: name})
 		}
 	}
 	f.Members = v.members[from:len(v.members):len(v.members)]
@@ -133,8 +133,8 @@ func (n *Node) collectPeerFacts(u *unit, p *membership.Node) {
 
 // strictDiffers reports whether a service of the unit is strict here and not on another node, or the
 // other way round.
-func (n *Node) strictDiffers(u *unit, theirs *discovery.Instance) bool {
-	strict := theirs.Flags.Has(discovery.Strict)
+func (n *Node) strictDiffers(u *unit, theirs *medium.Instance) bool {
+	strict := theirs.Flags.Has(medium.Strict)
 	if len(u.members) == 1 && u.members[0].spec.Name == theirs.Service {
 		return u.Strict != strict // fast path without a map lookup
 	}
@@ -151,7 +151,7 @@ func (n *Node) noteUnknown(i *instance) {
 			ids = append(ids, x.Author)
 		}
 	}
-	ids = ids[:min(len(ids), discovery.MaxUnknown)]
+	ids = ids[:min(len(ids), medium.MaxUnknown)]
 	if !slices.Equal(ids, i.record.unknown) {
 		i.record.unknown, i.changed, n.stale = ids, true, true
 	}
@@ -227,7 +227,7 @@ func (u *unit) noteFaults() {
 		lost |= i.address.LostLinks
 		unhealthy = unhealthy || i.unhealthy()
 	}
-	faults := min(bits.OnesCount64(uint64(lost))+bit(unhealthy), discovery.MaxFaults)
+	faults := min(bits.OnesCount64(uint64(lost))+bit(unhealthy), medium.MaxFaults)
 	if faults == u.faults {
 		return
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -16,7 +16,7 @@ import (
 func TestRebootedBeforeItsRecords(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: reach(other)}})
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: reach(other)}})
 	started := stranger(other, 1, "web")
 	started.Instance.DeadAfter = 7 * time.Second
 	n.Step(at, seen(nodeOf(other, 1)))
@@ -25,7 +25,7 @@ func TestRebootedBeforeItsRecords(t *testing.T) {
 	at.Boot += 500 * time.Millisecond
 	n.Step(at, gone(started))
 	again := nodeOf(other, 2)
-	again.Boot = discovery.BootID{3}
+	again.Boot = medium.BootID{3}
 	n.Step(at, seen(again))
 	blocked := func() string {
 		e, _ := n.Explain(at, service.Unit{Name: "web"})
@@ -34,7 +34,7 @@ func TestRebootedBeforeItsRecords(t *testing.T) {
 	if b := blocked(); !strings.Contains(b, "unknown on 10.0.0.2") {
 		t.Errorf("the reboot alone releases it: %q", b)
 	}
-	again.Node = &discovery.Node{Name: "x", Flags: discovery.Settled}
+	again.Node = &medium.Node{Name: "x", Flags: medium.Settled}
 	again.Version.Counter++
 	n.Step(at, seen(again))
 	if b := blocked(); !strings.Contains(b, "rebooted, or another machine") {
@@ -51,14 +51,14 @@ func TestRebootedBeforeItsRecords(t *testing.T) {
 func TestConfirmFormerBoot(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: reach(other)}}, seen(nodeOf(other, 1)))
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: reach(other)}}, seen(nodeOf(other, 1)))
 	started := stranger(other, 1, "web")
 	started.Instance.DeadAfter = 0
 	at.Boot += 10 * time.Second
 	n.Step(at, seen(started))
 	n.Step(at, gone(started))
 	again, restarted := nodeOf(other, 2), stranger(other, 2, "web")
-	again.Boot, restarted.Boot = discovery.BootID{3}, discovery.BootID{3}
+	again.Boot, restarted.Boot = medium.BootID{3}, medium.BootID{3}
 	restarted.Instance.DeadAfter = 0
 	n.Step(at, seen(again), seen(restarted))
 	at.Boot += time.Minute

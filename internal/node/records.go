@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/service"
 )
@@ -13,7 +13,7 @@ import (
 const checkTimesEvery = 15 * time.Minute
 
 // records brings every own record up to date and returns them, sorted.
-func (n *Node) records() []discovery.Record {
+func (n *Node) records() []medium.Record {
 	if !n.medium.up || n.flood.incarnation == 0 {
 		n.flood.records = nil
 		return nil
@@ -23,7 +23,7 @@ func (n *Node) records() []discovery.Record {
 	for _, i := range n.order {
 		if !n.flooded(i) {
 			fresh = fresh || i.record.rec.Instance != nil
-			i.record.rec = discovery.Record{}
+			i.record.rec = medium.Record{}
 			continue
 		}
 		fresh = n.update(i) || fresh
@@ -53,8 +53,8 @@ func (n *Node) update(i *instance) (fresh bool) {
 }
 
 // collect lists all own records.
-func (n *Node) collect() []discovery.Record {
-	out := make([]discovery.Record, 0, len(n.order)+1)
+func (n *Node) collect() []medium.Record {
+	out := make([]medium.Record, 0, len(n.order)+1)
 	for _, i := range n.order {
 		if i.record.rec.Instance != nil {
 			out = append(out, i.record.rec)
@@ -98,10 +98,10 @@ func (n *Node) refreshNode(stay membership.Set) (fresh bool) {
 }
 
 // instanceBody returns the content of an instance record. The next call for the same instance overwrites it.
-func (n *Node) instanceBody(i *instance) *discovery.Instance {
+func (n *Node) instanceBody(i *instance) *medium.Instance {
 	s := &i.spec
 	b := &i.record.body
-	*b = discovery.Instance{
+	*b = medium.Instance{
 		Service: s.Name, Group: s.Group, DependsOn: s.DependsOn, Addresses: i.offered(),
 		Critical: s.Critical, Preference: i.preference(), Scope: s.Scope, Digest: s.Digest,
 		State: i.state, Flags: n.instanceFlags(i), Failure: i.failure.Failure,
@@ -142,70 +142,70 @@ func (i *instance) floodedHealth() service.Health {
 // deadAfter returns the dead_after of an instance record. It is 0 (never) for a service that could not be stopped,
 // unless the expiry of its addresses releases it.
 func (n *Node) deadAfter(i *instance) time.Duration {
-	if n.admin.flags.Has(discovery.Detached) {
+	if n.admin.flags.Has(medium.Detached) {
 		return n.peers.Silence(n.guarantee(i))
 	}
 	return n.guarantee(i)
 }
 
-func (n *Node) instanceFlags(i *instance) (f discovery.InstanceFlags) {
-	set := func(on bool, g discovery.InstanceFlags) {
+func (n *Node) instanceFlags(i *instance) (f medium.InstanceFlags) {
+	set := func(on bool, g medium.InstanceFlags) {
 		if on {
 			f |= g
 		}
 	}
-	set(i.released(), discovery.Released)
-	set(i.restart.due, discovery.Recovering)
-	set(i.failure.heldOff, discovery.HeldOff)
-	set(i.state == service.Deactivated, discovery.Leaving)
-	set(i.unit.lacking, discovery.Lacking)
-	set(i.unit.Strict, discovery.Strict)
-	set(i.staleReplica != "", discovery.OutOfDate)
-	set(i.standby.why != "" || !i.state.Held() && i.unfit() != "", discovery.Standby)
-	set(i.address.Unreached || i.unhealthy(), discovery.Unreached) // so versions without standby checks rank alike
-	set(i.unit.Anycast && n.gate.refused, discovery.Unreached)     // so no peer relies on it
-	set(i.spec.OnLAN, discovery.OnLAN)
-	set(i.attractsClients(), discovery.Announced)
-	set(i.unit.mayOverlap(), discovery.Overlap)
-	set(i.state == service.Started && i.unit.overlap.to != 0, discovery.HandsOver)
-	set(i.state == service.Started && i.unit.overlap.draining, discovery.Draining)
-	set(i.state == service.Started && i.unit.overlap.prepared, discovery.Prepared)
-	set(i.unit.moveOver() && i.unit.intent.Target == n.opt.RouterID, discovery.IntentSpent)
+	set(i.released(), medium.Released)
+	set(i.restart.due, medium.Recovering)
+	set(i.failure.heldOff, medium.HeldOff)
+	set(i.state == service.Deactivated, medium.Leaving)
+	set(i.unit.lacking, medium.Lacking)
+	set(i.unit.Strict, medium.Strict)
+	set(i.staleReplica != "", medium.OutOfDate)
+	set(i.standby.why != "" || !i.state.Held() && i.unfit() != "", medium.Standby)
+	set(i.address.Unreached || i.unhealthy(), medium.Unreached) // so versions without standby checks rank alike
+	set(i.unit.Anycast && n.gate.refused, medium.Unreached)     // so no peer relies on it
+	set(i.spec.OnLAN, medium.OnLAN)
+	set(i.attractsClients(), medium.Announced)
+	set(i.unit.mayOverlap(), medium.Overlap)
+	set(i.state == service.Started && i.unit.overlap.to != 0, medium.HandsOver)
+	set(i.state == service.Started && i.unit.overlap.draining, medium.Draining)
+	set(i.state == service.Started && i.unit.overlap.prepared, medium.Prepared)
+	set(i.unit.moveOver() && i.unit.intent.Target == n.opt.RouterID, medium.IntentSpent)
 	return f
 }
 
 // nodeFlags are the flags of the node record as they are now.
-func (n *Node) nodeFlags() discovery.NodeFlags {
+func (n *Node) nodeFlags() medium.NodeFlags {
 	f := n.baseFlags()
 	if n.settled() {
-		f |= discovery.Settled
+		f |= medium.Settled
 	}
 	if n.probing() {
-		f |= discovery.Probing
+		f |= medium.Probing
 	}
 	if n.admin.leaving && n.allGone() && !n.heldAny() && !n.orphansHeld() {
-		f |= discovery.NodeLeaving
+		f |= medium.NodeLeaving
 	}
 	return f
 }
 
 // baseFlags returns the node flags that need no scan of all instances.
-func (n *Node) baseFlags() discovery.NodeFlags {
+func (n *Node) baseFlags() medium.NodeFlags {
 	f := n.admin.flags
-	set := func(on bool, g discovery.NodeFlags) {
+	set := func(on bool, g medium.NodeFlags) {
 		if on {
 			f |= g
 		}
 	}
-	set(n.cutOff(), discovery.CutOff)
-	set(n.startsNothing(), discovery.JoinGate)
-	set(n.condition.selfDoubtUntil > n.now.Boot, discovery.SelfDoubt)
-	set(n.condition.notDurable != "", discovery.NotDurable)
-	set(n.admin.leaving || n.gate.refused, discovery.Drained)
-	set(n.duplicate.here, discovery.Duplicate)
-	set(n.condition.fencingUnits > 0, discovery.AwaitsFencing)
-	set(n.condition.noQuorum, discovery.NoQuorum)
-	set(!n.condition.noQuorum && n.condition.watchdogFault != "", discovery.NoQuorum|discovery.NoWatchdog)
+	set(n.cutOff(), medium.CutOff)
+	set(n.startsNothing(), medium.JoinGate)
+	set(n.condition.selfDoubtUntil > n.now.Boot, medium.SelfDoubt)
+	set(n.condition.notDurable != "", medium.NotDurable)
+	set(n.admin.leaving || n.gate.refused, medium.Drained)
+	set(n.duplicate.here, medium.Duplicate)
+	set(n.condition.fencingUnits > 0, medium.AwaitsFencing)
+	set(n.condition.noQuorum, medium.NoQuorum)
+	set(!n.condition.noQuorum && n.condition.watchdogFault != "", medium.NoQuorum|medium.NoWatchdog)
 	return f
 }
 
@@ -224,8 +224,8 @@ func (n *Node) settled() bool {
 	return n.flood.settled
 }
 
-func (n *Node) nodeBody(stay membership.Set) discovery.Node {
-	b := discovery.Node{Name: n.opt.Name, Software: n.opt.Software, Console: n.opt.Console, Flags: n.nodeFlags(), Confirmed: n.peers.Confirmations(n.uncarried)}
+func (n *Node) nodeBody(stay membership.Set) medium.Node {
+	b := medium.Node{Name: n.opt.Name, Software: n.opt.Software, Console: n.opt.Console, Flags: n.nodeFlags(), Confirmed: n.peers.Confirmations(n.uncarried)}
 	b.Instances, b.InstanceSet = stay.Count, stay.Sum
 	b.Suspects, b.Evidence = n.peers.Suspects, n.nodeEvidence()
 	b.Intents = n.uncarriedIntents()
@@ -234,21 +234,21 @@ func (n *Node) nodeBody(stay membership.Set) discovery.Node {
 }
 
 // uncarriedIntents are the intents of units none of whose members here has a record.
-func (n *Node) uncarriedIntents() (in []discovery.UnitIntent) {
+func (n *Node) uncarriedIntents() (in []medium.UnitIntent) {
 	for key, u := range n.units {
-		if u.intent.Kind != discovery.IntentNone && !slices.ContainsFunc(u.members, n.flooded) {
-			in = append(in, discovery.UnitIntent{Unit: key, Intent: u.intent})
+		if u.intent.Kind != medium.IntentNone && !slices.ContainsFunc(u.members, n.flooded) {
+			in = append(in, medium.UnitIntent{Unit: key, Intent: u.intent})
 		}
 	}
-	slices.SortFunc(in, func(a, b discovery.UnitIntent) int { return compareUnits(a.Unit, b.Unit) })
-	return in[:min(len(in), discovery.MaxIntents)]
+	slices.SortFunc(in, func(a, b medium.UnitIntent) int { return compareUnits(a.Unit, b.Unit) })
+	return in[:min(len(in), medium.MaxIntents)]
 }
 
 // lanReport returns the report for the instance record.
-func (i *instance) lanReport() discovery.LANReport {
+func (i *instance) lanReport() medium.LANReport {
 	r := i.address.LAN
 	if len(i.address.withheld) > 0 {
-		for _, set := range []*discovery.AddressSet{&r.Silent, &r.Heard, &r.Split, &r.WasConnected} {
+		for _, set := range []*medium.AddressSet{&r.Silent, &r.Heard, &r.Split, &r.WasConnected} {
 			*set = set.Translate(i.spec.Addresses, i.offered())
 		}
 	}

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
+	"srr/internal/status/alarm"
 )
 
 const (
@@ -41,8 +41,8 @@ func (c *rejection) raisesAlarm(code alarm.Code) bool {
 type rejections map[rejectionKey]*rejection
 
 // record records the latest rejection for each author, up to maxRejected entries.
-func (cs rejections) record(e discovery.Rejected, now Now) {
-	proof := e.Err == nil || errors.Is(e.Err, discovery.ErrNotTrusted)
+func (cs rejections) record(e medium.Rejected, now Now) {
+	proof := e.Err == nil || errors.Is(e.Err, medium.ErrNotTrusted)
 	key := rejectionKey{alarm.Record, e.Author}
 	if proof {
 		key.code = alarm.Signature
@@ -61,7 +61,7 @@ func (cs rejections) record(e discovery.Rejected, now Now) {
 	}
 }
 
-func (c *rejection) add(e discovery.Rejected, at time.Time) {
+func (c *rejection) add(e medium.Rejected, at time.Time) {
 	if !e.Again || c.count == 0 {
 		c.count++
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -18,16 +18,16 @@ func TestReplayAfterARestart(t *testing.T) {
 	n, at := joined(t)
 	n.Step(at, seen(nodeOf(other, 7)), seen(stranger(other, 7, "web")))
 	again := node.New(at, node.Options{
-		Cluster: "test", Name: "n1", RouterID: 0x0a000001, Boot: discovery.BootID{1},
+		Cluster: "test", Name: "n1", RouterID: 0x0a000001, Boot: medium.BootID{1},
 		Services: []service.Spec{testSpec("web")}, Saved: n.TakeSaves(),
 	})
 	stopped := stranger(other, 3, "web")
 	stopped.Instance.State = service.Stopped
 	leaving := nodeOf(other, 3)
 	leaving.Version.Counter = 9
-	leaving.Node.Flags = discovery.Settled | discovery.NodeLeaving
+	leaving.Node.Flags = medium.Settled | medium.NodeLeaving
 	replay := []node.Input{seen(nodeOf(other, 3)), seen(stopped), seen(leaving), gone(stopped), gone(leaving)}
-	again.Step(at, node.Medium{Event: discovery.Up{}}, node.Medium{Event: discovery.Reachable{Routers: reach(other)}})
+	again.Step(at, node.Medium{Event: medium.Up{}}, node.Medium{Event: medium.Reachable{Routers: reach(other)}})
 	play := func(when string) {
 		t.Helper()
 		for k, r := range replay {

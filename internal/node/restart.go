@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -171,7 +171,7 @@ func (u *unit) releasedByAddress() bool {
 // readyOn reports whether another node could start the service once this one has given it up.
 func (i *instance) readyOn(c *selection.Candidate) bool {
 	v := &i.unit.view
-	failsPreflight := func(m *discovery.Instance) bool { return m.Evidence.Preflight >= discovery.PreflightFailed }
+	failsPreflight := func(m *medium.Instance) bool { return m.Evidence.Preflight >= medium.PreflightFailed }
 	blocksStart := func(b blocker) bool { return b.node != c.Node || !b.transient() }
 	return c.Eligible() && !c.Maintained && v.usable(c.Node, i.spec.Name) &&
 		!slices.ContainsFunc(v.of(c.Node).Members, failsPreflight) && !slices.ContainsFunc(v.blockers, blocksStart)

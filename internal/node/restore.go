@@ -1,7 +1,7 @@
 package node
 
 import (
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -25,11 +25,11 @@ func (n *Node) load() {
 
 // bounded drops a claim or intent whose number exceeds the protocol's limit.
 func (s Saved) bounded() Saved {
-	if s.Claim > discovery.MaxNumber {
+	if s.Claim > medium.MaxNumber {
 		s.Claim = 0
 	}
-	if s.Intent.Version.Counter > discovery.MaxNumber {
-		s.Intent = discovery.Intent{}
+	if s.Intent.Version.Counter > medium.MaxNumber {
+		s.Intent = medium.Intent{}
 	}
 	return s
 }
@@ -85,7 +85,7 @@ func (n *Node) mayAdopt(i *instance, f Found) bool {
 }
 
 // WasStarted reports whether the last process of this boot left a service started.
-func WasStarted(saved map[string]Saved, name string, boot discovery.BootID) bool {
+func WasStarted(saved map[string]Saved, name string, boot medium.BootID) bool {
 	s, ok := saved[instanceKey(name)]
 	return ok && s.State == service.Started && s.Boot == boot
 }

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -115,7 +115,7 @@ func ifNew(r rule[*unit]) rule[*unit] {
 func nodeLeaves(n *Node, _ *unit) objection { return objectIf(n.admin.leaving, "srrd stops") }
 
 func stoppedByOperator(_ *Node, u *unit) objection {
-	if u.intent.Kind != discovery.IntentStopped {
+	if u.intent.Kind != medium.IntentStopped {
 		return objection{}
 	}
 	return objection{detail: "an operator stopped it (" + intentAuthor(&u.intent) + ")"}
@@ -163,7 +163,7 @@ func ineligible(n *Node, u *unit) objection { return objection{detail: n.whyInel
 // alsoDrained and alsoWithoutMajority never decide. They exist for Explain, because the ranking keeps only the first
 // reason why a node is ineligible.
 func alsoDrained(n *Node, u *unit) objection {
-	return objectIf(n.admin.flags.Has(discovery.DrainHard) && n.whyIneligible(u) != "", isDrained)
+	return objectIf(n.admin.flags.Has(medium.DrainHard) && n.whyIneligible(u) != "", isDrained)
 }
 
 func alsoWithoutMajority(n *Node, u *unit) objection {
@@ -265,7 +265,7 @@ func networkChanges(n *Node, _ *unit) objection {
 }
 
 func holderInMaintenance(n *Node, u *unit) objection {
-	if p := n.peers.Node(u.view.holder); p != nil && p.Flags.Has(discovery.Maintenance) {
+	if p := n.peers.Node(u.view.holder); p != nil && p.Flags.Has(medium.Maintenance) {
 		return objection{detail: "it is held by " + p.ID.String() + ", which is in maintenance"}
 	}
 	return objection{}
@@ -381,7 +381,7 @@ func handedOver(n *Node, i *instance) objection {
 }
 
 func mustStop(_ *Node, i *instance) objection {
-	if in := &i.unit.intent; in.Kind == discovery.IntentStopped {
+	if in := &i.unit.intent; in.Kind == medium.IntentStopped {
 		return objection{reason: service.IntentIsStop, detail: intentAuthor(in)}
 	}
 	return objection{}
@@ -415,7 +415,7 @@ func ineligibleToStart(n *Node, i *instance) objection {
 }
 
 func mustDrain(n *Node, i *instance) objection {
-	if n.admin.flags.Has(discovery.DrainHard) && !n.couldLeave(i.unit) {
+	if n.admin.flags.Has(medium.DrainHard) && !n.couldLeave(i.unit) {
 		return objection{reason: service.NotEligible, detail: "drained"}
 	}
 	return objection{}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/service"
 )
@@ -19,8 +19,8 @@ type Saved struct {
 	SavedNode // key "node"
 
 	// key "instance/NAME", with Strict if its unit is
-	State service.State    `json:"state,omitempty"`
-	Boot  discovery.BootID `json:"boot,omitzero"` // in which State was entered
+	State service.State `json:"state,omitempty"`
+	Boot  medium.BootID `json:"boot,omitzero"` // in which State was entered
 	SavedRequests
 	SavedFailure
 	Release service.Release `json:"release,omitempty"`
@@ -28,34 +28,34 @@ type Saved struct {
 	Digest  [8]byte         `json:"digest,omitzero"`
 
 	// key "unit/KIND/NAME"; Node and Boot have last asked to be fenced for it
-	Claim  uint64                  `json:"claim,omitempty"`
-	Intent discovery.Intent        `json:"intent,omitzero"`
-	Spent  discovery.IntentVersion `json:"spent,omitzero"`
-	Uneven discovery.IntentVersion `json:"uneven,omitzero"`
-	Unit   service.Unit            `json:"unit,omitzero"`
+	Claim  uint64               `json:"claim,omitempty"`
+	Intent medium.Intent        `json:"intent,omitzero"`
+	Spent  medium.IntentVersion `json:"spent,omitzero"`
+	Uneven medium.IntentVersion `json:"uneven,omitzero"`
+	Unit   service.Unit         `json:"unit,omitzero"`
 
 	// key "member/NAME/ROUTER-ID"; Boot is that of Version
-	Service   string            `json:"service,omitempty"`
-	Node      routerid.ID       `json:"node,omitempty"`
-	DeadAfter time.Duration     `json:"deadAfter,omitempty"`
-	Version   discovery.Version `json:"version,omitzero"`
-	Held      bool              `json:"held,omitempty"`
+	Service   string         `json:"service,omitempty"`
+	Node      routerid.ID    `json:"node,omitempty"`
+	DeadAfter time.Duration  `json:"deadAfter,omitempty"`
+	Version   medium.Version `json:"version,omitzero"`
+	Held      bool           `json:"held,omitempty"`
 	SavedMode
 
 	// key "confirmed/NAME/ROUTER-ID"
-	Confirmed discovery.Confirmation `json:"confirmed,omitzero"`
+	Confirmed medium.Confirmation `json:"confirmed,omitzero"`
 }
 
 // SavedNode is the persistent state of the node itself.
 type SavedNode struct {
-	Incarnation uint64              `json:"incarnation,omitempty"`
-	Flags       discovery.NodeFlags `json:"flags,omitempty"` // drained, maintenance
+	Incarnation uint64           `json:"incarnation,omitempty"`
+	Flags       medium.NodeFlags `json:"flags,omitempty"` // drained, maintenance
 }
 
 // SavedRequests are the operators' requests for an instance.
 type SavedRequests struct {
-	Disabled bool            `json:"disabled,omitempty"` // it will be disabled once it has stopped
-	Paused   discovery.Pause `json:"paused,omitempty"`
+	Disabled bool         `json:"disabled,omitempty"` // it will be disabled once it has stopped
+	Paused   medium.Pause `json:"paused,omitempty"`
 }
 
 // SavedMode is how a service excludes the instances of other nodes.
@@ -66,9 +66,9 @@ type SavedMode struct {
 
 // SavedFailure is the persistent form of an instance's last failure.
 type SavedFailure struct {
-	Failure  discovery.Failure `json:"failure,omitzero"`
-	FailedAt time.Time         `json:"failedAt,omitzero"`
-	HeldOff  bool              `json:"heldOff,omitempty"`
+	Failure  medium.Failure `json:"failure,omitzero"`
+	FailedAt time.Time      `json:"failedAt,omitzero"`
+	HeldOff  bool           `json:"heldOff,omitempty"`
 }
 
 const nodeKey = "node"
@@ -156,8 +156,8 @@ func (n *Node) TakeSaves() map[string]Saved {
 	return out
 }
 
-func savedNode(incarnation uint64, f discovery.NodeFlags) Saved {
-	return Saved{SavedNode: SavedNode{incarnation, f & (discovery.Drained | discovery.DrainHard | discovery.Maintenance)}}
+func savedNode(incarnation uint64, f medium.NodeFlags) Saved {
+	return Saved{SavedNode: SavedNode{incarnation, f & (medium.Drained | medium.DrainHard | medium.Maintenance)}}
 }
 
 func (n *Node) saveNode() {
@@ -201,7 +201,7 @@ func (s *Saved) member() membership.Member {
 type SavedState map[string]Saved
 
 // Node adds the node's own entry.
-func (p SavedState) Node(incarnation uint64, f discovery.NodeFlags) {
+func (p SavedState) Node(incarnation uint64, f medium.NodeFlags) {
 	p[nodeKey] = savedNode(incarnation, f)
 }
 

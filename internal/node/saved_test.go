@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -76,9 +76,9 @@ func TestSavedByTheRelease(t *testing.T) {
 	}
 	want := node.Saved{
 		Claim: 1, Unit: service.Unit{Name: "old"},
-		Intent: discovery.Intent{
-			Kind: discovery.IntentStopped, Author: "root", Reason: "wird nicht mehr gebraucht",
-			Version: discovery.IntentVersion{Counter: 1, Stopped: true, Incarnation: 1797825452364, Author: routerid.ID(10<<24 | 1)},
+		Intent: medium.Intent{
+			Kind: medium.IntentStopped, Author: "root", Reason: "wird nicht mehr gebraucht",
+			Version: medium.IntentVersion{Counter: 1, Stopped: true, Incarnation: 1797825452364, Author: routerid.ID(10<<24 | 1)},
 		},
 	}
 	if got[key] != want {

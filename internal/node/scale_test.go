@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -46,7 +46,7 @@ func (c crowd) nodesOf(k int) (ids [3]routerid.ID) {
 }
 
 // reach has all routers, or all but the one that is lost.
-func (c crowd) reach(withVictim bool) discovery.Reachable {
+func (c crowd) reach(withVictim bool) medium.Reachable {
 	m := reach(crowdRouter)
 	for k := range c.others {
 		m[crowdVictim+routerid.ID(k)] = m[crowdRouter]
@@ -54,17 +54,17 @@ func (c crowd) reach(withVictim bool) discovery.Reachable {
 	if !withVictim {
 		delete(m, crowdVictim)
 	}
-	return discovery.Reachable{Routers: m}
+	return medium.Reachable{Routers: m}
 }
 
 // said returns the services of the node under test, and the records that its peers flood.
-func (c crowd) said() (specs []service.Spec, records []discovery.Record) {
-	say := func(id routerid.ID, r discovery.Record) {
-		r.Author, r.Nonce, r.Version = id, 7, discovery.Version{Incarnation: 1, Counter: uint64(len(records) + 1)}
+func (c crowd) said() (specs []service.Spec, records []medium.Record) {
+	say := func(id routerid.ID, r medium.Record) {
+		r.Author, r.Nonce, r.Version = id, 7, medium.Version{Incarnation: 1, Counter: uint64(len(records) + 1)}
 		records = append(records, r)
 	}
 	for k := range c.others {
-		say(crowdVictim+routerid.ID(k), discovery.Record{Node: &discovery.Node{Name: fmt.Sprintf("m%d", k), Flags: discovery.Settled}})
+		say(crowdVictim+routerid.ID(k), medium.Record{Node: &medium.Node{Name: fmt.Sprintf("m%d", k), Flags: medium.Settled}})
 	}
 	for k := range c.services {
 		for place, id := range c.nodesOf(k) {
@@ -77,13 +77,13 @@ func (c crowd) said() (specs []service.Spec, records []discovery.Record) {
 				specs = append(specs, s)
 				continue
 			}
-			b := &discovery.Instance{Service: name, Addresses: addresses, State: service.Stopped, Preference: preference, DeadAfter: 7 * time.Second}
+			b := &medium.Instance{Service: name, Addresses: addresses, State: service.Stopped, Preference: preference, DeadAfter: 7 * time.Second}
 			if place == 0 {
-				b.State, b.Flags, b.Claim = service.Started, discovery.Announced, 1
+				b.State, b.Flags, b.Claim = service.Started, medium.Announced, 1
 			}
 			records[id-crowdVictim].Node.Instances++
-			records[id-crowdVictim].Node.InstanceSet = discovery.AddToSet(records[id-crowdVictim].Node.InstanceSet, name)
-			say(id, discovery.Record{Instance: b})
+			records[id-crowdVictim].Node.InstanceSet = medium.AddToSet(records[id-crowdVictim].Node.InstanceSet, name)
+			say(id, medium.Record{Instance: b})
 		}
 	}
 	return specs, records
@@ -94,17 +94,17 @@ func (c crowd) join() (*node.Node, node.Now) {
 	now := node.Now{Boot: time.Hour, Wall: wallStart}
 	specs, records := c.said()
 	n := node.New(now, node.Options{Name: "n1", RouterID: crowdSelf, Seed: 1, Services: specs})
-	facts := []node.Input{node.Medium{Event: discovery.Links{Full: []routerid.ID{crowdRouter}}}, node.Medium{Event: c.reach(true)}}
+	facts := []node.Input{node.Medium{Event: medium.Links{Full: []routerid.ID{crowdRouter}}}, node.Medium{Event: c.reach(true)}}
 	for _, r := range records {
-		facts = append(facts, node.Medium{Event: discovery.Seen{Record: r}})
+		facts = append(facts, node.Medium{Event: medium.Seen{Record: r}})
 	}
-	n.Step(now, append(facts, node.Medium{Event: discovery.Up{}})...)
+	n.Step(now, append(facts, node.Medium{Event: medium.Up{}})...)
 	for range 12 {
 		now.Boot += time.Second
 		facts = facts[:0]
 		o := n.Output()
 		for _, r := range o.Records {
-			facts = append(facts, node.Medium{Event: discovery.Seen{Record: r}})
+			facts = append(facts, node.Medium{Event: medium.Seen{Record: r}})
 		}
 		for name, w := range o.Routes {
 			facts = append(facts, node.Routed{Service: name, Route: node.Route{Owned: true, Announced: w.Announce}})
@@ -144,9 +144,9 @@ func BenchmarkNodeLossInCrowd(b *testing.B) {
 	for _, c := range []crowd{
 		{200, 10_000, 150, 50},
 		{200, 10_000, 1000, 50},
-		{200, 10_000, discovery.MaxInstances, 50},
+		{200, 10_000, medium.MaxInstances, 50},
 		{200, 10_000, 1000, 1000},
-		{200, 10_000, discovery.MaxInstances, discovery.MaxInstances},
+		{200, 10_000, medium.MaxInstances, medium.MaxInstances},
 	} {
 		b.Run(fmt.Sprintf("offers=%d/takes=%d", c.offered, c.lost), func(b *testing.B) {
 			runtime.LockOSThread()
@@ -240,7 +240,7 @@ func BenchmarkTakeOver(b *testing.B) {
 // takeOver echoes the claims, then owns the addresses, then announces them.
 func takeOver(n *node.Node, now node.Now, loss node.Input) node.Output {
 	for _, r := range decideLoss(n, now, loss).Records {
-		n.Step(now, node.Medium{Event: discovery.Seen{Record: r}})
+		n.Step(now, node.Medium{Event: medium.Seen{Record: r}})
 	}
 	for range 2 {
 		for name, w := range n.Output().Routes {

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/node/selection"
 	"srr/internal/service"
@@ -133,7 +133,7 @@ func (w *world) command(line string) {
 		}
 		w.hosts[f[1]].killOSPF(back)
 	case "refuse": // refuse HOST: its ospfd would not serve it, as with another router ID
-		w.hosts[f[1]].step(node.Medium{Event: discovery.Refused{Err: errors.New("ospfd has router ID 10.0.0.9")}})
+		w.hosts[f[1]].step(node.Medium{Event: medium.Refused{Err: errors.New("ospfd has router ID 10.0.0.9")}})
 	case "ready": // ready HOST [asking|no|lost]: whether its router can announce addresses
 		r := map[string]node.Ready{"asking": {Pending: true}, "no": {Err: errors.New("the operator's route-map does not permit them")}}
 		r["lost"] = node.Ready{Err: r["no"].Err, Lost: true}
@@ -233,8 +233,8 @@ func (w *world) command(line string) {
 	case "checked": // from now on checks run by themselves, and "check" says what they find
 		w.checked = true
 	case "preflight": // preflight HOST SERVICE pending|passed|failed
-		result := map[string]discovery.Preflight{
-			"pending": discovery.PreflightPending, "passed": discovery.PreflightPassed, "failed": discovery.PreflightFailed,
+		result := map[string]medium.Preflight{
+			"pending": medium.PreflightPending, "passed": medium.PreflightPassed, "failed": medium.PreflightFailed,
 		}[f[3]]
 		w.hosts[f[1]].step(node.Report{})
 		w.hosts[f[1]].step(node.Preflight{Service: f[2], Result: result})

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -53,7 +53,7 @@ func (n *Node) noteSlowness(i *instance, in Checked) {
 }
 
 // gaveUp reports whether an instance is failed with this code, or is stopping for that reason.
-func gaveUp(m *discovery.Instance, code service.FailureCode) bool {
+func gaveUp(m *medium.Instance, code service.FailureCode) bool {
 	return m.Failure.Code == code && m.Failed()
 }
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -31,7 +31,7 @@ func TestStallExtendsTheGracePeriod(t *testing.T) {
 func TestToleranceExtendsPrimitives(t *testing.T) {
 	spec := testSpec("web")
 	n := node.New(node.Now{Boot: time.Second}, node.Options{
-		RouterID: 0x0a000001, Boot: discovery.BootID{1}, Services: []service.Spec{spec}, Tolerance: 7 * time.Second,
+		RouterID: 0x0a000001, Boot: medium.BootID{1}, Services: []service.Spec{spec}, Tolerance: 7 * time.Second,
 	})
 	if c := n.Output().Calls["web"]; c.Timeout != spec.Timeout[c.Primitive]+7*time.Second {
 		t.Errorf("%+v", c)

@@ -4,11 +4,11 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/base/tolerance"
+	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
 	"srr/internal/service"
-	"srr/internal/tolerance"
 )
 
 // Snapshot is an immutable copy of the node's state, for display.
@@ -18,7 +18,7 @@ type Snapshot struct {
 	Instances []InstanceView        // those of this node, dependencies first
 	Peers     []membership.NodeView // the other nodes, by router ID
 	// Intents are the units' intents, where set.
-	Intents map[service.Unit]discovery.Intent
+	Intents map[service.Unit]medium.Intent
 	// MovesOver are the units of which the last move is over.
 	MovesOver map[service.Unit]bool
 	// Rankings are the candidates of each unit that is configured here, best first, as of its
@@ -51,21 +51,21 @@ type InstanceView struct {
 	Since     time.Time
 	Reason    service.Reason
 	Detail    string
-	Failure   discovery.Failure
+	Failure   medium.Failure
 	Claim     uint64
 	Epoch     uint64 // of the lease under which it runs; 0: none
 	Health    service.Health
 	CheckText string
 	CheckedAt time.Time
 	Route     Route
-	Flags     discovery.InstanceFlags
+	Flags     medium.InstanceFlags
 	Obstacles
 	Pending    string // the primitive that runs
 	Preference int    // with its weights
 	Restarts   int    // in place, within the window
-	Evidence   discovery.InstanceEvidence
+	Evidence   medium.InstanceEvidence
 	Outside    Outside
-	Anycast    discovery.Anycast
+	Anycast    medium.Anycast
 }
 
 // Obstacles say what keeps an instance from its next step.
@@ -74,7 +74,7 @@ type Obstacles struct {
 	Lacks  string // why its replica of a mirrored disk is out of date
 	Stays  string // why it has not left, if the node is drained
 	Stray  bool   // it runs although srrd has not started it
-	Paused discovery.Pause
+	Paused medium.Pause
 }
 
 // instanceViews returns the local instances, dependencies first.
@@ -103,7 +103,7 @@ func (n *Node) instanceViews() []InstanceView {
 
 // SelfView is this node as operators see it.
 type SelfView struct {
-	Flags       discovery.NodeFlags
+	Flags       medium.NodeFlags
 	Incarnation uint64
 	Direct      bool // the medium is the direct one, without ospfd
 	Medium      bool
@@ -114,7 +114,7 @@ type SelfView struct {
 	GateWhy     string
 	CutOff      bool
 	CutOffWhy   string
-	Evidence    discovery.NodeEvidence
+	Evidence    medium.NodeEvidence
 }
 
 // Self returns the state of this node.
@@ -128,10 +128,10 @@ func (n *Node) Self() SelfView {
 }
 
 // intents returns the intents that are set, by unit.
-func (n *Node) intents() map[service.Unit]discovery.Intent {
-	m := map[service.Unit]discovery.Intent{}
+func (n *Node) intents() map[service.Unit]medium.Intent {
+	m := map[service.Unit]medium.Intent{}
 	for key, u := range n.units {
-		if u.intent.Kind != discovery.IntentNone {
+		if u.intent.Kind != medium.IntentNone {
 			m[key] = u.intent
 		}
 	}
@@ -139,10 +139,10 @@ func (n *Node) intents() map[service.Unit]discovery.Intent {
 }
 
 // Maintenance reports whether this node is in maintenance.
-func (s SelfView) Maintenance() bool { return s.Flags.Has(discovery.Maintenance) }
+func (s SelfView) Maintenance() bool { return s.Flags.Has(medium.Maintenance) }
 
 // Outside is what this node observes of a service on another node.
 type Outside struct {
-	ProbeResults discovery.ProbeResults
+	ProbeResults medium.ProbeResults
 	Split        bool // the holder does not respond on a LAN
 }

@@ -3,8 +3,8 @@ package node
 import (
 	"time"
 
+	"srr/internal/base/tolerance"
 	"srr/internal/service"
-	"srr/internal/tolerance"
 )
 
 // While this node stalls for longer than the tolerance, the others may take its services over. Afterwards it closes its

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -16,7 +16,7 @@ import (
 
 // readiness holds the conditions, other than failures, that can keep an instance from running here.
 type readiness struct {
-	paused       discovery.Pause
+	paused       medium.Pause
 	staleReplica string // why the local replica of a mirrored disk is out of date, or ""
 	standby      standby
 	rankCheck    rankCheck
@@ -116,8 +116,8 @@ func (n *Node) retryStandby(i *instance) {
 // member may still be starting up, and would never finish if each retry stopped it.
 func (v *view) worksElsewhere() bool {
 	k := slices.IndexFunc(v.facts, func(f selection.Facts) bool { return f.Node == v.holder })
-	return v.holder != 0 && !slices.ContainsFunc(v.facts[k].Members, func(m *discovery.Instance) bool {
-		return m.Flags.Has(discovery.Announced) && m.Health == service.Down &&
+	return v.holder != 0 && !slices.ContainsFunc(v.facts[k].Members, func(m *medium.Instance) bool {
+		return m.Flags.Has(medium.Announced) && m.Health == service.Down &&
 			(len(v.unit.Critical) == 0 || slices.Contains(v.unit.Critical, m.Service))
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -31,7 +31,7 @@ type stopFencing struct {
 // fencedBoot is the boot of a node that has asked to be fenced. The zero value means none.
 type fencedBoot struct {
 	node routerid.ID
-	boot discovery.BootID
+	boot medium.BootID
 }
 
 // stepStopFailure decides whether this node is to be fenced for a unit.
@@ -104,7 +104,7 @@ func operatorInCharge(n *Node, i *instance) objection {
 	switch {
 	case n.maintenance():
 		return objection{detail: "it is in maintenance mode"}
-	case i.unit.intent.Kind == discovery.IntentStopped, i.pausedBy() != nil:
+	case i.unit.intent.Kind == medium.IntentStopped, i.pausedBy() != nil:
 		return objection{detail: "an operator has stopped the service"}
 	}
 	return objectIf(n.admin.leaving, "srrd is shutting down")
@@ -194,9 +194,9 @@ func (n *Node) trackFenced(u *unit) {
 	if id := u.fencing.last.node; id != 0 && n.hasNoFailure(u, id) {
 		n.setFenced(u, fencedBoot{})
 	}
-	unstopped := func(m *discovery.Instance) bool { return m.State == service.FailedHeld }
+	unstopped := func(m *medium.Instance) bool { return m.State == service.FailedHeld }
 	for _, f := range u.view.facts[1:] {
-		if f.Known && f.Reachable && f.Flags.Has(discovery.AwaitsFencing) && slices.ContainsFunc(f.Members, unstopped) {
+		if f.Known && f.Reachable && f.Flags.Has(medium.AwaitsFencing) && slices.ContainsFunc(f.Members, unstopped) {
 			n.setFenced(u, fencedBoot{f.Node, n.peers.Node(f.Node).Record.Boot})
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -51,7 +51,7 @@ func (n *Node) declined(i *instance, r service.Result) {
 
 // fail notes a failure and stops, or fails at once if nothing was started.
 func (n *Node) fail(i *instance, code service.FailureCode, r service.Result, reason service.Reason) {
-	i.failure.Failure = discovery.Failure{
+	i.failure.Failure = medium.Failure{
 		Code: code, Exit: r.Code, Text: r.Text,
 		Claim: i.unit.claim, Count: i.failure.Count + 1,
 	}
@@ -165,7 +165,7 @@ func (n *Node) stopDone(i *instance, r service.Result) {
 		return
 	}
 	if !i.stopping.failing {
-		i.failure.Failure = discovery.Failure{Code: service.FailStop, Exit: r.Code, Text: r.Text, Claim: i.unit.claim, Count: i.failure.Count + 1}
+		i.failure.Failure = medium.Failure{Code: service.FailStop, Exit: r.Code, Text: r.Text, Claim: i.unit.claim, Count: i.failure.Count + 1}
 		i.failure.at = n.now.Boot
 		i.stopping.failing = true
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -104,7 +104,7 @@ func (n *Node) discardFailure(i *instance) {
 	}
 	f.Count--
 	if f.Count == 0 {
-		f.Failure = discovery.Failure{}
+		f.Failure = medium.Failure{}
 	}
 	f.heldOff = f.Count > 0 // as before this failure
 	i.stopping.failing, i.changed, i.unit.rankMoved = false, true, n.now.Boot

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 )
 
@@ -22,13 +22,13 @@ func TestSuspects(t *testing.T) {
 	}
 	listed()
 	const other = routerid.ID(0x0a000002)
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: map[routerid.ID]discovery.Reach{
-		other: {State: discovery.ReachSuspect, Source: "spf"}, 0x0a000003: {State: discovery.ReachUp},
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: map[routerid.ID]medium.Reach{
+		other: {State: medium.ReachSuspect, Source: "spf"}, 0x0a000003: {State: medium.ReachUp},
 	}}})
 	listed(other)
 	if !n.Others().Up(other) {
 		t.Error("a suspicion counts as a loss")
 	}
-	n.Step(at, node.Medium{Event: discovery.Reachable{Routers: reach(other)}})
+	n.Step(at, node.Medium{Event: medium.Reachable{Routers: reach(other)}})
 	listed()
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -57,10 +57,10 @@ func (n *Node) takenOver(u *unit) bool {
 	if !u.contest.stalled || v.holder == 0 || v.outranks != 0 || v.awaited != 0 || selection.IsLot(u.claim) || !n.byPreference(u) {
 		return false
 	}
-	return slices.ContainsFunc(v.of(v.holder).Members, func(m *discovery.Instance) bool {
+	return slices.ContainsFunc(v.of(v.holder).Members, func(m *medium.Instance) bool {
 		later := m.Claim > u.claim || selection.IsLot(m.Claim) // a node that may be isolated defers its claim
-		serves := m.State == service.Started && (len(m.Addresses) == 0 || m.Flags.Has(discovery.Announced))
-		return later && serves && !m.Flags.Has(discovery.HandsOver)
+		serves := m.State == service.Started && (len(m.Addresses) == 0 || m.Flags.Has(medium.Announced))
+		return later && serves && !m.Flags.Has(medium.HandsOver)
 	})
 }
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
 )
@@ -24,10 +24,10 @@ type unit struct {
 	place   int         // among all units, see rankUnits
 	due     bool        // waits to be evaluated
 	claim   uint64      // of this node
-	intent  discovery.Intent
-	spent   discovery.IntentVersion // the move that its target has ended
-	uneven  discovery.IntentVersion // the move during which preferences were seen to differ
-	lease   Lease                   // of a strict unit
+	intent  medium.Intent
+	spent   medium.IntentVersion // the move that its target has ended
+	uneven  medium.IntentVersion // the move during which preferences were seen to differ
+	lease   Lease                // of a strict unit
 	// leaseKnown is set once the lease state is reported. Until then, an adopted service continues under the previous
 	// srrd's lease.
 	leaseKnown bool
@@ -96,7 +96,7 @@ func bit(b bool) int {
 	return 0
 }
 
-func (n *Node) maintenance() bool { return n.admin.flags.Has(discovery.Maintenance) }
+func (n *Node) maintenance() bool { return n.admin.flags.Has(medium.Maintenance) }
 
 // carrierOnly reports whether a LAN has a carrier, but neither a peer nor the gateway responds.
 func (n *Node) carrierOnly() bool {
@@ -139,7 +139,7 @@ func (n *Node) claimLate(u *unit) {
 }
 
 func (n *Node) setClaim(u *unit, claim uint64) {
-	u.claim = min(claim, discovery.MaxNumber)
+	u.claim = min(claim, medium.MaxNumber)
 	n.saveUnit(u)
 	for _, i := range u.members {
 		i.changed = true

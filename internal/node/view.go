@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
 	"srr/internal/service"
@@ -13,11 +13,11 @@ import (
 
 // view is the result of a unit's evaluation. The next evaluation reuses its memory.
 type view struct {
-	facts     []selection.Facts     // this node's first
-	members   []*discovery.Instance // of all facts
+	facts     []selection.Facts  // this node's first
+	members   []*medium.Instance // of all facts
 	unit      selection.Unit
 	order     []selection.Candidate // best first
-	unknown   []discovery.Key       // holders that went silent; see noteUnknown
+	unknown   []medium.Key          // holders that went silent; see noteUnknown
 	self      int                   // index of this node; -1: no candidate
 	outranks  routerid.ID           // a better node that is starting or started; 0: none
 	awaited   routerid.ID           // a better node that has started it and does not serve yet; 0: none
@@ -46,7 +46,7 @@ func (v *view) of(id routerid.ID) *selection.Facts {
 // active reports whether a reachable node is starting or started.
 func (v *view) active(id routerid.ID) bool {
 	f := v.of(id)
-	return f.Reachable && slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool {
+	return f.Reachable && slices.ContainsFunc(f.Members, func(m *medium.Instance) bool {
 		return m.State == service.Starting || m.State == service.Started
 	})
 }
@@ -66,7 +66,7 @@ func (v *view) behind() bool {
 
 // usable reports whether a member of the unit is active on a node and has not failed there.
 func (v *view) usable(node routerid.ID, name string) bool {
-	return slices.ContainsFunc(v.of(node).Members, func(m *discovery.Instance) bool { return m.Service == name && m.Usable() })
+	return slices.ContainsFunc(v.of(node).Members, func(m *medium.Instance) bool { return m.Service == name && m.Usable() })
 }
 
 // blocker is a node that may hold a service.
@@ -115,8 +115,8 @@ func (v *view) blocked() string {
 	return v.blockers[0].String()
 }
 
-func anyHasFlag(f *selection.Facts, flag discovery.InstanceFlags) bool {
-	return slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Flags.Has(flag) })
+func anyHasFlag(f *selection.Facts, flag medium.InstanceFlags) bool {
+	return slices.ContainsFunc(f.Members, func(m *medium.Instance) bool { return m.Flags.Has(flag) })
 }
 
 // inTheWay describes a hold that would keep a node from starting even if the holder stopped. The holder must then not
@@ -136,7 +136,7 @@ func (v *view) blockerFor(node routerid.ID) (first *blocker) {
 		unclear := b.node == v.unclear
 		switch {
 		case b.node == v.holder && !unclear && b.transient() || b.node == node:
-		case b.hold.HandsOver() && v.holder != 0 && anyHasFlag(v.of(v.holder), discovery.Unreached): // that move will not end
+		case b.hold.HandsOver() && v.holder != 0 && anyHasFlag(v.of(v.holder), medium.Unreached): // that move will not end
 		case first == nil, first.transient() && !b.transient(), first.transient() == b.transient() && b.node < first.node:
 			first = b
 		}
@@ -168,7 +168,7 @@ func (v *view) served() bool { return v.holder != 0 && !v.holderUnreached() }
 // healthyHolder returns the other node that runs the unit and serves its clients, or 0.
 func (v *view) healthyHolder() routerid.ID {
 	members := v.of(v.holder).Members
-	failing := func(m *discovery.Instance) bool {
+	failing := func(m *medium.Instance) bool {
 		return m.Failed() || m.Health == service.Down && m.State == service.Started
 	}
 	if !v.served() || !startedIn(members) || slices.ContainsFunc(members, failing) {
@@ -206,11 +206,11 @@ func (n *Node) byPreference(u *unit) bool {
 }
 
 // recordOn returns a node's record of the service, or an empty one.
-func (i *instance) recordOn(node routerid.ID) *discovery.Instance {
+func (i *instance) recordOn(node routerid.ID) *medium.Instance {
 	for _, m := range i.unit.view.of(node).Members {
 		if m.Service == i.spec.Name {
 			return m
 		}
 	}
-	return &discovery.Instance{}
+	return &medium.Instance{}
 }

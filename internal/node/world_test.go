@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
+	"srr/internal/status/alarm"
 )
 
 // world runs several cores on one virtual clock. Flooding takes a millisecond,
@@ -91,18 +91,18 @@ type host struct {
 	life      int  // of the daemon
 	released  bool // it is of a version that draws no lots
 	boots     int
-	clone     byte                            // not 0: another machine has its router ID
-	ospf      bool                            // ospfd runs
-	told      map[routerid.ID]discovery.Reach // the reachability last reported to its daemon
-	full      bool                            // its router has exchanged databases with it
-	unreached map[string]bool                 // services with an address that cannot be announced from here
-	unrouted  bool                            // its routes reach no router
+	clone     byte                         // not 0: another machine has its router ID
+	ospf      bool                         // ospfd runs
+	told      map[routerid.ID]medium.Reach // the reachability last reported to its daemon
+	full      bool                         // its router has exchanged databases with it
+	unreached map[string]bool              // services with an address that cannot be announced from here
+	unrouted  bool                         // its routes reach no router
 	medium    bool
-	saved     map[string]json.RawMessage         // the state file
-	lsdb      map[discovery.Key]discovery.Record // flooded by others and itself
-	flood     map[discovery.Key]discovery.Record // own records
+	saved     map[string]json.RawMessage   // the state file
+	lsdb      map[medium.Key]medium.Record // flooded by others and itself
+	flood     map[medium.Key]medium.Record // own records
 	// refused are the versions that its medium did not take.
-	refused map[discovery.Key]discovery.Version
+	refused map[medium.Key]medium.Version
 	routes  map[string]node.Route
 	known   map[string]node.Route // the routes last reported to the daemon
 	// announced are the addresses of a service that are on lo, if any are.
@@ -114,9 +114,9 @@ type host struct {
 	wake      time.Duration
 	health    map[string]service.Health // check results; default: up
 	wants     map[string]node.CheckWant
-	rounds    map[string]int         // of checks: an older one ends
-	probes    map[string]uint64      // the IDs that are being served
-	heard     map[discovery.Key]bool // the holds last reported to this daemon
+	rounds    map[string]int      // of checks: an older one ends
+	probes    map[string]uint64   // the IDs that are being served
+	heard     map[medium.Key]bool // the holds last reported to this daemon
 }
 
 // carrierOnly is the part of the network of a host that has nothing but the carrier of its LAN.
@@ -129,7 +129,7 @@ func newWorld(out *strings.Builder) *world {
 func (w *world) addHost(name string) *host {
 	id := routerid.ID(0x0a000000 + len(w.names) + 1)
 	h := &host{
-		w: w, name: name, id: id, refused: map[discovery.Key]discovery.Version{}, saved: map[string]json.RawMessage{}, behave: map[string]string{},
+		w: w, name: name, id: id, refused: map[medium.Key]medium.Version{}, saved: map[string]json.RawMessage{}, behave: map[string]string{},
 		health: map[string]service.Health{}, wants: map[string]node.CheckWant{}, rounds: map[string]int{},
 	}
 	w.hosts[name], w.names = h, append(w.names, name)
@@ -184,7 +184,7 @@ func (w *world) time() node.Now {
 func (h *host) boot() {
 	h.on, h.ospf = true, true
 	h.boots++
-	h.lsdb, h.flood = map[discovery.Key]discovery.Record{}, map[discovery.Key]discovery.Record{}
+	h.lsdb, h.flood = map[medium.Key]medium.Record{}, map[medium.Key]medium.Record{}
 	h.routes, h.expires, h.procs = map[string]node.Route{}, map[string]time.Duration{}, map[string]bool{}
 	h.announced = map[string][]netip.Addr{}
 	h.startDaemon()
@@ -204,19 +204,19 @@ func (h *host) reset() {
 	h.life++
 	h.boots++
 	h.core, h.medium = nil, false
-	h.flood = map[discovery.Key]discovery.Record{}
+	h.flood = map[medium.Key]medium.Record{}
 	h.routes, h.expires, h.procs = map[string]node.Route{}, map[string]time.Duration{}, map[string]bool{}
 	h.startDaemon()
 	h.w.topology(1100 * time.Millisecond)
 }
 
-func (h *host) bootID() discovery.BootID {
-	return discovery.BootID{byte(h.id), byte(h.boots), h.clone}
+func (h *host) bootID() medium.BootID {
+	return medium.BootID{byte(h.id), byte(h.boots), h.clone}
 }
 
 func (h *host) startDaemon() {
 	h.life++
-	h.calls, h.heard, h.known = map[string]uint64{}, map[discovery.Key]bool{}, map[string]node.Route{}
+	h.calls, h.heard, h.known = map[string]uint64{}, map[medium.Key]bool{}, map[string]node.Route{}
 	clear(h.wants)
 	h.probes = map[string]uint64{}
 	found := map[string]node.Found{}
@@ -269,13 +269,13 @@ func (h *host) connect() {
 			own = max(own, r.Version.Incarnation)
 		}
 		h.hears(r)
-		h.step(node.Medium{Event: discovery.Seen{Record: r}})
+		h.step(node.Medium{Event: medium.Seen{Record: r}})
 	}
-	h.step(node.Medium{Event: discovery.Up{OwnHighest: own}})
+	h.step(node.Medium{Event: medium.Up{OwnHighest: own}})
 }
 
-func sortedKeys(m map[discovery.Key]discovery.Record) []discovery.Key {
-	return slices.SortedFunc(maps.Keys(m), func(a, b discovery.Key) int {
+func sortedKeys(m map[medium.Key]medium.Record) []medium.Key {
+	return slices.SortedFunc(maps.Keys(m), func(a, b medium.Key) int {
 		return cmp.Or(cmp.Compare(a.Author, b.Author), cmp.Compare(a.Service, b.Service))
 	})
 }
@@ -322,8 +322,8 @@ func (h *host) expire(end time.Duration) {
 
 // detached reports whether the daemon has flooded that it leaves everything running.
 func (h *host) detached() bool {
-	r, ok := h.flood[discovery.Key{Author: h.id}]
-	return ok && r.Node.Flags.Has(discovery.Detached)
+	r, ok := h.flood[medium.Key{Author: h.id}]
+	return ok && r.Node.Flags.Has(medium.Detached)
 }
 
 // powerOff ends everything on the host; its records stay in the others' databases.
@@ -338,9 +338,9 @@ func (h *host) powerOff() {
 func (h *host) killOSPF(back time.Duration) {
 	h.medium, h.ospf = false, false
 	boots := h.boots
-	h.lsdb = map[discovery.Key]discovery.Record{}
-	h.flood = map[discovery.Key]discovery.Record{}
-	h.step(node.Medium{Event: discovery.Down{Err: fmt.Errorf("end of file")}})
+	h.lsdb = map[medium.Key]medium.Record{}
+	h.flood = map[medium.Key]medium.Record{}
+	h.step(node.Medium{Event: medium.Down{Err: fmt.Errorf("end of file")}})
 	h.w.at(3*time.Millisecond, nil, func() { h.w.topology(0) })
 	if back > 0 {
 		h.w.at(back, nil, func() {
@@ -408,13 +408,13 @@ func (h *host) forget(o *host) {
 		}
 		delete(h.lsdb, k)
 		if h.core != nil && h.medium {
-			h.step(node.Medium{Event: discovery.Gone{Key: k, Version: r.Version}})
+			h.step(node.Medium{Event: medium.Gone{Key: k, Version: r.Version}})
 		}
 	}
 }
 
 // cloneFloods reports whether a record is of another machine with the same router ID.
-func (h *host) cloneFloods(r discovery.Record) bool {
+func (h *host) cloneFloods(r medium.Record) bool {
 	for _, o := range h.w.hosts {
 		if now, ok := o.flood[r.Key()]; o != h && o.id == h.id && ok && now.Version == r.Version {
 			return true
@@ -427,9 +427,9 @@ func (h *host) cloneFloods(r discovery.Record) bool {
 // from the host, and 10.0.0.254) are in every partition but number 9, which is nowhere; in number 8 one is a neighbor, but
 // there are no paths.
 func (w *world) levels(h *host) {
-	up := discovery.Reach{State: discovery.ReachUp, Source: "spf"}
-	routers := map[routerid.ID]discovery.Reach{}
-	links := discovery.Links{}
+	up := medium.Reach{State: medium.ReachUp, Source: "spf"}
+	routers := map[routerid.ID]medium.Reach{}
+	links := medium.Links{}
 	switch {
 	case w.part[h.name] == 9:
 	case w.part[h.name] == carrierOnly:
@@ -452,28 +452,28 @@ func (w *world) levels(h *host) {
 	}
 	h.step(node.Medium{Event: links})
 	h.told = routers
-	h.step(node.Medium{Event: discovery.Reachable{Routers: routers}})
+	h.step(node.Medium{Event: medium.Reachable{Routers: routers}})
 }
 
 // receive takes a record into the database and shows it to the daemon.
-func (h *host) receive(r discovery.Record) {
+func (h *host) receive(r medium.Record) {
 	if old, ok := h.lsdb[r.Key()]; ok && !old.Version.Less(r.Version) {
 		return
 	}
 	h.lsdb[r.Key()] = r
 	if h.core != nil && h.medium {
 		h.hears(r)
-		h.step(node.Medium{Event: discovery.Seen{Record: r}})
+		h.step(node.Medium{Event: medium.Seen{Record: r}})
 	}
 }
 
-func (h *host) hears(r discovery.Record) {
+func (h *host) hears(r medium.Record) {
 	if r.Instance != nil {
 		h.heard[r.Key()] = r.Instance.Holds()
 	}
 }
 
-func (h *host) send(r discovery.Record) {
+func (h *host) send(r medium.Record) {
 	h.flood[r.Key()] = r
 	h.w.at(floodDelay/2, nil, func() { h.receive(r) })
 	for _, name := range h.w.names {
@@ -487,7 +487,7 @@ func (h *host) send(r discovery.Record) {
 	}
 }
 
-func (h *host) flush(k discovery.Key) {
+func (h *host) flush(k medium.Key) {
 	r := h.flood[k]
 	delete(h.flood, k)
 	for _, name := range h.w.names {
@@ -499,7 +499,7 @@ func (h *host) flush(k discovery.Key) {
 			if old, ok := o.lsdb[k]; ok && old.Version == r.Version {
 				delete(o.lsdb, k)
 				if o.core != nil && o.medium {
-					o.step(node.Medium{Event: discovery.Gone{Key: k, Version: r.Version}})
+					o.step(node.Medium{Event: medium.Gone{Key: k, Version: r.Version}})
 				}
 			}
 		})
@@ -608,7 +608,7 @@ func (h *host) applyRecords(o node.Output) {
 	if !h.medium {
 		return
 	}
-	now := map[discovery.Key]bool{}
+	now := map[medium.Key]bool{}
 	for _, r := range o.Records {
 		now[r.Key()] = true
 		of := "node" // its own record
@@ -631,13 +631,13 @@ func (h *host) applyRecords(o node.Output) {
 }
 
 // refuse simulates the medium's rejection of a record.
-func (h *host) refuse(r discovery.Record) {
+func (h *host) refuse(r medium.Record) {
 	if h.refused[r.Key()] == r.Version {
 		return
 	}
 	h.refused[r.Key()] = r.Version
 	h.w.at(0, h, func() {
-		h.step(node.Medium{Event: discovery.Refused{Key: r.Key(), Err: errors.New("flood record: too large")}})
+		h.step(node.Medium{Event: medium.Refused{Key: r.Key(), Err: errors.New("flood record: too large")}})
 	})
 }
 
@@ -720,7 +720,7 @@ func (h *host) guard(name string) {
 		if spec.Overlap && h.w.specs[other][name].Overlap {
 			continue // the simulator knows when that is right
 		}
-		if h.w.exact && !h.heard[discovery.Key{Author: o.id, Service: name}] {
+		if h.w.exact && !h.heard[medium.Key{Author: o.id, Service: name}] {
 			continue
 		}
 		h.w.bad = append(h.w.bad, fmt.Sprintf("%s %s starts %s while %s runs it", h.w.clock(), h.name, name, other))

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
+	"srr/internal/status/alarm"
+	"srr/internal/status/diagnosis"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/base/tolerance"
+	"srr/internal/medium"
 	"srr/internal/routing/linkwatch"
-	"srr/internal/tolerance"
 )
 
 // Want is one address that this node may have to serve. An address that is not listed is neither owned nor announced.
@@ -55,7 +55,7 @@ type LinkReports struct {
 	Silent       bool        // no host there responds to one of them
 	Heard        bool        // a host other than the holder responds to one of them
 	WasConnected bool        // the nodes have reached each other there
-	Neighbors    discovery.Neighbors
+	Neighbors    medium.Neighbors
 }
 
 // LinkState is what probes on the LAN of an address have shown.

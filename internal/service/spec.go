@@ -6,7 +6,7 @@ import (
 )
 
 // Spec defines a service on one node, with only the settings that selection and the state machine need. The agents
-// and package checking define how primitives and checks run.
+// and package health define how primitives and checks run.
 type Spec struct {
 	Name      string       // the key: same name, same service; ^[a-z0-9][a-z0-9_-]{0,31}$
 	Addresses []netip.Addr // virtual addresses; none: a resource

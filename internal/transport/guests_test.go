@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"testing"
 
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/pkitest"
 )
 
 func (h *handshakeLimiter) count() int {
@@ -18,7 +18,7 @@ func (h *handshakeLimiter) count() int {
 
 // TestGuestsHaveTheirOwnLimit: idle guests are bounded, and use none of the slots for handshakes.
 func TestGuestsHaveTheirOwnLimit(t *testing.T) {
-	s := NewServer("peers", identitytest.New(t, "main").Store("n1", 1), slog.New(slog.DiscardHandler))
+	s := NewServer("peers", pkitest.New(t, "main").Store("n1", 1), slog.New(slog.DiscardHandler))
 	s.Guests = func() bool { return true }
 	s.HandleHTTP(Guest, http.NotFoundHandler())
 	l, err := net.Listen("tcp", "127.0.0.1:0")

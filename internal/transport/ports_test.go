@@ -22,20 +22,20 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/config"
-	"srr/internal/discovery"
-	"srr/internal/discovery/direct"
-	"srr/internal/discovery/peers"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/identitytest"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
-	"srr/internal/lease/witness"
+	"srr/internal/medium"
+	"srr/internal/medium/peers"
+	"srr/internal/medium/peers/protocol"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
 	"srr/internal/mirror/server"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/pkitest"
 	"srr/internal/transport"
 	"srr/internal/transport/porttest"
+	"srr/internal/witness"
 )
 
 // kind is a kind of certificate with the expected outcomes: + served, - refused or closed.
@@ -128,7 +128,7 @@ const patience = 20 * time.Second
 // node serves the three ports on loopback.
 type node struct {
 	t                     *testing.T
-	pki, retired, foreign *identitytest.PKI
+	pki, retired, foreign *pkitest.PKI
 	dir                   string
 	store                 *identity.Store
 	votes, mirrors, peers netip.AddrPort
@@ -150,7 +150,7 @@ func check(err error) {
 }
 
 func newNode(t *testing.T) *node {
-	n := &node{t: t, pki: identitytest.New(t, "shop"), retired: identitytest.New(t, "shop"), foreign: identitytest.New(t, "shop")}
+	n := &node{t: t, pki: pkitest.New(t, "shop"), retired: pkitest.New(t, "shop"), foreign: pkitest.New(t, "shop")}
 	n.dir = n.pki.Node("n1", 1)
 	check(os.WriteFile(filepath.Join(n.dir, identity.FileCA), identity.EncodeCertificates(n.pki.CA.Certificate, n.retired.CA.Certificate), 0o644))
 	n.store = must(identity.Open(identity.StoreOptions{Dir: n.dir, Cluster: "shop", Node: "n1", RouterID: 1}))
@@ -170,14 +170,14 @@ func newNode(t *testing.T) *node {
 
 	n2 := n.listen(func(c net.Conn) { _, _ = io.Copy(c, c) }) // behind the relay
 	n.peers = porttest.Reserve(t)
-	medium := direct.New(direct.Options{
-		Cluster: "shop", Self: direct.Peer{Name: "n1", ID: 1, Address: n.peers}, Others: []direct.Peer{{Name: "n2", ID: 2, Address: n2}},
+	links := peers.New(peers.Options{
+		Cluster: "shop", Self: peers.Peer{Name: "n1", ID: 1, Address: n.peers}, Others: []peers.Peer{{Name: "n2", ID: 2, Address: n2}},
 		Heartbeat: time.Second, Identity: n.store, PKIHandler: http.HandlerFunc(n.store.ServeCRLs), Guests: n.enrolling.Load, Log: log,
-		Gateway: func(func(netip.Addr)) (direct.Gateway, error) { return noGateway{}, nil }, Fault: func(_, _ string) {},
+		Gateway: func(func(netip.Addr)) (peers.Gateway, error) { return noGateway{}, nil }, Fault: func(_, _ string) {},
 	})
 	var up atomic.Bool
 	n.running.Go(func() {
-		check(medium.Run(ctx, func(e discovery.Event) { _, down := e.(discovery.Down); up.Store(!down) }))
+		check(links.Run(ctx, func(e medium.Event) { _, down := e.(medium.Down); up.Store(!down) }))
 	})
 	n.await(up.Load)
 	return n
@@ -230,12 +230,12 @@ func (n *node) changeTrust() {
 	check(n.store.Reload())
 }
 
-func certify(p *identitytest.PKI, name string, id routerid.ID, keys *ca.PrivateKeys, at time.Time) []tls.Certificate {
+func certify(p *pkitest.PKI, name string, id routerid.ID, keys *ca.PrivateKeys, at time.Time) []tls.Certificate {
 	leaf := must(p.CA.IssueNode(ca.Node{Name: name, RouterID: id}, keys.Public(), time.Hour, at)).TLS
 	return []tls.Certificate{{Certificate: [][]byte{leaf.Raw}, PrivateKey: keys.TLS, Leaf: leaf}}
 }
 
-func issue(p *identitytest.PKI, name string, id routerid.ID) []tls.Certificate {
+func issue(p *pkitest.PKI, name string, id routerid.ID) []tls.Certificate {
 	return certify(p, name, id, new(must(ca.NewPrivateKeys())), time.Now())
 }
 
@@ -300,7 +300,7 @@ func (n *node) requests() []request {
 	frame := func(b []byte) []byte { return append(binary.BigEndian.AppendUint32(nil, uint32(len(b))), b...) }
 	vote := func(k lease.Kind) []byte { return frame((&lease.Request{Kind: k}).Encode(nil)) }
 	anything := func(r *bufio.Reader) error { _, err := r.ReadByte(); return err }
-	hello := func(r *bufio.Reader) error { _, err := peers.ReadHello(r); return err }
+	hello := func(r *bufio.Reader) error { _, err := protocol.ReadHello(r); return err }
 	get := []byte("GET " + identity.CRLPath + " HTTP/1.1\r\nHost: n1\r\n\r\n")
 	page := func(r *bufio.Reader) error { _, err := http.ReadResponse(r, nil); return err }
 	return []request{
@@ -308,8 +308,8 @@ func (n *node) requests() []request {
 		{"vote port, prepare", n.votes, votes.Protocol, vote(lease.Prepare), anything, false},
 		{"vote port, HTTP", n.votes, "http/1.1", get, page, false},
 		{"mirror port", n.mirrors, server.Protocol, frame(must(json.Marshal(mirror.Hello{Mirror: "m", ID: "c", Epoch: 1, Number: 1}))), anything, false},
-		{"peer port, records", n.peers, "srr-records/1", peers.Hello{}.Bytes(), hello, false},
-		{"peer port, relay", n.peers, "srr-relay/1", append(peers.Hello{To: "n2"}.Bytes(), "echo"...), anything, false},
+		{"peer port, records", n.peers, "srr-records/1", protocol.Hello{}.Bytes(), hello, false},
+		{"peer port, relay", n.peers, "srr-relay/1", append(protocol.Hello{To: "n2"}.Bytes(), "echo"...), anything, false},
 		{"peer port, HTTP", n.peers, "http/1.1", get, page, false},
 		{"peer port, HTTP during an enrolment", n.peers, "http/1.1", get, page, true},
 	}

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 	"srr/lab/cluster"
 	"srr/lab/labtest"
 )

@@ -14,7 +14,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"srr/internal/enforcer"
+	"srr/internal/fencing/enforcer"
 	"srr/lab"
 	"srr/lab/cluster"
 	"srr/lab/poll"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/identity/ca"
+	"srr/internal/pki/ca"
 	"srr/lab"
 )
 

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/discovery"
 	"srr/internal/frr/ospfapi"
+	"srr/internal/medium"
 	"srr/internal/service"
 	"srr/lab"
 	"srr/lab/labtest"
@@ -314,8 +314,8 @@ func testHostile(f *fixture) {
 	for _, opaque := range []uint8{222, 200} {
 		f.Must(c.RegisterOpaqueType(f.Ctx, 10, opaque))
 	}
-	record, err := discovery.Encode("lab", discovery.Record{
-		Author: 0x0a0000fb, Version: discovery.Version{Incarnation: 1, Counter: 1}, Node: &discovery.Node{Name: "r1"},
+	record, err := medium.Encode("lab", medium.Record{
+		Author: 0x0a0000fb, Version: medium.Version{Incarnation: 1, Counter: 1}, Node: &medium.Node{Name: "r1"},
 	})
 	f.Must(err)
 	newer := slices.Clone(record)

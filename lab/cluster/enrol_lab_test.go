@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/pkitest"
 	"srr/lab"
 	"srr/lab/labtest"
 )
@@ -20,7 +20,7 @@ import (
 // TestEnrol adds a third node to a cluster of two with a token, over the lab's network, using the operator's programs.
 func TestEnrol(t *testing.T) {
 	f := newLab(t, "two", "hello")
-	p := identitytest.New(t, "lab")
+	p := pkitest.New(t, "lab")
 	dirs := map[string]string{"n1": p.Node("n1", 0x0a000001), "n2": p.Node("n2", 0x0a000002)}
 	ca := filepath.Join(dirs["n1"], identity.DirCA)
 	f.Must(os.Rename(p.Release(), ca))
@@ -71,7 +71,7 @@ func TestRenew(t *testing.T) {
 
 func renew(t *testing.T, c Config) {
 	f := newLab(t, "two", "hello")
-	p := identitytest.New(t, "lab")
+	p := pkitest.New(t, "lab")
 	dirs := map[string]string{"n1": p.Node("n1", 0x0a000001), "n2": p.NodeFor("n2", 0x0a000002, 20*time.Minute), "n3": p.Node("n3", 0x0a000003)}
 	f.Must(os.Rename(p.Release(), filepath.Join(dirs["n1"], identity.DirCA)))
 	c.PKI, c.Signatures = func(host string) string { return dirs[host] }, "require"

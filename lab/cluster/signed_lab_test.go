@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
 	"srr/internal/frr/ospfapi"
-	"srr/internal/identity/identitytest"
+	"srr/internal/medium"
+	"srr/internal/pki/pkitest"
 	"srr/lab"
 	"srr/lab/labtest"
 )
@@ -22,7 +22,7 @@ func TestSigned(t *testing.T) {
 	// Without BFD, whose sessions a busy machine loses: the cluster waits a minute longer for a silent node that was
 	// briefly unreachable.
 	f := newLab(t, "two", "hello")
-	p := identitytest.New(t, "lab")
+	p := pkitest.New(t, "lab")
 	dirs := map[string]string{}
 	for i, host := range []string{"n1", "n2", "n3"} {
 		dirs[host] = p.Node(host, routerid.ID(0x0a000001+i))
@@ -132,12 +132,12 @@ func testInsider(f *fixture) {
 	}))
 	defer c.Close()
 	f.Must(c.RegisterOpaqueType(f.Ctx, 10, 222))
-	head := discovery.Record{Author: 0x0a0000fb, Version: discovery.Version{Incarnation: 1, Counter: 1}, Nonce: 1}
+	head := medium.Record{Author: 0x0a0000fb, Version: medium.Version{Incarnation: 1, Counter: 1}, Nonce: 1}
 	node, web := head, head
-	node.Node = &discovery.Node{Name: "r1", Instances: 1, Flags: discovery.Settled}
-	web.Instance = &discovery.Instance{Service: "web", Preference: 65535}
-	for i, r := range []discovery.Record{node, web} {
-		b, err := discovery.Encode("lab", r)
+	node.Node = &medium.Node{Name: "r1", Instances: 1, Flags: medium.Settled}
+	web.Instance = &medium.Instance{Service: "web", Preference: 65535}
+	for i, r := range []medium.Record{node, web} {
+		b, err := medium.Encode("lab", r)
 		f.Must(err)
 		f.Must(c.Originate(f.Ctx, ospfapi.Opaque{Type: 10, OpaqueType: 222, OpaqueID: uint32(i)}, b))
 	}

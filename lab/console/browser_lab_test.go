@@ -13,8 +13,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"srr/internal/api"
+	"srr/internal/console/browsertest"
 	"srr/internal/identity"
-	"srr/internal/web/browsertest"
 	"srr/lab"
 )
 

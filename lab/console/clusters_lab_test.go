@@ -12,7 +12,7 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/pkitest"
 	"srr/lab/cluster"
 	"srr/lab/labtest"
 )
@@ -22,7 +22,7 @@ import (
 func TestBrowserShowsTwoClusters(t *testing.T) {
 	f := newLab(t, "lan", "hello", 5*time.Minute)
 	f.Must(f.Lab.WaitReady(f.Ctx))
-	shop := identitytest.New(t, "lab")
+	shop := pkitest.New(t, "lab")
 	dirs, consoles := map[string]string{}, []string{}
 	for _, host := range []string{"n2", "n3"} {
 		n, err := f.Lab.Topology().Node(host)

@@ -23,9 +23,9 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/routerid"
+	"srr/internal/console/watchertest"
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
-	"srr/internal/web/watchertest"
+	"srr/internal/pki/pkitest"
 	"srr/lab"
 	"srr/lab/cluster"
 	"srr/lab/labtest"
@@ -43,14 +43,14 @@ const port = 8443
 type fixture struct {
 	labtest.Fixture
 	k   *cluster.Cluster
-	pki *identitytest.PKI
+	pki *pkitest.PKI
 	// dirs have the certificates of each host.
 	dirs map[string]string
 }
 
 // newLab starts a network and issues a certificate to each host. It does not start srrd.
 func newLab(t *testing.T, topology, timers string, timeout time.Duration) *fixture {
-	f := &fixture{pki: identitytest.New(t, "lab"), dirs: map[string]string{}, Fixture: labtest.Up(t, labtest.Options{
+	f := &fixture{pki: pkitest.New(t, "lab"), dirs: map[string]string{}, Fixture: labtest.Up(t, labtest.Options{
 		Topology: topology, Timers: timers, Timeout: timeout, Poll: poll.Policy{Timeout: time.Minute, Interval: 5 * time.Millisecond},
 	})}
 	for _, n := range f.Lab.Topology().Hosts() {
@@ -173,7 +173,7 @@ func (f *fixture) testRoles() {
 	if code, text := f.get(stranger, url+"/"); code != http.StatusUnauthorized || strings.Contains(text, "shop") {
 		f.Errorf("without a certificate: %d %s", code, text)
 	}
-	other := identitytest.New(f.T, "lab")
+	other := pkitest.New(f.T, "lab")
 	config := f.pki.Client(other.User("anna", identity.Administrator))
 	config.ServerName = "localhost"
 	if resp, err := (&http.Client{Transport: &http.Transport{TLSClientConfig: config, DialContext: f.dial}}).Get(url + "/"); err == nil {

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/console/watchertest"
 	"srr/internal/identity"
-	"srr/internal/web/watchertest"
 	"srr/lab"
 	"srr/lab/cluster"
 )

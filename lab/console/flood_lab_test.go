@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/console"
+	"srr/internal/console/watchertest"
 	"srr/internal/identity"
-	"srr/internal/web"
-	"srr/internal/web/watchertest"
 	"srr/lab/labtest"
 )
 
@@ -41,7 +41,7 @@ func TestFlood(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	routes := web.Routes()
+	routes := console.Routes()
 	// Without BFD: at real-time priority the six bfdd of the lab would make the pauses.
 	f := newFixtureFor(t, 4*time.Minute+time.Duration(2*len(routes))*(length+10*time.Second), "hello")
 	f.addSources(floodOfMany / 64)

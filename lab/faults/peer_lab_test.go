@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
 	"srr/internal/frr/ospfapi"
+	"srr/internal/medium"
 	"srr/internal/service"
 	"srr/lab"
 )
@@ -76,8 +76,8 @@ func (r *run) peerGarbage(ctx context.Context, args []string, _ string) error {
 	if err != nil {
 		return err
 	}
-	record, err := discovery.Encode("lab", discovery.Record{
-		Author: p.author, Version: discovery.Version{Incarnation: 1, Counter: 1}, Node: &discovery.Node{Name: "r1"},
+	record, err := medium.Encode("lab", medium.Record{
+		Author: p.author, Version: medium.Version{Incarnation: 1, Counter: 1}, Node: &medium.Node{Name: "r1"},
 	})
 	if err != nil {
 		return err
@@ -131,20 +131,20 @@ func (r *run) peerForge(ctx context.Context, args []string, _ string) error {
 	if err != nil {
 		return err
 	}
-	victim := discovery.Record{
-		Author: routerID(n), Version: discovery.Version{Incarnation: uint64(time.Now().UnixMilli()) + 1e9, Counter: 1e6}, Nonce: 666,
+	victim := medium.Record{
+		Author: routerID(n), Version: medium.Version{Incarnation: uint64(time.Now().UnixMilli()) + 1e9, Counter: 1e6}, Nonce: 666,
 	}
-	for _, body := range []func(*discovery.Record){
-		func(rec *discovery.Record) {
-			rec.Node = &discovery.Node{Name: args[1], Flags: discovery.NodeLeaving | discovery.Settled}
+	for _, body := range []func(*medium.Record){
+		func(rec *medium.Record) {
+			rec.Node = &medium.Node{Name: args[1], Flags: medium.NodeLeaving | medium.Settled}
 		},
-		func(rec *discovery.Record) {
-			rec.Instance = &discovery.Instance{Service: "vip", State: service.Stopped}
+		func(rec *medium.Record) {
+			rec.Instance = &medium.Instance{Service: "vip", State: service.Stopped}
 		},
 	} {
 		rec := victim
 		body(&rec)
-		b, err := discovery.Encode("lab", rec)
+		b, err := medium.Encode("lab", rec)
 		if err != nil {
 			return err
 		}
@@ -165,17 +165,17 @@ func (r *run) peerNewer(ctx context.Context, args []string, _ string) error {
 	if args[2] == "started" {
 		state = service.Started
 	}
-	version := discovery.Version{Incarnation: uint64(time.Now().UnixNano()), Counter: 1}
-	node := discovery.Record{Author: p.author, Version: version, Nonce: 1, Node: &discovery.Node{
-		Name: args[0], Software: "99.0", Flags: discovery.Settled, Instances: 1,
+	version := medium.Version{Incarnation: uint64(time.Now().UnixNano()), Counter: 1}
+	node := medium.Record{Author: p.author, Version: version, Nonce: 1, Node: &medium.Node{
+		Name: args[0], Software: "99.0", Flags: medium.Settled, Instances: 1,
 	}}
 	version.Counter = 2
-	instance := discovery.Record{Author: p.author, Version: version, Nonce: 1, Instance: &discovery.Instance{
+	instance := medium.Record{Author: p.author, Version: version, Nonce: 1, Instance: &medium.Instance{
 		Service: args[1], State: state, Critical: true, Claim: 1 << 40, Preference: 1, DeadAfter: 2 * time.Second,
 		Addresses: r.b.instanceAddresses(args[1]),
 	}}
-	for _, rec := range []discovery.Record{node, instance} {
-		b, err := discovery.Encode("lab", rec)
+	for _, rec := range []medium.Record{node, instance} {
+		b, err := medium.Encode("lab", rec)
 		if err != nil {
 			return err
 		}

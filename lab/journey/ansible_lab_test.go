@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/identity/enrol"
+	"srr/internal/pki/enrol"
 	"srr/lab/labtest"
 	"srr/lab/machine"
 )

@@ -20,8 +20,8 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
 	"srr/internal/mirror/nbd/nbdtest"
+	"srr/internal/pki/ca"
 	"srr/lab"
 	"srr/lab/cluster"
 	"srr/lab/labtest"

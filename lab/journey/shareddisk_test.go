@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"srr/internal/base/tolerance"
 	"srr/internal/mirror/nbd"
-	"srr/internal/tolerance"
 	"srr/lab/guest"
 	"srr/lab/manual"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/tolerance"
+	"srr/internal/base/tolerance"
 	"srr/lab/manual"
 	"srr/lab/poll"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/identity/ca"
+	"srr/internal/pki/ca"
 )
 
 const membersQuorum = "cluster: shop\nquorum: {voters: {n1: 10.71.1.1, n2: 10.71.1.2, n3: 10.71.1.3}}\n"

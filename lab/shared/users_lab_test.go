@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
+	"srr/internal/pki/ca"
 	"srr/lab/labtest"
 )
 

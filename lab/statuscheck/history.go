@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 // Span is a period of the observer's clock. The clocks of the nodes may be wrong, and are not used.

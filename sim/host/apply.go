@@ -4,10 +4,10 @@ import (
 	"net/netip"
 	"time"
 
-	"srr/internal/alarm"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
+	"srr/internal/status/alarm"
 )
 
 // apply carries out the core's output, with the same code as srrd.
@@ -126,7 +126,7 @@ func (d *daemon) applyRoute(o *node.Output, s *service.Spec, round int) {
 func (w world) Lease(wanted map[service.Unit]node.WantLease) { w.d.leases.want(wanted) }
 
 // Flood implements apply.World.
-func (w world) Flood(records []discovery.Record) {
+func (w world) Flood(records []medium.Record) {
 	w.d.effect()
 	w.d.medium.set(records)
 }

@@ -3,14 +3,14 @@ package host
 import (
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
 
 // Continue turns a host that is off into one that has been up for a while with running services, and restarts srrd on
 // it, which adopts them. Its ospfd is left as it is. saved returns the state that srrd had saved in this boot.
-func (h *Host) Continue(running []string, saved func(discovery.BootID) map[string]node.Saved) {
+func (h *Host) Continue(running []string, saved func(medium.BootID) map[string]node.Saved) {
 	if h.on {
 		return
 	}

@@ -18,7 +18,7 @@ type daemon struct {
 	life   int
 	core   *node.Node // nil until the probes have ended
 	newer  bool
-	medium *medium
+	medium *ospfMedium
 	runner *runner
 	checks *checks
 	probes *probes

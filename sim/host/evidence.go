@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
 	"srr/internal/lease"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -54,7 +54,7 @@ func (d *daemon) reportAfter(t time.Duration) {
 		if !d.reporter.stuck {
 			d.confirm()
 		}
-		d.reportAfter(d.host.clock.lasts(discovery.ReportEvery))
+		d.reportAfter(d.host.clock.lasts(medium.ReportEvery))
 	})
 }
 
@@ -96,10 +96,10 @@ func (d *daemon) evidence() (facts []node.Input) {
 	for i := range h.services {
 		name := h.services[i].Name
 		if was, told := r.missing[name]; !told || was != h.LacksProgram(name) {
-			in := node.Preflight{Service: name, Result: discovery.PreflightPassed}
+			in := node.Preflight{Service: name, Result: medium.PreflightPassed}
 			r.missing[name] = h.LacksProgram(name)
 			if r.missing[name] {
-				in.Result, in.Fault = discovery.PreflightFailed, "no such file"
+				in.Result, in.Fault = medium.PreflightFailed, "no such file"
 			}
 			facts = append(facts, in)
 		}

@@ -1,7 +1,7 @@
 // Package host simulates one machine: power, clocks, kernel, disk, processes, ospfd and srrd. The core of srrd and its
-// codec are the real ones (internal/node, internal/discovery, internal/discovery/opaque). The code that connects them
+// codec are the real ones (internal/node, internal/medium, internal/medium/ospf/opaque). The code that connects them
 // to the machine is modelled after internal/daemon, internal/agent, internal/routing/address and
-// internal/discovery/ospf, each in one file.
+// internal/medium/ospf, each in one file.
 package host
 
 import (
@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 	"srr/sim/event"
@@ -36,7 +36,7 @@ type Env struct {
 
 // decoded is a cached record or decoding error.
 type decoded struct {
-	record discovery.Record
+	record medium.Record
 	err    error
 }
 
@@ -44,7 +44,7 @@ type decoded struct {
 const maxDecoded = 8192
 
 // Decode decodes a record. All copies of one body share the result, which is read-only.
-func (e *Env) Decode(author routerid.ID, body []byte) (*discovery.Record, error) {
+func (e *Env) Decode(author routerid.ID, body []byte) (*medium.Record, error) {
 	if e.decoded == nil || len(e.decoded) > maxDecoded {
 		e.decoded = map[*byte]*decoded{}
 	}
@@ -52,7 +52,7 @@ func (e *Env) Decode(author routerid.ID, body []byte) (*discovery.Record, error)
 	d := e.decoded[at]
 	if d == nil {
 		d = &decoded{}
-		d.record, d.err = discovery.Decode(e.Cluster, author, body)
+		d.record, d.err = medium.Decode(e.Cluster, author, body)
 		e.decoded[at] = d
 	}
 	return &d.record, d.err
@@ -400,6 +400,6 @@ func (h *Host) Mend() {
 }
 
 // bootID is the kernel's random ID of this boot.
-func (h *Host) bootID() discovery.BootID {
-	return discovery.BootID{byte(h.ID >> 8), byte(h.ID), byte(h.boots >> 8), byte(h.boots)}
+func (h *Host) bootID() medium.BootID {
+	return medium.BootID{byte(h.ID >> 8), byte(h.ID), byte(h.boots >> 8), byte(h.boots)}
 }

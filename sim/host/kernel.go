@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/tolerance"
+	"srr/internal/base/tolerance"
 )
 
 // Timers of internal/daemon and internal/routing/address.

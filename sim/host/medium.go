@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
-	"srr/internal/discovery/opaque"
+	"srr/internal/medium"
+	"srr/internal/medium/ospf/opaque"
 	"srr/internal/node"
 )
 
-// Timers of the medium's shell, as in internal/discovery/ospf.
+// Timers of the medium's shell, as in internal/medium/ospf.
 const (
 	opaqueType  = 222
 	retry       = 200 * time.Millisecond
@@ -19,9 +19,9 @@ const (
 	audit       = 5 * time.Minute // ten times the real value: no notification of ospfd is lost here
 )
 
-// medium drives internal/discovery/opaque over the simulated ospfd, as internal/discovery/ospf does over FRR's. It
+// ospfMedium drives internal/medium/ospf/opaque over the simulated ospfd, as internal/medium/ospf does over FRR's. It
 // models a goroutine beside the loop that feeds input to the medium's core and waits for its deadline.
-type medium struct {
+type ospfMedium struct {
 	d       *daemon
 	core    *opaque.Core
 	api     *api // the connection, nil: none
@@ -30,8 +30,8 @@ type medium struct {
 	wakeAt  time.Time // when a turn is scheduled for a deadline; zero: never
 }
 
-func newMedium(d *daemon) *medium {
-	m := &medium{d: d}
+func newMedium(d *daemon) *ospfMedium {
+	m := &ospfMedium{d: d}
 	m.turn = m.takeTurn
 	m.core = opaque.New(opaque.Options{
 		RouterID: d.host.ID, OpaqueType: opaqueType,
@@ -51,23 +51,23 @@ type codec struct {
 // unknownTLV is a field of a later version, unknown to this one.
 var unknownTLV = []byte{0x0f, 0xff, 0, 4, 1, 2, 3, 4}
 
-func (c codec) Encode(r *discovery.Record) ([]byte, error) {
-	b, err := discovery.Encode(c.env.Cluster, *r)
+func (c codec) Encode(r *medium.Record) ([]byte, error) {
+	b, err := medium.Encode(c.env.Cluster, *r)
 	if err == nil && c.newer {
 		b = append(b, unknownTLV...)
 	}
 	return b, err
 }
 
-func (c codec) Decode(author routerid.ID, payload []byte) (*discovery.Record, error) {
+func (c codec) Decode(author routerid.ID, payload []byte) (*medium.Record, error) {
 	return c.env.Decode(author, payload)
 }
 
 // clock is the time as the medium counts it.
-func (m *medium) clock() time.Time { return wallStart.Add(m.d.host.clock.bootTime(m.d.host.now())) }
+func (m *ospfMedium) clock() time.Time { return wallStart.Add(m.d.host.clock.bootTime(m.d.host.now())) }
 
 // dial connects to ospfd, which connects back if it runs. A frozen ospfd causes a timeout.
-func (m *medium) dial() {
+func (m *ospfMedium) dial() {
 	if err := m.core.Open(m.clock()); err != nil {
 		m.lost(err)
 		return
@@ -90,7 +90,7 @@ func (m *medium) dial() {
 }
 
 // lost closes the connection and schedules a reconnect.
-func (m *medium) lost(err error) {
+func (m *ospfMedium) lost(err error) {
 	if m.api != nil {
 		m.api.close()
 		m.api = nil
@@ -101,21 +101,21 @@ func (m *medium) lost(err error) {
 }
 
 // close is called when the process exits.
-func (m *medium) close() {
+func (m *ospfMedium) close() {
 	if m.api != nil {
 		m.api.close()
 	}
 }
 
 // set replaces the set of records that are flooded.
-func (m *medium) set(records []discovery.Record) {
+func (m *ospfMedium) set(records []medium.Record) {
 	m.core.Set(m.clock(), records)
 	m.turnSoon(0)
 }
 
 // pingSoon pings ospfd. The real medium does so once a second, but a ping matters only while ospfd is frozen, so only
 // then is it simulated.
-func (m *medium) pingSoon() {
+func (m *ospfMedium) pingSoon() {
 	m.d.after(m.d.host.env.between(0, ping), func() {
 		m.core.Ping(m.clock())
 		m.turnSoon(0)
@@ -123,14 +123,14 @@ func (m *medium) pingSoon() {
 }
 
 // turnSoon schedules a turn, which consumes all input received by then.
-func (m *medium) turnSoon(after time.Duration) {
+func (m *ospfMedium) turnSoon(after time.Duration) {
 	if !m.turning {
 		m.turning = true
 		m.d.host.after(after, m.turn)
 	}
 }
 
-func (m *medium) takeTurn() {
+func (m *ospfMedium) takeTurn() {
 	switch {
 	case !m.d.alive():
 	case m.d.frozen:
@@ -142,7 +142,7 @@ func (m *medium) takeTurn() {
 }
 
 // work is one turn: it reads input, steps the core, and sends its requests.
-func (m *medium) work() {
+func (m *ospfMedium) work() {
 	a := m.api
 	if a == nil || !a.open {
 		return
@@ -163,14 +163,14 @@ func (m *medium) work() {
 }
 
 // pass forwards the medium's output to the loop.
-func (m *medium) pass(o opaque.Output) {
+func (m *ospfMedium) pass(o opaque.Output) {
 	for _, e := range o.Events {
 		m.d.send(node.Medium{Event: e})
 	}
 }
 
 // schedule schedules a turn for the core's next deadline.
-func (m *medium) schedule(now time.Time) {
+func (m *ospfMedium) schedule(now time.Time) {
 	at := m.core.Deadline(now)
 	if at.IsZero() || !m.wakeAt.IsZero() && !m.wakeAt.After(at) {
 		return

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery/opaque"
+	"srr/internal/medium/ospf/opaque"
 	"srr/internal/ospf/packet"
 	"srr/sim/network"
 )
@@ -13,7 +13,7 @@ import (
 // api models a client's two connections to ospfd: one for requests and replies, one for notifications. They are not
 // ordered with respect to each other.
 type api struct {
-	m        *medium
+	m        *ospfMedium
 	router   *network.Router
 	open     bool              // both connections are up
 	closed   bool              // by the client
@@ -27,7 +27,7 @@ type api struct {
 	names map[packet.Quad]opaque.Name
 }
 
-func newAPI(m *medium) *api {
+func newAPI(m *ospfMedium) *api {
 	return &api{m: m, router: m.d.host.Router, names: map[packet.Quad]opaque.Name{}}
 }
 

@@ -53,7 +53,7 @@ func (h *Host) storageID() lease.StorageID {
 	return lease.StorageID{1, byte(h.ID >> 24), byte(h.ID >> 16), byte(h.ID >> 8), byte(h.ID)}
 }
 
-// ballots is the durable state of a voter. It is never lost: internal/lease/leasetest simulates that.
+// ballots is the durable state of a voter. It is never lost: sim/leases simulates that.
 type ballots struct {
 	head    lease.Head
 	entries map[string]lease.Entry

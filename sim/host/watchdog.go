@@ -3,10 +3,10 @@ package host
 import (
 	"time"
 
+	"srr/internal/fencing/watchdog"
+	"srr/internal/fencing/watchdog/watchdogtest"
 	"srr/internal/lease"
 	"srr/internal/node"
-	"srr/internal/watchdog"
-	"srr/internal/watchdog/watchdogtest"
 )
 
 // watchdogUnit is the watchdog device of a host with watchdog: required, and the enforcer's part in feeding it.

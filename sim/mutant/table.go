@@ -17,42 +17,42 @@ type edit struct {
 // bug is a mutant with a single edit.
 func bug(name, file, from, to string) mutant { return mutant{name, []edit{{file, from, to}}} }
 
-// leaseBug is a mutant of internal/lease. It is hunted with the Batch of leasetest, whose schedules inject more voter
+// leaseBug is a mutant of internal/lease. It is hunted with the Batch of sim/leases, whose schedules inject more voter
 // faults than the cluster simulator.
 func leaseBug(name string, edits ...edit) mutant {
 	for i := range edits {
 		edits[i].file = "lease/" + edits[i].file
 	}
-	return mutant{name, append(edits, edit{"../sim/mutant/hunt/main.go", `"srr/sim"`, `sim "srr/internal/lease/leasetest"`})}
+	return mutant{name, append(edits, edit{"../sim/mutant/hunt/main.go", `"srr/sim"`, `sim "srr/sim/leases"`})}
 }
 
-// mirrorBug is a mutant of internal/mirror. It is hunted with the leasetest schedules that have a mirrored disk.
+// mirrorBug is a mutant of internal/mirror. It is hunted with the schedules of sim/leases that have a mirrored disk.
 func mirrorBug(name string, edits ...edit) mutant {
 	for i := range edits {
 		edits[i].file = "../mirror/" + edits[i].file
 	}
-	return leaseBug(name, append(edits, edit{"leasetest/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = mirrored"})...)
+	return leaseBug(name, append(edits, edit{"../../sim/leases/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = mirrored"})...)
 }
 
-// fencingBug is a mutant of the fencing rules. It is hunted with the leasetest schedules that have fence devices.
+// fencingBug is a mutant of the fencing rules. It is hunted with the schedules of sim/leases that have fence devices.
 func fencingBug(name string, edits ...edit) mutant {
-	return leaseBug("fencing: "+name, append(edits, edit{"leasetest/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = fenced"})...)
+	return leaseBug("fencing: "+name, append(edits, edit{"../../sim/leases/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = fenced"})...)
 }
 
-// stallBug is a mutant that makes a stall harmful. It is hunted with the leasetest schedules that have only stalls.
+// stallBug is a mutant that makes a stall harmful. It is hunted with the schedules of sim/leases that have only stalls.
 func stallBug(name string, edits ...edit) mutant {
-	return leaseBug("stalls: "+name, append(edits, edit{"leasetest/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = stalling"})...)
+	return leaseBug("stalls: "+name, append(edits, edit{"../../sim/leases/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = stalling"})...)
 }
 
 // witnessBug is a mutant of the rules of a storage witness, or a broken assumption about the storage. It is hunted with
-// the leasetest schedules of two servers.
+// the schedules of sim/leases of two servers.
 func witnessBug(name string, edits ...edit) mutant {
-	return leaseBug("storage witness: "+name, append(edits, edit{"leasetest/batch.go", "Run(seed, nil)", "RunPaired(seed, nil)"})...)
+	return leaseBug("storage witness: "+name, append(edits, edit{"../../sim/leases/batch.go", "Run(seed, nil)", "RunPaired(seed, nil)"})...)
 }
 
 // watchdogBug is a mutant of the watchdog's rules. It is hunted with the Batch of sim/resets.
 func watchdogBug(name, file, from, to string) mutant {
-	return mutant{name, []edit{{"watchdog/" + file, from, to}, {"../sim/mutant/hunt/main.go", `"srr/sim"`, `sim "srr/sim/resets"`}}}
+	return mutant{name, []edit{{"fencing/watchdog/" + file, from, to}, {"../sim/mutant/hunt/main.go", `"srr/sim"`, `sim "srr/sim/resets"`}}}
 }
 
 // verdictBug is a mutant of the status shown to operators. Only these give hunt a display, which is not pure.
@@ -60,10 +60,10 @@ func verdictBug(name string, fromTo ...string) mutant {
 	const hunt = "../sim/mutant/hunt/main.go"
 	m := mutant{name: name}
 	for k := 0; k < len(fromTo); k += 2 {
-		m.edits = append(m.edits, edit{"daemon/status/verdict.go", fromTo[k], fromTo[k+1]})
+		m.edits = append(m.edits, edit{"status/verdict.go", fromTo[k], fromTo[k+1]})
 	}
 	m.edits = append(m.edits,
-		edit{hunt, `"srr/sim"`, `"srr/sim"; "srr/internal/daemon/simulation"`},
+		edit{hunt, `"srr/sim"`, `"srr/sim"; "srr/internal/status/simulation"`},
 		edit{hunt, "UntilFailed: true,", "UntilFailed: true, Display: simulation.Display,"})
 	return m
 }
@@ -71,9 +71,9 @@ func verdictBug(name string, fromTo ...string) mutant {
 // mutants are the bugs that the simulator must find. Some are real bugs that it, or earlier random schedules, found.
 var mutants = []mutant{
 	// Status display.
-	verdictBug("ignore a failed preflight", "switch e := &i.Evidence; {", "switch e := &i.Evidence; {\ncase e.Preflight == discovery.PreflightFailed && e != nil:"),
+	verdictBug("ignore a failed preflight", "switch e := &i.Evidence; {", "switch e := &i.Evidence; {\ncase e.Preflight == medium.PreflightFailed && e != nil:"),
 	verdictBug("ignore the quorum that would remain", "!r.QuorumWithout(holder.Node)", "r == nil"),
-	verdictBug("trust stale evidence", "a.src.Boot-r.boot > discovery.StaleAfter", "r == nil"),
+	verdictBug("trust stale evidence", "a.src.Boot-r.boot > medium.StaleAfter", "r == nil"),
 	verdictBug("call a service served without its address", "func announced(i *api.Instance) bool {", "func announced(i *api.Instance) bool {\nif i != nil { return true }"),
 	verdictBug("name the last standby as the successor", "!found || order < 0", "!found || order > 0 && c.Eligible()"),
 
@@ -107,15 +107,15 @@ var mutants = []mutant{
 	witnessBug("let the standby bid first", edit{"race.go", "return max(holder+t.grace(), t.length*2/5)", "return holder / 2"}),
 	witnessBug("count a late response as a prompt one", edit{"arbiter.go", "min(sent, now))", "max(sent, now))"}),
 	witnessBug("race within the tolerance", edit{"race.go", "holder := t.tolerance + t.grace()", "holder := t.grace()"}),
-	witnessBug("storage that caches reads", edit{"leasetest/witness.go", "\tmaps.Copy(visible, d.shown)\n", "if w.storageFault() { clear(visible) }\n"}),
-	witnessBug("storage that loses writes", edit{"leasetest/witness.go", "\t\td.blocks[req.WriteAt] = req.Write\n", "if !w.storageFault() { d.blocks[req.WriteAt] = req.Write }\n"}),
+	witnessBug("storage that caches reads", edit{"../../sim/leases/witness.go", "\tmaps.Copy(visible, d.shown)\n", "if w.storageFault() { clear(visible) }\n"}),
+	witnessBug("storage that loses writes", edit{"../../sim/leases/witness.go", "\t\td.blocks[req.WriteAt] = req.Write\n", "if !w.storageFault() { d.blocks[req.WriteAt] = req.Write }\n"}),
 
 	// Validity of records.
 	bug("forget the incarnation of a record", "node/membership/record.go",
 		"if p.Record == nil || r.Version.Incarnation != p.Record.Version.Incarnation {", "if p.Record == nil {"),
 	{"let older records count", []edit{ // which the medium holds back
 		{"node/membership/record.go", "if r.Version.Less(known.oldest) || old != nil && !old.Version.Less(r.Version) {", "if old != nil && old.Version == r.Version {"},
-		{"discovery/opaque/database.go", "return r.Version.Incarnation == n.version.Incarnation && r.Nonce != n.nonce //", "return true //"},
+		{"medium/ospf/opaque/database.go", "return r.Version.Incarnation == n.version.Incarnation && r.Nonce != n.nonce //", "return true //"},
 	}},
 	bug("reuse the incarnation", "node/medium.go",
 		"f.incarnation = 1 + max(f.incarnation, highest)", "f.incarnation = max(f.incarnation, 1)"),
@@ -162,7 +162,7 @@ var mutants = []mutant{
 	bug("anycast: drain in no order", "node/anycast_state.go",
 		" && f.Node > n.opt.RouterID", ""),
 	bug("anycast: count unhealthy peers", "node/anycast_state.go",
-		"return m.Serving() && ", "return m.Flags.Has(discovery.Announced) && "),
+		"return m.Serving() && ", "return m.Flags.Has(medium.Announced) && "),
 	bug("anycast: stay withdrawn below the minimum", "node/anycast.go",
 		"return n.othersAssumed(i) >= minimum\n", "return true\n"),
 	bug("anycast: stop without lingering", "node/anycast.go",
@@ -236,7 +236,7 @@ var mutants = []mutant{
 		"n.expire(i, service.FailureExpired)", "_ = service.FailureExpired"),
 
 	// Flooding.
-	bug("let the former versions of a record stay", "discovery/opaque/outbox.go",
+	bug("let the former versions of a record stay", "medium/ospf/opaque/outbox.go",
 		"o.planFlush(s.lsa, f)", "_ = f"),
 
 	// Leases.

@@ -44,7 +44,7 @@ func TestMutantsFit(t *testing.T) {
 
 // simulatorImporter imports the compiled packages that the simulators depend on.
 func simulatorImporter(t *testing.T, fset *token.FileSet) types.Importer {
-	roots := []string{"./hunt", "srr/internal/daemon/simulation", "srr/internal/lease/leasetest", "srr/sim/resets"}
+	roots := []string{"./hunt", "srr/internal/status/simulation", "srr/sim/leases", "srr/sim/resets"}
 	args := append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, roots...)
 	out, err := exec.CommandContext(t.Context(), "go", args...).Output()
 	if err != nil {

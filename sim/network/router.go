@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/ospf/lsdb"
 )
 
@@ -35,7 +35,7 @@ type Router struct {
 	spfAt    time.Duration // of the last one
 	reach    []routerid.ID
 	since    map[routerid.ID]time.Duration // since when each router in reach is reachable
-	links    discovery.Links
+	links    medium.Links
 	alone    time.Duration // since when no neighbor is Full; negative: one is
 	expiring bool
 	aged     []*lsdb.Entry // of age MaxAge, not yet removed
@@ -62,7 +62,7 @@ func (r *Router) Start() {
 	r.since = map[routerid.ID]time.Duration{}
 	r.spfDue, r.spfAt, r.expiring, r.aged = false, -time.Hour, false, nil
 	r.unacknowledged = map[*lsdb.Entry]int{}
-	r.links, r.alone = discovery.Links{}, r.network.queue.Now()
+	r.links, r.alone = medium.Links{}, r.network.queue.Now()
 	for _, p := range r.ports {
 		p.start()
 	}
@@ -165,8 +165,8 @@ func (r *Router) after(d time.Duration, do func()) {
 }
 
 // linkLevel summarises the adjacencies.
-func (r *Router) linkLevel() discovery.Links {
-	var l discovery.Links
+func (r *Router) linkLevel() medium.Links {
+	var l medium.Links
 	for _, p := range r.ports {
 		if p.waiting() {
 			l.Waiting++

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 	"srr/sim/host"
 )
@@ -40,7 +40,7 @@ func (t *truth) partition(h *host.Host, name string) (others []*host.Host) {
 }
 
 // nodeFlag reports whether an operator has set a flag on a host whose srrd runs.
-func nodeFlag(h *host.Host, flag discovery.NodeFlags) bool { return h.Core().Self().Flags.Has(flag) }
+func nodeFlag(h *host.Host, flag medium.NodeFlags) bool { return h.Core().Self().Flags.Has(flag) }
 
 // joined reports whether srrd on a host runs, has a neighbor, and may act.
 func joined(h *host.Host) bool {
@@ -52,9 +52,9 @@ func joined(h *host.Host) bool {
 }
 
 // intent returns the operator's command for a unit that is in force on a host.
-func intent(h *host.Host, u service.Unit) discovery.Intent {
-	if e, _ := h.Core().Explain(h.Now(), u); !e.MoveSpent || e.Intent.Kind != discovery.IntentPrefer {
+func intent(h *host.Host, u service.Unit) medium.Intent {
+	if e, _ := h.Core().Explain(h.Now(), u); !e.MoveSpent || e.Intent.Kind != medium.IntentPrefer {
 		return e.Intent
 	}
-	return discovery.Intent{}
+	return medium.Intent{}
 }

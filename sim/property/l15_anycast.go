@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/script"
@@ -88,7 +88,7 @@ func (p *anycastAtRest) wrong(h *host.Host, name string) string {
 		}
 	}
 	least, health := h.Spec(name).Anycast, h.Health(name)
-	yields := health == service.Down || nodeFlag(h, discovery.Drained) && !maintained(h)
+	yields := health == service.Down || nodeFlag(h, medium.Drained) && !maintained(h)
 	switch {
 	case mixed:
 	case announces && yields && len(verified) >= least:
@@ -96,7 +96,7 @@ func (p *anycastAtRest) wrong(h *host.Host, name string) string {
 	case announces || !p.couldAnnounce(h, name):
 	case len(possible) < least:
 		return fmt.Sprintf("is not announced, although it is served on %s and the minimum is %d", names(possible), least)
-	case !nodeFlag(h, discovery.Drained) && (health == service.Up || !startedOn(h, name)):
+	case !nodeFlag(h, medium.Drained) && (health == service.Up || !startedOn(h, name)):
 		return "is not announced, although it is neither unhealthy nor drained"
 	}
 	return ""
@@ -105,7 +105,7 @@ func (p *anycastAtRest) wrong(h *host.Host, name string) string {
 // couldAnnounce reports whether neither an operator nor a fault other than its check keeps an instance from announcing.
 func (p *anycastAtRest) couldAnnounce(h *host.Host, name string) bool {
 	s := h.Spec(name)
-	if h.HasFaultyPrimitive(name) || h.RefusesAddress(name) || nodeFlag(h, discovery.DrainHard) || intent(h, s.Unit()).Kind == discovery.IntentStopped {
+	if h.HasFaultyPrimitive(name) || h.RefusesAddress(name) || nodeFlag(h, medium.DrainHard) || intent(h, s.Unit()).Kind == medium.IntentStopped {
 		return false
 	}
 	state, _ := h.Core().State(name)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 	"srr/sim/host"
@@ -21,7 +21,7 @@ func separated(c *calm) (bad []string) {
 			continue
 		}
 		for _, h := range c.core {
-			if c.another(h, u) == nil || !c.colocates(h, u) || !h.Awake() || intent(h, u).Kind == discovery.IntentPrefer {
+			if c.another(h, u) == nil || !c.colocates(h, u) || !h.Awake() || intent(h, u).Kind == medium.IntentPrefer {
 				continue
 			}
 			for _, o := range c.core {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/script"
@@ -79,7 +79,7 @@ func (w *Watch) Begin(world *script.World) {
 		{"S1 enforcer first", enforced{}},
 		{"S6 no start while another node holds it", &noDoubleStart{t}},
 		{"S6 no start without the record of who holds it", &noStartWithoutRecord{t}},
-		{"S7 current records", &current{map[*host.Host]map[discovery.Key]discovery.Version{}}},
+		{"S7 current records", &current{map[*host.Host]map[medium.Key]medium.Version{}}},
 		{"S8 silence is not release", &silence{t, map[*host.Host]map[string]promise{}}},
 		{"S10 order", &order{t: t, died: map[process]time.Duration{}}},
 		{"S14 fail static", &failStatic{t, map[*host.Host]map[string]time.Duration{}}},

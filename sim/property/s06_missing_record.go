@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/sim/host"
 )
 
@@ -38,7 +38,7 @@ func (p *noStartWithoutRecord) recordInFlight(m, other *host.Host, name string, 
 	}
 	said, written := p.nodeRecord(other, other)
 	here, came := p.nodeRecord(m, other)
-	if said == nil || here == nil || here.Version != said.Version || !here.Node.Flags.Has(discovery.Settled) || written <= since {
+	if said == nil || here == nil || here.Version != said.Version || !here.Node.Flags.Has(medium.Settled) || written <= since {
 		return false
 	}
 	for x, r := range p.world.Records(m, other.ID) {
@@ -50,7 +50,7 @@ func (p *noStartWithoutRecord) recordInFlight(m, other *host.Host, name string, 
 }
 
 // nodeRecord returns an author's newest node record in the database of a machine, and when it arrived.
-func (p *noStartWithoutRecord) nodeRecord(at, author *host.Host) (newest *discovery.Record, since time.Duration) {
+func (p *noStartWithoutRecord) nodeRecord(at, author *host.Host) (newest *medium.Record, since time.Duration) {
 	for x, r := range p.world.Records(at, author.ID) {
 		if r.Node != nil && !x.MaxAge(p.world.Queue.Now()) && (newest == nil || newest.Version.Less(r.Version)) {
 			newest, since = r, x.Installed

@@ -4,19 +4,19 @@ import (
 	"fmt"
 	"slices"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/sim/host"
 )
 
 // current is S7: a start is based only on records of their nodes' current incarnations, and on none older than one that
 // an earlier decision of the same daemon used.
 type current struct {
-	seen map[*host.Host]map[discovery.Key]discovery.Version // by the current srrd process
+	seen map[*host.Host]map[medium.Key]medium.Version // by the current srrd process
 }
 
 func (p *current) see(e *host.Effect) string {
 	if e.Kind == host.DaemonBegan {
-		p.seen[e.Host] = map[discovery.Key]discovery.Version{}
+		p.seen[e.Host] = map[medium.Key]medium.Version{}
 	}
 	if startBegins(e) == "" {
 		return ""

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/sim/host"
 	"srr/sim/script"
 )
@@ -69,11 +69,11 @@ func (p *silence) start(e *host.Effect, name string) string {
 // stillHandsOver reports whether the other node's last record allowed a start beside it, and its flush has not reached
 // this machine (seed 16883).
 func (p *silence) stillHandsOver(m, other *host.Host, name string) bool {
-	var last *discovery.Record
+	var last *medium.Record
 	for x, r := range p.world.Records(m, other.ID) {
 		if r.Instance != nil && r.Instance.Service == name && !x.MaxAge(p.world.Queue.Now()) && (last == nil || last.Version.Less(r.Version)) {
 			last = r
 		}
 	}
-	return last != nil && last.Instance.Flags.Has(discovery.HandsOver)
+	return last != nil && last.Instance.Flags.Has(medium.HandsOver)
 }

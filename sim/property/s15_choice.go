@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 	"srr/sim/host"
@@ -43,13 +43,13 @@ func (w *Watch) choices() {
 // counted returns the valid records in a host's database: for each reachable author the newest node record, and the
 // newest instance records of its incarnation.
 func (w *Watch) counted(h *host.Host) (facts []node.Input) {
-	newest := map[discovery.Key]*discovery.Record{}
-	reached := discovery.Reachable{Routers: map[routerid.ID]discovery.Reach{}}
+	newest := map[medium.Key]*medium.Record{}
+	reached := medium.Reachable{Routers: map[routerid.ID]medium.Reach{}}
 	for _, o := range w.world.Hosts {
 		if o == h || !h.Router.Reaches(o.ID) {
 			continue
 		}
-		reached.Routers[o.ID] = discovery.Reach{State: discovery.ReachUp}
+		reached.Routers[o.ID] = medium.Reach{State: medium.ReachUp}
 		for e, r := range w.world.Records(h, o.ID) {
 			if old := newest[r.Key()]; !e.MaxAge(w.world.Queue.Now()) && (old == nil || old.Version.Less(r.Version)) {
 				newest[r.Key()] = r
@@ -57,12 +57,12 @@ func (w *Watch) counted(h *host.Host) (facts []node.Input) {
 		}
 	}
 	for k, r := range newest {
-		if of := newest[discovery.Key{Author: k.Author}]; of != nil && of.Version.Incarnation == r.Version.Incarnation {
-			facts = append(facts, node.Medium{Event: discovery.Seen{Record: *r}})
+		if of := newest[medium.Key{Author: k.Author}]; of != nil && of.Version.Incarnation == r.Version.Incarnation {
+			facts = append(facts, node.Medium{Event: medium.Seen{Record: *r}})
 		}
 	}
 	slices.SortFunc(facts, func(a, b node.Input) int { // the map has no order
-		x, y := a.(node.Medium).Event.(discovery.Seen).Record, b.(node.Medium).Event.(discovery.Seen).Record
+		x, y := a.(node.Medium).Event.(medium.Seen).Record, b.(node.Medium).Event.(medium.Seen).Record
 		return cmp.Or(cmp.Compare(x.Author, y.Author), cmp.Compare(x.Key().Service, y.Key().Service))
 	})
 	return append(facts, node.Medium{Event: reached})
@@ -84,7 +84,7 @@ func differ(services []service.Spec, orders ...[]node.Input) string {
 	now := node.Now{Boot: time.Hour}
 	for k, facts := range orders {
 		n := node.New(now, node.Options{Cluster: "sim", Name: "stranger", RouterID: observerID, Seed: uint64(k), Services: services})
-		n.Step(now, node.Medium{Event: discovery.Up{}})
+		n.Step(now, node.Medium{Event: medium.Up{}})
 		n.Step(now, facts...)
 		cores = append(cores, n)
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 	"srr/sim/host"
@@ -32,7 +32,7 @@ func (p *maintenance) see(e *host.Effect) string {
 		return ""
 	}
 	c := e.Host.Core()
-	if c == nil || !c.Self().Flags.Has(discovery.Maintenance) {
+	if c == nil || !c.Self().Flags.Has(medium.Maintenance) {
 		return ""
 	}
 	if e.Event.Reason == service.DependencyRestarts { // only an operator begins a restart in maintenance

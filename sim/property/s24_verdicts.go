@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 	"srr/sim/host"
@@ -43,7 +43,7 @@ const (
 	// reportedWithin is how long beyond the detection time an outage may go unreported.
 	reportedWithin = 10 * time.Second
 	// restAfter is when all evidence has been sampled and flooded after the last change.
-	restAfter = discovery.ReportEvery + 30*time.Second
+	restAfter = medium.ReportEvery + 30*time.Second
 )
 
 // verdicts is S24: the status that nodes show is true. An outage is reported, a service shown as protected fails over
@@ -320,7 +320,7 @@ func (p *verdicts) watchRest() {
 			return
 		}
 		at, lives := p.now(), p.incarnations()
-		p.world.Queue.After(discovery.StaleAfter*21/20, func() {
+		p.world.Queue.After(medium.StaleAfter*21/20, func() {
 			if max(p.changed, p.world.Disturbed()) < at && p.incarnations() == lives && p.atRest() && h.Awake() {
 				p.protected(h, true)
 			}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/script"
@@ -46,7 +46,7 @@ func (p *withdrawal) see(e *host.Effect) string {
 	if e.Kind != host.AddressWithdrawn || !isAnycast(h, name) || !p.applies(h, name) {
 		return ""
 	}
-	if !h.FailsCheck(name) && !nodeFlag(h, discovery.Drained) {
+	if !h.FailsCheck(name) && !nodeFlag(h, medium.Drained) {
 		return fmt.Sprintf("%s withdraws %s, although it is healthy and not drained", h.Name, name)
 	}
 	left := slices.DeleteFunc(p.partition(h, name), func(o *host.Host) bool { return !o.Announces(name) })
@@ -61,7 +61,7 @@ func (p *withdrawal) applies(h *host.Host, name string) bool {
 	if p.watch.calm != nil || p.world.Queue.Now() < p.other+upsetFor || !p.quiet() || !p.prompt() {
 		return false
 	}
-	if !h.Awake() || !h.Router.HasNeighbor() || s.Primitives[service.Start] && !h.Runs(name) || nodeFlag(h, discovery.DrainHard) {
+	if !h.Awake() || !h.Router.HasNeighbor() || s.Primitives[service.Start] && !h.Runs(name) || nodeFlag(h, medium.DrainHard) {
 		return false
 	}
 	return !slices.ContainsFunc(append(p.partition(h, name), h), func(o *host.Host) bool {

@@ -9,7 +9,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"srr/internal/watchdog"
+	"srr/internal/fencing/watchdog"
 	"srr/sim/host"
 	"srr/sim/script"
 )

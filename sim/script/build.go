@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/tolerance"
 	"srr/internal/lease"
-	"srr/internal/tolerance"
 	"srr/sim/host"
 	"srr/sim/network"
 )

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/base/tolerance"
 	"srr/internal/lease"
+	"srr/internal/medium"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
 	"srr/internal/service"
-	"srr/internal/tolerance"
 	"srr/sim/event"
 	"srr/sim/host"
 	"srr/sim/network"
@@ -131,7 +131,7 @@ func (w *World) ByID(id routerid.ID) *host.Host {
 
 // Heard is a record that a router's database holds, and since when.
 type Heard struct {
-	Record *discovery.Record
+	Record *medium.Record
 	Since  time.Duration
 }
 
@@ -150,8 +150,8 @@ func (w *World) Heard(at *host.Host, author routerid.ID, name string) (newest He
 
 // Records yields every record of an author that the database of a machine's ospfd
 // holds, each LSA by itself, also those that were flushed and are still there.
-func (w *World) Records(at *host.Host, author routerid.ID) iter.Seq2[*lsdb.Entry, *discovery.Record] {
-	return func(yield func(*lsdb.Entry, *discovery.Record) bool) {
+func (w *World) Records(at *host.Host, author routerid.ID) iter.Seq2[*lsdb.Entry, *medium.Record] {
+	return func(yield func(*lsdb.Entry, *medium.Record) bool) {
 		if !at.Router.Running() {
 			return
 		}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/network"
@@ -139,7 +139,7 @@ func (w *world) holders() map[string][]*host.Host {
 func servingOn(h *host.Host) map[string]bool {
 	serving := map[string]bool{}
 	for _, v := range h.Core().Snapshot().Instances {
-		serving[v.Spec.Name] = v.Flags.Has(discovery.Announced) && v.Health != service.Down
+		serving[v.Spec.Name] = v.Flags.Has(medium.Announced) && v.Health != service.Down
 	}
 	return serving
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/node/membership"
 	"srr/internal/service"
@@ -19,7 +19,7 @@ type machine struct {
 	silent      bool   // reachable, but its srrd sends no records
 	votes       bool   // on strict services
 	witness     bool   // it only votes
-	flags       discovery.NodeFlags
+	flags       medium.NodeFlags
 	incarnation uint64
 	instances   []instance // sorted by service
 	unknown     []string   // services that it may hold, silently
@@ -29,11 +29,11 @@ type machine struct {
 type instance struct {
 	spec    service.Spec
 	state   service.State
-	failure discovery.Failure
+	failure medium.Failure
 	heldOff bool
 	claim   uint64
-	intent  discovery.Intent
-	paused  discovery.Pause
+	intent  medium.Intent
+	paused  medium.Pause
 	spent   bool
 	down    bool // its check fails, and only ranks the node or withdraws an anycast route
 	// colocated: anti-affinity has lowered spec.Preference.
@@ -47,7 +47,7 @@ func (p *Snapshot) self() *machine {
 		v := &p.Own[k]
 		i := instance{
 			spec: *v.Spec, state: v.State, failure: v.Failure, heldOff: yields(v.Flags), claim: v.Claim, paused: v.Paused,
-			intent: p.Intents[v.Spec.Unit()], spent: v.Flags.Has(discovery.IntentSpent), down: (v.Spec.Ranked || v.Anycast.Min > 0) && v.Health == service.Down,
+			intent: p.Intents[v.Spec.Unit()], spent: v.Flags.Has(medium.IntentSpent), down: (v.Spec.Ranked || v.Anycast.Min > 0) && v.Health == service.Down,
 		}
 		i.colocated = v.Preference == 0 && p.avoids(v.Spec.Unit())
 		i.spec.Anycast = v.Anycast.Min
@@ -55,7 +55,7 @@ func (p *Snapshot) self() *machine {
 		i.heldOff = i.heldOff && !i.down
 		i.spec.Activation = activation(v.State)
 		i.spec.Leader, i.spec.Promotable = false, false
-		i.spec.Strict = v.Flags.Has(discovery.Strict) && p.Quorum != nil
+		i.spec.Strict = v.Flags.Has(medium.Strict) && p.Quorum != nil
 		m.instances = append(m.instances, i)
 	}
 	m.sort()
@@ -90,7 +90,7 @@ func (m *machine) sort() {
 // peer returns another node, as far as its records describe it. own returns the local configuration of a service, or
 // nil.
 func (p *Snapshot) peer(v *membership.NodeView, own func(string) *service.Spec) *machine {
-	m := &machine{id: v.ID, name: v.ID.String(), down: v.Reach.State == discovery.ReachDown, silent: v.Node == nil}
+	m := &machine{id: v.ID, name: v.ID.String(), down: v.Reach.State == medium.ReachDown, silent: v.Node == nil}
 	if v.Node != nil {
 		m.flags, m.incarnation = v.Node.Node.Flags, v.Node.Version.Incarnation
 		if v.Node.Node.Name != "" {
@@ -100,11 +100,11 @@ func (p *Snapshot) peer(v *membership.NodeView, own func(string) *service.Spec) 
 	for k := range v.Instances {
 		b := v.Instances[k].Instance
 		spec := specOf(b, own(b.Service))
-		spec.Strict = b.Flags.Has(discovery.Strict) && p.Quorum != nil
+		spec.Strict = b.Flags.Has(medium.Strict) && p.Quorum != nil
 		down := (spec.Ranked || spec.Anycast > 0) && b.Health == service.Down
 		m.instances = append(m.instances, instance{
 			spec: spec, state: b.State, failure: b.Failure, heldOff: yields(b.Flags) && !down, down: down,
-			claim: b.Claim, intent: b.Intent, spent: b.Flags.Has(discovery.IntentSpent), colocated: b.Colocated, paused: b.Paused,
+			claim: b.Claim, intent: b.Intent, spent: b.Flags.Has(medium.IntentSpent), colocated: b.Colocated, paused: b.Paused,
 		})
 	}
 	for name := range v.Unknown {
@@ -117,7 +117,7 @@ func (p *Snapshot) peer(v *membership.NodeView, own func(string) *service.Spec) 
 
 // specOf reconstructs the configuration of a service on another node from its record. The remaining settings are the
 // local ones if the digests match, and otherwise the defaults.
-func specOf(b *discovery.Instance, own *service.Spec) service.Spec {
+func specOf(b *medium.Instance, own *service.Spec) service.Spec {
 	s := defaults()
 	if own != nil && own.Digest == b.Digest {
 		s = *own
@@ -125,7 +125,7 @@ func specOf(b *discovery.Instance, own *service.Spec) service.Spec {
 	s.Name, s.Group, s.DependsOn, s.Addresses = b.Service, b.Group, b.DependsOn, b.Addresses
 	s.Critical, s.Preference, s.Scope, s.Digest = b.Critical, b.Preference, b.Scope, b.Digest
 	s.DeadAfter, s.Activation = b.DeadAfter, service.ActivateAuto
-	s.Release, s.Overlap = service.ReleaseAddress, b.Flags.Has(discovery.Overlap)
+	s.Release, s.Overlap = service.ReleaseAddress, b.Flags.Has(medium.Overlap)
 	s.Anycast = b.Anycast.Min
 	if s.Anycast == 0 && (b.DeadAfter == 0 || len(b.Addresses) == 0) {
 		s.Release = service.ReleaseVerified
@@ -192,7 +192,7 @@ func (m *machine) specs(only map[service.Unit]bool) (all []service.Spec) {
 }
 
 // saved returns the state that srrd on the node would have saved in its current boot.
-func (m *machine) saved(only map[service.Unit]bool, at time.Time, boot discovery.BootID) node.SavedState {
+func (m *machine) saved(only map[service.Unit]bool, at time.Time, boot medium.BootID) node.SavedState {
 	past := node.SavedState{}
 	past.Node(m.incarnation, m.flags)
 	units := map[service.Unit]node.Saved{}
@@ -228,6 +228,6 @@ func (m *machine) saved(only map[service.Unit]bool, at time.Time, boot discovery
 
 // yields reports whether an instance preempts no holder. Elections cannot be predicted, so a standby node is assumed to
 // be elected only when no other node can run the service.
-func yields(f discovery.InstanceFlags) bool {
-	return f.Has(discovery.HeldOff) || f.Has(discovery.Standby)
+func yields(f medium.InstanceFlags) bool {
+	return f.Has(medium.HeldOff) || f.Has(medium.Standby)
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 	"srr/sim/host"
@@ -98,7 +98,7 @@ func (w *world) put(h *host.Host, x *machine) {
 	if x.silent {
 		return
 	}
-	h.Continue(x.runs(w.only), func(boot discovery.BootID) map[string]node.Saved {
+	h.Continue(x.runs(w.only), func(boot medium.BootID) map[string]node.Saved {
 		past := x.saved(w.only, w.model.snapshot.At, boot)
 		for _, other := range w.model.machines {
 			for _, name := range other.unknown {

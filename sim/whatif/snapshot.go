@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/node/membership"
 	"srr/internal/ospf/lsdb"
@@ -28,7 +28,7 @@ type Snapshot struct {
 
 	Self    node.SelfView
 	Own     []node.InstanceView // their specs are copies
-	Intents map[service.Unit]discovery.Intent
+	Intents map[service.Unit]medium.Intent
 	Peers   []membership.NodeView
 	Quorum  *Quorum // nil: there are no voters
 

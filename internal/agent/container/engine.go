@@ -14,8 +14,8 @@ import (
 
 	"srr/internal/agent/process"
 	"srr/internal/base/cgroup"
+	"srr/internal/base/distro"
 	"srr/internal/base/safepath"
-	"srr/internal/platform/distro"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 	"srr/internal/agent"
 	"srr/internal/agent/process"
 	"srr/internal/base/cgroup"
+	"srr/internal/base/distro"
 	"srr/internal/base/safepath"
-	"srr/internal/platform/distro"
 )
 
 const maxMetadata = 1 << 20

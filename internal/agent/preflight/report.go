@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 )
 
@@ -13,10 +13,10 @@ import (
 // Each heartbeat that follows a new record compares all routes again.
 const reportLag = 200 * time.Millisecond
 
-// Report sends a node.Report every discovery.ReportEvery until ctx ends. All nodes do so at the same time of
+// Report sends a node.Report every medium.ReportEvery until ctx ends. All nodes do so at the same time of
 // the wall clock, so that a receiver rebuilds its snapshot once for all of them.
 func Report(ctx context.Context, send func(node.Input)) {
-	for range clock.Every(ctx, discovery.ReportEvery) {
+	for range clock.Every(ctx, medium.ReportEvery) {
 		if clock.Pause(ctx, reportLag) {
 			send(node.Report{})
 		}

@@ -7,33 +7,33 @@ import (
 	"strings"
 
 	"srr/internal/agent"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // result is the outcome for one need, or for all needs of a service.
 type result struct {
-	level discovery.Preflight
+	level medium.Preflight
 	fault string
 }
 
-var passed = result{level: discovery.PreflightPassed}
+var passed = result{level: medium.PreflightPassed}
 
 func resultOf(err error) result {
 	if err == nil {
 		return passed
 	}
 	if u, ok := errors.AsType[*agent.Unvalidated](err); ok {
-		return result{discovery.PreflightOverdue, u.Why}
+		return result{medium.PreflightOverdue, u.Why}
 	}
-	return result{discovery.PreflightFailed, err.Error()}
+	return result{medium.PreflightFailed, err.Error()}
 }
 
 func timedOut(source string) result {
-	return result{discovery.PreflightOverdue, fmt.Sprintf("%s: no response within %v", source, Timeout)}
+	return result{medium.PreflightOverdue, fmt.Sprintf("%s: no response within %v", source, Timeout)}
 }
 
 // severity orders the levels. A definite failure outranks missing evidence.
-var severity = []discovery.Preflight{discovery.PreflightPassed, discovery.PreflightPending, discovery.PreflightOverdue, discovery.PreflightFailed}
+var severity = []medium.Preflight{medium.PreflightPassed, medium.PreflightPending, medium.PreflightOverdue, medium.PreflightFailed}
 
 // worse returns the more severe result, and the first of two equal ones.
 func worse(a, b result) result {

@@ -12,7 +12,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/base/clock"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 )
 
@@ -237,7 +237,7 @@ func (r *Runner) Levels() []node.Input {
 		for _, n := range r.needs[name] {
 			res, known := r.sources[n.Source].results[n.Item]
 			if !known {
-				res.level = discovery.PreflightPending
+				res.level = medium.PreflightPending
 			}
 			worst = worse(worst, res)
 		}
@@ -250,11 +250,11 @@ func (r *Runner) Levels() []node.Input {
 func (r *Runner) logChange(service string, now result) {
 	was, faulty := r.logged[service]
 	switch {
-	case now.level == discovery.PreflightPending, now == was, now == passed && !faulty:
+	case now.level == medium.PreflightPending, now == was, now == passed && !faulty:
 	case now == passed:
 		delete(r.logged, service)
 		r.log.Info("preflight passes again", "service", service)
-	case now.level == discovery.PreflightFailed:
+	case now.level == medium.PreflightFailed:
 		r.logged[service] = now
 		r.log.Warn("preflight failed", "service", service, "why", now.fault)
 	default:

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 )
 
@@ -60,8 +60,8 @@ func (b *bench) fail(item string, err error) {
 	b.faults[item] = err
 }
 
-var levelNames = map[discovery.Preflight]string{
-	discovery.PreflightPending: "pending", discovery.PreflightPassed: "passed", discovery.PreflightFailed: "failed", discovery.PreflightOverdue: "overdue",
+var levelNames = map[medium.Preflight]string{
+	medium.PreflightPending: "pending", medium.PreflightPassed: "passed", medium.PreflightFailed: "failed", medium.PreflightOverdue: "overdue",
 }
 
 // after lets time pass, and compares the levels.
@@ -179,7 +179,7 @@ func TestSetAndRepeatExamineEarly(t *testing.T) {
 
 func TestReport(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), 10*discovery.ReportEvery+time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 10*medium.ReportEvery+time.Second)
 		defer cancel()
 		reports := 0
 		Report(ctx, func(node.Input) { reports++ })

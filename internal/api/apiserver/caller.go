@@ -36,7 +36,7 @@ func callerOf(ctx context.Context) Caller {
 	return c
 }
 
-// maxAuthor is the longest author that fits in a record (discovery.Intent), in bytes.
+// maxAuthor is the longest author that fits in a record (medium.Intent), in bytes.
 const maxAuthor = 32
 
 // author returns the name to store in a record, including onBehalf if that is permitted; at most maxAuthor bytes.

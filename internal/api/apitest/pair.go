@@ -3,9 +3,9 @@ package apitest
 import (
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/alarm"
+	"srr/internal/status/diagnosis"
 )
 
 // Pair is the Healthy cluster with the storage witness lun in place of its witness host, after the given changes.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
 	"srr/internal/base/routerid"
+	"srr/internal/status/diagnosis"
 )
 
 // Now is the time of the fixtures.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 // ShopEvents returns the journal of the Shop cluster.

@@ -2,7 +2,7 @@ package command
 
 import (
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
+	"srr/internal/status/diagnosis"
 )
 
 var stopRest = Param{

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/identity"
-	"srr/internal/routing/subnet"
 )
 
 // draft holds the settings for the main file. Empty fields have not been prompted for yet.

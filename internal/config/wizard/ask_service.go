@@ -14,9 +14,9 @@ import (
 
 	"srr/internal/agent/kinds"
 	"srr/internal/base/routerid"
+	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/config/sketch"
-	"srr/internal/routing/subnet"
 )
 
 // nothing is the answer that means "none".

@@ -17,8 +17,8 @@ import (
 	"srr/internal/config"
 	"srr/internal/config/sketch"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/enrol"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/enrol"
 )
 
 // parsePeers reads NAME=ADDRESS[+ADDRESS…],…. It returns the peers sorted, and their links as in config.Config.

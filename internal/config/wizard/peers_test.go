@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"srr/internal/base/subnet"
 	"srr/internal/identity"
-	"srr/internal/routing/subnet"
 )
 
 func TestInitPeers(t *testing.T) {

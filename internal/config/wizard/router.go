@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
 	"srr/internal/frr/vty"
 )
 
@@ -61,7 +61,7 @@ func (r *router) RouterID() (id routerid.ID, fixed bool, err error) {
 		}
 	}
 	id, err = routerid.Parse(s.RouterID)
-	return id, doctor.FixedRouterID(s.RouterID, configured...), err
+	return id, frrcheck.FixedRouterID(s.RouterID, configured...), err
 }
 
 // Areas returns the areas that ospfd is attached to.

@@ -10,12 +10,12 @@ import (
 	"strings"
 
 	"srr/internal/base/routerid"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
-	"srr/internal/cluster/setup"
 	"srr/internal/config"
 	"srr/internal/config/document"
 	"srr/internal/identity"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
+	"srr/internal/sharedconfig/setup"
 )
 
 // initShared is Run for the first server of a shared cluster. Repeating it only prints new tokens.
@@ -40,7 +40,7 @@ func initShared(ctx context.Context, o Options, env Env) (err error) {
 	if d.serviceFile != "" {
 		docs = map[string]string{document.ServicePrefix + d.Service: string(files[d.serviceFile])}
 	}
-	if trust, _ := cluster.ReadTrust(c.Paths.PKI); trust == nil {
+	if trust, _ := sharedconfig.ReadTrust(c.Paths.PKI); trust == nil {
 		err = d.foundCluster(ctx, c, docs, env)
 	} else if len(docs) > 0 {
 		fmt.Fprintf(env.Out, "The cluster exists, so --service is ignored: define %s with srrctl config apply FILE.\n", d.Service)
@@ -129,7 +129,7 @@ func (d *draft) foundCluster(ctx context.Context, c *config.Config, docs map[str
 			t.Voters = append(t.Voters, p.Name)
 		}
 	}
-	root := cluster.Root{Cluster: c.Cluster, Author: c.Name, Summary: "create the cluster", Trust: t, Documents: docs}
+	root := sharedconfig.Root{Cluster: c.Cluster, Author: c.Name, Summary: "create the cluster", Trust: t, Documents: docs}
 	return setup.Found(c.Paths.PKI, root, func() error {
 		if p := respondingPeer(ctx, c, env); p != nil {
 			return fmt.Errorf("cluster %s already exists: %s responds at %s. Run srrctl node replace %s there, and the command that it prints here", c.Cluster, p.Name, p.Address, c.Name)
@@ -140,7 +140,7 @@ func (d *draft) foundCluster(ctx context.Context, c *config.Config, docs map[str
 
 // inviteShared prints the command to run on each member that has not joined.
 func inviteShared(c *config.Config, out io.Writer) error {
-	t, err := cluster.ReadTrust(c.Paths.PKI)
+	t, err := sharedconfig.ReadTrust(c.Paths.PKI)
 	if err != nil {
 		return err
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"srr/internal/cluster"
-	"srr/internal/routing/subnet"
+	"srr/internal/base/subnet"
+	"srr/internal/sharedconfig"
 )
 
 func TestInitShared(t *testing.T) {
@@ -34,7 +34,7 @@ func TestInitShared(t *testing.T) {
 		if c := mustLoad(t).Console; c.Listen.String() != "192.0.2.1:8443" || c.Edit != o.Edit {
 			t.Errorf("the console: %+v", c)
 		}
-		trust, err := cluster.ReadTrust(pki)
+		trust, err := sharedconfig.ReadTrust(pki)
 		if err != nil || len(trust.Voters) != 3 || len(trust.Servers()) != 1 || trust.Member("n2").RouterID.String() != want {
 			t.Errorf("%+v, %v", trust, err)
 		}

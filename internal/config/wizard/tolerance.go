@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"srr/internal/config"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
 )
 
 // virtualTolerance is proposed on a virtual machine. It covers a routine snapshot or live migration.
@@ -51,7 +51,7 @@ func (d *draft) askTolerance(q *prompter, o Options, env Env) (err error) {
 		fmt.Fprintf(env.Out, "Using a tolerance of %s. Every node needs the same value; --tolerance sets another, or 0 for none.\n", answer)
 	}
 	if d.OSPF() {
-		hello, dead := doctor.OSPFIntervals(d.Tolerance)
+		hello, dead := frrcheck.OSPFIntervals(d.Tolerance)
 		fmt.Fprintf(env.Out, "OSPF and BFD must tolerate such a stall too, for example with a hello interval of %d s and a dead\n"+
 			"interval of %d s. srrctl doctor checks their timers.\n", hello, dead)
 	}

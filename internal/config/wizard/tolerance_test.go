@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/routing/subnet"
+	"srr/internal/base/subnet"
 )
 
 func TestTolerance(t *testing.T) {

@@ -18,8 +18,8 @@ import (
 	"srr/internal/agent/kinds"
 	"srr/internal/base/atomicfile"
 	"srr/internal/base/routerid"
+	"srr/internal/base/subnet"
 	"srr/internal/config"
-	"srr/internal/routing/subnet"
 )
 
 // Options are the flags of srrd init. Empty ones get a default, and are prompted for unless Yes is set.

@@ -16,9 +16,9 @@ import (
 	"srr/internal/agent/kinds"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
-	"srr/internal/discovery/signed"
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
+	"srr/internal/medium/signed"
+	"srr/internal/pki/pkitest"
 )
 
 // fakeRouter is an ospfd that answers.
@@ -208,7 +208,7 @@ func checkInitialised(t *testing.T, want kinds.Spec) {
 // TestInitSigns: a cluster with a CA signs its records from the start, and the node's identity comes from its
 // certificates.
 func TestInitSigns(t *testing.T) {
-	p := identitytest.New(t, "shop")
+	p := pkitest.New(t, "shop")
 	node := p.Node("n5", 5)
 	caOnly := t.TempDir()
 	write(t, filepath.Join(caOnly, "ca.crt"), string(identity.EncodeCertificates(p.CA.Certificate)))

@@ -11,7 +11,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/daemon/quorum"
-	"srr/internal/fenceagent"
+	"srr/internal/fencing/fenceagent"
 	"srr/internal/journal"
 	"srr/internal/lease"
 )

@@ -10,7 +10,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/config"
-	"srr/internal/fenceagent"
+	"srr/internal/fencing/fenceagent"
 	"srr/internal/lease"
 )
 

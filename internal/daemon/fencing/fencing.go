@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
 	"srr/internal/base/clock"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/fenceagent"
+	"srr/internal/fencing/fenceagent"
 	"srr/internal/journal"
 	"srr/internal/lease"
 	"srr/internal/node"
+	"srr/internal/status/diagnosis"
 )
 
 // Fencing is the subsystem. Without devices or without voters it is idle.

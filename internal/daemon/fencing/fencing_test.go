@@ -8,9 +8,9 @@ import (
 	"srr/internal/api"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/discovery"
-	"srr/internal/fenceagent"
+	"srr/internal/fencing/fenceagent"
 	"srr/internal/lease"
+	"srr/internal/medium"
 )
 
 // TestContradictedDeviceIsNotUsed: a device that says "off" for a running node would prove anything.
@@ -52,12 +52,12 @@ func TestConsequencesWarnOfQuorumLoss(t *testing.T) {
 
 // TestReplacedHost: the device of the former host must not prove anything about the one that has its name now.
 func TestReplacedHost(t *testing.T) {
-	former := api.Node{Name: "n2", RouterID: 2, State: api.NodeUp, Evidence: discovery.NodeEvidence{Report: 1, HostID: 7}}
+	former := api.Node{Name: "n2", RouterID: 2, State: api.NodeUp, Evidence: medium.NodeEvidence{Report: 1, HostID: 7}}
 	gone := former
 	gone.State, gone.Since = api.NodeDown, time.Unix(1, 0)
 	for name, nodes := range map[string][]api.Node{
 		"without evidence":  {{Name: "n2", RouterID: 2, State: api.NodeUp}},
-		"another router ID": {gone, {Name: "n2", RouterID: 3, State: api.NodeUp, Evidence: discovery.NodeEvidence{Report: 1, HostID: 9}}},
+		"another router ID": {gone, {Name: "n2", RouterID: 3, State: api.NodeUp, Evidence: medium.NodeEvidence{Report: 1, HostID: 9}}},
 	} {
 		f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
 		d := &device{agents: fenceagent.Set{{}}}

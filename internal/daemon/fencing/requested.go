@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
-	"srr/internal/fenceagent"
+	"srr/internal/fencing/fenceagent"
 	"srr/internal/lease"
 )
 

@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"time"
 
-	"srr/internal/alarm"
-	"srr/internal/alarm/tracking"
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
 	"srr/internal/frr/filter"
+	"srr/internal/status/alarm"
+	"srr/internal/status/alarm/tracking"
 )
 
 // filterInterval is how often the rule is checked: reloading a firewall may flush all rules.
@@ -35,7 +35,7 @@ func (n *Network) installFilter(ctx context.Context) error {
 		n.filtering = true
 		return nil
 	}
-	if doctor.APIClosed(port) {
+	if frrcheck.APIClosed(port) {
 		n.host.Log.Warn("cannot install the firewall rule for the OSPF API, which currently listens only on loopback", "port", port, "err", err)
 		return nil
 	}
@@ -69,7 +69,7 @@ func (n *Network) restoreFilter(ctx context.Context, port uint16) error {
 		n.host.Log.Warn("the firewall rule for the OSPF API was removed; restoring it", "port", port)
 	}
 	if err := filter.Install(ctx, port); err != nil {
-		if errors.Is(err, filter.ErrNoProgram) && doctor.APIClosed(port) {
+		if errors.Is(err, filter.ErrNoProgram) && frrcheck.APIClosed(port) {
 			return nil // as when srrd started
 		}
 		return err

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
+	"srr/internal/base/tolerance"
 	"srr/internal/routing/address"
-	"srr/internal/tolerance"
 )
 
 // CleanUp removes the routes that a dead daemon has left, except those of announced addresses, which the next daemon

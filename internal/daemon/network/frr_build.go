@@ -4,9 +4,9 @@ import (
 	"context"
 	"sync"
 
-	"srr/internal/discovery"
+	"srr/internal/doctor/hostcheck"
+	"srr/internal/medium"
 	"srr/internal/node"
-	"srr/internal/platform"
 )
 
 // outages counts the changes of the medium's state, so that a late explanation of an outage is discarded.
@@ -16,9 +16,9 @@ type outages struct {
 }
 
 // sendMediumEvent passes an event to the core. If ospfd is unreachable, it looks for the cause in FRR's build.
-func (n *Network) sendMediumEvent(ctx context.Context, e discovery.Event) {
-	_, up := e.(discovery.Up)
-	_, down := e.(discovery.Down)
+func (n *Network) sendMediumEvent(ctx context.Context, e medium.Event) {
+	_, up := e.(medium.Up)
+	_, down := e.(medium.Down)
 	if !up && !down {
 		n.host.Send(node.Medium{Event: e})
 		return
@@ -35,10 +35,10 @@ func (n *Network) sendMediumEvent(ctx context.Context, e discovery.Event) {
 // explainOutage replaces the cause in the alarm if FRR has no OSPF API. It queries ospfd, which may hang, so neither
 // the failover nor the reconnection waits for it.
 func (n *Network) explainOutage(ctx context.Context, change int) {
-	cause := n.opt.Inspect.Check(ctx, n.host.Config().PlatformNeeds()).Named(platform.FRR).Err(platform.Broken)
+	cause := n.opt.Inspect.Check(ctx, n.host.Config().PlatformNeeds()).Named(hostcheck.FRR).Err(hostcheck.Broken)
 	n.outages.mu.Lock()
 	defer n.outages.mu.Unlock()
 	if cause != nil && change == n.outages.changes {
-		n.host.Send(node.Medium{Event: discovery.Down{Err: cause}})
+		n.host.Send(node.Medium{Event: medium.Down{Err: cause}})
 	}
 }

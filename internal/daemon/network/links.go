@@ -13,11 +13,11 @@ import (
 	"syscall"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/base/clock"
+	"srr/internal/base/subnet"
 	"srr/internal/config"
-	"srr/internal/frr/doctor"
-	"srr/internal/routing/subnet"
+	"srr/internal/doctor/frrcheck"
+	"srr/internal/status/alarm"
 	"srr/internal/transport"
 )
 
@@ -73,7 +73,7 @@ func linkFaults(ctx context.Context, c *config.Config) map[string]string {
 }
 
 // linkFindings lists the links of all members, and tests them.
-func linkFindings(ctx context.Context, c *config.Config) (all []doctor.Finding) {
+func linkFindings(ctx context.Context, c *config.Config) (all []frrcheck.Finding) {
 	faults := linkFaults(ctx, c)
 	for _, a := range c.Links[c.Name] {
 		if !subnet.HasAny([]netip.Addr{a}) {
@@ -81,9 +81,9 @@ func linkFindings(ctx context.Context, c *config.Config) (all []doctor.Finding) 
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Links)) {
-		f := doctor.Finding{Name: "links", On: name, Level: doctor.OK, Is: strings.Trim(fmt.Sprint(c.Links[name]), "[]")}
+		f := frrcheck.Finding{Name: "links", On: name, Level: frrcheck.OK, Is: strings.Trim(fmt.Sprint(c.Links[name]), "[]")}
 		if faults[name] != "" {
-			f.Level, f.Is, f.Want, f.Gain = doctor.Warn, faults[name], "the member reachable at "+f.Is, "the cluster survives the loss of any one network"
+			f.Level, f.Is, f.Want, f.Gain = frrcheck.Warn, faults[name], "the member reachable at "+f.Is, "the cluster survives the loss of any one network"
 		}
 		all = append(all, f)
 	}

@@ -17,14 +17,14 @@ import (
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
-	"srr/internal/daemon/status"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/discovery"
-	ospfmedium "srr/internal/discovery/ospf"
 	"srr/internal/frr/database"
+	"srr/internal/medium"
+	ospfmedium "srr/internal/medium/ospf"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
 	"srr/internal/routing/frr"
+	"srr/internal/status"
 )
 
 // lsdbCache holds the whole link-state database for operators and for the announcer. It has its own connection to
@@ -122,15 +122,15 @@ func (b *lsdbCache) query(_ context.Context, q api.LSDBQuery) ([]api.LSA, error)
 }
 
 // records yields the SRR records in the database.
-func (b *lsdbCache) records(db *lsdb.DB, now time.Duration) iter.Seq2[routerid.ID, discovery.Record] {
-	return func(yield func(routerid.ID, discovery.Record) bool) {
+func (b *lsdbCache) records(db *lsdb.DB, now time.Duration) iter.Seq2[routerid.ID, medium.Record] {
+	return func(yield func(routerid.ID, medium.Record) bool) {
 		for e := range db.All() {
 			h := e.Header(now)
 			o, ok := e.LSA.Body.(*packet.Opaque)
 			if !ok || h.OpaqueType() != b.cfg.Medium.OpaqueType {
 				continue
 			}
-			if r, err := discovery.Decode(b.cfg.Cluster, h.AdvRouter, o.Data); err == nil && !yield(h.AdvRouter, r) {
+			if r, err := medium.Decode(b.cfg.Cluster, h.AdvRouter, o.Data); err == nil && !yield(h.AdvRouter, r) {
 				return
 			}
 		}
@@ -163,7 +163,7 @@ func (b *lsdbCache) view(e *lsdb.Entry, now time.Duration, raw bool) api.LSA {
 
 // record describes an SRR record.
 func (b *lsdbCache) record(author routerid.ID, data []byte) (lines []string, failure string) {
-	r, err := discovery.Decode(b.cfg.Cluster, author, data)
+	r, err := medium.Decode(b.cfg.Cluster, author, data)
 	if err != nil {
 		return nil, err.Error()
 	}
@@ -190,7 +190,7 @@ func (b *lsdbCache) record(author routerid.ID, data []byte) (lines []string, fai
 		if i.Failure.Count > 0 {
 			lines = append(lines, fmt.Sprintf("failed %d times: %s: %s", i.Failure.Count, i.Failure.Code, i.Failure.Text))
 		}
-		if i.Intent.Kind != discovery.IntentNone {
+		if i.Intent.Kind != medium.IntentNone {
 			lines = append(lines, status.Intent(i.Intent))
 		}
 		if i.Stray {

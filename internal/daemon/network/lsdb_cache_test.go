@@ -11,8 +11,8 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem/subsystemtest"
-	"srr/internal/discovery"
-	"srr/internal/discovery/signed/signedtest"
+	"srr/internal/medium"
+	"srr/internal/medium/signed/signedtest"
 	"srr/internal/ospf/packet"
 	"srr/internal/routing/lan"
 	"srr/internal/service"
@@ -20,31 +20,31 @@ import (
 
 // TestRecordIsShownInFull: an operator can see the fields on which other nodes base decisions.
 func TestRecordIsShownInFull(t *testing.T) {
-	moved := discovery.Intent{
-		Kind: discovery.IntentPrefer, Target: 0x0a000003, Author: "op", Reason: "test",
-		Version: discovery.IntentVersion{Counter: 7, Incarnation: 1, Author: 0x0a000002},
+	moved := medium.Intent{
+		Kind: medium.IntentPrefer, Target: 0x0a000003, Author: "op", Reason: "test",
+		Version: medium.IntentVersion{Counter: 7, Incarnation: 1, Author: 0x0a000002},
 	}
-	gone := discovery.Confirmation{Service: "disk", Node: 0x0a000003, Incarnation: 9}
+	gone := medium.Confirmation{Service: "disk", Node: 0x0a000003, Incarnation: 9}
 	b := &lsdbCache{cfg: &config.Config{Cluster: "shop"}}
 	for _, c := range []struct {
-		record discovery.Record
+		record medium.Record
 		want   []string
 	}{
-		{discovery.Record{Node: &discovery.Node{
-			Name: "n1", Intents: []discovery.UnitIntent{{Unit: service.Unit{Name: "g", Group: true}, Intent: moved}}, Confirmed: []discovery.Confirmation{gone},
+		{medium.Record{Node: &medium.Node{
+			Name: "n1", Intents: []medium.UnitIntent{{Unit: service.Unit{Name: "g", Group: true}, Intent: moved}}, Confirmed: []medium.Confirmation{gone},
 		}}, []string{
 			`of group g: intent move to 10.0.0.3, by "op" because "test", counter 7 of 10.0.0.2`,
 			"confirmed: disk does not run on 10.0.0.3, incarnation 9",
 		}},
-		{discovery.Record{Instance: &discovery.Instance{
-			Service: "disk", State: service.Stopped, Intent: moved, Unknown: []routerid.ID{0x0a000004}, Confirmed: []discovery.Confirmation{gone},
+		{medium.Record{Instance: &medium.Instance{
+			Service: "disk", State: service.Stopped, Intent: moved, Unknown: []routerid.ID{0x0a000004}, Confirmed: []medium.Confirmation{gone},
 		}}, []string{
 			`intent move to 10.0.0.3, by "op" because "test", counter 7 of 10.0.0.2`, "unknown on [10.0.0.4]",
 			"confirmed: disk does not run on 10.0.0.3, incarnation 9",
 		}},
 	} {
-		c.record.Author, c.record.Version = 0x0a000001, discovery.Version{Incarnation: 1, Counter: 1}
-		data, err := discovery.Encode("shop", c.record)
+		c.record.Author, c.record.Version = 0x0a000001, medium.Version{Incarnation: 1, Counter: 1}
+		data, err := medium.Encode("shop", c.record)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -65,10 +65,10 @@ func TestSignaturesAreShown(t *testing.T) {
 	const author = 0x0a000002
 	p := newSigners(signedtest.New(0x0a000001, 1))
 	b := &lsdbCache{cfg: &config.Config{Cluster: "shop"}, signers: p}
-	head := discovery.Record{Author: author, Version: discovery.Version{Incarnation: 1, Counter: 1}}
+	head := medium.Record{Author: author, Version: medium.Version{Incarnation: 1, Counter: 1}}
 	node, certificate := head, head
-	node.Node, certificate.Certificate = &discovery.Node{Name: "n2"}, signedtest.Certificate(author, signedtest.Key(2))
-	plain, err := discovery.Encode("shop", node)
+	node.Node, certificate.Certificate = &medium.Node{Name: "n2"}, signedtest.Certificate(author, signedtest.Key(2))
+	plain, err := medium.Encode("shop", node)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestSignaturesAreShown(t *testing.T) {
 		}
 	}
 	expect("before the certificate", good, "signature: not trusted: the certificate of its key has not been seen")
-	p.learn(maps.All(map[routerid.ID]discovery.Record{author: certificate}))
+	p.learn(maps.All(map[routerid.ID]medium.Record{author: certificate}))
 	expect("good", good, "signature: good, by the key of the author")
 	expect("forged", forged, "signature: not trusted: the signature does not match the author and content")
 	expect("unsigned", plain, "signature: not trusted: it has no signature")
@@ -117,13 +117,13 @@ func TestPolledDatabase(t *testing.T) {
 	d := &Network{host: host, lsdb: newLSDBCache(&config.Config{}, nil, nil, nil)}
 	d.lsdb.refresh, d.lan = func() { read++ }, lan.New(nil)
 	for _, c := range []struct {
-		event discovery.Event
+		event medium.Event
 		want  int
 	}{
-		{discovery.Reachable{}, 0},
-		{discovery.Polled{Err: errors.New("it does not tell")}, 1},
-		{discovery.Reachable{}, 2},
-		{discovery.Polled{}, 2},
+		{medium.Reachable{}, 0},
+		{medium.Polled{Err: errors.New("it does not tell")}, 1},
+		{medium.Reachable{}, 2},
+		{medium.Polled{}, 2},
 	} {
 		d.handleMediumEvent(t.Context(), c.event)
 		d.lsdb.poll()

@@ -5,58 +5,58 @@ import (
 	"fmt"
 	"sync"
 
-	"srr/internal/alarm"
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/discovery"
-	"srr/internal/discovery/direct"
-	"srr/internal/discovery/merge"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
+	"srr/internal/medium"
+	"srr/internal/medium/merge"
+	"srr/internal/medium/peers"
 	"srr/internal/service"
+	"srr/internal/status/alarm"
 )
 
 // bothMedia is OSPF with the peer links beside it.
 type bothMedia struct {
 	n     *Network
-	ospf  discovery.Medium
-	peers *direct.Medium
+	ospf  medium.Medium
+	peers *peers.Medium
 
 	delivering sync.Mutex // keeps the events in order. The loop must not take it, since the sink waits for the loop.
 	mu         sync.Mutex // guards merger
 	merger     *merge.Merger
 }
 
-// Set implements discovery.Medium.
-func (b *bothMedia) Set(records []discovery.Record) {
+// Set implements medium.Medium.
+func (b *bothMedia) Set(records []medium.Record) {
 	b.mu.Lock()
 	b.peers.Set(b.merger.Set(records))
 	b.mu.Unlock()
 	b.ospf.Set(records)
 }
 
-// Run implements discovery.Medium.
-func (b *bothMedia) Run(ctx context.Context, sink func(discovery.Event)) error {
+// Run implements medium.Medium.
+func (b *bothMedia) Run(ctx context.Context, sink func(medium.Event)) error {
 	var others sync.WaitGroup
 	defer others.Wait()
 	b.configure()
 	others.Go(func() {
-		_ = b.peers.Run(ctx, func(e discovery.Event) { // it retries every failure
+		_ = b.peers.Run(ctx, func(e medium.Event) { // it retries every failure
 			b.reportListener(e)
-			b.deliver(sink, func() []discovery.Event { return b.merger.FromPeers(clock.SinceBoot(), e) })
+			b.deliver(sink, func() []medium.Event { return b.merger.FromPeers(clock.SinceBoot(), e) })
 		})
 	})
 	others.Go(func() { b.tick(ctx, sink) })
-	err := b.ospf.Run(ctx, func(e discovery.Event) {
-		b.deliver(sink, func() []discovery.Event { return b.merger.FromOSPF(clock.SinceBoot(), e) })
+	err := b.ospf.Run(ctx, func(e medium.Event) {
+		b.deliver(sink, func() []medium.Event { return b.merger.FromOSPF(clock.SinceBoot(), e) })
 	})
 	if err != nil { // the peer port still serves certificates and the shared history
-		b.deliver(sink, func() []discovery.Event { return []discovery.Event{discovery.Refused{Err: err}} })
+		b.deliver(sink, func() []medium.Event { return []medium.Event{medium.Refused{Err: err}} })
 	}
 	return nil
 }
 
-func (b *bothMedia) deliver(sink func(discovery.Event), step func() []discovery.Event) {
+func (b *bothMedia) deliver(sink func(medium.Event), step func() []medium.Event) {
 	b.delivering.Lock()
 	defer b.delivering.Unlock()
 	b.mu.Lock()
@@ -71,17 +71,17 @@ func (b *bothMedia) deliver(sink func(discovery.Event), step func() []discovery.
 	}
 }
 
-func (b *bothMedia) reportListener(event discovery.Event) {
+func (b *bothMedia) reportListener(event medium.Event) {
 	switch e := event.(type) {
-	case discovery.Down:
+	case medium.Down:
 		b.n.raise(alarm.Listen, "peers", "cannot "+e.Err.Error())
-	case discovery.Up:
+	case medium.Up:
 		b.n.raise(alarm.Listen, "peers", "")
 	}
 }
 
 // configure follows the configuration and the certificates of the peers.
-func (b *bothMedia) configure() []direct.Peer {
+func (b *bothMedia) configure() []peers.Peer {
 	self, others := b.n.members()
 	var ids []routerid.ID
 	for _, p := range others {
@@ -93,7 +93,7 @@ func (b *bothMedia) configure() []direct.Peer {
 			areas = append(areas, s.Scope.Area)
 		}
 	}
-	closed := doctor.Closed(b.n.ospf.Areas())
+	closed := frrcheck.Closed(b.n.ospf.Areas())
 	b.mu.Lock()
 	b.merger.Configure(ids, areas)
 	b.merger.SetClosed(closed)
@@ -103,12 +103,12 @@ func (b *bothMedia) configure() []direct.Peer {
 }
 
 // tick runs the merger's timers, and reports the missing media.
-func (b *bothMedia) tick(ctx context.Context, sink func(discovery.Event)) {
+func (b *bothMedia) tick(ctx context.Context, sink func(medium.Event)) {
 	raised := map[string]string{}
 	for range clock.Every(ctx, subsystem.TickInterval) {
 		others := b.configure()
 		var missing map[routerid.ID]merge.Missing
-		b.deliver(sink, func() []discovery.Event {
+		b.deliver(sink, func() []medium.Event {
 			events := b.merger.Tick(clock.SinceBoot())
 			missing = b.merger.Missing(clock.SinceBoot())
 			return events
@@ -129,7 +129,7 @@ func (b *bothMedia) tick(ctx context.Context, sink func(discovery.Event)) {
 	}
 }
 
-func describeMissing(p direct.Peer, what merge.Missing) string {
+func describeMissing(p peers.Peer, what merge.Missing) string {
 	switch what {
 	case merge.LSAs:
 		return fmt.Sprintf("the state of %s arrives only over the peer link: a router does not flood opaque LSAs, or a stub area or NSSA blocks them", p.Name)

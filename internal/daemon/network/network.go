@@ -11,27 +11,27 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/checking"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/discovery"
-	"srr/internal/discovery/direct"
-	"srr/internal/discovery/merge"
-	ospfmedium "srr/internal/discovery/ospf"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor/hostcheck"
 	"srr/internal/frr/filter"
 	"srr/internal/frr/ospfapi"
 	"srr/internal/frr/vty"
+	"srr/internal/health"
 	"srr/internal/identity"
+	"srr/internal/medium"
+	"srr/internal/medium/merge"
+	ospfmedium "srr/internal/medium/ospf"
+	"srr/internal/medium/peers"
 	"srr/internal/node"
-	"srr/internal/platform"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
 	"srr/internal/routing/frr"
 	"srr/internal/routing/hostroute"
 	"srr/internal/routing/lan"
+	"srr/internal/status/alarm"
 )
 
 // Options are the dependencies of a Network.
@@ -44,9 +44,9 @@ type Options struct {
 	// Kernel replaces the host's addresses and routes; nil: netlink. The default gateway is then not probed.
 	Kernel address.Kernel
 	// NetworkCheck builds a TCP, HTTP or DNS check for one target.
-	NetworkCheck func(*config.CheckSpec, netip.AddrPort) (checking.Check, error)
+	NetworkCheck func(*config.CheckSpec, netip.AddrPort) (health.Check, error)
 	// Inspect finds out why ospfd is unreachable.
-	Inspect platform.Inspector
+	Inspect hostcheck.Inspector
 }
 
 // Network is the subsystem.
@@ -55,11 +55,11 @@ type Network struct {
 	opt  Options
 
 	// These do not change while the daemon runs.
-	medium     discovery.Medium
+	medium     medium.Medium
 	opaque     *ospfmedium.Medium // the medium or a part of it; nil if the peers are the medium
 	vty        *vty.Client
 	lsdb       *lsdbCache
-	echo       checking.EchoSockets
+	echo       health.EchoSockets
 	announcer  routing.Announcer    // the head of the chain; each passes on the addresses that are not its own
 	lan        *lan.Announcer       // ARP and NDP
 	hostRoutes *hostroute.Announcer // bgpd and ospf6d
@@ -175,7 +175,7 @@ func hasNewAddress(previous, next *config.Config) bool {
 // Reconfigured implements subsystem.Subsystem.
 func (n *Network) Reconfigured() {
 	switch m := n.medium.(type) {
-	case *direct.Medium:
+	case *peers.Medium:
 		self, others := n.members()
 		m.SetPeers(self.Address, others)
 	case *bothMedia:
@@ -195,34 +195,34 @@ func (n *Network) Run(ctx context.Context) {
 	go n.announcer.Run(ctx, func() { n.host.Do(n.opt.RouteAgain) })
 	go n.keepFilter(ctx, c.Medium)
 	go n.testLinks(ctx)
-	if err := n.medium.Run(ctx, func(e discovery.Event) { n.handleMediumEvent(ctx, e) }); err != nil && ctx.Err() == nil {
+	if err := n.medium.Run(ctx, func(e medium.Event) { n.handleMediumEvent(ctx, e) }); err != nil && ctx.Err() == nil {
 		n.host.Log.Error("the medium failed permanently", "err", err)
-		n.host.Send(node.Medium{Event: discovery.Refused{Err: err}})
+		n.host.Send(node.Medium{Event: medium.Refused{Err: err}})
 	}
 }
 
 // Flood publishes the records of this node. It is called in the loop.
-func (n *Network) Flood(records []discovery.Record) { n.medium.Set(records) }
+func (n *Network) Flood(records []medium.Record) { n.medium.Set(records) }
 
 // handleMediumEvent passes an event to the core and the announcers.
-func (n *Network) handleMediumEvent(ctx context.Context, e discovery.Event) {
+func (n *Network) handleMediumEvent(ctx context.Context, e medium.Event) {
 	n.sendMediumEvent(ctx, e)
 	switch e := e.(type) {
-	case discovery.Polled:
+	case medium.Polled:
 		n.lsdb.polling.Store(e.Err != nil)
-	case discovery.Up: // A restarted ospfd must be told again to announce our addresses.
+	case medium.Up: // A restarted ospfd must be told again to announce our addresses.
 		n.ospf.OSPFdStarted()
 		n.host.Do(n.opt.RouteAgain)
-	case discovery.Down:
+	case medium.Down:
 		n.ospf.OSPFdStopped()
-	case discovery.Reachable:
+	case medium.Reachable:
 		n.lan.Repeat()
-		if doctor.Closed(n.ospf.Areas()) { // see followAreas
+		if frrcheck.Closed(n.ospf.Areas()) { // see followAreas
 			n.host.Do(n.opt.RouteAgain)
 		}
-	case discovery.Seen:
+	case medium.Seen:
 		switch i := e.Record.Instance; {
-		case i == nil || !i.Flags.Has(discovery.OnLAN) || i.Flags.Has(discovery.Announced):
+		case i == nil || !i.Flags.Has(medium.OnLAN) || i.Flags.Has(medium.Announced):
 		case i.LAN.CoAnnounces && e.Record.Author != n.host.Config().RouterID:
 			n.lan.CoAnnounced(i.Addresses)
 		default:

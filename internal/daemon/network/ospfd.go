@@ -7,19 +7,19 @@ import (
 	"maps"
 	"time"
 
-	"srr/internal/alarm"
-	"srr/internal/alarm/tracking"
 	"srr/internal/api"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/discovery"
-	"srr/internal/discovery/merge"
-	"srr/internal/discovery/opaque"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
 	"srr/internal/frr/vty"
 	"srr/internal/journal"
+	"srr/internal/medium"
+	"srr/internal/medium/merge"
+	"srr/internal/medium/ospf/opaque"
 	"srr/internal/routing/frr"
+	"srr/internal/status/alarm"
+	"srr/internal/status/alarm/tracking"
 )
 
 // ospfConfig returns the OSPF announcer's settings, other than the addresses.
@@ -27,11 +27,11 @@ func ospfConfig(c *config.Config) frr.Config {
 	return frr.Config{MinArrival: c.Routing.MinArrival}
 }
 
-func scoped(c *config.Config) []doctor.Scoped {
-	all := make([]doctor.Scoped, len(c.Services))
+func scoped(c *config.Config) []frrcheck.Scoped {
+	all := make([]frrcheck.Scoped, len(c.Services))
 	for i := range c.Services {
 		s := &c.Services[i]
-		all[i] = doctor.Scoped{Name: s.Name, Scope: s.Scope, Address: len(c.ByOSPFd(s)) > 0, Peers: c.Peers != nil}
+		all[i] = frrcheck.Scoped{Name: s.Name, Scope: s.Scope, Address: len(c.ByOSPFd(s)) > 0, Peers: c.Peers != nil}
 	}
 	return all
 }
@@ -51,7 +51,7 @@ func CheckRouter(ctx context.Context, c *config.Config) error {
 
 // areaFaults caches why services must not start in this node's areas.
 type areaFaults struct {
-	areas     map[string]doctor.AreaKind
+	areas     map[string]frrcheck.AreaKind
 	config    *config.Config
 	outsider  bool
 	byService map[string]error
@@ -60,18 +60,18 @@ type areaFaults struct {
 // followAreas passes ospfd's areas to the medium, and returns the services that they bar.
 func (n *Network) followAreas() map[string]error {
 	f, areas, c := &n.areaFaults, n.ospf.Areas(), n.host.Config().Config
-	outsider := doctor.Closed(areas) && hasOutsider(n.host.Core().Others().Reachable())
+	outsider := frrcheck.Closed(areas) && hasOutsider(n.host.Core().Others().Reachable())
 	if len(areas) == 0 || maps.Equal(areas, f.areas) && c == f.config && outsider == f.outsider {
 		return f.byService
 	}
 	*f = areaFaults{areas, c, outsider, map[string]error{}}
 	for _, s := range scoped(c) {
 		s.Outsider = outsider
-		if err := doctor.AreaFault(areas, []doctor.Scoped{s}); err != nil {
+		if err := frrcheck.AreaFault(areas, []frrcheck.Scoped{s}); err != nil {
 			f.byService[s.Name] = err
 		}
 	}
-	if doctor.Closed(areas) {
+	if frrcheck.Closed(areas) {
 		n.opaque.SetAreaTypes(opaque.AreasClosed)
 	} else {
 		n.opaque.SetAreaTypes(opaque.AreasOpen)
@@ -83,7 +83,7 @@ func (n *Network) followAreas() map[string]error {
 }
 
 // hasOutsider reports whether ospfd lists routers, but not a member that responds over the peer link.
-func hasOutsider(reach map[routerid.ID]discovery.Reach) bool {
+func hasOutsider(reach map[routerid.ID]medium.Reach) bool {
 	sources := map[string]bool{}
 	for _, r := range reach {
 		sources[r.Source] = true

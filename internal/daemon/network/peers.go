@@ -5,20 +5,20 @@ import (
 	"path/filepath"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/base/routerid"
+	"srr/internal/base/subnet"
 	"srr/internal/config"
-	"srr/internal/discovery/direct"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
+	"srr/internal/medium/peers"
+	"srr/internal/pki/ca"
 	"srr/internal/routing/lan"
-	"srr/internal/routing/subnet"
+	"srr/internal/status/alarm"
 )
 
 // newPeers creates the links to the other nodes. They are the medium, or a second one beside OSPF.
-func (n *Network) newPeers() *direct.Medium {
+func (n *Network) newPeers() *peers.Medium {
 	authority := filepath.Join(n.host.Config().Paths.PKI, identity.DirCA)
-	o := direct.Options{
+	o := peers.Options{
 		Cluster: n.host.Config().Cluster, Heartbeat: n.host.Config().Heartbeat, Identity: n.opt.Identity, Fault: func(node, text string) { n.raise(alarm.PeerLink, node, text) }, Log: n.host.Log,
 		PKIHandler: n.opt.PeerHandler, Guests: func() bool { return n.host.Config().OptedIn || ca.Expects(authority, time.Now()) },
 		Tolerance: n.host.Config().Tolerance,
@@ -28,8 +28,8 @@ func (n *Network) newPeers() *direct.Medium {
 	o.Links = n.host.Links
 	if !n.host.Config().Direct { // OSPF tells whether this node is cut off
 		o.BesideOSPF, o.LAN = true, nil
-		o.Gateway = func(func(netip.Addr)) (direct.Gateway, error) { return noGateway{}, nil }
-		return direct.New(o)
+		o.Gateway = func(func(netip.Addr)) (peers.Gateway, error) { return noGateway{}, nil }
+		return peers.New(o)
 	}
 	own := func() netip.Addr {
 		self, _ := n.host.Config().Peer(o.Self.Name)
@@ -41,18 +41,18 @@ func (n *Network) newPeers() *direct.Medium {
 		o.HowToMove = "run srrctl node address " + o.Self.Name + "=ADDRESS here"
 	}
 	routed := n.host.Config().Routing.BGP || n.host.Config().Routing.Connected
-	o.Gateway = func(answered func(netip.Addr)) (direct.Gateway, error) {
+	o.Gateway = func(answered func(netip.Addr)) (peers.Gateway, error) {
 		if n.opt.Kernel != nil {
 			return noGateway{}, nil
 		}
 		return lan.OpenGateway(own, routed, n.lan.IsServiceAddr, answered)
 	}
-	return direct.New(o)
+	return peers.New(o)
 }
 
 // members returns this node and the other peers. Beside OSPF, router IDs come from the certificates, and a peer is left
 // out until its certificate is known.
-func (n *Network) members() (self direct.Peer, others []direct.Peer) {
+func (n *Network) members() (self peers.Peer, others []peers.Peer) {
 	c := n.host.Config().Config
 	self, others = splitPeers(c)
 	if c.Direct {
@@ -60,7 +60,7 @@ func (n *Network) members() (self direct.Peer, others []direct.Peer) {
 	}
 	self.ID = c.RouterID
 	taken := map[routerid.ID]bool{0: true, self.ID: true}
-	var known []direct.Peer
+	var known []peers.Peer
 	for _, p := range others {
 		if h := n.opt.Identity.Named(p.Name); h.Kind == identity.KindNode && !taken[h.RouterID] {
 			p.ID, taken[h.RouterID] = h.RouterID, true
@@ -71,9 +71,9 @@ func (n *Network) members() (self direct.Peer, others []direct.Peer) {
 }
 
 // splitPeers returns this node and the other peers.
-func splitPeers(c *config.Config) (self direct.Peer, others []direct.Peer) {
+func splitPeers(c *config.Config) (self peers.Peer, others []peers.Peer) {
 	for _, p := range c.Peers {
-		if peer := (direct.Peer{Name: p.Name, ID: p.RouterID(), Address: p.Address}); p.Name == c.Name {
+		if peer := (peers.Peer{Name: p.Name, ID: p.RouterID(), Address: p.Address}); p.Name == c.Name {
 			self = peer
 		} else {
 			others = append(others, peer)

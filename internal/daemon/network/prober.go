@@ -8,7 +8,7 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 )
 
@@ -44,7 +44,7 @@ type subject struct {
 	claim      uint64      // of the holder
 	every      time.Duration
 	rival      routerid.ID
-	proven     discovery.Probes // by other nodes; adopted, so that it outlasts a restart of any one srrd
+	proven     medium.Probes // by other nodes; adopted, so that it outlasts a restart of any one srrd
 }
 
 // definition identifies the probes of a service. What was proven for another one does not count.
@@ -57,19 +57,19 @@ type definition struct {
 // observed is the state of one service.
 type observed struct {
 	subject
-	current, published discovery.ProbeResults
+	current, published medium.ProbeResults
 
 	begunAt  time.Duration // of the last round; 0: none for this holder
 	inFlight bool
-	failures [2][discovery.MaxAddresses]int // consecutive, of the ping and the check of each address
-	suspect  bool                           // a probe has failed, and not yet often enough
+	failures [2][medium.MaxAddresses]int // consecutive, of the ping and the check of each address
+	suspect  bool                        // a probe has failed, and not yet often enough
 }
 
 // roundResult is the outcome of all probes of a service. One that could not be carried out is in neither set.
 type roundResult struct {
 	service    string
 	subject    subject
-	up, failed discovery.Probes
+	up, failed medium.Probes
 	took       time.Duration
 }
 
@@ -88,9 +88,9 @@ func (o *observed) follow(s subject) {
 	if !s.sameTarget(o.subject) {
 		proven := o.current.Proven
 		if s.definition != o.definition {
-			proven = discovery.Probes{}
+			proven = medium.Probes{}
 		}
-		*o = observed{published: o.published, inFlight: o.inFlight, current: discovery.ProbeResults{Claim: s.claim, Proven: proven}}
+		*o = observed{published: o.published, inFlight: o.inFlight, current: medium.ProbeResults{Claim: s.claim, Proven: proven}}
 	}
 	o.subject, o.current.Rival = s, s.rival
 	o.current.Proven = o.current.Proven.Or(s.proven)
@@ -143,7 +143,7 @@ func (t *prober) record(r roundResult) {
 }
 
 // count adds the results of one kind of probe, and reports whether a failure is still undecided.
-func count(failures *[discovery.MaxAddresses]int, weight int, up, failed discovery.AddressSet, answered, silent *discovery.AddressSet) (suspect bool) {
+func count(failures *[medium.MaxAddresses]int, weight int, up, failed medium.AddressSet, answered, silent *medium.AddressSet) (suspect bool) {
 	*answered |= up
 	*silent &^= up
 	for k := range failures {
@@ -163,7 +163,7 @@ func count(failures *[discovery.MaxAddresses]int, weight int, up, failed discove
 // ignored by all nodes, and is left alone so that a failover floods nothing more.
 func (o *observed) outdated() bool {
 	c, p := o.current, o.published
-	if c.Answered == (discovery.Probes{}) && c.Silent == (discovery.Probes{}) && c.Claim != p.Claim {
+	if c.Answered == (medium.Probes{}) && c.Silent == (medium.Probes{}) && c.Claim != p.Claim {
 		return c.Proven != p.Proven || c.Rival != p.Rival
 	}
 	return c != p
@@ -178,7 +178,7 @@ func (t *prober) changes() (inputs []node.Input) {
 		}
 	}
 	calm := func(name string) int {
-		if c := &t.services[name].current; c.Silent != (discovery.Probes{}) || c.Rival != 0 {
+		if c := &t.services[name].current; c.Silent != (medium.Probes{}) || c.Rival != 0 {
 			return 0
 		}
 		return 1

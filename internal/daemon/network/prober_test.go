@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 )
 
@@ -13,16 +13,16 @@ import (
 type witness struct {
 	*prober
 	now       time.Duration
-	published map[string]discovery.ProbeResults
+	published map[string]medium.ProbeResults
 	rounds    int
 	records   int
 }
 
 func newWitness() *witness {
-	return &witness{prober: newProber(), now: time.Second, published: map[string]discovery.ProbeResults{}}
+	return &witness{prober: newProber(), now: time.Second, published: map[string]medium.ProbeResults{}}
 }
 
-func (w *witness) run(seconds int, up, failed discovery.Probes) {
+func (w *witness) run(seconds int, up, failed medium.Probes) {
 	for range seconds {
 		for _, name := range w.due(w.now, func(string) bool { return true }) {
 			w.record(roundResult{service: name, subject: w.services[name].subject, up: up, failed: failed})
@@ -37,19 +37,19 @@ func (w *witness) run(seconds int, up, failed discovery.Probes) {
 }
 
 func (w *witness) lost(claim uint64) bool {
-	sum := discovery.ProbeResults{Claim: claim}
+	sum := medium.ProbeResults{Claim: claim}
 	sum.Add(w.published["web"])
 	return sum.Lost() != 0
 }
 
 func TestProber(t *testing.T) {
-	none, ping, check, both := discovery.Probes{}, discovery.Probes{Ping: 1}, discovery.Probes{Check: 1}, discovery.Probes{Ping: 1, Check: 1}
+	none, ping, check, both := medium.Probes{}, medium.Probes{Ping: 1}, medium.Probes{Check: 1}, medium.Probes{Ping: 1, Check: 1}
 	w := newWitness()
 	for _, step := range []struct {
 		name       string
 		claim      uint64
 		rounds     int
-		up, failed discovery.Probes
+		up, failed medium.Probes
 		lost       bool
 	}{
 		{"a firewall between the servers", 1, 30, none, both, false},
@@ -79,9 +79,9 @@ func TestProber(t *testing.T) {
 }
 
 func TestBaselineOutlastsARestart(t *testing.T) {
-	w, ping := newWitness(), discovery.Probes{Ping: 1}
+	w, ping := newWitness(), medium.Probes{Ping: 1}
 	w.setSubjects(map[string]subject{"web": {holder: 2, claim: 1, every: probeEvery, proven: ping}})
-	w.run(5, discovery.Probes{}, ping)
+	w.run(5, medium.Probes{}, ping)
 	if !w.lost(1) {
 		t.Errorf("%+v", w.published["web"])
 	}
@@ -97,12 +97,12 @@ func TestProberOfManyServices(t *testing.T) {
 		w.setSubjects(all)
 	}
 	place(subject{holder: 2, claim: 1, every: probeEvery})
-	w.run(100, discovery.Probes{Ping: 1}, discovery.Probes{})
+	w.run(100, medium.Probes{Ping: 1}, medium.Probes{})
 	if w.rounds != 100*roundsAtOnce || w.records != 1000 {
 		t.Errorf("%d rounds and %d records in 100 s", w.rounds, w.records)
 	}
 	place(subject{}) // this node takes all over
-	w.run(10, discovery.Probes{}, discovery.Probes{})
+	w.run(10, medium.Probes{}, medium.Probes{})
 	if w.records != 1000 {
 		t.Errorf("a failover has flooded %d records", w.records-1000)
 	}

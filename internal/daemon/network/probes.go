@@ -10,14 +10,14 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/routerid"
-	"srr/internal/checking"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/discovery"
+	"srr/internal/health"
+	"srr/internal/medium"
 	"srr/internal/service"
+	"srr/internal/status/alarm"
 )
 
 const (
@@ -30,11 +30,11 @@ const (
 
 // placement is where a service runs on the other reachable nodes.
 type placement struct {
-	holders  int              // that are starting, running or stopping it
-	holder   routerid.ID      // one that announces it
-	claim    uint64           // the newest of the holders
-	standbys int              // that come before this node as witnesses
-	proven   discovery.Probes // by the nodes with the same definition
+	holders  int           // that are starting, running or stopping it
+	holder   routerid.ID   // one that announces it
+	claim    uint64        // the newest of the holders
+	standbys int           // that come before this node as witnesses
+	proven   medium.Probes // by the nodes with the same definition
 }
 
 func (n *Network) placements() map[string]placement {
@@ -52,10 +52,10 @@ func (n *Network) placements() map[string]placement {
 		switch {
 		case i.State.Held():
 			p.holders, p.claim = p.holders+1, max(p.claim, i.Claim)
-			if i.State == service.Started && i.Flags.Has(discovery.Announced) {
+			if i.State == service.Started && i.Flags.Has(medium.Announced) {
 				p.holder = r.Author
 			}
-		case i.Flags&(discovery.Unreached|discovery.Leaving) != 0, i.LAN.Split != 0: // it does not probe
+		case i.Flags&(medium.Unreached|medium.Leaving) != 0, i.LAN.Split != 0: // it does not probe
 		case witnessOrder(i.Service, r.Author) < witnessOrder(i.Service, self):
 			p.standbys++
 		}
@@ -66,7 +66,7 @@ func (n *Network) placements() map[string]placement {
 
 // witnessOrder spreads the services over the standbys.
 func witnessOrder(name string, id routerid.ID) uint32 {
-	return (discovery.NameHash(name) ^ uint32(id)) * 0x9e3779b1
+	return (medium.NameHash(name) ^ uint32(id)) * 0x9e3779b1
 }
 
 // subjects returns the services with addresses, and which of them this node is to probe.
@@ -127,7 +127,7 @@ func (n *Network) stepProbes(now time.Duration) {
 	for len(t.results) > 0 {
 		r := <-t.results
 		if !outside(r.service) {
-			r.up, r.failed = discovery.Probes{}, discovery.Probes{}
+			r.up, r.failed = medium.Probes{}, medium.Probes{}
 		}
 		t.record(r)
 	}
@@ -146,7 +146,7 @@ func (n *Network) stepProbes(now time.Duration) {
 func (n *Network) probeRound(s *config.Service, r roundResult) roundResult {
 	var mu sync.Mutex
 	var running sync.WaitGroup
-	run := func(k int, c checking.Check, timeout time.Duration, up, failed *discovery.AddressSet) {
+	run := func(k int, c health.Check, timeout time.Duration, up, failed *medium.AddressSet) {
 		running.Go(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), timeout)
 			defer cancel()
@@ -162,7 +162,7 @@ func (n *Network) probeRound(s *config.Service, r roundResult) roundResult {
 		if a.IsLinkLocalUnicast() {
 			continue
 		}
-		run(k, &checking.ICMP{Target: a, Sockets: &n.echo}, pingTimeout, &r.up.Ping, &r.failed.Ping)
+		run(k, &health.ICMP{Target: a, Sockets: &n.echo}, pingTimeout, &r.up.Ping, &r.failed.Ping)
 		if !targets[k].IsValid() {
 			continue
 		}

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
-	"srr/internal/discovery/merge"
+	"srr/internal/medium"
+	"srr/internal/medium/merge"
 	"srr/internal/node"
 	"srr/internal/routing"
 	"srr/internal/routing/frr"
 	"srr/internal/service"
+	"srr/internal/status/alarm"
 )
 
 // remoteRoutes caches the addresses that other nodes serve, and the host routes to them. It is recomputed only after a
@@ -85,7 +85,7 @@ func (n *Network) remoteAddrs() (all []remoteAddr) {
 			all = append(all, remoteAddr{
 				hostRoute{r.Author, a},
 				n.protocolOf(i, a),
-				i.Flags.Has(discovery.Announced), i.Flags.Has(discovery.HandsOver),
+				i.Flags.Has(medium.Announced), i.Flags.Has(medium.HandsOver),
 			})
 		}
 	}
@@ -111,8 +111,8 @@ func (n *Network) remoteState(there map[netip.Addr][]frr.HostRoute, all []remote
 
 // protocolOf returns the protocol that announces another node's address, or "" if it is unknown. Only the configuration
 // of a service says which of its addresses are on a LAN.
-func (n *Network) protocolOf(i *discovery.Instance, a netip.Addr) routing.Protocol {
-	if !i.Flags.Has(discovery.OnLAN) {
+func (n *Network) protocolOf(i *medium.Instance, a netip.Addr) routing.Protocol {
+	if !i.Flags.Has(medium.OnLAN) {
 		return n.hostRouteWant(i.Service, a).By()
 	}
 	if s := n.host.Config().Service(i.Service); s != nil && s.Digest == i.Digest {

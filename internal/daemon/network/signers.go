@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
-	"srr/internal/discovery/signed"
+	"srr/internal/medium"
+	"srr/internal/medium/signed"
 )
 
 // signers verifies the signatures of records for display. It has its own keyring, so that queries never block the
@@ -30,7 +30,7 @@ func newSigners(a signed.Authority) *signers {
 }
 
 // learn adds the certificates among the records to the keyring. It must precede describe.
-func (p *signers) learn(records func(yield func(routerid.ID, discovery.Record) bool)) {
+func (p *signers) learn(records func(yield func(routerid.ID, medium.Record) bool)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.keyring.Stale() {

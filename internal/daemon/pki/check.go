@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 
 	"srr/internal/config"
-	"srr/internal/discovery/direct"
-	"srr/internal/discovery/signed"
 	"srr/internal/identity"
+	"srr/internal/medium/peers"
+	"srr/internal/medium/signed"
 )
 
 // Check reports whether this host's certificates suffice for a valid configuration.
@@ -29,7 +29,7 @@ func Check(c *config.Config) error {
 			filepath.Join(c.Paths.PKI, identity.FileNode), c.Name)
 	}
 	if c.Direct && !s.HasNodeCertificate() {
-		return fmt.Errorf("peers: this node has no certificate to connect to its peers (%s): %s", filepath.Join(c.Paths.PKI, identity.FileNode), direct.HowToEnrol)
+		return fmt.Errorf("peers: this node has no certificate to connect to its peers (%s): %s", filepath.Join(c.Paths.PKI, identity.FileNode), peers.HowToEnrol)
 	}
 	return CanSign(c, s)
 }

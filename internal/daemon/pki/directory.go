@@ -3,8 +3,8 @@ package pki
 import (
 	"net/netip"
 
-	"srr/internal/members"
 	"srr/internal/transport"
+	"srr/internal/transport/members"
 )
 
 // Directory lists where the members answer HTTP, including this one: the peer ports, then the vote ports, then the

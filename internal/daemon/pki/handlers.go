@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
-	"srr/internal/identity/enrol"
+	"srr/internal/pki/ca"
+	"srr/internal/pki/enrol"
 )
 
 // Handlers serve the PKI requests of other nodes, on the peer port and through the console.

@@ -11,16 +11,16 @@ import (
 	"sync/atomic"
 	"time"
 
-	"srr/internal/alarm"
-	"srr/internal/alarm/tracking"
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/identity"
-	"srr/internal/identity/certsync"
-	"srr/internal/identity/enrol"
 	"srr/internal/lease"
+	"srr/internal/pki/certsync"
+	"srr/internal/pki/enrol"
+	"srr/internal/status/alarm"
+	"srr/internal/status/alarm/tracking"
 )
 
 // PKI is the subsystem.

@@ -9,13 +9,13 @@ import (
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem/subsystemtest"
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
+	"srr/internal/pki/pkitest"
 )
 
 // TestLostCertificateIsNamed: srrctl join, the advice for a new host, refuses a host that has keys.
 func TestLostCertificateIsNamed(t *testing.T) {
 	for _, name := range []string{identity.FileCA, identity.FileNode} {
-		pki := identitytest.New(t, "main").Node("n1", 0xc0000201)
+		pki := pkitest.New(t, "main").Node("n1", 0xc0000201)
 		file := filepath.Join(t.TempDir(), "srr.yaml")
 		text := "cluster: main\nnode: {name: n1}\npeers: {n1: 192.0.2.1, n2: 192.0.2.2}\npaths: {pki: " + pki + "}\n"
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

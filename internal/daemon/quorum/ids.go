@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"srr/internal/config"
-	"srr/internal/enforcer"
+	"srr/internal/fencing/enforcer"
 	"srr/internal/lease"
 	"srr/internal/lease/driver"
 	"srr/internal/node"

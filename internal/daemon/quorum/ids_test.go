@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"srr/internal/config"
-	"srr/internal/enforcer"
+	"srr/internal/fencing/enforcer"
 	"srr/internal/lease"
 	"srr/internal/node"
 	"srr/internal/service"

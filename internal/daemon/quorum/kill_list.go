@@ -8,7 +8,7 @@ import (
 
 	"srr/internal/base/cgroup"
 	"srr/internal/config"
-	"srr/internal/enforcer"
+	"srr/internal/fencing/enforcer"
 	"srr/internal/lease"
 	"srr/internal/lease/driver"
 	"srr/internal/service"

@@ -13,15 +13,15 @@ import (
 	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/enforcer"
+	"srr/internal/fencing/enforcer"
+	"srr/internal/fencing/watchdog"
 	"srr/internal/journal"
 	"srr/internal/lease"
 	"srr/internal/lease/driver"
 	"srr/internal/lease/votes"
-	"srr/internal/lease/witness"
 	"srr/internal/node"
 	"srr/internal/service"
-	"srr/internal/watchdog"
+	"srr/internal/witness"
 )
 
 // leases runs the lease driver in a goroutine of its own, so that a thousand leases cost the loop nothing.

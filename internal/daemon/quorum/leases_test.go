@@ -11,7 +11,7 @@ import (
 	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem/subsystemtest"
-	"srr/internal/enforcer"
+	"srr/internal/fencing/enforcer"
 	"srr/internal/lease"
 	"srr/internal/lease/driver"
 )

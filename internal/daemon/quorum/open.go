@@ -9,10 +9,10 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/config"
-	"srr/internal/enforcer"
+	"srr/internal/fencing/enforcer"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
-	"srr/internal/lease/witness"
+	"srr/internal/witness"
 )
 
 // The voter and the leases are opened at the start, or after the first reload that calls for them. Then they stay

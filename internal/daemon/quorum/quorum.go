@@ -16,14 +16,14 @@ import (
 	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/enforcer"
+	"srr/internal/fencing/enforcer"
+	"srr/internal/fencing/watchdog"
 	"srr/internal/identity"
 	"srr/internal/journal"
 	"srr/internal/lease"
 	"srr/internal/lease/storagewitness"
 	"srr/internal/node"
 	"srr/internal/service"
-	"srr/internal/watchdog"
 )
 
 // Enforcer is the part of enforcer.Client that this package uses.

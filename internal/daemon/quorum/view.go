@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/lease"
 	"srr/internal/service"
+	"srr/internal/status/diagnosis"
 	"srr/sim/whatif"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/discovery"
 	"srr/internal/lease"
+	"srr/internal/medium"
 )
 
 // pairStatus is the part of a status that concerns two servers with a storage witness.
@@ -76,10 +76,10 @@ func confirmedByServers(set *lease.Set, s *api.Snapshot) bool {
 	}
 	for _, server := range set.Hosts() {
 		n := s.NodeNamed(server.Node)
-		if n == nil || n.State != api.NodeUp || s.At.Sub(n.ConfirmedAt) > discovery.StaleAfter {
+		if n == nil || n.State != api.NodeUp || s.At.Sub(n.ConfirmedAt) > medium.StaleAfter {
 			return false
 		}
-		if !slices.Contains(n.Evidence.Usable, discovery.NameHash(set.Storage.Node)) {
+		if !slices.Contains(n.Evidence.Usable, medium.NameHash(set.Storage.Node)) {
 			return false
 		}
 	}

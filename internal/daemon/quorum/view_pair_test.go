@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/discovery"
 	"srr/internal/lease"
+	"srr/internal/medium"
 )
 
 // healthyPair is the status of a server with a storage witness. Its voters are lun, n1 and n2.
@@ -94,7 +94,7 @@ func TestConfirmedByServers(t *testing.T) {
 		s := &api.Snapshot{At: time.Unix(1e9, 0)}
 		for _, server := range []string{"n1", "n2"} {
 			n := api.Node{Name: server, State: api.NodeUp, ConfirmedAt: s.At}
-			n.Evidence.Usable = []uint32{discovery.NameHash("lun")}
+			n.Evidence.Usable = []uint32{medium.NameHash("lun")}
 			s.Nodes = append(s.Nodes, n)
 		}
 		change(&s.Nodes[1])

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"srr/internal/config"
-	"srr/internal/watchdog"
+	"srr/internal/fencing/watchdog"
 )
 
 // checkWatchdog rejects a reload that turns the watchdog on while a shorter lease than the file's is in force.

@@ -6,8 +6,8 @@ import (
 
 	"srr/internal/base/atomicfile"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/fencing/watchdog/device"
 	"srr/internal/journal"
-	"srr/internal/watchdog/device"
 )
 
 // resetFile is in paths.state. It has the ID of the last boot whose watchdog reset is in the history.

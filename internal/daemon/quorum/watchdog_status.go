@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
+	"srr/internal/fencing/watchdog"
 	"srr/internal/node"
-	"srr/internal/watchdog"
+	"srr/internal/status/alarm"
 )
 
 // expiryShown is how long the alarm about an observed expiry lasts.
@@ -114,13 +114,13 @@ func strictStorage(services []config.Service) (names []string) {
 }
 
 // watchdogFindings describes the device. The alarms about unguarded storage are among strictFindings.
-func watchdogFindings(q *api.Quorum) []doctor.Finding {
+func watchdogFindings(q *api.Quorum) []frrcheck.Finding {
 	if q == nil || q.Watchdog == nil {
 		return nil
 	}
-	f := doctor.Finding{Name: "watchdog", Level: doctor.OK, Is: q.Watchdog.Summary()}
+	f := frrcheck.Finding{Name: "watchdog", Level: frrcheck.OK, Is: q.Watchdog.Summary()}
 	if q.Watchdog.Fault != "" {
-		f.Level, f.Want, f.Gain = doctor.Fail, "a working watchdog device", "this node can run strict services"
+		f.Level, f.Want, f.Gain = frrcheck.Fail, "a working watchdog device", "this node can run strict services"
 	}
-	return []doctor.Finding{f}
+	return []frrcheck.Finding{f}
 }

@@ -8,8 +8,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/frr/doctor"
-	"srr/internal/watchdog"
+	"srr/internal/doctor/frrcheck"
+	"srr/internal/fencing/watchdog"
 )
 
 func TestStrictStorage(t *testing.T) {
@@ -45,7 +45,7 @@ func TestExpiriesAddUp(t *testing.T) {
 }
 
 func TestWatchdogFindings(t *testing.T) {
-	for fault, want := range map[string]doctor.Level{"": doctor.OK, "it is busy": doctor.Fail} {
+	for fault, want := range map[string]frrcheck.Level{"": frrcheck.OK, "it is busy": frrcheck.Fail} {
 		got := watchdogFindings(&api.Quorum{Watchdog: &api.Watchdog{Mode: "required", Fault: fault}})
 		if len(got) != 1 || got[0].Level != want || !strings.Contains(got[0].Is, fault) {
 			t.Errorf("%q: %+v", fault, got)

@@ -7,7 +7,7 @@ import (
 	"srr/internal/agent"
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -55,8 +55,8 @@ func neverStarts(s *api.Snapshot, i *api.Instance) bool {
 
 // Share implements agent.Cluster.
 func (c cluster) Share(name, attributes string) error {
-	if len(attributes) > discovery.MaxAttributes {
-		return fmt.Errorf("the attributes of all nodes take %d bytes, but a record holds only %d: configure the service on fewer nodes", len(attributes), discovery.MaxAttributes)
+	if len(attributes) > medium.MaxAttributes {
+		return fmt.Errorf("the attributes of all nodes take %d bytes, but a record holds only %d: configure the service on fewer nodes", len(attributes), medium.MaxAttributes)
 	}
 	c.host.Send(node.Attributes{Service: name, Data: attributes})
 	return nil

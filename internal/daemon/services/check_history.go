@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"srr/internal/api"
-	"srr/internal/checking"
+	"srr/internal/health"
 )
 
 // maxCheckRuns is how many runs of equal results are kept of each service.
@@ -19,7 +19,7 @@ type checkHistory struct {
 	of map[string][]api.CheckRun // oldest first
 }
 
-func (c *checkHistory) keep(r checking.Report) {
+func (c *checkHistory) keep(r health.Report) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.of == nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/checking"
+	"srr/internal/health"
 	"srr/internal/service"
 )
 
@@ -13,9 +13,9 @@ import (
 func TestCheckRuns(t *testing.T) {
 	var c checkHistory
 	at := time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
-	say := func(health service.Health, text string, took time.Duration) {
+	say := func(result service.Health, text string, took time.Duration) {
 		at = at.Add(time.Second)
-		c.keep(checking.Report{Service: "web", Health: health, Text: text, At: at, Took: took})
+		c.keep(health.Report{Service: "web", Health: result, Text: text, At: at, Took: took})
 	}
 	say(service.Up, "200", 3*time.Millisecond)
 	say(service.Up, "200", 5*time.Millisecond)

@@ -14,9 +14,9 @@ import (
 	"srr/internal/agent"
 	"srr/internal/agent/process"
 	"srr/internal/base/safepath"
-	"srr/internal/checking"
-	"srr/internal/checking/dnscheck"
 	"srr/internal/config"
+	"srr/internal/health"
+	"srr/internal/health/dnscheck"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -31,11 +31,11 @@ func (sv *Services) Check(o *node.Output) {
 		sv.applied.watch = o.Watch
 		sv.runner.Watch(o.Watch)
 	}
-	wanted := make(map[string]checking.Config, len(o.Checks))
+	wanted := make(map[string]health.Config, len(o.Checks))
 	for name, w := range o.Checks {
 		if c := sv.checkers.byName[name]; c != nil {
 			s := sv.host.Config().Service(name)
-			wanted[name] = checking.Config{
+			wanted[name] = health.Config{
 				Check: c, Interval: checkEvery(s, w.Every), Timeout: s.Check.Timeout,
 				Thresholds: service.Thresholds{Fall: s.Check.Fall, Rise: s.Check.Rise, Leader: s.Check.Leader, Tolerance: sv.tolerance},
 			}
@@ -61,9 +61,9 @@ func checkEvery(s *config.Service, every time.Duration) time.Duration {
 
 // checkerSet is the checks of one configuration.
 type checkerSet struct {
-	byName map[string]checking.Check
-	specs  map[string]string                   // the definition of each check
-	added  map[target]*checking.AddressHistory // see checking.NewAddress
+	byName map[string]health.Check
+	specs  map[string]string                 // the definition of each check
+	added  map[target]*health.AddressHistory // see health.NewAddress
 }
 
 // target is an address and port at which a service is checked.
@@ -75,9 +75,9 @@ type target struct {
 // prepareCheckers creates the checks of all services without committing them. A check with an unchanged definition is
 // reused, because the scheduler identifies checks by pointer.
 func (sv *Services) prepareCheckers(services []config.Service, agents agentSet) (checkerSet, error) {
-	next := checkerSet{map[string]checking.Check{}, map[string]string{}, map[target]*checking.AddressHistory{}}
+	next := checkerSet{map[string]health.Check{}, map[string]string{}, map[target]*health.AddressHistory{}}
 	maps.Copy(next.added, sv.checkers.added)
-	maps.DeleteFunc(next.added, func(t target, _ *checking.AddressHistory) bool {
+	maps.DeleteFunc(next.added, func(t target, _ *health.AddressHistory) bool {
 		requested := slices.ContainsFunc(services, func(s config.Service) bool { return s.Name == t.service && slices.Contains(s.Check.Targets, t.at) })
 		return !requested || sv.host.Inactive(t.service)
 	})
@@ -102,22 +102,22 @@ func (sv *Services) prepareCheckers(services []config.Service, agents agentSet) 
 	return next, nil
 }
 
-func (sv *Services) makeChecker(s *config.Service, own agent.Agent, added map[target]*checking.AddressHistory) (checking.Check, error) {
+func (sv *Services) makeChecker(s *config.Service, own agent.Agent, added map[target]*health.AddressHistory) (health.Check, error) {
 	c := &s.Check
 	switch c.Kind {
 	case config.CheckNone:
 		return nil, nil
 	case config.CheckPrimitive:
-		return &checking.Primitive{Caller: own, Request: sv.checkRequest(s)}, nil
+		return &health.Primitive{Caller: own, Request: sv.checkRequest(s)}, nil
 	case config.CheckCommand:
 		host, err := process.New(sv.opt.Processes, s.Name, "")
 		if err != nil {
 			return nil, err
 		}
 		bound := process.Bound{Service: host, Command: process.Command{Argv: c.Command, Recall75: true}}
-		return &checking.Primitive{Caller: command{bound, safepath.NewChecker(safepath.Program, c.Command[0])}, Request: sv.checkRequest(s)}, nil
+		return &health.Primitive{Caller: command{bound, safepath.NewChecker(safepath.Program, c.Command[0])}, Request: sv.checkRequest(s)}, nil
 	}
-	all := &checking.All{}
+	all := &health.All{}
 	for _, t := range c.Targets {
 		one, err := sv.networkCheck(c, t)
 		if err != nil {
@@ -125,10 +125,10 @@ func (sv *Services) makeChecker(s *config.Service, own agent.Agent, added map[ta
 		}
 		key := target{s.Name, t}
 		if sv.addedWhileActive(s, t.Addr()) {
-			added[key] = new(checking.AddressHistory)
+			added[key] = new(health.AddressHistory)
 		}
 		if history := added[key]; history != nil {
-			all.Checks = slices.Insert(all.Checks, 0, checking.Check(&checking.NewAddress{Of: one, History: history})) // its text is shown first
+			all.Checks = slices.Insert(all.Checks, 0, health.Check(&health.NewAddress{Of: one, History: history})) // its text is shown first
 			continue
 		}
 		all.Checks = append(all.Checks, one)
@@ -151,7 +151,7 @@ type command struct {
 	pathCheck *safepath.Checker
 }
 
-// Call implements checking.Caller.
+// Call implements health.Caller.
 func (c command) Call(ctx context.Context, req agent.Request) service.Result {
 	if err := c.pathCheck.Check(ctx, req.Timeout); err != nil {
 		return process.CannotRun(err)
@@ -169,18 +169,18 @@ func (sv *Services) checkRequest(s *config.Service) func() agent.Request {
 	}
 }
 
-func (sv *Services) networkCheck(c *config.CheckSpec, t netip.AddrPort) (checking.Check, error) {
+func (sv *Services) networkCheck(c *config.CheckSpec, t netip.AddrPort) (health.Check, error) {
 	if c.Kind == config.CheckICMP {
-		return &checking.ICMP{Target: t.Addr(), Sockets: &sv.echo}, nil
+		return &health.ICMP{Target: t.Addr(), Sockets: &sv.echo}, nil
 	}
 	return NetworkCheck(c, t)
 }
 
 // NetworkCheck builds a TCP, HTTP or DNS check for one target.
-func NetworkCheck(c *config.CheckSpec, t netip.AddrPort) (checking.Check, error) {
+func NetworkCheck(c *config.CheckSpec, t netip.AddrPort) (health.Check, error) {
 	switch c.Kind {
 	case config.CheckTCP:
-		return &checking.TCP{Target: t.String()}, nil
+		return &health.TCP{Target: t.String()}, nil
 	case config.CheckDNS:
 		return &dnscheck.Check{Server: t.String(), Name: c.DNS.Name, Type: c.DNS.Type, Expect: c.DNS.Expect}, nil
 	case config.CheckHTTP:
@@ -189,17 +189,17 @@ func NetworkCheck(c *config.CheckSpec, t netip.AddrPort) (checking.Check, error)
 	return nil, fmt.Errorf("unknown kind %q", c.Kind)
 }
 
-func httpCheck(h *config.HTTPSpec, t netip.AddrPort) (checking.Check, error) {
+func httpCheck(h *config.HTTPSpec, t netip.AddrPort) (health.Check, error) {
 	scheme := "http"
 	if h.TLS {
 		scheme = "https"
 	}
-	c := &checking.HTTP{
+	c := &health.HTTP{
 		URL:  scheme + "://" + net.JoinHostPort(t.Addr().String(), strconv.Itoa(int(t.Port()))) + h.Path,
 		Host: h.Host, Insecure: h.SkipVerify, Follow: h.Follow,
 	}
 	if h.StatusMin != 0 {
-		c.Status = []checking.StatusRange{{From: h.StatusMin, To: h.StatusMax}}
+		c.Status = []health.StatusRange{{From: h.StatusMin, To: h.StatusMax}}
 	}
 	if h.Body != "" {
 		re, err := regexp.Compile(h.Body)
@@ -212,7 +212,7 @@ func httpCheck(h *config.HTTPSpec, t netip.AddrPort) (checking.Check, error) {
 }
 
 // handleCheckReport passes the result of a check to the loop.
-func (sv *Services) handleCheckReport(r checking.Report) {
+func (sv *Services) handleCheckReport(r health.Report) {
 	sv.history.keep(r)
 	if r.Tolerated {
 		return

@@ -10,7 +10,7 @@ import (
 	"srr/internal/agent"
 	"srr/internal/base/clock"
 	"srr/internal/config"
-	"srr/internal/dnsupdate"
+	"srr/internal/routing/dnsupdate"
 	"srr/internal/service"
 )
 

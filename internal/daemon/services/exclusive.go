@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"srr/internal/agent"
-	"srr/internal/checking"
 	"srr/internal/config"
+	"srr/internal/health"
 	"srr/internal/service"
 )
 
@@ -24,7 +24,7 @@ import (
 type exclusive struct {
 	agent.Agent
 	resource bool
-	check    checking.Check
+	check    health.Check
 	checkID  string        // identifies the check; see checkID
 	timeout  time.Duration // of the check
 	marker   string        // path of a file with the ID of the check that has reported down before a start

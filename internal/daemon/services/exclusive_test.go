@@ -13,8 +13,8 @@ import (
 	"srr/internal/agent/executable"
 	"srr/internal/agent/kinds"
 	"srr/internal/agent/process"
-	"srr/internal/checking"
 	"srr/internal/config"
+	"srr/internal/health"
 	"srr/internal/service"
 )
 
@@ -59,9 +59,9 @@ func TestStopIsNotVerifiedAgainstTheCheck(t *testing.T) {
 		}
 		services := []config.Service{{Spec: c.spec, Agent: kinds.Spec{Kind: "exec"}}}
 		services[0].Check = config.CheckSpec{Kind: config.CheckPrimitive, Timeout: 20 * time.Second}
-		check := &checking.Primitive{Caller: a, Request: func() agent.Request { return agent.Request{Service: "engine"} }}
+		check := &health.Primitive{Caller: a, Request: func() agent.Request { return agent.Request{Service: "engine"} }}
 		called := agentsToCall(services, agentSet{byName: map[string]agent.Agent{"engine": a}},
-			checkerSet{byName: map[string]checking.Check{"engine": check}}, dir)["engine"]
+			checkerSet{byName: map[string]health.Check{"engine": check}}, dir)["engine"]
 		call := func(p service.Primitive) service.Result {
 			return called.Call(context.Background(), agent.Request{Service: "engine", Primitive: p, Timeout: 20 * time.Second})
 		}
@@ -94,15 +94,15 @@ func TestOtherCheckProvesNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	call := func(checked config.CheckSpec, c checking.Check, p service.Primitive) service.Result {
+	call := func(checked config.CheckSpec, c health.Check, p service.Primitive) service.Result {
 		checked.Timeout = 20 * time.Second
 		services := []config.Service{{Spec: service.Spec{Name: name}, Agent: kinds.Spec{Kind: "exec"}, Check: checked}}
-		return agentsToCall(services, agentSet{byName: map[string]agent.Agent{name: a}}, checkerSet{byName: map[string]checking.Check{name: c}}, dir)[name].
+		return agentsToCall(services, agentSet{byName: map[string]agent.Agent{name: a}}, checkerSet{byName: map[string]health.Check{name: c}}, dir)[name].
 			Call(context.Background(), agent.Request{Service: name, Primitive: p, Timeout: 20 * time.Second})
 	}
-	own := &checking.Primitive{Caller: a, Request: func() agent.Request { return agent.Request{Service: name} }}
+	own := &health.Primitive{Caller: a, Request: func() agent.Request { return agent.Request{Service: name} }}
 	call(config.CheckSpec{Kind: config.CheckPrimitive}, own, service.Start)
-	if res := call(config.CheckSpec{Kind: config.CheckCommand, Command: []string{"/bin/true"}}, fixedCheck(checking.Upf("as ever")), service.Stop); !res.Verified {
+	if res := call(config.CheckSpec{Kind: config.CheckCommand, Command: []string{"/bin/true"}}, fixedCheck(health.Upf("as ever")), service.Stop); !res.Verified {
 		t.Errorf("%+v", res)
 	}
 }

@@ -9,11 +9,11 @@ import (
 	"srr/internal/agent/preflight"
 	"srr/internal/agent/process"
 	"srr/internal/base/safepath"
+	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/node"
 	"srr/internal/routing"
 	"srr/internal/routing/lan"
-	"srr/internal/routing/subnet"
 	"srr/internal/service"
 )
 

@@ -15,14 +15,14 @@ import (
 	"srr/internal/agent/preflight"
 	"srr/internal/agent/process"
 	"srr/internal/agent/systemd"
-	"srr/internal/checking"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/dnsupdate"
+	"srr/internal/doctor/hostcheck"
+	"srr/internal/health"
 	"srr/internal/mirror/server"
 	"srr/internal/node"
 	"srr/internal/notify/hooks"
-	"srr/internal/platform"
+	"srr/internal/routing/dnsupdate"
 	"srr/internal/service"
 )
 
@@ -51,7 +51,7 @@ type Options struct {
 	Mirrors   *server.Client
 	Addresses Addresses
 	Leases    Leases
-	Platform  platform.Facts
+	Platform  hostcheck.Facts
 }
 
 // Services is the subsystem.
@@ -63,8 +63,8 @@ type Services struct {
 	// These are safe in any goroutine.
 	agents    atomic.Pointer[agentSet]
 	runner    *agent.Runner
-	checks    *checking.Scheduler
-	echo      checking.EchoSockets
+	checks    *health.Scheduler
+	echo      health.EchoSockets
 	preflight *preflight.Runner
 	probes    *probes
 	results   results
@@ -97,10 +97,10 @@ func New(host subsystem.Host, opt Options) *Services {
 	sv.agents.Store(&agentSet{})
 	sv.runner = agent.NewRunner(func(name string) agent.Agent { return sv.agents.Load().called[name] }, sv.handleAgentEvent)
 	sv.probes = newProbes(func(name string) agent.Agent { return sv.agents.Load().byName[name] }, host.Send, sv.tolerance)
-	sv.checks = checking.NewScheduler(host.Seed, sv.handleCheckReport)
+	sv.checks = health.NewScheduler(host.Seed, sv.handleCheckReport)
 	sv.boot = bootWatch{root: "/", own: systemd.DaemonUnit(), changed: make(chan struct{}, 1)}
 	sv.weights.offsets = map[string]int{}
-	sv.weights.scheduler = checking.NewScheduler(host.Seed, func(r checking.Report) { host.Do(func() { sv.handleWeightReport(r) }) })
+	sv.weights.scheduler = health.NewScheduler(host.Seed, func(r health.Report) { host.Do(func() { sv.handleWeightReport(r) }) })
 	sv.hooks.verdicts = map[string]service.Health{}
 	sv.hooks.runner = &hooks.Runner{
 		Dir: filepath.Join(host.Config().Paths.Run, "hooks"), Boot: fmt.Sprintf("%x", host.Boot), Groups: opt.Processes.Groups, Log: host.Log,

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
 	"srr/internal/base/clock"
 	"srr/internal/config"
-	"srr/internal/daemon/status"
 	"srr/internal/journal"
 	"srr/internal/node"
 	"srr/internal/service"
+	"srr/internal/status"
+	"srr/internal/status/diagnosis"
 )
 
 // startTiming measures the phases of each start on this node: from the loss of the previous holder, if that is the

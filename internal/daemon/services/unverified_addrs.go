@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/checking"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/health"
 	"srr/internal/service"
+	"srr/internal/status/alarm"
 )
 
 // unverifiedAddrs are addresses that were added to a running service, and have not passed a health check yet.
@@ -80,8 +80,8 @@ func (sv *Services) noteSaved(service, text string) {
 
 // loadUnverified returns the addresses that the previous srrd has saved in this boot, and those that were configured
 // since. The latter are recognized by being absent while others of the service are present.
-func (sv *Services) loadUnverified(services []config.Service) map[target]*checking.AddressHistory {
-	added := map[target]*checking.AddressHistory{}
+func (sv *Services) loadUnverified(services []config.Service) map[target]*health.AddressHistory {
+	added := map[target]*health.AddressHistory{}
 	present, _ := sv.opt.Addresses.Present() // Probe logs the error
 	for i := range services {
 		s := &services[i]
@@ -94,7 +94,7 @@ func (sv *Services) loadUnverified(services []config.Service) map[target]*checki
 		for _, at := range s.Check.Targets {
 			came := len(there) > 0 && slices.Contains(s.Addresses, at.Addr()) && !slices.Contains(there, at.Addr())
 			if came || slices.Contains(noted, at.String()) {
-				added[target{s.Name, at}] = new(checking.AddressHistory)
+				added[target{s.Name, at}] = new(health.AddressHistory)
 			}
 		}
 	}

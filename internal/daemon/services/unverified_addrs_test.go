@@ -9,10 +9,10 @@ import (
 
 	"srr/internal/agent/process"
 	"srr/internal/agent/systemd"
-	"srr/internal/checking"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/daemon/subsystem/subsystemtest"
+	"srr/internal/health"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -61,9 +61,9 @@ func TestSilentNewAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, want := range []string{"", "web: nothing answers at a new address: 10.1.0.2", ""} {
-		check := checking.NewAddress{Of: fixedCheck(checking.Downf("refused")), History: sv.checkers.added[added]}
+		check := health.NewAddress{Of: fixedCheck(health.Downf("refused")), History: sv.checkers.added[added]}
 		if i == 2 {
-			check.Of = fixedCheck(checking.Upf("connected"))
+			check.Of = fixedCheck(health.Upf("connected"))
 		}
 		check.Check(t.Context())
 		sv.Tick(0)
@@ -105,6 +105,6 @@ func TestAddressAddedWhileAway(t *testing.T) {
 }
 
 // fixedCheck is a check with a constant result.
-type fixedCheck checking.Result
+type fixedCheck health.Result
 
-func (s fixedCheck) Check(context.Context) checking.Result { return checking.Result(s) }
+func (s fixedCheck) Check(context.Context) health.Result { return health.Result(s) }

@@ -6,16 +6,16 @@ import (
 
 	"srr/internal/agent/process"
 	"srr/internal/base/safepath"
-	"srr/internal/checking"
-	"srr/internal/checking/weights"
 	"srr/internal/config"
+	"srr/internal/health"
+	"srr/internal/health/weights"
 	"srr/internal/node"
 	"srr/internal/service"
 )
 
 // weightState runs the probes of all weights, regardless of the state of their services. The loop owns it.
 type weightState struct {
-	scheduler *checking.Scheduler
+	scheduler *health.Scheduler
 	probes    map[string]*weights.Probe // by the name of their job: the service, a space, and the definition
 	byService map[string][]*weights.Probe
 	offsets   map[string]int // as last reported to the core
@@ -24,7 +24,7 @@ type weightState struct {
 // configureWeights applies the configuration. An unchanged weight keeps its result.
 func (sv *Services) configureWeights() {
 	w := &sv.weights
-	old, jobs := w.probes, map[string]checking.Config{}
+	old, jobs := w.probes, map[string]health.Config{}
 	w.probes, w.byService = map[string]*weights.Probe{}, map[string][]*weights.Probe{}
 	for _, s := range sv.host.Config().ByPriority {
 		for _, c := range s.Weights {
@@ -35,7 +35,7 @@ func (sv *Services) configureWeights() {
 			}
 			p := w.probes[job]
 			w.byService[s.Name] = append(w.byService[s.Name], p)
-			jobs[job] = checking.Config{
+			jobs[job] = health.Config{
 				Check: p.Check, Interval: c.Interval, Timeout: c.Timeout,
 				Thresholds: service.Thresholds{Fall: c.Fall, Rise: c.Rise, Tolerance: sv.tolerance},
 			}
@@ -54,7 +54,7 @@ func (sv *Services) configureWeights() {
 	}
 }
 
-func (sv *Services) weightCheck(s *config.Service, c config.Weight) checking.Check {
+func (sv *Services) weightCheck(s *config.Service, c config.Weight) health.Check {
 	if c.File != "" {
 		return &weights.File{Path: c.File}
 	}
@@ -64,11 +64,11 @@ func (sv *Services) weightCheck(s *config.Service, c config.Weight) checking.Che
 		return &weights.File{}
 	}
 	bound := process.Bound{Service: host, Command: process.Command{Argv: c.Command}}
-	return &weights.Command{Of: &checking.Primitive{Caller: command{bound, safepath.NewChecker(safepath.Program, c.Command[0])}, Request: sv.checkRequest(s)}}
+	return &weights.Command{Of: &health.Primitive{Caller: command{bound, safepath.NewChecker(safepath.Program, c.Command[0])}, Request: sv.checkRequest(s)}}
 }
 
 // handleWeightReport processes the result of a probe, and notifies the core if the sum has changed.
-func (sv *Services) handleWeightReport(r checking.Report) {
+func (sv *Services) handleWeightReport(r health.Report) {
 	w := &sv.weights
 	p := w.probes[r.Service]
 	if p == nil {

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config/document"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // config rename and the node commands edit definitions. An operator's file, or an earlier revision, lacks these edits.
@@ -21,7 +21,7 @@ type succession struct {
 }
 
 // trusts returns the trusts on this member's branch, the oldest first.
-func trusts(v *cluster.View) (all []*history.Trust) {
+func trusts(v *sharedconfig.View) (all []*history.Trust) {
 	for _, e := range v.Head().Branch(nil) {
 		if e.Trust != nil {
 			all = append(all, e.Trust)
@@ -41,7 +41,7 @@ func plannedSuccessor(t *history.Trust, name string) string {
 }
 
 // successions returns the departures in their order, except those of a name that is in use again.
-func successions(v *cluster.View) (all []succession) {
+func successions(v *sharedconfig.View) (all []succession) {
 	past := trusts(v)
 	for i := 1; i < len(past); i++ {
 		was, is := past[i-1], past[i]
@@ -99,13 +99,13 @@ func followSuccessions(all []succession, text string) (_ string, notes []string)
 // adaptation edits the documents of a change.
 type adaptation struct {
 	*situation
-	view    *cluster.View
+	view    *sharedconfig.View
 	current catalog
 	docs    map[string]string // an empty text removes one
 	notes   map[string]bool
 }
 
-func newAdaptation(v *cluster.View, x *situation, docs map[string]string) *adaptation {
+func newAdaptation(v *sharedconfig.View, x *situation, docs map[string]string) *adaptation {
 	return &adaptation{situation: x, view: v, current: x.inspector.catalog(x.docs), docs: docs, notes: map[string]bool{}}
 }
 

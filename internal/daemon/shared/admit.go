@@ -11,12 +11,12 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/clock"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
-	"srr/internal/cluster/setup"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
 	"srr/internal/lease"
+	"srr/internal/pki/ca"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
+	"srr/internal/sharedconfig/setup"
 )
 
 // Admit implements enrol.Admit. In a shared cluster it commits the keys of a vacancy, and refuses anything else.
@@ -33,15 +33,15 @@ func (s *Shared) Admit(ctx context.Context, n ca.Node, pin identity.Pin) (welcom
 		return nil, errors.New("this server was removed from the cluster meanwhile")
 	}
 	return json.Marshal(setup.Welcome{
-		File: s.mainFile(t, t.Member(pin.Name)), Pins: cluster.Pins(t, v.Revoked()), CAs: cluster.CAs(t),
-		Anchor: cluster.Anchor{Root: v.Entries()[0].ID, Head: r.Revision.ID}, Address: t.Member(pin.Name).Address().Addr(),
+		File: s.mainFile(t, t.Member(pin.Name)), Pins: sharedconfig.Pins(t, v.Revoked()), CAs: sharedconfig.CAs(t),
+		Anchor: sharedconfig.Anchor{Root: v.Entries()[0].ID, Head: r.Revision.ID}, Address: t.Member(pin.Name).Address().Addr(),
 	})
 }
 
 // admitWait is how long an admission waits for a majority. A server that has just joined counts, but may not run yet.
 const admitWait = 20 * time.Second
 
-func (s *Shared) commitAdmission(ctx context.Context, joined *history.Member) (*cluster.Result, error) {
+func (s *Shared) commitAdmission(ctx context.Context, joined *history.Member) (*sharedconfig.Result, error) {
 	for end := clock.SinceBoot() + admitWait; ; {
 		r, err := s.commitOwn(ctx, func(x *situation) (*plan, error) {
 			p, err := x.planAdmit(joined)
@@ -71,7 +71,7 @@ type revocations struct {
 }
 
 // observeRevocations starts the wait of each vacancy that reuses a name.
-func (s *Shared) observeRevocations(ctx context.Context, v *cluster.View) {
+func (s *Shared) observeRevocations(ctx context.Context, v *sharedconfig.View) {
 	for _, m := range v.Trust.Members {
 		if m.Vacant() {
 			s.reuseWait(ctx, v, m.Name)
@@ -81,7 +81,7 @@ func (s *Shared) observeRevocations(ctx context.Context, v *cluster.View) {
 
 // reuseWait says why no host may take a name yet; empty if one may. Voters know a lease holder by its name, so the
 // leases of the former host must have expired.
-func (s *Shared) reuseWait(ctx context.Context, v *cluster.View, name string) string {
+func (s *Shared) reuseWait(ctx context.Context, v *sharedconfig.View, name string) string {
 	var revocation *history.Entry
 	for _, e := range v.Entries() {
 		if slices.ContainsFunc(e.Revoked, func(m history.Member) bool { return m.Name == name }) {
@@ -93,7 +93,7 @@ func (s *Shared) reuseWait(ctx context.Context, v *cluster.View, name string) st
 	if revocation == nil || len(voters) == 0 || !x.needsLeases() {
 		return ""
 	}
-	informed := slices.DeleteFunc(s.statuses(), func(m cluster.Status) bool {
+	informed := slices.DeleteFunc(s.statuses(), func(m sharedconfig.Status) bool {
 		return !slices.Contains(voters, m.Name) || !v.Descends(m.Head, revocation.ID)
 	})
 	r, now := &s.revocations, clock.SinceBoot()

@@ -4,8 +4,8 @@ import (
 	"iter"
 	"slices"
 
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // A server that misses a change goes on with its old definitions. That is dangerous if it then runs a service without the
@@ -68,7 +68,7 @@ func disagrees(old, next catalog, ids []string, server string) bool {
 
 // oldestInForce returns the earliest revision that an absent server may have in force. Applied is what it has last
 // reported; zero if it was not heard since srrd started.
-func oldestInForce(v *cluster.View, server string, applied history.ID) *history.Entry {
+func oldestInForce(v *sharedconfig.View, server string, applied history.ID) *history.Entry {
 	e := v.Head()
 	for ; e.Base() != nil; e = e.Base() {
 		if e.ID == applied || slices.Contains(e.Down, server) || !e.Base().Admits(server) {
@@ -83,7 +83,7 @@ func oldestInForce(v *cluster.View, server string, applied history.ID) *history.
 
 // documentsSince yields the documents of a revision and of each later one that changes any, in one map that it reuses.
 // It ends with nil at a revision whose documents this server lacks.
-func documentsSince(v *cluster.View, oldest *history.Entry) iter.Seq[map[string]string] {
+func documentsSince(v *sharedconfig.View, oldest *history.Entry) iter.Seq[map[string]string] {
 	return func(yield func(map[string]string) bool) {
 		docs, _ := v.DocumentsAt(oldest)
 		if !yield(docs) || docs == nil {

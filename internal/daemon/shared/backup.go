@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
-	"srr/internal/cluster/setup"
 	"srr/internal/config"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
+	"srr/internal/sharedconfig/setup"
 )
 
 // Backup implements apiserver.SharedAdmin.
@@ -15,7 +15,7 @@ func (s *Shared) Backup(ctx context.Context) ([]byte, error) {
 	s.replica.Sync(ctx)
 	v := s.view()
 	if v == nil {
-		return nil, cluster.ErrNotShared
+		return nil, sharedconfig.ErrNotShared
 	}
 	if _, err := v.DocumentsAt(v.Head()); err != nil {
 		return nil, refuse("behind", "give the command on another server; if there is none, see srrctl status", "%v", err)

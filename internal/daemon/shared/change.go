@@ -9,8 +9,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/clock"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 const (
@@ -22,13 +22,13 @@ const (
 
 // builder derives a revision from the current state. It may add effects and warnings to the result, and is called again
 // if another commit comes first.
-type builder func(v *cluster.View, x *situation, result *api.SharedResult) (*cluster.Change, error)
+type builder func(v *sharedconfig.View, x *situation, result *api.SharedResult) (*sharedconfig.Change, error)
 
 // ChangeShared implements apiserver.SharedAdmin.
 func (s *Shared) ChangeShared(ctx context.Context, user string, c api.SharedChange) (api.SharedResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	q := cluster.Request{User: user, Down: c.Down, DryRun: c.DryRun}
+	q := sharedconfig.Request{User: user, Down: c.Down, DryRun: c.DryRun}
 	if c.Base != "" && q.Base.UnmarshalText([]byte(c.Base)) != nil {
 		return api.SharedResult{}, refuse("revision", "", "base: %.80q is not the ID of a revision", c.Base)
 	}
@@ -66,9 +66,9 @@ func refuse(rule, advice, format string, args ...any) error {
 }
 
 // commit commits a change, waits until it is in force, and describes it.
-func (s *Shared) commit(ctx context.Context, q cluster.Request, build builder) (result api.SharedResult, err error) {
+func (s *Shared) commit(ctx context.Context, q sharedconfig.Request, build builder) (result api.SharedResult, err error) {
 	var before *api.Snapshot
-	r, err := s.replica.Commit(ctx, q, func(v *cluster.View) (*cluster.Change, error) {
+	r, err := s.replica.Commit(ctx, q, func(v *sharedconfig.View) (*sharedconfig.Change, error) {
 		result, before = api.SharedResult{Base: v.Head().ID.String()}, s.host.Snapshot()
 		return s.build(ctx, v, q.Down, &result, build)
 	})
@@ -90,7 +90,7 @@ func (s *Shared) commit(ctx context.Context, q cluster.Request, build builder) (
 }
 
 // build is the way of every change into a commit: it runs the builder, and then the guard.
-func (s *Shared) build(ctx context.Context, v *cluster.View, down []string, result *api.SharedResult, build builder) (*cluster.Change, error) {
+func (s *Shared) build(ctx context.Context, v *sharedconfig.View, down []string, result *api.SharedResult, build builder) (*sharedconfig.Change, error) {
 	stored, lost := v, lostDocuments(v, v.Head())
 	if lost != nil {
 		v = lost.available
@@ -116,7 +116,7 @@ func (s *Shared) build(ctx context.Context, v *cluster.View, down []string, resu
 }
 
 // awaitApplied waits for the servers that took part in a commit.
-func (s *Shared) awaitApplied(ctx context.Context, r *cluster.Result, result *api.SharedResult) {
+func (s *Shared) awaitApplied(ctx context.Context, r *sharedconfig.Result, result *api.SharedResult) {
 	ctx, cancel := context.WithTimeout(ctx, applyWait)
 	defer cancel()
 	for _, name := range r.Unsynced {

@@ -12,12 +12,12 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/clock"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config"
 	"srr/internal/config/document"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/journal"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 const (
@@ -102,12 +102,14 @@ func (c *converger) pass(ctx context.Context) (busy bool) {
 }
 
 // isBehind reports whether a reachable member has a revision that this node lacks.
-func isBehind(v *cluster.View, others []cluster.Status) bool {
-	return slices.ContainsFunc(others, func(s cluster.Status) bool { return s.Reachable && s.Head != history.ID{} && v.Entry(s.Head) == nil })
+func isBehind(v *sharedconfig.View, others []sharedconfig.Status) bool {
+	return slices.ContainsFunc(others, func(s sharedconfig.Status) bool {
+		return s.Reachable && s.Head != history.ID{} && v.Entry(s.Head) == nil
+	})
 }
 
 // hasAskedAll reports whether a node that has just started has tried every member, and has reached one.
-func hasAskedAll(others []cluster.Status) bool {
+func hasAskedAll(others []sharedconfig.Status) bool {
 	reached := len(others) == 0
 	for _, s := range others {
 		if !s.Tried {
@@ -127,7 +129,7 @@ func appliedDocuments(c *config.Config) map[string]string {
 }
 
 // outdatedServices returns the shared services of this node whose definition is not that of the head, sorted.
-func outdatedServices(c *config.Config, v *cluster.View) (names []string) {
+func outdatedServices(c *config.Config, v *sharedconfig.View) (names []string) {
 	differs := func(doc string) bool { return appliedDocuments(c)[doc] != v.Documents[doc] }
 	if v.Documents == nil { // Some have not arrived, so their IDs are compared.
 		manifest := v.Head().Manifest()
@@ -142,7 +144,7 @@ func outdatedServices(c *config.Config, v *cluster.View) (names []string) {
 }
 
 // setAwaited keeps services from being activated. It reports whether one waits for its former name to stop.
-func (c *converger) setAwaited(ctx context.Context, v *cluster.View, outdated []string) (renamed bool) {
+func (c *converger) setAwaited(ctx context.Context, v *sharedconfig.View, outdated []string) (renamed bool) {
 	cfg, awaited := c.host.Config().Config, map[string]bool{}
 	if !c.caughtUp {
 		awaited = sharedServices(cfg)
@@ -164,7 +166,7 @@ func (c *converger) setAwaited(ctx context.Context, v *cluster.View, outdated []
 	return renamed
 }
 
-func (c *converger) needsLoad(ctx context.Context, v *cluster.View) bool {
+func (c *converger) needsLoad(ctx context.Context, v *sharedconfig.View) bool {
 	cfg := c.host.Config()
 	if applied := cfg.Shared; applied != nil && reflect.DeepEqual(applied, configOf(v.Head().ID.String(), v.Trust, v.Documents)) {
 		c.blocked, c.failed, c.fault = nil, nil, ""
@@ -187,7 +189,7 @@ func (c *converger) inactiveOf(ctx context.Context, blocked []config.Change) map
 }
 
 // load applies as much of the head as is possible now.
-func (c *converger) load(ctx context.Context, v *cluster.View) {
+func (c *converger) load(ctx context.Context, v *sharedconfig.View) {
 	c.head, c.loaded, c.blocked, c.failed, c.fault = v.Head().ID, clock.SinceBoot(), nil, map[string]string{}, ""
 	c.keep = map[string]int{}
 	if v.Documents == nil {
@@ -218,7 +220,7 @@ func (c *converger) load(ctx context.Context, v *cluster.View) {
 
 // restrictAccess brings the section access of a revision into force that this server cannot store or apply. It writes
 // nothing, so a restarted srrd repeats it.
-func (c *converger) restrictAccess(ctx context.Context, v *cluster.View) {
+func (c *converger) restrictAccess(ctx context.Context, v *sharedconfig.View) {
 	applied := c.host.Config().Shared
 	if applied == nil {
 		return
@@ -237,7 +239,7 @@ func (c *converger) restrictAccess(ctx context.Context, v *cluster.View) {
 }
 
 // feasible returns the head's configuration, with the applied version of each document that fails or is blocked.
-func (c *converger) feasible(ctx context.Context, v *cluster.View, current *config.Config) (*config.Config, error) {
+func (c *converger) feasible(ctx context.Context, v *sharedconfig.View, current *config.Config) (*config.Config, error) {
 	applied, docs := withAccessOf(v, appliedDocuments(current)), maps.Clone(v.Documents)
 	if docs == nil {
 		docs = maps.Clone(applied)
@@ -307,7 +309,7 @@ func (c *converger) feasible(ctx context.Context, v *cluster.View, current *conf
 }
 
 // withAccessOf returns a copy of documents with the section access of the head, which waits for no other change.
-func withAccessOf(v *cluster.View, documents map[string]string) map[string]string {
+func withAccessOf(v *sharedconfig.View, documents map[string]string) map[string]string {
 	docs := map[string]string{}
 	maps.Copy(docs, documents)
 	if settings, known := settingsAt(v, v.Head()); known {
@@ -317,7 +319,7 @@ func withAccessOf(v *cluster.View, documents map[string]string) map[string]strin
 }
 
 // settingsAt returns the settings after a revision, which a server may have without the other documents.
-func settingsAt(v *cluster.View, e *history.Entry) (text string, known bool) {
+func settingsAt(v *sharedconfig.View, e *history.Entry) (text string, known bool) {
 	for ; e != nil; e = e.Base() {
 		if id, changed := e.Documents[document.Settings]; changed {
 			return v.Text(id), v.Text(id) != "" || id == history.ID{}
@@ -342,7 +344,7 @@ func withoutExcerpt(err error) string {
 }
 
 // deactivate withdraws the services that must be inactive to change, holders last. It returns what it waits for.
-func (c *converger) deactivate(ctx context.Context, v *cluster.View, others []cluster.Status, outdated []string) (waitsFor string) {
+func (c *converger) deactivate(ctx context.Context, v *sharedconfig.View, others []sharedconfig.Status, outdated []string) (waitsFor string) {
 	maps.DeleteFunc(c.waitingSince, func(name string, _ time.Duration) bool { return !slices.Contains(outdated, name) })
 	stuck := c.fault != "" || v != c.replica.View() && c.replica.Unwritable() != "" // It cannot apply any definition.
 	for _, name := range outdated {
@@ -393,7 +395,7 @@ func (c *converger) deactivate(ctx context.Context, v *cluster.View, others []cl
 const author = "shared configuration"
 
 // slowStandby names a reachable server that still has the old definition of a service, for standbyWait at most.
-func (c *converger) slowStandby(v *cluster.View, others []cluster.Status, name string) string {
+func (c *converger) slowStandby(v *sharedconfig.View, others []sharedconfig.Status, name string) string {
 	now := clock.SinceBoot()
 	if c.waitingSince[name] == 0 {
 		c.waitingSince[name] = now
@@ -427,7 +429,7 @@ func (c *converger) do(ctx context.Context, command api.Command) {
 }
 
 // report publishes the progress to the snapshot and the other servers.
-func (c *converger) report(ctx context.Context, v *cluster.View, outdated []string, detail string) {
+func (c *converger) report(ctx context.Context, v *sharedconfig.View, outdated []string, detail string) {
 	p := &progress{seen: v.Head().ID, outdated: outdated, failed: c.failed, fault: c.fault, detail: detail}
 	if applied := c.host.Config().Shared; applied != nil {
 		_ = p.applied.UnmarshalText([]byte(applied.Revision)) // empty until the first one is complete

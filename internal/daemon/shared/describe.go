@@ -8,16 +8,16 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config/document"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // restartByFailover is what follows the stop of an ordinary service whose definition has changed.
 const restartByFailover = ", and starts again with the new definition, on another node if one is ready"
 
 // describe fills in the diff of a change, and its effects on running services.
-func (s *Shared) describe(result *api.SharedResult, r *cluster.Result, q cluster.Request) {
+func (s *Shared) describe(result *api.SharedResult, r *sharedconfig.Result, q sharedconfig.Request) {
 	result.Changed, result.Text = true, r.Change.Summary
 	result.Absent = slices.DeleteFunc(slices.Clone(r.Absent), func(name string) bool { // A revoked host never gets the change.
 		return slices.ContainsFunc(r.Change.Revoked, func(m history.Member) bool { return m.Name == name })

@@ -10,16 +10,16 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
 	"srr/internal/config"
 	"srr/internal/config/document"
+	"srr/internal/sharedconfig"
 )
 
 // This file has the builders of the config commands.
 
 func applyFiles(files []api.SharedFile, prune bool) builder {
-	return func(v *cluster.View, x *situation, result *api.SharedResult) (*cluster.Change, error) {
-		c := &cluster.Change{Documents: map[string]string{}, Origins: map[string]cluster.Origin{}}
+	return func(v *sharedconfig.View, x *situation, result *api.SharedResult) (*sharedconfig.Change, error) {
+		c := &sharedconfig.Change{Documents: map[string]string{}, Origins: map[string]sharedconfig.Origin{}}
 		for _, f := range files {
 			docs, origins, err := config.Split(f.Name, f.Text)
 			if problems, ok := errors.AsType[config.Problems](err); ok {
@@ -34,7 +34,7 @@ func applyFiles(files []api.SharedFile, prune bool) builder {
 				c.Documents[name] = text
 			}
 			for name, at := range origins { // also those of the sections of the settings
-				c.Origins[name] = cluster.Origin(at)
+				c.Origins[name] = sharedconfig.Origin(at)
 			}
 		}
 		if len(c.Documents) == 0 {
@@ -95,8 +95,8 @@ func findDocument(docs map[string]string, word string) (string, error) {
 
 // removeDocuments also removes a group with its last member, and the members with their group.
 func removeDocuments(words []string) builder {
-	return func(v *cluster.View, _ *situation, result *api.SharedResult) (*cluster.Change, error) {
-		c := &cluster.Change{Documents: map[string]string{}}
+	return func(v *sharedconfig.View, _ *situation, result *api.SharedResult) (*sharedconfig.Change, error) {
+		c := &sharedconfig.Change{Documents: map[string]string{}}
 		for _, word := range words {
 			name, err := findDocument(v.Documents, word)
 			if err != nil {
@@ -136,7 +136,7 @@ func groupMembers(docs map[string]string) map[string][]string {
 }
 
 func rename(words []string) builder {
-	return func(v *cluster.View, _ *situation, _ *api.SharedResult) (*cluster.Change, error) {
+	return func(v *sharedconfig.View, _ *situation, _ *api.SharedResult) (*sharedconfig.Change, error) {
 		if len(words) != 2 {
 			return nil, refuse("command", "", "a rename needs the old and the new name")
 		}
@@ -155,7 +155,7 @@ func rename(words []string) builder {
 		if v.Documents[prefix+next] != "" {
 			return nil, refuse("name", "choose another name, or remove that one first", "%s%s already exists", prefix, next)
 		}
-		c := &cluster.Change{Summary: "rename " + old + " to " + next, Documents: map[string]string{}}
+		c := &sharedconfig.Change{Summary: "rename " + old + " to " + next, Documents: map[string]string{}}
 		for name, text := range v.Documents {
 			if name != doc && (!strings.HasPrefix(name, document.ServicePrefix) || !strings.Contains(text, old)) {
 				continue
@@ -172,7 +172,7 @@ func rename(words []string) builder {
 
 // rollback restores the documents of a revision: all, or those of the named services and groups.
 func rollback(word string, names []string) builder {
-	return func(v *cluster.View, x *situation, result *api.SharedResult) (*cluster.Change, error) {
+	return func(v *sharedconfig.View, x *situation, result *api.SharedResult) (*sharedconfig.Change, error) {
 		e, err := findRevision(v, word)
 		if err != nil {
 			return nil, err
@@ -194,7 +194,7 @@ func rollback(word string, names []string) builder {
 			changes = differences(v.Documents, a.docs)
 		}
 		text := strings.TrimSuffix(fmt.Sprintf("roll back to revision %d: %s", e.Number, summary(v.Documents, changes)), ": ")
-		return &cluster.Change{Summary: text, Documents: changes}, nil
+		return &sharedconfig.Change{Summary: text, Documents: changes}, nil
 	}
 }
 
@@ -237,7 +237,7 @@ func differences(from, to map[string]string) map[string]string {
 
 // importLocal shares definitions from the servers' files. They stay in force there until those files are deleted.
 func (s *Shared) importLocal(ctx context.Context, words, down []string) builder {
-	return func(v *cluster.View, _ *situation, result *api.SharedResult) (*cluster.Change, error) {
+	return func(v *sharedconfig.View, _ *situation, result *api.SharedResult) (*sharedconfig.Change, error) {
 		local, err := s.replica.LocalDocuments(ctx, down)
 		if err != nil {
 			return nil, refuse("import", "bring that server back; with --down, the imported services do not run on it", "%v", err)
@@ -255,7 +255,7 @@ func (s *Shared) importLocal(ctx context.Context, words, down []string) builder 
 		if err != nil {
 			return nil, err
 		}
-		c := &cluster.Change{Documents: map[string]string{}, Overridden: true}
+		c := &sharedconfig.Change{Documents: map[string]string{}, Overridden: true}
 		for _, name := range wanted {
 			c.Documents[name], err = document.Merge(versions[name], v.Trust.Servers())
 			if err != nil {

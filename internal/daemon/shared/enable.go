@@ -12,18 +12,18 @@ import (
 	"sync"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config"
 	"srr/internal/identity"
-	"srr/internal/identity/ca"
+	"srr/internal/pki/ca"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // enable begins the history of an existing cluster. It runs on the CA host, whose key signs the first revision.
-func (s *Shared) enable(ctx context.Context, q cluster.Request) (result api.SharedResult, err error) {
+func (s *Shared) enable(ctx context.Context, q sharedconfig.Request) (result api.SharedResult, err error) {
 	c := s.host.Config().Config
 	if !c.OptedIn {
-		return result, cluster.ErrNotShared
+		return result, sharedconfig.ErrNotShared
 	}
 	if v := s.replica.View(); v.Head() != nil {
 		result.Text = fmt.Sprintf("the cluster is already shared; the latest revision is %d", v.Head().Number)
@@ -57,12 +57,12 @@ func (s *Shared) enable(ctx context.Context, q cluster.Request) (result api.Shar
 	if q.DryRun {
 		return result, nil
 	}
-	if err := s.replica.Begin(cluster.Root{Cluster: c.Cluster, Author: c.Name, User: q.User, Summary: result.Text, Trust: trust}); err != nil {
+	if err := s.replica.Begin(sharedconfig.Root{Cluster: c.Cluster, Author: c.Name, User: q.User, Summary: result.Text, Trust: trust}); err != nil {
 		return api.SharedResult{}, err
 	}
 	root := s.replica.View().Head()
 	result.Revision, result.Text = refOf(root), "revision 1: "+result.Text
-	s.awaitApplied(ctx, &cluster.Result{Revision: root}, &result)
+	s.awaitApplied(ctx, &sharedconfig.Result{Revision: root}, &result)
 	return result, nil
 }
 
@@ -115,7 +115,7 @@ func (s *Shared) gatherMembers(ctx context.Context, c *config.Config, t *history
 			problems = append(problems, fmt.Sprintf("%s is a node of the cluster, but not in peers; if it is retired: srrctl forget %[1]s", n.Title()))
 		}
 	}
-	states, failed := make([]cluster.State, len(t.Members)), make([]error, len(t.Members))
+	states, failed := make([]sharedconfig.State, len(t.Members)), make([]error, len(t.Members))
 	var probes sync.WaitGroup
 	for i, m := range t.Members {
 		probes.Go(func() { states[i], failed[i] = s.replica.Probe(ctx, m) })
@@ -127,12 +127,12 @@ func (s *Shared) gatherMembers(ctx context.Context, c *config.Config, t *history
 			problems = append(problems, fmt.Sprintf("%s: %v", m.Name, failed[i]))
 		case !state.OptedIn:
 			problems = append(problems, m.Name+" does not have shared: true in force")
-		case t.HasStorage() && state.Level < cluster.LevelStorage:
+		case t.HasStorage() && state.Level < sharedconfig.LevelStorage:
 			problems = append(problems, lacksStorageLevel(m.Name))
 		case m.Name == t.Storage.Name:
 			problems = append(problems, m.Name+" is also the name of the storage witness: rename that with srrctl quorum replace")
 		case state.Head != history.ID{}:
-			problems = append(problems, fmt.Sprintf("%s has the history of another shared cluster: delete %s in its paths.pki, and restart it", m.Name, cluster.Dir))
+			problems = append(problems, fmt.Sprintf("%s has the history of another shared cluster: delete %s in its paths.pki, and restart it", m.Name, sharedconfig.Dir))
 		default:
 			m.RouterID, m.TLSKey, m.RecordKey = state.Key.RouterID, state.Key.TLSKey, state.Key.RecordKey
 			if state.Editable {

@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config"
 	"srr/internal/config/document"
-	"srr/internal/discovery"
 	"srr/internal/lease"
+	"srr/internal/medium"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // This file has the rules that every commit obeys, whichever command or step has built it. They refuse only harm that the
@@ -43,12 +43,12 @@ func (s *state) hosts(id string) []string {
 // transition is a change with the states that it connects.
 type transition struct {
 	*situation
-	change        *cluster.Change
+	change        *sharedconfig.Change
 	before, after state
 	warnings      []string
 }
 
-func (x *situation) transition(c *cluster.Change) *transition {
+func (x *situation) transition(c *sharedconfig.Change) *transition {
 	t := &transition{situation: x, change: c}
 	t.before = state{x.trust, x.docs, x.inspector.catalog(x.docs)}
 	t.after = state{trust: x.trust, docs: maps.Clone(x.docs)}
@@ -63,7 +63,7 @@ func (x *situation) transition(c *cluster.Change) *transition {
 }
 
 // guard refuses a harmful change, and completes any other with the servers that must not miss it.
-func (x *situation) guard(c *cluster.Change) (warnings []string, err error) {
+func (x *situation) guard(c *sharedconfig.Change) (warnings []string, err error) {
 	if c.Urgent {
 		return nil, nil
 	}
@@ -92,8 +92,8 @@ func (t *transition) checkLimits() error {
 		return n, n > limit && n > count(&t.before, is)
 	}
 	for _, m := range t.after.trust.Members {
-		if n, over := exceeds(discovery.MaxInstances, func(d *definition) bool { return d.runsOn(m.Name) }); over && !m.Witness() {
-			return refuse("size", "spread them over more servers with the key nodes", "%s would have %d services, and the limit is %d", m.Name, n, discovery.MaxInstances)
+		if n, over := exceeds(medium.MaxInstances, func(d *definition) bool { return d.runsOn(m.Name) }); over && !m.Witness() {
+			return refuse("size", "spread them over more servers with the key nodes", "%s would have %d services, and the limit is %d", m.Name, n, medium.MaxInstances)
 		}
 	}
 	if n, over := exceeds(lease.MaxServices, func(d *definition) bool { return d.Strict }); over {
@@ -226,7 +226,7 @@ func (t *transition) checkStorage() error {
 		return nil
 	}
 	name, isNew := after.Storage.Name, after.Storage != before.Storage
-	if older := t.olderMember(cluster.LevelStorage); older != "" && isNew {
+	if older := t.olderMember(sharedconfig.LevelStorage); older != "" && isNew {
 		return refuse("voters", "upgrade it first", "%s", lacksStorageLevel(older))
 	}
 	if after.Member(name) != nil && (isNew || before.Member(name) == nil) {

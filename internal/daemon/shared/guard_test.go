@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config/document"
-	"srr/internal/discovery"
+	"srr/internal/medium"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // services returns the documents of services in flow style: "web: {…}". A name alone removes one.
@@ -49,7 +49,7 @@ func TestGuardOfEdits(t *testing.T) {
 	neverCreated := func(x *situation) { x.snapshot.Services[0].Mirror.Copies = nil }
 	noRecord := func(x *situation) { x.snapshot.Services = nil }
 	var many []string
-	for i := range discovery.MaxInstances {
+	for i := range medium.MaxInstances {
 		many = append(many, fmt.Sprintf("s%d: {}", i))
 	}
 	type given = []func(*situation)
@@ -80,7 +80,7 @@ func TestGuardOfEdits(t *testing.T) {
 		"too many services":          {nil, services(many...), "size"},
 		"too much text":              {nil, services("big: {} # " + strings.Repeat("x", 64<<20)), "size"},
 	} {
-		x, change := threeVoters(), &cluster.Change{Documents: c.changes}
+		x, change := threeVoters(), &sharedconfig.Change{Documents: c.changes}
 		for _, prepare := range c.given {
 			prepare(x)
 		}
@@ -106,7 +106,7 @@ func TestOnlyTakingAccessAwayRestricts(t *testing.T) {
 		"access: {viewers: [\"cn:v\"]}\n":                                                false,
 		"access: {administrators: [\"cn:a\"], viewers: [\"cn:v\"]}\njoin: {}\n# other\n": false,
 	} {
-		x, change := threeVoters(), &cluster.Change{Documents: map[string]string{document.Settings: next}}
+		x, change := threeVoters(), &sharedconfig.Change{Documents: map[string]string{document.Settings: next}}
 		x.docs[document.Settings] = old
 		if _, err := x.guard(change); err != nil || change.Restricts != want {
 			t.Errorf("%q: restricts: %t, %v", next, change.Restricts, err)
@@ -116,8 +116,8 @@ func TestOnlyTakingAccessAwayRestricts(t *testing.T) {
 
 func TestVotersEndWithTheThirdMember(t *testing.T) {
 	plain := func(x *situation) { delete(x.docs, "service/disk") }
-	reporting := func(state cluster.State) func(*situation) {
-		return func(x *situation) { x.reports = []cluster.Status{{Name: "n2", Reachable: true, State: state}} }
+	reporting := func(state sharedconfig.State) func(*situation) {
+		return func(x *situation) { x.reports = []sharedconfig.Status{{Name: "n2", Reachable: true, State: state}} }
 	}
 	for name, c := range map[string]struct {
 		given []func(*situation)
@@ -125,8 +125,8 @@ func TestVotersEndWithTheThirdMember(t *testing.T) {
 	}{
 		"no strict service":      {[]func(*situation){plain}, true},
 		"a mirror":               {nil, false},
-		"a local strict service": {[]func(*situation){plain, reporting(cluster.State{Format: 1, Level: 1, Strict: true})}, false},
-		"an older version":       {[]func(*situation){plain, reporting(cluster.State{Format: 1})}, false},
+		"a local strict service": {[]func(*situation){plain, reporting(sharedconfig.State{Format: 1, Level: 1, Strict: true})}, false},
+		"an older version":       {[]func(*situation){plain, reporting(sharedconfig.State{Format: 1})}, false},
 		"a member is absent":     {[]func(*situation){plain, off("n2")}, false},
 		"a spare":                {[]func(*situation){plain, withSpare}, false},
 	} {

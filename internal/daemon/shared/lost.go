@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config/document"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // A witness stores revisions without their documents. So a server can have a head whose documents only absent servers
@@ -18,12 +18,12 @@ import (
 // lost describes a revision whose documents this server lacks.
 type lost struct {
 	head      *history.Entry
-	complete  *history.Entry // nil: it lacks even those of the root, as after it has joined
-	available *cluster.View  // has the documents of complete, adapted to the members and, if they are known, the settings of the head
+	complete  *history.Entry     // nil: it lacks even those of the root, as after it has joined
+	available *sharedconfig.View // has the documents of complete, adapted to the members and, if they are known, the settings of the head
 }
 
 // lostDocuments returns nil if this server has all documents of the tip of a branch.
-func lostDocuments(v *cluster.View, tip *history.Entry) *lost {
+func lostDocuments(v *sharedconfig.View, tip *history.Entry) *lost {
 	if tip == v.Head() && v.Documents != nil {
 		return nil
 	}
@@ -49,7 +49,7 @@ func (x *situation) absentServers() []string {
 }
 
 // abandon makes a change, which may be nil, replace the lost documents by the available ones.
-func (l *lost) abandon(x *situation, c *cluster.Change, down []string, result *api.SharedResult) (*cluster.Change, error) {
+func (l *lost) abandon(x *situation, c *sharedconfig.Change, down []string, result *api.SharedResult) (*sharedconfig.Change, error) {
 	absent := x.absentServers()
 	undeclared := slices.ContainsFunc(absent, func(name string) bool { return !slices.Contains(down, name) })
 	_, hasSettings := settingsAt(l.available, l.head)
@@ -72,7 +72,7 @@ func (l *lost) abandon(x *situation, c *cluster.Change, down []string, result *a
 			Advice: fmt.Sprintf("bring the servers back; or, only if they are powered off, add --down %s to continue from revision %d", strings.Join(absent, " --down "), l.complete.Number),
 		}
 	case c == nil:
-		c = &cluster.Change{}
+		c = &sharedconfig.Change{}
 	}
 	documents := maps.Clone(l.available.Documents)
 	for name := range l.head.Manifest() {

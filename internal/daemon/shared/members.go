@@ -11,9 +11,9 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/clock"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
-	"srr/internal/cluster/setup"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
+	"srr/internal/sharedconfig/setup"
 )
 
 // Admin carries out the quorum and mirror commands of the steps.
@@ -29,7 +29,7 @@ type Admin interface {
 // pendingWait is how long a request waits before its result is Pending.
 const pendingWait = 2 * time.Second
 
-func (s *Shared) situation(ctx context.Context, v *cluster.View) *situation {
+func (s *Shared) situation(ctx context.Context, v *sharedconfig.View) *situation {
 	c := s.host.Config()
 	x := &situation{
 		self: c.Name, direct: c.Direct, trust: v.Trust, docs: v.Documents, revoked: v.Revoked(), reports: s.statuses(),
@@ -59,11 +59,11 @@ func (s *Shared) situation(ctx context.Context, v *cluster.View) *situation {
 }
 
 // changeMembers carries out the node commands.
-func (s *Shared) changeMembers(ctx context.Context, q cluster.Request, c *api.SharedChange) (api.SharedResult, error) {
+func (s *Shared) changeMembers(ctx context.Context, q sharedconfig.Request, c *api.SharedChange) (api.SharedResult, error) {
 	s.replica.Sync(ctx)
 	v := s.view()
 	if v == nil {
-		return api.SharedResult{}, cluster.ErrNotShared
+		return api.SharedResult{}, sharedconfig.ErrNotShared
 	}
 	q.Down = slices.Clone(q.Down)
 	switch {
@@ -76,7 +76,7 @@ func (s *Shared) changeMembers(ctx context.Context, q cluster.Request, c *api.Sh
 	}
 	var p *plan
 	generate := s.generator(q.DryRun)
-	result, err := s.commit(ctx, q, func(v *cluster.View, x *situation, result *api.SharedResult) (_ *cluster.Change, err error) {
+	result, err := s.commit(ctx, q, func(v *sharedconfig.View, x *situation, result *api.SharedResult) (_ *sharedconfig.Change, err error) {
 		if p, err = x.plan(c); err != nil {
 			return nil, err
 		}
@@ -107,7 +107,7 @@ func (s *Shared) changeMembers(ctx context.Context, q cluster.Request, c *api.Sh
 }
 
 // syncAtNewAddresses fetches the history from members that have moved. One of them may have committed the same change.
-func (s *Shared) syncAtNewAddresses(ctx context.Context, v *cluster.View, c *api.SharedChange) {
+func (s *Shared) syncAtNewAddresses(ctx context.Context, v *sharedconfig.View, c *api.SharedChange) {
 	x := s.situation(ctx, v)
 	moved, _ := x.parseAddresses(c.Addresses) // the plan reports an error
 	s.replica.SyncAt(ctx, slices.DeleteFunc(moved, func(m history.Member) bool { return x.responds(m.Name) || m.Name == x.self || m.Vacant() }))
@@ -158,7 +158,7 @@ func awaitNothing(ctx context.Context, awaited func() string) string {
 }
 
 // invite creates the token of a vacancy. Unless the plan has just created that, a new invitation ends the former token.
-func (s *Shared) invite(ctx context.Context, q cluster.Request, p *plan, result *api.SharedResult) (err error) {
+func (s *Shared) invite(ctx context.Context, q sharedconfig.Request, p *plan, result *api.SharedResult) (err error) {
 	name := p.invite
 	if text := awaitNothing(ctx, func() string { return s.reuseWait(ctx, s.replica.View(), name) }); text != "" {
 		result.Pending, result.Text = true, text
@@ -166,7 +166,7 @@ func (s *Shared) invite(ctx context.Context, q cluster.Request, p *plan, result 
 	}
 	if p.change == nil {
 		q.Base, q.Down = history.ID{}, p.stillDown(slices.Concat(q.Down, p.trust.Down))
-		_, err := s.commit(ctx, q, func(_ *cluster.View, x *situation, _ *api.SharedResult) (*cluster.Change, error) {
+		_, err := s.commit(ctx, q, func(_ *sharedconfig.View, x *situation, _ *api.SharedResult) (*sharedconfig.Change, error) {
 			return x.planInvitation(name, q.Down)
 		})
 		if err != nil {

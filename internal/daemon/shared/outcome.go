@@ -5,17 +5,17 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
 	"srr/internal/base/clock"
-	"srr/internal/cluster"
 	"srr/internal/config/document"
+	"srr/internal/sharedconfig"
+	"srr/internal/status/diagnosis"
 )
 
 // outcomeWait is how long a command waits for the services that its change has restarted. The client may wait on.
 const outcomeWait = 20 * time.Second
 
 // awaitOutcome reports the services that ran before a commit, and no longer do.
-func (s *Shared) awaitOutcome(ctx context.Context, before *api.Snapshot, r *cluster.Result, result *api.SharedResult) {
+func (s *Shared) awaitOutcome(ctx context.Context, before *api.Snapshot, r *sharedconfig.Result, result *api.SharedResult) {
 	if before == nil || len(r.Change.Documents) == 0 && r.Change.Keep == nil || s.replica.View().Removed {
 		return
 	}

@@ -7,23 +7,23 @@ import (
 	"slices"
 	"strings"
 
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config/document"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // plan is a change of the members.
 type plan struct {
 	*situation
-	change            *cluster.Change // nil: nothing is to be committed
-	invite            string          // the vacancy that gets a token
+	change            *sharedconfig.Change // nil: nothing is to be committed
+	invite            string               // the vacancy that gets a token
 	effects, warnings []string
 }
 
 func (x *situation) newPlan(summary string, down []string) *plan {
 	t := x.trust.Clone()
 	t.Down = x.stillDown(slices.Concat(t.Down, down))
-	return &plan{situation: x, change: &cluster.Change{Summary: summary, Trust: t, Documents: map[string]string{}}}
+	return &plan{situation: x, change: &sharedconfig.Change{Summary: summary, Trust: t, Documents: map[string]string{}}}
 }
 
 // edited returns the documents after the edits so far.
@@ -66,7 +66,7 @@ func (p *plan) expel(m *history.Member) {
 
 // mayDissolve reports whether the members of a trust are too few for voters, and can do without them.
 func (x *situation) mayDissolve(t *history.Trust) bool {
-	if len(t.Voters) == 0 || len(t.Members) >= 3 || x.olderMember(cluster.LevelAddresses) != "" {
+	if len(t.Voters) == 0 || len(t.Members) >= 3 || x.olderMember(sharedconfig.LevelAddresses) != "" {
 		return false
 	}
 	if t.HasStorage() && !slices.ContainsFunc(t.Voters, func(name string) bool { return t.Member(name) == nil }) {

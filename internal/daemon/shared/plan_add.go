@@ -12,10 +12,10 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/routerid"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config"
 	"srr/internal/config/document"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 func (x *situation) planAdd(c *api.SharedChange) (*plan, error) {
@@ -241,7 +241,7 @@ func (x *situation) again(m *history.Member, devices map[string]string) (*plan, 
 }
 
 // planInvitation ends the token of a vacancy on all servers.
-func (x *situation) planInvitation(name string, down []string) (*cluster.Change, error) {
+func (x *situation) planInvitation(name string, down []string) (*sharedconfig.Change, error) {
 	p := x.newPlan("create a new token for "+name, down)
 	m := p.change.Trust.Member(name)
 	if m == nil || !m.Vacant() {

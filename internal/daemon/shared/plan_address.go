@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
+	"srr/internal/base/subnet"
 	"srr/internal/config"
-	"srr/internal/routing/subnet"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // parseAddresses returns the members with the addresses of NAME=ADDRESS[+ADDRESS…]. They keep their ports.
@@ -59,7 +59,7 @@ func (x *situation) planAddresses(c *api.SharedChange) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if older := x.olderMember(cluster.LevelAddresses); older != "" {
+	if older := x.olderMember(sharedconfig.LevelAddresses); older != "" {
 		return nil, refuse("member", "upgrade it first", "%s runs a version of SRR that identifies members by their addresses", older)
 	}
 	p := x.newPlan("", c.Down)
@@ -82,7 +82,7 @@ func (x *situation) planAddresses(c *api.SharedChange) (*plan, error) {
 	if slices.ContainsFunc(moved, onLoopback) && slices.ContainsFunc(members, func(m history.Member) bool { return !onLoopback(m) }) {
 		return nil, refuse("member", "name the address at which the other members reach it", "no other host can reach a member at a loopback address")
 	}
-	if summaries != nil && slices.ContainsFunc(x.reports, func(m cluster.Status) bool { return m.Format == 0 }) {
+	if summaries != nil && slices.ContainsFunc(x.reports, func(m sharedconfig.Status) bool { return m.Format == 0 }) {
 		p.warnings = append(p.warnings, "not every member has reported its version; one that is too old to have this command cannot follow")
 	}
 	p.change.Summary = strings.Join(summaries, ", ")

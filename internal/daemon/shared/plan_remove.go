@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/api"
-	"srr/internal/cluster/history"
+	"srr/internal/sharedconfig/history"
 )
 
 func (x *situation) planRemove(c *api.SharedChange) (*plan, error) {

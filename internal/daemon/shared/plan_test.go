@@ -10,7 +10,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/routerid"
-	"srr/internal/cluster/history"
+	"srr/internal/sharedconfig/history"
 )
 
 // threeVoters is seen by n1. The mirror disk is on n1 and n2, and web is on n2 and n3.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 func refOf(e *history.Entry) api.RevisionRef {
@@ -21,7 +21,7 @@ func refOf(e *history.Entry) api.RevisionRef {
 }
 
 // findRevision resolves a number on this node's branch, or a prefix of an ID. Empty is the head.
-func findRevision(v *cluster.View, word string) (*history.Entry, error) {
+func findRevision(v *sharedconfig.View, word string) (*history.Entry, error) {
 	number, err := strconv.ParseUint(word, 10, 64)
 	for e := v.Head(); e != nil; e = e.Base() {
 		if word == "" || err == nil && e.Number == number {
@@ -41,7 +41,7 @@ func findRevision(v *cluster.View, word string) (*history.Entry, error) {
 func (s *Shared) History(_ context.Context, limit int) (all []api.Revision, err error) {
 	v := s.view()
 	if v == nil {
-		return nil, cluster.ErrNotShared
+		return nil, sharedconfig.ErrNotShared
 	}
 	states, heads := map[history.ID]string{}, map[history.ID][]string{}
 	for _, e := range v.Quarantined() {
@@ -79,7 +79,7 @@ func (s *Shared) History(_ context.Context, limit int) (all []api.Revision, err 
 func (s *Shared) documentsAt(word string) (*history.Entry, map[string]string, error) {
 	v := s.view()
 	if v == nil {
-		return nil, nil, cluster.ErrNotShared
+		return nil, nil, sharedconfig.ErrNotShared
 	}
 	e, err := findRevision(v, word)
 	if err != nil {

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config"
 	"srr/internal/config/document"
 	"srr/internal/service"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // renames knows the names that each service has had. A lease is keyed by the ID, so a strict service cannot run under
@@ -23,7 +23,7 @@ type renames struct {
 }
 
 // stillRunning returns the services that a node may run under a former name.
-func (r *renames) stillRunning(v *cluster.View, s *api.Snapshot) (names []string) {
+func (r *renames) stillRunning(v *sharedconfig.View, s *api.Snapshot) (names []string) {
 	if r.head != v.Head().ID && v.Documents != nil {
 		r.head, r.former = v.Head().ID, formerNames(v)
 	}
@@ -45,7 +45,7 @@ func occupied(s *api.Snapshot, name string) bool {
 // explicitID finds the few documents that are worth parsing.
 var explicitID = regexp.MustCompile(`\bid["']?\s*:`)
 
-func formerNames(v *cluster.View) map[string][]string {
+func formerNames(v *sharedconfig.View) map[string][]string {
 	namesOf := map[string][]string{} // by ID
 	for _, e := range v.Entries() {
 		for doc, id := range e.Documents {

@@ -9,26 +9,26 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config/document"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // resolve ends a conflict with the branch of one server. The other branches stay readable.
 func resolve(keep string) builder {
-	return func(v *cluster.View, x *situation, result *api.SharedResult) (*cluster.Change, error) {
+	return func(v *sharedconfig.View, x *situation, result *api.SharedResult) (*sharedconfig.Change, error) {
 		tips := v.Tips()
 		if len(tips) == 1 {
 			result.Text = "the history has no conflict"
 			return nil, nil
 		}
-		i := slices.IndexFunc(x.reports, func(m cluster.Status) bool { return m.Name == keep && v.Entry(m.Head) != nil })
+		i := slices.IndexFunc(x.reports, func(m sharedconfig.Status) bool { return m.Name == keep && v.Entry(m.Head) != nil })
 		if i < 0 {
 			return nil, refuse("resolve", "srrctl config history shows the servers of each branch", "the branch of %.64q is not known", keep)
 		}
 		kept := tips[slices.IndexFunc(tips, func(e *history.Entry) bool { return v.Descends(e.ID, x.reports[i].Head) })]
 		r := &resolution{situation: x, view: v, kept: v.Available(kept), result: result}
-		r.change = &cluster.Change{Summary: "resolve the conflict with the branch of " + keep, Keep: kept, Trust: v.Log.Trust(kept)}
+		r.change = &sharedconfig.Change{Summary: "resolve the conflict with the branch of " + keep, Keep: kept, Trust: v.Log.Trust(kept)}
 		for _, tip := range tips {
 			if tip != kept {
 				r.abandonDocuments(tip)
@@ -42,9 +42,9 @@ func resolve(keep string) builder {
 // resolution builds the revision that ends a conflict.
 type resolution struct {
 	*situation
-	view   *cluster.View
+	view   *sharedconfig.View
 	kept   map[string]string // the documents of the branch that continues
-	change *cluster.Change
+	change *sharedconfig.Change
 	result *api.SharedResult
 }
 
@@ -55,7 +55,7 @@ func (r *resolution) warn(text string) { r.result.Warnings = append(r.result.War
 func (r *resolution) abandonDocuments(tip *history.Entry) {
 	branch := *r.situation
 	branch.docs, branch.mayHave = r.view.Available(tip), noDocumentsOf
-	step := &cluster.Change{Documents: differences(branch.docs, r.kept)}
+	step := &sharedconfig.Change{Documents: differences(branch.docs, r.kept)}
 	r.change.Affected = append(r.change.Affected, branch.transition(step).affected()...)
 	r.result.Effects = append(r.result.Effects, fmt.Sprintf("the servers with revision %d (%s) follow: %s; srrctl config diff %s %[2]s shows what is abandoned",
 		tip.Number, tip.ID.Short(), cmp.Or(summary(branch.docs, step.Documents), "no definition changes"), r.change.Keep.ID.Short()))

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"srr/internal/cluster"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/node"
+	"srr/internal/sharedconfig"
 )
 
 // An anycast service has no standbys that could switch first. It gets a rolling restart, in the order of concurrent
@@ -15,7 +15,7 @@ import (
 
 // rollingMinimum returns how many other nodes must serve while this one switches between two definitions of a service.
 // It is 0 if the new instances could not stand in for the old ones.
-func rollingMinimum(v *cluster.View, from, to *config.Config, service string) int {
+func rollingMinimum(v *sharedconfig.View, from, to *config.Config, service string) int {
 	old, next := from.Service(service), to.Service(service)
 	if old == nil || next == nil || old.Anycast == 0 || next.Anycast == 0 {
 		return 0

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
-	"srr/internal/cluster"
 	"srr/internal/node"
+	"srr/internal/sharedconfig"
 )
 
 // rollout tells the core when the servers may have different revisions in force. It begins with the reservation, which
@@ -42,7 +42,7 @@ func (s *Shared) endRollout() (waits bool) {
 
 func (s *Shared) someServerLags() bool {
 	v := s.view()
-	return v != nil && slices.ContainsFunc(s.statuses(), func(m cluster.Status) bool {
+	return v != nil && slices.ContainsFunc(s.statuses(), func(m sharedconfig.Status) bool {
 		return m.Reachable && m.Seen != v.Head().ID && slices.Contains(v.Trust.Servers(), m.Name)
 	})
 }

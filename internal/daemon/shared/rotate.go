@@ -7,9 +7,9 @@ import (
 	"sync"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/authority"
-	"srr/internal/cluster/history"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/authority"
+	"srr/internal/sharedconfig/history"
 )
 
 // generator returns a function that creates one new CA, however often it is called. A dry run creates none.
@@ -25,7 +25,7 @@ func (s *Shared) generator(dryRun bool) func() ([]byte, error) {
 const reissueUsers = "issue new ones with srrctl ca issue user NAME --role ROLE, and give clients and browsers the new ca.crt"
 
 func rotateCA(generate func() ([]byte, error)) builder {
-	return func(v *cluster.View, _ *situation, result *api.SharedResult) (*cluster.Change, error) {
+	return func(v *sharedconfig.View, _ *situation, result *api.SharedResult) (*sharedconfig.Change, error) {
 		issuer, err := generate()
 		t := v.Trust.Clone()
 		t.Authority = history.Authority{Generation: t.Authority.Generation + 1, Issuer: issuer, Accepted: slices.Insert(t.Authority.Accepted, 0, issuer)}
@@ -41,17 +41,17 @@ func rotateCA(generate func() ([]byte, error)) builder {
 				result.Warnings = append(result.Warnings, "the join token of "+m.Name+" ends; for a new one, run srrctl node replace "+m.Name)
 			}
 		}
-		return &cluster.Change{Summary: "create a new CA", Trust: t}, err
+		return &sharedconfig.Change{Summary: "create a new CA", Trust: t}, err
 	}
 }
 
-func (s *Shared) finishRotation(v *cluster.View, _ *situation, result *api.SharedResult) (*cluster.Change, error) {
+func (s *Shared) finishRotation(v *sharedconfig.View, _ *situation, result *api.SharedResult) (*sharedconfig.Change, error) {
 	t := v.Trust.Clone()
 	if len(t.Authority.Accepted) <= 1 {
 		result.Text = "no rotation is in progress"
 		return nil, nil
 	}
-	keepers := slices.DeleteFunc(s.statuses(), func(m cluster.Status) bool {
+	keepers := slices.DeleteFunc(s.statuses(), func(m sharedconfig.Status) bool {
 		head := v.Entry(m.Head)
 		if m.Name == s.host.Config().Name {
 			m.HasCA = s.ca.HasKey()
@@ -63,14 +63,14 @@ func (s *Shared) finishRotation(v *cluster.View, _ *situation, result *api.Share
 	}
 	t.Authority = history.Authority{Generation: t.Authority.Generation + 1, Issuer: t.Authority.Issuer, Accepted: [][]byte{t.Authority.Issuer}}
 	result.Warnings = []string{"user certificates of the former CA end: " + reissueUsers}
-	return &cluster.Change{Summary: "stop accepting the former CA", Trust: t}, nil
+	return &sharedconfig.Change{Summary: "stop accepting the former CA", Trust: t}, nil
 }
 
 // maxListed bounds the revisions that the removal of a compromised server lists.
 const maxListed = 20
 
 // compromised adds the replacement of the CA to the removal of a member, unless that never had its key.
-func compromised(v *cluster.View, c *cluster.Change, name string, generate func() ([]byte, error), result *api.SharedResult) error {
+func compromised(v *sharedconfig.View, c *sharedconfig.Change, name string, generate func() ([]byte, error), result *api.SharedResult) error {
 	c.Summary += " as compromised"
 	if v.Trust.Member(name).Witness() {
 		return nil
@@ -92,7 +92,7 @@ func compromised(v *cluster.View, c *cluster.Change, name string, generate func(
 }
 
 // exposed returns the former servers that have had the key of a CA which is still accepted.
-func exposed(v *cluster.View) (names []string) {
+func exposed(v *sharedconfig.View) (names []string) {
 	accepted := func(issuer []byte) bool {
 		return slices.ContainsFunc(v.Trust.Authority.Accepted, func(der []byte) bool { return bytes.Equal(der, issuer) })
 	}

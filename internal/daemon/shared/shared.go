@@ -11,15 +11,15 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/authority"
-	"srr/internal/cluster/history"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/identity"
-	"srr/internal/members"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/authority"
+	"srr/internal/sharedconfig/history"
+	"srr/internal/status/alarm"
+	"srr/internal/transport/members"
 )
 
 // Daemon is how the subsystem changes the node.
@@ -47,7 +47,7 @@ type Shared struct {
 	subsystem.Base
 	host    subsystem.Host
 	opt     Options
-	replica *cluster.Replica
+	replica *sharedconfig.Replica
 	ca      *authority.Replicator
 	wake    chan struct{} // of the converger
 
@@ -63,7 +63,7 @@ type Shared struct {
 
 // progress is how far the converger is. It is immutable.
 type progress struct {
-	applied, seen history.ID        // as in cluster.State
+	applied, seen history.ID        // as in sharedconfig.State
 	outdated      []string          // services
 	failed        map[string]string // why a document cannot be applied, by its name
 	fault         string            // why nothing can
@@ -82,7 +82,7 @@ func New(host subsystem.Host, opt Options) *Shared {
 			host.Raise(&s.alarms, string(alarm.Renewal)+" ca", api.NewAlarm(alarm.Renewal, api.Alarm{Text: text}))
 		},
 	})
-	s.replica = cluster.Open(cluster.Options{
+	s.replica = sharedconfig.Open(sharedconfig.Options{
 		PKI: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, Seeds: s.seeds, State: s.state, HasCA: s.ca.HasKey, Validate: s.validate,
 		Local: func() (map[string]string, error) { return host.Config().LocalDocuments() }, Log: host.Log,
 		Changed: s.wakeConverger, Reserved: s.beginRollout,
@@ -92,7 +92,7 @@ func New(host subsystem.Host, opt Options) *Shared {
 
 // Register adds the routes of the peer port.
 func (s *Shared) Register(mux *http.ServeMux) {
-	mux.Handle(cluster.PathPrefix, s.replica.Handler())
+	mux.Handle(sharedconfig.PathPrefix, s.replica.Handler())
 	s.ca.Register(mux)
 }
 
@@ -134,7 +134,7 @@ func sharedServices(c *config.Config) map[string]bool {
 }
 
 // view returns the shared state; nil if the node has none, or has opted out.
-func (s *Shared) view() *cluster.View {
+func (s *Shared) view() *sharedconfig.View {
 	if v := s.replica.View(); v.Trust != nil && s.host.Config().OptedIn {
 		return v
 	}
@@ -149,9 +149,9 @@ func (s *Shared) seeds() (seeds []history.Member) {
 }
 
 // state lacks HasCA, which is read from the disk, so the loop may call it.
-func (s *Shared) state() cluster.State {
+func (s *Shared) state() sharedconfig.State {
 	c, p := s.host.Config(), s.progress.Load()
-	return cluster.State{
+	return sharedconfig.State{
 		OptedIn: c.OptedIn, Applied: p.applied, Seen: p.seen, Outdated: p.outdated, Fault: p.firstFault(),
 		Local: slices.Sorted(maps.Keys(c.Shadowed)), Editable: c.Console.Edit,
 		Strict: slices.ContainsFunc(c.Services, func(s config.Service) bool { return s.Strict }),
@@ -168,7 +168,7 @@ func (p *progress) firstFault() string {
 
 func (s *Shared) cas() (authority.CAs, bool) {
 	if v := s.view(); v != nil && !v.Removed {
-		return cluster.CAs(v.Trust), true
+		return sharedconfig.CAs(v.Trust), true
 	}
 	return authority.CAs{}, false
 }

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/config/document"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // situation is the input of the planning and guarding of changes, which are pure.
@@ -20,8 +20,8 @@ type situation struct {
 	trust     *history.Trust
 	docs      map[string]string
 	revoked   []history.Member
-	reachable []string         // members that respond and can store a revision, including this one
-	reports   []cluster.Status // of all members that have joined, including this one
+	reachable []string              // members that respond and can store a revision, including this one
+	reports   []sharedconfig.Status // of all members that have joined, including this one
 	snapshot  *api.Snapshot
 	inspector inspector
 
@@ -40,8 +40,8 @@ func (x *situation) record(id, name string) *api.Mirror {
 
 // needsLeases reports whether any server has a strict service, or may have one in its local files.
 func (x *situation) needsLeases() bool {
-	mayBeStrict := func(m cluster.Status) bool {
-		return m.Strict || m.Reachable && m.Level < cluster.LevelAddresses && slices.Contains(x.trust.Servers(), m.Name)
+	mayBeStrict := func(m sharedconfig.Status) bool {
+		return m.Strict || m.Reachable && m.Level < sharedconfig.LevelAddresses && slices.Contains(x.trust.Servers(), m.Name)
 	}
 	return slices.ContainsFunc(x.reports, mayBeStrict) || x.inspector.catalog(x.docs).hasStrict()
 }

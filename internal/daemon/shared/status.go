@@ -8,22 +8,22 @@ import (
 	"slices"
 	"strings"
 
-	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
+	"srr/internal/status/alarm"
 )
 
 // statuses returns the state of all members that have joined, including this one, sorted by name.
-func (s *Shared) statuses() []cluster.Status {
-	own := cluster.Status{Name: s.host.Config().Name, Reachable: true, Tried: true, State: s.state()}
-	own.Format, own.Level, own.Unwritable = history.Format, cluster.Level, s.replica.Unwritable()
+func (s *Shared) statuses() []sharedconfig.Status {
+	own := sharedconfig.Status{Name: s.host.Config().Name, Reachable: true, Tried: true, State: s.state()}
+	own.Format, own.Level, own.Unwritable = history.Format, sharedconfig.Level, s.replica.Unwritable()
 	if head := s.replica.View().Head(); head != nil {
 		own.Head = head.ID
 	}
 	all := append(s.replica.Statuses(), own)
-	slices.SortFunc(all, func(a, b cluster.Status) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(all, func(a, b sharedconfig.Status) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
 
@@ -55,7 +55,7 @@ func (s *Shared) View() *api.Shared {
 		for _, a := range m.Links {
 			member.Links = append(member.Links, a.String())
 		}
-		if i := slices.IndexFunc(statuses, func(x cluster.Status) bool { return x.Name == m.Name }); i >= 0 && !m.Vacant() {
+		if i := slices.IndexFunc(statuses, func(x sharedconfig.Status) bool { return x.Name == m.Name }); i >= 0 && !m.Vacant() {
 			status := &statuses[i]
 			if m.Witness() { // It applies only the trust, at once.
 				status.Applied = status.Head
@@ -73,7 +73,7 @@ func (s *Shared) View() *api.Shared {
 	return out
 }
 
-func memberState(v *cluster.View, m *cluster.Status) (state, detail string) {
+func memberState(v *sharedconfig.View, m *sharedconfig.Status) (state, detail string) {
 	head := v.Head().ID
 	switch {
 	case !m.Reachable && m.Tried && m.Err == nil:
@@ -132,12 +132,12 @@ func (s *Shared) Alarms() []subsystem.Alarm {
 }
 
 // lostAlarm has no text unless the documents of the head are missing, and no server that responds has them.
-func (s *Shared) lostAlarm(v *cluster.View) api.Alarm {
+func (s *Shared) lostAlarm(v *sharedconfig.View) api.Alarm {
 	if v.Documents != nil {
 		return api.Alarm{}
 	}
 	x := s.situation(context.Background(), v)
-	arriving := slices.ContainsFunc(x.reports, func(m cluster.Status) bool {
+	arriving := slices.ContainsFunc(x.reports, func(m sharedconfig.Status) bool {
 		return !m.Tried || m.Name != x.self && m.Reachable && m.Seen == v.Head().ID
 	})
 	absent := x.absentServers()
@@ -158,9 +158,9 @@ func (s *Shared) lostAlarm(v *cluster.View) api.Alarm {
 }
 
 // soleCopy reports whether the head was committed without any other server, and none has reported it since.
-func (s *Shared) soleCopy(v *cluster.View) bool {
+func (s *Shared) soleCopy(v *sharedconfig.View) bool {
 	head, servers := v.Head(), v.Trust.Servers()
-	return head.Alone && head.Author == s.host.Config().Name && len(servers) > 1 && !slices.ContainsFunc(s.replica.Statuses(), func(m cluster.Status) bool {
+	return head.Alone && head.Author == s.host.Config().Name && len(servers) > 1 && !slices.ContainsFunc(s.replica.Statuses(), func(m sharedconfig.Status) bool {
 		return slices.Contains(servers, m.Name) && (m.Head == head.ID || !m.Tried)
 	})
 }

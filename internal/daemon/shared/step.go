@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/api/diagnosis"
-	"srr/internal/cluster/history"
 	"srr/internal/config/document"
+	"srr/internal/sharedconfig/history"
+	"srr/internal/status/diagnosis"
 )
 
 // The kinds of history.Step. Service is the ID of a mirror. In the last three, Other is the successor of a running node.

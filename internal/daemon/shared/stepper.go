@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/clock"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
+	"srr/internal/status/alarm"
 )
 
 const (
@@ -51,7 +51,7 @@ func (s *Shared) runSteps(ctx context.Context) {
 }
 
 // pass returns the text of the alarm, and the time until the next pass.
-func (r *stepper) pass(ctx context.Context, v *cluster.View) (text string, pause time.Duration) {
+func (r *stepper) pass(ctx context.Context, v *sharedconfig.View) (text string, pause time.Duration) {
 	x, now, step := r.situation(ctx, v), clock.SinceBoot(), history.Step{}
 	r.observeRevocations(ctx, v)
 	if len(v.Trust.Steps) > 0 {
@@ -168,16 +168,16 @@ func (r *stepper) idle(ctx context.Context, x *situation, now time.Duration) (al
 }
 
 // commitOwn commits a consequence of an earlier command, with the servers that were declared down for that.
-func (s *Shared) commitOwn(ctx context.Context, next func(*situation) (*plan, error)) (*cluster.Result, error) {
+func (s *Shared) commitOwn(ctx context.Context, next func(*situation) (*plan, error)) (*sharedconfig.Result, error) {
 	s.replica.Sync(ctx)
 	v := s.view()
 	if v == nil {
-		return nil, cluster.ErrNotShared
+		return nil, sharedconfig.ErrNotShared
 	}
-	q := cluster.Request{Down: s.situation(ctx, v).stillDown(v.Trust.Down)}
-	return s.replica.Commit(ctx, q, func(v *cluster.View) (*cluster.Change, error) {
+	q := sharedconfig.Request{Down: s.situation(ctx, v).stillDown(v.Trust.Down)}
+	return s.replica.Commit(ctx, q, func(v *sharedconfig.View) (*sharedconfig.Change, error) {
 		// Without the operator's statement for this commit, it abandons no definitions.
-		return s.build(ctx, v, nil, &api.SharedResult{}, func(_ *cluster.View, x *situation, _ *api.SharedResult) (*cluster.Change, error) {
+		return s.build(ctx, v, nil, &api.SharedResult{}, func(_ *sharedconfig.View, x *situation, _ *api.SharedResult) (*sharedconfig.Change, error) {
 			p, err := next(x)
 			if err != nil || p == nil {
 				return nil, err

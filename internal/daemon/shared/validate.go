@@ -11,18 +11,18 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
-	"srr/internal/cluster"
-	"srr/internal/cluster/history"
+	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/config/document"
-	"srr/internal/routing/subnet"
+	"srr/internal/sharedconfig"
+	"srr/internal/sharedconfig/history"
 )
 
 // documentWait is how long a validation waits for the documents of its base, which follow the revisions.
 const documentWait = 5 * time.Second
 
 // validate checks a proposal against this host. It changes nothing.
-func (s *Shared) validate(ctx context.Context, _ *cluster.View, p *cluster.Proposal) (verdict cluster.Verdict) {
+func (s *Shared) validate(ctx context.Context, _ *sharedconfig.View, p *sharedconfig.Proposal) (verdict sharedconfig.Verdict) {
 	v, docs, err := s.awaitDocuments(ctx, p)
 	if err == nil {
 		err = s.opt.Daemon.Reconfigure(ctx, func(current *config.Config) (_ *config.Config, err error) {
@@ -47,7 +47,7 @@ func beginsAdmission(now, next *history.Trust) bool {
 }
 
 // awaitDocuments returns the documents of a proposal's base. Those that the proposal replaces may be empty.
-func (s *Shared) awaitDocuments(ctx context.Context, p *cluster.Proposal) (v *cluster.View, docs map[string]string, err error) {
+func (s *Shared) awaitDocuments(ctx context.Context, p *sharedconfig.Proposal) (v *sharedconfig.View, docs map[string]string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, documentWait)
 	defer cancel()
 	for {
@@ -59,7 +59,7 @@ func (s *Shared) awaitDocuments(ctx context.Context, p *cluster.Proposal) (v *cl
 	}
 }
 
-func baseDocuments(v *cluster.View, p *cluster.Proposal) (map[string]string, error) {
+func baseDocuments(v *sharedconfig.View, p *sharedconfig.Proposal) (map[string]string, error) {
 	base := v.Entry(p.Base)
 	if base == nil {
 		return nil, fmt.Errorf("it does not have revision %s; see its log", p.Base.Short())
@@ -75,7 +75,7 @@ func baseDocuments(v *cluster.View, p *cluster.Proposal) (map[string]string, err
 	return docs, nil
 }
 
-func (s *Shared) check(ctx context.Context, current *config.Config, v *cluster.View, docs map[string]string, p *cluster.Proposal) (verdict cluster.Verdict, err error) {
+func (s *Shared) check(ctx context.Context, current *config.Config, v *sharedconfig.View, docs map[string]string, p *sharedconfig.Proposal) (verdict sharedconfig.Verdict, err error) {
 	for name := range s.progress.Load().failed { // An earlier fault does not block an unrelated change.
 		setDocument(docs, name, appliedDocuments(current)[name])
 	}

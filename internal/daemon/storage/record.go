@@ -6,8 +6,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/daemon/quorum"
-	"srr/internal/daemon/status"
 	"srr/internal/lease"
+	"srr/internal/status"
 )
 
 // readTimeout is how long ReadRecord waits for a majority.

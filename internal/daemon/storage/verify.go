@@ -9,10 +9,10 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/clock"
-	"srr/internal/daemon/status"
 	"srr/internal/journal"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
+	"srr/internal/status"
 )
 
 // verifyMirror has the primary, which may be another node, start or stop a verification.

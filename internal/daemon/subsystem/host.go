@@ -13,8 +13,8 @@ import (
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/config"
-	"srr/internal/discovery"
 	"srr/internal/journal"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -29,7 +29,7 @@ type Host struct {
 	ConfigPath  string   // of the main configuration file
 	Software    string   // the version
 	HelperFlags []string // make a subprocess log like Log
-	Boot        discovery.BootID
+	Boot        medium.BootID
 	Seed        uint64 // random for each srrd
 }
 

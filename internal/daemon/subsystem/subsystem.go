@@ -7,9 +7,9 @@ import (
 	"context"
 	"time"
 
-	"srr/internal/alarm/tracking"
 	"srr/internal/config"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
+	"srr/internal/status/alarm/tracking"
 )
 
 // Subsystem is a part of the daemon. Run and Diagnose have goroutines of their own, and the other methods are
@@ -61,10 +61,10 @@ type AlarmSet = tracking.Set
 
 // Report collects the findings of all subsystems, in their order.
 type Report struct {
-	Findings []doctor.Finding
+	Findings []frrcheck.Finding
 	// Router is what the network subsystem has read from FRR; zero without ospfd.
-	Router doctor.Facts
+	Router frrcheck.Facts
 }
 
 // Add appends findings.
-func (r *Report) Add(findings ...doctor.Finding) { r.Findings = append(r.Findings, findings...) }
+func (r *Report) Add(findings ...frrcheck.Finding) { r.Findings = append(r.Findings, findings...) }

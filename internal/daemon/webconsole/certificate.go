@@ -9,9 +9,9 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/frr/doctor"
-	"srr/internal/identity/enrol"
-	"srr/internal/members"
+	"srr/internal/doctor/frrcheck"
+	"srr/internal/pki/enrol"
+	"srr/internal/transport/members"
 )
 
 // The pause after a failed request for the console's certificate doubles between these bounds: the
@@ -73,7 +73,7 @@ func (c *Console) Diagnose(_ context.Context, r *subsystem.Report) error {
 	if !c.identity.HasNodeCertificate() {
 		return nil
 	}
-	f := doctor.Finding{Name: "console key", Level: doctor.OK, Is: "the console has its own certificate"}
+	f := frrcheck.Finding{Name: "console key", Level: frrcheck.OK, Is: "the console has its own certificate"}
 	if err := c.certificate.Err(); err != nil {
 		f.Is = "notice: the console still uses the node's key (" + err.Error() + "); " +
 			"it gets its own certificate when the CA's host runs this release, as a peer or with a console"

@@ -3,7 +3,7 @@ package webconsole
 import (
 	"srr/internal/api"
 	"srr/internal/base/routerid"
-	"srr/internal/members"
+	"srr/internal/transport/members"
 )
 
 // reachableNodes returns the preferred endpoint of each other node that is up, with its incarnation.

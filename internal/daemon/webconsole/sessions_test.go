@@ -15,11 +15,11 @@ import (
 	"srr/internal/api/apiserver"
 	"srr/internal/api/apitest"
 	"srr/internal/config"
-	"srr/internal/console"
+	"srr/internal/console/backend"
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/subsystem/subsystemtest"
-	"srr/internal/identity/identitytest"
 	"srr/internal/lease"
+	"srr/internal/pki/pkitest"
 )
 
 // TestWhoIsToldOfSessions: each other node that is up, on its peer port or else at its console, and never on its vote port.
@@ -48,15 +48,15 @@ func TestWhoIsToldOfSessions(t *testing.T) {
 
 // TestSessionsOnPeerPort: nodes with peers send their sessions there, not to the console.
 func TestSessionsOnPeerPort(t *testing.T) {
-	p := identitytest.New(t, "main")
+	p := pkitest.New(t, "main")
 	log := slog.New(slog.DiscardHandler)
 	host, _ := subsystemtest.New(t, &config.Config{Cluster: "main", Name: "n1", RouterID: 1, Paths: config.Paths{PKI: p.Node("n1", 1)}})
 	mux := http.NewServeMux()
-	New(host, Options{PKI: pki.New(host, nil), Backend: console.Options{API: apiserver.New(apitest.NewFake(), nil, log)}}).Register(mux)
+	New(host, Options{PKI: pki.New(host, nil), Backend: backend.Options{API: apiserver.New(apitest.NewFake(), nil, log)}}).Register(mux)
 	node, _ := p.Store("n2", 2).Certificates()
 	witness, _ := p.Store("pi", 0).Certificates()
 	for client, want := range map[*x509.Certificate]int{node: http.StatusOK, witness: http.StatusForbidden} {
-		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, console.SessionsPath, strings.NewReader(`{"sessions":[]}`))
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, backend.SessionsPath, strings.NewReader(`{"sessions":[]}`))
 		r.Header.Set("Content-Type", "application/json")
 		r.TLS = &tls.ConnectionState{HandshakeComplete: true, PeerCertificates: []*x509.Certificate{client}}
 		w := httptest.NewRecorder()

@@ -13,17 +13,17 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/subprocess"
 	"srr/internal/console"
+	"srr/internal/console/backend"
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/identity"
-	"srr/internal/identity/enrol"
 	"srr/internal/identity/login"
-	"srr/internal/members"
-	"srr/internal/web"
+	"srr/internal/pki/enrol"
+	"srr/internal/status/alarm"
+	"srr/internal/transport/members"
 )
 
 // consoleRetry is the pause before the console's address is tried again: it may
@@ -34,7 +34,7 @@ const consoleRetry = 200 * time.Millisecond
 type Options struct {
 	PKI *pki.PKI
 	// Backend has the API, the snapshot, the network and the configurator. New fills in the rest.
-	Backend console.Options
+	Backend backend.Options
 }
 
 // Console is the subsystem. It exists only if console.listen is configured.
@@ -43,7 +43,7 @@ type Console struct {
 	host        subsystem.Host
 	identity    *identity.Store
 	directory   func() members.Directory
-	server      *console.Server
+	server      *backend.Server
 	certificate *identity.Console
 	issuer      *enrol.ConsoleIssuer
 	alarms      subsystem.AlarmSet // the loop owns it
@@ -55,13 +55,13 @@ func New(host subsystem.Host, opt Options) *Console {
 	c := &Console{host: host, identity: opt.PKI.Store(), directory: opt.PKI.Directory, certificate: identity.NewConsole(opt.PKI.Store()), issuer: h.Certify}
 	o.Identity, o.Credentials, o.Sessions, o.Log = c.identity, c.certificate, new(login.SessionStore), host.Log
 	o.Enrol, o.Renew, o.Certify, o.ServeCRLs, o.ReceiveCRLs = h.Enrol, h.Renew, h.Certify, h.ServeCRLs, h.ReceiveCRLs
-	c.server = console.New(o)
+	c.server = backend.New(o)
 	return c
 }
 
 // Register adds the route of the peer port on which other nodes share their sessions.
 func (c *Console) Register(mux *http.ServeMux) {
-	mux.HandleFunc("POST "+console.SessionsPath, c.server.ReceiveSessions)
+	mux.HandleFunc("POST "+backend.SessionsPath, c.server.ReceiveSessions)
 }
 
 // Alarms implements subsystem.Subsystem.
@@ -123,7 +123,7 @@ func (c *Console) listenForConsole(ctx context.Context, address string) *os.File
 }
 
 func listenerFile(ctx context.Context, address string) (*os.File, error) {
-	l, err := web.Listen(ctx, address)
+	l, err := console.Listen(ctx, address)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +141,7 @@ func (c *Console) runProcess(ctx context.Context, l *os.File) error {
 	}
 	defer own.Close()
 	defer child.Close()
-	cmd := subprocess.Command(ctx, append([]string{web.Command}, c.host.HelperFlags...)...)
+	cmd := subprocess.Command(ctx, append([]string{console.Command}, c.host.HelperFlags...)...)
 	cmd.ExtraFiles, cmd.Stderr = []*os.File{l, child}, os.Stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // it may be sending the response to `detach`
 	return subprocess.Run(cmd, func() error {

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/platform/distro"
+	"srr/internal/base/distro"
 )
 
 // Table is the table in nftables, of the network namespace of the caller.

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"srr/internal/routing/subnet"
+	"srr/internal/base/subnet"
 )
 
 const independenceRemedy = "use storage that works without either server, and that no service uses"

@@ -8,14 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/identity/identitytest"
 	"srr/internal/lease"
+	"srr/internal/pki/pkitest"
 	"srr/internal/transport"
 )
 
 // TestProbe shows which voters vote, which do not respond, and which have lost their storage.
 func TestProbe(t *testing.T) {
-	nodes := trio(t, identitytest.New(t, "shop"))
+	nodes := trio(t, pkitest.New(t, "shop"))
 	a := nodes[0]
 	call := func(set lease.Set) (lease.Set, []ProbeResult) {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -45,7 +45,7 @@ func TestProbe(t *testing.T) {
 
 // TestPapers: the vote port also serves HTTP, without disturbing the votes.
 func TestPapers(t *testing.T) {
-	pki := identitytest.New(t, "shop")
+	pki := pkitest.New(t, "shop")
 	id := pki.Store("n1", 1)
 	s := NewServer(nil, id, slog.New(slog.DiscardHandler))
 	s.HandleHTTP(transport.Witness, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -79,7 +79,7 @@ func TestPapers(t *testing.T) {
 
 // TestWriteFault: heartbeats report that a voter cannot write, and when it can again. It keeps responding.
 func TestWriteFault(t *testing.T) {
-	nodes := trio(t, identitytest.New(t, "shop"))
+	nodes := trio(t, pkitest.New(t, "shop"))
 	a, b, pi := nodes[0], nodes[1], nodes[2]
 	for _, fault := range []string{"no space left on device", ""} {
 		pi.voter.SetWriteFault(fault)

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
 	"srr/internal/lease"
+	"srr/internal/pki/pkitest"
 	"srr/internal/transport"
 )
 
@@ -30,7 +30,7 @@ func (c *counting) Node(s tls.ConnectionState) (string, bool) {
 
 // TestNotVerifiedPerRequest: a verification costs as much as fifty votes.
 func TestNotVerifiedPerRequest(t *testing.T) {
-	pki := identitytest.New(t, "shop")
+	pki := pkitest.New(t, "shop")
 	id := &counting{Identity: pki.Store("n1", 1)}
 	l, at := listen(t, "127.0.0.1:0")
 	go NewServer(slowVoter{}, id, slog.New(slog.DiscardHandler)).Serve(t.Context(), l)
@@ -53,7 +53,7 @@ func TestNotVerifiedPerRequest(t *testing.T) {
 
 // TestRevokedVoter: its votes stop counting on an open connection, although it does not know of the revocation.
 func TestRevokedVoter(t *testing.T) {
-	pki := identitytest.New(t, "shop")
+	pki := pkitest.New(t, "shop")
 	dir := pki.Node("n1", 1)
 	n1, err := identity.Open(identity.StoreOptions{Dir: dir, Cluster: "shop", Node: "n1", RouterID: 1})
 	if err != nil {
@@ -84,7 +84,7 @@ func TestRevokedVoter(t *testing.T) {
 
 // TestWitnessOnlyReads: no other request of a witness reaches the voter.
 func TestWitnessOnlyReads(t *testing.T) {
-	pki := identitytest.New(t, "shop")
+	pki := pkitest.New(t, "shop")
 	l, at := listen(t, "127.0.0.1:0")
 	go NewServer(slowVoter{}, pki.Store("n1", 1), slog.New(slog.DiscardHandler)).Serve(t.Context(), l)
 	voter, n2, pi := lease.Member{Node: "n1", Address: at}, pki.Store("n2", 2), pki.Store("pi", 0)

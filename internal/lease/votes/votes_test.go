@@ -15,9 +15,9 @@ import (
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
 	"srr/internal/journal"
 	"srr/internal/lease"
+	"srr/internal/pki/pkitest"
 	"srr/internal/transport/porttest"
 )
 
@@ -117,7 +117,7 @@ func listen(t *testing.T, at string) (net.Listener, netip.AddrPort) {
 }
 
 // trio starts three voters, and bootstraps their set.
-func trio(t *testing.T, pki *identitytest.PKI) []*node {
+func trio(t *testing.T, pki *pkitest.PKI) []*node {
 	var nodes []*node
 	var listeners []net.Listener
 	var file []lease.Member
@@ -141,7 +141,7 @@ func trio(t *testing.T, pki *identitytest.PKI) []*node {
 // TestLease: over real connections and disks, one node holds a service at a time, another gets it after the release,
 // and a restarted voter remembers its promises.
 func TestLease(t *testing.T) {
-	nodes := trio(t, identitytest.New(t, "shop"))
+	nodes := trio(t, pkitest.New(t, "shop"))
 	a, b, pi := nodes[0], nodes[1], nodes[2]
 	wish := lease.ClaimSpec{Services: []string{"ledger"}, Length: 10 * time.Second}
 	var first, second *lease.Claim
@@ -172,7 +172,7 @@ func TestLease(t *testing.T) {
 // TestStrangers: a client without a node certificate of this cluster, with another protocol, or with invalid messages
 // is rejected without affecting the others.
 func TestStrangers(t *testing.T) {
-	pki := identitytest.New(t, "shop")
+	pki := pkitest.New(t, "shop")
 	nodes := trio(t, pki)
 	n2 := nodes[1].identity.ClientTLSByName("n1")
 	n2.NextProtos = []string{Protocol}
@@ -183,7 +183,7 @@ func TestStrangers(t *testing.T) {
 	web.NextProtos = []string{"http/1.1"}
 	user := pki.Client(pki.User("eve", identity.Operator))
 	user.NextProtos = []string{Protocol}
-	other := identitytest.New(t, "shop").Store("n2", 2).ClientTLSByName("n1")
+	other := pkitest.New(t, "shop").Store("n2", 2).ClientTLSByName("n1")
 	other.NextProtos = []string{Protocol}
 	other.VerifyConnection = nil
 

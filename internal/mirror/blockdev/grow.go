@@ -12,9 +12,9 @@ import (
 	"strings"
 	"syscall"
 
+	"srr/internal/base/distro"
 	"srr/internal/base/subprocess"
 	"srr/internal/mirror/nbd"
-	"srr/internal/platform/distro"
 )
 
 // Resize gives an nbd device that is in use another size, as nbd.Resize does.

@@ -16,7 +16,7 @@ import (
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
-	"srr/internal/platform/distro"
+	"srr/internal/base/distro"
 )
 
 // The kernel's generic netlink family "nbd" (linux/nbd-netlink.h).

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"srr/internal/compat"
+	"srr/internal/base/compat"
 	"srr/internal/mirror"
 )
 

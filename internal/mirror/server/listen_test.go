@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"srr/internal/identity"
-	"srr/internal/identity/identitytest"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
+	"srr/internal/pki/pkitest"
 	"srr/internal/transport"
 	"srr/internal/transport/porttest"
 )
@@ -127,7 +127,7 @@ func TestPortInUse(t *testing.T) {
 
 // TestRevocationWithoutTheFile: srrd cannot write the CRL, as on a full disk, and sends it with the desired state.
 func TestRevocationWithoutTheFile(t *testing.T) {
-	c, pki := &cluster{t: t}, identitytest.New(t, "shop")
+	c, pki := &cluster{t: t}, pkitest.New(t, "shop")
 	order := Desired{Cluster: "shop", Node: "n1", RouterID: 1, PKI: pki.Node("n1", 1), Listen: netip.MustParseAddrPort("127.0.0.1:0")}
 	n2, _ := pki.Store("n2", 2).Certificates()
 	p := &process{log: slog.New(slog.DiscardHandler)}

@@ -16,16 +16,16 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
-	"srr/internal/identity/identitytest"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
+	"srr/internal/pki/pkitest"
 	"srr/internal/transport/porttest"
 )
 
 // cluster is three nodes with replicas in files, and voters that accept every record.
 type cluster struct {
 	t     testing.TB
-	pki   *identitytest.PKI
+	pki   *pkitest.PKI
 	nodes map[string]*node
 
 	mu     sync.Mutex
@@ -48,7 +48,7 @@ type node struct {
 const size = 8 << 20
 
 func newCluster(t testing.TB) *cluster {
-	c := &cluster{t: t, pki: identitytest.New(t, "shop"), nodes: map[string]*node{}}
+	c := &cluster{t: t, pki: pkitest.New(t, "shop"), nodes: map[string]*node{}}
 	c.record = mirror.Record{Mirror: "m", Clean: true}
 	g, err := disk.Plan(size)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"reflect"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -33,7 +33,7 @@ type World interface {
 	// Lease requests leases from the voters.
 	Lease(map[service.Unit]node.WantLease)
 	// Flood publishes the records to the other nodes.
-	Flood([]discovery.Record)
+	Flood([]medium.Record)
 	// Call runs these primitives and cancels all others.
 	Call(map[string]node.Call)
 	// Check runs the checks and watches the processes of the output.
@@ -55,7 +55,7 @@ type Applier struct {
 	leasesSaid bool
 
 	incarnation uint64
-	flooded     []discovery.Record
+	flooded     []medium.Record
 
 	called uint64 // Output.Called of the applied calls
 	calls  map[string]node.Call
@@ -110,7 +110,7 @@ func (a *Applier) lease(wanted map[service.Unit]node.WantLease) {
 }
 
 // flood publishes the records. The previous ones remain until the first records of a new incarnation may be sent.
-func (a *Applier) flood(records []discovery.Record, now time.Duration) {
+func (a *Applier) flood(records []medium.Record, now time.Duration) {
 	if same(records, a.flooded) {
 		return
 	}
@@ -127,7 +127,7 @@ func (a *Applier) flood(records []discovery.Record, now time.Duration) {
 }
 
 // same reports whether two lists hold the same records. A version identifies a record within one node.
-func same(a, b []discovery.Record) bool {
+func same(a, b []medium.Record) bool {
 	if len(a) != len(b) {
 		return false
 	}

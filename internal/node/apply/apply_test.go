@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -25,7 +25,7 @@ type journal struct {
 	hangs   bool // disk writes do not complete
 	route   node.Route
 	calls   map[string]node.Call
-	records []discovery.Record
+	records []medium.Record
 	wakes   []time.Duration
 	checked bool
 	web     service.Spec
@@ -60,7 +60,7 @@ func (j *journal) Route(o *node.Output, _ bool) bool {
 
 func (j *journal) Lease(wanted map[service.Unit]node.WantLease) { j.note("lease %d", len(wanted)) }
 
-func (j *journal) Flood(records []discovery.Record) {
+func (j *journal) Flood(records []medium.Record) {
 	for _, r := range records {
 		if r.Instance != nil {
 			j.note("flood %s", r.Instance.State)
@@ -109,7 +109,7 @@ func (j *journal) turn(t *testing.T, a *Applier) {
 	}
 	facts := []node.Input{node.Tick{}}
 	for _, r := range j.records {
-		facts = append(facts, node.Medium{Event: discovery.Seen{Record: r}})
+		facts = append(facts, node.Medium{Event: medium.Seen{Record: r}})
 	}
 	for name, c := range j.calls {
 		facts = append(facts, node.Done{Service: name, ID: c.ID, Result: service.Result{Verified: true}})
@@ -126,7 +126,7 @@ func (j *journal) turn(t *testing.T, a *Applier) {
 // srrd may have left a lease.
 func TestOrder(t *testing.T) {
 	j, a := alone()
-	j.core.Step(j.time(), node.Medium{Event: discovery.Up{}})
+	j.core.Step(j.time(), node.Medium{Event: medium.Up{}})
 	for range 8 {
 		j.turn(t, a)
 	}
@@ -157,7 +157,7 @@ route: owned false, announced false; save instance/web; flood active/stopped
 func TestSlowDisk(t *testing.T) {
 	j, a := alone()
 	j.hangs = true
-	j.core.Step(j.time(), node.Medium{Event: discovery.Up{}})
+	j.core.Step(j.time(), node.Medium{Event: medium.Up{}})
 	for range 2 {
 		j.turn(t, a)
 	}
@@ -197,7 +197,7 @@ func TestSlowDisk(t *testing.T) {
 // TestForgottenStart: a cancelled start no longer waits for the disk.
 func TestForgottenStart(t *testing.T) {
 	j, a := alone()
-	j.core.Step(j.time(), node.Medium{Event: discovery.Up{}})
+	j.core.Step(j.time(), node.Medium{Event: medium.Up{}})
 	for range 4 {
 		j.turn(t, a)
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -23,20 +23,20 @@ type absence struct {
 	strict    bool          // the service is protected by a lease
 	anycast   bool          // the service ran beside those of other nodes
 	serving   bool          // its last record was that of a serving anycast instance
-	boot      discovery.BootID
-	version   discovery.Version // of the last record; zero: none was ever seen
-	addresses []netip.Addr      // the addresses that it announced
+	boot      medium.BootID
+	version   medium.Version // of the last record; zero: none was ever seen
+	addresses []netip.Addr   // the addresses that it announced
 }
 
 // absenceOf returns the absence that follows a record which holds the service.
-func (v *View) absenceOf(p *Node, r *discovery.Record) absence {
+func (v *View) absenceOf(p *Node, r *medium.Record) absence {
 	b := r.Instance
 	a := absence{
 		since: v.now, deadAfter: b.DeadAfter, announced: b.DeadAfter, boot: r.Boot, version: r.Version,
-		forever: p.Flags.Has(discovery.Maintenance), uncounted: b.Scope.Kind == service.ScopeLink, strict: b.Flags.Has(discovery.Strict),
+		forever: p.Flags.Has(medium.Maintenance), uncounted: b.Scope.Kind == service.ScopeLink, strict: b.Flags.Has(medium.Strict),
 		anycast: b.Anycast.Min > 0,
 	}
-	if b.Flags.Has(discovery.Announced) {
+	if b.Flags.Has(medium.Announced) {
 		a.addresses = b.Addresses
 	}
 	return a
@@ -49,7 +49,7 @@ func (v *View) dropRecord(p *Node, name string) {
 	p.here.remove(b)
 	v.unindexAddresses(p.ID, b)
 	fresh := v.recordIsCurrent(p, name)
-	leaving := (p.Flags.Has(discovery.NodeLeaving) || b.Flags.Has(discovery.Leaving)) && fresh
+	leaving := (p.Flags.Has(medium.NodeLeaving) || b.Flags.Has(medium.Leaving)) && fresh
 	a := v.absenceOf(p, r)
 	if v.now < p.UpSince+lateBy { // the record may be stale, and the node detached since
 		a.deadAfter = v.Silence(b.DeadAfter)
@@ -95,7 +95,7 @@ func (v *View) recordIsCurrent(p *Node, name string) bool {
 // mayConcern reports whether to remember a hold on a service that is not configured here, in case a reload adds it.
 // Holds of reachable nodes are kept. A hold that never expires is also kept if the node was reachable before or
 // becomes so within a minute, since routers exchange records before they have a route (measured: 10 s).
-func (v *View) mayConcern(p *Node, b *discovery.Instance) bool {
+func (v *View) mayConcern(p *Node, b *medium.Instance) bool {
 	if !v.Up(p.ID) && !p.wasUp {
 		v.schedule(unseen, v.now+unseenFor)
 	}
@@ -210,18 +210,18 @@ type Member struct {
 	Service   string
 	Node      routerid.ID
 	DeadAfter time.Duration
-	Boot      discovery.BootID
-	Version   discovery.Version
+	Boot      medium.BootID
+	Version   medium.Version
 	Held      bool
 	Strict    bool
 	Anycast   bool
 }
 
-func memberOf(r *discovery.Record) Member {
+func memberOf(r *medium.Record) Member {
 	b := r.Instance
 	return Member{
 		Service: b.Service, Node: r.Author, DeadAfter: b.DeadAfter, Held: b.State.Held(), Version: r.Version, Boot: r.Boot,
-		Strict: b.Flags.Has(discovery.Strict), Anycast: b.Anycast.Min > 0,
+		Strict: b.Flags.Has(medium.Strict), Anycast: b.Anycast.Min > 0,
 	}
 }
 
@@ -230,14 +230,14 @@ func (m *Member) forever() bool { return m.Held && m.DeadAfter == 0 }
 
 // Member returns the persistent state about a service on another node, if there is any.
 func (v *View) Member(id routerid.ID, name string) (Member, bool) {
-	m, ok := v.members[discovery.Key{Author: id, Service: name}]
+	m, ok := v.members[medium.Key{Author: id, Service: name}]
 	return m, ok
 }
 
 // remember records that a node has a service, and how long it may hold it. For a service that is no longer configured
 // here, it updates only the entries that Prune kept.
-func (v *View) remember(p *Node, r *discovery.Record) {
-	m, key := memberOf(r), discovery.Key{Author: p.ID, Service: r.Instance.Service}
+func (v *View) remember(p *Node, r *medium.Record) {
+	m, key := memberOf(r), medium.Key{Author: p.ID, Service: r.Instance.Service}
 	if v.local[m.Service] != nil {
 		v.keepMember(m)
 		p.expect = max(p.expect, m.DeadAfter)
@@ -251,7 +251,7 @@ func (v *View) remember(p *Node, r *discovery.Record) {
 // keepMember saves a member, with its version, when it begins or ceases to hold the service, because older records
 // can return from the database of a node that was cut off.
 func (v *View) keepMember(m Member) {
-	key := discovery.Key{Author: m.Node, Service: m.Service}
+	key := medium.Key{Author: m.Node, Service: m.Service}
 	if old := v.members[key]; old.Held == m.Held && old.DeadAfter == m.DeadAfter && old.Strict == m.Strict && old.Anycast == m.Anycast &&
 		old.Version.Incarnation == m.Version.Incarnation {
 		return
@@ -260,7 +260,7 @@ func (v *View) keepMember(m Member) {
 	v.emit(Event{Kind: MemberChanged, Node: m.Node, Service: m.Service})
 }
 
-func (v *View) forgetMember(key discovery.Key) {
+func (v *View) forgetMember(key medium.Key) {
 	delete(v.members, key)
 	v.emit(Event{Kind: MemberChanged, Node: key.Author, Service: key.Service})
 }

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
 // addressIndex maps each address to the remote instances that list it.
 type addressIndex struct {
-	by      map[netip.Addr][]discovery.Key // sorted
+	by      map[netip.Addr][]medium.Key // sorted
 	changes uint64
 }
 
@@ -22,7 +22,7 @@ type addressIndex struct {
 func (v *View) AddressVersion() uint64 { return v.addresses.changes }
 
 // WithAddress returns the remote instances that list an address, sorted. The slice is read-only.
-func (v *View) WithAddress(a netip.Addr) []discovery.Key { return v.addresses.by[a] }
+func (v *View) WithAddress(a netip.Addr) []medium.Key { return v.addresses.by[a] }
 
 // Shares reports whether an instance of another service names one of the addresses of a service.
 func (v *View) Shares(service string, addresses []netip.Addr) bool {
@@ -37,9 +37,9 @@ func (v *View) Shares(service string, addresses []netip.Addr) bool {
 }
 
 // Announces returns the record of an instance, and whether it announces its addresses on a reachable node.
-func (v *View) Announces(k discovery.Key) (r *discovery.Record, is bool) {
+func (v *View) Announces(k medium.Key) (r *medium.Record, is bool) {
 	r = v.nodes[k.Author].Of(k.Service).Record
-	return r, v.Up(k.Author) && r.Instance.Flags.Has(discovery.Announced)
+	return r, v.Up(k.Author) && r.Instance.Flags.Has(medium.Announced)
 }
 
 // AddressesKnown reports whether WithAddress is up to date for a service on a node: the node is reachable with all its

@@ -1,7 +1,7 @@
 package membership
 
 import (
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -40,7 +40,7 @@ func (v *View) Remove(name string) {
 func (v *View) rememberAll(name string) {
 	for _, p := range v.all {
 		s := p.Of(name)
-		if a := s.gone; a != nil && a.version != (discovery.Version{}) {
+		if a := s.gone; a != nil && a.version != (medium.Version{}) {
 			v.keepMember(Member{Service: name, Node: p.ID, DeadAfter: a.announced, Held: !a.released, Version: a.version, Boot: a.boot, Strict: a.strict, Anycast: a.anycast})
 		}
 		if s.Record != nil {
@@ -55,7 +55,7 @@ func (v *View) rememberAll(name string) {
 // too, and are read again.
 func (v *View) ExpectAgain(name string) {
 	for _, p := range v.all {
-		m, known := v.members[discovery.Key{Author: p.ID, Service: name}]
+		m, known := v.members[medium.Key{Author: p.ID, Service: name}]
 		if s := p.Of(name); known && m.forever() && s.Record == nil && s.gone == nil && !p.complete() {
 			p.change(name, func(s *Instance) {
 				if s.oldest.Less(m.Version) {
@@ -79,9 +79,9 @@ func (v *View) Prune() {
 }
 
 // Restore loads a member that the previous process saved.
-func (v *View) Restore(m Member) { v.members[discovery.Key{Author: m.Node, Service: m.Service}] = m }
+func (v *View) Restore(m Member) { v.members[medium.Key{Author: m.Node, Service: m.Service}] = m }
 
 // RestoreConfirmation loads a confirmation that the previous process saved.
-func (v *View) RestoreConfirmation(c discovery.Confirmation) {
-	v.confirmed[discovery.Key{Author: c.Node, Service: c.Service}] = c
+func (v *View) RestoreConfirmation(c medium.Confirmation) {
+	v.confirmed[medium.Key{Author: c.Node, Service: c.Service}] = c
 }

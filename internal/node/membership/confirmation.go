@@ -7,15 +7,15 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
 // Confirm records that a service is stopped on a node, according to an operator or to a peer that observed the node
 // continuously. A confirmation also covers older incarnations. Confirm reports whether it is new. The caller
 // validates confirmations about this node.
-func (v *View) Confirm(c discovery.Confirmation, why service.Reason) bool {
-	key := discovery.Key{Author: c.Node, Service: c.Service}
+func (v *View) Confirm(c medium.Confirmation, why service.Reason) bool {
+	key := medium.Key{Author: c.Node, Service: c.Service}
 	if v.IsConfirmed(c.Node, c.Service, c.Boot, c.Incarnation) || !v.mayConfirm(c) {
 		return false
 	}
@@ -44,7 +44,7 @@ func (v *View) ConfirmFormerBoot(id routerid.ID, name string) bool {
 
 // mayConfirm rejects a confirmation of a past boot or incarnation, or of a service that its node reports in any state
 // other than FailedHeld.
-func (v *View) mayConfirm(c discovery.Confirmation) bool {
+func (v *View) mayConfirm(c medium.Confirmation) bool {
 	p := v.nodes[c.Node]
 	if p == nil {
 		return true
@@ -68,13 +68,13 @@ func (p *Node) Reports(name string) (service.State, bool) {
 // handleConfirmations handles the confirmations that a peer relays. Those of services that are not configured here are
 // ignored; only the node where the operator gave them relays them. So are those of a peer that is or recently was
 // unreachable, since it may have missed a restart of the service.
-func (v *View) handleConfirmations(p *Node, cs []discovery.Confirmation) {
+func (v *View) handleConfirmations(p *Node, cs []medium.Confirmation) {
 	if !p.watches {
 		return
 	}
 	for k := range cs {
 		c := &cs[k]
-		_, known := v.confirmed[discovery.Key{Author: c.Node, Service: c.Service}]
+		_, known := v.confirmed[medium.Key{Author: c.Node, Service: c.Service}]
 		switch {
 		case !known && len(v.confirmed) >= maxConfirmed:
 		case c.Node == v.self:
@@ -119,7 +119,7 @@ func (v *View) CheckReporters() {
 
 // Unconfirm drops a confirmation, so that it does not cover a later start in the same incarnation.
 func (v *View) Unconfirm(id routerid.ID, name string) {
-	key := discovery.Key{Author: id, Service: name}
+	key := medium.Key{Author: id, Service: name}
 	if _, ok := v.confirmed[key]; ok {
 		delete(v.confirmed, key)
 		v.emit(Event{Kind: Unconfirmed, Node: id, Service: name})
@@ -146,13 +146,13 @@ func (v *View) UnconfirmOthers(of func(service string) bool) {
 }
 
 // Confirmation returns the confirmation for a service on a node.
-func (v *View) Confirmation(id routerid.ID, name string) (discovery.Confirmation, bool) {
-	c, ok := v.confirmed[discovery.Key{Author: id, Service: name}]
+func (v *View) Confirmation(id routerid.ID, name string) (medium.Confirmation, bool) {
+	c, ok := v.confirmed[medium.Key{Author: id, Service: name}]
 	return c, ok
 }
 
 // Confirmations lists the confirmations of the matching services, sorted, up to the capacity of a record.
-func (v *View) Confirmations(of func(service string) bool) (cs []discovery.Confirmation) {
+func (v *View) Confirmations(of func(service string) bool) (cs []medium.Confirmation) {
 	if len(v.confirmed) == 0 {
 		return nil
 	}
@@ -161,16 +161,16 @@ func (v *View) Confirmations(of func(service string) bool) (cs []discovery.Confi
 			cs = append(cs, c)
 		}
 	}
-	slices.SortFunc(cs, func(a, b discovery.Confirmation) int {
+	slices.SortFunc(cs, func(a, b medium.Confirmation) int {
 		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Node, b.Node))
 	})
-	return cs[:min(len(cs), discovery.MaxConfirmed)]
+	return cs[:min(len(cs), medium.MaxConfirmed)]
 }
 
 // ToConfirm returns a confirmation that a service is stopped on another node, covering every incarnation that may
 // hold it.
-func (v *View) ToConfirm(p *Node, name string) discovery.Confirmation {
-	c := discovery.Confirmation{Service: name, Node: p.ID, Boot: p.identity.boot, Incarnation: p.newest.Incarnation}
+func (v *View) ToConfirm(p *Node, name string) medium.Confirmation {
+	c := medium.Confirmation{Service: name, Node: p.ID, Boot: p.identity.boot, Incarnation: p.newest.Incarnation}
 	if p.identity.until != 0 {
 		return c // covers the router ID, whichever machine uses it
 	}
@@ -184,24 +184,24 @@ func (v *View) ToConfirm(p *Node, name string) discovery.Confirmation {
 
 // Released returns the confirmation that this node may issue for a silent node once its dead_after has passed, and
 // that time. It requires that this node observed the other continuously.
-func (v *View) Released(p *Node, name string) (c discovery.Confirmation, from time.Duration, knows bool) {
+func (v *View) Released(p *Node, name string) (c medium.Confirmation, from time.Duration, knows bool) {
 	a := p.Of(name).gone
 	if a == nil || !a.watched || a.since < p.UpSince || a.forever || a.deadAfter == 0 || p.alive() || !v.Up(p.ID) || p.identity.until != 0 || p.tally.silenced > 0 ||
 		v.net.reach[p.ID].Untrusted {
 		return c, 0, false
 	}
-	return discovery.Confirmation{Service: name, Node: p.ID, Boot: a.boot, Incarnation: a.version.Incarnation}, a.since + a.deadAfter, true
+	return medium.Confirmation{Service: name, Node: p.ID, Boot: a.boot, Incarnation: a.version.Incarnation}, a.since + a.deadAfter, true
 }
 
 // ReportedUnknown returns a node that, according to the record, went silent while holding the service. Direct
 // knowledge of that node takes precedence.
-func (v *View) ReportedUnknown(r *discovery.Record) (who routerid.ID, unknown bool) {
+func (v *View) ReportedUnknown(r *medium.Record) (who routerid.ID, unknown bool) {
 	name := r.Instance.Service
 	for _, id := range r.Instance.Unknown {
 		if id == v.self || !v.Up(id) {
 			continue
 		}
-		_, confirmed := v.confirmed[discovery.Key{Author: id, Service: name}]
+		_, confirmed := v.confirmed[medium.Key{Author: id, Service: name}]
 		if p := v.nodes[id]; !confirmed && (p == nil || !p.knows(name)) {
 			return id, true
 		}

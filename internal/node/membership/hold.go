@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -158,7 +158,7 @@ func (v *View) Hold(p *Node, name string) Hold {
 		return Hold{}
 	}
 	h := v.holdGone(p, a)
-	if _, word := v.confirmed[discovery.Key{Author: p.ID, Service: name}]; word && h.why == silentForever {
+	if _, word := v.confirmed[medium.Key{Author: p.ID, Service: name}]; word && h.why == silentForever {
 		h.why = confirmationTooOld
 	}
 	return h
@@ -166,7 +166,7 @@ func (v *View) Hold(p *Node, name string) Hold {
 
 // leaseProtected reports whether a lease protects the service, so that a node's silence need not be interpreted.
 func (v *View) leaseProtected(name string, s *Instance) bool {
-	if s.Record != nil && !s.Record.Instance.Flags.Has(discovery.Strict) {
+	if s.Record != nil && !s.Record.Instance.Flags.Has(medium.Strict) {
 		return false // fast path without a map lookup
 	}
 	u := v.local[name]
@@ -175,7 +175,7 @@ func (v *View) leaseProtected(name string, s *Instance) bool {
 		return false
 	case s.Record != nil:
 		return !s.Record.Instance.Holds() && !s.Record.Instance.Stray
-	case s.early != nil && !s.early.Instance.Flags.Has(discovery.Strict):
+	case s.early != nil && !s.early.Instance.Flags.Has(medium.Strict):
 		return false
 	}
 	return s.gone == nil || s.gone.strict
@@ -202,16 +202,16 @@ func (v *View) bothAnycast(name string, s *Instance) bool {
 }
 
 // holdReported returns the hold for a service of which the node has a record.
-func (v *View) holdReported(p *Node, r *discovery.Record) Hold {
+func (v *View) holdReported(p *Node, r *medium.Record) Hold {
 	b := r.Instance
 	switch {
-	case !b.Holds() && b.Stray && b.Flags.Has(discovery.Strict):
+	case !b.Holds() && b.Stray && b.Flags.Has(medium.Strict):
 		return Hold{p.ID, stray, b.State, Never}
 	case !b.Holds():
 		return Hold{}
 	case b.State == service.FailedHeld && v.IsConfirmed(p.ID, b.Service, r.Boot, r.Version.Incarnation):
 		return Hold{}
-	case b.State == service.Started && b.Flags.Has(discovery.HandsOver):
+	case b.State == service.Started && b.Flags.Has(medium.HandsOver):
 		return Hold{p.ID, handsOver, b.State, Never}
 	}
 	return Reported(p.ID, b.State)
@@ -285,12 +285,12 @@ func (v *View) Leased(p *Node, name string) bool {
 	if v.Up(p.ID) && s.Record != nil {
 		return false
 	}
-	return u != nil && u.Strict || s.Record != nil && s.Record.Instance.Flags.Has(discovery.Strict) || s.gone != nil && s.gone.strict
+	return u != nil && u.Strict || s.Record != nil && s.Record.Instance.Flags.Has(medium.Strict) || s.gone != nil && s.gone.strict
 }
 
 // IsConfirmed reports whether a service is confirmed as stopped on a node, for the given boot and incarnation.
-func (v *View) IsConfirmed(id routerid.ID, name string, boot discovery.BootID, incarnation uint64) bool {
-	c, ok := v.confirmed[discovery.Key{Author: id, Service: name}]
+func (v *View) IsConfirmed(id routerid.ID, name string, boot medium.BootID, incarnation uint64) bool {
+	c, ok := v.confirmed[medium.Key{Author: id, Service: name}]
 	return ok && c.Boot == boot && c.Incarnation >= incarnation
 }
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -17,17 +17,17 @@ const (
 // watched is the view of a node with the service web, and the latest record of its peer.
 type watched struct {
 	*View
-	said discovery.Record // without a body
+	said medium.Record // without a body
 }
 
 // watch returns a view that has observed a peer running web for a minute.
 func watch() *watched {
 	w := &watched{
 		New(1, time.Hour, Options{DetachFor: time.Minute}),
-		discovery.Record{Author: other, Boot: discovery.BootID{1}, Version: discovery.Version{Incarnation: 1}},
+		medium.Record{Author: other, Boot: medium.BootID{1}, Version: medium.Version{Incarnation: 1}},
 	}
 	w.Configure("web", service.Unit{Name: "web"})
-	w.reach(discovery.ReachUp)
+	w.reach(medium.ReachUp)
 	w.saysOfItself(0, "web")
 	w.says(service.Started, deadAfter, 0)
 	w.wait(time.Minute)
@@ -39,32 +39,32 @@ func (w *watched) wait(d time.Duration) {
 	w.RunTimers()
 }
 
-func (w *watched) reach(s discovery.ReachState) {
-	w.Reach(map[routerid.ID]discovery.Reach{other: {State: s}})
+func (w *watched) reach(s medium.ReachState) {
+	w.Reach(map[routerid.ID]medium.Reach{other: {State: s}})
 }
 
-func (w *watched) flood(n *discovery.Node, b *discovery.Instance) {
+func (w *watched) flood(n *medium.Node, b *medium.Instance) {
 	w.said.Version.Counter++
 	r := w.said
 	r.Node, r.Instance = n, b
 	w.Seen(r)
 }
 
-func (w *watched) saysOfItself(f discovery.NodeFlags, services ...string) {
-	n := &discovery.Node{Flags: f | discovery.Settled, Instances: len(services)}
+func (w *watched) saysOfItself(f medium.NodeFlags, services ...string) {
+	n := &medium.Node{Flags: f | medium.Settled, Instances: len(services)}
 	for _, name := range services {
-		n.InstanceSet = discovery.AddToSet(n.InstanceSet, name)
+		n.InstanceSet = medium.AddToSet(n.InstanceSet, name)
 	}
 	w.flood(n, nil)
 }
 
-func (w *watched) says(s service.State, deadAfter time.Duration, f discovery.InstanceFlags) {
-	w.flood(nil, &discovery.Instance{Service: "web", State: s, DeadAfter: deadAfter, Flags: f})
+func (w *watched) says(s service.State, deadAfter time.Duration, f medium.InstanceFlags) {
+	w.flood(nil, &medium.Instance{Service: "web", State: s, DeadAfter: deadAfter, Flags: f})
 }
 
 // flush takes away the record of a service, or with "" that of the node.
 func (w *watched) flush(name string) {
-	w.Gone(discovery.Gone{Key: discovery.Key{Author: other, Service: name}, Version: w.said.Version})
+	w.Gone(medium.Gone{Key: medium.Key{Author: other, Service: name}, Version: w.said.Version})
 }
 
 func (w *watched) fallsSilent() {
@@ -84,14 +84,14 @@ func TestHold(t *testing.T) {
 		why     reason
 		lasts   time.Duration // 0: it does not end by itself
 	}{
-		{"it cannot be reached", func(w *watched) { w.reach(discovery.ReachDown) }, free, 0},
+		{"it cannot be reached", func(w *watched) { w.reach(medium.ReachDown) }, free, 0},
 		{"strict, and silent", func(w *watched) {
 			w.local["web"].Strict = true
-			w.says(service.Started, 0, discovery.Strict)
+			w.says(service.Started, 0, medium.Strict)
 			w.fallsSilent()
 		}, free, 0},
 		{"it was rebooted", func(w *watched) {
-			w.said.Boot, w.said.Version.Incarnation = discovery.BootID{2}, 2
+			w.said.Boot, w.said.Version.Incarnation = medium.BootID{2}, 2
 			w.saysOfItself(0)
 		}, rebootedNow, deadAfter},
 		{"the node record is late", func(w *watched) {
@@ -119,7 +119,7 @@ func TestHold(t *testing.T) {
 			w.fallsSilent()
 		}, silentForever, 0},
 		{"silent in maintenance", func(w *watched) {
-			w.saysOfItself(discovery.Maintenance, "web")
+			w.saysOfItself(medium.Maintenance, "web")
 			w.fallsSilent()
 		}, silentForever, 0},
 		{"silent, and confirmed as stopped", func(w *watched) {
@@ -131,8 +131,8 @@ func TestHold(t *testing.T) {
 		{"silent", (*watched).fallsSilent, silent, deadAfter},
 		{"silent, and out of sight for a moment", func(w *watched) {
 			w.fallsSilent()
-			w.reach(discovery.ReachDown)
-			w.reach(discovery.ReachUp)
+			w.reach(medium.ReachDown)
+			w.reach(medium.ReachUp)
 		}, silent, time.Minute + deadMargin},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -4,21 +4,21 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // maxPast bounds the boots that are remembered of one router ID.
 const maxPast = 8
 
-func (w *identity) returns(boot discovery.BootID) bool { return slices.Contains(w.past, boot) }
+func (w *identity) returns(boot medium.BootID) bool { return slices.Contains(w.past, boot) }
 
 // supersede records that another boot now uses the router ID.
-func (w *identity) supersede(by discovery.BootID) {
+func (w *identity) supersede(by medium.BootID) {
 	if w.boot == by {
 		return
 	}
-	if w.boot != (discovery.BootID{}) {
-		w.past = append(slices.DeleteFunc(w.past, func(b discovery.BootID) bool { return b == by }), w.boot)
+	if w.boot != (medium.BootID{}) {
+		w.past = append(slices.DeleteFunc(w.past, func(b medium.BootID) bool { return b == by }), w.boot)
 		w.past = w.past[max(0, len(w.past)-maxPast):]
 	}
 	w.boot = by
@@ -26,7 +26,7 @@ func (w *identity) supersede(by discovery.BootID) {
 
 // identify updates a node's identity from its node record. A new boot ID from a continuously reachable node may be a
 // clone, and the original machine needs a moment to report the conflict.
-func (v *View) identify(p *Node, r *discovery.Record, fresh bool) {
+func (v *View) identify(p *Node, r *medium.Record, fresh bool) {
 	w := &p.identity
 	other := w.boot != r.Boot
 	inSight := w.lastRecordAt > 0 && w.lastRecordAt >= p.UpSince && v.Up(p.ID)
@@ -34,7 +34,7 @@ func (v *View) identify(p *Node, r *discovery.Record, fresh bool) {
 		v.keepHeld(p, r.Version.Incarnation)
 	}
 	switch {
-	case r.Node.Flags.Has(discovery.Duplicate):
+	case r.Node.Flags.Has(medium.Duplicate):
 		v.markDuplicate(p, Never)
 	case !fresh:
 	case other && w.returns(r.Boot), w.shared:
@@ -82,14 +82,14 @@ func (v *View) keepHeld(p *Node, until uint64) {
 	}
 }
 
-func (v *View) keepIfHeld(p *Node, r *discovery.Record) {
+func (v *View) keepIfHeld(p *Node, r *medium.Record) {
 	if b := r.Instance; b != nil && b.Holds() && v.concerns(b) {
 		p.keep(b.Service, r.Boot, b.DeadAfter, v.now, true)
 	}
 }
 
 // keep preserves the hold of a superseded boot for its dead_after, as if its daemon had died just now.
-func (p *Node) keep(name string, boot discovery.BootID, deadAfter, now time.Duration, talked bool) {
+func (p *Node) keep(name string, boot medium.BootID, deadAfter, now time.Duration, talked bool) {
 	end := now + max(deadAfter, lateBy)
 	if deadAfter == 0 {
 		end = Never
@@ -101,7 +101,7 @@ func (p *Node) keep(name string, boot discovery.BootID, deadAfter, now time.Dura
 	}
 	p.change(name, func(s *Instance) {
 		if s.silenced == nil {
-			s.silenced = map[discovery.BootID]silenced{}
+			s.silenced = map[medium.BootID]silenced{}
 		}
 		s.silenced[boot] = silenced{end, talked}
 	})

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // network is the topology that the medium reports, and its recent changes.
 type network struct {
-	reach map[routerid.ID]discovery.Reach
-	links discovery.Links
+	reach map[routerid.ID]medium.Reach
+	links medium.Links
 	// known is set once the links were reported. Until then the node does not count as cut off.
 	known bool
 	// fullSince is when the first neighbor became Full.
@@ -37,15 +37,15 @@ const reconverge = 500 * time.Millisecond
 const reconvergeHere = 2500 * time.Millisecond
 
 // Reachable returns the reachability of all routers. The map is read-only.
-func (v *View) Reachable() map[routerid.ID]discovery.Reach { return v.net.reach }
+func (v *View) Reachable() map[routerid.ID]medium.Reach { return v.net.reach }
 
 // Links returns the state of the adjacencies, and when the first neighbor became Full.
-func (v *View) Links() (l discovery.Links, fullSince time.Duration) {
+func (v *View) Links() (l medium.Links, fullSince time.Duration) {
 	return v.net.links, v.net.fullSince
 }
 
 // SetLinks sets the current state of the adjacencies.
-func (v *View) SetLinks(l discovery.Links) {
+func (v *View) SetLinks(l medium.Links) {
 	w := &v.net
 	before := w.links.Full
 	w.links, w.known, v.ChangedAt = l, true, v.now
@@ -70,10 +70,10 @@ func (v *View) Alone() bool {
 // noteLosses records the routers that have become unreachable. A node failure is a single loss. Several at once more
 // likely mean reconvergence: when a designated router dies, all routers behind it are unreachable until another one
 // has announced the LAN.
-func (v *View) noteLosses(before map[routerid.ID]discovery.Reach) {
+func (v *View) noteLosses(before map[routerid.ID]medium.Reach) {
 	v.forgetLosses(v.net.lost, v.Up)
 	for id, was := range before {
-		if was.State != discovery.ReachDown && !v.Up(id) {
+		if was.State != medium.ReachDown && !v.Up(id) {
 			v.net.lost[id] = v.now
 		}
 	}

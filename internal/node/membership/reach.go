@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // Reach sets the current reachability of all routers.
-func (v *View) Reach(routers map[routerid.ID]discovery.Reach) {
+func (v *View) Reach(routers map[routerid.ID]medium.Reach) {
 	before := v.net.reach
 	v.net.reach, v.Suspects = routers, suspects(routers)
 	v.noteLosses(before)
@@ -21,14 +21,14 @@ func (v *View) Reach(routers map[routerid.ID]discovery.Reach) {
 		if v.nodes[id] != nil || v.isMember(id) {
 			v.ensureNode(id)
 		}
-		if up := v.Up(id); up != (before[id].State != discovery.ReachDown) {
+		if up := v.Up(id); up != (before[id].State != medium.ReachDown) {
 			v.reachChanged(id, up)
 		} else if p := v.nodes[id]; p != nil && routers[id].Untrusted != before[id].Untrusted {
 			v.touchNode(p)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(before)) {
-		if _, ok := routers[id]; !ok && before[id].State != discovery.ReachDown {
+		if _, ok := routers[id]; !ok && before[id].State != medium.ReachDown {
 			v.reachChanged(id, false)
 		}
 	}
@@ -89,7 +89,7 @@ func (v *View) returned(p *Node) {
 
 // LoseMedium drops all records. Their versions remain as the oldest valid ones, and the peers' holds become unknown.
 func (v *View) LoseMedium() {
-	v.Suspects, v.net.reach, v.net.links, v.net.known = nil, map[routerid.ID]discovery.Reach{}, discovery.Links{}, false
+	v.Suspects, v.net.reach, v.net.links, v.net.known = nil, map[routerid.ID]medium.Reach{}, medium.Links{}, false
 	v.noteBlind()
 	for _, p := range v.all {
 		for _, name := range p.names() {
@@ -109,14 +109,14 @@ func (v *View) LoseMedium() {
 }
 
 // suspects are the routers that the medium suspects.
-func suspects(routers map[routerid.ID]discovery.Reach) (ids []routerid.ID) {
+func suspects(routers map[routerid.ID]medium.Reach) (ids []routerid.ID) {
 	for id, r := range routers {
-		if r.State == discovery.ReachSuspect {
+		if r.State == medium.ReachSuspect {
 			ids = append(ids, id)
 		}
 	}
 	slices.Sort(ids)
-	return ids[:min(len(ids), discovery.MaxSuspects)]
+	return ids[:min(len(ids), medium.MaxSuspects)]
 }
 
 // Lost lists, for each configured service, the silent nodes that had it and have no record left. Routers keep the

@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
 // Seen handles a record of another node.
-func (v *View) Seen(r discovery.Record) {
+func (v *View) Seen(r medium.Record) {
 	if v.exceeds(&r) {
 		return
 	}
@@ -27,7 +27,7 @@ func (v *View) Seen(r discovery.Record) {
 }
 
 // exceeds reports whether a record would exceed the limits.
-func (v *View) exceeds(r *discovery.Record) bool {
+func (v *View) exceeds(r *medium.Record) bool {
 	p := v.nodes[r.Author]
 	switch {
 	case p == nil && len(v.nodes) >= maxNodes:
@@ -43,8 +43,8 @@ func (v *View) exceeds(r *discovery.Record) bool {
 // Limits on the state about other nodes, since any router can flood LSAs under any author.
 const (
 	maxNodes     = 1024
-	maxInstances = discovery.MaxInstances // also bounds the holds of a node's earlier boots
-	maxConfirmed = 4096                   // confirmations relayed by peers
+	maxInstances = medium.MaxInstances // also bounds the holds of a node's earlier boots
+	maxConfirmed = 4096                // confirmations relayed by peers
 )
 
 // ensureNode returns the entry of a node, and creates it if necessary.
@@ -61,7 +61,7 @@ func (v *View) ensureNode(id routerid.ID) *Node {
 	return p
 }
 
-func (v *View) seenNode(p *Node, r discovery.Record) {
+func (v *View) seenNode(p *Node, r medium.Record) {
 	if r.Version.Less(p.newest) || p.Record != nil && !p.newest.Less(r.Version) {
 		return
 	}
@@ -86,7 +86,7 @@ func (v *View) seenNode(p *Node, r discovery.Record) {
 
 // newIncarnation drops the records of a node's earlier incarnations. It may still hold those services, or hold them
 // again after a reboot, until its records are complete.
-func (v *View) newIncarnation(p *Node, r discovery.Record) {
+func (v *View) newIncarnation(p *Node, r medium.Record) {
 	for _, name := range p.names() {
 		if s := p.Of(name); s.Record != nil && s.Record.Version.Incarnation != r.Version.Incarnation {
 			v.dropRecord(p, name)
@@ -105,7 +105,7 @@ func (v *View) newIncarnation(p *Node, r discovery.Record) {
 	v.emit(Event{Kind: Noted, Node: p.ID, Text: fmt.Sprintf("%s runs srrd, incarnation %d", r.Node.Name, r.Version.Incarnation)})
 }
 
-func (v *View) seenInstance(p *Node, r discovery.Record) {
+func (v *View) seenInstance(p *Node, r medium.Record) {
 	name := r.Instance.Service
 	known := p.Of(name)
 	if p.Record == nil || r.Version.Incarnation != p.Record.Version.Incarnation {
@@ -119,7 +119,7 @@ func (v *View) seenInstance(p *Node, r discovery.Record) {
 	if r.Version.Less(known.oldest) || old != nil && !old.Version.Less(r.Version) {
 		return
 	}
-	var before *discovery.Instance
+	var before *medium.Instance
 	if old != nil {
 		before = old.Instance
 		p.here.remove(before)
@@ -145,7 +145,7 @@ func (v *View) seenInstance(p *Node, r discovery.Record) {
 
 // mayHaveEnded reports whether a node may have called `stop` between two of its records. If absent is set, it was
 // unreachable in between.
-func mayHaveEnded(was, is *discovery.Instance, absent bool) bool {
+func mayHaveEnded(was, is *medium.Instance, absent bool) bool {
 	switch is.State {
 	case service.Starting, service.Started, service.Stopping:
 		return false // a later record will show the stop
@@ -154,7 +154,7 @@ func mayHaveEnded(was, is *discovery.Instance, absent bool) bool {
 }
 
 // Gone handles the flush of another node's record.
-func (v *View) Gone(e discovery.Gone) {
+func (v *View) Gone(e medium.Gone) {
 	p := v.nodes[e.Key.Author]
 	if p == nil {
 		return
@@ -184,7 +184,7 @@ func (v *View) Gone(e discovery.Gone) {
 	v.ChangedAt = v.now
 }
 
-func (v *View) goneInstance(p *Node, e discovery.Gone) {
+func (v *View) goneInstance(p *Node, e medium.Gone) {
 	if r := p.Of(e.Key.Service).Record; r != nil && !e.Version.Less(r.Version) {
 		v.dropRecord(p, e.Key.Service)
 	}

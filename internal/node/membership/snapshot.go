@@ -6,17 +6,17 @@ import (
 	"strings"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
 // NodeView is another node as operators see it.
 type NodeView struct {
 	ID        routerid.ID
-	Reach     discovery.Reach
-	Node      *discovery.Record // nil: srrd there is silent
+	Reach     medium.Reach
+	Node      *medium.Record // nil: srrd there is silent
 	Duplicate bool
-	Instances []discovery.Record // sorted by service
+	Instances []medium.Record    // sorted by service
 	Unknown   map[string]Unclear // services that it may hold
 }
 
@@ -31,7 +31,7 @@ type Unclear struct {
 func (v *View) Show() []NodeView {
 	type named struct { // cheaper to sort than records are
 		name   string
-		record *discovery.Record
+		record *medium.Record
 	}
 	var vs []NodeView
 	var said []named
@@ -60,8 +60,8 @@ func (v *View) Show() []NodeView {
 }
 
 // Counted yields each valid instance record of the peers with its node record, ordered by node only.
-func (v *View) Counted() iter.Seq2[*discovery.Record, *discovery.Record] {
-	return func(yield func(node, instance *discovery.Record) bool) {
+func (v *View) Counted() iter.Seq2[*medium.Record, *medium.Record] {
+	return func(yield func(node, instance *medium.Record) bool) {
 		for _, p := range v.all {
 			if p.Record == nil {
 				continue
@@ -96,7 +96,7 @@ func (v *View) NameOf(id routerid.ID) string {
 }
 
 // Intents returns the intents that the peers flood for a unit.
-func (v *View) Intents(u service.Unit) (all []discovery.Intent) {
+func (v *View) Intents(u service.Unit) (all []medium.Intent) {
 	for _, p := range v.all {
 		for _, name := range p.names() {
 			if r := p.Of(name).Record; r != nil && UnitOf(r.Instance) == u {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -22,7 +22,7 @@ type Unit struct {
 }
 
 // UnitOf names the unit of an instance.
-func UnitOf(b *discovery.Instance) service.Unit {
+func UnitOf(b *medium.Instance) service.Unit {
 	if b.Group != "" {
 		return service.Unit{Name: b.Group, Group: true}
 	}
@@ -108,7 +108,7 @@ func (k *known) in(u service.Unit) bool {
 
 // index updates the service and address indexes when record b replaces old, which may be nil, and touches the
 // affected units.
-func (v *View) index(p *Node, old, b *discovery.Instance) {
+func (v *View) index(p *Node, old, b *medium.Instance) {
 	if old == nil || !slices.Equal(old.Addresses, b.Addresses) {
 		v.unindexAddresses(p.ID, old)
 		v.indexAddresses(p.ID, b)
@@ -148,19 +148,19 @@ func (v *View) unindex(p *Node, name string) {
 	if v.local[name] != nil {
 		return // keep oldest, to reject older records that return
 	}
-	p.change(name, func(s *Instance) { s.oldest = discovery.Version{} })
+	p.change(name, func(s *Instance) { s.oldest = medium.Version{} })
 	if len(k.authors) == 0 {
 		delete(v.services, name)
 	}
 }
 
-func compareKeys(a, b discovery.Key) int {
+func compareKeys(a, b medium.Key) int {
 	return cmp.Or(cmp.Compare(a.Author, b.Author), cmp.Compare(a.Service, b.Service))
 }
 
-func (v *View) indexAddresses(id routerid.ID, b *discovery.Instance) {
+func (v *View) indexAddresses(id routerid.ID, b *medium.Instance) {
 	v.addresses.changes++
-	who := discovery.Key{Author: id, Service: b.Service}
+	who := medium.Key{Author: id, Service: b.Service}
 	for _, a := range b.Addresses {
 		at, here := slices.BinarySearchFunc(v.addresses.by[a], who, compareKeys)
 		if !here {
@@ -169,14 +169,14 @@ func (v *View) indexAddresses(id routerid.ID, b *discovery.Instance) {
 	}
 }
 
-func (v *View) unindexAddresses(id routerid.ID, b *discovery.Instance) {
+func (v *View) unindexAddresses(id routerid.ID, b *medium.Instance) {
 	if b == nil {
 		return
 	}
 	v.addresses.changes++
-	who := discovery.Key{Author: id, Service: b.Service}
+	who := medium.Key{Author: id, Service: b.Service}
 	for _, a := range b.Addresses {
-		v.addresses.by[a] = slices.DeleteFunc(v.addresses.by[a], func(e discovery.Key) bool { return e == who })
+		v.addresses.by[a] = slices.DeleteFunc(v.addresses.by[a], func(e medium.Key) bool { return e == who })
 		if len(v.addresses.by[a]) == 0 {
 			delete(v.addresses.by, a)
 		}
@@ -184,7 +184,7 @@ func (v *View) unindexAddresses(id routerid.ID, b *discovery.Instance) {
 }
 
 // concerns reports whether a service or its unit is configured here.
-func (v *View) concerns(b *discovery.Instance) bool {
+func (v *View) concerns(b *medium.Instance) bool {
 	return v.local[b.Service] != nil || v.units[UnitOf(b)] != nil
 }
 
@@ -195,7 +195,7 @@ func (v *View) counts(p *Node, name string) bool {
 }
 
 // touchConcerned touches the units that a record is about.
-func (v *View) touchConcerned(b *discovery.Instance) {
+func (v *View) touchConcerned(b *medium.Instance) {
 	v.touch(v.units[UnitOf(b)])
 	v.touch(v.local[b.Service])
 }

@@ -12,7 +12,7 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/base/timerheap"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -53,8 +53,8 @@ type View struct {
 	units     map[service.Unit]*Unit // that are configured here
 	local     map[string]*Unit       // the unit of each service that is configured here
 
-	members   map[discovery.Key]Member
-	confirmed map[discovery.Key]discovery.Confirmation
+	members   map[medium.Key]Member
+	confirmed map[medium.Key]medium.Confirmation
 
 	timers  *timerheap.Heap[check, time.Duration]
 	touched []*Unit
@@ -68,16 +68,16 @@ func New(self routerid.ID, now time.Duration, opt Options) *View {
 	return &View{
 		Options: opt, self: self, now: now,
 		net: network{
-			reach: map[routerid.ID]discovery.Reach{}, blindSince: Never,
+			reach: map[routerid.ID]medium.Reach{}, blindSince: Never,
 			lost: map[routerid.ID]time.Duration{}, parted: map[routerid.ID]time.Duration{},
 		},
 		nodes:     map[routerid.ID]*Node{},
 		services:  map[string]*known{},
-		addresses: addressIndex{by: map[netip.Addr][]discovery.Key{}},
+		addresses: addressIndex{by: map[netip.Addr][]medium.Key{}},
 		units:     map[service.Unit]*Unit{},
 		local:     map[string]*Unit{},
-		members:   map[discovery.Key]Member{},
-		confirmed: map[discovery.Key]discovery.Confirmation{},
+		members:   map[medium.Key]Member{},
+		confirmed: map[medium.Key]medium.Confirmation{},
 		timers:    timerheap.New[check](cmp.Compare[time.Duration]),
 	}
 }
@@ -92,17 +92,17 @@ func (v *View) Node(id routerid.ID) *Node { return v.nodes[id] }
 func (v *View) Nodes() []*Node { return v.all }
 
 // Up reports whether a node can be reached.
-func (v *View) Up(id routerid.ID) bool { return v.net.reach[id].State != discovery.ReachDown }
+func (v *View) Up(id routerid.ID) bool { return v.net.reach[id].State != medium.ReachDown }
 
 // Event is a change that this node may have to react to.
 type Event struct {
 	Kind         EventKind
 	Node         routerid.ID // the affected node
 	Service      string
-	Record       *discovery.Record       // for RecordAccepted
-	Confirmation *discovery.Confirmation // for AboutThisNode
-	Reason       service.Reason          // for Confirmed
-	Text         string                  // for Noted
+	Record       *medium.Record       // for RecordAccepted
+	Confirmation *medium.Confirmation // for AboutThisNode
+	Reason       service.Reason       // for Confirmed
+	Text         string               // for Noted
 }
 
 // EventKind classifies an Event.
@@ -137,12 +137,12 @@ type check uint8
 // Node is the known state of another node. Only this package modifies it.
 type Node struct {
 	ID      routerid.ID
-	Record  *discovery.Record   // its node record, of its present incarnation; nil: srrd there is silent
-	Flags   discovery.NodeFlags // of its last node record
-	UpSince time.Duration       // when it last became reachable
+	Record  *medium.Record   // its node record, of its present incarnation; nil: srrd there is silent
+	Flags   medium.NodeFlags // of its last node record
+	UpSince time.Duration    // when it last became reachable
 
 	identity  identity
-	newest    discovery.Version // of the node record
+	newest    medium.Version // of the node record
 	instances map[string]*Instance
 	tally     tally         // of instances
 	here      Set           // its valid instance records; kept incrementally, since every evaluation needs it
@@ -177,28 +177,28 @@ func (v *View) Deadline() time.Duration {
 // scope, which not all nodes receive.
 type Set struct {
 	Count int
-	Sum   uint32 // of discovery.AddToSet
+	Sum   uint32 // of medium.AddToSet
 }
 
 // Add adds an instance that counts.
-func (s *Set) Add(b *discovery.Instance) {
+func (s *Set) Add(b *medium.Instance) {
 	if InSet(b) {
 		s.Count++
-		s.Sum = discovery.AddToSet(s.Sum, b.Service)
+		s.Sum = medium.AddToSet(s.Sum, b.Service)
 	}
 }
 
 // remove undoes Add: the set is a sum.
-func (s *Set) remove(b *discovery.Instance) {
+func (s *Set) remove(b *medium.Instance) {
 	if InSet(b) {
 		s.Count--
-		s.Sum -= discovery.AddToSet(0, b.Service)
+		s.Sum -= medium.AddToSet(0, b.Service)
 	}
 }
 
 // InSet reports whether an instance is counted in a Set.
-func InSet(b *discovery.Instance) bool {
-	return !b.Flags.Has(discovery.Leaving) && b.Scope.Kind != service.ScopeLink
+func InSet(b *medium.Instance) bool {
+	return !b.Flags.Has(medium.Leaving) && b.Scope.Kind != service.ScopeLink
 }
 
 func (p *Node) compare(id routerid.ID) int { return cmp.Compare(p.ID, id) }
@@ -206,7 +206,7 @@ func (p *Node) compare(id routerid.ID) int { return cmp.Compare(p.ID, id) }
 // complete reports whether the node has settled, and all its records are here: of the same
 // services, not just as many (docs/decisions/holds.md).
 func (p *Node) complete() bool {
-	if p.Record == nil || !p.Record.Node.Flags.Has(discovery.Settled) {
+	if p.Record == nil || !p.Record.Node.Flags.Has(medium.Settled) {
 		return false
 	}
 	return p.here == Set{p.Record.Node.Instances, p.Record.Node.InstanceSet}
@@ -219,14 +219,14 @@ func (p *Node) alive() bool { return p.Record != nil || p.tally.early > 0 }
 // Instance is the known state of one service on another node. Only View.Hold determines whether that node may hold
 // the service.
 type Instance struct {
-	Record     *discovery.Record // the newest valid record, or nil
-	receivedAt time.Duration     // when it arrived
+	Record     *medium.Record // the newest valid record, or nil
+	receivedAt time.Duration  // when it arrived
 	// early is a newer record whose node record has not arrived. It can block a start, but is not used for ranking.
-	early  *discovery.Record
-	oldest discovery.Version // older records are ignored
-	gone   *absence          // why it may be held without a record; nil: it is not
+	early  *medium.Record
+	oldest medium.Version // older records are ignored
+	gone   *absence       // why it may be held without a record; nil: it is not
 	// silenced are the superseded boots of this router ID that held the service.
-	silenced map[discovery.BootID]silenced
+	silenced map[medium.BootID]silenced
 }
 
 // tally counts a node's instances by kind.
@@ -265,7 +265,7 @@ func (p *Node) change(name string, do func(*Instance)) {
 	p.tally.add(s, -1)
 	do(s)
 	p.tally.add(s, 1)
-	if s.Record == nil && s.early == nil && s.gone == nil && len(s.silenced) == 0 && s.oldest == (discovery.Version{}) {
+	if s.Record == nil && s.early == nil && s.gone == nil && len(s.silenced) == 0 && s.oldest == (medium.Version{}) {
 		delete(p.instances, name)
 	}
 }
@@ -279,9 +279,9 @@ func (s *Instance) hasRecord() bool { return s.Record != nil || s.early != nil }
 // identity tracks whether one machine or two use a router ID (docs/decisions/holds.md). Boot IDs are never reused, so
 // a superseded boot that reappears is a second machine.
 type identity struct {
-	boot         discovery.BootID   // of the latest node record
-	past         []discovery.BootID // superseded boots, newest last, at most maxPast
-	lastRecordAt time.Duration      // when the last node record came
+	boot         medium.BootID   // of the latest node record
+	past         []medium.BootID // superseded boots, newest last, at most maxPast
+	lastRecordAt time.Duration   // when the last node record came
 	// shared is set if two machines have been known to use the ID since sharedAt. Both are ignored.
 	shared   bool
 	sharedAt time.Duration

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -14,9 +14,9 @@ type Facts struct {
 	Reachable bool
 	Known     bool // its node record is there, of the same incarnation as Members
 	Duplicate bool // two nodes use this router ID
-	Flags     discovery.NodeFlags
+	Flags     medium.NodeFlags
 	// Members are its current records of the unit's services; nil: none.
-	Members []*discovery.Instance
+	Members []*medium.Instance
 	// Unknown is set if the node may hold a member whose state is unknown.
 	Unknown bool
 }
@@ -26,22 +26,22 @@ type Unit struct {
 	// Critical are the members that are critical anywhere; of a service that
 	// is a unit of its own, the service.
 	Critical  []string
-	Intent    discovery.Intent
-	Reference []*discovery.Instance // the instances to compare digests with; see Reference
-	Elsewhere []Elsewhere           // the unit's services in units of other names
+	Intent    medium.Intent
+	Reference []*medium.Instance // the instances to compare digests with; see Reference
+	Elsewhere []Elsewhere        // the unit's services in units of other names
 }
 
 // Evaluate derives a candidate from a node's facts.
 func Evaluate(u *Unit, f *Facts) Candidate {
-	c := Candidate{Node: f.Node, SameConfig: true, Drained: f.Flags.Has(discovery.Drained), Bar: f.bar(u)}
+	c := Candidate{Node: f.Node, SameConfig: true, Drained: f.Flags.Has(medium.Drained), Bar: f.bar(u)}
 	for _, m := range f.Members {
 		c.Hold = max(c.Hold, holdOf(m))
 		c.Claim = max(c.Claim, m.Claim)
 		c.Preference, c.Colocated = m.Preference, m.Colocated
 		c.Faults = max(c.Faults, m.Faults)
-		c.HeldOff = c.HeldOff || m.Flags.Has(discovery.HeldOff)
-		c.Unreached = c.Unreached || m.Flags.Has(discovery.Unreached)
-		c.Unhealthy = c.Unhealthy || m.Flags.Has(discovery.Unreached) && m.Health == service.Down
+		c.HeldOff = c.HeldOff || m.Flags.Has(medium.HeldOff)
+		c.Unreached = c.Unreached || m.Flags.Has(medium.Unreached)
+		c.Unhealthy = c.Unhealthy || m.Flags.Has(medium.Unreached) && m.Health == service.Down
 		for _, ref := range u.Reference {
 			if ref.Service == m.Service && ref.Digest != m.Digest {
 				c.SameConfig = false
@@ -52,7 +52,7 @@ func Evaluate(u *Unit, f *Facts) Candidate {
 		c.Hold = HoldsUnit
 	}
 	// A node in maintenance takes over only as a last resort, and keeps only a working unit.
-	maintenance, broken := f.Flags.Has(discovery.Maintenance), f.broken(u)
+	maintenance, broken := f.Flags.Has(medium.Maintenance), f.broken(u)
 	c.Maintained = maintenance && (c.Hold != HoldsUnit || broken)
 	if holdsStarted(f.Members) {
 		// Maintenance leaves a working unit untouched, so a node that started it meanwhile yields.
@@ -62,11 +62,11 @@ func Evaluate(u *Unit, f *Facts) Candidate {
 			c.Bar = NoBar
 		}
 	}
-	c.MoveTarget = u.Intent.Kind == discovery.IntentPrefer && u.Intent.Target == f.Node && !Spent(u.Intent, f.Members)
+	c.MoveTarget = u.Intent.Kind == medium.IntentPrefer && u.Intent.Target == f.Node && !Spent(u.Intent, f.Members)
 	return c
 }
 
-func holdOf(m *discovery.Instance) Hold {
+func holdOf(m *medium.Instance) Hold {
 	switch {
 	case !m.Holds():
 		return HoldsNothing
@@ -76,7 +76,7 @@ func holdOf(m *discovery.Instance) Hold {
 	return HoldsUnit
 }
 
-func holdsStarted(ms []*discovery.Instance) bool {
+func holdsStarted(ms []*medium.Instance) bool {
 	for _, m := range ms {
 		if m.State == service.Started {
 			return true
@@ -104,9 +104,9 @@ func (f *Facts) broken(u *Unit) bool {
 }
 
 // Spent reports whether a move is over according to its target's records.
-func Spent(in discovery.Intent, target []*discovery.Instance) bool {
+func Spent(in medium.Intent, target []*medium.Instance) bool {
 	for _, m := range target {
-		if m.Flags.Has(discovery.IntentSpent) && m.Intent.Version == in.Version {
+		if m.Flags.Has(medium.IntentSpent) && m.Intent.Version == in.Version {
 			return true
 		}
 	}
@@ -126,17 +126,17 @@ func (f *Facts) bar(u *Unit) Bar {
 		return b
 	}
 	switch {
-	case f.Flags&(discovery.DrainHard|discovery.NodeLeaving) != 0:
+	case f.Flags&(medium.DrainHard|medium.NodeLeaving) != 0:
 		return BarLeaving
 	case u.barsElsewhere(f):
 		return BarElsewhere
-	case f.Flags.Has(discovery.CutOff):
+	case f.Flags.Has(medium.CutOff):
 		return BarCutOff
-	case f.Flags.Has(discovery.JoinGate):
+	case f.Flags.Has(medium.JoinGate):
 		return BarJoinGate
-	case f.Flags.Has(discovery.NoQuorum|discovery.NoWatchdog) && f.strict():
+	case f.Flags.Has(medium.NoQuorum|medium.NoWatchdog) && f.strict():
 		return BarNoWatchdog
-	case f.Flags.Has(discovery.NoQuorum) && f.strict():
+	case f.Flags.Has(medium.NoQuorum) && f.strict():
 		return BarNoQuorum
 	}
 	return NoBar
@@ -144,7 +144,7 @@ func (f *Facts) bar(u *Unit) Bar {
 
 // strict reports whether the node runs the unit only with a lease.
 func (f *Facts) strict() bool {
-	return slices.ContainsFunc(f.Members, func(m *discovery.Instance) bool { return m.Flags.Has(discovery.Strict) })
+	return slices.ContainsFunc(f.Members, func(m *medium.Instance) bool { return m.Flags.Has(medium.Strict) })
 }
 
 // memberBar checks the members. Each critical one must be active and not failed; if none is critical, one usable
@@ -153,14 +153,14 @@ func (f *Facts) strict() bool {
 func (f *Facts) memberBar(u *Unit) Bar {
 	failed, standby, runs := false, false, holdsStarted(f.Members)
 	for _, m := range f.Members {
-		if m.Flags.Has(discovery.Lacking) && !runs {
+		if m.Flags.Has(medium.Lacking) && !runs {
 			return BarInactive
 		}
-		if m.Flags.Has(discovery.OutOfDate) && !runs {
+		if m.Flags.Has(medium.OutOfDate) && !runs {
 			return BarOutOfDate
 		}
 		// Where the unit runs, a stopped member may only be waiting for its check, so its node decides.
-		standby = standby || m.Flags.Has(discovery.Standby) && !m.Flags.Has(discovery.Leaving) && (!runs || m.State.Held())
+		standby = standby || m.Flags.Has(medium.Standby) && !m.Flags.Has(medium.Leaving) && (!runs || m.State.Held())
 		failed = failed || m.GivenUp()
 	}
 	for _, name := range u.Critical {
@@ -188,7 +188,7 @@ func (f *Facts) state(name string) service.State {
 	for _, m := range f.Members {
 		switch {
 		case m.Service != name:
-		case m.Flags.Has(discovery.Leaving):
+		case m.Flags.Has(medium.Leaving):
 			return service.Deactivated
 		case m.GivenUp():
 			return service.FailedReleased
@@ -202,7 +202,7 @@ func (f *Facts) state(name string) service.State {
 // Reference returns the instances of the unit's holder, whose digests the other nodes are compared with, or nil if
 // there is no holder. Among several, the newest claim wins, then the router ID. A node that is only starting does not
 // count, since yielding would change the reference that made it yield (docs/decisions/placement.md).
-func Reference(all []Facts) []*discovery.Instance {
+func Reference(all []Facts) []*medium.Instance {
 	var best *Facts
 	var claim uint64
 	for i := range all {

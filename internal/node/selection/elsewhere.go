@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -13,8 +13,8 @@ import (
 // (docs/decisions/placement.md).
 type Elsewhere struct {
 	Node     routerid.ID
-	Flags    discovery.NodeFlags
-	Instance *discovery.Instance
+	Flags    medium.NodeFlags
+	Instance *medium.Instance
 	Failed   bool // a critical member of that unit has failed there, so it does not start the others
 }
 
@@ -22,8 +22,8 @@ type Elsewhere struct {
 // time.
 func (e *Elsewhere) wants() bool {
 	return holdOf(e.Instance) != HoldsNothing || e.Instance.State == service.Stopped && !e.Failed &&
-		!e.Instance.Flags.Has(discovery.Leaving) &&
-		e.Flags&(discovery.CutOff|discovery.JoinGate|discovery.DrainHard|discovery.NodeLeaving) == 0
+		!e.Instance.Flags.Has(medium.Leaving) &&
+		e.Flags&(medium.CutOff|medium.JoinGate|medium.DrainHard|medium.NodeLeaving) == 0
 }
 
 // Bars reports whether the node with facts f must leave the service to e.Node.
@@ -54,7 +54,7 @@ func (e *Elsewhere) before(other *Elsewhere) bool {
 }
 
 func (e *Elsewhere) pinned() bool {
-	return e.Flags.Has(discovery.Maintenance) && e.Instance.State == service.Started && e.Instance.Health != service.Down
+	return e.Flags.Has(medium.Maintenance) && e.Instance.State == service.Started && e.Instance.Health != service.Down
 }
 
 // barsElsewhere reports whether the node with facts f must leave a service to a node that has it in a different unit.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -12,17 +12,17 @@ import (
 // holds.
 func TestElsewhere(t *testing.T) {
 	states := []service.State{service.Stopped, service.Starting, service.Started, service.Stopping, service.FailedHeld}
-	flags := []discovery.NodeFlags{0, discovery.Drained}
+	flags := []medium.NodeFlags{0, medium.Drained}
 	var sides []Elsewhere
 	for _, id := range []routerid.ID{1, 2} {
 		for _, s := range states {
 			for _, claim := range []uint64{0, 1, 2} {
 				for _, f := range flags {
-					sides = append(sides, Elsewhere{Node: id, Flags: f, Instance: &discovery.Instance{Service: "web", State: s, Claim: claim}})
+					sides = append(sides, Elsewhere{Node: id, Flags: f, Instance: &medium.Instance{Service: "web", State: s, Claim: claim}})
 				}
 			}
 		}
-		sides = append(sides, Elsewhere{Node: id, Flags: discovery.Maintenance, Instance: &discovery.Instance{Service: "web", State: service.Started}})
+		sides = append(sides, Elsewhere{Node: id, Flags: medium.Maintenance, Instance: &medium.Instance{Service: "web", State: service.Started}})
 	}
 	for _, a := range sides {
 		for _, b := range sides {
@@ -41,14 +41,14 @@ func TestElsewhere(t *testing.T) {
 }
 
 func (e *Elsewhere) facts() *Facts {
-	return &Facts{Node: e.Node, Flags: e.Flags, Members: []*discovery.Instance{e.Instance}}
+	return &Facts{Node: e.Node, Flags: e.Flags, Members: []*medium.Instance{e.Instance}}
 }
 
 // TestElsewhereIdle: a node that would not start the service blocks no other node.
 func TestElsewhereIdle(t *testing.T) {
-	mine := &Facts{Node: 1, Members: []*discovery.Instance{{Service: "web", State: service.Stopped}}}
+	mine := &Facts{Node: 1, Members: []*medium.Instance{{Service: "web", State: service.Stopped}}}
 	theirs := func(change func(*Elsewhere)) *Elsewhere {
-		e := &Elsewhere{Node: 2, Instance: &discovery.Instance{Service: "web", State: service.Stopped, Claim: 9}}
+		e := &Elsewhere{Node: 2, Instance: &medium.Instance{Service: "web", State: service.Stopped, Claim: 9}}
 		change(e)
 		return e
 	}
@@ -60,8 +60,8 @@ func TestElsewhereIdle(t *testing.T) {
 		"failed there":                    {theirs(func(e *Elsewhere) { e.Instance.State = service.FailedReleased }), false},
 		"a critical member failed there":  {theirs(func(e *Elsewhere) { e.Failed = true }), false},
 		"the same, but held":              {theirs(func(e *Elsewhere) { e.Failed, e.Instance.State = true, service.Stopping }), true},
-		"leaving":                         {theirs(func(e *Elsewhere) { e.Instance.Flags = discovery.Leaving }), false},
-		"still joining":                   {theirs(func(e *Elsewhere) { e.Flags = discovery.JoinGate }), false},
+		"leaving":                         {theirs(func(e *Elsewhere) { e.Instance.Flags = medium.Leaving }), false},
+		"still joining":                   {theirs(func(e *Elsewhere) { e.Flags = medium.JoinGate }), false},
 		"another service":                 {theirs(func(e *Elsewhere) { e.Instance.Service = "mail" }), false},
 		"this node, in another life here": {theirs(func(e *Elsewhere) { e.Node = 1 }), false},
 	} {

@@ -16,7 +16,7 @@ type Candidate struct {
 	HeldOff    bool
 	Unreached  bool // clients would not reach one of its addresses there
 	Unhealthy  bool // with Unreached: the cause is a check that is down
-	Faults     int  // with Unreached: see discovery.Instance.Faults
+	Faults     int  // with Unreached: see medium.Instance.Faults
 	Drained    bool
 	Maintained bool // in maintenance, and not holding a working unit
 	MoveTarget bool // of a move that is in force

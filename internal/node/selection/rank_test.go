@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -103,15 +103,15 @@ func TestRankIsTotalAndStable(t *testing.T) {
 	}
 }
 
-func rec(name string, s service.State) *discovery.Instance {
-	return &discovery.Instance{Service: name, State: s}
+func rec(name string, s service.State) *medium.Instance {
+	return &medium.Instance{Service: name, State: s}
 }
 
 // TestEvaluate covers the reasons for ineligibility.
 func TestEvaluate(t *testing.T) {
 	group := Unit{Critical: []string{"disk", "db"}}
-	ok := []*discovery.Instance{rec("disk", service.Stopped), rec("db", service.Stopped), rec("stats", service.FailedReleased)}
-	started := []*discovery.Instance{rec("disk", service.Started), rec("db", service.Started)}
+	ok := []*medium.Instance{rec("disk", service.Stopped), rec("db", service.Stopped), rec("stats", service.FailedReleased)}
+	started := []*medium.Instance{rec("disk", service.Started), rec("db", service.Started)}
 	tests := []struct {
 		name string
 		f    Facts
@@ -119,13 +119,13 @@ func TestEvaluate(t *testing.T) {
 	}{
 		{"healthy, a non-critical member failed", Facts{Members: ok}, NoBar},
 		{"a critical member is missing", Facts{Members: ok[:1]}, BarInactive},
-		{"a critical member is missing where it is started", Facts{Members: []*discovery.Instance{rec("web", service.Started)}}, NoBar},
-		{"a critical member failed", Facts{Members: []*discovery.Instance{ok[0], rec("db", service.FailedReleased)}}, BarFailed},
-		{"a critical member leaves", Facts{Members: []*discovery.Instance{ok[0], {Service: "db", State: service.Stopped, Flags: discovery.Leaving}}}, BarInactive},
-		{"cut off", Facts{Members: ok, Flags: discovery.CutOff}, BarCutOff},
-		{"cut off, but it runs there", Facts{Members: started, Flags: discovery.CutOff}, NoBar},
-		{"in the join gate, but adopted", Facts{Members: started, Flags: discovery.JoinGate}, NoBar},
-		{"leaving, though it runs there", Facts{Members: started, Flags: discovery.DrainHard}, BarLeaving},
+		{"a critical member is missing where it is started", Facts{Members: []*medium.Instance{rec("web", service.Started)}}, NoBar},
+		{"a critical member failed", Facts{Members: []*medium.Instance{ok[0], rec("db", service.FailedReleased)}}, BarFailed},
+		{"a critical member leaves", Facts{Members: []*medium.Instance{ok[0], {Service: "db", State: service.Stopped, Flags: medium.Leaving}}}, BarInactive},
+		{"cut off", Facts{Members: ok, Flags: medium.CutOff}, BarCutOff},
+		{"cut off, but it runs there", Facts{Members: started, Flags: medium.CutOff}, NoBar},
+		{"in the join gate, but adopted", Facts{Members: started, Flags: medium.JoinGate}, NoBar},
+		{"leaving, though it runs there", Facts{Members: started, Flags: medium.DrainHard}, BarLeaving},
 		{"no records", Facts{}, BarNoRecord},
 		{"a router ID that is used twice", Facts{Members: ok, Duplicate: true}, BarDuplicate},
 	}
@@ -143,11 +143,11 @@ func TestEvaluate(t *testing.T) {
 // TestReference: without a holder nothing is compared; with two, the newest claim counts.
 func TestReference(t *testing.T) {
 	held := func(id routerid.ID, claim uint64, d byte) Facts {
-		return Facts{Node: id, Reachable: true, Known: true, Members: []*discovery.Instance{{
+		return Facts{Node: id, Reachable: true, Known: true, Members: []*medium.Instance{{
 			Service: "web", State: service.Started, Claim: claim, Digest: [8]byte{d},
 		}}}
 	}
-	idle := Facts{Node: 9, Reachable: true, Known: true, Members: []*discovery.Instance{{Service: "web", State: service.Stopped, Claim: 99, Digest: [8]byte{9}}}}
+	idle := Facts{Node: 9, Reachable: true, Known: true, Members: []*medium.Instance{{Service: "web", State: service.Stopped, Claim: 99, Digest: [8]byte{9}}}}
 	if r := Reference([]Facts{idle}); r != nil {
 		t.Errorf("a reference without a holder: %v", r)
 	}
@@ -162,11 +162,11 @@ func TestReference(t *testing.T) {
 // TestUsable: a member counts with what it depends on, which is looked at once however many
 // depend on it: forty that each depend on all before would be asked for 2^40 times.
 func TestUsable(t *testing.T) {
-	var chain []*discovery.Instance
+	var chain []*medium.Instance
 	var before []string
 	for k := range 40 {
 		name := fmt.Sprintf("m%02d", k)
-		chain = append(chain, &discovery.Instance{Service: name, State: service.Stopped, DependsOn: slices.Clone(before)})
+		chain = append(chain, &medium.Instance{Service: name, State: service.Stopped, DependsOn: slices.Clone(before)})
 		before = append(before, name)
 	}
 	slices.Reverse(chain)

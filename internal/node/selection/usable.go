@@ -1,7 +1,7 @@
 package selection
 
 import (
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // usable reports whether any member of the unit runs, or could be started with all that it
@@ -18,7 +18,7 @@ func (f *Facts) usable() bool {
 
 // dependencies memoizes the dependency walk, since a peer's group may have thousands of members.
 type dependencies struct {
-	members []*discovery.Instance
+	members []*medium.Instance
 	index   map[string]int
 	seen    []outcome
 }

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"srr/internal/tolerance"
+	"srr/internal/base/tolerance"
 )
 
 // Rtnetlink messages are written here and not by a library because a library

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/tolerance"
 	"srr/internal/routing"
-	"srr/internal/tolerance"
 )
 
 // Faults that a State's Err wraps from the first Set on after an address was found gone,

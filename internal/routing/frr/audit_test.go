@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
 	"srr/internal/routing"
@@ -20,7 +20,7 @@ import (
 func TestAnnouncedToNobody(t *testing.T) {
 	addr := netip.MustParseAddr("10.71.100.1")
 	x := newTested(t, "10.71.100.1")
-	x.sync.done, x.ospfd = true, ospfd{process: doctor.Process{RouterID: "0.0.0.1"}} // which has no min-arrival
+	x.sync.done, x.ospfd = true, ospfd{process: frrcheck.Process{RouterID: "0.0.0.1"}} // which has no min-arrival
 	x.applyHold()
 	kernel := func(announced bool) { x.set(routing.Want{Addr: addr, Announce: announced}) }
 	look := func(want string) {

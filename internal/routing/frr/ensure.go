@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
 	"srr/internal/frr/redistribution"
 	"srr/internal/frr/vty"
 )
@@ -41,7 +41,7 @@ type syncState struct {
 type syncResult struct {
 	asking  bool                // ospfd has restarted, and is being configured
 	of      map[netip.Addr]bool // the addresses that the sync covered
-	areas   map[string]doctor.AreaKind
+	areas   map[string]frrcheck.AreaKind
 	refused *redistribution.Conflict
 	fault   error // applies to all addresses
 }

@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/frr/vty"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
+	"srr/internal/status/alarm"
 )
 
 // vtyServer plays ospfd: it answers from the captures of doctor, and keeps what is configured.
@@ -82,7 +82,7 @@ func (s *vtyServer) run(command string) string {
 	case s.unwell && strings.HasPrefix(command, "show "):
 		return "nothing"
 	case strings.HasPrefix(command, "show "):
-		b, err := os.ReadFile("../../frr/doctor/testdata/tuned/ospfd-" + strings.ReplaceAll(command, " ", "-") + ".txt")
+		b, err := os.ReadFile("../../doctor/frrcheck/testdata/tuned/ospfd-" + strings.ReplaceAll(command, " ", "-") + ".txt")
 		if err != nil {
 			return err.Error()
 		}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
 	"srr/internal/routing/address"
 )
 
@@ -17,13 +17,13 @@ type Config struct {
 
 // ospfd holds ospfd's settings as last read.
 type ospfd struct {
-	process doctor.Process
-	areas   map[string]doctor.AreaKind
+	process frrcheck.Process
+	areas   map[string]frrcheck.AreaKind
 	err     error // it could not be read
 }
 
-func readOSPFd(ctx context.Context, v doctor.VTY) ospfd {
-	p, areas, err := doctor.ReadProcess(ctx, v)
+func readOSPFd(ctx context.Context, v frrcheck.VTY) ospfd {
+	p, areas, err := frrcheck.ReadProcess(ctx, v)
 	return ospfd{p, areas, err}
 }
 
@@ -46,7 +46,7 @@ func (o ospfd) fault() error {
 
 // Check validates a configuration against the local ospfd; it returns nothing if ospfd cannot be queried. arrival is
 // ospfd's MinLSArrival if that exceeds the configured one.
-func Check(ctx context.Context, v doctor.VTY, c Config, services []doctor.Scoped) (arrival time.Duration, fault error) {
+func Check(ctx context.Context, v frrcheck.VTY, c Config, services []frrcheck.Scoped) (arrival time.Duration, fault error) {
 	o := readOSPFd(ctx, v)
 	if o.err != nil || len(o.areas) == 0 {
 		return 0, nil
@@ -54,11 +54,11 @@ func Check(ctx context.Context, v doctor.VTY, c Config, services []doctor.Scoped
 	if o.disproves(c.MinArrival) {
 		arrival = o.minArrival()
 	}
-	return arrival, errors.Join(o.fault(), doctor.AreaFault(o.areas, services))
+	return arrival, errors.Join(o.fault(), frrcheck.AreaFault(o.areas, services))
 }
 
 // Areas returns ospfd's areas as last read; nil if they are unknown. The map is immutable.
-func (a *Announcer) Areas() map[string]doctor.AreaKind {
+func (a *Announcer) Areas() map[string]frrcheck.AreaKind {
 	if a == nil {
 		return nil
 	}

@@ -7,13 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
 )
 
 // TestHold: only the configuration lifts the hold, and not below the local router's MinLSArrival.
 func TestHold(t *testing.T) {
 	seen := func(ms int) ospfd {
-		return ospfd{process: doctor.Process{RouterID: "10.0.0.1", LSAMinArrival: ms}}
+		return ospfd{process: frrcheck.Process{RouterID: "10.0.0.1", LSAMinArrival: ms}}
 	}
 	for _, c := range []struct {
 		name      string
@@ -41,14 +41,14 @@ func TestFaultUnlessKnown(t *testing.T) {
 	if (ospfd{}).fault() == nil || (ospfd{err: errors.New("x")}).fault() == nil {
 		t.Error("ready without knowing the areas")
 	}
-	if err := (ospfd{areas: map[string]doctor.AreaKind{"0.0.0.0": doctor.NormalArea}}).fault(); err != nil {
+	if err := (ospfd{areas: map[string]frrcheck.AreaKind{"0.0.0.0": frrcheck.NormalArea}}).fault(); err != nil {
 		t.Error(err)
 	}
 }
 
 // TestFaultOfMany: with more routers than fit into a message, ospfd's API lists some, or none.
 func TestFaultOfMany(t *testing.T) {
-	view := ospfd{areas: map[string]doctor.AreaKind{"0.0.0.0": doctor.NormalArea, "0.0.0.1": doctor.NormalArea}}
+	view := ospfd{areas: map[string]frrcheck.AreaKind{"0.0.0.0": frrcheck.NormalArea, "0.0.0.1": frrcheck.NormalArea}}
 	for routers, fits := range map[int]bool{374: true, 375: false} { // and this one
 		said := fmt.Sprintf(`{"areas":{"0.0.0.0":{"lsaRouterNumber":%d},"0.0.0.1":{"lsaRouterNumber":1}}}`, routers)
 		if err := json.Unmarshal([]byte(said), &view.process); err != nil {

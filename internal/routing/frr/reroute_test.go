@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
 	"srr/internal/routing"
@@ -97,17 +97,17 @@ func TestEarlyTimes(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		addresses int
-		process   doctor.Process
+		process   frrcheck.Process
 		hold      time.Duration
 		want      []time.Duration
 	}{
-		{"tuned", maxEarlyReroute, doctor.Process{SPFHold: 50}, 0, []time.Duration{10 * ms, 53 * ms, 60 * ms}},
-		{"a long hold", 1, doctor.Process{SPFDelay: 10, SPFHold: 200}, 0, []time.Duration{20 * ms}},
-		{"a long delay", 1, doctor.Process{SPFDelay: 200, SPFHold: 50}, 0, nil},
-		{"routers drop what comes too soon", 1, doctor.Process{SPFHold: 50}, time.Second, nil},
-		{"ospfd waits between two LSAs", 1, doctor.Process{SPFHold: 50, LSAInterval: 5000}, 0, nil},
-		{"many addresses", maxEarlyReroute + 1, doctor.Process{SPFHold: 50}, 0, nil},
-		{"none", 0, doctor.Process{SPFHold: 50}, 0, nil},
+		{"tuned", maxEarlyReroute, frrcheck.Process{SPFHold: 50}, 0, []time.Duration{10 * ms, 53 * ms, 60 * ms}},
+		{"a long hold", 1, frrcheck.Process{SPFDelay: 10, SPFHold: 200}, 0, []time.Duration{20 * ms}},
+		{"a long delay", 1, frrcheck.Process{SPFDelay: 200, SPFHold: 50}, 0, nil},
+		{"routers drop what comes too soon", 1, frrcheck.Process{SPFHold: 50}, time.Second, nil},
+		{"ospfd waits between two LSAs", 1, frrcheck.Process{SPFHold: 50, LSAInterval: 5000}, 0, nil},
+		{"many addresses", maxEarlyReroute + 1, frrcheck.Process{SPFHold: 50}, 0, nil},
+		{"none", 0, frrcheck.Process{SPFHold: 50}, 0, nil},
 	} {
 		c.process.RouterID = "10.0.0.1"
 		a := &Announcer{hold: c.hold, ospfd: ospfd{process: c.process}, wants: map[netip.Addr]routing.Want{}}

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/alarm"
 	"srr/internal/base/routerid"
-	"srr/internal/frr/doctor"
+	"srr/internal/doctor/frrcheck"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/routing"
+	"srr/internal/status/alarm"
 )
 
 // TestWithdrawnByOspfd: every withdrawal of this router's routes is detected, by the notification of the FRR release in
@@ -88,7 +88,7 @@ func TestDarkElsewhere(t *testing.T) {
 // use up the queries, whatever its router ID.
 func TestManyDarkHideNoOthers(t *testing.T) {
 	x := newTested(t)
-	x.RouterID, x.sync.done, x.ospfd = 4, true, ospfd{process: doctor.Process{RouterID: "0.0.0.4"}}
+	x.RouterID, x.sync.done, x.ospfd = 4, true, ospfd{process: frrcheck.Process{RouterID: "0.0.0.4"}}
 	x.applyHold()
 	x.set(routing.Want{Addr: netip.MustParseAddr("10.71.100.4"), Announce: true})
 	o := RemoteState{Serving: []Serving{{Router: 3, Node: "n3", Addr: netip.MustParseAddr("10.71.100.3"), Announced: true}}}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"srr/internal/base/subnet"
 	"srr/internal/routing"
-	"srr/internal/routing/subnet"
 )
 
 // Gateway probes the host's default gateway, so that a node that reaches no peer can tell their failure from its own

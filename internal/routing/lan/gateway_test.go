@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"srr/internal/routing/subnet"
+	"srr/internal/base/subnet"
 )
 
 func onEth0(prefix string, mortal bool) subnet.Connected {

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/base/subnet"
 	"srr/internal/routing"
-	"srr/internal/routing/subnet"
 )
 
 // link is an interface of this host.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"srr/internal/base/subnet"
 	"srr/internal/routing"
-	"srr/internal/routing/subnet"
 )
 
 // TestOwnAddressGone: the addresses of services do not keep each other on a host that has left their subnet.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 const (
@@ -50,10 +50,10 @@ type Assignment struct {
 	Services map[netip.Addr]bool // the addresses of all services
 	// Held are the addresses on the link that other nodes announce, in a stable order.
 	Held map[routerid.ID][]netip.Addr
-	// Silent, Heard and Hints sum up the other nodes' discovery.LANReport.
+	// Silent, Heard and Hints sum up the other nodes' medium.LANReport.
 	Silent, Heard bool
 	WasConnected  bool // another node reports a split, or that the nodes have reached each other here
-	Hints         discovery.Neighbors
+	Hints         medium.Neighbors
 	// OnOtherLink reports whether this host knows a MAC address on another interface. It may be nil.
 	OnOtherLink func(MAC) bool
 }
@@ -85,7 +85,7 @@ type State struct {
 	Split       bool // the holder has not responded for seconds
 	// WasConnected: the nodes have reached each other here. It is set only while another node has a doubt.
 	WasConnected bool
-	Neighbors    discovery.Neighbors
+	Neighbors    medium.Neighbors
 }
 
 // exchange tracks the probes to one destination.
@@ -146,7 +146,7 @@ type Watch struct {
 
 	verifying exchange // silent, while another node gets responses
 	dead      bool     // until a host responds
-	offered   discovery.Neighbors
+	offered   medium.Neighbors
 }
 
 // New returns a watch without an assignment. patience extends every wait that can move a service.
@@ -370,7 +370,7 @@ func (w *Watch) advance(now time.Duration) {
 	w.asked.advance(now, stalled)
 	w.verifying.advance(now, stalled)
 	if w.isSilent() && !wasSilent {
-		w.offered = discovery.Neighbors{}
+		w.offered = medium.Neighbors{}
 		w.offered.Add(w.neighbors...)
 	}
 	if w.isSilent() && w.Heard {

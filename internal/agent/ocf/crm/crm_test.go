@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
-	"srr/internal/discovery"
+	"srr/internal/medium"
 )
 
 // TestTools: the ways in which Debian's agents call them, one after the other on n1.
@@ -100,7 +100,7 @@ func TestRoom(t *testing.T) {
 			as.merge(a)
 		}
 	}
-	if size := len(as.Encode()); size > discovery.MaxAttributes {
+	if size := len(as.Encode()); size > medium.MaxAttributes {
 		t.Errorf("%d bytes", size)
 	}
 }

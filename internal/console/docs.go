@@ -1,0 +1,142 @@
+package console
+
+import (
+	"bytes"
+	"fmt"
+	"html/template"
+	"io/fs"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"unicode"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	"github.com/yuin/goldmark/extension"
+	"github.com/yuin/goldmark/parser"
+	"github.com/yuin/goldmark/text"
+
+	"srr"
+	"srr/docs"
+)
+
+// documents are the files of the manual, sorted by name, which puts the index README.md first.
+var documents, _ = fs.Glob(docs.Files, "*") // the pattern is valid
+
+// licence lists the licence files.
+var licence = []string{"LICENSE", "NOTICE"}
+
+// manual has the Markdown pages by file name. Each is rendered when it is first requested.
+var manual = func() map[string]func() (template.HTML, error) {
+	all := map[string]func() (template.HTML, error){}
+	for _, name := range documents {
+		if strings.HasSuffix(name, ".md") {
+			all[name] = sync.OnceValues(func() (template.HTML, error) {
+				source, err := docs.Files.ReadFile(name)
+				if err != nil {
+					return "", err
+				}
+				return renderMarkdown(source)
+			})
+		}
+	}
+	return all
+}()
+
+// document serves Markdown as a page of the console, and other files as they are.
+func (s *Server) document(w http.ResponseWriter, r *http.Request) {
+	name := r.PathValue("file")
+	files := docs.Files
+	switch {
+	case manual[name] != nil:
+		s.servePage(pageRoute{make: (*Server).manualPage})(w, r)
+		return
+	case slices.Contains(licence, name):
+		files = srr.Licence
+	case !slices.Contains(documents, name):
+		s.failPage(w, r, errNoPage)
+		return
+	}
+	content, err := files.ReadFile(name)
+	if err != nil {
+		s.failPage(w, r, err)
+		return
+	}
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	if strings.HasSuffix(name, ".json") {
+		w.Header().Set("Content-Type", "application/json")
+	}
+	_, _ = w.Write(content) // fails only if the client is gone
+}
+
+func (s *Server) manualPage(v *visit) (page, error) {
+	name := v.r.PathValue("file")
+	body, err := manual[name]()
+	return page{Title: name, Name: "manual", Data: body, Help: "documents"}, err
+}
+
+// scrollable lets wide blocks be scrolled by keyboard. It finds only the renderer's own tags, because
+// the renderer escapes text and omits raw HTML.
+var scrollable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<div class="scroll" tabindex="0"><table>`, "</table>", "</table></div>")
+
+func renderMarkdown(source []byte) (template.HTML, error) {
+	md := goldmark.New(
+		// The default is a style attribute, which the content security policy forbids.
+		goldmark.WithExtensions(extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))),
+		goldmark.WithParserOptions(parser.WithAutoHeadingID()),
+	)
+	root := md.Parser().Parse(text.NewReader(source), parser.WithContext(parser.NewContext(parser.WithIDs(headingIDs{}))))
+	unlinkAbsent(root)
+	var b bytes.Buffer
+	if err := md.Renderer().Render(&b, source, root); err != nil {
+		return "", fmt.Errorf("render the document: %w", err)
+	}
+	return template.HTML(scrollable.Replace(b.String())), nil
+}
+
+// unlinkAbsent leaves only the text of links to files that are in the source tree but not in the program.
+func unlinkAbsent(parent ast.Node) {
+	for n := parent.FirstChild(); n != nil; {
+		next := n.NextSibling()
+		if link, ok := n.(*ast.Link); ok && !linkable(string(link.Destination)) {
+			for link.HasChildren() {
+				parent.InsertBefore(parent, link, link.FirstChild())
+			}
+			parent.RemoveChild(parent, link)
+		}
+		unlinkAbsent(n)
+		n = next
+	}
+}
+
+func linkable(destination string) bool {
+	file, _, _ := strings.Cut(destination, "#")
+	return file == "" || slices.Contains(documents, file) || strings.HasPrefix(file, "https://")
+}
+
+// headingIDs makes anchors as GitHub does, which the manual's links are written for. It counts how
+// often each was used.
+type headingIDs map[string]int
+
+// Generate implements parser.IDs.
+func (used headingIDs) Generate(heading []byte, _ ast.NodeKind) []byte {
+	id := bytes.Map(func(r rune) rune {
+		switch {
+		case r == ' ':
+			return '-'
+		case r == '-', r == '_', unicode.IsLetter(r), unicode.IsDigit(r):
+			return unicode.ToLower(r)
+		}
+		return -1
+	}, heading)
+	n := used[string(id)]
+	used.Put(id)
+	if n > 0 {
+		id = fmt.Appendf(id, "-%d", n)
+	}
+	return id
+}
+
+// Put implements parser.IDs.
+func (used headingIDs) Put(id []byte) { used[string(id)]++ }

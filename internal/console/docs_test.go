@@ -1,0 +1,92 @@
+package console
+
+import (
+	"cmp"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"srr/docs"
+)
+
+// TestReleasedDocumentURLs: bookmarks, and the links in the messages of older nodes, keep working. A section that moves
+// leaves its heading behind, with a link to its new place.
+func TestReleasedDocumentURLs(t *testing.T) {
+	released, err := os.ReadFile("testdata/documents-1.0.0.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := newSite(t)
+	c := s.as("viewer")
+	for line := range strings.Lines(string(released)) {
+		if strings.HasPrefix(line, "#") {
+			continue
+		}
+		fields := strings.Fields(line)
+		name, anchors := fields[0], fields[1:]
+		got := s.get(c, "/docs/"+name)
+		if got.status != http.StatusOK || len(got.body) < 100 {
+			t.Errorf("%s: status %d, %d bytes", name, got.status, len(got.body))
+		}
+		for _, anchor := range anchors {
+			if !strings.Contains(got.body, ` id="`+anchor+`"`) {
+				t.Errorf("%s has lost the anchor %s: keep the heading, with a link to the text", name, anchor)
+			}
+		}
+	}
+}
+
+func TestDocumentsBeginWithIndex(t *testing.T) {
+	if len(documents) == 0 || documents[0] != "README.md" {
+		t.Errorf("the list of documents is %v", documents)
+	}
+}
+
+var manualLink = regexp.MustCompile(`<a href="([^"#]*)(?:#([^"]*))?"`)
+
+// TestManualIsRendered: every link leads to a page and an anchor that exist, no text is dropped as raw HTML, and
+// nothing needs more than the content security policy allows.
+func TestManualIsRendered(t *testing.T) {
+	s := newSite(t)
+	c := s.as("viewer")
+	pages := map[string]string{}
+	for name := range manual {
+		pages[name] = s.get(c, "/docs/"+name).body
+	}
+	for name, body := range pages {
+		_, article, _ := strings.Cut(body, "<h1 id=")
+		article, _, _ = strings.Cut(article, "</article>")
+		if article == "" || strings.Contains(article, " style=") || strings.Contains(article, "<img") {
+			t.Errorf("%s has no heading, or a style or image", name)
+		}
+		source, _ := docs.Files.ReadFile(name)
+		if dropped := strings.Count(article, "raw HTML omitted"); dropped > 2*strings.Count(string(source), "\n<!--") {
+			t.Errorf("%s loses text in angle brackets", name)
+		}
+		for _, id := range duplicateIDs(body) {
+			t.Errorf("%s has the id %q twice", name, id)
+		}
+		for _, m := range manualLink.FindAllStringSubmatch(article, -1) {
+			file, anchor := cmp.Or(m[1], name), m[2]
+			if !strings.HasPrefix(file, "https://") && (!slices.Contains(documents, file) || anchor != "" && !strings.Contains(pages[file], ` id="`+anchor+`"`)) {
+				t.Errorf("%s links to %s#%s", name, file, anchor)
+			}
+		}
+	}
+}
+
+func TestRenderMarkdown(t *testing.T) {
+	for source, want := range map[string]string{
+		"## `a.b[]` c\n## ab c":                      "<h2 id=\"ab-c\"><code>a.b[]</code> c</h2>\n<h2 id=\"ab-c-1\">ab c</h2>\n",
+		"[a *b*](decisions/core.md), [c](disk.md#d)": "<p>a <em>b</em>, <a href=\"disk.md#d\">c</a></p>\n",
+		"<script>x</script>":                         "<!-- raw HTML omitted -->\n",
+		"`<pre>`":                                    "<p><code>&lt;pre&gt;</code></p>\n",
+	} {
+		if got, err := renderMarkdown([]byte(source)); err != nil || string(got) != want {
+			t.Errorf("%q: %q, %v", source, got, err)
+		}
+	}
+}

@@ -1,0 +1,55 @@
+package health
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"srr/internal/service"
+)
+
+// stalling is a check whose first run stops this process beyond the timeout.
+type stalling struct{ runs int }
+
+func (s *stalling) Check(ctx context.Context) Result {
+	s.runs++
+	if s.runs > 1 {
+		return Upf("responds")
+	}
+	if err := exec.Command("sh", "-c", `kill -STOP $0; sleep 0.6; kill -CONT $0`, strconv.Itoa(os.Getpid())).Run(); err != nil {
+		return Unknownf("%v", err)
+	}
+	return FromError(ctx, ctx.Err())
+}
+
+func TestCheckIsRepeatedAfterAStall(t *testing.T) {
+	if r := measure(t.Context(), &stalling{}, 300*time.Millisecond); r.Last.Health != service.Up {
+		t.Errorf("%+v", r)
+	}
+}
+
+// A long interval does not delay the verdict that only the tolerance holds back.
+func TestTimeoutsCountAfterTheTolerance(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out sink
+		s := NewScheduler(1, out.take)
+		defer s.Close()
+		p := newProbe(service.Up)
+		cfg := Config{Check: p, Interval: 24 * time.Hour, Timeout: time.Second}
+		cfg.Tolerance = 5 * time.Second
+		s.Set(map[string]Config{"web": cfg})
+		out.expect(t, "up|up")
+		p.mu.Lock()
+		p.takes = time.Hour
+		p.mu.Unlock()
+		s.Now("web")
+		time.Sleep(6900 * time.Millisecond)
+		out.expect(t, "up|within the tolerance: no answer in time")
+		time.Sleep(200 * time.Millisecond)
+		out.expect(t, "down|no answer in time")
+	})
+}

@@ -1,0 +1,118 @@
+package medium
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func (m maker) nodeEvidence() (e NodeEvidence) {
+	if m.IntN(3) == 0 {
+		return e
+	}
+	e = NodeEvidence{Report: m.Uint32(), SoleNeighbor: m.id(), Voters: m.IntN(maxVoters + 1), ActivationFailed: m.IntN(2) == 0}
+	for range m.IntN(3) {
+		e.Inactive = append(e.Inactive, m.Uint32())
+	}
+	for range m.IntN(e.Voters + 1) {
+		e.Usable = append(e.Usable, m.Uint32())
+	}
+	if e.Voters%2 == 1 {
+		e.HostID, e.Unfenceable = uint64(e.Report)<<8, slices.Clone(e.Inactive)
+	}
+	return e
+}
+
+// instanceEvidence includes results that only a later version knows.
+func (m maker) instanceEvidence() InstanceEvidence {
+	if m.IntN(3) == 0 {
+		return InstanceEvidence{}
+	}
+	return InstanceEvidence{
+		Preflight: Preflight(m.IntN(256)), Fault: m.text(maxFault), Check: CheckAge(m.IntN(256)),
+		NeedsNeighbor: m.IntN(2) == 0, Unfit: m.IntN(2) == 0, Unpublished: m.IntN(2) == 0, CheckDigest: m.Uint32(),
+	}
+}
+
+func TestEvidenceOfWrongLength(t *testing.T) {
+	if _, err := parseNodeEvidence(append(make([]byte, 15), 2, 0, 0, 0, 1)); err == nil {
+		t.Error("a truncated list of inactive services is accepted")
+	}
+	for n := range 32 {
+		if _, err := parseNodeEvidence(make([]byte, n)); (err == nil) != (n >= 16 && n%4 == 0) {
+			t.Errorf("node evidence of %d bytes: %v", n, err)
+		}
+		if _, err := parseInstanceEvidence(make([]byte, n)); (err == nil) != (n >= 8) {
+			t.Errorf("instance evidence of %d bytes: %v", n, err)
+		}
+	}
+}
+
+func TestEvidenceIgnoresUnknownBits(t *testing.T) {
+	e, err := parseInstanceEvidence([]byte{2, 0, 0xf0, 0xff, 0, 0, 0, 7})
+	if want := (InstanceEvidence{Preflight: PreflightPassed, CheckDigest: 7}); e != want || err != nil {
+		t.Errorf("got %+v, %v", e, err)
+	}
+}
+
+// TestEvidenceGivesWay: a record that fits without evidence fits with it. The text is cut first.
+func TestEvidenceGivesWay(t *testing.T) {
+	full := InstanceEvidence{Preflight: PreflightFailed, Fault: strings.Repeat("€", maxFault/3)}
+	cut, dropped := 0, 0
+	for addresses := range MaxAddresses + 1 {
+		for attributes := 0; attributes <= MaxAttributes; attributes += 4 {
+			r := Record{Author: 1, Version: Version{1, 1}, Nonce: 1, Boot: BootID{1}, Instance: &Instance{Service: "web", Attributes: strings.Repeat("a", attributes)}}
+			r.Instance.Failure = Failure{Code: 1, Text: strings.Repeat("f", maxFailure), Count: 1}
+			for k := range addresses {
+				r.Instance.Addresses = append(r.Instance.Addresses, netip.AddrFrom16([16]byte{0x20, 1, byte(k)}))
+			}
+			for range MaxDepends {
+				r.Instance.DependsOn = append(r.Instance.DependsOn, strings.Repeat("n", maxName))
+			}
+			if b, err := Encode(cluster, r); err != nil || len(b) < MaxSize-140 {
+				continue
+			}
+			r.Instance.Evidence = full
+			got, err := Decode(cluster, 1, mustEncode(t, r))
+			if err != nil {
+				t.Fatal(err)
+			}
+			switch e := got.Instance.Evidence; {
+			case e == InstanceEvidence{}:
+				dropped++
+			case e.Preflight != PreflightFailed:
+				t.Fatalf("got %+v", e)
+			case e != full:
+				cut++
+			}
+		}
+	}
+	if cut == 0 || dropped == 0 {
+		t.Errorf("%d texts were cut, and evidence was dropped %d times: the limit was not reached", cut, dropped)
+	}
+}
+
+func TestQuorumWithout(t *testing.T) {
+	for _, c := range []struct {
+		voters       int
+		usable, lost string
+		want         bool
+	}{
+		{3, "a b c", "a", true},
+		{3, "a b", "a", false},
+		{3, "b c", "a", true},
+		{3, "b", "d", false},
+		{4, "a b c", "a", false},
+		{5, "a b c d", "a", true},
+		{0, "", "a", false},
+	} {
+		e := NodeEvidence{Voters: c.voters}
+		for _, name := range strings.Fields(c.usable) {
+			e.Usable = append(e.Usable, NameHash(name))
+		}
+		if got := e.QuorumWithout(c.lost); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}

@@ -1,0 +1,165 @@
+// Package merge combines OSPF and the peer links into one medium (docs/decisions/media.md). It is pure: package
+// daemon/network runs the two media.
+//
+// OSPF decides whether the medium is up, and whether a member is reachable. The peer links add a second path for
+// records, and decide the reachability of members that OSPF cannot see at all.
+package merge
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"srr/internal/base/routerid"
+	"srr/internal/medium"
+	"srr/internal/service"
+)
+
+// Merger turns the events of both media into those of one. Its methods return the events for the core.
+type Merger struct {
+	self   routerid.ID
+	areas  []uint32 // that are the scope of a local service
+	closed bool     // all areas of this node are stub areas or NSSAs
+
+	up          bool   // OSPF is
+	incarnation uint64 // of this node's current records
+	floor       uint64 // incarnations up to this one are not sent to the peers
+	highest     uint64 // incarnation of this node that a peer knows
+
+	records    map[medium.Key]*entry
+	outOfScope map[medium.Key]medium.Record // from the peer links; a reload may add their area
+	members    map[routerid.ID]*member      // the configured peers
+	ospf       routing
+	reach      map[routerid.ID]medium.Reach // as last reported; nil: not since OSPF connected
+
+	events []medium.Event
+}
+
+// New returns a merger whose media are down.
+func New(self routerid.ID) *Merger {
+	return &Merger{
+		self: self, records: map[medium.Key]*entry{}, outOfScope: map[medium.Key]medium.Record{}, members: map[routerid.ID]*member{},
+	}
+}
+
+// Configure sets the other members, and the areas that are the scope of a local service. Call Tick afterwards.
+func (m *Merger) Configure(others []routerid.ID, areas []uint32) {
+	m.areas = areas
+	maps.DeleteFunc(m.members, func(id routerid.ID, p *member) bool { return !slices.Contains(others, id) && !p.linked })
+	for _, id := range others {
+		m.member(id)
+	}
+}
+
+// SetClosed tells whether all areas of this node are stub areas or NSSAs.
+func (m *Merger) SetClosed(closed bool) { m.closed = closed }
+
+// Set takes this node's records, and returns those for the peer links. While OSPF is down there are none: the node stops
+// its services, and must not look alive.
+func (m *Merger) Set(records []medium.Record) (forPeers []medium.Record) {
+	if !m.up || len(records) == 0 || records[0].Version.Incarnation <= m.floor {
+		return nil
+	}
+	m.incarnation = records[0].Version.Incarnation
+	return records
+}
+
+// Up reports whether OSPF is up. Otherwise the records on the peer links must be withdrawn.
+func (m *Merger) Up() bool { return m.up }
+
+// FromOSPF handles an event of the OSPF medium.
+func (m *Merger) FromOSPF(now time.Duration, event medium.Event) []medium.Event {
+	switch e := event.(type) {
+	case medium.Up:
+		m.up = true
+		m.reportRecords()
+		m.reportReach(now)
+		m.emit(medium.Up{OwnHighest: max(e.OwnHighest, m.highest)})
+		m.highest = 0
+	case medium.Down:
+		m.ospfDown()
+		m.emit(e)
+	case medium.Seen:
+		m.seenByOSPF(e)
+	case medium.Gone:
+		m.goneFromOSPF(e)
+	case medium.Reachable:
+		m.ospf.setRoutes(e.Routers)
+	case medium.Links:
+		m.ospf.neighbors = e.Full
+		m.emit(e)
+	default:
+		m.emit(e)
+	}
+	return m.finish(now, event)
+}
+
+// FromPeers handles an event of the peer medium. Its echoes, links and faults do not concern the core.
+func (m *Merger) FromPeers(now time.Duration, event medium.Event) []medium.Event {
+	switch e := event.(type) {
+	case medium.Up:
+		m.highest = max(m.highest, e.OwnHighest)
+	case medium.Down:
+		m.setLinked(nil)
+	case medium.Reachable:
+		m.setLinked(e.Routers)
+	case medium.Seen:
+		if e.Record.Author != m.self {
+			m.seenByPeers(e.Record)
+		}
+	case medium.Gone:
+		m.goneFromPeers(e)
+	}
+	return m.finish(now, event)
+}
+
+// Tick must be called every second.
+func (m *Merger) Tick(now time.Duration) []medium.Event {
+	for _, key := range sortedKeys(m.outOfScope) {
+		if r := m.outOfScope[key]; m.inScope(r.Instance) {
+			m.seenByPeers(r)
+		}
+	}
+	return m.finish(now, nil)
+}
+
+// inScope reports whether OSPF would be meant to deliver a record here.
+func (m *Merger) inScope(i *medium.Instance) bool {
+	switch {
+	case i == nil:
+		return true
+	case i.Scope.Kind == service.ScopeArea:
+		return slices.Contains(m.areas, i.Scope.Area)
+	}
+	return i.Scope.Kind != service.ScopeLink
+}
+
+func (m *Merger) ospfDown() {
+	m.up, m.floor = false, max(m.floor, m.incarnation)
+	m.ospf, m.reach = routing{}, nil
+	for key, e := range m.records { // the core has dropped all records
+		*e = entry{peer: e.peer}
+		if e.peer == nil {
+			delete(m.records, key)
+		}
+	}
+	for _, p := range m.members {
+		p.inOSPFAt, p.byPeerLink = 0, false
+	}
+}
+
+func (m *Merger) emit(e medium.Event) { m.events = append(m.events, e) }
+
+// finish adds the changes of the levels, and returns all events.
+func (m *Merger) finish(now time.Duration, cause medium.Event) []medium.Event {
+	if seen, is := cause.(medium.Seen); m.up && (!is || seen.Record.Node != nil) { // instance records change no level
+		m.reportReach(now)
+	}
+	if m.up && m.incarnation > m.floor && m.highest > m.incarnation { // the state was lost, and the clock set back
+		m.emit(medium.Up{OwnHighest: m.highest})
+		m.highest = 0
+	}
+	events := m.events
+	m.events = nil
+	return events
+}

@@ -1,0 +1,101 @@
+package protocol
+
+import (
+	"testing"
+	"time"
+)
+
+// TestToleratedStall: no stall of any hosts, processes or links below the tolerance loses a host, a record or the
+// gateway.
+func TestToleratedStall(t *testing.T) {
+	for seed := range uint64(60) {
+		tolerance := []time.Duration{time.Second, 3 * time.Second, 8 * time.Second}[seed%3]
+		w := newTolerantWorld(t, seed, 2+int(seed%4), tolerance)
+		w.run(time.Duration(w.random.IntN(1000)) * time.Millisecond)
+		for _, h := range w.hosts {
+			switch w.random.IntN(4) {
+			case 0:
+				h.frozen, h.paused = true, true
+			case 1:
+				h.frozen = true
+			case 2:
+				h.blocked[theRoute] = true
+				for _, id := range w.others(h) {
+					h.blocked[id] = true
+				}
+			}
+		}
+		w.run(tolerance)
+		for _, h := range w.hosts {
+			h.frozen, h.paused = false, false
+			clear(h.blocked)
+		}
+		w.run(2 * Patience)
+		for _, h := range w.hosts {
+			if len(h.losses)+len(h.silent) > 0 || len(h.links.Full) != len(w.hosts) {
+				t.Errorf("seed %d: %s has lost %v, and the records of %v; neighbors %v", seed, h.id, h.losses, h.silent, h.links.Full)
+			}
+		}
+	}
+}
+
+// TestFailoverTime: a dead host is lost within a second after the tolerance.
+func TestFailoverTime(t *testing.T) {
+	const tolerance = 3 * time.Second
+	w := newTolerantWorld(t, 1, 2, tolerance)
+	a, b := w.hosts[0], w.hosts[1]
+	at := w.now
+	b.on, b.core = false, nil
+	w.run(10 * time.Second)
+	if got := a.losses[b.id]; len(got) != 1 || got[0]-at < tolerance || got[0]-at > tolerance+time.Second {
+		t.Errorf("off at %v, lost at %v", at, got)
+	}
+}
+
+// TestSilenceCountsFromLastSign: dead-after of a frozen srrd begins with its last heartbeat, not with the flush of its
+// records. The time for which the observer itself has stalled does not count.
+func TestSilenceCountsFromLastSign(t *testing.T) {
+	for _, observerStalls := range []time.Duration{0, 20 * time.Second} {
+		w := newWorld(t, 1, 2)
+		a, b := w.hosts[0], w.hosts[1]
+		b.frozen, a.frozen = true, true
+		w.run(observerStalls)
+		a.frozen = false
+		at := w.now
+		w.run(2*Patience + time.Second)
+		if got := a.silent[b.id]; len(got) != 1 || (got[0]-at).Abs() > 2*interval {
+			t.Errorf("listening in vain since %v, reported as silent since %v", at, got)
+		}
+	}
+}
+
+// TestReopenForSubscriber: when a peer subscribes anew, its old stream is reopened, since a guest whose clock stood still
+// cannot know that it is dead. A new stream is not, or the two nodes would reconnect for ever.
+func TestReopenForSubscriber(t *testing.T) {
+	w := newWorld(t, 1, 2)
+	a, b := w.hosts[0], w.hosts[1]
+	old := a.following[b.id]
+	a.core.HandleSubscriber(w.now, b.id)
+	a.due = true
+	w.run(interval)
+	fresh := a.following[b.id]
+	w.run(10 * time.Second)
+	if fresh == old || a.following[b.id] != fresh || !w.knows(a, b) || len(a.losses)+len(a.silent)+len(b.silent) > 0 {
+		t.Errorf("reopened %t, and again %t; lost %v", fresh != old, a.following[b.id] != fresh, a.losses)
+	}
+}
+
+// TestLongHeartbeat: a paused host keeps its records until its heartbeat timeout, however long that is.
+func TestLongHeartbeat(t *testing.T) {
+	w := newWorld(t, 1, 2)
+	a, b := w.hosts[0], w.hosts[1]
+	a.core.opt.Heartbeat, a.core.peer(b.id).interval = 10*time.Second, 10*time.Second
+	w.run(time.Second)
+	b.frozen, b.paused = true, true
+	w.run(15 * time.Second)
+	b.frozen, b.paused = false, false
+	w.run(10 * time.Second)
+	if len(a.losses)+len(a.silent) > 0 || !w.knows(a, b) {
+		t.Errorf("lost %v, and the records of %v", a.losses, a.silent)
+	}
+}

@@ -1,0 +1,428 @@
+package alarm
+
+// The alarms, in the order of docs/alarms.md, which go generate ./internal/status/alarm writes from this table.
+var (
+	Medium = declare(Kind{
+		Code: "medium", Severity: Critical,
+		Advice: "srrctl doctor; with OSPF, check that ospfd is running with -a; with peers, check this node's port and certificate",
+		Means:  "The medium, over which nodes exchange their state, is down. With OSPF, srrd has no connection to ospfd, or ospfd rejects this node's records. With `peers`, srrd cannot listen on its port or has no certificate. Services on this node stop, unless `on-medium-loss: {keep: …}` is set.",
+		Do:     "With OSPF, check `systemctl status frr`: ospfd must run with `-a` and have a `router ospf` section. If the alarm says that FRR is built without the OSPF API, do not add `-a`: [install another build](frr.md#builds-of-frr). If the alarm names a router ID, set the same ID in srr.yaml and in ospfd. If the opaque type is in use, a second srrd or another program is using this ospfd. With `peers`, free the port that the alarm names (`ss -ltnp`), or enroll the node with `srrctl join`. The node rejoins automatically when the medium works again.",
+	})
+	Notices = declare(Kind{
+		Code: "notices", Severity: Warning,
+		Advice: "add an area to ospfd (docs/alarms.md, notices), or srrctl drain and restart FRR",
+		Means:  "ospfd no longer notifies srrd of database changes. FRR 10.4 and later stop doing so after a command such as `no area 5 stub`. srrd polls the database twice a second instead, so a move takes half a second longer.",
+		Do:     "Add an area, which may stay empty: `vtysh -c 'configure terminal' -c 'router ospf' -c 'area 5 stub'`. Or `srrctl drain` and restart FRR.",
+	})
+	CutOff = declare(Kind{
+		Code: "cut off", Severity: Critical,
+		Advice: "check the links and routers adjacent to this node; srrctl doctor",
+		Means:  "This node is isolated from the network: it has no OSPF neighbor in state Full, or neither its `peers` nor its gateway respond. It withdraws its announcements, except virtual IPs whose interface has carrier and host routes with a BGP or OSPFv3 session. It keeps running the services that are not strict, and starts no service.",
+		Do:     "Run `srrctl doctor`, then check the links and routers adjacent to this node; see the [runbook](runbook.md#a-node-is-cut-off). The alarm clears a few seconds after a neighbor or peer is reachable again.",
+	})
+	PeerLink = declare(Kind{
+		Code: "peer-link", Severity: Warning,
+		Advice: "run srrctl doctor on both nodes",
+		Means:  "Another node has a different `peers` list in its configuration file, the two nodes reject each other's certificates, or their TLS handshake times out. After a TLS error, the peer is considered alive: only its strict services fail over, when their leases expire, and a node that is connected to no peer starts only the services that it already holds. A revoked peer is considered unreachable after 10 s. After a timeout, the peer is considered silent, and its services may be started a second time (split brain).",
+		Do:     "Use the same `peers` list on all nodes, and run `srrctl reload-config` where you changed it; no service moves. On a removed node, stop srrd. For certificate problems, see [damaged files](security.md#damaged-files) and [changing the peers](unshared.md#changing-the-peers).",
+	})
+	Routing = declare(Kind{
+		Code: "routing", Severity: Critical,
+		Advice: "srrctl doctor",
+		Means:  "This node cannot announce addresses, so it starts no service. Either ospfd does not respond, or your own `redistribute connected` statement filters the addresses. Running services continue. After 12 s, those that cannot be announced fail over to other nodes.",
+		Do:     "Enter the route-map lines that the alarm shows. srrd checks again every 2 s.",
+	})
+	Unreached = declare(Kind{
+		Code: "cannot-announce", Severity: Critical,
+		Advice: "srrctl doctor",
+		Means:  "Clients could not reach some service addresses on this node: bgpd or ospf6d is down, has no neighbor or filters the addresses, or the interface on their LAN is missing, has no carrier, or is connected to a switch port that forwards nothing. The affected services move to a node that can announce them, and run here only if there is no such node. Other services are not affected.",
+		Do:     "`srrctl doctor` prints the configuration lines to enter. If a filter was the cause, srrd retries when the configuration of that routing daemon changes.",
+	})
+	Redistribution = declare(Kind{
+		Code: "redistribution", Severity: Warning,
+		Advice: "run srrctl drain before systemctl reload frr, which removes these lines (docs/frr.md)",
+		Means:  "The configuration lines that srrd adds to ospfd were removed, and srrd has restored them. In between, routers had no routes to the service addresses of this node.",
+		Do:     "The usual cause is `systemctl reload frr`; [drain the node first](frr.md#what-srrd-configures). The alarm clears after 10 minutes.",
+	})
+	Announcement = declare(Kind{
+		Code: "announcement", Severity: Critical,
+		Advice: "check that zebra responds (vtysh -d zebra -c 'show version'); look for a distribute-list, a summary-address or an OSPF interface with that subnet; srrctl doctor",
+		Means:  "No router has a route to an address that a node announces, or routers still have a route to an address that was withdrawn. During a planned move, the active node keeps serving until the route appears. The alarm names the node.",
+		Do:     "Run `srrctl doctor` on that node. Check that zebra responds (`vtysh -d zebra -c 'show version'`), and that no `distribute-list`, `summary-address` or OSPF interface with that subnet suppresses the address. Use `srrctl drain` until the fault is fixed. If ospfd still announces a withdrawn address, restart FRR.",
+	})
+	Zebra = declare(Kind{
+		Code: "zebra", Severity: Critical,
+		Advice: "systemctl restart frr, which starts all of its daemons; systemctl status frr",
+		Means:  "zebra does not respond, or was restarted without the other FRR daemons. The host then loses its routes for up to a minute, and its services cannot respond to clients. The node starts no service until ospfd has reconnected to zebra, unless srrd has never found zebra's vty socket. A service that started too late to get its route moves to another node.",
+		Do:     "Run `systemctl restart frr`, which restarts all FRR daemons.",
+	})
+	LinkLost = declare(Kind{
+		Code: "link-lost", Severity: Warning,
+		Advice: "check the network of that address, and the firewall on both nodes",
+		Means:  "A member with [redundant links](networks.md#redundant-links) does not accept connections at one of its addresses, but does at another. Nothing fails over.",
+		Do:     "Repair that network before another one fails. A member that is not yet upgraded listens only at its first address.",
+	})
+	NoAnswer = declare(Kind{
+		Code: "no-answer", Severity: Warning, About: "ROUTER-ID",
+		Advice: "look for a packet filter: run traceroute on this node and nft list ruleset on the other",
+		Means:  "A service address on the named node used to respond to [probes](protection.md#probes-from-standbys) from this node, and has now missed three in a row. This alarm does not start or stop any service.",
+		Do:     "Look for a packet filter: run `traceroute ADDRESS` on this node, and `nft list ruleset` on the named node and on the routers.",
+	})
+	ForeignRoute = declare(Kind{
+		Code: "foreign-route", Severity: Critical,
+		Advice: "remove the address or the static route from that router",
+		Means:  "An OSPF router that is not a member of this cluster announces the address of a service. Unless the active node's route is better, clients go there, and the service counts as not served. This alarm does not start or stop any service.",
+		Do:     "Remove the address or the static route from that router. If it is a node of this cluster, its state does not arrive: see [`medium-missing`](#medium-missing).",
+	})
+	MediumMissing = declare(Kind{
+		Code: "medium-missing", Severity: Warning,
+		Advice: "check capability opaque on all routers, the OSPF neighbors of that node, and its peer port",
+		Means:  "The cluster uses [both OSPF and peer links](frr.md#peer-links-beside-ospf), and one of them has not delivered the state of the named node for 15 s. Failover works as long as the other one does. Without an OSPF route, the node counts as failed.",
+		Do:     "Enable opaque LSAs on all routers between the nodes, repair the node's OSPF adjacency, or open its peer port. If the routers cannot flood opaque LSAs, use [connected routes](connected.md) without the section `medium`.",
+	})
+	DuplicateID = declare(Kind{
+		Code: "duplicate-router-id", Severity: Critical, LogName: "duplicate",
+		Advice: "give every node a unique router ID, then restart srrd",
+		Means:  "Two hosts use the same router ID, often because one is a clone of the other. Both keep their running services and start no others. No other node starts a service that may be running on either of them.",
+		Do:     "Give each host a unique router ID, in ospfd and in srr.yaml, and restart srrd on both. If the state of a resource then remains unknown, verify that it is not running on that host and run `srrctl confirm-stopped ROUTER-ID SERVICE`.",
+	})
+	Failed = declare(Kind{
+		Code: "failed", Severity: Warning, About: "SERVICE",
+		Advice:   "srrctl output SERVICE; when it is fixed: srrctl clear SERVICE",
+		Means:    "The service failed on this node. The alarm text gives the cause.",
+		Do:       "Read `srrctl output SERVICE`, fix the cause, then run `srrctl clear SERVICE`.",
+		Explains: []Code{"not-confirmed"},
+	})
+	Refused = declare(Kind{
+		Code: "refused", Severity: Warning, About: "SERVICE",
+		Advice: "srrctl show SERVICE",
+		Means:  "ospfd rejects this node's record for the service; the alarm text gives the reason. Other nodes keep using the last record that ospfd accepted.",
+		Do:     "Fix the cause that the alarm names, then run `srrctl activate SERVICE`.",
+	})
+	Check = declare(Kind{
+		Code: "check", Severity: Warning, About: "SERVICE",
+		Advice:   "srrctl show SERVICE",
+		Means:    "The last health check returned *down* or *unknown*, or a newly added address has never responded.",
+		Do:       "Read `srrctl output SERVICE check`. *Unknown* means that the health check itself could not run.",
+		Explains: []Code{"last", "not-confirmed", "not-protected"},
+	})
+	Last = declare(Kind{
+		Code: "last", Severity: Warning, About: "SERVICE",
+		Advice: "srrctl show SERVICE",
+		Means:  "The health check fails, restarts did not help, and no other node is eligible to run the service. srrd therefore leaves it running on this node. An anycast instance stays announced, because fewer than `anycast.min` others serve.",
+		Do:     "Repair the service on this node, or make another node eligible (`srrctl explain SERVICE` shows why none is). Then run `srrctl clear SERVICE`. For an anycast service, look for a dependency that all nodes share; the alarm ends when the check passes.",
+	})
+	Stray = declare(Kind{
+		Code: "stray", Severity: Warning, About: "SERVICE",
+		Advice:   "srrctl show SERVICE",
+		Means:    "The service runs on this node although srrd has not started it. srrd stops a strict service, which is a critical problem until then. It stops any other only [in some cases](agents.md#probes-and-strays), and none in maintenance mode. It never stops a service that is no longer configured; if that is a resource, no other node starts it.",
+		Do:       "Stop the service on this node, such as with `systemctl disable --now UNIT`, and find out what has started it: the boot, a package upgrade, another unit or an operator. If it ran on two nodes at once, check its data. If the service is no longer configured, either configure it again and run `srrctl reload-config`, or verify that it is not running and run `srrctl confirm-stopped ROUTER-ID SERVICE` with the router ID of this node.",
+		Explains: []Code{"not-protected"},
+	})
+	Probe = declare(Kind{
+		Code: "probe", Severity: Warning, About: "SERVICE",
+		Advice:   "srrctl show SERVICE",
+		Means:    "A probe failed or timed out, so srrd cannot tell whether the service runs on this standby. After a periodic probe nothing is stopped; after the first probe, the service is stopped as a precaution.",
+		Do:       "The text gives the cause, such as an unresponsive systemd or a `monitor` action that hangs. The alarm ends with the next probe that succeeds.",
+		Explains: []Code{"not-protected"},
+	})
+	UnitAtBoot = declare(Kind{
+		Code: "unit-at-boot", Severity: Warning, About: "SERVICE",
+		Advice: "systemctl disable UNIT",
+		Means:  "The systemd unit of the service is started at boot, before srrd can decide where it runs. After a reboot of a standby, the service runs on two nodes until srrd stops it.",
+		Do:     "Run `systemctl disable UNIT`, which does not stop a running service. For a mount unit from `/etc/fstab`, add the option `noauto` and run `systemctl daemon-reload`. The alarm ends within 30 s.",
+	})
+	Address = declare(Kind{
+		Code: "address", Severity: Warning, About: "SERVICE",
+		Advice: "srrctl show SERVICE",
+		Means:  "A service address could not be added or announced, another program removed it, another host responds for it on the LAN, or `lo` is down.",
+		Do:     "Check with `ip addr` whether the address is on another interface. If the alarm names a MAC address, find the host that has it. Check whether [another program](addresses.md#other-programs-that-set-addresses) configures `lo`.",
+	})
+	LANSplit = declare(Kind{
+		Code: "lan-split", Severity: Warning, About: "SERVICE",
+		Advice: "check the switch ports and VLANs of both nodes, and the links between their switches",
+		Means:  "The active node no longer responds to a standby on the LAN of a virtual IP, although the two are connected by another network. No third host shows whose port is dead, so some or all clients may be unserved. Both nodes announce a [bare address](networks.md#a-lan-that-is-split); any other service stays where it is.",
+		Do:     "Repair the LAN. If the clients are on the side of the standby, run `srrctl move SERVICE NODE`.",
+	})
+	Publish = declare(Kind{
+		Code: "publish", Severity: Warning, About: "SERVICE",
+		Advice: "srrctl output SERVICE publish",
+		Means:  "The service is running on this node, but its `publish` command or its `dns-update` failed, so a registry or DNS may still point to another node. srrd retries every 10 s.",
+		Do:     "Read `srrctl output SERVICE publish` and fix the cause.",
+	})
+	Clash = declare(Kind{
+		Code: "clash", Severity: Warning, About: "SERVICE",
+		Advice: "srrctl show SERVICE",
+		Means:  "Another service already announces one of this service's addresses. This service runs without that address.",
+		Do:     "Assign a different address to one of the two services.",
+	})
+	Unsettled = declare(Kind{
+		Code: "unsettled", Severity: Warning,
+		Advice: "report this bug, with the output of: srrctl status; srrctl events",
+		Means:  "srrd could not reach a placement decision for a service or group. This is a bug in srrd. The service or group is left unchanged for a minute.",
+		Do:     "Report the bug, with the output of `srrctl explain SERVICE` and `srrctl events`.",
+	})
+	Differs = declare(Kind{
+		Code: "differs", Severity: Warning, About: "SERVICE", AnyNode: true,
+		Advice:   "srrctl show SERVICE",
+		Means:    "The configuration of the service differs on another node, in its agent, group, dependencies, scope or release. Nodes whose configuration differs from the active node's rank lower; if the group differs, they do not take over the service.",
+		Do:       "Compare the nodes with `srrctl show SERVICE`, make the configuration files match, and run `srrctl reload-config`.",
+		Explains: []Code{"not-protected"},
+	})
+	Addresses = declare(Kind{
+		Code: "addresses", Severity: Notice, About: "SERVICE", AnyNode: true,
+		Advice: "srrctl reload-config, on each node whose file has changed",
+		Means:  "Another node has different addresses for the service. This is normal while a change is being reloaded on one node after another.",
+		Do:     "Make the configuration files match, and run `srrctl reload-config` on each node.",
+	})
+	NotEnabled = declare(Kind{
+		Code: "not-enabled", Severity: Warning,
+		Advice: "systemctl enable srrd",
+		Means:  "srrd runs under systemd, but is not started at boot. After a reboot, this node would not rejoin the cluster.",
+		Do:     "Run `systemctl enable srrd`. The alarm ends within 30 s.",
+	})
+	NotDurable = declare(Kind{
+		Code: "not-durable", Severity: Warning, LogName: "state",
+		Advice: "free space on the file system of the state directory, and check its disk",
+		Means:  "The state file cannot be written, or the disk has not responded for 5 s. Services continue, but recorded failures, stops and moves would be lost if srrd restarted.",
+		Do:     "Check `df -h /var/lib/srr` and the health of the disk. srrd resumes writing as soon as it can.",
+	})
+	Tolerance = declare(Kind{
+		Code: "tolerance", Severity: Warning, About: "ROUTER-ID",
+		Advice: "set the same tolerance on every node, and restart srrd there",
+		Means:  "Another node has a different `tolerance`, or a version without that setting. A [stall](stalls.md) that is longer than the shorter value can cause a failover.",
+		Do:     "Write the same `tolerance` into srr.yaml on every node, and run `systemctl restart srrd` on those that changed. The services keep running.",
+	})
+	Record = declare(Kind{
+		Code: "record", Severity: Warning, About: "ROUTER-ID",
+		Advice: "srrctl lsdb --raw --advertiser ROUTER-ID",
+		Means:  "A record from another node cannot be decoded: it is corrupt, or comes from a newer version of srrd. The alarm clears 5 minutes after the last such record.",
+		Do:     "Upgrade this node, or inspect the record with `srrctl lsdb --advertiser ROUTER-ID --raw`.",
+	})
+	Signature = declare(Kind{
+		Code: "signature", Severity: Critical, About: "ROUTER-ID",
+		Advice: "check that the node has its certificate; srrctl lsdb --advertiser ROUTER-ID; docs/security.md, signed records",
+		Means:  "A record that claims to come from the named node is unsigned, forged or replayed. With `signatures: require` the record is ignored; with `warn` it is used.",
+		Do:     "Check that the node has its certificate. If it does, another host is impersonating it; see [signed records](security.md#signed-records).",
+	})
+	OSPFAPI = declare(Kind{
+		Code: "ospf-api", Severity: Critical,
+		Advice: "srrctl doctor",
+		Means:  "The firewall rule that blocks access to ospfd's API from other hosts was removed, and srrd could not restore it.",
+		Do:     "Fix the `nft` error that the alarm quotes. srrd retries every 5 s. [Security](security.md) explains the risk.",
+	})
+	Listen = declare(Kind{
+		Code: "listen", Severity: Warning, Doctor: true,
+		Advice: "ss -ltnp shows which program is using the port; srrd check-config",
+		Means:  "This node cannot bind its port for the quorum, for mirrors, or for `peers` when they are used together with OSPF. The other nodes then get no vote from it, cannot write to its replicas, or cannot exchange certificates with it.",
+		Do:     "Free the port, or assign this node a different one in `quorum.voters` or `peers`; the mirror port is derived from the quorum port. srrd keeps retrying.",
+	})
+	Console = declare(Kind{
+		Code: "console", Severity: Warning,
+		Advice: "journalctl -u srrd; the command line still works on this node",
+		Means:  "The web console of this node has been down for a minute: its process keeps exiting, or its listen address cannot be bound. Services are not affected.",
+		Do:     "Check that the address in `console.listen` belongs to this host and that the port is free. Otherwise, `journalctl -u srrd` shows why the process exits. srrd keeps retrying; local `srrctl` and the consoles of other nodes still work.",
+	})
+	Certificate = declare(Kind{
+		Code: "certificate", Severity: Warning,
+		Means: "A certificate, the CA or the CRL expires soon, has expired or is not valid yet; this node's certificate was revoked; or a file in `/etc/srr/pki` is damaged. Members that know each other's keys keep working with expired certificates, but browsers and members of older versions refuse them.",
+		Do:    "Run the command that the alarm shows, and check the system clock. See [certificates](security.md#certificates).",
+	})
+	Renewal = declare(Kind{
+		Code: "renewal", Severity: Warning,
+		Advice: "srrctl ca list on the CA host; docs/security.md, renewal",
+		Means:  "This node cannot renew its certificates, no member has the CA any more, the CA cannot sign its CRL, or the replacement of the CA is not complete. Services are not affected. srrd keeps trying.",
+		Do:     "Start the CA host, correct the clocks, [restore the CA](unshared.md#restoring-the-ca), or continue to [replace it](unshared.md#replacing-the-ca).",
+	})
+	ConfigConflict = declare(Kind{
+		Code: "config-conflict", Severity: Warning,
+		Advice: "compare the revisions with srrctl config history and srrctl config diff; srrctl config resolve --keep NODE ends a conflict",
+		Means:  "The history of the shared configuration has diverged, usually because `--down` named a server that was running. Each server keeps its branch and failover continues, but definitions cannot be changed. The alarm is also raised when revisions were quarantined, because a server signed them without knowing of its removal.",
+		Do:     "Choose a branch with `srrctl config resolve --keep NODE`, and apply the changes of the other one again. A quarantined revision is not in force; apply its changes again if you want them, which also ends the alarm.",
+	})
+	ConfigApply = declare(Kind{
+		Code: "config-apply", Severity: Warning, PreferAlarm: true,
+		Advice: "repair the cause on this node, which retries by itself; or srrctl config rollback REV",
+		Means:  "This node cannot store or apply a revision of the shared configuration, for example because a program is missing on a server that was down during the change. A running instance keeps its old definition. The node does not start the service, and retries every 10 s. A server whose disk is full or read-only counts as absent in commits.",
+		Do:     "Install what is missing, or leave the node out of the service's `nodes`. Repair the disk, or stop srrd and replace the server.",
+	})
+	ConfigLost = declare(Kind{
+		Code: "config-lost", Severity: Critical,
+		Advice: "bring another server back; or, only if all are powered off: srrctl config resolve --keep NODE --down NODE",
+		Means:  "This server has learned of a revision from a witness, which stores no definitions, and no server that has them responds. It does not activate the services that the revision has changed. The alarm is a warning if this server has none of them.",
+		Do:     "Bring another server back. If they are all powered off, run the command that the alarm names: it commits the definitions that this server has. Any other command with `--down` does so as well.",
+	})
+	ConfigCopy = declare(Kind{
+		Code: "config-copy", Severity: Notice,
+		Advice: "bring another server back, or run srrctl cluster backup FILE",
+		Means:  "The latest revision was committed with `--down`, and no other server has received it yet.",
+		Do:     "Bring another server back, or [back the cluster up](backup.md).",
+	})
+	Membership = declare(Kind{
+		Code: "membership", Severity: Warning,
+		Advice: "remove the stated cause; the membership change then continues by itself",
+		Means:  "A step of adding, replacing or removing a member cannot proceed, a voter was removed and no member could take its vote, or a member is not at its address. SRR never runs `quorum recover`, `mirror accept` or `mirror add --overwrite` by itself.",
+		Do:     "Run the command that the alarm names, or remove or replace the node that the step waits for. The next member that joins takes a vacant vote.",
+	})
+	NotInForce = declare(Kind{
+		Code: "not-in-force", Severity: Notice,
+		Means: "srr.yaml has changes that have not been applied. They were not reloaded yet, or they require the service to be inactive, a restart of srrd, or an address that another node is still using. If a file is invalid, the alarm is a warning, because a restart would fail. It is also a warning after a reload was refused for something that the host lacks. srrd notices an edit within 10 s.",
+		Do:    "Follow the advice in the alarm, or revert the changes and run `srrctl reload-config`.",
+	})
+	Doubtful = declare(Kind{
+		Code: "doubtful", Severity: Notice,
+		Advice: "srrd check-config",
+		Means:  "The configuration is valid but contains a probable mistake, such as a service address inside a subnet of this host. The alarm names the file and line.",
+		Do:     "`srrd check-config` lists all warnings.",
+	})
+	Unexamined = declare(Kind{
+		Code: "unexamined", Severity: Warning,
+		Advice: "srrctl reload-config repeats the validation",
+		Means:  "At startup, srrd could not validate a program, Makefile or systemd unit within a second. The definition is used anyway; if it cannot run, only that service fails. Or a program, Makefile, unit, container image or secret was [missing](agents.md#missing-files-and-units), and srrd does not activate the service that needs it.",
+		Do:     "Restore what is missing, or wait until the host is less busy: srrd repeats the validation every 3 s.",
+	})
+	TooMany = declare(Kind{
+		Code: "peers", Severity: Warning,
+		Advice: "find the source of the records: srrctl lsdb",
+		Means:  "The records for this cluster exceed srrd's limit of 1,024 nodes, or of 4,096 services per node. Additional nodes or services are ignored until srrd is restarted.",
+		Do:     "Find the source of the records with `srrctl lsdb`. See [security](security.md).",
+	})
+	Quorum = declare(Kind{
+		Code: "quorum", Severity: Critical,
+		Advice: "srrctl quorum",
+		Means:  "This node has lost quorum: it cannot reach a majority of the voters or, with a storage witness, the server that has continued alone. Strict services on this node stop before their leases expire and are not started. If no other node has quorum either, they run nowhere. Other services continue.",
+		Do:     "`srrctl quorum` shows which voters do not respond, and why. Repair the connection. While a majority remains, replace a permanently lost voter with `srrctl quorum replace OLD NEW=ADDRESS`. If the majority is permanently lost, follow the [runbook](runbook.md#most-voters-are-permanently-lost), and read about the risk first.",
+	})
+	Voter = declare(Kind{
+		Code: "voter", Severity: Warning, About: "NODE", Doctor: true,
+		Advice: "srrctl quorum",
+		Means:  "A voter has not responded to this node for 15 s, has lost its voting state, or cannot write to its disk. A voter that cannot write renews leases, but does not count for a failover. Strict services continue as long as a majority remains.",
+		Do:     "If it cannot write, free space in its `paths.state` or repair the disk; the alarm ends within a minute. Otherwise repair the voter, or replace it with `srrctl quorum replace OLD NEW=ADDRESS`. Readmit a voter that has lost its state with `srrctl quorum replace NODE NODE`.",
+	})
+	StorageWitness = declare(Kind{
+		Code: "storage-witness", Severity: Warning, About: "NAME", Doctor: true,
+		Advice: "repair the storage, or this node's access to it; srrctl quorum shows its state",
+		Means:  "For 15 s this node has been unable to use the storage witness, the path has led to other storage than the one that was admitted, or the two servers have not seen each other's writes. Strict services continue, but the loss of a server can stop them. For storage that is configured and does not vote yet, it is a notice.",
+		Do:     "Repair the cause that the alarm names; the alarm then ends by itself. Admit storage that was replaced or erased with `srrctl quorum replace NAME NAME`. Change to other storage with `srrctl quorum replace NAME NEW=/PATH`, or to a witness host with `srrctl quorum replace NAME NEW=ADDRESS`.",
+	})
+	Alone = declare(Kind{
+		Code: "alone", Severity: Warning, Doctor: true,
+		Advice: "srrctl quorum",
+		Means:  "One of the two servers of a storage witness has continued without the other for 15 s, and is the only voter. If it fails or is shut down, strict services stop until it returns. The other server cannot replace it until it has rejoined, even if the storage works.",
+		Do:     "Start the other server, or repair the link between them. It rejoins by itself, provided that it can write to its `paths.state` and that the server that is alone can use the storage witness. Until then, do not shut down the server that is alone.",
+	})
+	Voters = declare(Kind{
+		Code: "voters", Severity: Notice,
+		Advice: "copy the voters that srrctl quorum shows into quorum.voters; if the file is correct: srrctl quorum set",
+		Means:  "`quorum.voters` in this node's configuration file differs from the current set of voters. The file defines only the initial voters; editing it later does not change the set.",
+		Do:     "Copy the voters that `srrctl quorum` shows into `quorum.voters`. If the file is correct, run `srrctl quorum set NODE=ADDRESS …` instead.",
+	})
+	Lease = declare(Kind{
+		Code: "lease", Severity: Critical, About: "SERVICE",
+		Advice: "srrctl quorum",
+		Means:  "This node could not renew the service's lease with a majority of the voters for half of the lease time, so it stops the service (self-fencing). Another node may start the service after the lease has expired.",
+		Do:     "`srrctl quorum` shows which voters do not respond, and why.",
+	})
+	Fence = declare(Kind{
+		Code: "fence", Severity: Critical,
+		Advice: "journalctl -t srrd",
+		Means:  "The enforcer, which stops strict services if srrd fails (self-fencing), is not running. srrd starts no strict service without it.",
+		Do:     "`journalctl -t srrd` shows why the process exits. srrd keeps restarting it.",
+	})
+	Watchdog = declare(Kind{
+		Code: "watchdog", Severity: Critical,
+		Advice: "srrctl doctor",
+		Means:  "The [watchdog](watchdog.md) cannot be used. With `watchdog: required` this node starts no strict service. Those that already run continue without the watchdog's protection.",
+		Do:     "The alarm names the cause and the remedy. The device is tried again every 5 s.",
+	})
+	WatchdogObserved = declare(Kind{
+		Code: "watchdog-observed", Severity: Warning, Doctor: true,
+		Advice: "a faster stop or a longer quorum.lease; journalctl -t srrd shows when it happened",
+		Means:  "With `watchdog: required`, this node would have been reset within the last 24 hours: a lease was running out, and its services were not verified to have stopped.",
+		Do:     "`journalctl -t srrd` shows when. Shorten the `stop` action or raise `quorum.lease` before you require the [watchdog](watchdog.md).",
+	})
+	NoWatchdog = declare(Kind{
+		Code: "no-watchdog", Severity: Warning, About: "SERVICE", Doctor: true,
+		Advice: "set watchdog: required",
+		Means:  "A strict service mounts or activates storage, which only its `stop` action releases. If srrd fails or that action hangs, another node takes the storage while this node still uses it.",
+		Do:     "Set `watchdog: required` on every node that can run the service. See [watchdog](watchdog.md).",
+	})
+	FenceDevice = declare(Kind{
+		Code: "fence-device", Severity: Warning, About: "NODE",
+		Advice: "srrctl fence",
+		Means:  "This node cannot use the [fence device](fencing.md) of another node: its periodic test fails, it reports \"off\" for a node that is up, it is not verified, or it is [too slow](fencing.md#slow-devices) for the lease. If that node fails, its strict services start elsewhere only after their leases have expired.",
+		Do:     "Repair the device, the agent or the options file; the test is repeated every 10 s. To verify a device, drain its node, run `srrctl fence NODE`, and then `srrctl fence NODE --on`.",
+	})
+	FencingFailed = declare(Kind{
+		Code: "fencing-failed", Severity: Warning, About: "NODE",
+		Advice: "srrctl fence",
+		Means:  "This node tried to [fence](fencing.md) an unreachable node, and did not get a proof that it is off. Strict services waited for their leases to expire. The node may still have power.",
+		Do:     "Repair the device; a BMC that has lost power together with its server cannot respond. The alarm ends when the node is up again, or when `srrctl fence NODE` succeeds.",
+	})
+	Copies = declare(Kind{
+		Code: "copies", Severity: Warning, About: "SERVICE", AnyNode: true,
+		Advice: "srrctl show SERVICE",
+		Means:  "At least one replica of a [mirrored disk](disk.md) is not up to date, so fewer nodes can take over the disk. The primary raises this alarm.",
+		Do:     "No action is needed if `srrctl show SERVICE` reports a resync in progress. Otherwise, fix the cause that it names: the node, the connection to its TCP port 8445, or its device. After replacing the device, run `srrctl mirror add SERVICE NODE`.",
+	})
+	Copy = declare(Kind{
+		Code: "copy", Severity: Warning, About: "SERVICE", Doctor: true,
+		Advice: "fix its device, or move the files away; if the device is a new one: srrctl mirror add SERVICE NODE",
+		Means:  "This node's replica of a mirrored disk cannot be used: its device is missing, faulty or contains other data, or there are files at the mount point or at the socket path. The disk cannot start on this node.",
+		Do:     "Fix the device that the alarm names, or move the files away; srrd retries every second. If the device is new, run `srrctl mirror add SERVICE NODE` with the name of this node.",
+	})
+	BadSector = declare(Kind{
+		Code: "bad-sector", Severity: Critical, About: "SERVICE",
+		Advice: "srrctl show SERVICE",
+		Means:  "A sector of the primary's replica is unreadable, and no other replica could supply its data. Reads of that block fail, and no resync from this node completes.",
+		Do:     "Overwrite the block through the mirrored disk, or restore the file that contains it; then replace the device. See [failing devices](disk.md#failing-devices).",
+	})
+	ReplicasDiffer = declare(Kind{
+		Code: "replicas-differ", Severity: Critical, About: "SERVICE",
+		Advice: "srrctl show SERVICE",
+		Means:  "A verification has found blocks that differ between the replicas of a mirrored disk, and could not repair them, usually because two replicas have no majority. After a failover the application would read other data there.",
+		Do:     "Find out which replica is right, and run `srrctl mirror verify SERVICE --keep` with its node. See [the replicas differ](runbook.md#the-replicas-of-a-disk-differ).",
+	})
+	DiskStalled = declare(Kind{
+		Code: "disk-stalled", Severity: Critical, About: "SERVICE",
+		Advice: "check the storage below that device: dmesg",
+		Means:  "The device of the primary's replica has not responded for 10 s plus the `tolerance`, and no other node can take over: its replica is outdated or does not respond either, or the service is disabled there. A diskless primary raises it for the last up-to-date replica. Reads and writes wait, and do not fail as long as this node holds the lease.",
+		Do:     "Restore the path to the storage; the application then continues. If another up-to-date replica responds first, the service fails over. See [failing devices](disk.md#failing-devices).",
+	})
+	SlowReplica = declare(Kind{
+		Code: "slow-replica", Severity: Warning, About: "SERVICE",
+		Advice: "check the device of that node, and the link to it",
+		Means:  "A replica keeps answering at least 0.4 s later than the fastest one, but within `mirror.timeout`. Every write waits for it.",
+		Do:     "Check the device and the link of the node that the alarm names. See [a replica is slow](runbook.md#a-replica-is-slow).",
+	})
+	Growth = declare(Kind{
+		Code: "growth", Severity: Warning, About: "SERVICE",
+		Advice: "fix that; it is tried again every 10 s",
+		Means:  "`srrctl mirror grow SERVICE` was run, but the primary's device is too small, or the file system could not be enlarged. The service runs on with the previous size.",
+		Do:     "Enlarge the device, or install the program that the alarm names. See [growing a disk](disk.md#growing-a-disk).",
+	})
+	MirrorFormat = declare(Kind{
+		Code: "mirror-format", Severity: Notice, About: "SERVICE",
+		Advice: "once no node with a replica will be downgraded: srrctl mirror upgrade SERVICE",
+		Means:  "The mirror has the on-disk format that older versions can use. A replica that is restored to a header without a generation is not detected.",
+		Do:     "When all nodes with a replica run this version, and will not be downgraded: `srrctl mirror upgrade SERVICE` on the node that runs the disk. See [the on-disk format](upgrading.md#the-on-disk-format-of-a-mirror).",
+	})
+	Mirrors = declare(Kind{
+		Code: "mirrors", Severity: Critical, Doctor: true,
+		Advice: "journalctl -t srrd",
+		Means:  "The mirror process, which serves mirrored disks, keeps exiting. I/O is blocked on disks that are in use on this node, and other nodes cannot write to this node's replicas.",
+		Do:     "`journalctl -t srrd` shows why the process exits. srrd keeps restarting it. If that does not help, power off the node so that the disk fails over.",
+	})
+	MirrorOutdated = declare(Kind{
+		Code: "mirror-outdated", Severity: Warning,
+		Advice: "srrctl drain",
+		Means:  "srrd was upgraded, and the mirror process of the previous version still runs, because replacing it now would cause I/O errors. The disks work, without the fixes of the new version.",
+		Do:     "The alarm says what srrd waits for. If that is a client of a `socket`, restart that program or move its service when it suits you. srrd then replaces the process by itself.",
+	})
+	MirrorHung = declare(Kind{
+		Code: "mirror-hung", Severity: Warning,
+		Advice: "journalctl -t srrd",
+		Means:  "The mirror process sent no status for 8 s plus the `tolerance`, and srrd killed and replaced it. Writes waited meanwhile, and a client of a `socket` lost its connection. The alarm ends after 15 minutes.",
+		Do:     "Find out what stopped the process: a signal, a debugger, a frozen control group, or a device that hangs (`dmesg`). Check that clients of a `socket` have reconnected.",
+	})
+)

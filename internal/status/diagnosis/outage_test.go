@@ -1,0 +1,75 @@
+package diagnosis_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"srr/internal/api"
+	"srr/internal/api/apitest"
+	"srr/internal/service"
+	"srr/internal/status/diagnosis"
+)
+
+func firstIncident(s *api.Snapshot) diagnosis.Incident {
+	return diagnosis.Fold(diagnosis.Problems(s))[0]
+}
+
+func TestNotAloneWithQuorum(t *testing.T) {
+	s := apitest.TwoDown()
+	s.Nodes = s.Nodes[:2] // n3 is a witness
+	if diagnosis.Alone(&s) == "" {
+		t.Error("not alone without quorum")
+	}
+	s.Quorum.Reached, s.Quorum.Voters[2].Fault = true, ""
+	if why := diagnosis.Alone(&s); why != "" {
+		t.Errorf("alone with quorum: %s", why)
+	}
+}
+
+func TestDeadWitness(t *testing.T) {
+	for fault, want := range map[string]string{"does not answer": "cannot be reached", "": "does not receive"} {
+		s := apitest.Healthy()
+		s.Quorum = &api.Quorum{Voters: []api.Voter{{Name: "w9", Fault: fault}}}
+		s.Shared = &api.Shared{Members: []api.SharedMember{{Name: "w9", State: api.MemberUnreachable, Detail: "why", Witness: true}}}
+		in := firstIncident(&s)
+		if !strings.Contains(in.Text, want) || strings.Contains(in.Advice, "power") != (fault != "") {
+			t.Errorf("fault %q: %s -> %s", fault, in.Text, in.Advice)
+		}
+	}
+}
+
+func TestHeadlineHasTheRemedies(t *testing.T) {
+	s := apitest.TwoDown()
+	s.Shared = &api.Shared{Members: []api.SharedMember{{Name: "n2"}, {Name: "n3"}}}
+	in := firstIncident(&s)
+	if !strings.HasPrefix(in.Advice, "check their power") || !strings.Contains(in.Advice, "node replace") || len(in.Alternatives) != 4 {
+		t.Errorf("%q, with %d actions", in.Advice, len(in.Alternatives))
+	}
+}
+
+func TestFailureLeadsItsOutage(t *testing.T) {
+	s := apitest.Healthy()
+	s.Units = []api.Unit{{Name: "cache", Members: []string{"cache"}}}
+	failed := api.Instance{RouterID: s.RouterID, Node: s.Node, State: service.FailedReleased.String(), Hold: api.Released}
+	s.Services = []api.Service{{Name: "cache", Local: true, Instances: []api.Instance{failed}}}
+	if diff := cmp.Diff([]string{"critical cache: failed", "  cache: ineligible"}, outline(&s)); diff != "" {
+		t.Error(diff)
+	}
+	if text := diagnosis.Problems(&s)[0].Text; !strings.HasSuffix(text, "cache has failed on n1") {
+		t.Errorf("the outage does not name the failure: %s", text)
+	}
+}
+
+func TestSplitMayRunTwice(t *testing.T) {
+	s := apitest.TwoDown()
+	warns := func() bool { return strings.Contains(firstIncident(&s).Text, "may run twice") }
+	if !warns() {
+		t.Error("no warning for a service that is not strict")
+	}
+	s.Services, s.Units = s.Services[:1], s.Units[:1]
+	if warns() {
+		t.Error("a warning for a strict service")
+	}
+}

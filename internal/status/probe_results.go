@@ -1,0 +1,57 @@
+package status
+
+import (
+	"fmt"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/medium"
+)
+
+// withProbeResults adds to the holder's verdict what the other nodes observe, and sets svc.Outside.
+func withProbeResults(v api.Verdict, svc *api.Service, holder *api.Instance) api.Verdict {
+	sum, standbys := medium.ProbeResults{Claim: holder.Claim}, 0
+	witness, separated := "", ""
+	for k := range svc.Instances {
+		i := &svc.Instances[k]
+		if i.Digest != holder.Digest || i.Evidence.CheckDigest != holder.Evidence.CheckDigest {
+			continue
+		}
+		if !i.LastKnown.IsZero() {
+			sum.Add(medium.ProbeResults{Proven: i.ProbeResults.Proven})
+			continue
+		}
+		sum.Add(i.ProbeResults)
+		if i != holder && i.Offered() {
+			standbys++
+		}
+		if i.Split && !i.Has(api.FlagUnreached) {
+			separated = i.Title()
+		}
+		if i.ProbeResults.Claim == holder.Claim && i.ProbeResults.Silent != (medium.Probes{}) {
+			witness = i.Title()
+		}
+	}
+	switch {
+	case sum.Proven == medium.Probes{} || standbys == 0:
+	case sum.Lost() != 0:
+		svc.Outside = api.OutsideSilent
+	case sum.Confirmed():
+		svc.Outside = api.OutsideAnswers
+	default:
+		svc.Outside = api.OutsidePending
+	}
+	switch {
+	case v.Answer == api.AnswerNo:
+	case sum.Rival != 0:
+		v.Answer, v.Cause, v.ConfirmedAt = api.AnswerNo, api.CauseForeignRoute, time.Time{}
+		v.Reason = fmt.Sprintf("router %s announces its address, and attracts its clients", sum.Rival)
+	case svc.Outside == api.OutsideSilent:
+		v.Answer, v.Cause, v.ConfirmedAt = api.AnswerNo, api.CauseNoAnswer, time.Time{}
+		v.Reason = fmt.Sprintf("it runs on %s, but its address does not respond to probes from %s", holder.Title(), witness)
+	case separated != "":
+		v.Answer, v.Cause = api.AnswerUnknown, api.CauseNoAnswer
+		v.Reason = fmt.Sprintf("its LAN is split between %s and %s", holder.Title(), separated)
+	}
+	return v
+}

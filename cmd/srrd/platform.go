@@ -9,6 +9,7 @@ import (
 	"srr/internal/config/wizard"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/services"
+	"srr/internal/doctor"
 	"srr/internal/doctor/hostcheck"
 	"srr/internal/lease/storagewitness"
 )
@@ -24,9 +25,9 @@ var (
 // checkServer refuses a host on which no server should be set up. A host that has a configuration is refused only for
 // what cannot work: init also enrolls an existing node again, and prints the tokens of new ones.
 func checkServer(ctx context.Context, o wizard.Options, ospf bool) error {
-	refused := hostcheck.Unsupported
+	refused := doctor.Unsupported
 	if _, err := os.Stat(o.File); err == nil {
-		refused = hostcheck.Broken
+		refused = doctor.Fail
 	}
 	if err := inspect.Check(ctx, hostcheck.Needs{OSPF: ospf, VTY: o.VTY}).Err(refused); err != nil {
 		return fmt.Errorf("this host does not meet the requirements, and nothing was changed:\n%w", err)
@@ -43,15 +44,15 @@ func checkPlatform(ctx context.Context, c *config.Config) error {
 	facts := inspect(ctx, c.PlatformNeeds())
 	installed := facts.Systemd == hostcheck.Present && sameFile(c.Path, installedConfig)
 	found := hostcheck.Judge(facts, c.PlatformNeeds())
-	for _, f := range found.AtLeast(hostcheck.Limited) {
-		if !installed || f.Level < hostcheck.Broken {
-			c.Warnings = append(c.Warnings, config.Problem{Message: f.Found, Hint: f.Remedy})
+	for _, f := range found.AtLeast(doctor.Warn) {
+		if !installed || f.Level < doctor.Fail {
+			c.Warnings = append(c.Warnings, config.Problem{Message: f.Is, Hint: f.Want})
 		}
 	}
 	if !installed {
 		return nil
 	}
-	return found.Err(hostcheck.Broken)
+	return found.Err(doctor.Fail)
 }
 
 // hostProber is the config.Prober of check-config.

@@ -14,6 +14,7 @@ import (
 // pure ones.
 var pure = []string{
 	"base/compat", "base/routerid", "base/timerheap", "base/tolerance",
+	"doctor",
 	"fencing/watchdog", "fencing/watchdog/watchdogtest",
 	"lease", "lease/driver",
 	"medium", "medium/merge", "medium/ospf/opaque", "medium/peers/protocol", "medium/signed",

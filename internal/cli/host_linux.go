@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"srr/internal/api/client"
+	"srr/internal/doctor"
 	"srr/internal/doctor/hostcheck"
 )
 
@@ -20,7 +21,7 @@ func (a *app) explainUnreachable(ctx context.Context, err error) {
 	if _, local := errors.AsType[*client.Unreachable](err); !local {
 		return
 	}
-	for _, f := range a.Inspect.Check(ctx, hostcheck.Needs{}).AtLeast(hostcheck.Fatal) {
+	for _, f := range a.Inspect.Check(ctx, hostcheck.Needs{}).AtLeast(doctor.Fatal) {
 		a.printError("%s", f.Error())
 	}
 }

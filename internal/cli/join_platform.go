@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 
+	"srr/internal/doctor"
 	"srr/internal/doctor/hostcheck"
 	"srr/internal/identity"
 	"srr/internal/pki/enrol"
@@ -16,9 +17,9 @@ import (
 // enrolIfFit uses a token, unless this host does not meet the requirements of the role that the token grants. A host
 // that has a main file may be a working node that needs new certificates, and is refused only if srrd cannot run.
 func (a *app) enrolIfFit(ctx context.Context, t enrol.Token, mainFile string) (enrol.Enrolled, error) {
-	refused := hostcheck.Unsupported
+	refused := doctor.Unsupported
 	if _, err := os.Stat(mainFile); err == nil {
-		refused = hostcheck.Fatal
+		refused = doctor.Fatal
 	}
 	unfit := enrol.UnfitForServer
 	faults := a.Inspect.Check(ctx, hostcheck.Needs{}).Err(refused)

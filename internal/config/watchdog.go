@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 
+	"srr/internal/doctor"
 	"srr/internal/fencing/watchdog"
 	"srr/internal/fencing/watchdog/device"
 )
@@ -28,19 +29,19 @@ func (l *loader) watchdog(f *File, c *Config) {
 }
 
 // checkWatchdog examines the device without opening it. No finding prevents a start, since the node can still vote and
-// run other services. A missing device is only a warning, because its driver may be loaded later.
+// run other services.
 func (l *loader) checkWatchdog(f *File, c *Config) {
 	s := c.WatchdogSettings()
 	if s.Mode != watchdog.Required || s.Timeout == 0 {
 		return
 	}
-	p, found := errors.AsType[*device.Problem](device.Check(s.Device, s.Timeout))
+	p, found := errors.AsType[doctor.Finding](device.Check(s.Device, s.Timeout))
 	at := l.where(&f.WatchdogDevice, &f.Watchdog)
 	switch {
 	case !found:
-	case p.Missing:
-		l.warnAt(at, p.Remedy, "%s, so this node starts no strict service", p.Cause)
+	case p.Level < doctor.Fail:
+		l.warnAt(at, p.Want, "%s, so this node starts no strict service", p.Is)
 	default:
-		l.problems = append(l.problems, Problem{Position: at, Message: p.Cause, Hint: p.Remedy, Unvalidated: true})
+		l.problems = append(l.problems, Problem{Position: at, Message: p.Is, Hint: p.Want, Unvalidated: true})
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"srr/internal/daemon"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/routing"
 )
 
@@ -46,7 +46,7 @@ func (c *cloud) Alarms() []subsystem.Alarm {
 
 func (c *cloud) Diagnose(_ context.Context, r *subsystem.Report) error {
 	if c.outage.Load() {
-		r.Add(frrcheck.Finding{Name: "cloud", Level: frrcheck.Fail, Is: outageText})
+		r.Add(doctor.Finding{Name: "cloud", Level: doctor.Fail, Is: outageText})
 	}
 	return nil
 }

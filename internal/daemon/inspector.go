@@ -6,6 +6,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/doctor"
 	"srr/internal/doctor/frrcheck"
 	"srr/internal/doctor/hostcheck"
 	"srr/internal/status/diagnosis"
@@ -42,9 +43,9 @@ func (b *apiBackend) Doctor(ctx context.Context) ([]api.Check, error) {
 	var checks []api.Check
 	host := b.d.opt.Inspect.Check(ctx, b.d.config.Load().PlatformNeeds())
 	for _, f := range host {
-		checks = append(checks, platformView(f))
+		checks = append(checks, findingView(f))
 	}
-	noAPI := host.Named(hostcheck.FRR).Err(hostcheck.Broken) != nil
+	noAPI := host.Named(hostcheck.FRR).Err(doctor.Fail) != nil
 	for _, f := range report.Findings {
 		if noAPI && f.Name == frrcheck.APIFinding {
 			f.Lines = nil // this ospfd would not start with -a
@@ -54,11 +55,16 @@ func (b *apiBackend) Doctor(ctx context.Context) ([]api.Check, error) {
 	return append(checks, diagnosis.PreflightChecks(b.d.snapshot.Load())...), nil
 }
 
-var checkResults = map[frrcheck.Level]string{
-	frrcheck.OK: api.CheckOK, frrcheck.Warn: api.CheckAdvice, frrcheck.Fail: api.CheckBad, frrcheck.Unknown: api.CheckUnknown,
+var checkResults = map[doctor.Level]string{
+	doctor.OK:          api.CheckOK,
+	doctor.Unknown:     api.CheckUnknown,
+	doctor.Warn:        api.CheckAdvice,
+	doctor.Unsupported: api.CheckAdvice,
+	doctor.Fail:        api.CheckBad,
+	doctor.Fatal:       api.CheckBad,
 }
 
-func findingView(f frrcheck.Finding) api.Check {
+func findingView(f doctor.Finding) api.Check {
 	name := f.Name
 	if f.On != "" {
 		name += " " + f.On

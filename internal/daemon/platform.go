@@ -3,8 +3,8 @@ package daemon
 import (
 	"context"
 
-	"srr/internal/api"
 	"srr/internal/config"
+	"srr/internal/doctor"
 	"srr/internal/doctor/hostcheck"
 )
 
@@ -18,7 +18,7 @@ func (e *PlatformError) Unwrap() error { return e.Err }
 func checkKernel(ctx context.Context, inspect hostcheck.Inspector, c *config.Config) (hostcheck.Facts, error) {
 	needs := c.PlatformNeeds()
 	facts := inspect.Facts(ctx, needs)
-	if err := hostcheck.Judge(facts, needs).Err(hostcheck.Fatal); err != nil {
+	if err := hostcheck.Judge(facts, needs).Err(doctor.Fatal); err != nil {
 		return facts, &PlatformError{err}
 	}
 	return facts, nil
@@ -26,18 +26,7 @@ func checkKernel(ctx context.Context, inspect hostcheck.Inspector, c *config.Con
 
 // logPlatform logs the faults of the host. It runs in the background, because it queries other programs.
 func (d *Daemon) logPlatform(ctx context.Context, c *config.Config) {
-	for _, f := range d.opt.Inspect.Check(ctx, c.PlatformNeeds()).AtLeast(hostcheck.Limited) {
-		d.log.Warn("this host does not meet a requirement", "what", f.Name, "why", f.Found, "do", f.Remedy)
+	for _, f := range d.opt.Inspect.Check(ctx, c.PlatformNeeds()).AtLeast(doctor.Warn) {
+		d.log.Warn("this host does not meet a requirement", "what", f.Name, "why", f.Is, "do", f.Want)
 	}
-}
-
-func platformView(f hostcheck.Finding) api.Check {
-	c := api.Check{Name: f.Name, Result: api.CheckOK, Found: f.Found, Want: f.Remedy}
-	switch {
-	case f.Level >= hostcheck.Broken:
-		c.Result = api.CheckBad
-	case f.Level >= hostcheck.Limited:
-		c.Result = api.CheckAdvice
-	}
-	return c
 }

@@ -6,7 +6,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/lease"
 	"srr/internal/status/alarm"
 )
@@ -65,12 +65,12 @@ func (f *Fencing) Alarms() (all []subsystem.Alarm) {
 func (f *Fencing) Diagnose(ctx context.Context, r *subsystem.Report) error {
 	return f.host.InLoop(ctx, func() {
 		for i, v := range f.View() {
-			finding := frrcheck.Finding{Name: "fence-device", On: v.Node, Level: frrcheck.OK, Is: v.Agent + " is " + v.State()}
+			finding := doctor.Finding{Name: "fence-device", On: v.Node, Level: doctor.OK, Is: v.Agent + " is " + v.State()}
 			if problem := f.devices[i].problem(); problem != "" {
 				finding.Is = v.Agent + " " + problem
 			}
 			if !v.Ready() {
-				finding.Level, finding.Want = frrcheck.Warn, "a verified device that passes its test, and is fast enough for the lease"
+				finding.Level, finding.Want = doctor.Warn, "a verified device that passes its test, and is fast enough for the lease"
 				finding.Gain = "strict services fail over before their leases expire"
 			}
 			r.Add(finding)

@@ -10,6 +10,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/doctor"
 	"srr/internal/doctor/frrcheck"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
@@ -18,7 +19,7 @@ import (
 
 // Diagnose implements subsystem.Subsystem. It examines the router or the peers, the host, and the announcers.
 func (n *Network) Diagnose(ctx context.Context, r *subsystem.Report) error {
-	var onLAN []frrcheck.Finding
+	var onLAN []doctor.Finding
 	if err := n.host.InLoop(ctx, func() { onLAN = lanFindings(n.applied.states) }); err != nil {
 		return err
 	}
@@ -33,7 +34,7 @@ func (n *Network) Diagnose(ctx context.Context, r *subsystem.Report) error {
 		if err != nil {
 			return err
 		}
-		r.Add(append(frrcheck.Check(r.Router, e).Findings, agreement)...)
+		r.Add(append(frrcheck.Check(r.Router, e), agreement)...)
 	}
 	if !c.Direct || hasHostRoutes(c) {
 		r.Add(frrcheck.CheckTolerance(ctx, n.vty, c.Tolerance)...)
@@ -66,7 +67,7 @@ func expected(c *config.Config) frrcheck.Expect {
 }
 
 // peerFindings reports the reachability of each peer and of the gateway.
-func peerFindings(s *api.Snapshot, c *config.Config) (all []frrcheck.Finding) {
+func peerFindings(s *api.Snapshot, c *config.Config) (all []doctor.Finding) {
 	others := len(s.Medium.Neighbors)
 	needed := len(c.Services) == 0 || slices.ContainsFunc(c.Services, func(s config.Service) bool {
 		return !s.OnLAN || s.Release == service.ReleaseVerified && !s.Strict
@@ -84,11 +85,11 @@ func peerFindings(s *api.Snapshot, c *config.Config) (all []frrcheck.Finding) {
 		})
 		all = append(all, peerFinding(p, answers, connected))
 	}
-	f := frrcheck.Finding{Name: "gateway", Level: frrcheck.OK, Is: "it responds, or the carrier of a link is used instead"}
+	f := doctor.Finding{Name: "gateway", Level: doctor.OK, Is: "it responds, or the carrier of a link is used instead"}
 	if others == 0 && !needed {
 		f.Is = "it does not respond, or is a peer or a service address; virtual IPs on a LAN need only the carrier"
 	} else if others == 0 && !c.Join.StartWhenCutOff && (len(c.Peers) < 3 || len(s.Medium.Neighbors) == 0) {
-		f.Level, f.Is, f.Want = frrcheck.Warn, "it does not respond, or is a peer or a service address", "a default gateway that answers ARP (ip route); or join: {when-cut-off: start}"
+		f.Level, f.Is, f.Want = doctor.Warn, "it does not respond, or is a peer or a service address", "a default gateway that answers ARP (ip route); or join: {when-cut-off: start}"
 		f.Gain = "this node keeps working when it loses its peers, and does not consider itself cut off"
 	} else if others == 0 {
 		f.Is = "it does not respond, or is a peer or a service address; two peers that reach each other need no gateway"
@@ -96,12 +97,12 @@ func peerFindings(s *api.Snapshot, c *config.Config) (all []frrcheck.Finding) {
 	return append(all, f)
 }
 
-func peerFinding(p config.Peer, answers, connected bool) frrcheck.Finding {
-	f := frrcheck.Finding{Name: "peer", On: p.Name, Level: frrcheck.Warn, Gain: "the two nodes can fail over to each other, and do not both run a service"}
+func peerFinding(p config.Peer, answers, connected bool) doctor.Finding {
+	f := doctor.Finding{Name: "peer", On: p.Name, Level: doctor.Warn, Gain: "the two nodes can fail over to each other, and do not both run a service"}
 	port := fmt.Sprintf("port %d open between the two nodes, TCP and UDP", p.Address.Port())
 	switch {
 	case answers && connected:
-		return frrcheck.Finding{Name: "peer", On: p.Name, Level: frrcheck.OK, Is: "heard at " + p.Address.String()}
+		return doctor.Finding{Name: "peer", On: p.Name, Level: doctor.OK, Is: "heard at " + p.Address.String()}
 	case answers:
 		f.Is, f.Want = p.Address.Addr().String()+" responds, but its srrd is silent", "srrd running on that node, with a certificate of this cluster; "+port
 	case connected:
@@ -113,7 +114,7 @@ func peerFinding(p config.Peer, answers, connected bool) frrcheck.Finding {
 }
 
 // lanFindings reports why LAN addresses cannot be taken over on this node.
-func lanFindings(states map[netip.Addr]routing.State) []frrcheck.Finding {
+func lanFindings(states map[netip.Addr]routing.State) []doctor.Finding {
 	var why reasons
 	for _, a := range slices.SortedFunc(maps.Keys(states), netip.Addr.Compare) {
 		if s := states[a]; s.By == routing.ARP || s.By == routing.NDP {
@@ -123,21 +124,21 @@ func lanFindings(states map[netip.Addr]routing.State) []frrcheck.Finding {
 	if len(why) == 0 {
 		return nil
 	}
-	return []frrcheck.Finding{{
-		Name: "interface", Level: frrcheck.Fail, Is: why.String(), Want: "a carrier, and an address of this host in the subnet of each service (ip addr)",
+	return []doctor.Finding{{
+		Name: "interface", Level: doctor.Fail, Is: why.String(), Want: "a carrier, and an address of this host in the subnet of each service (ip addr)",
 		Gain: "clients reach these services on this node, too",
 	}}
 }
 
 // missingFindings reports the nodes that are down. With the peer medium, peerFindings covers the configured ones.
-func missingFindings(s *api.Snapshot) (all []frrcheck.Finding) {
+func missingFindings(s *api.Snapshot) (all []doctor.Finding) {
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
 		if n.State != api.NodeDown || n.Expected == api.ExpectedPeer && s.Medium.Kind == api.MediumPeers {
 			continue
 		}
-		f := frrcheck.Finding{
-			Name: "node", On: n.Title(), Level: frrcheck.Warn, Is: "expected, but not heard", Want: "that host powered on and connected, with srrd running",
+		f := doctor.Finding{
+			Name: "node", On: n.Title(), Level: doctor.Warn, Is: "expected, but not heard", Want: "that host powered on and connected, with srrd running",
 			Gain: "it can take over services",
 		}
 		if n.Expected == "" {
@@ -150,7 +151,7 @@ func missingFindings(s *api.Snapshot) (all []frrcheck.Finding) {
 
 // bindFindings checks ip_nonlocal_bind. A service starts before its address is announced, and without that setting it
 // cannot bind an IPv6 address until then.
-func bindFindings(services []config.Service) []frrcheck.Finding {
+func bindFindings(services []config.Service) []doctor.Finding {
 	at := slices.IndexFunc(services, func(s config.Service) bool {
 		return s.Primitives[service.Start] && slices.ContainsFunc(s.Addresses, netip.Addr.Is6)
 	})
@@ -158,8 +159,8 @@ func bindFindings(services []config.Service) []frrcheck.Finding {
 		return nil
 	}
 	const setting = "net.ipv6.ip_nonlocal_bind=1"
-	return []frrcheck.Finding{{
-		Name: "ipv6-bind", Level: frrcheck.Warn, Is: "a service such as " + services[at].Name + " can listen on the wildcard address, " +
+	return []doctor.Finding{{
+		Name: "ipv6-bind", Level: doctor.Warn, Is: "a service such as " + services[at].Name + " can listen on the wildcard address, " +
 			"but cannot bind its own IPv6 address", Want: setting,
 		Lines: []string{"# shell:", "echo " + setting + " >/etc/sysctl.d/srr.conf", "sysctl " + setting}, Gain: `its start does not fail with "Cannot assign requested address"`,
 	}}

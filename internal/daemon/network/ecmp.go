@@ -10,14 +10,14 @@ import (
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
+	"srr/internal/doctor"
 	"srr/internal/doctor/ecmp"
-	"srr/internal/doctor/frrcheck"
 	"srr/internal/routing"
 	"srr/internal/routing/hostroute"
 )
 
 // ecmpFindings reports what prevents ECMP to the anycast addresses of this node.
-func (n *Network) ecmpFindings(ctx context.Context, c *config.Config, s *api.Snapshot) []frrcheck.Finding {
+func (n *Network) ecmpFindings(ctx context.Context, c *config.Config, s *api.Snapshot) []doctor.Finding {
 	addresses := map[routing.Protocol][]netip.Addr{}
 	for i := range c.Services {
 		for _, a := range c.Services[i].Addresses {

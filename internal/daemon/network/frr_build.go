@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"srr/internal/doctor"
 	"srr/internal/doctor/hostcheck"
 	"srr/internal/medium"
 	"srr/internal/node"
@@ -35,7 +36,7 @@ func (n *Network) sendMediumEvent(ctx context.Context, e medium.Event) {
 // explainOutage replaces the cause in the alarm if FRR has no OSPF API. It queries ospfd, which may hang, so neither
 // the failover nor the reconnection waits for it.
 func (n *Network) explainOutage(ctx context.Context, change int) {
-	cause := n.opt.Inspect.Check(ctx, n.host.Config().PlatformNeeds()).Named(hostcheck.FRR).Err(hostcheck.Broken)
+	cause := n.opt.Inspect.Check(ctx, n.host.Config().PlatformNeeds()).Named(hostcheck.FRR).Err(doctor.Fail)
 	n.outages.mu.Lock()
 	defer n.outages.mu.Unlock()
 	if cause != nil && change == n.outages.changes {

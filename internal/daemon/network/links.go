@@ -16,7 +16,7 @@ import (
 	"srr/internal/base/clock"
 	"srr/internal/base/subnet"
 	"srr/internal/config"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/status/alarm"
 	"srr/internal/transport"
 )
@@ -73,7 +73,7 @@ func linkFaults(ctx context.Context, c *config.Config) map[string]string {
 }
 
 // linkFindings lists the links of all members, and tests them.
-func linkFindings(ctx context.Context, c *config.Config) (all []frrcheck.Finding) {
+func linkFindings(ctx context.Context, c *config.Config) (all []doctor.Finding) {
 	faults := linkFaults(ctx, c)
 	for _, a := range c.Links[c.Name] {
 		if !subnet.HasAny([]netip.Addr{a}) {
@@ -81,9 +81,9 @@ func linkFindings(ctx context.Context, c *config.Config) (all []frrcheck.Finding
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Links)) {
-		f := frrcheck.Finding{Name: "links", On: name, Level: frrcheck.OK, Is: strings.Trim(fmt.Sprint(c.Links[name]), "[]")}
+		f := doctor.Finding{Name: "links", On: name, Level: doctor.OK, Is: strings.Trim(fmt.Sprint(c.Links[name]), "[]")}
 		if faults[name] != "" {
-			f.Level, f.Is, f.Want, f.Gain = frrcheck.Warn, faults[name], "the member reachable at "+f.Is, "the cluster survives the loss of any one network"
+			f.Level, f.Is, f.Want, f.Gain = doctor.Warn, faults[name], "the member reachable at "+f.Is, "the cluster survives the loss of any one network"
 		}
 		all = append(all, f)
 	}

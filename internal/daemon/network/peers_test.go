@@ -7,7 +7,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/routing"
 )
 
@@ -20,7 +20,7 @@ func TestDoctorWithoutCarrier(t *testing.T) {
 	states := map[netip.Addr]routing.State{netip.MustParseAddr("192.0.2.80"): {By: routing.ARP, Unable: errors.New("eth0 has no carrier")}}
 	all := append(peerFindings(&api.Snapshot{}, c), lanFindings(states)...)
 	for _, f := range all {
-		if f.Level == frrcheck.OK {
+		if f.Level == doctor.OK {
 			t.Errorf("%+v", f)
 		}
 	}

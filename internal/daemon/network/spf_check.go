@@ -10,7 +10,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/medium"
 	"srr/internal/ospf/spf"
 )
@@ -20,8 +20,8 @@ const agreeAfter = 2 * time.Second
 
 // checkSPF compares the routers that ospfd can reach, on which all decisions are based, with srrd's own SPF calculation
 // on the cached database. It is only a diagnostic (docs/decisions/ospf.md).
-func (n *Network) checkSPF(ctx context.Context) (frrcheck.Finding, error) {
-	var f frrcheck.Finding
+func (n *Network) checkSPF(ctx context.Context) (doctor.Finding, error) {
+	var f doctor.Finding
 	for began := time.Now(); ; {
 		var theirs map[routerid.ID]medium.Reach
 		var self routerid.ID
@@ -30,10 +30,10 @@ func (n *Network) checkSPF(ctx context.Context) (frrcheck.Finding, error) {
 		}
 		db := n.lsdb.Clone()
 		if db.Len() == 0 {
-			return frrcheck.Finding{Name: "reachability", Level: frrcheck.Unknown, Is: "the database of ospfd has not been received yet"}, nil
+			return doctor.Finding{Name: "reachability", Level: doctor.Unknown, Is: "the database of ospfd has not been received yet"}, nil
 		}
 		f = agreement(theirs, spf.Reachability(db, clock.SinceBoot(), self))
-		if f.Level == frrcheck.OK || time.Since(began) > agreeAfter {
+		if f.Level == doctor.OK || time.Since(began) > agreeAfter {
 			return f, nil
 		}
 		select {
@@ -45,8 +45,8 @@ func (n *Network) checkSPF(ctx context.Context) (frrcheck.Finding, error) {
 }
 
 // agreement describes the differences between the two results.
-func agreement(theirs map[routerid.ID]medium.Reach, ours map[routerid.ID]spf.Path) frrcheck.Finding {
-	f := frrcheck.Finding{Name: "reachability", Level: frrcheck.OK, Is: fmt.Sprintf("ospfd and its database agree on %d routers", len(theirs))}
+func agreement(theirs map[routerid.ID]medium.Reach, ours map[routerid.ID]spf.Path) doctor.Finding {
+	f := doctor.Finding{Name: "reachability", Level: doctor.OK, Is: fmt.Sprintf("ospfd and its database agree on %d routers", len(theirs))}
 	var only []string
 	add := func(format string, ids []routerid.ID) {
 		if len(ids) > 0 {
@@ -57,7 +57,7 @@ func agreement(theirs map[routerid.ID]medium.Reach, ours map[routerid.ID]spf.Pat
 	add("ospfd reaches %s, and the database has no path", slices.Collect(missing(theirs, ours)))
 	add("the database has a path to %s, and ospfd does not reach it", slices.Collect(missing(ours, theirs)))
 	if only != nil {
-		f.Level, f.Is, f.Want = frrcheck.Warn, strings.Join(only, "; "), "the same"
+		f.Level, f.Is, f.Want = doctor.Warn, strings.Join(only, "; "), "the same"
 		f.Lines = []string{"show ip ospf route", "show ip ospf database"}
 		f.Gain = "services of a node that ospfd can reach are not started elsewhere; those of a node that it cannot reach fail over"
 	}

@@ -10,7 +10,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/base/subnet"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/status/alarm"
 )
 
@@ -34,33 +34,33 @@ func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
 
 // strictFindings repeats the alarms about voters and this node's replicas: a correctly configured node may still be
 // unable to take over.
-func strictFindings(alarms []api.Alarm) (all []frrcheck.Finding) {
+func strictFindings(alarms []api.Alarm) (all []doctor.Finding) {
 	for i := range alarms {
 		if a := &alarms[i]; alarm.Of(alarm.Code(a.Code)).Doctor {
-			all = append(all, frrcheck.Finding{Name: a.Code, On: a.Service, Level: frrcheck.Warn, Is: a.Text, Want: a.Advice})
+			all = append(all, doctor.Finding{Name: a.Code, On: a.Service, Level: doctor.Warn, Is: a.Text, Want: a.Advice})
 		}
 	}
 	return all
 }
 
-func leaseFinding(length time.Duration, on string, within time.Duration) frrcheck.Finding {
-	f := frrcheck.Finding{Name: "lease", Level: frrcheck.OK, Is: length.String()}
+func leaseFinding(length time.Duration, on string, within time.Duration) doctor.Finding {
+	f := doctor.Finding{Name: "lease", Level: doctor.OK, Is: length.String()}
 	switch {
 	case length < shortestLease:
-		f.Level, f.Want = frrcheck.Warn, fmt.Sprintf("quorum.lease of %s or more", shortestLease)
+		f.Level, f.Want = doctor.Warn, fmt.Sprintf("quorum.lease of %s or more", shortestLease)
 		f.Gain = "strict services keep running through a brief stall of a host or the network"
 	case length/2 <= within:
-		f.Level, f.Is = frrcheck.Warn, fmt.Sprintf("%s; a dead router on %s is noticed after up to %s", length, on, within)
+		f.Level, f.Is = doctor.Warn, fmt.Sprintf("%s; a dead router on %s is noticed after up to %s", length, on, within)
 		f.Want = fmt.Sprintf("BFD or a shorter dead interval on %s, or quorum.lease of more than %s", on, 2*within)
 		f.Gain = "strict services survive a router failure; they stop if the voters are unreachable for half of the lease time"
 	}
 	return f
 }
 
-func voterFinding(a netip.Addr, local []netip.Addr) frrcheck.Finding {
-	f := frrcheck.Finding{Name: "voter-address", Level: frrcheck.OK, Is: a.String()}
+func voterFinding(a netip.Addr, local []netip.Addr) doctor.Finding {
+	f := doctor.Finding{Name: "voter-address", Level: doctor.OK, Is: a.String()}
 	if !slices.Contains(local, a) {
-		f.Level, f.Is = frrcheck.Warn, a.String()+" is not an address of this host"
+		f.Level, f.Is = doctor.Warn, a.String()+" is not an address of this host"
 		f.Want = "in quorum.voters, an address of this host, or one that a router forwards to it"
 		f.Gain = "other nodes can reach this voter"
 	}

@@ -6,22 +6,22 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/status/alarm"
 )
 
 func TestLeaseFinding(t *testing.T) {
 	for _, c := range []struct {
 		lease, within time.Duration
-		want          frrcheck.Level
+		want          doctor.Level
 	}{
-		{10 * time.Second, time.Second, frrcheck.OK},
-		{10 * time.Second, 0, frrcheck.OK},
-		{3 * time.Second, time.Second, frrcheck.Warn},
-		{10 * time.Second, 40 * time.Second, frrcheck.Warn},
-		{90 * time.Second, 40 * time.Second, frrcheck.OK},
+		{10 * time.Second, time.Second, doctor.OK},
+		{10 * time.Second, 0, doctor.OK},
+		{3 * time.Second, time.Second, doctor.Warn},
+		{10 * time.Second, 40 * time.Second, doctor.Warn},
+		{90 * time.Second, 40 * time.Second, doctor.OK},
 	} {
-		if f := leaseFinding(c.lease, "eth0", c.within); f.Level != c.want || (f.Want == "") != (c.want == frrcheck.OK) {
+		if f := leaseFinding(c.lease, "eth0", c.within); f.Level != c.want || (f.Want == "") != (c.want == doctor.OK) {
 			t.Errorf("%s, %s: %+v", c.lease, c.within, f)
 		}
 	}
@@ -30,17 +30,17 @@ func TestLeaseFinding(t *testing.T) {
 func TestStrictFindings(t *testing.T) {
 	broken := api.NewAlarm(alarm.Copy, api.Alarm{Service: "disk", Text: "there is none"})
 	got := strictFindings([]api.Alarm{api.NewAlarm(alarm.Console, api.Alarm{Text: "it keeps exiting"}), broken})
-	if len(got) != 1 || got[0].Level != frrcheck.Warn || got[0].On != "disk" || got[0].Is != broken.Text || got[0].Want != broken.Advice {
+	if len(got) != 1 || got[0].Level != doctor.Warn || got[0].On != "disk" || got[0].Is != broken.Text || got[0].Want != broken.Advice {
 		t.Errorf("%+v", got)
 	}
 }
 
 func TestVoterFinding(t *testing.T) {
 	here, there := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")
-	if f := voterFinding(here, []netip.Addr{here}); f.Level != frrcheck.OK {
+	if f := voterFinding(here, []netip.Addr{here}); f.Level != doctor.OK {
 		t.Errorf("%+v", f)
 	}
-	if f := voterFinding(there, []netip.Addr{here}); f.Level != frrcheck.Warn {
+	if f := voterFinding(there, []netip.Addr{here}); f.Level != doctor.Warn {
 		t.Errorf("%+v", f)
 	}
 }

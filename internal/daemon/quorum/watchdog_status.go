@@ -8,7 +8,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/fencing/watchdog"
 	"srr/internal/node"
 	"srr/internal/status/alarm"
@@ -114,13 +114,13 @@ func strictStorage(services []config.Service) (names []string) {
 }
 
 // watchdogFindings describes the device. The alarms about unguarded storage are among strictFindings.
-func watchdogFindings(q *api.Quorum) []frrcheck.Finding {
+func watchdogFindings(q *api.Quorum) []doctor.Finding {
 	if q == nil || q.Watchdog == nil {
 		return nil
 	}
-	f := frrcheck.Finding{Name: "watchdog", Level: frrcheck.OK, Is: q.Watchdog.Summary()}
+	f := doctor.Finding{Name: "watchdog", Level: doctor.OK, Is: q.Watchdog.Summary()}
 	if q.Watchdog.Fault != "" {
-		f.Level, f.Want, f.Gain = frrcheck.Fail, "a working watchdog device", "this node can run strict services"
+		f.Level, f.Want, f.Gain = doctor.Fail, "a working watchdog device", "this node can run strict services"
 	}
-	return []frrcheck.Finding{f}
+	return []doctor.Finding{f}
 }

@@ -8,7 +8,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/fencing/watchdog"
 )
 
@@ -45,7 +45,7 @@ func TestExpiriesAddUp(t *testing.T) {
 }
 
 func TestWatchdogFindings(t *testing.T) {
-	for fault, want := range map[string]frrcheck.Level{"": frrcheck.OK, "it is busy": frrcheck.Fail} {
+	for fault, want := range map[string]doctor.Level{"": doctor.OK, "it is busy": doctor.Fail} {
 		got := watchdogFindings(&api.Quorum{Watchdog: &api.Watchdog{Mode: "required", Fault: fault}})
 		if len(got) != 1 || got[0].Level != want || !strings.Contains(got[0].Is, fault) {
 			t.Errorf("%q: %+v", fault, got)

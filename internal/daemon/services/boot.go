@@ -9,7 +9,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/status/alarm"
 )
 
@@ -93,16 +93,16 @@ func bootAlarms(faults []bootFault) (set subsystem.AlarmSet) {
 }
 
 // bootFindings are the doctor's findings for srrd and for each unit.
-func (sv *Services) bootFindings() (all []frrcheck.Finding) {
+func (sv *Services) bootFindings() (all []doctor.Finding) {
 	remedies := map[string][]string{} // by service
 	for _, f := range sv.bootFaults() {
 		remedies[f.service] = []string{"# shell:", f.remedy}
 	}
 	if own := sv.boot.own; own != "" {
-		f := frrcheck.Finding{Name: "srrd-at-boot", Level: frrcheck.OK, Is: "enabled"}
+		f := doctor.Finding{Name: "srrd-at-boot", Level: doctor.OK, Is: "enabled"}
 		f.Lines = remedies[""]
 		if f.Lines != nil {
-			f.Level, f.Is, f.Want, f.Gain = frrcheck.Warn, "disabled", "enabled", "this node rejoins the cluster after a reboot"
+			f.Level, f.Is, f.Want, f.Gain = doctor.Warn, "disabled", "enabled", "this node rejoins the cluster after a reboot"
 		}
 		all = append(all, f)
 	}
@@ -111,10 +111,10 @@ func (sv *Services) bootFindings() (all []frrcheck.Finding) {
 		if services[i].Agent.Unit == "" {
 			continue
 		}
-		f := frrcheck.Finding{Name: "unit-at-boot", On: services[i].Agent.Unit, Level: frrcheck.OK, Is: "disabled"}
+		f := doctor.Finding{Name: "unit-at-boot", On: services[i].Agent.Unit, Level: doctor.OK, Is: "disabled"}
 		f.Lines = remedies[services[i].Name]
 		if f.Lines != nil {
-			f.Level, f.Is, f.Want, f.Gain = frrcheck.Fail, "enabled", "disabled: srrd starts it", "the service does not run on two nodes after a reboot"
+			f.Level, f.Is, f.Want, f.Gain = doctor.Fail, "enabled", "disabled: srrd starts it", "the service does not run on two nodes after a reboot"
 		}
 		all = append(all, f)
 	}

@@ -11,7 +11,7 @@ import (
 	"srr/internal/agent/systemd"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 )
 
 // fixedConfig is a loop that only has a configuration.
@@ -50,7 +50,7 @@ func TestBootFaults(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		if faulty := slices.DeleteFunc(sv.bootFindings(), func(f frrcheck.Finding) bool { return f.Level == frrcheck.OK }); len(faulty) != len(want) {
+		if faulty := slices.DeleteFunc(sv.bootFindings(), func(f doctor.Finding) bool { return f.Level == doctor.OK }); len(faulty) != len(want) {
 			t.Errorf("the doctor finds %+v", faulty)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"srr/internal/agent"
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/service"
 	"srr/sim/whatif"
 )
@@ -84,8 +84,8 @@ func (sv *Services) Diagnose(ctx context.Context, r *subsystem.Report) error {
 	services := sv.host.Config().Services
 	for i := range services {
 		for _, short := range services[i].ShortTimeouts(ctx, Prober{}) {
-			r.Add(frrcheck.Finding{
-				Name: "unit-timeout", On: services[i].Name, Level: frrcheck.Warn, Is: short.Error(), Want: short.Hint(),
+			r.Add(doctor.Finding{
+				Name: "unit-timeout", On: services[i].Name, Level: doctor.Warn, Is: short.Error(), Want: short.Hint(),
 				Gain: "the service is not killed before it has shut down, so no crash recovery is needed",
 			})
 		}

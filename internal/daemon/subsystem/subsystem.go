@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/config"
+	"srr/internal/doctor"
 	"srr/internal/doctor/frrcheck"
 	"srr/internal/status/alarm/tracking"
 )
@@ -61,10 +62,10 @@ type AlarmSet = tracking.Set
 
 // Report collects the findings of all subsystems, in their order.
 type Report struct {
-	Findings []frrcheck.Finding
+	Findings []doctor.Finding
 	// Router is what the network subsystem has read from FRR; zero without ospfd.
 	Router frrcheck.Facts
 }
 
 // Add appends findings.
-func (r *Report) Add(findings ...frrcheck.Finding) { r.Findings = append(r.Findings, findings...) }
+func (r *Report) Add(findings ...doctor.Finding) { r.Findings = append(r.Findings, findings...) }

@@ -9,7 +9,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/pki/enrol"
 	"srr/internal/transport/members"
 )
@@ -73,7 +73,7 @@ func (c *Console) Diagnose(_ context.Context, r *subsystem.Report) error {
 	if !c.identity.HasNodeCertificate() {
 		return nil
 	}
-	f := frrcheck.Finding{Name: "console key", Level: frrcheck.OK, Is: "the console has its own certificate"}
+	f := doctor.Finding{Name: "console key", Level: doctor.OK, Is: "the console has its own certificate"}
 	if err := c.certificate.Err(); err != nil {
 		f.Is = "notice: the console still uses the node's key (" + err.Error() + "); " +
 			"it gets its own certificate when the CA's host runs this release, as a peer or with a console"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/routing"
 )
 
@@ -55,7 +55,7 @@ func (r attributes) deviations(med uint32) (all []string) {
 }
 
 // bgpFindings examines the routes that this node advertises, and those of other nodes that routers pass on to it.
-func (h *Host) bgpFindings(ctx context.Context, addresses []netip.Addr) (all []frrcheck.Finding, err error) {
+func (h *Host) bgpFindings(ctx context.Context, addresses []netip.Addr) (all []doctor.Finding, err error) {
 	var sessions map[string]session
 	if err := h.VTY.ShowJSON(ctx, string(routing.BGP), "show bgp neighbors json", &sessions); err != nil {
 		return nil, err
@@ -77,8 +77,8 @@ func (h *Host) bgpFindings(ctx context.Context, addresses []netip.Addr) (all []f
 		}
 		all = append(all, h.attributesFinding(a, sent[a]))
 		if foreign := foreignOrigins(route.Paths, sessions); len(foreign) > 0 {
-			all = append(all, frrcheck.Finding{
-				Name: "anycast-as", On: a.String(), Level: frrcheck.Unknown,
+			all = append(all, doctor.Finding{
+				Name: "anycast-as", On: a.String(), Level: doctor.Unknown,
 				Is:    "the address is also announced from AS " + list(foreign) + ", and this node cannot see whether routers combine paths of different ASes",
 				Want:  "multipath-relax on the routers, or one AS for all nodes",
 				Lines: []string{"# in vtysh on each router:", "configure terminal", "router bgp", "bgp bestpath as-path multipath-relax", "end"},
@@ -120,8 +120,8 @@ func (h *Host) advertised(ctx context.Context, sessions map[string]session, addr
 func hostRoute(a netip.Addr) string { return netip.PrefixFrom(a, a.BitLen()).String() }
 
 // attributesFinding reports whether the operator's policy changes the route. The other nodes' routes are not visible.
-func (h *Host) attributesFinding(a netip.Addr, sent map[string]attributes) frrcheck.Finding {
-	f := frrcheck.Finding{Name: "anycast-metric", On: a.String(), Level: frrcheck.OK, Is: fmt.Sprintf("this node advertises MED %d and no prepended AS", h.MED)}
+func (h *Host) attributesFinding(a netip.Addr, sent map[string]attributes) doctor.Finding {
+	f := doctor.Finding{Name: "anycast-metric", On: a.String(), Level: doctor.OK, Is: fmt.Sprintf("this node advertises MED %d and no prepended AS", h.MED)}
 	var changed []string
 	for _, neighbor := range slices.Sorted(maps.Keys(sent)) {
 		if d := sent[neighbor].deviations(h.MED); len(d) > 0 {
@@ -130,9 +130,9 @@ func (h *Host) attributesFinding(a netip.Addr, sent map[string]attributes) frrch
 	}
 	switch {
 	case len(sent) == 0:
-		f.Level, f.Is = frrcheck.Unknown, "this node does not advertise the address now"
+		f.Level, f.Is = doctor.Unknown, "this node does not advertise the address now"
 	case len(changed) > 0:
-		f.Level, f.Is = frrcheck.Warn, "a route-map or a `network` line of your own changes the route: "+list(changed)
+		f.Level, f.Is = doctor.Warn, "a route-map or a `network` line of your own changes the route: "+list(changed)
 		f.Want = fmt.Sprintf("the same attributes from every node; srrd sets MED %d and nothing else", h.MED)
 		f.Lines, f.Gain = []string{"show running-config bgpd"}, "all nodes receive traffic, because routers combine only equal paths"
 	}

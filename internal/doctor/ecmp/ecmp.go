@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/routing"
 )
@@ -42,12 +42,12 @@ type Host struct {
 }
 
 // Findings examines the anycast addresses of this node, by the protocol that announces them.
-func (h *Host) Findings(ctx context.Context, addresses map[routing.Protocol][]netip.Addr) (all []frrcheck.Finding) {
+func (h *Host) Findings(ctx context.Context, addresses map[routing.Protocol][]netip.Addr) (all []doctor.Finding) {
 	if len(addresses) == 0 {
 		return nil
 	}
 	for _, p := range slices.Sorted(maps.Keys(addresses)) {
-		var found []frrcheck.Finding
+		var found []doctor.Finding
 		var err error
 		switch p {
 		case routing.OSPF:
@@ -58,7 +58,7 @@ func (h *Host) Findings(ctx context.Context, addresses map[routing.Protocol][]ne
 			found, err = h.bgpFindings(ctx, addresses[p])
 		}
 		if err != nil {
-			found = append(found, frrcheck.Finding{Name: "anycast-metric", On: string(p), Level: frrcheck.Unknown, Is: "the routes cannot be read: " + err.Error()})
+			found = append(found, doctor.Finding{Name: "anycast-metric", On: string(p), Level: doctor.Unknown, Is: "the routes cannot be read: " + err.Error()})
 		}
 		all = slices.Concat(all, merge(found), h.forwardingFindings(ctx, p, addresses[p]))
 	}
@@ -66,7 +66,7 @@ func (h *Host) Findings(ctx context.Context, addresses map[routing.Protocol][]ne
 }
 
 // routersFinding lists the settings of routers that a node cannot read.
-func routersFinding(addresses map[routing.Protocol][]netip.Addr) frrcheck.Finding {
+func routersFinding(addresses map[routing.Protocol][]netip.Addr) doctor.Finding {
 	hidden, want := "maximum-paths and multipath hash", "maximum-paths of at least the number of nodes, and a hash that includes ports"
 	if addresses[routing.BGP] != nil {
 		hidden = "inbound route-maps, " + hidden
@@ -76,8 +76,8 @@ func routersFinding(addresses map[routing.Protocol][]netip.Addr) frrcheck.Findin
 		hidden = "OSPFv3 path costs, " + hidden
 		want = "the same cost to all nodes, " + want
 	}
-	f := frrcheck.Finding{
-		Name: "anycast-routers", Level: frrcheck.Unknown, Is: "this node cannot see the routers' " + hidden,
+	f := doctor.Finding{
+		Name: "anycast-routers", Level: doctor.Unknown, Is: "this node cannot see the routers' " + hidden,
 		Want: "on each router, " + want + " (on Linux, fib_multipath_hash_policy=1; with FRR also `no zebra nexthop kernel enable`, " +
 			"or the kernel may lack a next hop that vtysh shows after a link was down; with BIRD, `merge external yes` for OSPF " +
 			"and `merge paths on` in the kernel protocol)",
@@ -113,7 +113,7 @@ func family(a netip.Addr) string {
 }
 
 // merge combines the findings that differ only in their address.
-func merge(all []frrcheck.Finding) (merged []frrcheck.Finding) {
+func merge(all []doctor.Finding) (merged []doctor.Finding) {
 	addresses := map[[2]string][]string{}
 	for _, f := range all {
 		key := [2]string{f.Name, f.Is}

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"srr/internal/base/routerid"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
 	"srr/internal/routing"
@@ -140,7 +140,7 @@ func TestBGP(t *testing.T) {
 	expect(t, newHost(nil), routing.BGP, a4, "unknown anycast-metric bgpd: the routes cannot be read")
 
 	found, _ := bgpd(`"weight": 32768, "metric": 100`, own+","+learned("65000 65001")).bgpFindings(t.Context(), []netip.Addr{a4}) // with allowas-in
-	if len(found) != 1 || found[0].Level != frrcheck.OK {
+	if len(found) != 1 || found[0].Level != doctor.OK {
 		t.Errorf("a path from the own AS: %+v", found)
 	}
 }

@@ -7,13 +7,13 @@ import (
 	"strconv"
 	"strings"
 
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/routing"
 )
 
 // forwardingFindings examines this host's own multipath settings. They matter only if it forwards packets, and only
 // while the service is stopped here: otherwise it delivers them locally.
-func (h *Host) forwardingFindings(ctx context.Context, p routing.Protocol, addresses []netip.Addr) (all []frrcheck.Finding) {
+func (h *Host) forwardingFindings(ctx context.Context, p routing.Protocol, addresses []netip.Addr) (all []doctor.Finding) {
 	const gain = "while the service is stopped here, the packets that this host forwards are spread over the other nodes"
 	for _, a := range firstOfEachFamily(addresses) {
 		dir := "net/" + family(a) + "/"
@@ -22,15 +22,15 @@ func (h *Host) forwardingFindings(ctx context.Context, p routing.Protocol, addre
 		}
 		if hashesAddressesOnly(h.Sysctl(dir+"fib_multipath_hash_policy"), h.Sysctl(dir+"fib_multipath_hash_fields")) {
 			setting := "net." + family(a) + ".fib_multipath_hash_policy=1"
-			all = append(all, frrcheck.Finding{
-				Name: "anycast-hash", On: family(a), Level: frrcheck.Warn, Is: "this host forwards packets, and its multipath hash ignores ports", Want: setting,
+			all = append(all, doctor.Finding{
+				Name: "anycast-hash", On: family(a), Level: doctor.Warn, Is: "this host forwards packets, and its multipath hash ignores ports", Want: setting,
 				Lines: []string{"# shell:", "echo " + setting + " >>/etc/sysctl.d/srr-anycast.conf", "sysctl " + setting}, Gain: gain,
 			})
 		}
 		running, _ := h.VTY.Show(ctx, string(p), "show running-config") // other findings report a daemon that does not answer
 		if undo := singlePath(string(running), family(a)); undo != nil {
-			all = append(all, frrcheck.Finding{
-				Name: "anycast-paths", On: family(a), Level: frrcheck.Warn, Is: fmt.Sprintf("this host forwards packets, and %s has `maximum-paths 1`", p),
+			all = append(all, doctor.Finding{
+				Name: "anycast-paths", On: family(a), Level: doctor.Warn, Is: fmt.Sprintf("this host forwards packets, and %s has `maximum-paths 1`", p),
 				Want: "FRR's default, which allows ECMP", Lines: undo, Gain: gain,
 			})
 		}

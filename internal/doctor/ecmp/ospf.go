@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"srr/internal/base/routerid"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/ospf/packet"
 	"srr/internal/ospf/spf"
 	"srr/internal/routing"
@@ -36,7 +36,7 @@ func external(type2 bool, metric uint32) string {
 }
 
 // ospfFindings compares the metrics in ospfd's database and, if those are equal, the path costs.
-func (h *Host) ospfFindings(addresses []netip.Addr) (all []frrcheck.Finding) {
+func (h *Host) ospfFindings(addresses []netip.Addr) (all []doctor.Finding) {
 	topology := spf.NewTopology(h.LSDB, h.Now)
 	reachable := topology.Reachability(h.Self)
 	routes, tables := h.ospfAnnouncements(reachable), map[routerid.ID]*spf.Table{}
@@ -49,7 +49,7 @@ func (h *Host) ospfFindings(addresses []netip.Addr) (all []frrcheck.Finding) {
 	for _, a := range addresses {
 		f := h.metricFinding(a, routes[a], "show ip ospf database external "+a.String())
 		all = append(all, f)
-		if f.Level == frrcheck.OK && len(routes[a]) > 1 && len(tables) > 0 {
+		if f.Level == doctor.OK && len(routes[a]) > 1 && len(tables) > 0 {
 			all = append(all, h.costFinding(a, slices.Sorted(maps.Keys(routes[a])), tables))
 		}
 	}
@@ -83,7 +83,7 @@ func (h *Host) ospfAnnouncements(reachable map[routerid.ID]spf.Path) announced {
 }
 
 // ospf6Findings compares the metrics in ospf6d's database.
-func (h *Host) ospf6Findings(ctx context.Context, addresses []netip.Addr) (all []frrcheck.Finding, err error) {
+func (h *Host) ospf6Findings(ctx context.Context, addresses []netip.Addr) (all []doctor.Finding, err error) {
 	const command, maxAge = "show ipv6 ospf6 database as-external detail", 3600
 	var database struct {
 		Scopes []struct {
@@ -114,8 +114,8 @@ func (h *Host) ospf6Findings(ctx context.Context, addresses []netip.Addr) (all [
 }
 
 // metricFinding reports whether all routes to an address are equal. show is the command that lists them.
-func (h *Host) metricFinding(a netip.Addr, routes announcements, show string) frrcheck.Finding {
-	f := frrcheck.Finding{Name: "anycast-metric", On: a.String(), Level: frrcheck.OK}
+func (h *Host) metricFinding(a netip.Addr, routes announcements, show string) doctor.Finding {
+	f := doctor.Finding{Name: "anycast-metric", On: a.String(), Level: doctor.OK}
 	var parts []string
 	by := groups(routes)
 	for _, route := range slices.Sorted(maps.Keys(by)) {
@@ -124,9 +124,9 @@ func (h *Host) metricFinding(a netip.Addr, routes announcements, show string) fr
 	f.Is = strings.Join(parts, "; ")
 	switch {
 	case len(by) == 0:
-		f.Level, f.Is = frrcheck.Unknown, "the link-state database has no route to compare"
+		f.Level, f.Is = doctor.Unknown, "the link-state database has no route to compare"
 	case len(by) > 1:
-		f.Level, f.Is = frrcheck.Warn, "the routes differ, and routers use only the best: "+f.Is
+		f.Level, f.Is = doctor.Warn, "the routes differ, and routers use only the best: "+f.Is
 		f.Want = "type 2, metric 1000 from every node: `anycast` in its service, and `set metric 1000` and `set metric-type type-2` " +
 			"in the route-map of a `redistribute connected` of your own"
 		f.Lines, f.Gain = []string{show}, "all nodes receive traffic"
@@ -136,7 +136,7 @@ func (h *Host) metricFinding(a netip.Addr, routes announcements, show string) fr
 
 // costFinding reports the nodes that each router selects by path cost. Routers in different places may well select
 // different nodes. It warns of a node that no router selects, or that a directly attached router passes over.
-func (h *Host) costFinding(a netip.Addr, nodes []routerid.ID, tables map[routerid.ID]*spf.Table) frrcheck.Finding {
+func (h *Host) costFinding(a netip.Addr, nodes []routerid.ID, tables map[routerid.ID]*spf.Table) doctor.Finding {
 	selects, selected := map[routerid.ID]string{}, map[routerid.ID]bool{}
 	var faults []string
 	for _, router := range slices.Sorted(maps.Keys(tables)) {
@@ -158,8 +158,8 @@ func (h *Host) costFinding(a netip.Addr, nodes []routerid.ID, tables map[routeri
 		faults = append(faults, "no router of this node's areas selects "+h.names(idle))
 	}
 	if len(faults) > 0 {
-		return frrcheck.Finding{
-			Name: "anycast-cost", On: a.String(), Level: frrcheck.Warn, Is: strings.Join(faults[:min(len(faults), listed)], "; "),
+		return doctor.Finding{
+			Name: "anycast-cost", On: a.String(), Level: doctor.Warn, Is: strings.Join(faults[:min(len(faults), listed)], "; "),
 			Want: "the same `ip ospf cost` on the routers' interfaces towards the nodes, unless clients are meant to use the nearest node",
 			Gain: "all nodes receive traffic",
 		}
@@ -169,7 +169,7 @@ func (h *Host) costFinding(a netip.Addr, nodes []routerid.ID, tables map[routeri
 	for _, nearest := range slices.Sorted(maps.Keys(by)) {
 		parts = append(parts, fmt.Sprintf("lowest cost to %s from %s", nearest, h.names(by[nearest])))
 	}
-	return frrcheck.Finding{Name: "anycast-cost", On: a.String(), Level: frrcheck.OK, Is: strings.Join(parts[:min(len(parts), listed)], "; ")}
+	return doctor.Finding{Name: "anycast-cost", On: a.String(), Level: doctor.OK, Is: strings.Join(parts[:min(len(parts), listed)], "; ")}
 }
 
 // nearestOf returns the nodes that a router reaches at the lowest cost, and that cost.

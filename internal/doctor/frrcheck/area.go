@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"srr/internal/base/routerid"
+	"srr/internal/doctor"
 	"srr/internal/service"
 )
 
@@ -147,17 +148,17 @@ func (p *Process) SizeFault() error {
 		"make the areas of this node smaller", routers, maxRouters)
 }
 
-func areaChecks(f Facts, e Expect) []Finding {
-	r := Finding{Name: "areas", Level: OK, Is: names(f.Areas)}
+func areaChecks(f Facts, e Expect) []doctor.Finding {
+	r := doctor.Finding{Name: "areas", Level: doctor.OK, Is: names(f.Areas)}
 	if err := AreaFault(f.Areas, e.Scopes); err != nil {
-		r.Level, r.Want = Fail, "an area type that passes the records and addresses of this node's services"
+		r.Level, r.Want = doctor.Fail, "an area type that passes the records and addresses of this node's services"
 		r.Gain = err.Error()
 	}
 	if err := f.OSPF.SizeFault(); err != nil {
-		return []Finding{r, {
-			Name: "routers", Level: Fail, Is: err.Error(), Want: fmt.Sprintf("at most %d", maxRouters),
+		return []doctor.Finding{r, {
+			Name: "routers", Level: doctor.Fail, Is: err.Error(), Want: fmt.Sprintf("at most %d", maxRouters),
 			Gain: "a reachable node is not mistaken for a failed one",
 		}}
 	}
-	return []Finding{r}
+	return []doctor.Finding{r}
 }

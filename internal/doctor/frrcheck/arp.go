@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"srr/internal/doctor"
 )
 
 // ARP holds an interface's effective ARP settings (Documentation/networking/ip-sysctl of the kernel).
@@ -52,8 +54,8 @@ func readSysctl(setting string, values map[string]string, unread map[string]erro
 // arpChecks: Linux answers ARP for every address of the host on every link. With
 // service addresses, hosts of the LAN keep on sending to a node that has lost one;
 // with two links on one LAN, they send to the wrong link.
-func arpChecks(f Facts, e Expect) []Finding {
-	var all []Finding
+func arpChecks(f Facts, e Expect) []doctor.Finding {
+	var all []doctor.Finding
 	for _, name := range f.links() {
 		a, known := f.Host.ARP[name]
 		twice := f.sharesLAN(name)
@@ -68,11 +70,11 @@ func arpChecks(f Facts, e Expect) []Finding {
 		}
 		all = append(
 			all,
-			grade(a.Ignore == "1" || a.Ignore == "2", Warn, Finding{
+			grade(a.Ignore == "1" || a.Ignore == "2", doctor.Warn, doctor.Finding{
 				Name: "arp-ignore", On: name, Is: a.Ignore, Want: "1 or 2", Gain: ignore,
 				Lines: []string{"# shell, and in /etc/sysctl.d:", "sysctl -w net.ipv4.conf." + name + ".arp_ignore=1"},
 			}),
-			grade(a.Announce == "2", Warn, Finding{
+			grade(a.Announce == "2", doctor.Warn, doctor.Finding{
 				Name: "arp-announce", On: name, Is: a.Announce, Want: "2", Gain: announce,
 				Lines: []string{"# shell, and in /etc/sysctl.d:", "sysctl -w net.ipv4.conf." + name + ".arp_announce=2"},
 			}),

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/doctor"
 	"srr/internal/frr/vty"
 	"srr/internal/service"
 )
@@ -53,17 +54,17 @@ var wellHost = Host{
 
 var expected = Expect{RouterID: 0x0a000001, Services: []netip.Addr{netip.MustParseAddr("10.71.100.1")}, Scopes: []Scoped{{Name: "web", Scope: service.Scope{Kind: service.ScopeAS}, Address: true}}}
 
-func report(t *testing.T, dir string, host Host, e Expect, edit ...string) Report {
+func report(t *testing.T, dir string, host Host, e Expect, edit ...string) []doctor.Finding {
 	t.Helper()
 	f := readRouter(t.Context(), captured{dir, strings.NewReplacer(edit...)})
 	f.Host = host
 	return Check(f, e)
 }
 
-func bad(r Report) string {
+func bad(r []doctor.Finding) string {
 	var all []string
-	for _, f := range r.Findings {
-		if f.Level != OK {
+	for _, f := range r {
+		if f.Level != doctor.OK {
 			all = append(all, fmt.Sprintf("%s %s", f.Level, strings.TrimSpace(f.Name+" "+f.On)))
 		}
 	}
@@ -72,8 +73,8 @@ func bad(r Report) string {
 
 func TestTunedIsFine(t *testing.T) {
 	r := report(t, "tuned", wellHost, expected)
-	if bad(r) != "" || len(r.Findings) < 15 {
-		t.Errorf("%s, %d findings", bad(r), len(r.Findings))
+	if bad(r) != "" || len(r) < 15 {
+		t.Errorf("%s, %d findings", bad(r), len(r))
 	}
 }
 
@@ -142,8 +143,8 @@ func TestOneThingWrong(t *testing.T) {
 			if got := bad(r); got != c.want {
 				t.Errorf("got  %s\nwant %s", got, c.want)
 			}
-			for _, f := range r.Findings {
-				if f.Level == Warn && f.Want == "" || f.Level == Warn && len(f.Lines) == 0 && f.Gain == "" {
+			for _, f := range r {
+				if f.Level == doctor.Warn && f.Want == "" || f.Level == doctor.Warn && len(f.Lines) == 0 && f.Gain == "" {
 					t.Errorf("says not what to do: %+v", f)
 				}
 			}

@@ -36,7 +36,7 @@ func FuzzFacts(f *testing.F) {
 		c := commands[int(which)%len(commands)]
 		facts := readRouter(t.Context(), says{captured{dir: "tuned"}, c[0], c[1], text})
 		facts.Host = wellHost
-		if len(Check(facts, expected).Findings) == 0 {
+		if len(Check(facts, expected)) == 0 {
 			t.Error("nothing is found")
 		}
 	})

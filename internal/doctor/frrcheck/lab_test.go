@@ -13,6 +13,7 @@ import (
 
 	"github.com/vishvananda/netns"
 
+	"srr/internal/doctor"
 	"srr/internal/frr/frrpair"
 	"srr/internal/frr/vty"
 )
@@ -61,8 +62,8 @@ func TestLabTuned(t *testing.T) {
 		}
 	}
 	r := Check(Read(t.Context(), n.VTY), e)
-	for _, f := range r.Findings {
-		if f.Level != OK && f.Name != "ospf-api-exposed" && f.Name != "oom-score" {
+	for _, f := range r {
+		if f.Level != doctor.OK && f.Name != "ospf-api-exposed" && f.Name != "oom-score" {
 			t.Errorf("%+v", f)
 		}
 	}
@@ -81,14 +82,14 @@ func TestLabDefault(t *testing.T) {
 	e := Expect{RouterID: 0x0a000009, Services: []netip.Addr{netip.MustParseAddr("10.71.1.77")}, MinArrival: time.Second}
 	capture(t, n, "default")
 	r := Check(Read(t.Context(), n.VTY), e)
-	got := map[string]Finding{}
-	for _, f := range r.Findings {
+	got := map[string]doctor.Finding{}
+	for _, f := range r {
 		got[f.Name] = f
 	}
-	for name, level := range map[string]Level{
-		"router-id": Fail, "spf-throttle": Warn, "lsa-min-arrival": Warn, "lsa-throttle": Warn, "hello-dead": Warn, "retransmit-interval": Warn,
-		"dr-priority": Warn, "bfd": Warn, "zebra-work-queue": Warn, "ospf-api": OK, "ospf-api-exposed": Warn, "service-address": Warn, "opaque-capability": Fail,
-		"arp-ignore": Warn, "arp-announce": Warn, "oom-score": Warn, "graceful-restart": OK,
+	for name, level := range map[string]doctor.Level{
+		"router-id": doctor.Fail, "spf-throttle": doctor.Warn, "lsa-min-arrival": doctor.Warn, "lsa-throttle": doctor.Warn, "hello-dead": doctor.Warn, "retransmit-interval": doctor.Warn,
+		"dr-priority": doctor.Warn, "bfd": doctor.Warn, "zebra-work-queue": doctor.Warn, "ospf-api": doctor.OK, "ospf-api-exposed": doctor.Warn, "service-address": doctor.Warn, "opaque-capability": doctor.Fail,
+		"arp-ignore": doctor.Warn, "arp-announce": doctor.Warn, "oom-score": doctor.Warn, "graceful-restart": doctor.OK,
 	} {
 		if got[name].Level != level {
 			t.Errorf("%s: %+v, want %s", name, got[name], level)
@@ -98,10 +99,10 @@ func TestLabDefault(t *testing.T) {
 }
 
 // follow enters the commands of the findings and checks again: they must help.
-func follow(t *testing.T, n *frrpair.Node, r Report) {
+func follow(t *testing.T, n *frrpair.Node, r []doctor.Finding) {
 	t.Helper()
 	daemon := map[string]string{"zebra-work-queue": vty.Zebra}
-	for _, f := range r.Findings {
+	for _, f := range r {
 		switch f.Name {
 		case "spf-throttle", "lsa-min-arrival", "lsa-throttle", "hello-dead", "retransmit-interval", "dr-priority", "zebra-work-queue":
 			to := daemon[f.Name]
@@ -113,10 +114,10 @@ func follow(t *testing.T, n *frrpair.Node, r Report) {
 			}
 		}
 	}
-	for _, f := range Check(Read(t.Context(), n.VTY), Expect{}).Findings {
+	for _, f := range Check(Read(t.Context(), n.VTY), Expect{}) {
 		switch f.Name {
 		case "spf-throttle", "lsa-min-arrival", "lsa-throttle", "hello-dead", "retransmit-interval", "dr-priority", "zebra-work-queue":
-			if f.Level != OK {
+			if f.Level != doctor.OK {
 				t.Errorf("typed, but %+v", f)
 			}
 		}
@@ -152,11 +153,11 @@ func TestLabTolerance(t *testing.T) {
 		return c
 	}
 	n, router := frrpair.Pair(t, "sht", named("10.0.0.1"), named("10.0.0.2"))
-	var found []Finding
+	var found []doctor.Finding
 	await := func(want string) {
 		frrpair.Eventually(t, 60*time.Second, "findings about OSPF and BFD: "+want, func() bool {
 			found = CheckTolerance(t.Context(), n.VTY, tolerance)
-			return len(found) == 2 && bad(Report{found}) == want
+			return len(found) == 2 && bad(found) == want
 		})
 	}
 	await("warn ospf-tolerance eth0; warn bfd-tolerance 10.71.1.2")

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"srr/internal/doctor"
 )
 
 // protected is the score at or below which a process is among the OOM killer's last victims (proc(5), oom_score_adj:
@@ -58,15 +60,15 @@ func readScore(scores map[string]int, name, dir string) error {
 	return nil
 }
 
-func memoryChecks(f Facts, _ Expect) []Finding {
-	var all []Finding
+func memoryChecks(f Facts, _ Expect) []doctor.Finding {
+	var all []doctor.Finding
 	for _, name := range slices.Sorted(maps.Keys(f.Host.Scores)) {
 		unit, gain := "frr.service", "the OOM killer picks another process first; without "+name+", every service fails over from this host"
 		if name == "srrd" {
 			unit, gain = "srrd.service", "the OOM killer picks another process first; srrd resets the score for the processes that it starts"
 		}
 		v := f.Host.Scores[name]
-		all = append(all, grade(v <= protected, Warn, Finding{
+		all = append(all, grade(v <= protected, doctor.Warn, doctor.Finding{
 			Name: "oom-score", On: name, Is: strconv.Itoa(v), Want: fmt.Sprintf("%d or less", protected),
 			Lines: []string{
 				"# shell:", "mkdir -p /etc/systemd/system/" + unit + ".d",

@@ -8,34 +8,8 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/doctor"
 )
-
-// Level of a Finding.
-type Level string
-
-// The levels. Unknown means that the setting could not be read.
-const (
-	OK      Level = "ok"
-	Warn    Level = "warn" // it works, but slower or with a risk
-	Fail    Level = "fail" // it does not work
-	Unknown Level = "unknown"
-)
-
-// Finding is the result of one check.
-type Finding struct {
-	Name  string   `json:"name"`            // short and constant, for scripts
-	On    string   `json:"on,omitempty"`    // interface, neighbor or unit concerned
-	Level Level    `json:"level"`           //
-	Is    string   `json:"is"`              // the actual state
-	Want  string   `json:"want,omitempty"`  // the recommended state
-	Lines []string `json:"lines,omitempty"` // commands to enter; for vtysh unless the first says otherwise
-	Gain  string   `json:"gain,omitempty"`  // the benefit of the change
-}
-
-// Report holds all findings.
-type Report struct {
-	Findings []Finding `json:"findings"`
-}
 
 // Expect is srrd's configuration of this node.
 type Expect struct {
@@ -51,29 +25,28 @@ type Expect struct {
 }
 
 // Check evaluates the facts. Pure.
-func Check(f Facts, e Expect) Report {
-	var r Report
+func Check(f Facts, e Expect) []doctor.Finding {
 	if f.OSPF.RouterID == "" {
-		r.Findings = append(r.Findings, Finding{
-			Name: "ospf-process", Level: Fail, Is: "ospfd does not answer or has no `router ospf`", Want: "a running OSPF process",
+		noProcess := doctor.Finding{
+			Name: "ospf-process", Level: doctor.Fail, Is: "ospfd does not answer or has no `router ospf`", Want: "a running OSPF process",
 			Lines: []string{"# shell:", "systemctl status frr", "vtysh -c 'show ip ospf'"},
-		})
-		r.Findings = slices.Concat(r.Findings, rpFilter(f, e), memoryChecks(f, e))
-		return r
+		}
+		return slices.Concat([]doctor.Finding{noProcess}, rpFilter(f, e), memoryChecks(f, e))
 	}
-	for _, check := range []func(Facts, Expect) []Finding{
+	var found []doctor.Finding
+	for _, check := range []func(Facts, Expect) []doctor.Finding{
 		processChecks, restartChecks, areaChecks, timerChecks, interfaceChecks, neighborChecks, bfdChecks, zebraChecks, apiChecks, rpFilter, arpChecks, memoryChecks, addressChecks, unreadChecks,
 	} {
-		r.Findings = append(r.Findings, check(f, e)...)
+		found = append(found, check(f, e)...)
 	}
-	return r
+	return found
 }
 
 // grade gives a finding the level OK if good, and the level bad otherwise.
-func grade(good bool, bad Level, f Finding) Finding {
+func grade(good bool, bad doctor.Level, f doctor.Finding) doctor.Finding {
 	f.Level = bad
 	if good {
-		f.Level, f.Lines, f.Gain = OK, nil, ""
+		f.Level, f.Lines, f.Gain = doctor.OK, nil, ""
 	}
 	return f
 }

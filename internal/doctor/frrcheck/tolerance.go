@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/doctor"
 	"srr/internal/frr/vty"
 )
 
@@ -48,7 +49,7 @@ func bfdProfile(tolerance time.Duration) []string {
 
 // FitBFD adds a profile that fits the tolerance to each finding whose commands enable BFD. FRR's default timers survive
 // only 0.6 s.
-func FitBFD(findings []Finding, tolerance time.Duration) []Finding {
+func FitBFD(findings []doctor.Finding, tolerance time.Duration) []doctor.Finding {
 	enables := func(line string) bool { return strings.HasSuffix(line, " bfd") }
 	fitted := slices.Clone(findings)
 	for i, f := range findings {
@@ -70,7 +71,7 @@ func FitBFD(findings []Finding, tolerance time.Duration) []Finding {
 
 // CheckTolerance compares the timers of OSPF, OSPFv3, BFD and BGP with the tolerance. It skips a daemon that does not
 // respond: other checks report those that srrd needs.
-func CheckTolerance(ctx context.Context, v VTY, tolerance time.Duration) []Finding {
+func CheckTolerance(ctx context.Context, v VTY, tolerance time.Duration) []doctor.Finding {
 	if tolerance == 0 {
 		return nil
 	}
@@ -102,20 +103,20 @@ func CheckTolerance(ctx context.Context, v VTY, tolerance time.Duration) []Findi
 }
 
 // survives completes a finding about a protocol that outlasts stalls up to a length.
-func survives(longest, tolerance time.Duration, f Finding) Finding {
+func survives(longest, tolerance time.Duration, f doctor.Finding) doctor.Finding {
 	f.Is += fmt.Sprintf(": survives a stall of %s", max(longest, 0))
 	f.Want = fmt.Sprintf("at least the tolerance of %s, %s", tolerance, f.Want)
 	f.Gain = toleranceGain
-	return grade(longest >= tolerance, Warn, f)
+	return grade(longest >= tolerance, doctor.Warn, f)
 }
 
 const onWholeLink = "with the same intervals on all hosts and routers of the link"
 
-func ospfTolerance(f Facts, tolerance time.Duration) (all []Finding) {
+func ospfTolerance(f Facts, tolerance time.Duration) (all []doctor.Finding) {
 	for _, name := range f.links() {
 		i := f.Interfaces[name]
 		longest := time.Duration(i.DeadSecs)*time.Second - time.Duration(i.HelloMS)*time.Millisecond
-		all = append(all, survives(longest, tolerance, Finding{
+		all = append(all, survives(longest, tolerance, doctor.Finding{
 			Name: "ospf-tolerance", On: name, Is: fmt.Sprintf("hello %d ms, dead %d s", i.HelloMS, i.DeadSecs),
 			Want: onWholeLink, Lines: ospfTimerLines(name, "ip ospf", tolerance),
 		}))
@@ -134,13 +135,13 @@ type ospf6Neighbor struct {
 	Interface string `json:"interfaceName"`
 }
 
-func ospf6Tolerance(interfaces map[string]ospf6Interface, neighbors []ospf6Neighbor, tolerance time.Duration) (all []Finding) {
+func ospf6Tolerance(interfaces map[string]ospf6Interface, neighbors []ospf6Neighbor, tolerance time.Duration) (all []doctor.Finding) {
 	for _, name := range slices.Sorted(maps.Keys(interfaces)) {
 		i := interfaces[name]
 		if i.DeadSecs == 0 || !slices.Contains(neighbors, ospf6Neighbor{name}) {
 			continue
 		}
-		all = append(all, survives(time.Duration(i.DeadSecs-i.HelloSecs)*time.Second, tolerance, Finding{
+		all = append(all, survives(time.Duration(i.DeadSecs-i.HelloSecs)*time.Second, tolerance, doctor.Finding{
 			Name: "ospf6-tolerance", On: name, Is: fmt.Sprintf("hello %d s, dead %d s", i.HelloSecs, i.DeadSecs),
 			Want: onWholeLink, Lines: ospfTimerLines(name, "ipv6 ospf6", tolerance),
 		}))
@@ -149,14 +150,14 @@ func ospf6Tolerance(interfaces map[string]ospf6Interface, neighbors []ospf6Neigh
 }
 
 // bfdTolerance checks both directions, because either end takes the session down (RFC 5880, section 6.8.4).
-func bfdTolerance(sessions []Session, tolerance time.Duration) (all []Finding) {
+func bfdTolerance(sessions []Session, tolerance time.Duration) (all []doctor.Finding) {
 	for _, s := range sessions {
 		if s.Status != "up" {
 			continue
 		}
 		sent, received := max(s.TransmitMS, s.RemoteRxMS), max(s.ReceiveMS, s.RemoteTxMS)
 		longest := time.Duration(min((s.Multiplier-1)*sent, (s.RemoteMult-1)*received)) * time.Millisecond
-		all = append(all, survives(longest, tolerance, Finding{
+		all = append(all, survives(longest, tolerance, doctor.Finding{
 			Name: "bfd-tolerance", On: s.Peer, Is: fmt.Sprintf("sends %d × %d ms, receives %d × %d ms", s.Multiplier, sent, s.RemoteMult, received),
 			Want:  "with this profile at both ends (ip ospf bfd profile srr, or neighbor … bfd profile srr); or no BFD",
 			Lines: append(bfdProfile(tolerance), "end"),
@@ -172,7 +173,7 @@ type bgpNeighbor struct {
 	KeepaliveMS int    `json:"bgpTimerKeepAliveIntervalMsecs"`
 }
 
-func bgpTolerance(neighbors map[string]bgpNeighbor, tolerance time.Duration) (all []Finding) {
+func bgpTolerance(neighbors map[string]bgpNeighbor, tolerance time.Duration) (all []doctor.Finding) {
 	const minHold = 3 // seconds; RFC 4271, section 4.2
 	// A router may send its keepalives at a third of the hold time, whatever this host does.
 	hold := max(minHold, int((tolerance*3/2+time.Second-1)/time.Second))
@@ -181,7 +182,7 @@ func bgpTolerance(neighbors map[string]bgpNeighbor, tolerance time.Duration) (al
 		if n.State != "Established" || n.HoldMS == 0 { // such a hold time never expires
 			continue
 		}
-		all = append(all, survives(time.Duration(n.HoldMS-n.KeepaliveMS)*time.Millisecond, tolerance, Finding{
+		all = append(all, survives(time.Duration(n.HoldMS-n.KeepaliveMS)*time.Millisecond, tolerance, doctor.Finding{
 			Name: "bgp-tolerance", On: name, Is: fmt.Sprintf("keepalive %d s, hold time %d s", n.KeepaliveMS/1000, n.HoldMS/1000),
 			Want:  "also on the router, because the shorter hold time applies; then reset the session",
 			Lines: []string{"configure terminal", "router bgp", fmt.Sprintf("neighbor %s timers %d %d", name, hold/3, hold), "end"},

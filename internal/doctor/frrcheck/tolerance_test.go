@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"srr/internal/doctor"
 )
 
 // tolerantTimers turns the tuned capture into what doctor recommends for a tolerance of 3 s.
@@ -12,7 +14,7 @@ var tolerantTimers = []string{
 	`"timerMsecs":100,`, `"timerMsecs":1000,`, `"timerDeadSecs":1,`, `"timerDeadSecs":4,`, `interval":50`, `interval":500`, `multiplier":3`, `multiplier":7`,
 }
 
-func allLines(findings []Finding) (text string) {
+func allLines(findings []doctor.Finding) (text string) {
 	for _, f := range findings {
 		text += strings.Join(f.Lines, "\n") + "\n"
 	}
@@ -49,7 +51,7 @@ func TestCheckTolerance(t *testing.T) {
 		"no hold time":   {bgp(`"bgpTimerHoldTimeMsecs": 0`), 3 * s, "", ""},
 	} {
 		found := CheckTolerance(t.Context(), c.vty, c.tolerance)
-		if got := bad(Report{found}); got != c.want || !strings.Contains(allLines(found), c.remedy) {
+		if got := bad(found); got != c.want || !strings.Contains(allLines(found), c.remedy) {
 			t.Errorf("%s: %q, want %q with %q in\n%s", name, got, c.want, c.remedy, allLines(found))
 		}
 	}
@@ -64,18 +66,18 @@ func TestAdviceFitsTolerance(t *testing.T) {
 			t.Errorf("%s: %s", name, got)
 		}
 	}
-	advice := allLines(report(t, "default", wellHost, e).Findings)
+	advice := allLines(report(t, "default", wellHost, e))
 	if !strings.Contains(advice, "ip ospf dead-interval 4\n") || strings.Contains(advice, "minimal") || strings.Contains(advice, "bfd") {
 		t.Errorf("for default timers:\n%s", advice)
 	}
-	advice = allLines(report(t, "tuned", wellHost, e, `interval":50`, `interval":5000`).Findings)
+	advice = allLines(report(t, "tuned", wellHost, e, `interval":50`, `interval":5000`))
 	if !strings.Contains(advice, "detect-multiplier 7\nreceive-interval 500\n") {
 		t.Errorf("for slow BFD:\n%s", advice)
 	}
 }
 
 func TestFitBFD(t *testing.T) {
-	findings := []Finding{
+	findings := []doctor.Finding{
 		{Name: "bgp-bfd", Lines: []string{"configure terminal", "router bgp 65001", "neighbor eth0 bfd", "end"}},
 		{Name: "ospf6-spf", Lines: onRouter("timers throttle spf 0 50 1000")},
 	}

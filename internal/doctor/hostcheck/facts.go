@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"srr/internal/base/distro"
+	"srr/internal/doctor"
 )
 
 // Needs are what a server requires of its host. A witness requires nothing, and is not checked.
@@ -62,6 +63,6 @@ func (inspect Inspector) Facts(ctx context.Context, n Needs) Facts {
 }
 
 // Check inspects the host and judges it.
-func (inspect Inspector) Check(ctx context.Context, n Needs) Findings {
+func (inspect Inspector) Check(ctx context.Context, n Needs) doctor.Findings {
 	return Judge(inspect.Facts(ctx, n), n)
 }

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/routing"
 )
 
@@ -206,7 +206,7 @@ func (a *Announcer) publish(routes map[netip.Addr]route) map[netip.Addr]addrStat
 
 // Findings returns the problems of the daemon's configuration for the addresses of the last Set. Safe for concurrent
 // use.
-func (a *Announcer) Findings(ctx context.Context) []frrcheck.Finding {
+func (a *Announcer) Findings(ctx context.Context) []doctor.Finding {
 	a.mu.Lock()
 	routes := a.routes
 	a.mu.Unlock()

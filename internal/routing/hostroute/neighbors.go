@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/routing"
 )
 
@@ -52,8 +52,8 @@ func (all neighbors) matching(are func(*neighbor) bool) []string {
 func (bgpd) examine(ctx context.Context, v VTY, is running, families []family) ([]finding, error) {
 	router, ok := is.router("bgp")
 	if !ok {
-		return []finding{{Finding: frrcheck.Finding{
-			Name: "bgp-process", Level: frrcheck.Fail, Is: "bgpd has no `router bgp`", Want: "a session to the router of this host",
+		return []finding{{Finding: doctor.Finding{
+			Name: "bgp-process", Level: doctor.Fail, Is: "bgpd has no `router bgp`", Want: "a session to the router of this host",
 			Lines: typed("router bgp YOUR-AS", "neighbor ROUTER remote-as external"),
 		}}}, nil
 	}
@@ -65,12 +65,12 @@ func (bgpd) examine(ctx context.Context, v VTY, is running, families []family) (
 	for _, f := range families {
 		out = append(out, finding{all.sessions(router, f), f})
 	}
-	check := frrcheck.Finding{
-		Name: "bgp-import-check", Level: frrcheck.OK, Is: "a route is withdrawn when its address is removed", Want: "bgp network import-check",
+	check := doctor.Finding{
+		Name: "bgp-import-check", Level: doctor.OK, Is: "a route is withdrawn when its address is removed", Want: "bgp network import-check",
 		Lines: typed(router.head, "bgp network import-check"), Gain: "clients stop sending to a node whose srrd has failed",
 	}
 	if slices.Contains(router.lines, "no bgp network import-check") {
-		check.Level, check.Is = frrcheck.Warn, "bgpd has `no bgp network import-check`, so a route would outlive srrd"
+		check.Level, check.Is = doctor.Warn, "bgpd has `no bgp network import-check`, so a route would outlive srrd"
 	}
 	return slices.Concat(out, []finding{{Finding: check}}, all.timers(router), gracefulRestart(is, router)), nil
 }
@@ -93,16 +93,16 @@ func gracefulRestart(is running, router section) []finding {
 	if undo == nil {
 		return nil
 	}
-	return []finding{{Finding: frrcheck.Finding{
-		Name: "bgp-graceful-restart", Level: frrcheck.Warn, Is: "with graceful restart, routers keep the routes of this node when its bgpd dies",
+	return []finding{{Finding: doctor.Finding{
+		Name: "bgp-graceful-restart", Level: doctor.Warn, Is: "with graceful restart, routers keep the routes of this node when its bgpd dies",
 		Want: "graceful restart disabled on nodes, followed by a reset of their sessions", Lines: typed(undo...),
 		Gain: "clients follow a service at once, not after the restart time of 120 s",
 	}}}
 }
 
 // sessions reports whether any neighbor receives routes of a family, and otherwise the next thing to fix.
-func (all neighbors) sessions(router section, f family) frrcheck.Finding {
-	x := frrcheck.Finding{Name: "bgp-session", On: f.title(), Level: frrcheck.Fail, Gain: "routers learn the service addresses of this node"}
+func (all neighbors) sessions(router section, f family) doctor.Finding {
+	x := doctor.Finding{Name: "bgp-session", On: f.title(), Level: doctor.Fail, Gain: "routers learn the service addresses of this node"}
 	each := func(names []string, setting string) []string {
 		return append([]string{router.head, f.section()}, forEach(names, setting)...)
 	}
@@ -116,10 +116,10 @@ func (all neighbors) sessions(router section, f family) frrcheck.Finding {
 	}
 	switch {
 	case len(hear) > 0 && len(deaf) == len(carry):
-		x.Level, x.Is, x.Want = frrcheck.Warn, "bgpd accepts no route of "+f.title()+" without a policy (RFC 8212)", "an inbound route-map"
+		x.Level, x.Is, x.Want = doctor.Warn, "bgpd accepts no route of "+f.title()+" without a policy (RFC 8212)", "an inbound route-map"
 		x.Lines, x.Gain = typed(admit...), "this node has routes to clients and other nodes"
 	case len(hear) > 0:
-		x.Level, x.Is = frrcheck.OK, "established with "+strings.Join(hear, ", ")
+		x.Level, x.Is = doctor.OK, "established with "+strings.Join(hear, ", ")
 	case len(carry) > 0:
 		x.Is, x.Want = "bgpd sends nothing of "+f.title()+" without a policy (RFC 8212)", "route-maps for both directions"
 		own := []string{"bgp as-path access-list OWN seq 5 permit ^$", "route-map OWN permit 10", "match as-path OWN", "exit"}
@@ -156,8 +156,8 @@ func (all neighbors) timers(router section) (out []finding) {
 		},
 	} {
 		if names := all.matching(func(n *neighbor) bool { return (n.carries(ipv4) || n.carries(ipv6)) && c.slow(n) }); len(names) > 0 {
-			out = append(out, finding{Finding: frrcheck.Finding{
-				Name: c.name, Level: frrcheck.Warn, Is: c.is + " for " + strings.Join(names, ", "), Want: c.setting, Gain: c.gain,
+			out = append(out, finding{Finding: doctor.Finding{
+				Name: c.name, Level: doctor.Warn, Is: c.is + " for " + strings.Join(names, ", "), Want: c.setting, Gain: c.gain,
 				Lines: typed(append([]string{router.head}, forEach(names, c.setting)...)...),
 			}})
 		}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 )
 
 func TestGracefulRestartIsNamed(t *testing.T) {
@@ -17,7 +17,7 @@ func TestGracefulRestartIsNamed(t *testing.T) {
 	} {
 		all, err := bgpd{}.examine(t.Context(), &router{sends: true}, parseRunning(text), []family{ipv4})
 		at := slices.IndexFunc(all, func(f finding) bool { return f.Name == "bgp-graceful-restart" })
-		if err != nil || (at >= 0) != (want != nil) || at >= 0 && (all[at].Level != frrcheck.Warn || !slices.Equal(all[at].Lines, typed(want...))) {
+		if err != nil || (at >= 0) != (want != nil) || at >= 0 && (all[at].Level != doctor.Warn || !slices.Equal(all[at].Lines, typed(want...))) {
 			t.Errorf("%q: %+v, %v", text, all, err)
 		}
 	}

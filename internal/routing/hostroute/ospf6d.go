@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/routing"
 )
 
@@ -100,8 +100,8 @@ func listLines(is running, routes map[netip.Addr]route) []string {
 func (ospf6d) examine(ctx context.Context, v VTY, is running, _ []family) ([]finding, error) {
 	router, ok := is.router("ospf6")
 	if !ok {
-		return []finding{{Finding: frrcheck.Finding{
-			Name: "ospf6-process", Level: frrcheck.Fail, Is: "ospf6d has no `router ospf6`", Want: "OSPFv3 on the links of this host",
+		return []finding{{Finding: doctor.Finding{
+			Name: "ospf6-process", Level: doctor.Fail, Is: "ospf6d has no `router ospf6`", Want: "OSPFv3 on the links of this host",
 			Lines: typed("router ospf6", "exit", "interface eth0", "ipv6 ospf6 area 0"),
 		}}}, nil
 	}
@@ -121,17 +121,17 @@ func (ospf6d) examine(ctx context.Context, v VTY, is running, _ []family) ([]fin
 		}
 	}
 	names := slices.Sorted(maps.Keys(links))
-	full := frrcheck.Finding{
-		Name: "ospf6-neighbors", Level: frrcheck.OK, Is: "Full on " + strings.Join(names, ", "), Want: "a router as neighbor, with the same area, timers and MTU",
+	full := doctor.Finding{
+		Name: "ospf6-neighbors", Level: doctor.OK, Is: "Full on " + strings.Join(names, ", "), Want: "a router as neighbor, with the same area, timers and MTU",
 		Lines: []string{"show ipv6 ospf6 interface"}, Gain: "routers learn the IPv6 service addresses of this node",
 	}
 	if len(names) == 0 {
-		full.Level, full.Is = frrcheck.Fail, "no neighbor of ospf6d is Full"
+		full.Level, full.Is = doctor.Fail, "no neighbor of ospf6d is Full"
 	}
 	out := []finding{{Finding: full}, {Finding: spfDelay(router)}}
 	if len(names) > 0 && !slices.ContainsFunc(names, func(link string) bool { return !inStubArea(is, router, link) }) {
-		out = append(out, finding{Finding: frrcheck.Finding{
-			Name: "ospf6-area", Level: frrcheck.Fail, Is: "all neighbors of ospf6d are in stub areas, which carry no external routes",
+		out = append(out, finding{Finding: doctor.Finding{
+			Name: "ospf6-area", Level: doctor.Fail, Is: "all neighbors of ospf6d are in stub areas, which carry no external routes",
 			Want: "a link in a normal area or an NSSA", Gain: full.Gain,
 		}})
 	}
@@ -171,27 +171,27 @@ func dotted(area string) string {
 	return area
 }
 
-func spfDelay(router section) frrcheck.Finding {
-	f := frrcheck.Finding{
-		Name: "ospf6-spf", Level: frrcheck.Warn, Is: "FRR's default timers", Want: "timers throttle spf 0 50 1000, on all routers",
+func spfDelay(router section) doctor.Finding {
+	f := doctor.Finding{
+		Name: "ospf6-spf", Level: doctor.Warn, Is: "FRR's default timers", Want: "timers throttle spf 0 50 1000, on all routers",
 		Lines: typed(router.head, "timers throttle spf 0 50 1000"), Gain: "after several failures a route waits for 1 s at most, not 5 s",
 	}
 	for _, line := range router.lines {
 		if strings.HasPrefix(line, "timers throttle spf") {
-			f.Level, f.Is = frrcheck.OK, line
+			f.Level, f.Is = doctor.OK, line
 		}
 	}
 	return f
 }
 
-func watchedByBFD(is running, link string) frrcheck.Finding {
-	f := frrcheck.Finding{
-		Name: "ospf6-bfd", On: link, Level: frrcheck.Warn, Is: "no BFD", Want: "BFD at both ends, with bfdd=yes",
+func watchedByBFD(is running, link string) doctor.Finding {
+	f := doctor.Finding{
+		Name: "ospf6-bfd", On: link, Level: doctor.Warn, Is: "no BFD", Want: "BFD at both ends, with bfdd=yes",
 		Lines: typed("interface "+link, "ipv6 ospf6 bfd"), Gain: "routers drop a failed node's IPv6 routes at once, not after the dead interval of up to 40 s",
 	}
 	for _, s := range is {
 		if s.head == "interface "+link && slices.ContainsFunc(s.lines, func(l string) bool { return strings.HasPrefix(l, "ipv6 ospf6 bfd") }) {
-			f.Level, f.Is = frrcheck.OK, "BFD watches the neighbors"
+			f.Level, f.Is = doctor.OK, "BFD watches the neighbors"
 		}
 	}
 	return f

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/doctor/frrcheck"
+	"srr/internal/doctor"
 	"srr/internal/frr/vty"
 	"srr/internal/routing"
 )
@@ -73,7 +73,7 @@ func familiesOf(routes map[netip.Addr]route) []family {
 
 // finding is about one family; without one, about both.
 type finding struct {
-	frrcheck.Finding
+	doctor.Finding
 	family family
 }
 
@@ -192,8 +192,8 @@ func (s *speaker) examine(ctx context.Context, is running, err error, routes map
 	if err == nil {
 		return all
 	}
-	return []finding{{Finding: frrcheck.Finding{
-		Name: s.name(), Level: frrcheck.Fail, Is: fmt.Sprintf("%s cannot be used: %v", s.name(), err), Want: "a running " + s.name(),
+	return []finding{{Finding: doctor.Finding{
+		Name: s.name(), Level: doctor.Fail, Is: fmt.Sprintf("%s cannot be used: %v", s.name(), err), Want: "a running " + s.name(),
 		Lines: []string{"# shell:", fmt.Sprintf("sed -i 's/^%s=no/%[1]s=yes/' /etc/frr/daemons", s.name()), "systemctl restart frr"},
 	}}}
 }
@@ -203,7 +203,7 @@ func faultsOf(all []finding) map[family]string {
 	faults := map[family]string{}
 	for _, f := range slices.Backward(all) {
 		for _, of := range []family{ipv4, ipv6} {
-			if f.Level == frrcheck.Fail && (f.family == "" || f.family == of) {
+			if f.Level == doctor.Fail && (f.family == "" || f.family == of) {
 				faults[of] = f.Is
 			}
 		}
@@ -239,7 +239,7 @@ func (s *speaker) confirm(ctx context.Context, m behavior, routes map[netip.Addr
 }
 
 // findings are those of the daemon, and one about refused addresses.
-func (s *speaker) findings(ctx context.Context, routes map[netip.Addr]route) (all []frrcheck.Finding) {
+func (s *speaker) findings(ctx context.Context, routes map[netip.Addr]route) (all []doctor.Finding) {
 	if len(routes) == 0 {
 		return nil
 	}
@@ -247,14 +247,14 @@ func (s *speaker) findings(ctx context.Context, routes map[netip.Addr]route) (al
 	defer s.mu.Unlock()
 	is, err := s.read(ctx)
 	for _, f := range s.examine(ctx, is, err, routes) {
-		if f.Level == frrcheck.OK {
+		if f.Level == doctor.OK {
 			f.Lines, f.Gain = nil, ""
 		}
 		all = append(all, f.Finding)
 	}
 	if refused := slices.SortedFunc(maps.Keys(s.refused), netip.Addr.Compare); len(refused) > 0 {
-		all = append(all, frrcheck.Finding{
-			Name: s.name() + "-filter", Level: frrcheck.Fail, Is: s.refused[refused[0]], Want: "routes to " + strings.Trim(fmt.Sprint(refused), "[]"),
+		all = append(all, doctor.Finding{
+			Name: s.name() + "-filter", Level: doctor.Fail, Is: s.refused[refused[0]], Want: "routes to " + strings.Trim(fmt.Sprint(refused), "[]"),
 			Gain: "clients reach them on this node; srrd tries again when " + s.name() + "'s configuration changes, or either is restarted",
 		})
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/doctor"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -17,20 +19,17 @@ import (
 // taken it, the kernel numbers the other devices from watchdog1.
 var legacyNumber = unix.Mkdev(10, 130)
 
-// Problem is why a device cannot be used.
-type Problem struct {
-	Cause, Remedy string
-	Missing       bool // there is no such device
+// unusable is the error for a device that exists and cannot be used.
+func unusable(cause, remedy string) error {
+	return doctor.Finding{Level: doctor.Fail, Is: cause, Want: remedy}
 }
-
-func (p *Problem) Error() string { return p.Cause + ": " + p.Remedy }
 
 var errUnlisted = errors.New("is not a device in /sys/class/watchdog")
 
 const otherDevice = "name another device in watchdog-device"
 
-// Check reports why a device is unusable, as a *Problem. It does not open the device: that would arm it, and one with
-// nowayout for good.
+// Check reports why a device is unusable, as a doctor.Finding. A missing device is only a warning, because its driver
+// may be loaded later. Check does not open the device: that would arm it, and one with nowayout for good.
 func Check(path string, timeout time.Duration) error {
 	return inspector{sys: "/sys", initFiles: "/proc/1/fd"}.check(path, timeout)
 }
@@ -56,28 +55,32 @@ type inspector struct {
 func (in inspector) check(path string, timeout time.Duration) error {
 	dir, err := in.describe(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return &Problem{path + " does not exist", "load the driver of the host's watchdog, give the virtual machine one, or " + otherDevice, true}
+		return doctor.Finding{
+			Level: doctor.Warn,
+			Is:    path + " does not exist",
+			Want:  "load the driver of the host's watchdog, give the virtual machine one, or " + otherDevice,
+		}
 	}
 	if errors.Is(err, errUnlisted) {
-		return &Problem{Cause: err.Error(), Remedy: "drivers without an entry there, such as ipmi_watchdog, are not supported; name a device that has one in watchdog-device"}
+		return unusable(err.Error(), "drivers without an entry there, such as ipmi_watchdog, are not supported; name a device that has one in watchdog-device")
 	}
 	if err != nil {
-		return &Problem{Cause: err.Error(), Remedy: otherDevice}
+		return unusable(err.Error(), otherDevice)
 	}
 	switch nowayout, known := attribute(dir, "nowayout"); {
 	case !known:
-		return &Problem{Cause: "the kernel does not report whether " + path + " can be disarmed", Remedy: "use a kernel with CONFIG_WATCHDOG_SYSFS, or " + otherDevice}
+		return unusable("the kernel does not report whether "+path+" can be disarmed", "use a kernel with CONFIG_WATCHDOG_SYSFS, or "+otherDevice)
 	case nowayout != 0:
-		return &Problem{Cause: path + " has nowayout set, so it could never be disarmed", Remedy: "load its driver with nowayout=0, or " + otherDevice}
+		return unusable(path+" has nowayout set, so it could never be disarmed", "load its driver with nowayout=0, or "+otherDevice)
 	case in.heldByInit(dir):
-		return &Problem{Cause: "systemd holds " + path, Remedy: "set RuntimeWatchdogSec=0 in /etc/systemd/system.conf and run systemctl daemon-reexec, or " + otherDevice}
+		return unusable("systemd holds "+path, "set RuntimeWatchdogSec=0 in /etc/systemd/system.conf and run systemctl daemon-reexec, or "+otherDevice)
 	}
 	seconds := int64(timeout / time.Second)
 	if least, _ := attribute(dir, "min_timeout"); seconds < least {
-		return &Problem{Cause: fmt.Sprintf("%s cannot use a timeout of %s, only %ds or more", path, timeout, least), Remedy: "raise quorum.lease, or " + otherDevice}
+		return unusable(fmt.Sprintf("%s cannot use a timeout of %s, only %ds or more", path, timeout, least), "raise quorum.lease, or "+otherDevice)
 	}
 	if most, _ := attribute(dir, "max_timeout"); most != 0 && seconds > most {
-		return &Problem{Cause: fmt.Sprintf("%s cannot use a timeout of %s, only %ds or less", path, timeout, most), Remedy: "lower quorum.lease, or " + otherDevice}
+		return unusable(fmt.Sprintf("%s cannot use a timeout of %s, only %ds or less", path, timeout, most), "lower quorum.lease, or "+otherDevice)
 	}
 	return nil
 }

@@ -26,14 +26,14 @@ func (d *Linux) Open(path string) error {
 	fd, err := unix.Open(path, unix.O_WRONLY|unix.O_CLOEXEC, 0)
 	switch {
 	case errors.Is(err, unix.EBUSY):
-		return &Problem{Cause: "another process holds " + path, Remedy: "stop the program that feeds it (watchdog, sbd, or systemd with RuntimeWatchdogSec), or " + otherDevice}
+		return unusable("another process holds "+path, "stop the program that feeds it (watchdog, sbd, or systemd with RuntimeWatchdogSec), or "+otherDevice)
 	case err != nil:
-		return &Problem{Cause: fmt.Sprintf("open %s: %v", path, err), Remedy: "check in journalctl -t srrd that the enforcer runs in its own systemd scope, or " + otherDevice}
+		return unusable(fmt.Sprintf("open %s: %v", path, err), "check in journalctl -t srrd that the enforcer runs in its own systemd scope, or "+otherDevice)
 	}
 	d.fd, d.path = fd, path
 	if info, err := unix.IoctlGetWatchdogInfo(fd); err != nil || info.Options&unix.WDIOF_MAGICCLOSE == 0 {
 		_ = d.Disarm() // any close stops such a device
-		return &Problem{Cause: path + " has no magic close, so it would stop when the enforcer is killed", Remedy: otherDevice}
+		return unusable(path+" has no magic close, so it would stop when the enforcer is killed", otherDevice)
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func (d *Linux) Disarm() error {
 
 func (d *Linux) write(b byte) error {
 	if _, err := unix.Write(d.fd, []byte{b}); err != nil {
-		return &Problem{Cause: fmt.Sprintf("write to %s: %v", d.path, err), Remedy: "see the kernel's log, or " + otherDevice}
+		return unusable(fmt.Sprintf("write to %s: %v", d.path, err), "see the kernel's log, or "+otherDevice)
 	}
 	return nil
 }

@@ -72,18 +72,24 @@ func WithTimeout(parent context.Context, limit time.Duration) (context.Context, 
 		return context.WithTimeout(parent, limit)
 	}
 	ctx, cancel := context.WithCancelCause(parent)
-	end, stalls := time.Now().Add(limit), WatchStalls()
+	end := time.Now().Add(limit)
+	stalls := WatchStalls()
 	go func() {
 		defer stalls.Stop()
-		for range 1 + maxExtensions {
-			left := time.Until(end.Add(stalls.Lost()))
-			if left <= 0 || !Pause(ctx, left) {
-				break
-			}
-		}
+		awaitExtended(ctx, end, stalls.Lost)
 		cancel(context.DeadlineExceeded)
 	}()
 	return timeoutContext{ctx}, func() { cancel(nil) }
+}
+
+// awaitExtended waits until end plus the time lost to stalls, or until ctx ends.
+func awaitExtended(ctx context.Context, end time.Time, lost func() time.Duration) {
+	for range 1 + maxExtensions {
+		left := time.Until(end.Add(lost()))
+		if left <= 0 || !Pause(ctx, left) {
+			return
+		}
+	}
 }
 
 // timeoutContext reports an expired timeout with the same error as the standard library.

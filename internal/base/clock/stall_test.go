@@ -41,3 +41,24 @@ func TestTimeoutDoesNotCountAStall(t *testing.T) {
 		t.Errorf("it expired after %v, of which this process was stopped for %v", took, stall)
 	}
 }
+
+// TestTimeoutExtensions: each stall takes up a whole wait, so the work gets no time before the stalls end.
+func TestTimeoutExtensions(t *testing.T) {
+	const limit = 2 * time.Second
+	for _, c := range []struct {
+		name          string
+		stalled, want time.Duration
+	}{
+		{name: "no stall", want: limit},
+		{name: "five stalls leave the whole limit", stalled: 5 * limit, want: 6 * limit},
+		{name: "endless stalls", stalled: time.Hour, want: 6 * limit},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			awaitExtended(t.Context(), began.Add(limit), func() time.Duration { return min(time.Since(began), c.stalled) })
+			if took := time.Since(began); took != c.want {
+				t.Errorf("%s: the timeout expired after %v, want %v", c.name, took, c.want)
+			}
+		})
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/base/subprocess"
 )
 
@@ -114,18 +115,18 @@ func (l *link) send(o request) error {
 	return within(l.conn, responseTimeout, func() error { return l.out.Encode(o) })
 }
 
-// awaitResponse waits for responseTimeout, not counting stalls of the host; see elapses.
+// awaitResponse waits for responseTimeout, not counting stalls of the host.
 func awaitResponse(heard <-chan struct{}, ended <-chan error) error {
-	for range timeoutSteps {
-		select {
-		case <-heard:
-			return nil
-		case err := <-ended:
-			return err
-		case <-time.After(responseTimeout / timeoutSteps):
-		}
+	ctx, cancel := clock.WithTimeout(context.Background(), responseTimeout)
+	defer cancel()
+	select {
+	case <-heard:
+		return nil
+	case err := <-ended:
+		return err
+	case <-ctx.Done():
+		return errSilent
 	}
-	return errSilent
 }
 
 // connect returns a connection to an enforcer of this build. One of another build, or a hung one, is replaced: the new

@@ -4,6 +4,7 @@ import (
 	"net"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"srr/internal/base/subprocess"
 	"srr/internal/mirror"
@@ -71,13 +72,14 @@ func TestSuspensionIsWithdrawn(t *testing.T) {
 
 // TestSilence: a process that waits for a CPU gets more time than one that is stopped.
 func TestSilence(t *testing.T) {
-	for runnable, want := range map[bool]int{false: hungTicks, true: starvedTicks} {
-		ticks := 1
-		for s := (silence{}); !s.tick(runnable); {
-			ticks++
+	const tolerance = 2500 * time.Millisecond
+	for runnable, want := range map[bool]time.Duration{false: 11 * time.Second, true: 63 * time.Second} {
+		var s silence
+		for !s.isHang(tolerance) {
+			s.sample(runnable)
 		}
-		if ticks != want {
-			t.Errorf("runnable %t: hung after %d ticks", runnable, ticks)
+		if s.all != want {
+			t.Errorf("runnable %t: hung after %v, want %v", runnable, s.all, want)
 		}
 	}
 }

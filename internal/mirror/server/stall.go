@@ -1,10 +1,12 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"sync/atomic"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/mirror"
 )
 
@@ -56,17 +58,12 @@ func (c *Replica) openLocal(h mirror.Hello) (w mirror.Welcome, zeros mirror.Dirt
 		}
 		opened <- r
 	}()
-	for range seconds(c.stalled.limit()) {
-		select {
-		case r := <-opened:
-			return r.Welcome, r.zeros, r.err
-		case <-time.After(time.Second):
-		}
+	ctx, cancel := clock.WithTimeout(context.Background(), c.stalled.limit())
+	defer cancel()
+	select {
+	case r := <-opened:
+		return r.Welcome, r.zeros, r.err
+	case <-ctx.Done():
+		return w, nil, errHangs(c.disk.Path())
 	}
-	return w, nil, errHangs(c.disk.Path())
-}
-
-// seconds rounds up. A timeout that is counted in ticks of a second loses only one of them to a pause of the host.
-func seconds(d time.Duration) int {
-	return int((d + time.Second - 1) / time.Second)
 }

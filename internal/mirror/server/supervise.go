@@ -103,22 +103,26 @@ func (c *Client) sendDesired(ctx context.Context, ch *channel) error {
 	}
 }
 
-// The process sends a status at least every second. Its silence is counted in ticks that srrd has seen, not in elapsed
-// time, so that a pause of the whole host counts as one tick. Both limits grow by the tolerance.
+// The process sends a status at least every second. While it is silent, srrd samples whether it is runnable, so a pause of
+// the whole host counts as one sample. Both limits grow by the tolerance.
 const (
-	hungTicks    = 8  // while it is stopped or blocked
-	starvedTicks = 60 // while it runs or waits for a CPU
+	sampleInterval = time.Second
+	blockedLimit   = 8 * time.Second // while it is stopped or blocked
+	starvedLimit   = time.Minute     // while it runs or waits for a CPU
 )
 
-// silence counts ticks without a status.
-type silence struct{ all, blocked, tolerated int }
+// silence is the sampled time without a status.
+type silence struct{ all, blocked time.Duration }
 
-func (s *silence) tick(runnable bool) (hung bool) {
-	s.all++
+func (s *silence) sample(runnable bool) {
+	s.all += sampleInterval
 	if !runnable {
-		s.blocked++
+		s.blocked += sampleInterval
 	}
-	return s.blocked >= hungTicks+s.tolerated || s.all >= starvedTicks+s.tolerated
+}
+
+func (s *silence) isHang(tolerance time.Duration) bool {
+	return s.blocked >= blockedLimit+tolerance || s.all >= starvedLimit+tolerance
 }
 
 // killIfHung kills a process that sends no status, which ends the connection.
@@ -127,17 +131,19 @@ func (c *Client) killIfHung(ctx context.Context, ch *channel, received <-chan st
 	if err != nil {
 		return // dial has checked it, so the connection is closed
 	}
-	for quiet := (silence{tolerated: seconds(c.o.Tolerance)}); ; {
+	var quiet silence
+	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-received:
-			quiet.all, quiet.blocked = 0, 0
-		case <-time.After(time.Second):
-			if !quiet.tick(runnable(peer.Pid)) {
+			quiet = silence{}
+		case <-time.After(sampleInterval):
+			quiet.sample(runnable(peer.Pid))
+			if !quiet.isHang(c.o.Tolerance) {
 				continue
 			}
-			c.o.Log.Error("the mirror process does not answer and is replaced", "took", time.Duration(quiet.all)*time.Second)
+			c.o.Log.Error("the mirror process does not answer and is replaced", "took", quiet.all)
 			c.mu.Lock()
 			c.process.Hung = time.Now()
 			c.mu.Unlock()

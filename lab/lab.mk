@@ -34,9 +34,9 @@ demo-anycast: lab-build
 	@$(LAB_SUDO) build/srr-lab demo-anycast
 
 # Each scenario of lab/versus on keepalived and on the import of the same files: eight minutes.
-# SCENARIO=power-loss plays one.
+# SCENARIO=power-loss plays one, and SHARD=1/3 a part.
 versus-keepalived: lab-build lab-keepalived
-	@$(LAB_SUDO) build/srr-lab versus-keepalived $(SCENARIO)
+	@$(LAB_SUDO) build/srr-lab versus-keepalived --shard $(SHARD) $(SCENARIO)
 
 lab-keepalived:
 	@$(LAB_SUDO) lab/agents/install.sh $(MAKE) --no-print-directory deps PACKAGES="frr iproute2 nftables procps haproxy keepalived"

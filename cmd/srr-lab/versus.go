@@ -28,6 +28,7 @@ place of the notifications. Without arguments it plays all scenarios.`,
 	f := cmd.Flags()
 	f.StringVar(&o.SRRD, "srrd", "build/srrd", "path of srrd")
 	f.StringVar(&o.Logs, "logs", "build/versus-logs", "where the configurations and logs of each scenario are kept")
+	f.Var(&o.Shard, "shard", "play only this part of the scenarios")
 	f.IntVar(&o.Jobs, "jobs", 6, "scenarios to play at once")
 	return cmd
 }

@@ -20,6 +20,7 @@ import (
 	"srr/internal/console/watchertest"
 	"srr/internal/identity"
 	"srr/lab/labtest"
+	"srr/lab/shard"
 )
 
 const (
@@ -41,7 +42,7 @@ func TestFlood(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	routes := console.Routes()
+	routes := shard.Select(*floodShard, console.Routes())
 	// Without BFD: at real-time priority the six bfdd of the lab would make the pauses.
 	f := newFixtureFor(t, 4*time.Minute+time.Duration(2*len(routes))*(length+10*time.Second), "hello")
 	f.addSources(floodOfMany / 64)
@@ -58,6 +59,8 @@ func TestFlood(t *testing.T) {
 		f.Errorf("web was %+v, and is %+v", before, now)
 	}
 }
+
+var floodShard = shard.Flag()
 
 var wildcard = regexp.MustCompile(`\{[^}]*\}`)
 

@@ -1,4 +1,4 @@
-// Package shard divides a long suite into parts, of which CI runs one for each commit.
+// Package shard divides a long suite into parts, of which CI runs one each day.
 package shard
 
 import (
@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// Shard is every Count-th case of a suite, beginning with case Number. Both count from 1.
+// Shard is every Count-th case of a suite, beginning with case Number. Both count from 1. The zero value is
+// the whole suite.
 type Shard struct{ Number, Count int }
 
 // Flag defines the flag -shard, whose default is the whole suite.
@@ -20,9 +21,22 @@ func Flag() *Shard {
 }
 
 // Has reports whether the case with a zero-based index belongs to the shard.
-func (s *Shard) Has(index int) bool { return index%s.Count == s.Number-1 }
+func (s *Shard) Has(index int) bool { return s.Count == 0 || index%s.Count == s.Number-1 }
+
+// Select returns the cases that belong to a shard.
+func Select[T any](s Shard, cases []T) (selected []T) {
+	for i, c := range cases {
+		if s.Has(i) {
+			selected = append(selected, c)
+		}
+	}
+	return selected
+}
 
 func (s *Shard) String() string { return fmt.Sprintf("%d/%d", s.Number, s.Count) }
+
+// Type names the value in the help of a cobra command.
+func (*Shard) Type() string { return "NUMBER/COUNT" }
 
 // Set implements [flag.Value].
 func (s *Shard) Set(text string) error {

@@ -13,15 +13,18 @@ import (
 	"strings"
 	"sync"
 
+	"srr/lab/shard"
+
 	"golang.org/x/sync/errgroup"
 )
 
 // Options of a comparison.
 type Options struct {
-	SRRD string // absolute path of srrd
-	Logs string // directory in which each scenario leaves its configurations and logs
-	Jobs int    // scenarios to play at once; each takes two labs
-	Out  io.Writer
+	SRRD  string      // absolute path of srrd
+	Logs  string      // directory in which each scenario leaves its configurations and logs
+	Jobs  int         // scenarios to play at once; each takes two labs
+	Shard shard.Shard // of the chosen scenarios; zero: all
+	Out   io.Writer
 }
 
 // Run plays the scenarios with these names, or all. It prints each result when it is known and a table
@@ -31,6 +34,7 @@ func Run(ctx context.Context, o Options, names ...string) error {
 	if err != nil {
 		return err
 	}
+	chosen = shard.Select(o.Shard, chosen)
 	for _, program := range []string{"keepalived", "haproxy"} {
 		if _, err := exec.LookPath(program); err != nil {
 			return fmt.Errorf("%w; make lab-keepalived installs it", err)

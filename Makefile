@@ -15,7 +15,7 @@ PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-
 # What the browser tests need besides.
 BROWSER_PACKAGES := chromium fonts-dejavu-core
 
-.PHONY: all build clients deps test shard test-all lint supply unit race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
+.PHONY: all build clients deps test shard test-all lint supply unit unit-short unit-seeded race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
 
 all: build
 
@@ -45,24 +45,25 @@ deps:
 	if [ -n "$$missing" ]; then echo "installing:$$missing"; \
 		$(SUDO) apt-get update -qq && $(SUDO) lab/agents/install.sh apt-get install -y -qq --no-install-recommends $$missing >/dev/null; fi
 
-# The tests to run before each commit: under ten minutes on two cores. Needs root, for network
-# namespaces, and uses sudo where you are not. .ci/run adds the suites that CI runs.
+# The tests to run before each commit; docs/testing.md has their duration. Needs root, for network
+# namespaces, and uses sudo where you are not. .ci/run adds lint and the longer suites.
 test:
-	@for stage in deps lint unit sim-short lab-failover; do .ci/stage $$stage || exit 1; done
+	@.ci/stage deps build -j2
+	@for stage in unit-short sim-short lab-failover; do .ci/stage $$stage || exit 1; done
 
-# One of the parts of the long suites that .ci/shards lists, chosen by the commit. LINE=3 runs the third.
+# One of the parts of the long suites that .ci/shards lists, chosen by the day. LINE=3 runs the third.
 shard:
 	@.ci/shard $(LINE)
 
 # Every suite but sim-long, roughly the shortest first: about twelve hours. A failure does not stop the rest.
-ALL_SUITES := test race sim sim-crash lab lab-test browser fuzz-short flood-short supply lab-containers demo-anycast versus-keepalived crowd lab-agents journey-postgres journey-certificates \
+ALL_SUITES := test lint unit race sim sim-crash lab lab-test browser fuzz-short flood-short supply lab-containers demo-anycast versus-keepalived crowd lab-agents journey-postgres journey-certificates \
 	journey-day-two journey-ansible journey-storage-witness journey-from-pacemaker journey-shared-disk journey-nfs sim-crowd lab-faults journey-faults test-guests test-packages lab-strict lab-soak sim-month mutants lab-busy fuzz flood lab-frr
 test-all:
 	@failed=""; for suite in $(ALL_SUITES); do $(MAKE) --no-print-directory $$suite || failed="$$failed $$suite"; done; \
 	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
 
 # These are bound by the CPU, and memory is cheaper than garbage collection.
-lint unit race race-build sim: export GOGC = 400
+build lint unit unit-short unit-seeded race race-build sim sim-short: export GOGC = 400
 
 lint:
 	@fmt=$$($(GO) tool gofumpt -l $$(git ls-files '*.go')); [ -z "$$fmt" ] || { echo "not formatted:"; echo "$$fmt"; exit 1; }
@@ -81,8 +82,18 @@ supply:
 	done && sort $$dir/sums && [ $$(sort -u $$dir/sums | wc -l) = 3 ]
 
 # More packages than cores: the tests of several mostly wait for leases and timers.
+UNIT_TEST = $(GO) test -p 6 -timeout 10m
 unit:
-	$(GO) test -p 6 -timeout 10m ./...
+	$(UNIT_TEST) ./...
+
+# Every test, but the seeded ones with a fifth of their seeds (package seedtest).
+unit-short:
+	$(UNIT_TEST) -short ./...
+
+# The packages for which -short makes a difference, with all seeds.
+SEEDED_FILES = $(shell grep -rlE 'seedtest\.Count|testing\.Short' --include='*_test.go' .)
+unit-seeded:
+	$(UNIT_TEST) $(sort $(dir $(SEEDED_FILES)))
 
 # These packages and their slow tests run in one goroutine, so the race detector adds nothing to `make unit`.
 SEQUENTIAL := node|mirror|lease|sharedconfig/history|medium/ospf/opaque|medium/peers/protocol|status
@@ -153,14 +164,14 @@ lab-failover: lab-build
 crowd: lab-build
 	$(GO) test -tags lab,crowd -count 1 -timeout 20m -v -exec "$(SUDO)" -run TestCrowd ./lab/console
 
-# A viewer floods each route of a node's console: 2.5 hours. ROUTE=POST takes a part.
+# A viewer floods each route of a node's console: 2.5 hours. ROUTE=POST or SHARD=1/3 takes a part.
 FLOOD ?= 60s
 flood: lab-build
-	FLOOD=$(FLOOD) $(GO) test -tags lab -count 1 -timeout 4h -v -exec "$(SUDO)" -run 'TestFlood/$(ROUTE)' ./lab/console
+	FLOOD=$(FLOOD) $(GO) test -tags lab -count 1 -timeout 4h -v -exec "$(SUDO)" -run 'TestFlood/$(ROUTE)' ./lab/console -shard $(SHARD)
 
 # The same for two seconds a route, without the limits on latency: seven minutes.
 flood-short: lab-build
-	$(GO) test -tags lab -count 1 -timeout 30m -exec "$(SUDO)" -run 'TestFlood/$(ROUTE)' ./lab/console
+	$(GO) test -tags lab -count 1 -timeout 30m -exec "$(SUDO)" -run 'TestFlood/$(ROUTE)' ./lab/console -shard $(SHARD)
 
 # The console in a real browser, alone and on a cluster of the lab: two minutes.
 # Pictures of all pages are left in build/screenshots.
@@ -177,7 +188,7 @@ screenshot:
 	$(GO) test -tags browser -count 1 -run TestDemoInBrowser ./cmd/srrd
 	cp build/screenshots/demo-failover-1360.png docs/console.png
 
-# Simulated clusters by seed: the same seeds each time, of which FROM=200 leaves out those of sim-short.
+# Simulated clusters by seed: the same seeds each time, of which FROM=50 leaves out those of sim-short.
 # sim-long is for the night; its first seed is today's, so that each night runs others.
 SEEDS ?= 2000
 JOBS ?= $(shell nproc)
@@ -192,7 +203,7 @@ sim-crash:
 	$(GO) test ./sim -run TestCrashAtEveryStep -crash-points 80
 
 sim-short: lab-build
-	build/srrd sim --seeds 200 --jobs $(shell nproc)
+	build/srrd sim --seeds 50 --jobs $(shell nproc)
 
 sim-long: SEEDS = 1000000
 sim-long: FROM ?= $(shell expr $$(date +%s) / 86400 '*' 10000000)
@@ -213,14 +224,14 @@ mutants:
 	$(GO) run ./sim/mutant -shard $(SHARD)
 
 # Two minutes for each parser and state machine, eighty minutes in all; FUZZTIME=10m for the night.
-# FUZZ=keepalived takes those with that in their path or name. Go before 1.27 may take the end of the time
-# for a failure, and say nothing but "context deadline exceeded" (golang/go#75804): that is no finding.
+# FUZZ=keepalived takes those with that in their path or name, and SHARD=1/4 a part. Go before 1.27 may take the
+# end of the time for a failure, and say nothing but "context deadline exceeded" (golang/go#75804): that is no finding.
 FUZZTIME ?= 2m
 fuzz:
 	@log=$$(mktemp) && trap "rm -f $$log" EXIT && \
 	targets=$$(grep -roE '^func Fuzz\w*' --include='*_test.go' internal sim | sed 's/:func//' | grep -E '$(FUZZ)') || \
 		{ echo "no fuzz test has $(FUZZ) in its path or name" >&2; exit 1; }; \
-	echo "$$targets" | while read -r f t; do \
+	echo "$$targets" | LC_ALL=C sort | split -n r/$(SHARD) | while read -r f t; do \
 		echo "$$f $$t"; \
 		$(GO) test -run '^$$' -fuzz "^$$t$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x $(FUZZFLAGS) ./$$(dirname $$f) 2>&1 </dev/null | tee $$log; \
 		grep -qE '^ok |^    context deadline exceeded$$' $$log || exit 1; \

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/sim/script"
 )
 
@@ -79,7 +80,7 @@ func TestCrashAtEveryStep(t *testing.T) {
 		t.Run(transition, func(t *testing.T) {
 			t.Parallel()
 			points, crashed := 0, true
-			for k := 1; crashed && k <= *crashPoints; k++ {
+			for k := 1; crashed && k <= seedtest.Count(*crashPoints); k++ {
 				crashed = false
 				for _, wiped := range []bool{false, true} {
 					p, trace := crashing(transition, k, wiped), &strings.Builder{}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/sim/host"
 	"srr/sim/script"
 )
@@ -21,7 +22,7 @@ var (
 
 // TestSeeds runs a little of the standard mix; `make sim` runs all of it.
 func TestSeeds(t *testing.T) {
-	for s := *fromSeed; s < *fromSeed+*seeds; s++ {
+	for s := *fromSeed; s < *fromSeed+seedtest.Count(*seeds); s++ {
 		if r := Run(t.Context(), batch(nil).plan(s), nil); r.Failed() {
 			t.Errorf("seed %d: %s\nreplay: srrd sim --seed %d", s, r.First(), s)
 		}
@@ -30,7 +31,7 @@ func TestSeeds(t *testing.T) {
 
 // TestRepeatable: a seed determines a run, byte for byte.
 func TestRepeatable(t *testing.T) {
-	for s := range uint64(4) {
+	for s := range seedtest.Count(uint64(4)) {
 		var a, b strings.Builder
 		Run(t.Context(), NewPlan(s), &a)
 		Run(t.Context(), NewPlan(s), &b)

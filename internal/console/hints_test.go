@@ -14,6 +14,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/base/seedtest"
 	"srr/internal/cli"
 	"srr/internal/service"
 	"srr/internal/status"
@@ -30,7 +31,7 @@ func TestHintsCanBeTyped(t *testing.T) {
 	typist := &typist{site: site, backend: &strict{Fake: site.fake}, typed: map[string]bool{}}
 	_, typist.socket = apitest.Serve(t, typist.backend, site.fake)
 	client := site.as("operator")
-	for seed := range uint64(6) {
+	for seed := range seedtest.Count(uint64(6)) {
 		w, snaps := played(t, seed)
 		for name, snap := range snaps {
 			site.fake.SetSnapshot(snap)
@@ -51,7 +52,7 @@ func TestHintsCanBeTyped(t *testing.T) {
 			}
 		}
 	}
-	if len(typist.typed) < 50 {
+	if len(typist.typed) < seedtest.Count(50) {
 		t.Errorf("only %d hints were found", len(typist.typed))
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
+	"srr/internal/base/seedtest"
 	"srr/internal/cli"
 	"srr/internal/notify"
 	"srr/internal/status"
@@ -33,11 +34,12 @@ func TestOneTruth(t *testing.T) {
 	s := newSite(t)
 	_, socket := apitest.Serve(t, s.fake, s.fake)
 	m := &mirror{T: t, site: s, client: s.as("viewer"), socket: socket, seen: map[api.Runs]int{}}
-	for seed := uint64(0); m.states < truths; seed++ {
+	states := seedtest.Count(truths)
+	for seed := uint64(0); m.states < states; seed++ {
 		m.follow(seed)
 	}
 	for _, runs := range []api.Runs{api.Running, api.NotRunning, api.NotKnown} {
-		if m.seen[runs] < truths/20 {
+		if m.seen[runs] < states/20 {
 			t.Errorf("only %d services are %s: the states say little", m.seen[runs], runs)
 		}
 	}

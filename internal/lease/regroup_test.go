@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"srr/internal/base/seedtest"
 )
 
 // regroup says that a unit has other members now.
@@ -80,7 +82,7 @@ func TestRegroupAtRestart(t *testing.T) {
 // TestRegroupAtRandom: under random regrouping and partitions, no service is held by two nodes, and epochs only rise.
 // In the end one node holds the whole group.
 func TestRegroupAtRandom(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range seedtest.Count(uint64(10)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		b := newTestCluster(t)
 		epochs, holders := map[string]uint64{}, map[string]string{}

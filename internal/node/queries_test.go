@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"srr/internal/base/seedtest"
 )
 
 // TestAskingChangesNothing: querying the nodes before and after each step does not change the cluster's behavior.
@@ -21,7 +23,7 @@ func TestAskingChangesNothing(t *testing.T) {
 			before = outcome
 		}
 	}
-	for seed := range int64(60) {
+	for seed := range seedtest.Count(int64(60)) {
 		overlaps := seed%2 == 1
 		_, alone := scheduleOf(seed, func(c *chaos) { c.overlaps = overlaps })
 		why, asked := scheduleOf(seed, func(c *chaos) { c.overlaps, c.asked, c.objected = overlaps, true, objected })
@@ -39,7 +41,7 @@ func TestAskingChangesNothing(t *testing.T) {
 		}
 		t.Fatalf("seed %d: more happens when somebody asks: %s", seed, b[len(a)])
 	}
-	if len(unasked) > 0 {
+	if len(unasked) > 0 && !testing.Short() {
 		t.Errorf("no schedule had an objection that does not decide for %q", unasked)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/internal/service"
 )
 
@@ -46,7 +47,7 @@ func everySeed(t *testing.T, schedule func(seed int64) (why, out string)) {
 		}
 		return
 	}
-	for s := *fromSeed; s < *fromSeed+int64(*seeds); s++ {
+	for s := *fromSeed; s < *fromSeed+int64(seedtest.Count(*seeds)); s++ {
 		if why, _ := schedule(s); why != "" {
 			t.Errorf("seed %d: %s\nreplay: go test ./internal/node -run '^%s$' -v -seed %d", s, why, t.Name(), s)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/routerid"
+	"srr/internal/base/seedtest"
 	"srr/internal/status"
 	"srr/internal/status/diagnosis"
 	"srr/sim"
@@ -214,7 +215,7 @@ func TestAlone(t *testing.T) {
 func TestNames(t *testing.T) {
 	id := regexp.MustCompile(`\b10\.0\.0\.\d+\b`)
 	texts := 0
-	for seed := range uint64(10) {
+	for seed := range seedtest.Count(uint64(10)) {
 		p := sim.NewPlan(seed)
 		w := script.New(seed, func(*host.Effect) {})
 		views := map[string]*status.View{}
@@ -246,7 +247,7 @@ func TestNames(t *testing.T) {
 			}
 		}
 	}
-	if texts < 1000 {
+	if texts < seedtest.Count(1000) {
 		t.Errorf("only %d texts were read", texts)
 	}
 }

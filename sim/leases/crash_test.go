@@ -9,6 +9,9 @@ import (
 
 var stride = flag.Int("stride", 61, "after every how many-th step TestCrashes lets something crash; 1: after each")
 
+// shortStride is a prime like the default, so that the runs still vary the host and the kind of crash.
+const shortStride = 307
+
 // crashes lists the ways to crash a host, and to bring it back.
 var crashes = []struct {
 	name string
@@ -60,13 +63,17 @@ var scripts = map[string]func(w *world){
 // TestCrashes crashes each host after each step of a takeover and of a change of the voters. The cluster must recover
 // without an operator.
 func TestCrashes(t *testing.T) {
+	stride := *stride
+	if testing.Short() {
+		stride = shortStride
+	}
 	for name, script := range scripts {
 		t.Run(name, func(t *testing.T) {
 			steps, _ := crash(script, -1, 0, 0, nil)
 			runs := 0
 			for step := 1; step <= steps; step++ {
 				for i := range 5 * len(crashes) {
-					if (step*5*len(crashes)+i)%*stride != 0 {
+					if (step*5*len(crashes)+i)%stride != 0 {
 						continue
 					}
 					runs++

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/internal/lease"
 )
 
@@ -11,7 +12,7 @@ import (
 // a renewing node nor two nodes mutually are fenced.
 func TestFencingSchedules(t *testing.T) {
 	attempts, shortened := 0, 0
-	for seed := *from; seed < *from+max(*seeds/10, 10); seed++ {
+	for seed := *from; seed < *from+seedtest.Count(max(*seeds/10, 10)); seed++ {
 		w := newWorld(seed, nil)
 		w.planFencing()
 		if v := w.play(); v != nil {
@@ -20,7 +21,8 @@ func TestFencingSchedules(t *testing.T) {
 		attempts, shortened = attempts+len(w.fencing.attempts), shortened+w.fencing.shortened
 	}
 	t.Logf("%d attempts, %d leases ended early", attempts, shortened)
-	if attempts < 5 || shortened < 5 {
+	fencesOften := attempts >= 5 && shortened >= 5
+	if !fencesOften && !testing.Short() {
 		t.Error("the schedules hardly use fencing")
 	}
 }

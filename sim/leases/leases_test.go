@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"srr/internal/base/seedtest"
 )
 
 var (
@@ -23,7 +25,7 @@ func TestSchedules(t *testing.T) {
 		t.Logf("%v\n%s", v, log.String())
 		return
 	}
-	if !(Batch{From: *from, Seeds: *seeds, Out: os.Stdout}).Run(context.Background()) {
+	if !(Batch{From: *from, Seeds: seedtest.Count(*seeds), Out: os.Stdout}).Run(context.Background()) {
 		t.Fail()
 	}
 }

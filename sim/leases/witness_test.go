@@ -3,6 +3,8 @@ package leases
 import (
 	"strings"
 	"testing"
+
+	"srr/internal/base/seedtest"
 )
 
 // TestPairedSchedules plays every kind of schedule with two servers and a storage witness.
@@ -14,7 +16,7 @@ func TestPairedSchedules(t *testing.T) {
 		return
 	}
 	races, ties := 0, 0
-	for seed := *from; seed < *from+max(*seeds/2, 50); seed++ {
+	for seed := *from; seed < *from+seedtest.Count(max(*seeds/2, 50)); seed++ {
 		w := newPairedWorld(seed, nil)
 		if v := w.play(); v != nil {
 			t.Errorf("seed %d: %v", seed, v)
@@ -23,7 +25,8 @@ func TestPairedSchedules(t *testing.T) {
 		ties += len(w.witness.conceded)
 	}
 	t.Logf("%d races, %d concessions", races, ties)
-	if races < 50 || ties < 5 {
+	racesOften := races >= 50 && ties >= 5
+	if !racesOften && !testing.Short() {
 		t.Error("the schedules hardly race")
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"srr/internal/base/seedtest"
 )
 
 var (
@@ -18,7 +20,7 @@ func TestSeeds(t *testing.T) {
 		return
 	}
 	var out strings.Builder
-	if !(Batch{Seeds: *seeds, Out: &out}).Run(t.Context()) {
+	if !(Batch{Seeds: seedtest.Count(*seeds), Out: &out}).Run(t.Context()) {
 		t.Errorf("replay with -trace-seed:\n%s", &out)
 	}
 }

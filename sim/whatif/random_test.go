@@ -14,6 +14,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/seedtest"
 	"srr/internal/service"
 	"srr/sim"
 	"srr/sim/network"
@@ -79,7 +80,7 @@ func (r *reality) observers() (names []string) {
 
 // TestNothing: without a change nothing moves, for any cluster state and any observing node.
 func TestNothing(t *testing.T) {
-	for seed := range *seeds {
+	for seed := range seedtest.Count(*seeds) {
 		r := ofSeed(t, seed)
 		random := script.Stream(seed, "steer")
 		if seed%2 == 1 {
@@ -102,7 +103,7 @@ func TestNothing(t *testing.T) {
 // are random; the observing node knows of the failures.
 func TestForesight(t *testing.T) {
 	asked, unknown := 0, 0
-	for seed := range *seeds {
+	for seed := range seedtest.Count(*seeds) {
 		r := ofSeed(t, seed)
 		random := script.Stream(seed, "ask")
 		if seed%2 == 1 {

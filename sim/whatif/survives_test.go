@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"srr/internal/base/seedtest"
 )
 
 func (r *reality) score(on string) *Score {
@@ -74,7 +76,8 @@ func TestSurvivesWithoutWhatIsNotCritical(t *testing.T) {
 
 // TestScoreIsWhatIf: the score of each failure agrees with its simulation on the whole cluster.
 func TestScoreIsWhatIf(t *testing.T) {
-	for _, seed := range []uint64{3, 4, 8, 12} {
+	chosen := []uint64{3, 4, 8, 12}
+	for _, seed := range chosen[:seedtest.Count(len(chosen))] {
 		r := ofSeed(t, seed)
 		on := r.observers()[0]
 		m := r.model(on)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"srr/internal/base/seedtest"
 )
 
 var seeds = flag.Int("seeds", 60, "how many schedules to simulate")
@@ -237,7 +239,7 @@ func (w *world) verify() (forked bool) {
 // TestSchedules runs clusters of 2 to 32 servers. One seed runs as -run 'TestSchedules/^17$'.
 func TestSchedules(t *testing.T) {
 	acknowledged, forks, removals := 0, 0, 0
-	for seed := range *seeds {
+	for seed := range seedtest.Count(*seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := &world{Rand: rand.New(rand.NewPCG(uint64(seed), 44)), t: t, nodes: map[string]*simNode{}, reckless: seed%2 == 1}
 			l := found([]int{2, 3, 3, 3, 4, 5, 5, 7, 3, 32}[seed/2%10])
@@ -254,7 +256,8 @@ func TestSchedules(t *testing.T) {
 		})
 	}
 	t.Logf("%d commits, %d forks, %d removals", acknowledged, forks, removals)
-	if acknowledged > 0 && forks+removals == 0 && flag.Lookup("test.run").Value.String() == "" {
+	playsAllSeeds := !testing.Short() && flag.Lookup("test.run").Value.String() == ""
+	if playsAllSeeds && acknowledged > 0 && forks+removals == 0 {
 		t.Error("the schedules reach neither a fork nor a removal")
 	}
 }

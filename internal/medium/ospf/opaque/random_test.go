@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/internal/base/timerheap"
 	"srr/internal/medium"
 )
@@ -20,7 +21,7 @@ var seeds = flag.Uint64("seeds", 300, "how many random schedules to run")
 // changes areas and dies. After the faults end, each record is flooded once, in its latest version and with the right
 // scope, and the reported records match the database.
 func TestRandomOspfd(t *testing.T) {
-	for seed := range *seeds {
+	for seed := range seedtest.Count(*seeds) {
 		o := newRandomOspfd(seed, seed%2 == 0)
 		o.connect()
 		for range 400 {

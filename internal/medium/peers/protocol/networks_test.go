@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/seedtest"
 	"srr/internal/service"
 )
 
@@ -85,7 +86,7 @@ func (s *site) countStarts(name string) (count int) {
 
 // TestLossOfOneNetwork fails each time one port or one switch, and repairs it.
 func TestLossOfOneNetwork(t *testing.T) {
-	for seed := range *seeds / 4 {
+	for seed := range seedtest.Count(*seeds / 4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			links := 1 + (networks-1)*int(seed/2%2)
 			s := newSite(t, seed, 2+int(seed%2), links, seed/4%3 != 0, seed/12%2 == 0)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/seedtest"
 	"srr/internal/medium"
 )
 
@@ -140,7 +141,7 @@ var seeds = flag.Uint64("seeds", 60, "how many schedules TestSchedules plays")
 // TestSchedules: whatever has failed, in the end each node reaches those to which there is a path, through one other
 // node at most, and has their records.
 func TestSchedules(t *testing.T) {
-	for seed := range *seeds {
+	for seed := range seedtest.Count(*seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := newWorld(t, seed, 2+int(seed%3))
 			w.loss = w.random.IntN(30)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
@@ -72,7 +73,7 @@ func (b *balancer) step(w *world) {
 // TestHealthyHolder: at rest one node announces the address, and it is healthy if any is. With a required check no node
 // need have it while all checks fail.
 func TestHealthyHolder(t *testing.T) {
-	for seed := range *seeds / 4 {
+	for seed := range seedtest.Count(*seeds / 4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := newWorld(t, seed, 2+int(seed%2))
 			check := []service.StandbyCheck{{OnStandby: true}, {WithAddresses: true}, {OnStandby: true, Required: true}}[seed%3]

@@ -3,12 +3,14 @@ package protocol
 import (
 	"testing"
 	"time"
+
+	"srr/internal/base/seedtest"
 )
 
 // TestToleratedStall: no stall of any hosts, processes or links below the tolerance loses a host, a record or the
 // gateway.
 func TestToleratedStall(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range seedtest.Count(uint64(60)) {
 		tolerance := []time.Duration{time.Second, 3 * time.Second, 8 * time.Second}[seed%3]
 		w := newTolerantWorld(t, seed, 2+int(seed%4), tolerance)
 		w.run(time.Duration(w.random.IntN(1000)) * time.Millisecond)

@@ -1,0 +1,15 @@
+// Package seedtest scales seeded tests. `./run test` passes -short to play a part of the seeds, and CI plays all.
+package seedtest
+
+import "testing"
+
+const shortDivisor = 5
+
+// Count returns how many of n seeds a test plays: all, or with -short a fifth and at least one. A test that demands
+// cases which only some seeds draw must not demand them with -short.
+func Count[N ~int | ~int64 | ~uint64](n N) N {
+	if testing.Short() {
+		return min(n, max(n/shortDivisor, 1))
+	}
+	return n
+}

@@ -45,7 +45,7 @@ lab-keepalived:
 # demonstration with a planted bug, which it must see: twenty minutes.
 TIMES ?= 20
 lab-strict: lab-build
-	$(GO) test -tags lab -count 1 -timeout 90m -v -exec "$(LAB_SUDO) env PATH=$$PATH" -run 'TestPowerOff|TestMove|TestStorm|TestPlantedBug' ./lab/strict -times $(TIMES)
+	$(GO) test -tags lab -count 1 -timeout 90m -v -exec "$(LAB_SUDO) env PATH=$$PATH" -run 'TestPowerOff|TestMove|TestStorm|TestPlantedBug' ./lab/strict -times $(TIMES) $(if $(SEED),-seed $(SEED))
 
 # Containers with the real Podman, and with Docker where dockerd is installed: under three minutes.
 lab-containers: lab-build

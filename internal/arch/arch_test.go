@@ -51,6 +51,14 @@ var folderLayers = [][]string{
 	{"demo"},
 }
 
+// denied lists the trees that a package must not import, although the layers would allow it.
+var denied = map[string][]string{
+	// The console faces untrusted clients, and holds no key or state of srrd.
+	"console": {"agent/process", "fencing", "journal", "lease", "mirror", "pki/ca", "sharedconfig"},
+	// The enforcer is locked in memory, and must not depend on the network.
+	"fencing/enforcer": {"api", "identity", "lease/votes", "mirror", "transport"},
+}
+
 // simulating packages may import the simulator.
 var simulating = []string{"daemon", "daemon/quorum", "daemon/services", "demo", "status/simulation"}
 
@@ -111,6 +119,28 @@ func TestImportDirection(t *testing.T) {
 			}
 			if layerOf(imported) >= layerOf(name) {
 				t.Errorf("%s imports %s, want only imports from earlier layers", name, imported)
+			}
+		}
+	}
+}
+
+func isBelow(name, tree string) bool { return name == tree || strings.HasPrefix(name, tree+"/") }
+
+func isTestHelper(name string) bool { return strings.HasSuffix(name, "test") || name == "frr/frrpair" }
+
+func TestDeniedImports(t *testing.T) {
+	for _, p := range packages(t) {
+		name := p.name()
+		for _, path := range p.Imports {
+			imported, isInternal := strings.CutPrefix(path, module)
+			if !isInternal {
+				continue
+			}
+			if isTestHelper(imported) && !isTestHelper(name) {
+				t.Errorf("%s imports %s, want test helpers only in tests", name, imported)
+			}
+			if slices.ContainsFunc(denied[name], func(tree string) bool { return isBelow(imported, tree) }) {
+				t.Errorf("%s imports %s, want none of %q", name, imported, denied[name])
 			}
 		}
 	}

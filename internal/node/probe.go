@@ -135,7 +135,7 @@ func (n *Node) probing() bool {
 	})
 }
 
-// checkProbingPeers notes a reachable node that reports discovery.Probing.
+// checkProbingPeers notes a reachable node that reports medium.Probing.
 func (n *Node) checkProbingPeers() {
 	var id routerid.ID
 	for _, p := range n.peers.Nodes() {

@@ -10,7 +10,7 @@ import (
 )
 
 // With on-stop-failure: fence, a node that cannot stop a strict service asks its peers to fence it
-// (discovery.AwaitsFencing), and stops renewing the lease if its watchdog then resets it (WantLease.Abandoned). Neither
+// (medium.AwaitsFencing), and stops renewing the lease if its watchdog then resets it (WantLease.Abandoned). Neither
 // releases anything: the other nodes still wait for the proof of the fence device, or for the end of the lease.
 //
 // Every node stores who has asked. No other node, and no later boot, may ask until an operator has cleared the failure.

@@ -25,9 +25,9 @@ var labOnlyVerbs = map[string]string{
 	"deaf-log": "the core writes no log", "heard-log": "as deaf-log",
 	"config": "configure HOST SERVICE pref=NUMBER; there are no files", "config-half": "as config", "config-back": "as config",
 	"peer-garbage": "bytes are the codec's business, and that is fuzzed", "peer-storm": "as peer-garbage",
-	"peer-forge": "as peer-garbage: discovery/signed", "peer-newer": "upgrade HOST", "peer-leave": "as peer-garbage",
-	"peer-purge": "purge NODE ROUTER", "peer-silence": "no router of its network fights with numbers: discovery/opaque",
-	"peer-mimic": "as peer-garbage: discovery/opaque", "genuine": "as refused",
+	"peer-forge": "as peer-garbage: medium/signed", "peer-newer": "upgrade HOST", "peer-leave": "as peer-garbage",
+	"peer-purge": "purge NODE ROUTER", "peer-silence": "no router of its network fights with numbers: medium/ospf/opaque",
+	"peer-mimic": "as peer-garbage: medium/ospf/opaque", "genuine": "as refused",
 }
 
 // TestOneVocabulary: a fault has one name. Each verb of srr-lab fault and of these scripts means the same in the

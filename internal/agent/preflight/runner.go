@@ -1,5 +1,5 @@
 // Package preflight verifies periodically, and without side effects, that each service could be started
-// on this node. The results are published as discovery.Evidence.
+// on this node. The results are published as medium.Evidence.
 package preflight
 
 import (

@@ -20,11 +20,11 @@ func TestCheck(t *testing.T) {
 		{path: "/dev/null", attribute: "max_timeout", value: "0", want: "<nil>"},
 		{path: "/dev/null", attribute: "nowayout", value: "1", want: "load its driver with nowayout=0"},
 		{path: "/dev/null", attribute: "nowayout", want: "CONFIG_WATCHDOG_SYSFS"},
-		{path: "/dev/null", attribute: "min_timeout", value: "6", want: "only 6s or more: raise quorum.lease"},
-		{path: "/dev/null", attribute: "max_timeout", value: "4", want: "only 4s or less: lower quorum.lease"},
-		{path: "/dev/null", held: true, want: "systemd holds /dev/null: set RuntimeWatchdogSec=0"},
-		{path: "/dev/zero", want: "is not a device in /sys/class/watchdog: drivers without an entry there, such as ipmi_watchdog"},
-		{path: filepath.Join(t.TempDir(), "none"), want: "does not exist: load the driver"},
+		{path: "/dev/null", attribute: "min_timeout", value: "6", want: "only 6s or more; raise quorum.lease"},
+		{path: "/dev/null", attribute: "max_timeout", value: "4", want: "only 4s or less; lower quorum.lease"},
+		{path: "/dev/null", held: true, want: "systemd holds /dev/null; set RuntimeWatchdogSec=0"},
+		{path: "/dev/zero", want: "is not a device in /sys/class/watchdog; drivers without an entry there, such as ipmi_watchdog"},
+		{path: filepath.Join(t.TempDir(), "none"), want: "does not exist; load the driver"},
 	} {
 		in := inspector{sys: t.TempDir(), initFiles: t.TempDir()}
 		dir := filepath.Join(in.sys, "class/watchdog/watchdog1")

@@ -3,12 +3,14 @@ package leases
 import (
 	"strings"
 	"testing"
+
+	"srr/internal/base/seedtest"
 )
 
 // TestMirrorStalls: with an even seed, stalls are below the tolerance or hit all replicas together, and they outdate no
 // replica, fail no request and move nothing. With an odd one they are longer, and fail requests only in a failover.
 func TestMirrorStalls(t *testing.T) {
-	first, n := *from, max(*seeds/5, 1)
+	first, n := *from, seedtest.Count(max(*seeds/5, 1))
 	var log *strings.Builder
 	if *one >= 0 {
 		first, n, log = uint64(*one), 1, &strings.Builder{}

@@ -1,4 +1,4 @@
-// Package clock provides aligned tickers, the boot clock, and a rate limiter.
+// Package clock provides aligned tickers, the boot clock, timeouts that do not count stalls, and a rate limiter.
 package clock
 
 import (

@@ -15,6 +15,7 @@ import (
 	"srr/internal/base/clock"
 	"srr/internal/base/sighup"
 	"srr/internal/daemon"
+	"srr/internal/platform"
 )
 
 // TestHangupWhileItStarts: with many Makefiles srrd takes a second to start. A SIGHUP during that time must not kill
@@ -35,7 +36,7 @@ func TestHangupWhileItStarts(t *testing.T) {
 	}
 	ended := make(chan error, 1)
 	go func() {
-		ended <- run(t.Context(), daemon.Options{Config: file, Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
+		ended <- run(t.Context(), daemon.Options{Config: file, Platform: platform.Linux(), Log: slog.New(slog.NewTextHandler(t.Output(), nil))})
 	}()
 	for range clock.Every(t.Context(), time.Millisecond) {
 		f, err := os.OpenFile(fifo, os.O_WRONLY|unix.O_NONBLOCK, 0)

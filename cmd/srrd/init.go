@@ -1,11 +1,13 @@
 package main
 
 import (
+	"context"
 	"os"
 
 	"github.com/spf13/cobra"
 
 	"srr/internal/agent/kinds"
+	"srr/internal/base/sockets"
 	"srr/internal/base/subnet"
 	"srr/internal/config/wizard"
 	"srr/internal/doctor/hostcheck"
@@ -64,7 +66,7 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 			if err != nil && o.Peers == "" {
 				return err
 			}
-			env := wizard.Env{In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Hostname: host, PKI: identity.DefaultDir, ClusterAt: enrol.ClusterAt}
+			env := wizard.Env{In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Hostname: host, PKI: identity.DefaultDir, ClusterAt: clusterAt}
 			env.Virtual = isVirtual()
 			env.CheckOSPF = func() error { return checkServer(cmd.Context(), o, true) }
 			env.Subnets, err = subnet.Read()
@@ -99,4 +101,8 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 	frr = frrFlags(cmd)
 	cmd.MarkFlagsMutuallyExclusive("peers", "ospf-interface")
 	return cmd
+}
+
+func clusterAt(ctx context.Context, address string) string {
+	return enrol.ClusterAt(ctx, sockets.Host{}, address)
 }

@@ -29,11 +29,13 @@ import (
 	"srr/internal/daemon"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/pki"
+	"srr/internal/daemon/services"
 	"srr/internal/fencing/enforcer"
 	"srr/internal/fencing/fenceagent"
 	"srr/internal/lease/storagewitness"
 	"srr/internal/mirror/blockdev"
 	"srr/internal/mirror/server"
+	"srr/internal/platform"
 	"srr/internal/witness"
 )
 
@@ -111,7 +113,8 @@ like "srrctl reload-config".`,
 			defer end()
 			flags := []string{fmt.Sprintf("--log-json=%t", json), fmt.Sprintf("--debug=%t", debug)}
 			return run(cmd.Context(), daemon.Options{
-				Config: path, Software: version.Version(), Log: log, HelperFlags: flags, Inspect: inspect, InspectKernel: inspectKernel,
+				Platform: platform.Linux(),
+				Config:   path, Software: version.Version(), Log: log, HelperFlags: flags, Inspect: inspect, InspectKernel: inspectKernel,
 			})
 		},
 	}
@@ -221,7 +224,7 @@ func run(ctx context.Context, o daemon.Options) error {
 			}
 		}()
 		go func() { <-restart; end() }()
-		return witness.Run(ctx, only.Config, o.Log)
+		return witness.Run(ctx, only.Config, o.Platform, o.Log)
 	}
 	if err != nil {
 		return err
@@ -271,7 +274,7 @@ Otherwise it is a warning, because the file may be meant for another host.`,
 			if startup {
 				return daemon.CheckStartup(cmd.Context(), file, inspectKernel)
 			}
-			return config.Check(cmd.Context(), file, hostProber{}, cmd.OutOrStdout(),
+			return config.Check(cmd.Context(), file, hostProber{services.Prober{Host: platform.Linux()}}, cmd.OutOrStdout(),
 				func(c *config.Config) error { return checkPlatform(cmd.Context(), c) },
 				pki.Check,
 				func(c *config.Config) error { return network.CheckRouter(cmd.Context(), c) })

@@ -5,10 +5,11 @@ import (
 
 	"srr/internal/daemon/services"
 	"srr/internal/migrate/keepalived/switchover"
+	"srr/internal/platform"
 )
 
 func switchOver(path *string) *cobra.Command {
-	o := switchover.Options{Prober: services.Prober{}}
+	o := switchover.Options{Prober: services.Prober{Host: platform.Linux()}}
 	cmd := &cobra.Command{
 		Use:   "switch-over [DIRECTORY]",
 		Short: "Replace this node's running keepalived with srrd",

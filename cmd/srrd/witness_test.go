@@ -22,6 +22,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/client"
 	"srr/internal/base/clock"
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
@@ -153,7 +154,7 @@ type leaseClient struct {
 
 func newLeaseClient(t *testing.T, id *identity.Store, voters []lease.Member) *leaseClient {
 	c := &leaseClient{t: t, proposer: lease.NewProposer("n1", uint64(clock.SinceBoot()), lease.Set{Members: voters})}
-	c.client = votes.NewClient("n1", nil, id, func(_ context.Context, from string, answers []lease.Response) {
+	c.client = votes.NewClient("n1", nil, sockets.Host{}, id, func(_ context.Context, from string, answers []lease.Response) {
 		for i := range answers {
 			c.do(func() { c.proposer.HandleResponse(clock.SinceBoot(), from, &answers[i]) })
 		}

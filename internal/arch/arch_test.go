@@ -45,7 +45,7 @@ var folderLayers = [][]string{
 	{"api", "lease", "medium", "mirror", "notify", "pki", "routing"},
 	{"agent", "sharedconfig"},
 	{"fencing", "health"},
-	{"config"},
+	{"config", "platform"},
 	{"cli", "console", "migrate", "witness"},
 	{"daemon"},
 	{"demo"},

@@ -30,7 +30,7 @@ func (a *app) enrolIfFit(ctx context.Context, t enrol.Token, mainFile string) (e
 	if faults == nil {
 		unfit = enrol.UnfitForNothing
 	}
-	e, err := enrol.JoinUnless(ctx, t, unfit)
+	e, err := enrol.JoinUnless(ctx, a.network(), t, unfit)
 	if errors.Is(err, enrol.ErrUnfit) && faults != nil {
 		return e, fmt.Errorf("this host cannot be a server of the cluster, and the token is still valid: %w", faults)
 	}

@@ -72,7 +72,7 @@ func (a *app) joinShared(ctx context.Context, e *enrol.Enrolled, host *memberFla
 	}
 	a.print.line(textf("this is %s of cluster %s now", e.Holder, e.Cluster))
 	a.print.line(text("wrote " + filepath.Join(a.pki, "*")))
-	if lacksAddress(welcome.Address) {
+	if a.lacksAddress(welcome.Address) {
 		a.print.line(textf("warning: the members expect %s at %s, but this host does not have that address. If this is the wrong host, "+
 			"run systemctl disable --now %s, delete %s and %s, and get a new token with srrctl node replace %[1]s on a server",
 			e.Holder.Name, welcome.Address, unit, a.pki, host.config))
@@ -86,10 +86,10 @@ func (a *app) joinShared(ctx context.Context, e *enrol.Enrolled, host *memberFla
 }
 
 // lacksAddress reports that no interface has the address. That is no error: NAT may translate it, or it may be added later.
-func lacksAddress(addr netip.Addr) bool {
-	local, err := net.InterfaceAddrs()
-	return err == nil && addr.IsValid() && !addr.IsLoopback() && !slices.ContainsFunc(local, func(a net.Addr) bool {
-		n, ok := a.(*net.IPNet)
+func (a *app) lacksAddress(addr netip.Addr) bool {
+	local, err := a.network().Addrs()
+	return err == nil && addr.IsValid() && !addr.IsLoopback() && !slices.ContainsFunc(local, func(own net.Addr) bool {
+		n, ok := own.(*net.IPNet)
 		return ok && n.IP.Equal(addr.AsSlice())
 	})
 }

@@ -122,7 +122,7 @@ func (a *app) connect() (*client.Client, error) {
 		if r.on != "" {
 			return nil, a.usage(errors.New("--on needs --server: only a web console forwards commands to other nodes"))
 		}
-		return client.New(a.socketPath()), nil
+		return client.On(a.network(), a.socketPath()), nil
 	}
 	return a.connectRemote(r)
 }

@@ -68,7 +68,7 @@ func (a *app) restore(ctx context.Context, saved *setup.Saved, site setup.Site, 
 	if _, err := file.Check(); err != nil {
 		return fmt.Errorf("%w; correct it or move it away; nothing was changed", err)
 	}
-	if err := checkAllLost(ctx, saved.Cluster, former); err != nil {
+	if err := a.checkAllLost(ctx, saved.Cluster, former); err != nil {
 		return err
 	}
 	if err := a.writeMainFile(file); err != nil {
@@ -79,7 +79,7 @@ func (a *app) restore(ctx context.Context, saved *setup.Saved, site setup.Site, 
 		return fmt.Errorf("%w; move %s away, and repeat the command", err, a.pki)
 	}
 	a.print.line(textf("this is %s of cluster %s now, with a new CA and %s", node, saved.Cluster, plural(len(saved.Documents), "definition")))
-	if addr := saved.Trust.Member(node).Address().Addr(); lacksAddress(addr) {
+	if addr := saved.Trust.Member(node).Address().Addr(); a.lacksAddress(addr) {
 		a.print.line(textf("warning: %s is at %s, but this host does not have that address. Run srrctl node address %[1]s=ADDRESS; or, if this is another server, "+
 			"stop srrd, delete %[3]s and %s, and repeat the command with its name in --node", node, addr, a.pki, host.config))
 	}
@@ -109,11 +109,11 @@ func (a *app) restore(ctx context.Context, saved *setup.Saved, site setup.Site, 
 }
 
 // checkAllLost refuses a restore beside a running member, which would run the same services.
-func checkAllLost(ctx context.Context, clusterName string, t *history.Trust) error {
+func (a *app) checkAllLost(ctx context.Context, clusterName string, t *history.Trust) error {
 	responds := make([]bool, len(t.Members))
 	var probes sync.WaitGroup
 	for i, m := range t.Members {
-		probes.Go(func() { responds[i] = enrol.ClusterAt(ctx, m.Address().String()) == clusterName })
+		probes.Go(func() { responds[i] = enrol.ClusterAt(ctx, a.network(), m.Address().String()) == clusterName })
 	}
 	probes.Wait()
 	if i := slices.Index(responds, true); i >= 0 {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,6 +18,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/client"
+	"srr/internal/base/sockets"
 )
 
 // The exit codes.
@@ -42,9 +44,24 @@ type Env struct {
 	Rows func() int
 	// Zone is the time zone of printed times; nil: UTC.
 	Zone *time.Location
+	// Host is the network of the host that runs srrctl; nil: this one.
+	Host Host
 	// Inspect gathers the facts of the platform check; nil: there is no check.
 	Inspect inspector
 }
+
+// Host is the network of a host.
+type Host interface {
+	sockets.Dialer
+	// Addrs is net.InterfaceAddrs.
+	Addrs() ([]net.Addr, error)
+}
+
+type localHost struct{ sockets.Host }
+
+func (localHost) Addrs() ([]net.Addr, error) { return net.InterfaceAddrs() }
+
+func (e *Env) network() Host { return cmp.Or[Host](e.Host, localHost{}) }
 
 // System returns the environment of this process.
 func System() Env {

@@ -141,10 +141,10 @@ func (a *app) awaitStarts(ctx context.Context, r *api.SharedResult) {
 		return
 	}
 	fmt.Fprintf(a.Err, "%s; waiting for the start of %s\n", escape(r.Text), escape(api.Truncate(strings.Join(r.Starting, ", "), 200)))
-	o, end := diagnosis.NewOutcome(r.Starting, r.Starting), clock.SinceBoot()+startWait
-	for clock.SinceBoot() < end {
+	o := diagnosis.NewOutcome(r.Starting, r.Starting)
+	for began := time.Now(); time.Since(began) < startWait; {
 		s, err := a.client.Snapshot(ctx)
-		if err == nil && o.Observe(clock.SinceBoot(), &s) || !clock.Pause(ctx, pendingEvery/2) {
+		if err == nil && o.Observe(time.Since(began), &s) || !clock.Pause(ctx, pendingEvery/2) {
 			break
 		}
 	}

@@ -224,8 +224,8 @@ func (a ServiceAddress) usualBits() int {
 
 // validateHostAddresses compares the addresses with the interfaces of this host: a host route must be in none of their
 // subnets, a LAN address in one. It reports nothing if the interfaces cannot be read.
-func (l *loader) validateHostAddresses(f *File) {
-	host, err := subnet.Read()
+func (l *loader) validateHostAddresses(f *File, k lan.Kernel) {
+	host, err := k.Subnets()
 	if err != nil {
 		return
 	}
@@ -236,7 +236,7 @@ func (l *loader) validateHostAddresses(f *File) {
 			at := l.where(&s.Addresses[i], &s.Addresses)
 			if a.LAN.Is() {
 				onLAN, places = append(onLAN, routing.Want{Addr: a.Addr, LAN: a.LAN}), append(places, at)
-			} else if a.Is6() && lan.WithoutIPv6("lo") {
+			} else if a.Is6() && lan.WithoutIPv6(k, "lo") {
 				l.problems = append(l.problems, Problem{
 					Position: at, Message: fmt.Sprintf("IPv6 is disabled, so %s cannot be assigned", a), Hint: "see sysctl -a -r disable_ipv6", Unvalidated: true,
 				})
@@ -245,7 +245,7 @@ func (l *loader) validateHostAddresses(f *File) {
 			}
 		}
 	}
-	for i, err := range lan.Check(onLAN) {
+	for i, err := range lan.Check(k, onLAN) {
 		if err != nil { // srrd starts anyway: at boot an interface may appear later
 			l.problems = append(l.problems, Problem{Position: places[i], Message: err.Error(), Unvalidated: true, Awaits: onLAN[i].Addr})
 		}

@@ -104,7 +104,7 @@ func TestKeyFileOnlyWarns(t *testing.T) {
 	}
 	for file, want := range map[string]string{"/nonexistent/tsig.key": "cannot read the key file", public: "chmod o-r"} {
 		inDir(t, "cluster: shop\nnode: {name: n1, router-id: 10.0.0.1}\nservices: {a: {dns-update: {name: a.example.org, server: 192.0.2.53, addresses: [192.0.2.1], key-file: "+file+"}}}")
-		c, err := Load(t.Context(), "srr.yaml", Source{Prober: struct{ Prober }{}})
+		c, err := Load(t.Context(), "srr.yaml", Source{Prober: prober(nil)})
 		if err != nil {
 			t.Fatal(err)
 		}

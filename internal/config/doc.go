@@ -15,11 +15,13 @@ import (
 
 	"srr/internal/agent/kinds"
 	"srr/internal/base/routerid"
+	"srr/internal/fencing/fenceagent"
 	"srr/internal/fencing/watchdog"
 	"srr/internal/identity"
 	"srr/internal/medium/signed"
 	"srr/internal/routing"
 	"srr/internal/routing/dnsupdate"
+	"srr/internal/routing/lan"
 	"srr/internal/service"
 )
 
@@ -209,4 +211,8 @@ type Prober interface {
 	// CheckAuthority checks that only root can change a CA file, since any other writer could obtain the secret sent to the
 	// server.
 	CheckAuthority(path string) error
+	// Interfaces returns the network interfaces of the host.
+	Interfaces() lan.Kernel
+	// FenceAgents returns how the host runs fence agents.
+	FenceAgents() fenceagent.Runner
 }

@@ -89,18 +89,18 @@ func (v *validator) fenceDevice(s *FenceSection, earlier []FenceDevice) {
 }
 
 // fenceChecks returns the host checks of the devices that this node would use, which excludes its own.
-func (l *loader) fenceChecks(c *Config, f *File) (out []hostCheck) {
+func (l *loader) fenceChecks(c *Config, f *File, run fenceagent.Runner) (out []hostCheck) {
 	metadata := map[string]metadataQuery{} // by agent, which runs only once
 	for _, s := range f.Fencing {
 		if d := s.device(); !l.broken[s] && s.Node != c.Name && f.mayBeServer(s.Node) && d.Agent != "" && d.OptionsFile != "" {
 			if metadata[d.Agent] == nil {
-				metadata[d.Agent] = metadataOnce(d)
+				metadata[d.Agent] = metadataOnce(d, run)
 			}
 			query := metadata[d.Agent]
 			out = append(out,
 				hostCheck{at: l.where(&s.Agent, s), policy: fenceDevice, run: func(context.Context) error { return d.CheckAgent() }},
 				hostCheck{at: l.where(&s.OptionsFile, s), policy: fenceDevice, run: func(context.Context) error { return d.CheckOptions() }},
-				hostCheck{at: l.where(&s.OptionsFile, s), policy: advisory, run: func(ctx context.Context) error { return reviewFenceOptions(ctx, d, query) }})
+				hostCheck{at: l.where(&s.OptionsFile, s), policy: advisory, run: func(ctx context.Context) error { return reviewFenceOptions(ctx, d, run, query) }})
 		}
 	}
 	return out
@@ -109,19 +109,19 @@ func (l *loader) fenceChecks(c *Config, f *File) (out []hostCheck) {
 type metadataQuery func(context.Context) (*fenceagent.Metadata, error)
 
 // metadataOnce returns a query that runs the agent at its first call.
-func metadataOnce(d fenceagent.Device) metadataQuery {
+func metadataOnce(d fenceagent.Device, run fenceagent.Runner) metadataQuery {
 	var once sync.Once
 	var m *fenceagent.Metadata
 	var err error
 	return func(ctx context.Context) (*fenceagent.Metadata, error) {
-		once.Do(func() { m, err = d.Metadata(ctx) })
+		once.Do(func() { m, err = d.Metadata(ctx, run) })
 		return m, err
 	}
 }
 
 // reviewFenceOptions returns warnings about options that do not fit the agent.
-func reviewFenceOptions(ctx context.Context, d fenceagent.Device, query metadataQuery) error {
-	loaded, _ := d.Load() // the other checks report why it fails
+func reviewFenceOptions(ctx context.Context, d fenceagent.Device, run fenceagent.Runner, query metadataQuery) error {
+	loaded, _ := d.Load(run) // the other checks report why it fails
 	if loaded == nil {
 		return nil
 	}

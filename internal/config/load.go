@@ -96,8 +96,8 @@ func (l *loader) load(ctx context.Context, local *localFiles, shared func(pki st
 	c.local = local
 	if prober != nil {
 		l.validateHost(ctx, c, f, prober)
-		l.validateHostAddresses(f)
-		l.validateLocalPeer(f, c)
+		l.validateHostAddresses(f, prober.Interfaces())
+		l.validateLocalPeer(f, c, prober.Interfaces())
 	}
 	for i := range c.Services { // also without a prober, or a comparison with the running configuration would find changes
 		l.applyAdvice(&c.Services[i], f.Services[c.Services[i].Name])

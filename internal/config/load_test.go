@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"srr/internal/agent/kinds"
+	"srr/internal/fencing/fenceagent"
+	"srr/internal/routing/lan"
 	"srr/internal/service"
 
 	"github.com/google/go-cmp/cmp"
@@ -206,6 +208,10 @@ func (p prober) CheckAgent(ctx context.Context, a kinds.Spec) error { return p(c
 func (p prober) CheckAuthority(path string) error {
 	return fmt.Errorf("%s may be written by others", path)
 }
+
+func (prober) Interfaces() lan.Kernel { return lan.Linux{} }
+
+func (prober) FenceAgents() fenceagent.Runner { return fenceagent.Run }
 
 func (p prober) CheckSecret(path string) error { return fmt.Errorf("no secret in %s", path) }
 

@@ -159,9 +159,9 @@ func (v *validator) memberAddresses() {
 
 // validateLocalPeer checks that this host has the address of its peer entry: the file is often copied from another
 // node.
-func (l *loader) validateLocalPeer(f *File, c *Config) {
+func (l *loader) validateLocalPeer(f *File, c *Config, interfaces subnet.Reader) {
 	self, listed := c.Peer(c.Name)
-	host, err := subnet.Read()
+	host, err := interfaces.Subnets()
 	if !listed || !c.Direct || err != nil {
 		return
 	}
@@ -170,7 +170,7 @@ func (l *loader) validateLocalPeer(f *File, c *Config) {
 		l.warnAt(l.where(f.Peers[c.Name]), "give the peers addresses in the default VRF",
 			"%s is on %s, which is in a VRF: the peers cannot reach each other, and services will run twice", self.Address.Addr(), host[at].Interface)
 	}
-	if here := LocalPeer(c.Peers, host); at < 0 && !subnet.HasAny(append(c.FurtherAddresses(c.Name, self.Address.Addr()), self.Address.Addr())) {
+	if here := LocalPeer(c.Peers, host); at < 0 && !subnet.HasAny(interfaces, append(c.FurtherAddresses(c.Name, self.Address.Addr()), self.Address.Addr())) {
 		p := Problem{
 			Position: l.where(f.Peers[c.Name]), Message: fmt.Sprintf("this node is called %s, and no interface of this host has %s", c.Name, self.Address.Addr()),
 			Hint: "see ip addr", Unvalidated: here == "", Awaits: self.Address.Addr(), // at boot the address may come later than srrd

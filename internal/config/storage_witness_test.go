@@ -53,7 +53,7 @@ func (brokenStorage) CheckStorage(_ context.Context, c *Config) error {
 
 func TestStorageWitnessWarnings(t *testing.T) {
 	inDir(t, head+storageVoters("{device: /dev/sdb}"))
-	c, err := Load(t.Context(), "srr.yaml", Source{Prober: brokenStorage{}})
+	c, err := Load(t.Context(), "srr.yaml", Source{Prober: brokenStorage{prober(nil)}})
 	if err != nil {
 		t.Fatal(err)
 	}

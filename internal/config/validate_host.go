@@ -88,7 +88,7 @@ func programCheck(prober Prober, at Position, command []string, p policy) hostCh
 
 // validateHost runs the host checks of all sections that are otherwise valid.
 func (l *loader) validateHost(ctx context.Context, c *Config, f *File, prober Prober) {
-	checks := slices.Concat(l.agentChecks(c, f, prober), l.deviceChecks(f), l.notifyChecks(f, prober), l.hookChecks(f, prober), l.fenceChecks(c, f),
+	checks := slices.Concat(l.agentChecks(c, f, prober), l.deviceChecks(f), l.notifyChecks(f, prober), l.hookChecks(f, prober), l.fenceChecks(c, f, prober.FenceAgents()),
 		l.keyFileChecks(c, f), l.storageChecks(c, f, prober))
 	for i, err := range runChecks(ctx, checks) {
 		l.report(&checks[i], err)

@@ -10,7 +10,7 @@ import (
 )
 
 // unusedProber turns the host checks on for a file without services.
-var unusedProber Prober = struct{ Prober }{}
+var unusedProber Prober = prober(nil)
 
 func TestWatchdog(t *testing.T) {
 	inDir(t, head+voters+"watchdog: off\n")

@@ -13,6 +13,7 @@ import (
 
 	"srr/internal/api/apitest"
 	"srr/internal/base/routerid"
+	"srr/internal/base/sockets"
 	"srr/internal/console/backend"
 	"srr/internal/identity"
 	"srr/internal/identity/login"
@@ -66,7 +67,7 @@ func (m *member) tell(to *member, id routerid.ID) {
 	m.Helper()
 	e := members.Endpoint{RouterID: id, Addresses: []netip.AddrPort{netip.MustParseAddrPort(strings.TrimPrefix(to.url, "https://"))}}
 	for _, p := range backend.New(m.back).Sessions(id) {
-		resp, err := e.Request(m.Context(), e.TLS(m.store), http.MethodPost, backend.SessionsPath, p)
+		resp, err := e.Request(m.Context(), sockets.Host{}, e.TLS(m.store), http.MethodPost, backend.SessionsPath, p)
 		if err != nil {
 			m.Fatal(err)
 		}

@@ -22,7 +22,7 @@ func (d *Daemon) syncAlarms() []api.Alarm {
 		} else {
 			d.record(journal.Event{Kind: api.EventAlarm, Service: c.Service, Reason: "alarm " + c.Key, Detail: c.Text})
 		}
-		d.view.schedule(bootTime())
+		d.view.schedule(d.host.SinceBoot())
 	}
 	return current
 }

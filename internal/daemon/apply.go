@@ -10,7 +10,7 @@ import (
 
 // apply applies the core's output, and reports whether the daemon may exit.
 func (d *Daemon) apply() (exit bool) {
-	o, settled := d.applier.Apply(bootTime())
+	o, settled := d.applier.Apply(d.host.SinceBoot())
 	if !settled {
 		d.log.Error("the routes do not converge")
 	}
@@ -22,7 +22,8 @@ func (d *Daemon) apply() (exit bool) {
 	d.services.Observe(events)
 	d.publishSoon(len(events) > 0)
 	d.services.RunHooks((d.exit.stopping || d.exit.shutdown) && !d.exit.detach)
-	return settled && (o.Exit || d.detached())
+	finished := settled && (o.Exit || d.detached())
+	return finished || d.exit.abandoned
 }
 
 // world implements apply.World, which defines the order of these calls.

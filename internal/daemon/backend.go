@@ -15,7 +15,6 @@ import (
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/storage"
-	"srr/internal/daemon/subsystem"
 	"srr/internal/journal"
 	"srr/internal/node"
 	"srr/internal/service"
@@ -115,7 +114,7 @@ func movesState(c config.Change) bool {
 func (d *Daemon) detach(ctx context.Context, c api.Command, check func(config.Plan) error) (api.Reply, error) {
 	d.reloading.Lock()
 	defer d.reloading.Unlock()
-	next, err := config.Load(ctx, d.opt.Config, atStart)
+	next, err := config.Load(ctx, d.opt.Config, atStart(d.opt.Platform))
 	if err == nil {
 		err = pki.CanSign(next, d.pki.Store())
 	}
@@ -136,7 +135,7 @@ func (d *Daemon) detach(ctx context.Context, c api.Command, check func(config.Pl
 
 // command passes an operator's command to the core. It runs in the loop.
 func (d *Daemon) command(c api.Command) (string, error) {
-	text, err := d.core.Command(subsystem.Now(), status.CoreCommand(c))
+	text, err := d.core.Command(d.host.Now(), status.CoreCommand(c))
 	if err == nil {
 		d.exit.detach = d.exit.detach || c.Verb == api.Detach
 		d.exit.shutdown = d.exit.shutdown || c.Verb == api.Shutdown
@@ -148,7 +147,7 @@ func (d *Daemon) command(c api.Command) (string, error) {
 func (b *apiBackend) Explain(ctx context.Context, u service.Unit) (api.Explain, error) {
 	var e node.Explanation
 	var ok bool
-	if err := b.d.inLoop(ctx, func() { e, ok = b.d.core.Explain(subsystem.Now(), u) }); err != nil {
+	if err := b.d.inLoop(ctx, func() { e, ok = b.d.core.Explain(b.d.host.Now(), u) }); err != nil {
 		return api.Explain{}, err
 	}
 	if !ok {

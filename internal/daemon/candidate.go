@@ -8,16 +8,22 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/daemon/services"
+	"srr/internal/platform"
 )
 
 // This file is the path of every candidate configuration. A reload, the editor, a switch-over, a detach, a what-if query
 // and the shared cluster each load one from a config.Source, and then preview it, or adopt it under a policy.
 
-// The sources that validate the files against this host.
-var (
-	atStart  = config.Source{Prober: services.Prober{}, AtStart: true}
-	atReload = config.Source{Prober: services.Prober{}}
-)
+// atStart and atReload are the sources that validate the files against a host.
+func atStart(p *platform.Platform) config.Source {
+	return config.Source{Prober: services.Prober{Host: p}, AtStart: true}
+}
+
+func atReload(p *platform.Platform) config.Source {
+	return config.Source{Prober: services.Prober{Host: p}}
+}
+
+func (d *Daemon) prober() config.Prober { return services.Prober{Host: d.opt.Platform} }
 
 // policy says how a candidate comes into force. Under each, the changes that are possible now are applied.
 type policy int

@@ -13,13 +13,15 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/platform"
+	"srr/internal/platform/platformtest"
+	"srr/internal/routing/address"
+
 	"golang.org/x/sys/unix"
 
 	"srr/internal/api"
-	"srr/internal/base/cgroup/cgrouptest"
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
-	"srr/internal/daemon/subsystem"
 	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/routing/address/addresstest"
@@ -52,9 +54,12 @@ func newReloadable(t *testing.T, services string) *reloadable {
 	d.put("slow.mk", "X := $(shell cat "+filepath.Join(dir, "fifo")+")\n%:\n")
 	d.put("srr.yaml", main1+services)
 	d.kernel = &addresstest.Kernel{}
+	p := platform.Linux()
+	p.OpenAddresses = func() (address.Kernel, error) { return d.kernel, nil }
+	p.Systemd = platformtest.WithoutSystemd(t.TempDir())
 	d.Daemon, err = New(t.Context(), Options{
 		Config: filepath.Join(dir, "srr.yaml"), Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
-		Platform: &Platform{Kernel: d.kernel, Groups: cgrouptest.Plain(t)},
+		Platform: p,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -252,11 +257,11 @@ func TestPendingIsNotPassedBy(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, verb := range []node.Verb{node.Deactivate, node.Activate} {
-		if _, err := d.core.Command(subsystem.Now(), node.Command{Verb: verb, Subject: "web"}); err != nil {
+		if _, err := d.core.Command(d.host.Now(), node.Command{Verb: verb, Subject: "web"}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	now := subsystem.Now()
+	now := d.host.Now()
 	for range 100 { // all its primitives succeed at once
 		now.Boot += 100e6
 		o := d.core.Output()

@@ -2,9 +2,7 @@ package daemon_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"log/slog"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -16,26 +14,27 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/client"
-	"srr/internal/base/cgroup/cgrouptest"
 	"srr/internal/config"
 	"srr/internal/daemon"
-	"srr/internal/daemon/network"
-	"srr/internal/daemon/subsystem"
-	"srr/internal/fencing/enforcer"
-	"srr/internal/fencing/watchdog"
-	"srr/internal/lease"
+	"srr/internal/daemon/daemontest"
 	"srr/internal/pki/pkitest"
-	"srr/internal/routing"
-	"srr/internal/routing/address/addresstest"
-	"srr/internal/transport/porttest"
+	"srr/internal/platform/platformtest"
 	"srr/lab/statuscheck"
 )
 
-// This file has the in-process cluster: real daemons with real votes, peers, certificates and state files on
-// loopback. Only the kernel, the control groups and the enforcer are replaced, so it needs no root.
+// This file writes the configurations of a virtual cluster with connected routes, and follows its addresses.
+
+const (
+	peerPort = config.PeersPort
+	votePort = config.VotesPort
+)
+
+// strictSubnet has the addresses of the strict services of these tests.
+var strictSubnet = netip.MustParsePrefix("198.51.100.0/24")
 
 // cluster is a set of daemons.
 type cluster struct {
+	*daemontest.Cluster
 	t         testing.TB
 	pki       *pkitest.PKI
 	members   []*member
@@ -44,47 +43,97 @@ type cluster struct {
 	witnesses map[string]netip.AddrPort // the witness hosts in quorum.voters
 	lease     time.Duration
 	shared    bool // the members have opted in
-	ospf      bool // the medium is an ospfd that does not run
 
-	mu        sync.Mutex
-	forbidden netip.Addr                    // must not be announced
-	holders   map[netip.Addr]*member        // of each announced address
-	onSet     func(*member, []routing.Want) // called with mu held when a node sets its addresses
+	mu         sync.Mutex
+	installed  map[*platformtest.Host]*member // the member that each host has started last
+	forbidden  netip.Addr                     // must not be announced
+	holders    map[netip.Addr][]*member       // of each announced address, the latest one last
+	onWithdraw func(*member, netip.Addr)      // called with mu held
 }
 
 // member is one node of a cluster.
 type member struct {
+	*daemontest.Node
 	*client.Client
 	cluster    *cluster
-	name, dir  string
-	pki        string
+	name, pki  string
 	peer, vote netip.AddrPort
 	services   string // the section of its configuration
-	daemon     *daemon.Daemon
-	enforcer   *fakeEnforcer
-	storage    storagePath
-	announcer  *cloud
-	stop       context.CancelFunc
-	ended      chan struct{}
-	err        error // of Run
 }
 
 // newCluster configures n1 to nN, of which the first three vote. It starts none.
 func newCluster(t testing.TB, size int, services string) *cluster {
-	c := &cluster{t: t, pki: pkitest.New(t, "main"), voters: []string{"n1", "n2", "n3"}, lease: 10 * time.Second, holders: map[netip.Addr]*member{}}
-	root, err := os.MkdirTemp("", "srr") // short, for the sockets
-	if err != nil {
-		t.Fatal(err)
+	virtual := daemontest.New(t)
+	c := &cluster{
+		Cluster:   virtual,
+		t:         virtual.T,
+		pki:       pkitest.New(virtual.T, "main"),
+		voters:    []string{"n1", "n2", "n3"},
+		lease:     10 * time.Second,
+		installed: map[*platformtest.Host]*member{},
+		holders:   map[netip.Addr][]*member{},
 	}
-	t.Cleanup(func() { os.RemoveAll(root) })
+	c.World.Observe(c.observe)
 	for i := range size {
-		m := &member{cluster: c, name: fmt.Sprint("n", i+1), services: services}
-		own := netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 1)})
-		m.dir, m.peer, m.vote = filepath.Join(root, m.name), porttest.ReserveAt(t, own), porttest.ReserveAt(t, own)
+		m := c.newHost(fmt.Sprint("n", i+1), byte(i+1))
+		m.services = services
 		m.pki = c.pki.Node(m.name, config.Peer{Address: m.peer}.RouterID())
 		c.members = append(c.members, m)
 	}
 	return c
+}
+
+// newHost returns an empty host at 192.0.2.N.
+func (c *cluster) newHost(name string, n byte) *member {
+	return c.newMember(c.AddNode(name, c.LAN, n), c.LAN.Address(n))
+}
+
+// reinstalled returns an empty installation with the same name and addresses.
+func (m *member) reinstalled() *member { return m.cluster.newMember(m.Reinstalled(), m.peer.Addr()) }
+
+func (c *cluster) newMember(n *daemontest.Node, at netip.Addr) *member {
+	return &member{
+		Node:    n,
+		Client:  n.API,
+		cluster: c,
+		name:    n.Host.Name,
+		pki:     filepath.Join(n.Dir, "pki"),
+		peer:    netip.AddrPortFrom(at, peerPort),
+		vote:    netip.AddrPortFrom(at, votePort),
+	}
+}
+
+// observe follows the addresses, and checks the safety of strict services.
+func (c *cluster) observe(e platformtest.Event) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	m := c.installed[e.Host]
+	switch e.Kind {
+	case platformtest.Withdrawn:
+		c.holders[e.Addr] = slices.DeleteFunc(c.holders[e.Addr], func(holder *member) bool { return holder.Host == e.Host })
+		if c.onWithdraw != nil && e.Detail != "power cut" {
+			c.onWithdraw(m, e.Addr)
+		}
+	case platformtest.Announced:
+		isStrict := strictSubnet.Contains(e.Addr)
+		if e.Addr == c.forbidden {
+			c.t.Errorf("%s announces %s, want no node to", m.name, e.Addr)
+		}
+		if isStrict && len(c.holders[e.Addr]) > 0 {
+			c.t.Errorf("%s and %s announce %s, want one node", m.name, c.holders[e.Addr][0].name, e.Addr)
+		}
+		if isStrict && !e.Guarded {
+			c.t.Errorf("%s announces %s, want its enforcer to be armed first", m.name, e.Addr)
+		}
+		c.holders[e.Addr] = append(c.holders[e.Addr], m)
+	}
+}
+
+// observeWithdrawals calls f, with mu held, whenever a running host withdraws an address. F may be nil.
+func (c *cluster) observeWithdrawals(f func(*member, netip.Addr)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.onWithdraw = f
 }
 
 func (c *cluster) start() {
@@ -121,11 +170,14 @@ func (c *cluster) awaitCheck(what string, check func(context.Context) error) {
 	}
 }
 
-// holder returns the node that announces an address; nil if none does.
+// holder returns the node that has announced an address last; nil if none does.
 func (c *cluster) holder(a netip.Addr) *member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.holders[a]
+	if all := c.holders[a]; len(all) > 0 {
+		return all[len(all)-1]
+	}
+	return nil
 }
 
 // forbid fails the test if an address is announced from now on.
@@ -160,23 +212,18 @@ func (m *member) writeConfig() {
 	if voters != nil {
 		quorum = "quorum: {lease: " + m.cluster.lease.String() + ", voters: {" + strings.Join(voters, ", ") + "}}"
 	}
-	medium := "}"
-	if m.cluster.ospf {
-		medium = fmt.Sprintf(", router-id: %s}\nmedium: {api-filter: none, ospf-api: %q}", m.peer.Addr(), porttest.Reserve(m.cluster.t))
-	}
 	text := fmt.Sprintf(`cluster: main
-node: {name: %[1]s%[7]s
+node: {name: %[1]s}
 peers: {%[2]s}
 %[3]s
-join: {when-cut-off: start}
-routing: {frr: {protocol: bgp, vty: %[4]s/frr}}
+routing: {mode: connected}
 paths: {run: %[4]s/run, state: %[4]s/state, pki: %[5]s}
 services:
-%[6]s`, m.name, strings.Join(peers, ", "), quorum, m.dir, m.pki, m.services, medium)
+%[6]s`, m.name, strings.Join(peers, ", "), quorum, m.Dir, m.pki, m.services)
 	if m.cluster.shared {
 		text = "shared: true\n" + text
 	}
-	if err := errors.Join(os.MkdirAll(m.dir, 0o700), os.WriteFile(filepath.Join(m.dir, "srr.yaml"), []byte(text), 0o600)); err != nil {
+	if err := os.WriteFile(m.ConfigPath(), []byte(text), 0o600); err != nil {
 		m.cluster.t.Fatal(err)
 	}
 }
@@ -186,39 +233,15 @@ func (m *member) start() {
 	m.startAsConfigured()
 }
 
-// startAsConfigured starts the daemon with the file that it has.
+// startAsConfigured starts the server or witness with the file that it has.
 func (m *member) startAsConfigured() {
-	t := m.cluster.t
-	m.enforcer = &fakeEnforcer{}
-	d, err := daemon.New(t.Context(), daemon.Options{
-		Config: filepath.Join(m.dir, "srr.yaml"), Software: "test", Log: slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", m.name),
-		Platform:   &daemon.Platform{Kernel: &addresstest.Kernel{}, Groups: cgrouptest.Plain(t), Enforcer: m.enforcer, Storage: m.startStorageWorker},
-		Extensions: []func(subsystem.Host, *network.Network) subsystem.Subsystem{m.newCloud},
-	})
-	if err != nil {
-		t.Fatal(err)
+	c := m.cluster
+	c.mu.Lock()
+	c.installed[m.Host] = m
+	c.mu.Unlock()
+	if err := m.Start(); err != nil {
+		c.t.Fatal(err)
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	ended := make(chan struct{})
-	m.daemon, m.stop, m.ended, m.Client = d, stop, ended, client.New(filepath.Join(m.dir, "run", "srrd.sock"))
-	go func() {
-		defer close(ended)
-		m.err = d.Run(ctx)
-	}()
-	t.Cleanup(func() {
-		stop()
-		<-ended
-	})
-}
-
-// wait returns the result of Run.
-func (m *member) wait() error {
-	select {
-	case <-m.ended:
-	case <-time.After(time.Minute):
-		m.cluster.t.Fatalf("%s has not exited", m.name)
-	}
-	return m.err
 }
 
 // await waits until the node's snapshot satisfies a condition.
@@ -230,61 +253,3 @@ func (m *member) await(what string, ok func(*api.Snapshot) bool) {
 		return err == nil && ok(&s)
 	})
 }
-
-// fakeEnforcer acknowledges every list, and kills nothing.
-type fakeEnforcer struct {
-	mu        sync.Mutex
-	deadlines map[string]lease.Deadlines
-	units     []enforcer.Unit
-
-	watchdog      watchdog.Settings
-	watchdogFault string
-	starved       bool // the watchdog is not fed
-}
-
-func (e *fakeEnforcer) Set(units []enforcer.Unit) <-chan error {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.deadlines, e.units = map[string]lease.Deadlines{}, units
-	for _, u := range units {
-		e.deadlines[u.Name] = u.At
-	}
-	acknowledged := make(chan error, 1)
-	acknowledged <- nil
-	return acknowledged
-}
-
-func (e *fakeEnforcer) Renew(unit string, at lease.Deadlines) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.deadlines[unit] = at
-}
-
-func (e *fakeEnforcer) Deadlines(unit string) lease.Deadlines {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.deadlines[unit]
-}
-
-func (e *fakeEnforcer) enforces(a netip.Addr) bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return slices.ContainsFunc(e.units, func(u enforcer.Unit) bool { return slices.Contains(u.Addresses, a) && u.At.Kill != 0 })
-}
-
-func (e *fakeEnforcer) SetWatchdog(s watchdog.Settings) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.watchdog = s
-}
-
-func (e *fakeEnforcer) Watchdog() watchdog.Status {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	armed := len(e.units) > 0 && e.watchdogFault == ""
-	return watchdog.Status{Settings: e.watchdog, Armed: armed, Feeding: armed && !e.starved, Fault: e.watchdogFault}
-}
-
-func (*fakeEnforcer) ExpectRestart() {}
-
-func (*fakeEnforcer) Close() error { return nil }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"srr/internal/daemon/daemontest"
+
 	"srr/internal/api"
 )
 
@@ -18,50 +20,51 @@ func nodesUp(s *api.Snapshot) (count int) {
 
 // TestClusterReloadsPeers: a fourth node is added and removed, and the service stays where it is.
 func TestClusterReloadsPeers(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, 4, webService)
-	all := c.members
-	three, n4 := all[:3], all[3]
-	c.members = three
-	c.start()
-	c.awaitSettled("web")
-	holder := c.awaitHolder(webAddr, three...)
-	reload := func(members ...*member) {
-		for _, m := range members {
-			m.writeConfig()
-			if err := m.daemon.Reload(t.Context()); err != nil {
-				t.Fatal(err)
+	daemontest.Run(t, func(t *testing.T) {
+		c := newCluster(t, 4, webService)
+		all := c.members
+		three, n4 := all[:3], all[3]
+		c.members = three
+		c.start()
+		c.awaitSettled("web")
+		holder := c.awaitHolder(webAddr, three...)
+		reload := func(members ...*member) {
+			for _, m := range members {
+				m.writeConfig()
+				if err := m.Daemon().Reload(t.Context()); err != nil {
+					t.Fatal(err)
+				}
 			}
 		}
-	}
-	await := func(members []*member, what string, ok func(*api.Snapshot) bool) {
-		for _, m := range members {
-			m.await(what, func(s *api.Snapshot) bool {
-				if c.holder(webAddr) != holder || m == holder && s.Gate.State != api.GateOpen {
-					t.Fatalf("before %s: the service has moved, or the gate has closed", what)
-				}
-				return ok(s)
-			})
+		await := func(members []*member, what string, ok func(*api.Snapshot) bool) {
+			for _, m := range members {
+				m.await(what, func(s *api.Snapshot) bool {
+					if c.holder(webAddr) != holder || m == holder && s.Gate.State != api.GateOpen {
+						t.Fatalf("before %s: the service has moved, or the gate has closed", what)
+					}
+					return ok(s)
+				})
+			}
 		}
-	}
 
-	c.members = all
-	reload(three[0])
-	await(three, "the alarm about the lists", func(s *api.Snapshot) bool { return hasAlarm(s, "different list of peers") })
-	n4.start()
-	await(three[1:], "the alarm about n4", func(s *api.Snapshot) bool { return hasAlarm(s, "is not listed") })
-	reload(three[1:]...)
-	await(all, "four nodes", func(s *api.Snapshot) bool { return nodesUp(s) == 4 && !hasAlarm(s, "peers") })
+		c.members = all
+		reload(three[0])
+		await(three, "the alarm about the lists", func(s *api.Snapshot) bool { return hasAlarm(s, "different list of peers") })
+		n4.start()
+		await(three[1:], "the alarm about n4", func(s *api.Snapshot) bool { return hasAlarm(s, "is not listed") })
+		reload(three[1:]...)
+		await(all, "four nodes", func(s *api.Snapshot) bool { return nodesUp(s) == 4 && !hasAlarm(s, "peers") })
 
-	c.members = three
-	reload(three...)
-	await(three, "the alarm about the removed node", func(s *api.Snapshot) bool { return nodesUp(s) == 4 && hasAlarm(s, "n4 was removed") })
-	n4.stop()
-	if err := n4.wait(); err != nil {
-		t.Error(err)
-	}
-	await(three, "three nodes", func(s *api.Snapshot) bool {
-		expected := slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return n.Name == "n4" && n.Expected != "" })
-		return nodesUp(s) == 3 && !expected && !hasAlarm(s, "peers")
+		c.members = three
+		reload(three...)
+		await(three, "the alarm about the removed node", func(s *api.Snapshot) bool { return nodesUp(s) == 4 && hasAlarm(s, "n4 was removed") })
+		n4.Signal()
+		if err := n4.Wait(); err != nil {
+			t.Error(err)
+		}
+		await(three, "three nodes", func(s *api.Snapshot) bool {
+			expected := slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return n.Name == "n4" && n.Expected != "" })
+			return nodesUp(s) == 3 && !expected && !hasAlarm(s, "peers")
+		})
 	})
 }

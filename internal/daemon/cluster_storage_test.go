@@ -1,57 +1,28 @@
 package daemon_test
 
 import (
-	"cmp"
-	"context"
 	"errors"
-	"log/slog"
+	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
+	"srr/internal/daemon/daemontest"
+	"srr/internal/platform/platformtest"
+
 	"srr/internal/api"
-	"srr/internal/config"
 	"srr/internal/daemon"
 	"srr/internal/lease"
 	"srr/internal/lease/storagewitness"
-	"srr/internal/routing"
-	"srr/internal/transport/porttest"
-	"srr/internal/witness"
 )
-
-// storagePath is a member's path to the storage witness, which is a plain file.
-type storagePath struct {
-	other string       // the file that the member reaches instead of the configured one
-	hang  sync.RWMutex // locked: every access hangs
-}
-
-func (p *storagePath) start(ctx context.Context, device string) (storagewitness.Worker, error) {
-	w, err := storagewitness.PlainFiles(ctx, device)
-	return pathWorker{w, p}, err
-}
-
-type pathWorker struct {
-	storagewitness.Worker
-	path *storagePath
-}
-
-func (w pathWorker) Perform(job *storagewitness.Job) (lease.StorageResponse, error) {
-	w.path.hang.RLock()
-	defer w.path.hang.RUnlock()
-	redirected := *job
-	redirected.Device = cmp.Or(w.path.other, job.Device)
-	return w.Worker.Perform(&redirected)
-}
 
 // newStoragePair configures two servers and a storage witness. It starts neither.
 func newStoragePair(t *testing.T) *cluster {
 	c := newCluster(t, 2, webService)
 	c.device = filepath.Join(t.TempDir(), "witness")
-	c.lease = 5 * time.Second
 	return c
 }
 
@@ -78,22 +49,17 @@ func (m *member) awaitStorageFault(text string) {
 
 // forbidInterruption fails the test if the holder gives up the address of web before the result is called.
 func (c *cluster) forbidInterruption(holder *member) (allow func()) {
-	set := func(f func(*member, []routing.Want)) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.onSet = f
-	}
-	set(func(m *member, wants []routing.Want) {
-		if m == holder && len(wants) == 0 {
-			c.t.Errorf("%s has interrupted the service", m.name)
+	c.observeWithdrawals(func(m *member, a netip.Addr) {
+		if m == holder {
+			c.t.Errorf("%s has withdrawn %s, want no interruption", m.name, a)
 		}
 	})
-	return func() { set(nil) }
+	return func() { c.observeWithdrawals(nil) }
 }
 
 func (m *member) stopAndWait() {
-	m.stop()
-	if err := m.wait(); err != nil {
+	m.Signal()
+	if err := m.Wait(); err != nil {
 		m.cluster.t.Fatal(err)
 	}
 }
@@ -110,152 +76,146 @@ func (m *member) changeVoters(c api.VoterChange, want string) {
 // TestStorageWitnessOutlivesEitherServer: the quorum forms on a new file. Each server in turn continues alone, and readmits
 // the other one.
 func TestStorageWitnessOutlivesEitherServer(t *testing.T) {
-	t.Parallel()
-	c := newStoragePair(t)
-	c.start()
-	c.awaitAllVoters()
-	for _, lost := range c.members {
-		c.awaitSettled("web")
-		survivor := c.except(lost)[0]
-		lost.stopAndWait()
-		survivor.await("a quorum of one", func(s *api.Snapshot) bool { return s.Quorum.Reached && s.Quorum.Alone == survivor.name })
-		c.awaitHolder(webAddr, survivor)
-		lost.start()
+	daemontest.Run(t, func(t *testing.T) {
+		c := newStoragePair(t)
+		c.start()
 		c.awaitAllVoters()
-	}
+		for _, lost := range c.members {
+			c.awaitSettled("web")
+			survivor := c.except(lost)[0]
+			lost.stopAndWait()
+			survivor.await("a quorum of one", func(s *api.Snapshot) bool { return s.Quorum.Reached && s.Quorum.Alone == survivor.name })
+			c.awaitHolder(webAddr, survivor)
+			lost.start()
+			c.awaitAllVoters()
+		}
+	})
 }
 
 // TestHungStorageWitness: the service continues, and srrd exits and starts, while every access hangs.
 func TestHungStorageWitness(t *testing.T) {
-	t.Parallel()
-	c := newStoragePair(t)
-	c.start()
-	c.awaitAllVoters()
-	holder := c.awaitHolder(webAddr, c.members...)
-	allow := c.forbidInterruption(holder)
-	for _, m := range c.members {
-		m.storage.hang.Lock()
-	}
-	for _, m := range c.members {
-		m.awaitStorageFault("does not respond")
-	}
-	time.Sleep(c.lease)
-	allow()
-	standby := c.except(holder)[0]
-	standby.stopAndWait()
-	standby.start()
-	standby.await("a quorum", func(s *api.Snapshot) bool { return s.Quorum != nil && s.Quorum.Reached })
-	c.awaitHolder(webAddr, c.members...)
-	for _, m := range c.members {
-		m.storage.hang.Unlock()
-	}
-	c.awaitAllVoters()
+	daemontest.Run(t, func(t *testing.T) {
+		c := newStoragePair(t)
+		c.start()
+		c.awaitAllVoters()
+		holder := c.awaitHolder(webAddr, c.members...)
+		allow := c.forbidInterruption(holder)
+		for _, m := range c.members {
+			m.Host.SetStorage(platformtest.Storage{Fault: platformtest.Fault{Hung: true}})
+		}
+		for _, m := range c.members {
+			m.awaitStorageFault("does not respond")
+		}
+		time.Sleep(c.lease)
+		allow()
+		standby := c.except(holder)[0]
+		standby.stopAndWait()
+		standby.start()
+		standby.await("a quorum", func(s *api.Snapshot) bool { return s.Quorum != nil && s.Quorum.Reached })
+		c.awaitHolder(webAddr, c.members...)
+		for _, m := range c.members {
+			m.Host.SetStorage(platformtest.Storage{})
+		}
+		c.awaitAllVoters()
+	})
 }
 
 // TestWipedStorageWitness: a witness that has vanished is created again only on an operator's command.
 func TestWipedStorageWitness(t *testing.T) {
-	t.Parallel()
-	c := newStoragePair(t)
-	c.start()
-	c.awaitAllVoters()
-	holder := c.awaitHolder(webAddr, c.members...)
-	defer c.forbidInterruption(holder)()
-	if err := os.Remove(c.device); err != nil {
-		t.Fatal(err)
-	}
-	for _, m := range c.members {
-		m.awaitStorageFault("has not been initialised yet")
-	}
-	c.members[1].changeVoters(api.VoterChange{Old: "lun", New: "lun"}, "lun, n1, n2")
-	c.awaitAllVoters()
+	daemontest.Run(t, func(t *testing.T) {
+		c := newStoragePair(t)
+		c.start()
+		c.awaitAllVoters()
+		holder := c.awaitHolder(webAddr, c.members...)
+		defer c.forbidInterruption(holder)()
+		if err := os.Remove(c.device); err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range c.members {
+			m.awaitStorageFault("has not been initialised yet")
+		}
+		c.members[1].changeVoters(api.VoterChange{Old: "lun", New: "lun"}, "lun, n1, n2")
+		c.awaitAllVoters()
+	})
 }
 
 // startWitnessHost adds the witness pi to quorum.voters, and runs it.
 func (c *cluster) startWitnessHost() {
-	t, n1, n2 := c.t, c.members[0], c.members[1]
-	at := porttest.ReserveAt(t, netip.MustParseAddr("127.0.0.9"))
-	c.witnesses = map[string]netip.AddrPort{"pi": at}
-	dir := filepath.Dir(n1.dir)
-	path := filepath.Join(dir, "pi.yaml")
-	text := "cluster: main\nnode: {name: pi}\npaths: {run: " + dir + "/run, state: " + dir + "/state, pki: " + c.pki.Node("pi", 0) + "}\n" +
-		"quorum: {lease: " + c.lease.String() + ", voters: {n1: '" + n1.vote.String() + "', n2: '" + n2.vote.String() + "', pi: '" + at.String() + "'}}\n"
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
+	n1, n2 := c.members[0], c.members[1]
+	pi := c.newHost("pi", 9)
+	c.witnesses = map[string]netip.AddrPort{"pi": pi.vote}
+	text := fmt.Sprintf(`cluster: main
+node: {name: pi}
+paths: {run: %[1]s/run, state: %[1]s/state, pki: %[2]s}
+quorum: {lease: %[3]s, voters: {n1: '%[4]s', n2: '%[5]s', pi: '%[6]s'}}
+`, pi.Dir, c.pki.Node("pi", 0), c.lease, n1.vote, n2.vote, pi.vote)
+	if err := os.WriteFile(pi.ConfigPath(), []byte(text), 0o600); err != nil {
+		c.t.Fatal(err)
 	}
-	loaded, err := config.Load(t.Context(), path, config.Source{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() {
-		ended <- witness.Run(t.Context(), loaded, slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", "pi"))
-	}()
-	t.Cleanup(func() {
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
-	})
+	pi.startAsConfigured()
 }
 
 // TestExchangeStorageWitness: a witness host replaces the storage, and the storage replaces it again, while a strict
 // service runs. No daemon restarts.
 func TestExchangeStorageWitness(t *testing.T) {
-	t.Parallel()
-	c := newStoragePair(t)
-	n1, n2, device := c.members[0], c.members[1], c.device
-	c.start()
-	c.awaitAllVoters()
-	holder := c.awaitHolder(webAddr, c.members...)
-	allow := c.forbidInterruption(holder)
+	daemontest.Run(t, func(t *testing.T) {
+		c := newStoragePair(t)
+		n1, n2, device := c.members[0], c.members[1], c.device
+		c.start()
+		c.awaitAllVoters()
+		holder := c.awaitHolder(webAddr, c.members...)
+		allow := c.forbidInterruption(holder)
 
-	c.device = ""
-	c.startWitnessHost()
-	n1.reloadFile()
-	n2.reloadFile()
-	n1.changeVoters(api.VoterChange{Old: "lun", New: "pi"}, "n1, n2, pi")
-	c.awaitAllVoters()
-	time.Sleep(c.lease)
+		c.device = ""
+		c.startWitnessHost()
+		n1.reloadFile()
+		n2.reloadFile()
+		n1.changeVoters(api.VoterChange{Old: "lun", New: "pi"}, "n1, n2, pi")
+		c.awaitAllVoters()
+		time.Sleep(c.lease)
 
-	back := api.VoterChange{Voters: []string{"n1", "n2", "lun=" + device}}
-	_, err := n2.ChangeVoters(t.Context(), back)
-	if r, is := errors.AsType[*api.Refusal](err); !is || !strings.Contains(r.Advice, "lun: {device: "+device+"} as quorum.voters; run srrctl reload-config on both") {
-		t.Fatalf("a device that is in no file: %v", err)
-	}
-	c.device, c.witnesses = device, nil
-	n1.reloadFile()
-	n2.reloadFile()
-	n2.changeVoters(back, "lun, n1, n2")
-	c.awaitAllVoters()
-	time.Sleep(c.lease)
+		back := api.VoterChange{Voters: []string{"n1", "n2", "lun=" + device}}
+		_, err := n2.ChangeVoters(t.Context(), back)
+		if r, is := errors.AsType[*api.Refusal](err); !is || !strings.Contains(r.Advice, "lun: {device: "+device+"} as quorum.voters; run srrctl reload-config on both") {
+			t.Fatalf("a device that is in no file: %v", err)
+		}
+		c.device, c.witnesses = device, nil
+		n1.reloadFile()
+		n2.reloadFile()
+		n2.changeVoters(back, "lun, n1, n2")
+		c.awaitAllVoters()
+		time.Sleep(c.lease)
 
-	allow()
-	holder.stopAndWait()
-	c.awaitHolder(webAddr, c.except(holder)...)
+		allow()
+		holder.stopAndWait()
+		c.awaitHolder(webAddr, c.except(holder)...)
+	})
 }
 
 // TestDifferentStorageIsRefused: the same path leads to two copies of one witness, as with a cloned disk.
 func TestDifferentStorageIsRefused(t *testing.T) {
-	t.Parallel()
-	c := newStoragePair(t)
-	create := lease.StorageRequest{Device: c.device, Create: true}
-	pool := storagewitness.NewPool(storagewitness.PlainFiles)
-	defer pool.Close()
-	if resp := pool.Perform(t.Context(), storagewitness.Cluster{Name: "main"}, create); resp.Fault != "" {
-		t.Fatal(resp.Fault)
-	}
-	clone := filepath.Join(t.TempDir(), "clone")
-	if err := os.CopyFS(clone, os.DirFS(filepath.Dir(c.device))); err != nil {
-		t.Fatal(err)
-	}
-	c.members[1].storage.other = filepath.Join(clone, "witness")
-	c.forbid(webAddr)
-	c.start()
-	for _, m := range c.members {
-		m.await("the reason", func(s *api.Snapshot) bool { return hasAlarm(s, "do not see each other's writes") })
-	}
-	time.Sleep(c.lease)
-	daemon.Eventually(t, "no voter set", func() bool {
-		q, err := c.members[0].Snapshot(t.Context())
-		return err == nil && q.Quorum.Set == 0 && !q.Quorum.Reached
+	daemontest.Run(t, func(t *testing.T) {
+		c := newStoragePair(t)
+		create := lease.StorageRequest{Device: c.device, Create: true}
+		pool := storagewitness.NewPool(storagewitness.PlainFiles)
+		defer pool.Close()
+		if resp := pool.Perform(t.Context(), storagewitness.Cluster{Name: "main"}, create); resp.Fault != "" {
+			t.Fatal(resp.Fault)
+		}
+		clone := filepath.Join(t.TempDir(), "clone")
+		if err := os.CopyFS(clone, os.DirFS(filepath.Dir(c.device))); err != nil {
+			t.Fatal(err)
+		}
+		c.members[1].Host.SetStorage(platformtest.Storage{Redirect: func(string) string { return filepath.Join(clone, "witness") }})
+		c.forbid(webAddr)
+		c.start()
+		for _, m := range c.members {
+			m.await("the reason", func(s *api.Snapshot) bool { return hasAlarm(s, "do not see each other's writes") })
+		}
+		time.Sleep(c.lease)
+		daemon.Eventually(t, "no voter set", func() bool {
+			q, err := c.members[0].Snapshot(t.Context())
+			return err == nil && q.Quorum.Set == 0 && !q.Quorum.Reached
+		})
 	})
 }

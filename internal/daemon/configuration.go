@@ -33,7 +33,7 @@ func (e *WitnessConfig) Error() string { return "node " + e.Config.Name + " is a
 // promptly even on an overloaded host.
 func (d *Daemon) openConfig() error {
 	d.files.stamp = config.Stamp(d.opt.Config)
-	c, err := config.Load(context.Background(), d.opt.Config, atStart)
+	c, err := config.Load(context.Background(), d.opt.Config, atStart(d.opt.Platform))
 	if err != nil {
 		return &ConfigError{Path: d.opt.Config, Err: err}
 	}
@@ -59,7 +59,7 @@ func (d *Daemon) logWarnings() {
 // configAlarms reports the parts that have not passed validation since startup, probable mistakes, and changes
 // in the files that are not in force.
 func (d *Daemon) configAlarms() (alarms []api.Alarm) {
-	if some := stillUnvalidated(d.revalidated(d.config.Load().Unvalidated), d.network.States()); len(some) > 0 {
+	if some := stillUnvalidated(d.revalidated(d.config.Load().Unvalidated), d.network.States(), d.opt.Platform.Interfaces); len(some) > 0 {
 		a := api.Alarm{Text: firstOf(some)}
 		if p := some[0]; p.Missing && d.incomplete()[p.Recheck.Service] {
 			a.Advice = "restore it; until then, " + p.Recheck.Service + " cannot start on this node"
@@ -87,12 +87,12 @@ func (d *Daemon) configAlarms() (alarms []api.Alarm) {
 }
 
 // stillUnvalidated omits the problems whose network interface has appeared since startup.
-func stillUnvalidated(problems config.Problems, states map[netip.Addr]routing.State) config.Problems {
+func stillUnvalidated(problems config.Problems, states map[netip.Addr]routing.State, interfaces subnet.Reader) config.Problems {
 	return slices.DeleteFunc(slices.Clone(problems), func(p config.Problem) bool {
 		if s, ofService := states[p.Awaits]; ofService {
 			return s.Unable == nil
 		}
-		return p.Awaits.IsValid() && subnet.HasAny([]netip.Addr{p.Awaits})
+		return p.Awaits.IsValid() && subnet.HasAny(interfaces, []netip.Addr{p.Awaits})
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 	"srr/internal/daemon/services"
 	"srr/internal/daemon/shared"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/platform"
 )
 
 // TestOpenConfig starts with a real Makefile on which make hangs: the daemon starts, with an alarm until it has been
@@ -32,7 +33,7 @@ func TestOpenConfig(t *testing.T) {
 	main := fmt.Sprintf("cluster: shop\nnode: {name: n1, router-id: 10.0.0.1}\nmedium: {}\nservices:\n  web:\n    addresses: [10.1.0.1]\n    make: %s\n", makefile)
 	path := put("srr.yaml", main)
 	var log strings.Builder
-	d := &Daemon{opt: Options{Config: path}, log: slog.New(slog.NewTextHandler(&log, nil))}
+	d := &Daemon{opt: Options{Config: path, Platform: platform.Linux()}, log: slog.New(slog.NewTextHandler(&log, nil))}
 	d.network, d.shared = &network.Network{}, &shared.Shared{}
 	if err := d.openConfig(); err != nil {
 		t.Fatal(err)
@@ -45,7 +46,7 @@ func TestOpenConfig(t *testing.T) {
 		t.Errorf("alarms %+v", alarms)
 	}
 	put("Makefile", "%:\n")
-	next, err := config.Load(t.Context(), path, config.Source{Prober: services.Prober{}}) // as a reload does
+	next, err := config.Load(t.Context(), path, config.Source{Prober: services.Prober{Host: platform.Linux()}}) // as a reload does
 	if err != nil {
 		t.Fatal(err)
 	}

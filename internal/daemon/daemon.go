@@ -6,13 +6,12 @@ import (
 	"context"
 	"log/slog"
 	"net"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
-	"srr/internal/base/cgroup"
+	"srr/internal/base/longlock"
 	"srr/internal/daemon/fencing"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/notices"
@@ -24,10 +23,9 @@ import (
 	"srr/internal/daemon/subsystem"
 	"srr/internal/doctor/hostcheck"
 	"srr/internal/journal"
-	"srr/internal/lease/storagewitness"
 	"srr/internal/node"
 	"srr/internal/node/apply"
-	"srr/internal/routing/address"
+	"srr/internal/platform"
 	"srr/internal/status/alarm/tracking"
 	"srr/internal/status/availability"
 )
@@ -36,24 +34,14 @@ import (
 type Options struct {
 	Config      string // path of the main configuration file
 	Software    string // version
+	Platform    *platform.Platform
 	Log         *slog.Logger
 	HelperFlags []string // make a subprocess log like Log
 	// Inspect gathers the facts of the platform check. InspectKernel gathers those that the start waits for. If they are
 	// nil, there is no check.
 	Inspect, InspectKernel hostcheck.Inspector
-	// Platform replaces the host; nil: the real one.
-	Platform *Platform
 	// Extensions construct further subsystems.
 	Extensions []func(subsystem.Host, *network.Network) subsystem.Subsystem
-}
-
-// Platform replaces the parts of the host that need root, so that several daemons can run in one process. Such a
-// daemon does not talk to logind, and the kernel does not kill it when its loop hangs.
-type Platform struct {
-	Kernel   address.Kernel
-	Groups   *cgroup.Root
-	Enforcer quorum.Enforcer
-	Storage  storagewitness.Starter // of a storage witness, such as storagewitness.PlainFiles
 }
 
 // Daemon is one srrd. Its loop owns the core; other goroutines send events and requests to it.
@@ -67,7 +55,7 @@ type Daemon struct {
 	config   atomic.Pointer[subsystem.Config]
 	snapshot atomic.Pointer[api.Snapshot]
 	// reloading is held from reading or validating a configuration until it is in force.
-	reloading sync.Mutex
+	reloading longlock.Mutex
 
 	// The loop owns these.
 	core         *node.Node
@@ -128,7 +116,7 @@ func (l loopView) Snapshot() *api.Snapshot   { return l.d.snapshot.Load() }
 func (l loopView) Send(in node.Input)        { l.d.send(in) }
 func (l loopView) Core() *node.Node          { return l.d.core }
 func (l loopView) Record(e journal.Event)    { l.d.record(e) }
-func (l loopView) Changed()                  { l.d.view.schedule(bootTime()) }
+func (l loopView) Changed()                  { l.d.view.schedule(l.d.host.SinceBoot()) }
 func (l loopView) AlarmsChanged()            { l.d.syncAlarms() }
 func (l loopView) Publish()                  { l.d.publish() }
 

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/daemon/subsystem"
 	"srr/internal/node"
 	"srr/internal/service"
 )
@@ -14,7 +13,7 @@ import (
 func TestRemoveRightAfterDeactivate(t *testing.T) {
 	d := newReloadable(t, "  a: {addresses: [10.1.0.2]}\n  web: {addresses: [10.1.0.1], exec: /bin/true}\n")
 	d.active("web")
-	if _, err := d.core.Command(subsystem.Now(), node.Command{Verb: node.Deactivate, Subject: "web"}); err != nil || d.host.Inactive("web") {
+	if _, err := d.core.Command(d.host.Now(), node.Command{Verb: node.Deactivate, Subject: "web"}); err != nil || d.host.Inactive("web") {
 		t.Fatalf("the deactivation is not in progress: %v", err)
 	}
 	call := d.core.Output().Calls["web"]

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -38,9 +37,8 @@ func (d *Daemon) abortOnDeadlock(ctx context.Context) (w *deadlockDetector, stop
 	w = &deadlockDetector{}
 	w.reset(d.core.DeadlockLimit())
 	go func() {
-		if d.opt.Platform == nil && w.wait(ctx) {
-			debug.SetTraceback("all")
-			panic("srrd's main loop is blocked, and its addresses have expired")
+		if w.wait(ctx) {
+			d.host.Abort("srrd's main loop is blocked, and its addresses have expired")
 		}
 	}()
 	return w, stop

@@ -11,7 +11,6 @@ import (
 	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/console/backend"
-	"srr/internal/daemon/services"
 )
 
 // editor edits the files of services for the console.
@@ -45,7 +44,7 @@ func (c *editor) Check(ctx context.Context, name, text string) (api.Draft, error
 
 // plan returns the changes that the text would cause, or refuses it.
 func (c *editor) plan(ctx context.Context, name, text string) (config.Plan, error) {
-	next, err := c.edit(name, text).Load(ctx, services.Prober{})
+	next, err := c.edit(name, text).Load(ctx, c.d.prober())
 	if ctx.Err() != nil {
 		return config.Plan{}, fmt.Errorf("validate the configuration; nothing was changed: %w", ctx.Err())
 	}

@@ -52,7 +52,7 @@ func (d *Daemon) checkEdits(ctx context.Context, w *editWatch) {
 			live, blocked := config.Diff(d.lastRead(), next, d.running())
 			d.files.edits.changes = len(live) + len(blocked)
 		}
-		d.view.schedule(bootTime())
+		d.view.schedule(d.host.SinceBoot())
 	})
 }
 

@@ -17,18 +17,13 @@ func (d *Daemon) Shared() *shared.Shared { return d.shared }
 var Eventually = eventually
 
 // Patience is how the tests poll, with a limit that only a defect reaches.
-var Patience = poll.Policy{Timeout: 90 * time.Second, Interval: 20 * time.Millisecond}
+var Patience = poll.Policy{Timeout: 90 * time.Second, Interval: 100 * time.Millisecond}
 
 func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	if err := Patience.WaitTrue(context.Background(), what, ok); err != nil {
 		t.Fatal(err)
 	}
-}
-
-// BlockLoop stalls the loop for the given time.
-func (d *Daemon) BlockLoop(ctx context.Context, length time.Duration) error {
-	return d.inLoop(ctx, func() { time.Sleep(length) })
 }
 
 // Config returns the configuration in force.

@@ -2,13 +2,13 @@ package daemon_test
 
 import (
 	"context"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
+
+	"srr/internal/daemon/daemontest"
 
 	"srr/internal/api"
 	"srr/internal/daemon"
@@ -19,19 +19,23 @@ import (
 )
 
 // cloud is an announcer with its own alarm and doctor finding, written outside package daemon. It assigns
-// addresses to a node in the cluster's table, as the API of a cloud provider would.
+// addresses to a node, as the API of a cloud provider would.
 type cloud struct {
 	subsystem.Base
-	host   subsystem.Host
-	member *member
-	raised subsystem.AlarmSet
-	outage atomic.Bool
+	host     subsystem.Host
+	raised   subsystem.AlarmSet
+	outage   atomic.Bool
+	assigned atomic.Bool // the provider sends an address to this node
 }
 
-func (m *member) newCloud(host subsystem.Host, n *network.Network) subsystem.Subsystem {
-	c := &cloud{host: host, member: m}
-	n.AddAnnouncer(func(next routing.Announcer) routing.Announcer { return cloudAnnouncer{next, m} })
-	m.announcer = c
+// addCloud gives the member's next srrd the extension.
+func (m *member) addCloud() *cloud {
+	c := &cloud{}
+	m.Extensions = append(m.Extensions, func(host subsystem.Host, n *network.Network) subsystem.Subsystem {
+		c.host = host
+		n.AddAnnouncer(func(next routing.Announcer) routing.Announcer { return cloudAnnouncer{Announcer: next, cloud: c} })
+		return c
+	})
 	return c
 }
 
@@ -54,80 +58,60 @@ func (c *cloud) Diagnose(_ context.Context, r *subsystem.Report) error {
 // cloudAnnouncer takes all addresses, and leaves nothing to the rest of the chain.
 type cloudAnnouncer struct {
 	routing.Announcer
-	member *member
+	cloud *cloud
 }
 
-// strictSubnet has the addresses of the strict services of these tests.
-var strictSubnet = netip.MustParsePrefix("198.51.100.0/24")
-
-// Set also checks the safety of strict services.
 func (a cloudAnnouncer) Set(wants []routing.Want) map[netip.Addr]routing.State {
-	m, c := a.member, a.member.cluster
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	maps.DeleteFunc(c.holders, func(_ netip.Addr, holder *member) bool { return holder == m })
-	if c.onSet != nil {
-		c.onSet(m, wants)
-	}
 	states := map[netip.Addr]routing.State{}
 	for _, w := range wants {
-		states[w.Addr] = (routing.State{Owned: !w.Prepare, Announced: w.Announce})
-		if !w.Announce {
-			continue
-		}
-		if w.Addr == c.forbidden {
-			c.t.Errorf("%s announces %s", m.name, w.Addr)
-		}
-		if !strictSubnet.Contains(w.Addr) {
-			c.holders[w.Addr] = m
-			continue
-		}
-		if other := c.holders[w.Addr]; other != nil {
-			c.t.Errorf("split brain: %s and %s announce %s", m.name, other.name, w.Addr)
-		}
-		if !m.enforcer.enforces(w.Addr) {
-			c.t.Errorf("%s announces %s, and its enforcer is not armed", m.name, w.Addr)
-		}
-		c.holders[w.Addr] = m
+		states[w.Addr] = routing.State{Owned: !w.Prepare, Announced: w.Announce}
 	}
+	a.cloud.assigned.Store(slices.ContainsFunc(wants, func(w routing.Want) bool { return w.Announce }))
 	return states
 }
 
-func (a cloudAnnouncer) Close(leave time.Duration) error {
-	a.Set(nil)
-	return a.Announcer.Close(leave)
-}
-
 func TestExtension(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, 3, webService)
-	c.start()
-	c.awaitSettled("web")
-	m := c.awaitHolder(webAddr, c.members...)
-	for _, outage := range []bool{true, false} {
-		m.announcer.outage.Store(outage)
-		m.await("the state of the alarm", func(s *api.Snapshot) bool { return hasAlarm(s, outageText) == outage })
-		checks, err := m.Doctor(t.Context())
-		if found := slices.ContainsFunc(checks, func(c api.Check) bool { return c.Name == "cloud" && c.Result == api.CheckBad }); err != nil || found != outage {
-			t.Errorf("outage %t: doctor finds %+v, %v", outage, checks, err)
+	daemontest.Run(t, func(t *testing.T) {
+		c := newCluster(t, 3, webService)
+		var clouds []*cloud
+		for _, m := range c.members {
+			clouds = append(clouds, m.addCloud())
 		}
-	}
-	m.awaitJournal("alarm cloud", "alarm cloud is over")
+		c.forbid(webAddr) // in the kernel
+		c.start()
+		c.awaitSettled("web")
+		holder := slices.IndexFunc(clouds, func(provider *cloud) bool { return provider.assigned.Load() })
+		if holder < 0 {
+			t.Fatal("no cloud has the address, want one")
+		}
+		m := c.members[holder]
+		for _, outage := range []bool{true, false} {
+			clouds[holder].outage.Store(outage)
+			m.await("the state of the alarm", func(s *api.Snapshot) bool { return hasAlarm(s, outageText) == outage })
+			checks, err := m.Doctor(t.Context())
+			if found := slices.ContainsFunc(checks, func(c api.Check) bool { return c.Name == "cloud" && c.Result == api.CheckBad }); err != nil || found != outage {
+				t.Errorf("outage %t: doctor finds %+v, %v", outage, checks, err)
+			}
+		}
+		m.awaitJournal("alarm cloud", "alarm cloud is over")
+	})
 }
 
 // TestBriefAlarmIsLogged: an alarm that begins and ends between two snapshots is in the journal.
 func TestBriefAlarmIsLogged(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, 3, webService)
-	m := c.members[0]
-	m.start()
-	var want []string
-	for range 3 {
-		m.announcer.host.Raise(&m.announcer.raised, "cloud", api.Alarm{Text: outageText})
-		m.announcer.host.Raise(&m.announcer.raised, "cloud", api.Alarm{})
-		want = append(want, "alarm cloud", "alarm cloud is over")
-	}
-	m.awaitJournal(want...)
+	daemontest.Run(t, func(t *testing.T) {
+		c := newCluster(t, 3, webService)
+		m := c.members[0]
+		provider := m.addCloud()
+		m.start()
+		var want []string
+		for range 3 {
+			provider.host.Raise(&provider.raised, "cloud", api.Alarm{Text: outageText})
+			provider.host.Raise(&provider.raised, "cloud", api.Alarm{})
+			want = append(want, "alarm cloud", "alarm cloud is over")
+		}
+		m.awaitJournal(want...)
+	})
 }
 
 // awaitJournal waits until the journal has exactly these events of the cloud's alarm.

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/routing"
 )
@@ -18,11 +19,11 @@ func TestWarningEndsWhenTheInterfaceComes(t *testing.T) {
 		{Message: "no interface"},
 	}
 	states := map[netip.Addr]routing.State{service: {Unable: errors.New("no interface")}}
-	if got := stillUnvalidated(problems, states); len(got) != 3 || got[1].Message != "stays away" {
+	if got := stillUnvalidated(problems, states, subnet.Host{}); len(got) != 3 || got[1].Message != "stays away" {
 		t.Errorf("before: %v", got)
 	}
 	states[service] = routing.State{}
-	if got := stillUnvalidated(problems, states); len(got) != 2 || got[0].Message != "stays away" {
+	if got := stillUnvalidated(problems, states, subnet.Host{}); len(got) != 2 || got[0].Message != "stays away" {
 		t.Errorf("afterwards: %v", got)
 	}
 }

@@ -6,18 +6,17 @@ import (
 	"log/slog"
 	"time"
 
-	"srr/internal/agent/systemd"
 	"srr/internal/base/clock"
 	"srr/internal/base/sdnotify"
-	"srr/internal/daemon/subsystem"
 	"srr/internal/node"
 )
 
 // exit is how the daemon has been asked to end.
 type exit struct {
-	stopping bool // by a signal
-	shutdown bool // by an operator, or with the host: systemd must not restart srrd
-	detach   bool // services keep running
+	stopping  bool // by a signal
+	shutdown  bool // by an operator, or with the host: systemd must not restart srrd
+	detach    bool // services keep running
+	abandoned bool // see Abandon
 	// detachedAt is when the loop has first seen detach.
 	detachedAt time.Duration
 }
@@ -25,6 +24,9 @@ type exit struct {
 // ErrShutdown is returned by Run after an operator's shutdown, and when the host goes down. The daemon must not be
 // restarted automatically.
 var ErrShutdown = errors.New("shut down by an operator, or with the host")
+
+// detachGrace is how long a detaching daemon waits for the other nodes to hear of that.
+const detachGrace = time.Second
 
 // meterGrace is how long the shutdown waits until the availability figures are on the disk.
 const meterGrace = time.Second
@@ -41,9 +43,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	go d.serveAPI(background)
 	go d.watchEdits(background, editWatch{parsed: d.files.stamp})
 	go d.watchRechecks(background)
-	if d.opt.Platform == nil {
-		go d.awaitHostShutdown(background)
-	}
+	go d.awaitHostShutdown(background)
 	var waits []func()
 	for _, s := range d.subsystems {
 		waits = append(waits, start(background, s.Run, s.grace))
@@ -119,7 +119,7 @@ func (d *Daemon) beginStop() {
 	if d.core.Self().Maintenance() {
 		verb = node.Detach
 	}
-	if _, err := d.core.Command(subsystem.Now(), node.Command{Verb: verb, Author: "signal", Stop: true}); err != nil {
+	if _, err := d.core.Command(d.host.Now(), node.Command{Verb: verb, Author: "signal", Stop: true}); err != nil {
 		d.log.Error("stop", "err", err)
 	}
 	d.exit.detach = verb == node.Detach
@@ -130,17 +130,25 @@ func (d *Daemon) detached() bool {
 	if !d.exit.detach {
 		return false
 	}
-	now := bootTime()
+	now := d.host.SinceBoot()
 	if d.exit.detachedAt == 0 {
 		d.exit.detachedAt = now
 	}
-	return d.core.AllHeard() || now-d.exit.detachedAt > time.Second
+	return d.core.AllHeard() || now-d.exit.detachedAt > detachGrace
+}
+
+// Abandon makes Run return at once. It stops no service and informs no node, as if the process had been killed.
+func (d *Daemon) Abandon() {
+	d.host.Do(func() {
+		d.exit.abandoned = true
+		d.exit.detach = true
+	})
 }
 
 // awaitHostShutdown moves the services before systemd stops the units of this host.
 func (d *Daemon) awaitHostShutdown(ctx context.Context) {
 	for {
-		err := systemd.BeforeShutdown(ctx, func() {
+		err := d.host.BeforeShutdown(ctx, func() {
 			d.log.Info("the host goes down: handing over")
 			d.host.Do(d.hostGoesDown)
 		})

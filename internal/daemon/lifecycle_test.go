@@ -37,7 +37,7 @@ func TestSlowStopHasTime(t *testing.T) {
 	t.Setenv("NOTIFY_SOCKET", path)
 	d := newReloadable(t, "")
 	for _, d.exit.stopping = range []bool{false, true} {
-		d.tick(bootTime())
+		d.tick(d.host.SinceBoot())
 		b := make([]byte, 64)
 		n, err := l.Read(b)
 		if err != nil || strings.Contains(string(b[:n]), "\nEXTEND_TIMEOUT_USEC=") != d.exit.stopping {

@@ -80,7 +80,7 @@ func (d *Daemon) loop(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	done := ctx.Done()
-	lastTick := bootTime()
+	lastTick := d.host.SinceBoot()
 	deadlock, stopDetector := d.abortOnDeadlock(ctx)
 	defer stopDetector()
 	onTick := func() {
@@ -90,7 +90,7 @@ func (d *Daemon) loop(ctx context.Context) error {
 	}
 	// The core must learn of a stall before it decides anything else, because its view is stale.
 	afterStall := func() {
-		if lateness(lastTick, bootTime()) > stallLimit {
+		if lateness(lastTick, d.host.SinceBoot()) > stallLimit {
 			onTick()
 		}
 	}
@@ -104,14 +104,14 @@ func (d *Daemon) loop(ctx context.Context) error {
 		if deferred {
 			wait = 0
 		}
-		timer.Reset(max(wait, rested-bootTime()))
+		timer.Reset(max(wait, rested-d.host.SinceBoot()))
 		select {
 		case in := <-d.inbox:
 			afterStall()
 			events := d.drain(in)
 			d.host.Step(events...)
 			d.network.Observe(events)
-			d.view.observe(events, bootTime())
+			d.view.observe(events, d.host.SinceBoot())
 		case f := <-d.requests:
 			afterStall()
 			f()
@@ -133,7 +133,7 @@ func (d *Daemon) loop(ctx context.Context) error {
 			afterStall()
 		}
 		d.quorum.SetIsolated(d.core.Isolated())
-		began := bootTime()
+		began := d.host.SinceBoot()
 		deferred = began < rested && !d.applier.Due(began)
 		if deferred {
 			continue
@@ -141,7 +141,7 @@ func (d *Daemon) loop(ctx context.Context) error {
 		if exit := d.apply(); exit {
 			return nil
 		}
-		rested = rest(began, bootTime())
+		rested = rest(began, d.host.SinceBoot())
 	}
 }
 
@@ -154,7 +154,7 @@ func rest(began, ended time.Duration) time.Duration {
 
 // untilDeadline is how long the loop may sleep if no event arrives.
 func (d *Daemon) untilDeadline() time.Duration {
-	now := bootTime()
+	now := d.host.SinceBoot()
 	wait := d.core.Deadline() - now
 	if t := d.view.due; t > 0 {
 		wait = min(wait, t-now)
@@ -164,7 +164,7 @@ func (d *Daemon) untilDeadline() time.Duration {
 
 // tick runs once a second, and returns the time.
 func (d *Daemon) tick(last time.Duration) time.Duration {
-	now := bootTime()
+	now := d.host.SinceBoot()
 	if d.exit.stopping { // A database may need longer to stop than TimeoutStopSec=, and after a kill it would stay blocked.
 		sdnotify.Notify("WATCHDOG=1\nEXTEND_TIMEOUT_USEC=30000000")
 	} else {
@@ -208,5 +208,3 @@ func (d *Daemon) checkDisk() {
 		d.host.Step(node.Durable{Err: s.Err})
 	}
 }
-
-func bootTime() time.Duration { return clock.SinceBoot() }

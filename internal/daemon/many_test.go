@@ -8,6 +8,7 @@ import (
 	"srr/internal/config"
 	"srr/internal/daemon/services"
 	"srr/internal/medium"
+	"srr/internal/platform"
 )
 
 // TestTooManyServices: other nodes store a limited number of records per node. More services are accepted, with a
@@ -20,7 +21,7 @@ func TestTooManyServices(t *testing.T) {
 			fmt.Fprintf(&text, "  s%d: {addresses: [10.9.%d.%d]}\n", i, i/256, i%256)
 		}
 		d.put("srr.yaml", main1+text.String())
-		if err := config.Check(t.Context(), d.opt.Config, services.Prober{}, &out); err != nil {
+		if err := config.Check(t.Context(), d.opt.Config, services.Prober{Host: platform.Linux()}, &out); err != nil {
 			t.Fatal(err)
 		}
 		reply, err := d.reload(t.Context(), false)

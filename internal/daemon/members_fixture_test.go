@@ -1,9 +1,7 @@
 package daemon_test
 
 import (
-	"context"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/netip"
 	"os"
@@ -14,7 +12,6 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/cli"
 	"srr/internal/config"
 	"srr/internal/daemon"
 	"srr/internal/identity"
@@ -22,24 +19,7 @@ import (
 	"srr/internal/sharedconfig"
 	"srr/internal/sharedconfig/history"
 	"srr/internal/sharedconfig/setup"
-	"srr/internal/transport/porttest"
-	"srr/internal/witness"
 )
-
-// newHost returns an empty host at 127.0.0.N.
-func (c *cluster) newHost(name string, n byte) *member {
-	at := netip.AddrFrom4([4]byte{127, 0, 0, n})
-	return (&member{cluster: c, name: name, peer: porttest.ReserveAt(c.t, at), vote: porttest.ReserveAt(c.t, at)}).reinstalled()
-}
-
-// reinstalled returns an empty host with the same name and addresses.
-func (m *member) reinstalled() *member {
-	dir, err := os.MkdirTemp(filepath.Dir(m.cluster.members[0].dir), m.name)
-	if err != nil {
-		m.cluster.t.Fatal(err)
-	}
-	return &member{cluster: m.cluster, name: m.name, peer: m.peer, vote: m.vote, dir: dir, pki: filepath.Join(dir, "pki")}
-}
 
 // seat is the argument of node add.
 func (m *member) seat() string { return fmt.Sprintf("%s=%s,%d", m.name, m.peer, m.vote.Port()) }
@@ -53,17 +33,13 @@ func (m *member) finish(c api.SharedChange) (result api.SharedResult) {
 
 // srrctl runs a command that sets this host up.
 func (m *member) srrctl(args ...string) (output string, ok bool) {
-	var out strings.Builder
-	code := cli.Run(m.cluster.t.Context(), cli.Env{
-		Args: append(args, "--no-start", "--dir", m.pki, "--config", filepath.Join(m.dir, "srr.yaml")),
-		In:   strings.NewReader(""), Out: &out, Err: &out, Getenv: func(string) string { return "" }, Now: time.Now,
-	})
-	return out.String(), code == 0
+	output, code := m.Srrctl(append(args, "--no-start", "--dir", m.pki, "--config", m.ConfigPath())...)
+	return output, code == 0
 }
 
 // setUp runs srrctl, and confines the srr.yaml that it writes to the test's directory.
 func (m *member) setUp(args ...string) {
-	t, path := m.cluster.t, filepath.Join(m.dir, "srr.yaml")
+	t, path := m.cluster.t, m.ConfigPath()
 	t.Helper()
 	if out, ok := m.srrctl(args...); !ok {
 		t.Fatalf("%s on %s: %s", args[0], m.name, out)
@@ -72,10 +48,7 @@ func (m *member) setUp(args ...string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := fmt.Sprintf("%s  run: %s/run\n  state: %[2]s/state\n", written, m.dir)
-	if strings.Contains(text, "peers:") {
-		text = strings.Replace(text, "protocol: bgp", "protocol: bgp, vty: "+m.dir+"/frr", 1) + "join: {when-cut-off: start}\n"
-	}
+	text := fmt.Sprintf("%s  run: %s/run\n  state: %[2]s/state\n", written, m.Dir)
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -86,35 +59,16 @@ func (m *member) join(result api.SharedResult) *member {
 	m.cluster.t.Helper()
 	m.setUp("join", strings.TrimPrefix(result.Join, "srrctl join "))
 	m.startAsConfigured()
-	daemon.Eventually(m.cluster.t, "the peer port of "+m.name, func() bool { return accepts(m.peer) })
+	daemon.Eventually(m.cluster.t, "the peer port of "+m.name, func() bool { return m.cluster.accepts(m.peer) })
 	return m
 }
 
-func accepts(at netip.AddrPort) bool {
-	conn, err := net.Dial("tcp", at.String())
-	return err == nil && conn.Close() == nil
-}
-
-func (m *member) startWitness() {
-	t := m.cluster.t
-	c, err := config.Load(t.Context(), filepath.Join(m.dir, "srr.yaml"), config.Source{AtStart: true})
-	if err == nil {
-		err = os.MkdirAll(c.Paths.Run, 0o700)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, stop := context.WithCancel(context.Background())
-	ended := make(chan struct{})
-	m.stop, m.ended = stop, ended
-	go func() {
-		defer close(ended)
-		m.err = witness.Run(ctx, c, slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", m.name))
-	}()
-	t.Cleanup(func() {
-		stop()
-		<-ended
-	})
+// accepts reports whether the client can connect to a port.
+func (c *cluster) accepts(at netip.AddrPort) bool {
+	p := c.Client.Spawn()
+	defer p.Kill()
+	_, err := p.Dial(c.t.Context(), &net.Dialer{Timeout: time.Second}, "tcp", at.String())
+	return err == nil
 }
 
 // awaitVoters waits until no steps remain, and exactly these voters respond and are recorded in the history.
@@ -134,11 +88,11 @@ func (m *member) awaitAlarm(part string) {
 	})
 }
 
-// foundCluster starts a shared cluster of one server, as srrd init --shared does, but with a reserved vote port.
+// foundCluster starts a shared cluster of one server, as srrd init --shared does.
 func foundCluster(t *testing.T) *cluster {
 	c := newCluster(t, 1, "")
 	m := c.members[0]
-	c.shared, c.voters, m.pki = true, nil, filepath.Join(m.dir, "pki")
+	c.shared, c.voters, m.pki = true, nil, filepath.Join(m.Dir, "pki")
 	trust := &history.Trust{Members: []history.Member{{Name: m.name, RouterID: config.Peer{Address: m.peer}.RouterID(), Peer: m.peer, Vote: m.vote}}}
 	if err := setup.Found(m.pki, sharedconfig.Root{Cluster: "main", Author: m.name, Trust: trust}, func() error { return nil }); err != nil {
 		t.Fatal(err)

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"srr/internal/agent/process"
-	"srr/internal/agent/systemd"
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/config"
@@ -37,14 +35,14 @@ import (
 // It starts and stops no service.
 func New(ctx context.Context, opt Options) (_ *Daemon, err error) {
 	d := &Daemon{opt: opt, log: opt.Log, mailbox: newMailbox()}
-	d.host = subsystem.Host{Loop: loopView{d}, Log: d.log, ConfigPath: opt.Config, Software: opt.Software, HelperFlags: opt.HelperFlags, Seed: rand.Uint64()}
+	d.host = subsystem.Host{Loop: loopView{d}, Platform: opt.Platform, Log: d.log, ConfigPath: opt.Config, Software: opt.Software, HelperFlags: opt.HelperFlags, Seed: rand.Uint64()}
 	defer func() {
 		if err != nil {
 			close(d.ended)
 			d.closers.close(d.log)
 		}
 	}()
-	d.host.Boot, err = bootID()
+	d.host.Boot, err = d.host.BootID()
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +83,7 @@ func (d *Daemon) lockRunDir(ctx context.Context, c *config.Config) (_ *process.H
 	}
 	processes := &process.Host{RunDir: filepath.Join(c.Paths.Run, "services")}
 	processes.Trim() // Output files have grown while no srrd ran, and the following needs room.
-	d.listener, err = listen(ctx, filepath.Join(c.Paths.Run, "srrd.sock"), filepath.Join(c.Paths.Run, "srrd.pid"), d.log)
+	d.listener, err = listen(ctx, d.host.ListenAPI, filepath.Join(c.Paths.Run, "srrd.sock"), filepath.Join(c.Paths.Run, "srrd.pid"), d.log)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +93,7 @@ func (d *Daemon) lockRunDir(ctx context.Context, c *config.Config) (_ *process.H
 
 // openState opens the files in paths.state, and returns the core's saved state.
 func (d *Daemon) openState(c *config.Config) (_ map[string]node.Saved, err error) {
-	store, state, err := journal.Open(c.Paths.State, d.log)
+	store, state, err := journal.Open(c.Paths.State, d.log, d.host.StateDisk)
 	if err != nil {
 		return nil, fmt.Errorf("open the state: %w", err)
 	}
@@ -122,41 +120,39 @@ func (d *Daemon) openState(c *config.Config) (_ map[string]node.Saved, err error
 
 // openSubsystems is the wiring. A new subsystem is one more line in the list at its end.
 func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes *process.Host, host hostcheck.Facts) (err error) {
-	replaced, bus, peerPort, store := cmp.Or(d.opt.Platform, &Platform{}), &systemd.LazyBus{}, http.NewServeMux(), d.pki.Store()
+	peerPort := http.NewServeMux()
+	store := d.pki.Store()
 	d.pki.Register(peerPort)
 
 	d.network, err = network.New(ctx, d.host, network.Options{
-		Identity: store, PeerHandler: peerPort, RouteAgain: func() { d.applier.RouteAgain() }, Kernel: replaced.Kernel, Inspect: d.opt.Inspect,
+		Identity: store, PeerHandler: peerPort, RouteAgain: func() { d.applier.RouteAgain() }, Inspect: d.opt.Inspect,
 		NetworkCheck: services.NetworkCheck,
 	})
 	d.closers.addContext("network", func(ctx context.Context) error { return d.network.Close(ctx, d.exit.detach) })
 	if err != nil {
 		return err
 	}
-	d.closers.add("systemd", bus.Close)
-	processes.Groups = replaced.Groups
-	if processes.Groups == nil {
-		processes.Groups, err = bus.Groups(c.Paths.Cgroup)
-		if err != nil {
-			return fmt.Errorf("open the control groups of services: %w", err)
-		}
+	d.closers.add("systemd", d.host.Systemd.Close)
+	processes.Groups, err = d.host.Systemd.Groups(c.Paths.Cgroup)
+	if err != nil {
+		return fmt.Errorf("open the control groups of services: %w", err)
 	}
 	processes.Groups.Log = d.log
 	d.closers.add("cgroup", processes.Groups.Close)
 
 	d.quorum = quorum.New(d.host, quorum.Options{
-		Identity: store, Groups: processes.Groups, Bus: bus.Optional, Disk: d.store.Status, Enforcer: replaced.Enforcer, Storage: replaced.Storage,
+		Identity: store, Groups: processes.Groups, Disk: d.store.Status,
 	})
 	d.closers.addContext("quorum", d.quorum.Close)
 	d.fencing = fencing.New(d.host, d.quorum)
-	d.storage = storage.New(d.host, storage.Options{Identity: store, Quorum: d.quorum, Bus: bus.Optional()})
+	d.storage = storage.New(d.host, storage.Options{Identity: store, Quorum: d.quorum})
 	d.closers.add("mirrors", d.storage.Close)
 	d.services = services.New(d.host, services.Options{
-		Processes: processes, Systemd: bus, Mirrors: d.storage.Client(), Addresses: d.network, Leases: d.quorum, Platform: host,
+		Processes: processes, Mirrors: d.storage.Client(), Addresses: d.network, Leases: d.quorum, Facts: host,
 	})
 	d.closers.addContext("services", d.services.Close)
 	d.notices = notices.New(d.host)
-	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&apiBackend{d}}, Admin: admin{d.quorum, d.storage, d.fencing}, Identity: store, Prober: services.Prober{}})
+	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&apiBackend{d}}, Admin: admin{d.quorum, d.storage, d.fencing}, Identity: store, Prober: d.prober()})
 	d.shared.Register(peerPort)
 	d.pki.SetAdmit(d.shared.Admit)
 	d.openAPI()
@@ -215,7 +211,7 @@ func (d *Daemon) openCore(ctx context.Context, c *config.Config, saved map[strin
 	}
 	o := d.options()
 	o.Saved, o.Found = saved, d.services.Probe(ctx, saved, d.incomplete())
-	d.core = node.New(subsystem.Now(), o)
+	d.core = node.New(d.host.Now(), o)
 	d.applier = apply.New(d.core, world{d})
 	d.notifyReconfigured()
 	return nil

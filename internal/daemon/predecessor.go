@@ -28,8 +28,8 @@ const (
 
 // listen binds the API socket. If a frozen srrd holds it, the process in the pid file is killed, but only if its start
 // time matches and it runs the same executable.
-func listen(ctx context.Context, socket, pidFile string, log *slog.Logger) (net.Listener, error) {
-	l, err := apiserver.Listen(socket)
+func listen(ctx context.Context, bind func(path string) (net.Listener, error), socket, pidFile string, log *slog.Logger) (net.Listener, error) {
+	l, err := bind(socket)
 	if errors.Is(err, apiserver.ErrInUse) {
 		if err := endFrozen(ctx, pidFile, log); err != nil {
 			return nil, fmt.Errorf("listen on %s: %w: %w", socket, apiserver.ErrInUse, err)
@@ -40,7 +40,7 @@ func listen(ctx context.Context, socket, pidFile string, log *slog.Logger) (net.
 				return nil, ctx.Err()
 			case <-time.After(20 * time.Millisecond):
 			}
-			l, err = apiserver.Listen(socket)
+			l, err = bind(socket)
 		}
 	}
 	if err != nil {

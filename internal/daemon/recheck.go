@@ -9,7 +9,6 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/config"
-	"srr/internal/daemon/subsystem"
 )
 
 // recheckEvery is how often srrd repeats the validation of a file, unit or image that was missing or not examined.
@@ -118,8 +117,8 @@ func (d *Daemon) recheckPassed(p config.Problem) {
 	}
 	if p.Missing {
 		d.log.Info("a missing part of the configuration is available again", "at", p.Position.String())
-		d.core.Reconfigure(subsystem.Now(), d.options())
+		d.core.Reconfigure(d.host.Now(), d.options())
 		d.services.RepeatPreflight(p.Recheck.Service)
 	}
-	d.view.schedule(bootTime())
+	d.view.schedule(d.host.SinceBoot())
 }

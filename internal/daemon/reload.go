@@ -54,7 +54,7 @@ func (d *Daemon) reload(ctx context.Context, pending bool) (api.Reply, error) {
 
 // readFiles loads the candidate of a reload. It keeps the errors for an alarm.
 func (d *Daemon) readFiles(ctx context.Context) (*config.Config, error) {
-	next, err := config.Load(ctx, d.opt.Config, atReload)
+	next, err := config.Load(ctx, d.opt.Config, atReload(d.opt.Platform))
 	if ctx.Err() != nil { // the client has gone
 		return nil, fmt.Errorf("read the configuration; nothing was changed: %w", ctx.Err())
 	}
@@ -71,7 +71,7 @@ func (d *Daemon) readFiles(ctx context.Context) (*config.Config, error) {
 // setFileErrors stores the errors of the last reload, and schedules a snapshot.
 func (d *Daemon) setFileErrors(problems config.Problems) {
 	d.files.errors, d.files.edits.errors = problems, nil
-	d.view.schedule(bootTime())
+	d.view.schedule(d.host.SinceBoot())
 }
 
 // activate brings a configuration into force; left are the changes that it lacks. After an error nothing has changed.
@@ -113,7 +113,7 @@ func (d *Daemon) prepare(next *config.Config) (commit func(), err error) {
 
 // reconfigure passes the configuration in force to the core.
 func (d *Daemon) reconfigure() {
-	d.core.Reconfigure(subsystem.Now(), d.options())
+	d.core.Reconfigure(d.host.Now(), d.options())
 	sdnotify.SetWatchdog(d.core.HangLimit())
 	d.notifyReconfigured()
 }

@@ -2,12 +2,10 @@ package daemon_test
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"srr/internal/api"
 	"srr/internal/daemon"
@@ -19,15 +17,7 @@ import (
 // newSharedCluster starts a cluster that has opted in, with the CA on n1 and without services. Fewer than three
 // nodes have no voters.
 func newSharedCluster(t testing.TB, size int) *cluster {
-	return newSharedClusterWithLease(t, size, 10*time.Second)
-}
-
-// shortLease is for tests that wait for a lease to expire, and pass even if a busy machine loses one.
-const shortLease = 3 * time.Second
-
-func newSharedClusterWithLease(t testing.TB, size int, lease time.Duration) *cluster {
-	c := newCluster(t, min(size, 3), "")
-	c.lease = lease
+	c := newCluster(t, size, "")
 	c.shared = true
 	if size < 3 {
 		c.voters = nil
@@ -36,12 +26,6 @@ func newSharedClusterWithLease(t testing.TB, size int, lease time.Duration) *clu
 	c.start()
 	c.awaitSettled()
 	c.enable()
-	for n := 4; n <= size; n++ { // They join, because the opt-in would give them the default vote port.
-		m := c.newHost(fmt.Sprint("n", n), byte(n))
-		c.members = append(c.members, m.join(c.members[0].change(api.SharedChange{Do: api.SharedAddNode, New: m.seat()})))
-		m.awaitCA()
-		c.awaitSettled()
-	}
 	return c
 }
 
@@ -74,7 +58,7 @@ func (c *cluster) awaitCurrent(members ...*member) {
 
 func (m *member) try(c api.SharedChange) (api.SharedResult, error) {
 	m.await("the API", func(*api.Snapshot) bool { return true })
-	return m.daemon.Shared().ChangeShared(m.cluster.t.Context(), "root", c)
+	return m.Daemon().Shared().ChangeShared(m.cluster.t.Context(), "root", c)
 }
 
 // change carries out a command that must succeed.
@@ -110,8 +94,8 @@ func applying(services string, down ...string) api.SharedChange {
 // halt stops the daemon, and waits for it.
 func (m *member) halt() {
 	m.cluster.t.Helper()
-	m.stop()
-	if err := m.wait(); err != nil {
+	m.Signal()
+	if err := m.Wait(); err != nil {
 		m.cluster.t.Errorf("%s: %v", m.name, err)
 	}
 }

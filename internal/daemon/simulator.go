@@ -90,7 +90,7 @@ func (s *simulator) capture(ctx context.Context) (*whatif.Snapshot, error) {
 		return nil, err
 	}
 	p.Quorum = d.quorum.Model()
-	p.Database, p.DatabaseAt = d.network.Database(), bootTime()
+	p.Database, p.DatabaseAt = d.network.Database(), d.host.SinceBoot()
 	s.timers(ctx, p)
 	return p, nil
 }

@@ -83,7 +83,7 @@ func (p *publisher) reusable(now time.Duration, output uint64) bool {
 // publishSoon publishes now, or when enough time has passed since the last one.
 func (d *Daemon) publishSoon(changed bool) {
 	v := &d.view
-	now := bootTime()
+	now := d.host.SinceBoot()
 	if changed && d.services.Starting() {
 		v.schedule(now + publishLag)
 	} else if changed {
@@ -123,7 +123,7 @@ func (d *Daemon) publish() {
 
 func (d *Daemon) publishWith(build func() api.Snapshot) {
 	v := &d.view
-	v.last = bootTime()
+	v.last = d.host.SinceBoot()
 	v.sequence++
 	s := build()
 	v.due = 0
@@ -131,13 +131,13 @@ func (d *Daemon) publishWith(build func() api.Snapshot) {
 	d.server.Changed()
 	d.notices.Changed()
 	d.meter.Changed()
-	v.took = bootTime() - v.last
+	v.took = d.host.SinceBoot() - v.last
 }
 
 // build converts the core's state into a snapshot.
 func (d *Daemon) build() api.Snapshot {
 	v := &d.view
-	v.coreAt = bootTime()
+	v.coreAt = d.host.SinceBoot()
 	storage, alone := d.quorum.Pair()
 	v.core = v.builder.Snapshot(&status.Source{
 		Core: d.core.Snapshot(), Cluster: d.config.Load().Cluster, RouterID: d.config.Load().RouterID, Name: d.config.Load().Name,

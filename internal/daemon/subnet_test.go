@@ -12,6 +12,7 @@ import (
 	"srr/internal/config"
 	"srr/internal/config/wizard"
 	"srr/internal/daemon/services"
+	"srr/internal/platform"
 )
 
 // TestOwnLAN: a host route to an address in a connected subnet, as with keepalived, reaches no client. Commands that
@@ -42,7 +43,7 @@ func TestOwnLAN(t *testing.T) {
 		"check-config": func(d *reloadable) string {
 			d.put("srr.yaml", main1+there+service)
 			var out strings.Builder
-			if err := config.Check(t.Context(), d.opt.Config, services.Prober{}, &out); err != nil {
+			if err := config.Check(t.Context(), d.opt.Config, services.Prober{Host: platform.Linux()}, &out); err != nil {
 				t.Error(err)
 			}
 			return out.String()

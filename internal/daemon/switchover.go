@@ -6,9 +6,7 @@ import (
 	"net/netip"
 
 	"srr/internal/api"
-	"srr/internal/base/subnet"
 	"srr/internal/config"
-	"srr/internal/daemon/subsystem"
 	"srr/internal/migrate/keepalived/switchover"
 	"srr/internal/routing/address"
 	"srr/internal/service"
@@ -17,7 +15,7 @@ import (
 // switchOver is the reload that `srrd switch-over` requests while keepalived is frozen. It applies the whole
 // configuration or nothing, because after an error keepalived resumes.
 func (d *Daemon) switchOver(ctx context.Context) (api.Reply, error) {
-	next, err := config.Load(ctx, d.opt.Config, atStart)
+	next, err := config.Load(ctx, d.opt.Config, atStart(d.opt.Platform))
 	if err == nil && len(next.Unvalidated.Missing()) > 0 {
 		err = next.Unvalidated.Missing()
 	}
@@ -50,7 +48,7 @@ func (d *Daemon) replaceKeepalived(next *config.Config) (outcome, error) {
 // inheritAddresses makes this node the holder of the new services whose addresses keepalived has set here.
 // Their hooks are not run: keepalived has notified MASTER.
 func (d *Daemon) inheritAddresses() {
-	host, err := subnet.Read()
+	host, err := d.host.Interfaces.Subnets()
 	if err != nil {
 		d.log.Error("addresses could not be read, so none are adopted", "err", err)
 		return
@@ -72,5 +70,5 @@ func (d *Daemon) inheritAddresses() {
 	if err := d.network.Adopt(places); err != nil {
 		d.log.Error("not all addresses of keepalived were adopted", "err", err)
 	}
-	d.core.Adopt(subsystem.Now(), adopted, "keepalived")
+	d.core.Adopt(d.host.Now(), adopted, "keepalived")
 }

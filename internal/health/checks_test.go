@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
+	"srr/internal/base/sockets"
 	"srr/internal/service"
 )
 
@@ -44,9 +45,9 @@ func TestTCP(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	expectCheck(t, &TCP{Target: l.Addr().String()}, service.Up, "connected")
-	expectCheck(t, &TCP{Target: closed}, service.Down, "refused")
-	expectCheck(t, &TCP{Target: "no port"}, service.Down, "missing port")
+	expectCheck(t, &TCP{Network: sockets.Host{}, Target: l.Addr().String()}, service.Up, "connected")
+	expectCheck(t, &TCP{Network: sockets.Host{}, Target: closed}, service.Down, "refused")
+	expectCheck(t, &TCP{Network: sockets.Host{}, Target: "no port"}, service.Down, "missing port")
 }
 
 // TestNewAddress: a failing address makes the service down only if it has answered before.
@@ -56,13 +57,13 @@ func TestNewAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	heard := new(AddressHistory)
-	expectCheck(t, &NewAddress{&TCP{Target: closed}, heard}, service.Up, "new address: ")
+	expectCheck(t, &NewAddress{&TCP{Network: sockets.Host{}, Target: closed}, heard}, service.Up, "new address: ")
 	if heard.Failures() != 1 || heard.Answered() {
 		t.Error("nobody is told that it does not answer")
 	}
-	expectCheck(t, &NewAddress{&TCP{Target: l.Addr().String()}, heard}, service.Up, "connected")
+	expectCheck(t, &NewAddress{&TCP{Network: sockets.Host{}, Target: l.Addr().String()}, heard}, service.Up, "connected")
 	l.Close()
-	expectCheck(t, &NewAddress{&TCP{Target: l.Addr().String()}, heard}, service.Down, "refused")
+	expectCheck(t, &NewAddress{&TCP{Network: sockets.Host{}, Target: l.Addr().String()}, heard}, service.Down, "refused")
 	if !heard.Answered() {
 		t.Error("it is a new address for ever")
 	}
@@ -117,18 +118,18 @@ func TestHTTP(t *testing.T) {
 	server := httptest.NewServer(site())
 	defer server.Close()
 	hello := regexp.MustCompile(`^hello shop\.example$`)
-	expectCheck(t, &HTTP{URL: server.URL}, service.Up, "200")
-	expectCheck(t, &HTTP{URL: server.URL, Host: "shop.example", Body: hello}, service.Up, "body matches")
-	expectCheck(t, &HTTP{URL: server.URL, Body: hello}, service.Down, "does not match")
-	expectCheck(t, &HTTP{URL: server.URL + "/bad"}, service.Down, "503")
-	expectCheck(t, &HTTP{URL: server.URL + "/bad", Status: []StatusRange{{503, 503}}}, service.Up, "503")
-	expectCheck(t, &HTTP{URL: server.URL, Status: []StatusRange{{503, 503}}}, service.Down, "200")
-	expectCheck(t, &HTTP{URL: server.URL + "/moved"}, service.Up, "302")
-	expectCheck(t, &HTTP{URL: server.URL + "/moved", Follow: true}, service.Down, "503")
-	expectCheck(t, &HTTP{URL: server.URL + "/hang"}, service.Down, "no answer in time")
-	expectCheck(t, &HTTP{URL: server.URL + "/endless", Body: regexp.MustCompile("y")}, service.Down, "does not match")
-	expectCheck(t, &HTTP{URL: "http://" + closed}, service.Down, "refused")
-	expectCheck(t, &HTTP{URL: "gopher://x"}, service.Down, "unsupported")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL}, service.Up, "200")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL, Host: "shop.example", Body: hello}, service.Up, "body matches")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL, Body: hello}, service.Down, "does not match")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL + "/bad"}, service.Down, "503")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL + "/bad", Status: []StatusRange{{503, 503}}}, service.Up, "503")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL, Status: []StatusRange{{503, 503}}}, service.Down, "200")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL + "/moved"}, service.Up, "302")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL + "/moved", Follow: true}, service.Down, "503")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL + "/hang"}, service.Down, "no answer in time")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL + "/endless", Body: regexp.MustCompile("y")}, service.Down, "does not match")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: "http://" + closed}, service.Down, "refused")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: "gopher://x"}, service.Down, "unsupported")
 }
 
 func TestHTTPS(t *testing.T) {
@@ -136,11 +137,11 @@ func TestHTTPS(t *testing.T) {
 	defer server.Close()
 	roots := x509.NewCertPool()
 	roots.AddCert(server.Certificate())
-	expectCheck(t, &HTTP{URL: server.URL}, service.Down, "certificate")
-	expectCheck(t, &HTTP{URL: server.URL, Insecure: true}, service.Up, "200")
-	expectCheck(t, &HTTP{URL: server.URL, Roots: roots}, service.Up, "200")
-	expectCheck(t, &HTTP{URL: server.URL, Roots: roots, Host: "example.com"}, service.Up, "200") // in its certificate
-	expectCheck(t, &HTTP{URL: server.URL, Roots: roots, Host: "other.test"}, service.Down, "other.test")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL}, service.Down, "certificate")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL, Insecure: true}, service.Up, "200")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL, Roots: roots}, service.Up, "200")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL, Roots: roots, Host: "example.com"}, service.Up, "200") // in its certificate
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: server.URL, Roots: roots, Host: "other.test"}, service.Down, "other.test")
 }
 
 // TestRedirectToHTTPS: a redirect from http to https changes the port. The certificate must have the name in the
@@ -157,12 +158,12 @@ func TestRedirectToHTTPS(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AddCert(secure.Certificate())
 	hello := regexp.MustCompile("^hello example.com:" + port + "$")
-	expectCheck(t, &HTTP{URL: plain.URL, Roots: roots, Follow: true, Body: hello}, service.Up, "body matches")
-	expectCheck(t, &HTTP{URL: plain.URL, Roots: roots, Follow: true, Host: "shop.test", Body: hello}, service.Up, "body matches")
-	expectCheck(t, &HTTP{URL: plain.URL + "/bad", Roots: roots, Follow: true}, service.Down, "503")
-	expectCheck(t, &HTTP{URL: plain.URL, Follow: true}, service.Down, "certificate")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: plain.URL, Roots: roots, Follow: true, Body: hello}, service.Up, "body matches")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: plain.URL, Roots: roots, Follow: true, Host: "shop.test", Body: hello}, service.Up, "body matches")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: plain.URL + "/bad", Roots: roots, Follow: true}, service.Down, "503")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: plain.URL, Follow: true}, service.Down, "certificate")
 	to = "https://other.test:" + port
-	expectCheck(t, &HTTP{URL: plain.URL, Roots: roots, Follow: true}, service.Down, "other.test")
+	expectCheck(t, &HTTP{Network: sockets.Host{}, URL: plain.URL, Roots: roots, Follow: true}, service.Down, "other.test")
 }
 
 // TestPortOfARedirect covers the ports that the test above cannot listen on.

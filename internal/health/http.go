@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+
+	"srr/internal/base/sockets"
 )
 
 const maxBody = 64 << 10 // bytes of a body that are searched
@@ -18,6 +20,8 @@ const maxBody = 64 << 10 // bytes of a body that are searched
 // HTTP is up when a GET is answered with a status in range and a body that
 // matches.
 type HTTP struct {
+	Network sockets.Dialer
+
 	URL  string // http or https; its host is where to connect
 	Host string // header and, with https, server name; empty: the URL's
 
@@ -67,7 +71,7 @@ func (a *pinnedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	name := url.URL{Host: cmp.Or(r.Host, r.URL.Host)} // the name that the certificate must have
 	t := &http.Transport{
 		DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
-			return Dial(ctx, network, to)
+			return Dial(ctx, a.check.Network, network, to)
 		},
 		DisableKeepAlives:      true,
 		MaxResponseHeaderBytes: 64 << 10,

@@ -10,6 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"srr/internal/base/sockets"
 	"srr/internal/service"
 )
 
@@ -74,9 +75,8 @@ func FromError(ctx context.Context, err error) Result {
 
 // Dial connects to HOST:PORT, without keep-alive probes. A name is looked up
 // each time; a check should name an address.
-func Dial(ctx context.Context, network, to string) (net.Conn, error) {
-	d := net.Dialer{KeepAlive: -1}
-	return d.DialContext(ctx, network, to)
+func Dial(ctx context.Context, host sockets.Dialer, network, to string) (net.Conn, error) {
+	return host.Dial(ctx, &net.Dialer{KeepAlive: -1}, network, to)
 }
 
 // oneLine sanitizes untrusted bytes for Result.Text.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/medium"
 	"srr/internal/medium/signed"
@@ -188,7 +189,7 @@ func TestFetchCRLs(t *testing.T) {
 	}
 	fetch := func(id routerid.ID, address string) (bool, error) {
 		e := members.Endpoint{RouterID: id, Addresses: []netip.AddrPort{netip.MustParseAddrPort(address)}}
-		resp, err := e.Request(t.Context(), e.TLS(n2), http.MethodGet, identity.CRLPath, nil)
+		resp, err := e.Request(t.Context(), sockets.Host{}, e.TLS(n2), http.MethodGet, identity.CRLPath, nil)
 		if err != nil {
 			return false, err
 		}

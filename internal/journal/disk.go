@@ -9,12 +9,12 @@ import (
 	"syscall"
 )
 
-// disk is the file system interface of the Store.
-type disk interface {
+// Disk is the file system interface of the Store.
+type Disk interface {
 	// Append opens an existing file for appending.
-	Append(path string) (file, error)
+	Append(path string) (File, error)
 	// Create makes an empty file, open for appending, in place of any other.
-	Create(path string) (file, error)
+	Create(path string) (File, error)
 	// Replace renames a file over another, durably.
 	Replace(from, to string) error
 	bestEffortDisk
@@ -26,35 +26,36 @@ type bestEffortDisk interface {
 	Keep(path, as string) // creates a hard link
 }
 
-type file interface {
+// File is an open file of a Disk.
+type File interface {
 	io.WriteCloser
 	Sync() error
 }
 
-// osDisk is the real file system.
-type osDisk struct{}
+// OSDisk is the real file system.
+type OSDisk struct{}
 
-func (osDisk) Append(path string) (file, error) {
+func (OSDisk) Append(path string) (File, error) {
 	return os.OpenFile(path, os.O_WRONLY|os.O_APPEND|syscall.O_NOFOLLOW, 0)
 }
 
-func (osDisk) Create(path string) (file, error) {
+func (OSDisk) Create(path string) (File, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	return os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE|os.O_EXCL|syscall.O_NOFOLLOW, 0o600)
 }
 
-func (osDisk) Replace(from, to string) error {
+func (OSDisk) Replace(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
 	}
 	return syncDir(filepath.Dir(to))
 }
 
-func (osDisk) Remove(path string) { _ = os.Remove(path) }
+func (OSDisk) Remove(path string) { _ = os.Remove(path) }
 
-func (osDisk) Keep(path, as string) {
+func (OSDisk) Keep(path, as string) {
 	_ = os.Remove(as)
 	_ = os.Link(path, as)
 }

@@ -10,14 +10,14 @@ import (
 
 // syncSpy counts the fsync calls on an existing file, and answers them with err.
 type syncSpy struct {
-	osDisk
-	file
+	OSDisk
+	File
 	syncs int
 	err   error
 }
 
-func (d *syncSpy) Append(path string) (f file, err error) {
-	d.file, err = d.osDisk.Append(path)
+func (d *syncSpy) Append(path string) (f File, err error) {
+	d.File, err = d.OSDisk.Append(path)
 	return d, err
 }
 
@@ -35,7 +35,7 @@ func TestOpenSyncs(t *testing.T) {
 		mustClose(t, s)
 		before, _ := os.Stat(filepath.Join(dir, fileName))
 		d := &syncSpy{err: fault}
-		s, _, err := open(dir, slog.New(slog.DiscardHandler), d)
+		s, _, err := Open(dir, slog.New(slog.DiscardHandler), d)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,10 +54,10 @@ type slowRewrite struct {
 	began, proceed chan struct{}
 }
 
-func (d *slowRewrite) Create(path string) (file, error) {
+func (d *slowRewrite) Create(path string) (File, error) {
 	close(d.began)
 	<-d.proceed
-	return d.osDisk.Create(path)
+	return d.OSDisk.Create(path)
 }
 
 // TestEmptyBatchWaitsForTheWriter: a voter uses an empty batch to learn when the state that it has read is durable.
@@ -67,7 +67,7 @@ func TestEmptyBatchWaitsForTheWriter(t *testing.T) {
 	await(t, "a batch", s.Put(batch("a", `1`)))
 	mustClose(t, s)
 	d := &slowRewrite{syncSpy{err: syscall.EIO}, make(chan struct{}), make(chan struct{})}
-	s, _, err := open(dir, slog.New(slog.DiscardHandler), d)
+	s, _, err := Open(dir, slog.New(slog.DiscardHandler), d)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func TestPlantedLinks(t *testing.T) {
 	for _, name := range []string{fileName, fileName + ".new", fileName + ".damaged", "lock"} {
 		dir := t.TempDir()
 		plant(filepath.Join(dir, name))
-		s, _, err := Open(dir, slog.New(slog.DiscardHandler))
+		s, _, err := Open(dir, slog.New(slog.DiscardHandler), OSDisk{})
 		if err == nil {
 			select { // either it becomes durable, or an error is reported
 			case <-s.Put(batch("a", "1")):

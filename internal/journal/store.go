@@ -33,7 +33,7 @@ type State struct {
 // concurrent use; no method but Close waits for the disk.
 type Store struct {
 	path string
-	disk disk
+	disk Disk
 	lock *os.File
 	log  *slog.Logger
 
@@ -76,11 +76,7 @@ const fileName = "state.jsonl"
 // starts the writer. It syncs what it finds: a process that was killed between write and
 // fsync left data that can be read but would not survive a power cut. If that fails, the
 // state is rewritten, and no Put is durable before. Open may hang as long as the disk does.
-func Open(dir string, log *slog.Logger) (*Store, State, error) {
-	return open(dir, log, osDisk{})
-}
-
-func open(dir string, log *slog.Logger, d disk) (*Store, State, error) {
+func Open(dir string, log *slog.Logger, d Disk) (*Store, State, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, State{}, fmt.Errorf("open the state: %w", err)
 	}
@@ -117,7 +113,7 @@ func open(dir string, log *slog.Logger, d disk) (*Store, State, error) {
 }
 
 // syncFound makes the file durable, if it exists, and the directory entries that lead to it.
-func syncFound(d disk, path string, exists bool) error {
+func syncFound(d Disk, path string, exists bool) error {
 	dir := filepath.Dir(path)
 	_ = syncDir(filepath.Dir(dir)) // it matters only for a new directory, and may be unreadable
 	if !exists {

@@ -32,7 +32,7 @@ func batch(pairs ...string) map[string]json.RawMessage {
 
 func mustOpen(t *testing.T, dir string) (*Store, State) {
 	t.Helper()
-	s, found, err := Open(dir, slog.New(slog.DiscardHandler))
+	s, found, err := Open(dir, slog.New(slog.DiscardHandler), OSDisk{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func TestStoreIsForOneProcess(t *testing.T) {
 	dir := t.TempDir()
 	s, _ := mustOpen(t, dir)
 	defer mustClose(t, s)
-	if _, _, err := Open(dir, slog.New(slog.DiscardHandler)); !errors.Is(err, ErrInUse) {
+	if _, _, err := Open(dir, slog.New(slog.DiscardHandler), OSDisk{}); !errors.Is(err, ErrInUse) {
 		t.Errorf("second Open: %v", err)
 	}
 }
@@ -255,56 +255,56 @@ func TestStoreStaysSmall(t *testing.T) {
 
 // badDisk is the real disk with faults.
 type badDisk struct {
-	osDisk
+	OSDisk
 	fault func(op string) error // may block
 }
 
 type badFile struct {
-	file
+	File
 	d *badDisk
 }
 
-func (d *badDisk) wrap(f file, err error) (file, error) {
+func (d *badDisk) wrap(f File, err error) (File, error) {
 	if err != nil {
 		return nil, err
 	}
 	return badFile{f, d}, nil
 }
 
-func (d *badDisk) Append(p string) (file, error) {
+func (d *badDisk) Append(p string) (File, error) {
 	if err := d.fault("open"); err != nil {
 		return nil, err
 	}
-	return d.wrap(d.osDisk.Append(p))
+	return d.wrap(d.OSDisk.Append(p))
 }
 
-func (d *badDisk) Create(p string) (file, error) {
+func (d *badDisk) Create(p string) (File, error) {
 	if err := d.fault("create"); err != nil {
 		return nil, err
 	}
-	return d.wrap(d.osDisk.Create(p))
+	return d.wrap(d.OSDisk.Create(p))
 }
 
 func (d *badDisk) Replace(a, b string) error {
 	if err := d.fault("replace"); err != nil {
 		return err
 	}
-	return d.osDisk.Replace(a, b)
+	return d.OSDisk.Replace(a, b)
 }
 
 func (f badFile) Write(b []byte) (int, error) {
 	if err := f.d.fault("write"); err != nil {
-		n, _ := f.file.Write(b[:len(b)/2])
+		n, _ := f.File.Write(b[:len(b)/2])
 		return n, err
 	}
-	return f.file.Write(b)
+	return f.File.Write(b)
 }
 
 func (f badFile) Sync() error {
 	if err := f.d.fault("sync"); err != nil {
 		return err
 	}
-	return f.file.Sync()
+	return f.File.Sync()
 }
 
 // Under any fault, acknowledged batches are in the file at all times, and all batches soon after the fault ends.
@@ -325,7 +325,7 @@ func surviveFault(t *testing.T, op string) {
 		}
 		return nil
 	}}
-	s, _, err := open(dir, slog.New(slog.DiscardHandler), d)
+	s, _, err := Open(dir, slog.New(slog.DiscardHandler), d)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -378,7 +378,7 @@ func TestHangingDiskBlocksNobody(t *testing.T) {
 			}
 			return nil
 		}}
-		s, _, err := open(t.TempDir(), slog.New(slog.DiscardHandler), d)
+		s, _, err := Open(t.TempDir(), slog.New(slog.DiscardHandler), d)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -24,7 +24,7 @@ const (
 // holds everything that was acknowledged.
 type writer struct {
 	store   *Store
-	file    file // open for appending; nil: not yet
+	file    File // open for appending; nil: not yet
 	size    int64
 	lines   uint64
 	base    int64 // size after the last rewrite
@@ -134,7 +134,7 @@ func (w *writer) rewrite(all map[string]json.RawMessage) error {
 	return nil
 }
 
-func writeSync(f file, b []byte) error {
+func writeSync(f File, b []byte) error {
 	if n, err := f.Write(b); err != nil {
 		return err
 	} else if n < len(b) {

@@ -53,13 +53,17 @@ type link struct {
 }
 
 func (r *Replica) newLink(m *history.Member) *link {
-	dial := (&net.Dialer{Timeout: connectTimeout}).DialContext
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		return r.opt.Network.Dial(ctx, &net.Dialer{Timeout: connectTimeout}, network, address)
+	}
 	others := m.Links
 	if m.Former.IsValid() {
 		others = append(slices.Clip(others), m.Former)
 	}
 	if all := transport.Links(func(string) []netip.Addr { return others }).Of(m.Name, m.Address()); len(all) > 1 {
-		dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return transport.Connect(ctx, all) }
+		dial = func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return transport.Connect(ctx, r.opt.Network, all)
+		}
 	}
 	newTransport := func(c *tls.Config) *http.Transport {
 		return &http.Transport{

@@ -12,7 +12,10 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
+	"srr/internal/base/longlock"
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/sharedconfig/authority"
 	"srr/internal/sharedconfig/history"
@@ -20,10 +23,12 @@ import (
 
 // Options configure a Replica. Its functions are called from any goroutine.
 type Options struct {
-	PKI      string // paths.pki
-	Name     string
-	Witness  bool // a witness gets no documents
-	Identity *identity.Store
+	PKI       string // paths.pki
+	Name      string
+	Witness   bool // a witness gets no documents
+	Identity  *identity.Store
+	Network   sockets.Dialer
+	SinceBoot func() time.Duration
 	// Seeds returns the members to ask until this one has a history.
 	Seeds func() []history.Member
 	// State returns this member's state for the others. The Replica fills in what it knows itself.
@@ -47,7 +52,7 @@ type Replica struct {
 	view     atomic.Pointer[View]
 	unstored atomic.Pointer[unstored] // nil: the last write has succeeded
 
-	writing   sync.Mutex // held from reading the view until its successor is stored
+	writing   longlock.Mutex // held from reading the view until its successor is stored
 	store     *store
 	expected  Anchor
 	installed []byte // the trust that the PKI directory has, encoded

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/sharedconfig/history"
 )
 
@@ -147,7 +146,7 @@ func (r *Replica) validate(ctx context.Context, p *Proposal) Verdict {
 
 func (r *Replica) reserve(q *reserveRequest) bool {
 	r.mu.Lock()
-	granted := r.View().Head().ID == q.Head && r.reservation.Acquire(clock.SinceBoot(), q.Token)
+	granted := r.View().Head().ID == q.Head && r.reservation.Acquire(r.opt.SinceBoot(), q.Token)
 	r.mu.Unlock()
 	if granted {
 		r.opt.Reserved()
@@ -159,7 +158,7 @@ func (r *Replica) reserve(q *reserveRequest) bool {
 func (r *Replica) Committing() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.reservation.Held(clock.SinceBoot())
+	return r.reservation.Held(r.opt.SinceBoot())
 }
 
 func (r *Replica) release(token string) {

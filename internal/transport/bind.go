@@ -10,8 +10,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"srr/internal/base/clock"
 )
 
@@ -58,7 +56,7 @@ func (s *Server) serveOthers(ctx context.Context, first netip.AddrPort) (stop fu
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		s.Links.Serve(ctx, s.Member, first, func(ctx context.Context, at netip.AddrPort) {
-			l, err := freeBind.Listen(ctx, "tcp", at.String())
+			l, err := s.network.ListenFree(at)
 			if err == nil {
 				err = s.Serve(ctx, l)
 			}
@@ -77,13 +75,13 @@ func (s *Server) serveOthers(ctx context.Context, first netip.AddrPort) (stop fu
 func (s *Server) bind(ctx context.Context, address netip.AddrPort, release func()) net.Listener {
 	for began, first := time.Now(), true; ; first = false {
 		at, grace := address, bindGrace
-		l, err := s.listen(ctx, at)
+		l, err := s.network.Listen(at)
 		if errors.Is(err, syscall.EADDRNOTAVAIL) {
 			grace = natAfter
 			if time.Since(began) >= natAfter {
 				release()
 				at = wildcard(address)
-				l, err = s.listen(ctx, at)
+				l, err = s.network.Listen(at)
 			}
 		}
 		switch {
@@ -106,28 +104,4 @@ func wildcard(a netip.AddrPort) netip.AddrPort {
 		return netip.AddrPortFrom(netip.IPv4Unspecified(), a.Port())
 	}
 	return netip.AddrPortFrom(netip.IPv6Unspecified(), a.Port())
-}
-
-func listenTCP(ctx context.Context, at netip.AddrPort) (net.Listener, error) {
-	return new(net.ListenConfig).Listen(ctx, "tcp", at.String())
-}
-
-// freeBind accepts an address that is missing for the moment (IP_FREEBIND).
-var freeBind = net.ListenConfig{Control: func(_, _ string, raw syscall.RawConn) (err error) {
-	control := raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), unix.IPPROTO_IP, unix.IP_FREEBIND, 1) })
-	return errors.Join(control, err)
-}}
-
-// ListenWithUDP binds TCP and UDP for the peer protocol, in which the address identifies the node. So it
-// has no fallback for NAT, but accepts an address that is missing for the moment.
-func ListenWithUDP(at netip.AddrPort) (net.Listener, net.PacketConn, error) {
-	l, err := freeBind.Listen(context.Background(), "tcp", at.String())
-	if err != nil {
-		return nil, nil, err
-	}
-	datagrams, err := freeBind.ListenPacket(context.Background(), "udp", at.String())
-	if err != nil {
-		return nil, nil, errors.Join(err, l.Close())
-	}
-	return l, datagrams, nil
 }

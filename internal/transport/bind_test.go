@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"context"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -10,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"srr/internal/base/sockets"
 )
 
 // TestBind: a missing address falls back to all addresses, and a lasting failure is a fault until it ends.
@@ -30,8 +31,7 @@ func TestBind(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var freed atomic.Bool
 			began := time.Now()
-			s := NewServer("mirrors", nil, slog.New(slog.DiscardHandler))
-			s.listen = func(_ context.Context, at netip.AddrPort) (net.Listener, error) {
+			listen := func(at netip.AddrPort) (net.Listener, error) {
 				err := map[netip.AddrPort]error{own: c.own, all: c.all}[at]
 				if name == "late address" && time.Since(began) > 6*time.Second {
 					err = nil
@@ -41,6 +41,7 @@ func TestBind(t *testing.T) {
 				}
 				return nil, err
 			}
+			s := NewServer("mirrors", scriptedNetwork{listen: listen}, nil, slog.New(slog.DiscardHandler))
 			go s.Run(t.Context(), own)
 			for i, want := range c.want {
 				time.Sleep(4 * time.Second)
@@ -56,3 +57,10 @@ func TestBind(t *testing.T) {
 		})
 	}
 }
+
+type scriptedNetwork struct {
+	sockets.Host
+	listen func(netip.AddrPort) (net.Listener, error)
+}
+
+func (n scriptedNetwork) Listen(at netip.AddrPort) (net.Listener, error) { return n.listen(at) }

@@ -8,7 +8,7 @@ import (
 	"net/netip"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"srr/internal/base/sockets"
 )
 
 const (
@@ -46,7 +46,7 @@ func NodeTLS(id Identity, node string) *tls.Config {
 }
 
 // Connect opens a TCP connection to one of the addresses of a member. It prefers earlier ones.
-func Connect(ctx context.Context, to []netip.AddrPort) (net.Conn, error) {
+func Connect(ctx context.Context, network sockets.Dialer, to []netip.AddrPort) (net.Conn, error) {
 	dialer := net.Dialer{Timeout: userTimeout, KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: keepAliveIdle, Interval: time.Second}}
 	timeout := userTimeout
 	if len(to) > 1 {
@@ -54,18 +54,18 @@ func Connect(ctx context.Context, to []netip.AddrPort) (net.Conn, error) {
 		dialer.KeepAliveConfig.Idle = redundantTimeout
 	}
 	raw, err := Race(ctx, to, linkDelay, func(ctx context.Context, at netip.AddrPort) (net.Conn, error) {
-		return dialer.DialContext(ctx, "tcp", at.String())
+		return network.Dial(ctx, &dialer, "tcp", at.String())
 	})
 	if err == nil {
-		setUserTimeout(raw, timeout)
+		sockets.SetUserTimeout(raw, timeout)
 	}
 	return raw, err
 }
 
 // Dial is Connect, and continues as Client.
-func Dial(ctx context.Context, to []netip.AddrPort, config *tls.Config, protocol string) (*Conn, error) {
+func Dial(ctx context.Context, network sockets.Dialer, to []netip.AddrPort, config *tls.Config, protocol string) (*Conn, error) {
 	deadline := time.Now().Add(HandshakeTime)
-	raw, err := Connect(ctx, to)
+	raw, err := Connect(ctx, network, to)
 	if err != nil {
 		return nil, err
 	}
@@ -91,18 +91,5 @@ func Client(ctx context.Context, raw net.Conn, config *tls.Config, protocol stri
 
 // SwitchLinkAfter extends how long a connection to a member with several addresses survives without acknowledgements.
 func (c *Conn) SwitchLinkAfter(timeout time.Duration) {
-	setUserTimeout(c.NetConn().(*gathering).Conn, max(timeout, redundantTimeout))
-}
-
-// setUserTimeout sets TCP_USER_TIMEOUT.
-func setUserTimeout(c net.Conn, timeout time.Duration) {
-	tcp, ok := c.(*net.TCPConn)
-	if !ok {
-		return
-	}
-	if raw, err := tcp.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { // without it a dead connection only takes longer
-			_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
-		})
-	}
+	sockets.SetUserTimeout(c.NetConn().(*gathering).Conn, max(timeout, redundantTimeout))
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"testing"
 
+	"srr/internal/base/sockets"
 	"srr/internal/pki/pkitest"
 )
 
@@ -18,7 +19,7 @@ func (h *handshakeLimiter) count() int {
 
 // TestGuestsHaveTheirOwnLimit: idle guests are bounded, and use none of the slots for handshakes.
 func TestGuestsHaveTheirOwnLimit(t *testing.T) {
-	s := NewServer("peers", pkitest.New(t, "main").Store("n1", 1), slog.New(slog.DiscardHandler))
+	s := NewServer("peers", sockets.Host{}, pkitest.New(t, "main").Store("n1", 1), slog.New(slog.DiscardHandler))
 	s.Guests = func() bool { return true }
 	s.HandleHTTP(Guest, http.NotFoundHandler())
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -20,7 +20,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
+	"srr/internal/base/sockets"
 	"srr/internal/config"
 	"srr/internal/identity"
 	"srr/internal/lease"
@@ -33,6 +35,7 @@ import (
 	"srr/internal/mirror/server"
 	"srr/internal/pki/ca"
 	"srr/internal/pki/pkitest"
+	"srr/internal/platform"
 	"srr/internal/transport"
 	"srr/internal/transport/porttest"
 	"srr/internal/witness"
@@ -159,7 +162,7 @@ func newNode(t *testing.T) *node {
 
 	n.votes = porttest.Reserve(t)
 	c := &config.Config{Name: "n1", Paths: config.Paths{State: state, PKI: n.dir}, Quorum: config.Quorum{Voters: []config.Voter{{Name: "n1", Address: n.votes}}}}
-	voter := must(witness.OpenVoter(c, n.store, nil, log))
+	voter := must(witness.OpenVoter(c, platform.Linux(), n.store, nil, log))
 	n.running.Go(func() { voter.Run(ctx); check(voter.Close(context.Background())) })
 	n.await(func() bool { return voter.Binding().Address.IsValid() })
 
@@ -172,6 +175,7 @@ func newNode(t *testing.T) *node {
 	n.peers = porttest.Reserve(t)
 	links := peers.New(peers.Options{
 		Cluster: "shop", Self: peers.Peer{Name: "n1", ID: 1, Address: n.peers}, Others: []peers.Peer{{Name: "n2", ID: 2, Address: n2}},
+		Network: sockets.Host{}, SinceBoot: clock.SinceBoot,
 		Heartbeat: time.Second, Identity: n.store, PKIHandler: http.HandlerFunc(n.store.ServeCRLs), Guests: n.enrolling.Load, Log: log,
 		Gateway: func(func(netip.Addr)) (peers.Gateway, error) { return noGateway{}, nil }, Fault: func(_, _ string) {},
 	})
@@ -335,5 +339,5 @@ func (n *node) ask(r request, certs []tls.Certificate) (net.Conn, error) {
 // dial connects the node to a server that shows the certificate, and never ends a connection itself.
 func (n *node) dial(config *tls.Config, certs []tls.Certificate) (net.Conn, error) {
 	at := n.listen(func(c net.Conn) { _, _ = io.Copy(io.Discard, tls.Server(c, &tls.Config{Certificates: certs})) })
-	return transport.Dial(n.t.Context(), []netip.AddrPort{at}, config, votes.Protocol)
+	return transport.Dial(n.t.Context(), sockets.Host{}, []netip.AddrPort{at}, config, votes.Protocol)
 }

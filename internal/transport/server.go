@@ -8,13 +8,13 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"srr/internal/base/clock"
 	"srr/internal/base/listener"
+	"srr/internal/base/sockets"
 )
 
 // Identity is the subset of identity.Store that the transport uses. Only the store verifies certificates.
@@ -62,13 +62,13 @@ type Server struct {
 	routes    map[string]route
 	limiter   handshakeLimiter
 	guests    handshakeLimiter // apart from limiter, so that idle guests cannot displace the handshakes of members
-	listen    func(context.Context, netip.AddrPort) (net.Listener, error)
+	network   sockets.Network
 	binding   atomic.Pointer[Binding]
 }
 
 // NewServer returns a server without protocols. Purpose names the port in messages, as in "votes".
-func NewServer(purpose string, id Identity, log *slog.Logger) *Server {
-	s := &Server{purpose: purpose, identity: id, log: log, routes: map[string]route{}, listen: listenTCP}
+func NewServer(purpose string, network sockets.Network, id Identity, log *slog.Logger) *Server {
+	s := &Server{purpose: purpose, identity: id, log: log, routes: map[string]route{}, network: network}
 	s.binding.Store(&Binding{})
 	return s
 }
@@ -121,7 +121,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 // serve authorizes a client and runs its handler. A guest counts against the limit for guests for as long as it stays.
 func (s *Server) serve(ctx context.Context, raw net.Conn) error {
 	defer s.limiter.remove(raw)
-	setUserTimeout(raw, userTimeout)
+	sockets.SetUserTimeout(raw, userTimeout)
 	c := newConn(ctx, tls.Server(newGathering(raw), s.identity.ServerTLS(s.protocols...)))
 	defer c.Close()
 	_ = raw.SetDeadline(time.Now().Add(HandshakeTime)) // a closed connection fails the handshake

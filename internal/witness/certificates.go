@@ -10,7 +10,7 @@ import (
 // syncCertificates exchanges CRLs with the other voters and renews the certificate there, until ctx ends.
 func (w *witness) syncCertificates(ctx context.Context) {
 	certsync.New(certsync.Options{
-		Identity: w.identity, Dir: w.config.Paths.PKI, Node: w.config.Name, Log: w.log, Directory: w.directory, Alarm: w.noteRenewal,
+		Network: w.platform.Sockets, Identity: w.identity, Dir: w.config.Paths.PKI, Node: w.config.Name, Log: w.log, Directory: w.directory, Alarm: w.noteRenewal,
 	}).Run(ctx)
 }
 

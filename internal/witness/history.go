@@ -17,6 +17,7 @@ import (
 func (w *witness) openHistory() {
 	w.revised = make(chan struct{}, 1)
 	w.history = sharedconfig.Open(sharedconfig.Options{
+		Network: w.platform.Sockets, SinceBoot: w.platform.SinceBoot,
 		PKI: w.config.Paths.PKI, Name: w.config.Name, Witness: true, Identity: w.identity, Log: w.log,
 		State: func() sharedconfig.State { return sharedconfig.State{OptedIn: true} },
 		Changed: func() {

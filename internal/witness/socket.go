@@ -9,6 +9,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
+	"srr/internal/base/sockets"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
 	"srr/internal/status/diagnosis"
@@ -19,10 +20,10 @@ import (
 const probeTimeout = 2 * time.Second
 
 // Quorum probes all voters of a set and returns their status for display.
-func Quorum(ctx context.Context, node string, own votes.Voter, id votes.Identity, links transport.Links, set lease.Set) api.Quorum {
+func Quorum(ctx context.Context, node string, own votes.Voter, network sockets.Dialer, id votes.Identity, links transport.Links, set lease.Set) api.Quorum {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	set, seen := votes.Probe(ctx, node, own, id, links, set)
+	set, seen := votes.Probe(ctx, node, own, network, id, links, set)
 	q := api.Quorum{Node: node, Set: set.Version, Voters: []api.Voter{}}
 	for _, s := range seen {
 		v := api.Voter{Name: s.Node, Address: s.Address.String(), Self: s.Node == node}
@@ -54,7 +55,7 @@ func noteUnbound(q *api.Quorum, fault string) {
 func (w *witness) serve(ctx context.Context, l net.Listener) error {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /"+api.Version+"/quorum", func(out http.ResponseWriter, r *http.Request) {
-		q := Quorum(r.Context(), w.config.Name, w.voter, w.identity, w.links, w.voter.Set())
+		q := Quorum(r.Context(), w.config.Name, w.voter, w.platform.Sockets, w.identity, w.links, w.voter.Set())
 		q.Witness, q.Alarms = true, w.alarms(time.Now())
 		noteUnbound(&q, w.voter.Binding().Fault)
 		writeJSON(out, http.StatusOK, q)

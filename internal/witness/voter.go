@@ -15,6 +15,7 @@ import (
 	"srr/internal/journal"
 	"srr/internal/lease/votes"
 	"srr/internal/pki/enrol"
+	"srr/internal/platform"
 	"srr/internal/transport"
 )
 
@@ -35,9 +36,9 @@ type Voter struct {
 
 // OpenVoter loads the voter of this node, for which Config.Votes must hold. Votes of a later format are left
 // unchanged, and the error wraps votes.ErrLaterFormat.
-func OpenVoter(c *config.Config, id *identity.Store, links transport.Links, log *slog.Logger) (*Voter, error) {
+func OpenVoter(c *config.Config, p *platform.Platform, id *identity.Store, links transport.Links, log *slog.Logger) (*Voter, error) {
 	dir := filepath.Join(c.Paths.State, "votes")
-	store, found, err := journal.Open(dir, log)
+	store, found, err := journal.Open(dir, log, p.StateDisk)
 	if err != nil {
 		return nil, fmt.Errorf("open the voting state of this node: %w", err)
 	}
@@ -54,7 +55,7 @@ func OpenVoter(c *config.Config, id *identity.Store, links transport.Links, log 
 	v.DurableVoter = votes.NewDurableVoter(votes.DurableVoterOptions{
 		Store: store, Found: found.Values, Damaged: found.Damaged > 0, File: c.Quorum.Members(), Clock: clock, Log: log,
 	})
-	v.server = votes.NewServer(v.DurableVoter, id, log)
+	v.server = votes.NewServer(v.DurableVoter, p.Sockets, id, log)
 	v.server.Links, v.server.Member = links, c.Name
 	isMember := func(r *http.Request) bool { _, ok := id.Member(*r.TLS); return ok }
 	v.routes = http.NewServeMux()

@@ -11,6 +11,7 @@ import (
 	"srr/internal/config"
 	"srr/internal/journal"
 	"srr/internal/lease/votes"
+	"srr/internal/platform"
 )
 
 // TestLaterFormat: after a downgrade the voter refuses to vote, and leaves its file as it is.
@@ -20,7 +21,7 @@ func TestLaterFormat(t *testing.T) {
 		c := &config.Config{Name: "n1"}
 		c.Paths.State = t.TempDir()
 		dir := filepath.Join(c.Paths.State, "votes")
-		store, _, err := journal.Open(dir, log)
+		store, _, err := journal.Open(dir, log, journal.OSDisk{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -29,7 +30,7 @@ func TestLaterFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 		before, _ := os.ReadFile(filepath.Join(dir, "state.jsonl"))
-		_, err = OpenVoter(c, nil, nil, log)
+		_, err = OpenVoter(c, platform.Linux(), nil, nil, log)
 		after, _ := os.ReadFile(filepath.Join(dir, "state.jsonl"))
 		if !errors.Is(err, votes.ErrLaterFormat) || len(before) == 0 || string(before) != string(after) {
 			t.Errorf("%s: %v\nbefore: %s\nafter: %s", key, err, before, after)

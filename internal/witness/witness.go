@@ -11,12 +11,12 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/api/apiserver"
 	"srr/internal/base/clock"
 	"srr/internal/base/sdnotify"
 	"srr/internal/base/tolerance"
 	"srr/internal/config"
 	"srr/internal/identity"
+	"srr/internal/platform"
 	"srr/internal/sharedconfig"
 	"srr/internal/status/alarm/tracking"
 )
@@ -27,6 +27,7 @@ const closeTimeout = 3 * time.Second
 // witness is a running witness.
 type witness struct {
 	config   *config.Config
+	platform *platform.Platform
 	log      *slog.Logger
 	identity *identity.Store
 	voter    *Voter
@@ -39,18 +40,18 @@ type witness struct {
 }
 
 // Run votes until ctx ends.
-func Run(ctx context.Context, c *config.Config, log *slog.Logger) (err error) {
-	socket, err := apiserver.Listen(filepath.Join(c.Paths.Run, "srrd.sock"))
+func Run(ctx context.Context, c *config.Config, p *platform.Platform, log *slog.Logger) (err error) {
+	socket, err := p.ListenAPI(filepath.Join(c.Paths.Run, "srrd.sock"))
 	if err != nil {
 		return err
 	}
 	defer socket.Close()
-	w := &witness{config: c, log: log}
+	w := &witness{config: c, platform: p, log: log}
 	w.openIdentity()
 	if c.OptedIn {
 		w.openHistory()
 	}
-	w.voter, err = OpenVoter(w.withOwnAddress(), w.identity, w.links, log)
+	w.voter, err = OpenVoter(w.withOwnAddress(), p, w.identity, w.links, log)
 	if err != nil {
 		return err
 	}

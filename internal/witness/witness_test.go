@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
+	"srr/internal/base/sockets"
 	"srr/internal/config"
 	"srr/internal/identity"
 	"srr/internal/lease/votes"
 	"srr/internal/pki/enrol"
 	"srr/internal/pki/pkitest"
+	"srr/internal/platform"
 	"srr/internal/transport"
 	"srr/internal/transport/porttest"
 )
@@ -44,7 +46,7 @@ func TestLearnsOfRevocations(t *testing.T) {
 	log := slog.New(slog.NewTextHandler(t.Output(), nil))
 	ctx, stop := context.WithCancel(t.Context())
 	l, at := listen(t)
-	voter := votes.NewServer(nil, id, log)
+	voter := votes.NewServer(nil, sockets.Host{}, id, log)
 	voter.HandleHTTP(transport.Witness, enrol.ForVoters(id, n1, log))
 	served := make(chan error, 2)
 	go func() { served <- voter.Serve(ctx, l) }()
@@ -55,7 +57,7 @@ func TestLearnsOfRevocations(t *testing.T) {
 		Cluster: "shop", Name: "pi", Paths: config.Paths{State: filepath.Join(dir, "state"), Run: filepath.Join(dir, "run"), PKI: pi},
 		Quorum: config.Quorum{Voters: []config.Voter{{Name: "n1", Address: at}, {Name: "n2", Address: nobody}, {Name: "pi", Address: self}}},
 	}
-	go func() { served <- Run(ctx, c, log) }()
+	go func() { served <- Run(ctx, c, platform.Linux(), log) }()
 	want, err := os.ReadFile(filepath.Join(n1, identity.FileCRLs))
 	if err != nil {
 		t.Fatal(err)

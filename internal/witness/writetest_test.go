@@ -17,6 +17,7 @@ import (
 	"srr/internal/config"
 	"srr/internal/identity"
 	"srr/internal/pki/pkitest"
+	"srr/internal/platform"
 )
 
 // TestWatchWrites: a failing and a hung disk are each reported once, as is their recovery, with one write a minute.
@@ -63,7 +64,7 @@ func TestAlarms(t *testing.T) {
 	w := &witness{config: c, log: slog.New(slog.DiscardHandler)}
 	w.identity = identity.New(identity.StoreOptions{Dir: c.Paths.PKI, Log: w.log})
 	var err error
-	w.voter, err = OpenVoter(c, w.identity, nil, w.log)
+	w.voter, err = OpenVoter(c, platform.Linux(), w.identity, nil, w.log)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +91,7 @@ func TestCertificateAlarm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.voter, err = OpenVoter(c, w.identity, nil, w.log)
+	w.voter, err = OpenVoter(c, platform.Linux(), w.identity, nil, w.log)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,16 +2,15 @@ package apiserver
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"net"
 	"os"
 	"os/user"
 	"strconv"
 	"sync"
-	"syscall"
 
 	"srr/internal/api"
+	"srr/internal/base/sockets"
 )
 
 // maxConnections bounds the concurrent connections; further ones are closed.
@@ -46,7 +45,7 @@ func (g *guard) Accept() (net.Conn, error) {
 
 // admit returns nil if the connection is rejected.
 func (g *guard) admit(c net.Conn) net.Conn {
-	uid, err := peerUID(c)
+	uid, err := sockets.PeerUID(c)
 	if err != nil || !g.allow(uid) {
 		g.log.Warn("refused a connection to the socket", "from", uid, "err", err)
 		return nil
@@ -57,29 +56,6 @@ func (g *guard) admit(c net.Conn) net.Conn {
 	default:
 		return nil
 	}
-}
-
-// peerUID returns the user ID of the connecting process (SO_PEERCRED, unix(7)).
-func peerUID(c net.Conn) (uint32, error) {
-	uc, ok := c.(*net.UnixConn)
-	if !ok {
-		return 0, fmt.Errorf("read peer credentials: %T is not a unix socket", c)
-	}
-	raw, err := uc.SyscallConn()
-	if err != nil {
-		return 0, fmt.Errorf("read peer credentials: %w", err)
-	}
-	var cred *syscall.Ucred
-	var credErr error
-	if err := raw.Control(func(fd uintptr) {
-		cred, credErr = syscall.GetsockoptUcred(int(fd), syscall.SOL_SOCKET, syscall.SO_PEERCRED)
-	}); err != nil {
-		return 0, fmt.Errorf("read peer credentials: %w", err)
-	}
-	if credErr != nil {
-		return 0, fmt.Errorf("read peer credentials: %w", credErr)
-	}
-	return cred.Uid, nil
 }
 
 // peerConn carries the peer's user ID, and releases its slot on Close.

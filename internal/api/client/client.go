@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/sockets"
 )
 
 // Client sends requests to one daemon. It is safe for concurrent use.
@@ -28,13 +29,16 @@ type Client struct {
 const responseHeaderTimeout = 65 * time.Second
 
 // New returns a client of the daemon at a unix socket. It does not connect yet.
-func New(socket string) *Client {
+func New(path string) *Client { return On(sockets.Host{}, path) }
+
+// On is New for the unix socket of any host.
+func On(host sockets.Dialer, path string) *Client {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		d := net.Dialer{Timeout: 5 * time.Second}
-		return d.DialContext(ctx, "unix", socket)
+		return host.Dial(ctx, &d, "unix", path)
 	}
 	base := url.URL{Scheme: "http", Host: "srrd", Path: "/" + api.Version}
-	return &Client{socket: socket, base: base, http: &http.Client{Transport: &http.Transport{
+	return &Client{socket: path, base: base, http: &http.Client{Transport: &http.Transport{
 		DialContext:           dial,
 		ResponseHeaderTimeout: responseHeaderTimeout,
 		MaxIdleConns:          2,

@@ -86,7 +86,7 @@ func Open(prefix string) (*Root, error) {
 }
 
 // New returns a root whose cgroups the Manager creates. Closing the root closes the Manager.
-func New(k Manager) *Root { return &Root{manager: k, events: newNotifier()} }
+func New(k Manager) *Root { return &Root{manager: k, events: &notifier{}} }
 
 // tree is a Manager for a plain directory that no other program manages.
 type tree string

@@ -16,11 +16,10 @@ import (
 // notifier shares one inotify instance between all waits, since a user may have only 128 of them. If none was
 // available, subscribe fails.
 type notifier struct {
-	file *os.File
-	fd   int
-	err  error // why there is no instance
-
 	mu      sync.Mutex
+	file    *os.File // nil: not opened yet; it does not change afterwards
+	fd      int
+	err     error                            // why there is no instance
 	waiters map[int32]map[chan struct{}]bool // by watch descriptor
 	closed  bool
 }
@@ -34,17 +33,21 @@ const (
 
 var errClosed = errors.New("cgroup root is closed")
 
-func newNotifier() *notifier {
+// open creates the instance at its first use. The caller holds the lock.
+func (n *notifier) open() error {
+	if n.file != nil || n.err != nil {
+		return n.err
+	}
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
-		return &notifier{err: fmt.Errorf("initialize inotify: %w", err)}
+		n.err = fmt.Errorf("initialize inotify: %w", err)
+		return n.err
 	}
-	n := &notifier{
-		file: os.NewFile(uintptr(fd), "inotify"), fd: fd,
-		waiters: make(map[int32]map[chan struct{}]bool),
-	}
+	n.fd = fd
+	n.file = os.NewFile(uintptr(fd), "inotify")
+	n.waiters = map[int32]map[chan struct{}]bool{}
 	go n.run()
-	return n
+	return nil
 }
 
 func (n *notifier) Close() error {
@@ -54,7 +57,7 @@ func (n *notifier) Close() error {
 		wake(set)
 	}
 	n.mu.Unlock()
-	if n.err != nil {
+	if n.file == nil {
 		return nil
 	}
 	return n.file.Close()
@@ -100,8 +103,8 @@ func (n *notifier) subscribe(c chan struct{}, path string, mask uint32) (cancel 
 	if n.closed {
 		return nil, errClosed
 	}
-	if n.err != nil {
-		return nil, n.err
+	if err := n.open(); err != nil {
+		return nil, err
 	}
 	wd, err := unix.InotifyAddWatch(n.fd, path, mask)
 	if err != nil {

@@ -49,6 +49,7 @@ func TestWithoutInotifyInstance(t *testing.T) {
 		t.Fatal(err)
 	}
 	root := New(tree(t.TempDir()))
+	_ = root.events.open() // the waits below report its error
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}

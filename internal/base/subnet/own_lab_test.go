@@ -26,7 +26,7 @@ func TestLabHasAny(t *testing.T) {
 		{"address flush dev eth0", false},
 	} {
 		announcetest.IP(t, strings.Fields(step.command)...)
-		for end := time.Now().Add(10 * time.Second); subnet.HasAny(own) != step.want; <-time.After(5 * time.Millisecond) {
+		for end := time.Now().Add(10 * time.Second); subnet.HasAny(subnet.Host{}, own) != step.want; <-time.After(5 * time.Millisecond) {
 			if time.Now().After(end) {
 				t.Fatalf("after ip %s: HasAny is %v", step.command, !step.want)
 			}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/daemon/quorum"
 	"srr/internal/fencing/fenceagent"
 	"srr/internal/journal"
@@ -182,7 +181,7 @@ func (f *Fencing) recordPowerOn(d *device, err error) {
 		f.host.Record(journal.Event{Reason: "power-on failed", Detail: d.Node + ": " + err.Error()})
 		return
 	}
-	d.notePower(clock.SinceBoot(), fenceagent.On)
+	d.notePower(f.host.SinceBoot(), fenceagent.On)
 	f.host.Record(journal.Event{Reason: "powered on", Detail: d.Node})
 	f.publish()
 	f.host.Publish()

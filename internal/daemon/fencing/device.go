@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/fencing/fenceagent"
 	"srr/internal/lease"
@@ -171,7 +170,7 @@ func (f *Fencing) testIfDue(now time.Duration, d *device) {
 
 // load reads the options of a device, and uses them from then on. It must not be called in the loop.
 func (f *Fencing) load(d *device) (fenceagent.Set, error) {
-	agents, err := fenceagent.LoadSet(d.parts)
+	agents, err := fenceagent.LoadSet(d.parts, f.host.RunFenceAgent)
 	f.host.Do(func() {
 		d.agents = agents
 		f.publish()
@@ -180,7 +179,7 @@ func (f *Fencing) load(d *device) (fenceagent.Set, error) {
 }
 
 func (f *Fencing) tested(d *device, readings fenceagent.Readings, err error) {
-	now, began := clock.SinceBoot(), d.testing
+	now, began := f.host.SinceBoot(), d.testing
 	d.testing = 0
 	if d.testedAt > began || d.status.Active { // a power switch has overtaken the test
 		d.due = 0

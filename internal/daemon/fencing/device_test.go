@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/fencing/fenceagent"
 	"srr/internal/lease"
@@ -29,7 +28,7 @@ func dummies(t *testing.T, options ...string) *device {
 		t.Fatalf("%+v", d.wiring)
 	}
 	var err error
-	d.agents, err = fenceagent.LoadSet(d.parts)
+	d.agents, err = fenceagent.LoadSet(d.parts, fenceagent.Run)
 	must(t, err)
 	d.status.Verification, d.status.Window = lease.Verified, 5*time.Second
 	return d
@@ -46,7 +45,7 @@ func TestTwoPowerSupplies(t *testing.T) {
 	d := dummies(t, "", "")
 	expect := func(action lease.AgentAction, want int) {
 		t.Helper()
-		code, err := runAgent(t.Context(), d.agents, lease.AgentRun{Action: action, Deadline: clock.SinceBoot() + time.Minute})
+		code, err := runAgent(t.Context(), 0, d.agents, lease.AgentRun{Action: action, Deadline: time.Minute})
 		if code != want || err != nil {
 			t.Errorf("%s: %d, %v; want %d", action, code, err, want)
 		}
@@ -56,7 +55,7 @@ func TestTwoPowerSupplies(t *testing.T) {
 
 	d.offWhileUp = 2
 	d.noteReadings(1, d.agents.Status(t.Context()))
-	if v := d.view(); v.Ready() || !v.PartlyOff() || v.Parts[0].Power != "on" || !strings.HasPrefix(v.Fault, d.parts[1].OptionsFile+` reports "off"`) {
+	if v := d.view(wallTime); v.Ready() || !v.PartlyOff() || v.Parts[0].Power != "on" || !strings.HasPrefix(v.Fault, d.parts[1].OptionsFile+` reports "off"`) {
 		t.Errorf("%+v", v)
 	}
 
@@ -81,7 +80,7 @@ func TestSlowDevice(t *testing.T) {
 		d := dummies(t, "", c.options)
 		d.status.Took, d.requested = c.took, true
 		d.notePower(1, fenceagent.On)
-		if v := d.view(); v.Ready() != (c.want == "") || !strings.Contains(d.problem(), c.want) {
+		if v := d.view(wallTime); v.Ready() != (c.want == "") || !strings.Contains(d.problem(), c.want) {
 			t.Errorf("%+v: it is %s, and its problem is %q", c, v.State(), d.problem())
 		}
 		if f := (&Fencing{devices: []*device{d}}); f.requester(time.Minute) != d {
@@ -89,3 +88,5 @@ func TestSlowDevice(t *testing.T) {
 		}
 	}
 }
+
+func wallTime(sinceBoot time.Duration) time.Time { return time.Time{}.Add(sinceBoot) }

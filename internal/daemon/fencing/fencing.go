@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/fencing/fenceagent"
@@ -41,7 +40,7 @@ type Fencing struct {
 func New(host subsystem.Host, q *quorum.Quorum) *Fencing {
 	f := &Fencing{host: host, quorum: q}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
-	f.runner = newRunner(f.ctx, q.Wake)
+	f.runner = newRunner(f.ctx, host.SinceBoot, q.Wake)
 	return f
 }
 
@@ -224,7 +223,7 @@ func (f *Fencing) recordOperation(d *device, s *status) {
 	d.due = 0
 	if s.Last.Err == nil {
 		d.failure = ""
-		d.notePower(clock.SinceBoot(), fenceagent.Off)
+		d.notePower(f.host.SinceBoot(), fenceagent.Off)
 		f.host.Log.Warn("a node was fenced", "node", d.Node)
 		f.host.Record(journal.Event{Reason: "fenced", Detail: outcome(d.Node, &s.Last)})
 		return

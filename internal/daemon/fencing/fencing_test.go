@@ -11,11 +11,12 @@ import (
 	"srr/internal/fencing/fenceagent"
 	"srr/internal/lease"
 	"srr/internal/medium"
+	"srr/internal/platform"
 )
 
 // TestContradictedDeviceIsNotUsed: a device that says "off" for a running node would prove anything.
 func TestContradictedDeviceIsNotUsed(t *testing.T) {
-	f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
+	f := New(subsystem.Host{Platform: platform.Linux()}, quorum.New(subsystem.Host{Platform: platform.Linux()}, quorum.Options{}))
 	d := &device{agents: fenceagent.Set{{}}, peer: lease.PeerLost, offWhileUp: 2}
 	d.Node, d.status.Verification, f.devices = "n2", lease.Verified, []*device{d}
 	f.publish()
@@ -59,7 +60,7 @@ func TestReplacedHost(t *testing.T) {
 		"without evidence":  {{Name: "n2", RouterID: 2, State: api.NodeUp}},
 		"another router ID": {gone, {Name: "n2", RouterID: 3, State: api.NodeUp, Evidence: medium.NodeEvidence{Report: 1, HostID: 9}}},
 	} {
-		f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
+		f := New(subsystem.Host{Platform: platform.Linux()}, quorum.New(subsystem.Host{Platform: platform.Linux()}, quorum.Options{}))
 		d := &device{agents: fenceagent.Set{{}}}
 		d.Node, f.devices = "n2", []*device{d}
 		f.Observe(&api.Snapshot{Nodes: []api.Node{former}})
@@ -78,7 +79,7 @@ func TestReplacedHost(t *testing.T) {
 
 // TestUnidentifiedHost: a verified device is not used for a node that reports no host ID, and the operator must know.
 func TestUnidentifiedHost(t *testing.T) {
-	f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
+	f := New(subsystem.Host{Platform: platform.Linux()}, quorum.New(subsystem.Host{Platform: platform.Linux()}, quorum.Options{}))
 	d := &device{agents: fenceagent.Set{{}}}
 	d.Node, f.devices = "n2", []*device{d}
 	s := &api.Snapshot{At: time.Unix(100, 0), Nodes: []api.Node{{Name: "n2", State: api.NodeUp}}}
@@ -109,7 +110,7 @@ func TestWrongHostHasARemedy(t *testing.T) {
 
 // TestMaintenance: a node that is lost in maintenance mode is not fenced automatically, even if its flags are gone.
 func TestMaintenance(t *testing.T) {
-	f := New(subsystem.Host{}, quorum.New(subsystem.Host{}, quorum.Options{}))
+	f := New(subsystem.Host{Platform: platform.Linux()}, quorum.New(subsystem.Host{Platform: platform.Linux()}, quorum.Options{}))
 	d := &device{agents: fenceagent.Set{{}}}
 	d.Node, f.devices = "n2", []*device{d}
 	for i, step := range []struct {

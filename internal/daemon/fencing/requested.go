@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/fencing/fenceagent"
 	"srr/internal/lease"
 )
@@ -40,7 +39,7 @@ func (f *Fencing) requester(now time.Duration) *device {
 
 func (f *Fencing) requestEnded(d *device, err error) {
 	d.requestBusy = false
-	d.requestRetry = clock.SinceBoot() + retryInterval
+	d.requestRetry = f.host.SinceBoot() + retryInterval
 	if err != nil {
 		d.failure = d.Node + " cannot stop a service, and has asked to be fenced: " + err.Error()
 		f.host.AlarmsChanged()

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/fencing/fenceagent"
 	"srr/internal/lease"
@@ -51,20 +50,21 @@ type exit struct {
 
 // runner runs agents for the lease manager. It implements quorum.Participant.
 type runner struct {
-	ctx      context.Context
-	wake     func() // schedules a Step
-	inputs   atomic.Pointer[inputs]
-	statuses atomic.Pointer[[]status]
-	changed  chan struct{} // capacity 1: there are new statuses
-	exits    chan exit
+	sinceBoot func() time.Duration
+	ctx       context.Context
+	wake      func() // schedules a Step
+	inputs    atomic.Pointer[inputs]
+	statuses  atomic.Pointer[[]status]
+	changed   chan struct{} // capacity 1: there are new statuses
+	exits     chan exit
 
 	// The lease goroutine owns these.
 	applied *inputs
 	faults  map[string]string // see status.agentFault
 }
 
-func newRunner(ctx context.Context, wake func()) *runner {
-	r := &runner{ctx: ctx, wake: wake, changed: make(chan struct{}, 1), exits: make(chan exit, 64), applied: &inputs{}, faults: map[string]string{}}
+func newRunner(ctx context.Context, sinceBoot func() time.Duration, wake func()) *runner {
+	r := &runner{sinceBoot: sinceBoot, ctx: ctx, wake: wake, changed: make(chan struct{}, 1), exits: make(chan exit, 64), applied: &inputs{}, faults: map[string]string{}}
 	r.inputs.Store(r.applied)
 	r.statuses.Store(new([]status))
 	return r
@@ -117,7 +117,7 @@ func (r *runner) startAgents(m *lease.Manager) {
 		go func() {
 			e := exit{run: run}
 			var err error
-			e.code, err = runAgent(r.ctx, agent, run)
+			e.code, err = runAgent(r.ctx, r.sinceBoot(), agent, run)
 			if err != nil {
 				e.code, e.fault = -1, err.Error()
 			}
@@ -130,8 +130,8 @@ func (r *runner) startAgents(m *lease.Manager) {
 	}
 }
 
-func runAgent(ctx context.Context, a fenceagent.Set, run lease.AgentRun) (code int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, run.Deadline-clock.SinceBoot())
+func runAgent(ctx context.Context, now time.Duration, a fenceagent.Set, run lease.AgentRun) (code int, err error) {
+	ctx, cancel := context.WithTimeout(ctx, run.Deadline-now)
 	defer cancel()
 	if run.Action == lease.ActionOff {
 		return lease.ExitSuccess, a.Switch(ctx, fenceagent.Off)

@@ -3,6 +3,7 @@ package fencing
 import (
 	"context"
 	"strings"
+	"time"
 
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
@@ -14,18 +15,18 @@ import (
 // View returns the devices for a snapshot. It is called in the loop.
 func (f *Fencing) View() (all []api.FenceDevice) {
 	for _, d := range f.devices {
-		all = append(all, d.view())
+		all = append(all, d.view(f.host.WallTime))
 	}
 	return all
 }
 
-func (d *device) view() api.FenceDevice {
+func (d *device) view(wallTime func(time.Duration) time.Time) api.FenceDevice {
 	v := api.FenceDevice{
 		Node: d.Node, Power: string(d.power), Fault: d.testFault(), Verified: d.status.Verification == lease.Verified,
 		TookSeconds: d.status.Took.Seconds(), WindowSeconds: d.status.Window.Seconds(), TooSlow: d.slowness() != "",
 	}
 	if d.testedAt != 0 {
-		v.TestedAt = subsystem.WallTime(d.testedAt)
+		v.TestedAt = wallTime(d.testedAt)
 	}
 	var names []string
 	for i, part := range d.parts {

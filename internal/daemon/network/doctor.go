@@ -40,7 +40,7 @@ func (n *Network) Diagnose(ctx context.Context, r *subsystem.Report) error {
 		r.Add(frrcheck.CheckTolerance(ctx, n.vty, c.Tolerance)...)
 	}
 	hostRoutes := frrcheck.FitBFD(n.hostRoutes.Findings(ctx), c.Tolerance)
-	r.Add(slices.Concat(missingFindings(s), linkFindings(ctx, c), onLAN, hostRoutes, bindFindings(c.Services), n.ecmpFindings(ctx, c, s))...)
+	r.Add(slices.Concat(missingFindings(s), n.linkFindings(ctx, c), onLAN, hostRoutes, bindFindings(c.Services), n.ecmpFindings(ctx, c, s))...)
 	return nil
 }
 

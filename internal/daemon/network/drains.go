@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"srr/internal/node"
-	"srr/internal/routing/connections"
 	"srr/internal/service"
 )
 
@@ -52,7 +51,7 @@ func (n *Network) watchDrains(ctx context.Context, units map[service.Unit][]neti
 		case <-time.After(pause):
 		}
 		began := time.Now()
-		busy, err := connections.Busy()
+		busy, err := n.host.BusyAddresses()
 		if err != nil {
 			n.host.Log.Warn("cannot count open connections; addresses move when drain-for expires", "err", err)
 			return

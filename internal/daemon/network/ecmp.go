@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/doctor"
@@ -30,7 +29,7 @@ func (n *Network) ecmpFindings(ctx context.Context, c *config.Config, s *api.Sna
 		return nil
 	}
 	h := ecmp.Host{
-		VTY: n.vty, Nodes: map[routerid.ID]ecmp.Node{}, Self: c.RouterID, LSDB: n.lsdb.Clone(), Now: clock.SinceBoot(),
+		VTY: n.vty, Nodes: map[routerid.ID]ecmp.Node{}, Self: c.RouterID, LSDB: n.lsdb.Clone(), Now: n.host.SinceBoot(),
 		MED: hostroute.AnycastMED, Sysctl: readSysctl,
 	}
 	for i := range s.Nodes {

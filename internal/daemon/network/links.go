@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
+	"srr/internal/base/sockets"
 	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/doctor"
@@ -33,7 +34,7 @@ func (n *Network) testLinks(ctx context.Context) {
 	failed := map[string]int{}
 	for range clock.Every(ctx, linkTestEvery) {
 		c := n.host.Config().Config
-		faults := linkFaults(ctx, c)
+		faults := linkFaults(ctx, n.host.Sockets, c)
 		for name := range failed {
 			if faults[name] == "" {
 				n.raise(alarm.LinkLost, name, "")
@@ -50,7 +51,7 @@ func (n *Network) testLinks(ctx context.Context) {
 }
 
 // linkFaults describes the lost links of the other members, by name.
-func linkFaults(ctx context.Context, c *config.Config) map[string]string {
+func linkFaults(ctx context.Context, network sockets.Dialer, c *config.Config) map[string]string {
 	var mu sync.Mutex
 	var tests sync.WaitGroup
 	faults := map[string]string{}
@@ -60,7 +61,7 @@ func linkFaults(ctx context.Context, c *config.Config) map[string]string {
 			continue
 		}
 		tests.Go(func() {
-			text := describeLinks(ctx, name, transport.Links(c.LinksOf).Of(name, first))
+			text := describeLinks(ctx, network, name, transport.Links(c.LinksOf).Of(name, first))
 			mu.Lock()
 			defer mu.Unlock()
 			if text != "" {
@@ -73,10 +74,10 @@ func linkFaults(ctx context.Context, c *config.Config) map[string]string {
 }
 
 // linkFindings lists the links of all members, and tests them.
-func linkFindings(ctx context.Context, c *config.Config) (all []doctor.Finding) {
-	faults := linkFaults(ctx, c)
+func (n *Network) linkFindings(ctx context.Context, c *config.Config) (all []doctor.Finding) {
+	faults := linkFaults(ctx, n.host.Sockets, c)
 	for _, a := range c.Links[c.Name] {
-		if !subnet.HasAny([]netip.Addr{a}) {
+		if !subnet.HasAny(n.host.Interfaces, []netip.Addr{a}) {
 			faults[c.Name] = fmt.Sprintf("no interface of this host has %s", a)
 		}
 	}
@@ -91,11 +92,11 @@ func linkFindings(ctx context.Context, c *config.Config) (all []doctor.Finding) 
 }
 
 // describeLinks returns "" if all addresses accept a connection, or none does: other alarms cover a member that is down.
-func describeLinks(ctx context.Context, name string, all []netip.AddrPort) string {
+func describeLinks(ctx context.Context, network sockets.Dialer, name string, all []netip.AddrPort) string {
 	errs := make([]error, len(all))
 	var tests sync.WaitGroup
 	for k, at := range all {
-		tests.Go(func() { errs[k] = connect(ctx, at) })
+		tests.Go(func() { errs[k] = connect(ctx, network, at) })
 	}
 	tests.Wait()
 	var lost []string
@@ -112,11 +113,11 @@ func describeLinks(ctx context.Context, name string, all []netip.AddrPort) strin
 	return fmt.Sprintf("%s is unreachable at %s, and has %d of %d links left", name, strings.Join(lost, " and "), len(all)-len(lost), len(all))
 }
 
-func connect(ctx context.Context, at netip.AddrPort) error {
-	c, err := (&net.Dialer{Timeout: linkTestTimeout}).DialContext(ctx, "tcp", at.String())
+func connect(ctx context.Context, network sockets.Dialer, at netip.AddrPort) error {
+	c, err := network.Dial(ctx, &net.Dialer{Timeout: linkTestTimeout}, "tcp", at.String())
 	if err != nil {
 		return err
 	}
-	_ = c.(*net.TCPConn).SetLinger(0) // avoid a minute in TIME_WAIT for each test
+	sockets.ResetOnClose(c)
 	return c.Close()
 }

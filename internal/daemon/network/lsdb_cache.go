@@ -17,7 +17,6 @@ import (
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
-	"srr/internal/daemon/subsystem"
 	"srr/internal/frr/database"
 	"srr/internal/medium"
 	ospfmedium "srr/internal/medium/ospf"
@@ -142,7 +141,7 @@ func (b *lsdbCache) view(e *lsdb.Entry, now time.Duration, raw bool) api.LSA {
 	v := api.LSA{
 		Type: h.Type.String(), TypeCode: int(h.Type), ID: h.ID.String(),
 		Advertiser: h.AdvRouter, AgeSeconds: int(e.Age(now) / time.Second),
-		Originated: subsystem.WallTime(now - e.Age(now)).Round(time.Second),
+		Originated: time.Now().Add(-e.Age(now)).Round(time.Second),
 		Sequence:   uint32(h.Seq), LengthBytes: int(h.Length), Checksum: h.Checksum,
 		Self:    h.AdvRouter == b.cfg.RouterID,
 		Decoded: e.LSA.Describe(),

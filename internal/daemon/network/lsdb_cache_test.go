@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem/subsystemtest"
@@ -115,7 +116,7 @@ func TestPolledDatabase(t *testing.T) {
 	read := 0
 	host, _ := subsystemtest.New(t, &config.Config{})
 	d := &Network{host: host, lsdb: newLSDBCache(&config.Config{}, nil, nil, nil)}
-	d.lsdb.refresh, d.lan = func() { read++ }, lan.New(nil)
+	d.lsdb.refresh, d.lan = func() { read++ }, lan.New(nil, lan.Linux{}, clock.SinceBoot)
 	for _, c := range []struct {
 		event medium.Event
 		want  int

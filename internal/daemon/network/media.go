@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"srr/internal/base/clock"
+	"srr/internal/base/longlock"
 	"srr/internal/base/routerid"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/doctor/frrcheck"
@@ -22,8 +23,8 @@ type bothMedia struct {
 	ospf  medium.Medium
 	peers *peers.Medium
 
-	delivering sync.Mutex // keeps the events in order. The loop must not take it, since the sink waits for the loop.
-	mu         sync.Mutex // guards merger
+	delivering longlock.Mutex // keeps the events in order. The loop must not take it, since the sink waits for the loop.
+	mu         sync.Mutex     // guards merger
 	merger     *merge.Merger
 }
 
@@ -43,12 +44,12 @@ func (b *bothMedia) Run(ctx context.Context, sink func(medium.Event)) error {
 	others.Go(func() {
 		_ = b.peers.Run(ctx, func(e medium.Event) { // it retries every failure
 			b.reportListener(e)
-			b.deliver(sink, func() []medium.Event { return b.merger.FromPeers(clock.SinceBoot(), e) })
+			b.deliver(sink, func() []medium.Event { return b.merger.FromPeers(b.n.host.SinceBoot(), e) })
 		})
 	})
 	others.Go(func() { b.tick(ctx, sink) })
 	err := b.ospf.Run(ctx, func(e medium.Event) {
-		b.deliver(sink, func() []medium.Event { return b.merger.FromOSPF(clock.SinceBoot(), e) })
+		b.deliver(sink, func() []medium.Event { return b.merger.FromOSPF(b.n.host.SinceBoot(), e) })
 	})
 	if err != nil { // the peer port still serves certificates and the shared history
 		b.deliver(sink, func() []medium.Event { return []medium.Event{medium.Refused{Err: err}} })
@@ -109,8 +110,8 @@ func (b *bothMedia) tick(ctx context.Context, sink func(medium.Event)) {
 		others := b.configure()
 		var missing map[routerid.ID]merge.Missing
 		b.deliver(sink, func() []medium.Event {
-			events := b.merger.Tick(clock.SinceBoot())
-			missing = b.merger.Missing(clock.SinceBoot())
+			events := b.merger.Tick(b.n.host.SinceBoot())
+			missing = b.merger.Missing(b.n.host.SinceBoot())
 			return events
 		})
 		texts := map[string]string{}

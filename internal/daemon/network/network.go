@@ -4,7 +4,6 @@ package network
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/sockets"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/doctor/frrcheck"
@@ -41,10 +41,8 @@ type Options struct {
 	PeerHandler http.Handler
 	// RouteAgain makes the loop call Route again, even if the core wants the same. It is called in the loop.
 	RouteAgain func()
-	// Kernel replaces the host's addresses and routes; nil: netlink. The default gateway is then not probed.
-	Kernel address.Kernel
 	// NetworkCheck builds a TCP, HTTP or DNS check for one target.
-	NetworkCheck func(*config.CheckSpec, netip.AddrPort) (health.Check, error)
+	NetworkCheck func(sockets.Dialer, *config.CheckSpec, netip.AddrPort) (health.Check, error)
 	// Inspect finds out why ospfd is unreachable.
 	Inspect hostcheck.Inspector
 }
@@ -59,7 +57,6 @@ type Network struct {
 	opaque     *ospfmedium.Medium // the medium or a part of it; nil if the peers are the medium
 	vty        *vty.Client
 	lsdb       *lsdbCache
-	echo       health.EchoSockets
 	announcer  routing.Announcer    // the head of the chain; each passes on the addresses that are not its own
 	lan        *lan.Announcer       // ARP and NDP
 	hostRoutes *hostroute.Announcer // bgpd and ospf6d
@@ -90,14 +87,11 @@ func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err
 	if err := n.installFilter(ctx); err != nil {
 		return n, err
 	}
-	if opt.Kernel != nil {
-		n.driver = address.New(opt.Kernel, address.Options{})
-	} else {
-		n.driver, err = address.Open(address.Options{})
-	}
+	kernel, err := host.OpenAddresses()
 	if err != nil {
 		return n, fmt.Errorf("open the routing driver: %w", err)
 	}
+	n.driver = address.New(kernel, address.Options{Now: host.SinceBoot})
 	n.lsdb = newLSDBCache(c, n.vty, newSigners(opt.Identity), host.Log)
 	n.announcer = n.driver
 	if c.Direct {
@@ -118,7 +112,7 @@ func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err
 	}
 	n.hostRoutes = hostroute.New(n.announcer, n.vty, c.Routing.BGP, host.Log)
 	n.hostRoutes.Tolerate(c.Tolerance)
-	n.lan = lan.New(n.driver.Routes(n.hostRoutes))
+	n.lan = lan.New(n.driver.Routes(n.hostRoutes), host.Interfaces, host.SinceBoot)
 	n.lan.Tolerate(c.Tolerance)
 	if c.Direct {
 		n.lan.SetHeartbeat(c.Heartbeat)
@@ -258,9 +252,8 @@ func (n *Network) Release(leave time.Duration) error { return n.announcer.Close(
 // Close removes the firewall rule, unless the daemon detaches.
 func (n *Network) Close(ctx context.Context, detach bool) error {
 	n.drains.stop()
-	err := n.echo.Close()
 	if n.filtering && !detach {
-		err = errors.Join(err, filter.Remove(ctx))
+		return filter.Remove(ctx)
 	}
-	return err
+	return nil
 }

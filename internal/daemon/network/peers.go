@@ -21,6 +21,7 @@ func (n *Network) newPeers() *peers.Medium {
 	o := peers.Options{
 		Cluster: n.host.Config().Cluster, Heartbeat: n.host.Config().Heartbeat, Identity: n.opt.Identity, Fault: func(node, text string) { n.raise(alarm.PeerLink, node, text) }, Log: n.host.Log,
 		PKIHandler: n.opt.PeerHandler, Guests: func() bool { return n.host.Config().OptedIn || ca.Expects(authority, time.Now()) },
+		Network: n.host.Sockets, SinceBoot: n.host.SinceBoot,
 		Tolerance: n.host.Config().Tolerance,
 		LAN:       func() bool { return n.lan.Carrier() },
 	}
@@ -35,17 +36,16 @@ func (n *Network) newPeers() *peers.Medium {
 		self, _ := n.host.Config().Peer(o.Self.Name)
 		return self.Address.Addr()
 	}
-	o.Addressed = func() bool { return subnet.HasAny(append([]netip.Addr{own()}, n.host.Links(o.Self.Name)...)) }
+	o.Addressed = func() bool {
+		return subnet.HasAny(n.host.Interfaces, append([]netip.Addr{own()}, n.host.Links(o.Self.Name)...))
+	}
 	o.HowToMove = "change peers on all nodes"
 	if n.host.Config().OptedIn {
 		o.HowToMove = "run srrctl node address " + o.Self.Name + "=ADDRESS here"
 	}
 	routed := n.host.Config().Routing.BGP || n.host.Config().Routing.Connected
 	o.Gateway = func(answered func(netip.Addr)) (peers.Gateway, error) {
-		if n.opt.Kernel != nil {
-			return noGateway{}, nil
-		}
-		return lan.OpenGateway(own, routed, n.lan.IsServiceAddr, answered)
+		return lan.OpenGateway(n.host.Interfaces, own, routed, n.lan.IsServiceAddr, answered)
 	}
 	return peers.New(o)
 }

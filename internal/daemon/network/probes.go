@@ -162,11 +162,11 @@ func (n *Network) probeRound(s *config.Service, r roundResult) roundResult {
 		if a.IsLinkLocalUnicast() {
 			continue
 		}
-		run(k, &health.ICMP{Target: a, Sockets: &n.echo}, pingTimeout, &r.up.Ping, &r.failed.Ping)
+		run(k, n.host.Ping(a), pingTimeout, &r.up.Ping, &r.failed.Ping)
 		if !targets[k].IsValid() {
 			continue
 		}
-		if c, err := n.opt.NetworkCheck(&s.Check, targets[k]); err == nil { // the configuration was refused otherwise
+		if c, err := n.opt.NetworkCheck(n.host.Sockets, &s.Check, targets[k]); err == nil { // the configuration was refused otherwise
 			run(k, c, s.Check.Timeout, &r.up.Check, &r.failed.Check)
 		}
 	}

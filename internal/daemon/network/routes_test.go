@@ -179,7 +179,7 @@ func TestRemoteRoutesAreCached(t *testing.T) {
 	}{
 		"nothing":    {func() { now += subsystem.TickInterval }, false},
 		"a minute":   {func() { now += remoteRefresh }, true},
-		"the core":   {func() { r.core.Step(subsystem.Now(), node.Paused{For: time.Minute}) }, true},
+		"the core":   {func() { r.core.Step(r.host.Now(), node.Paused{For: time.Minute}) }, true},
 		"the medium": {func() { r.Observe([]node.Input{node.Medium{}}) }, true},
 		"an LSA":     {func() { r.lsdb.Update(lsdb.Where{}, routerLSA(t)) }, true},
 	} {
@@ -266,7 +266,7 @@ func TestReadiness(t *testing.T) {
 		if changed := r.reportReady(map[netip.Addr]routing.State{vip: c.web, other: c.other}, nil); changed != c.changed {
 			t.Errorf("%+v, %+v: news %t", c.web, c.other, changed)
 		}
-		r.core.Step(subsystem.Now(), node.Tick{})
+		r.core.Step(r.host.Now(), node.Tick{})
 		text := ""
 		for _, a := range r.core.Alarms() {
 			text += a.Text

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/doctor"
 	"srr/internal/medium"
@@ -32,7 +31,7 @@ func (n *Network) checkSPF(ctx context.Context) (doctor.Finding, error) {
 		if db.Len() == 0 {
 			return doctor.Finding{Name: "reachability", Level: doctor.Unknown, Is: "the database of ospfd has not been received yet"}, nil
 		}
-		f = agreement(theirs, spf.Reachability(db, clock.SinceBoot(), self))
+		f = agreement(theirs, spf.Reachability(db, n.host.SinceBoot(), self))
 		if f.Level == doctor.OK || time.Since(began) > agreeAfter {
 			return f, nil
 		}

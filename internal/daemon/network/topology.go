@@ -5,14 +5,13 @@ import (
 	"net/netip"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/ospf/spf"
 )
 
 // Survey returns the network's topology, and the paths from a router to addresses.
 func (n *Network) Survey(_ context.Context, from routerid.ID, to ...netip.Addr) (api.Survey, error) {
-	return SurveyOf(spf.NewTopology(n.lsdb.Clone(), clock.SinceBoot()), from, to...), nil
+	return SurveyOf(spf.NewTopology(n.lsdb.Clone(), n.host.SinceBoot()), from, to...), nil
 }
 
 // SurveyOf converts a topology to its API form, with the paths from a router to addresses.

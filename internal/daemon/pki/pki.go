@@ -46,7 +46,7 @@ func New(host subsystem.Host, voters func() []lease.Member) *PKI {
 	}
 	p.findLostFile()
 	p.syncer = certsync.New(certsync.Options{
-		Identity: p.store, Dir: c.Paths.PKI, Node: c.Name, Directory: p.syncEndpoints, Log: host.Log,
+		Network: host.Sockets, Identity: p.store, Dir: c.Paths.PKI, Node: c.Name, Directory: p.syncEndpoints, Log: host.Log,
 		Alarm: func(subject, text string) {
 			host.Raise(&p.alarms, string(alarm.Renewal)+" "+subject, api.NewAlarm(alarm.Renewal, api.Alarm{Text: text}))
 		},

@@ -24,7 +24,7 @@ func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
 		on, within := r.Router.NoticesWithin()
 		r.Add(leaseFinding(c.Quorum.Lease, on, within))
 		if self, known := c.VoteAddress(c.Name); known {
-			r.Add(voterFinding(self.Addr(), subnet.Own()))
+			r.Add(voterFinding(self.Addr(), subnet.Own(q.host.Interfaces)))
 		}
 	}
 	r.Add(watchdogFindings(q.host.Snapshot().Quorum)...)

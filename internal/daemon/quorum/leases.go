@@ -20,6 +20,7 @@ import (
 	"srr/internal/lease/driver"
 	"srr/internal/lease/votes"
 	"srr/internal/node"
+	"srr/internal/platform"
 	"srr/internal/service"
 	"srr/internal/witness"
 )
@@ -35,7 +36,7 @@ type leases struct {
 	movable      atomic.Pointer[map[string]bool] // see movableUnits; nil: there is no snapshot yet
 	occupied     sync.Map                        // has the units that must not start, because an orphan with the ID of a member may run
 	client       *votes.Client
-	enforcer     Enforcer
+	enforcer     platform.Enforcer
 	enforcerDown atomic.Bool // it has not been running for a while
 	isolated     atomic.Bool // see Quorum.SetIsolated
 	mailbox
@@ -109,11 +110,11 @@ func (l *leases) run(ctx context.Context) {
 		case err := <-l.arming:
 			l.armed(err)
 		case request := <-l.requests:
-			request(clock.SinceBoot())
+			request(l.host.SinceBoot())
 		case <-l.wake:
 		case <-timer.C:
 		}
-		now := clock.SinceBoot()
+		now := l.host.SinceBoot()
 		if l.wanted == nil && now > l.started+l.length { // A srrd that hangs in its startup must not prevent a failover.
 			continue
 		}
@@ -124,7 +125,7 @@ func (l *leases) run(ctx context.Context) {
 		l.driver.Report(now)
 		l.releaseToCore()
 		l.storeStatus(now)
-		timer.Reset(max(l.manager.Deadline()-clock.SinceBoot(), 0))
+		timer.Reset(max(l.manager.Deadline()-l.host.SinceBoot(), 0))
 	}
 }
 
@@ -156,7 +157,7 @@ func (l *leases) applyWants() {
 		}
 		return true
 	})
-	l.driver.SetWants(clock.SinceBoot(), wants)
+	l.driver.SetWants(l.host.SinceBoot(), wants)
 	maps.DeleteFunc(l.killList.left, func(unit string, _ enforcer.Unit) bool { return !l.manager.Wants(unit) })
 }
 
@@ -177,7 +178,7 @@ func (l *leases) close() error {
 
 func (l *leases) configure(c configuration) {
 	l.configured, l.candidates, l.fast = c.Quorum.Members(), candidates(c.Config), fastUnits(c.Services)
-	l.manager.SetConfigured(clock.SinceBoot(), l.configured)
+	l.manager.SetConfigured(l.host.SinceBoot(), l.configured)
 	l.storage.cluster = StorageCluster(c.Config)
 	if l.voter != nil {
 		l.voter.SetConfigured(l.configured)
@@ -186,7 +187,7 @@ func (l *leases) configure(c configuration) {
 		l.dissolve()
 	}
 	if l.participant != nil {
-		l.participant.Configure(clock.SinceBoot(), l.manager, c.Config)
+		l.participant.Configure(l.host.SinceBoot(), l.manager, c.Config)
 	}
 	c.killList.inherit(l.killList, l.driver.Enforced())
 	l.killList = c.killList
@@ -197,7 +198,7 @@ func (l *leases) configure(c configuration) {
 
 // dissolve forgets the voters, so that a later quorum forms like the first.
 func (l *leases) dissolve() {
-	l.manager.Dissolve(clock.SinceBoot())
+	l.manager.Dissolve(l.host.SinceBoot())
 	if l.voter != nil {
 		l.voter.Dissolve()
 	}

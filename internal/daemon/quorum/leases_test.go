@@ -14,6 +14,7 @@ import (
 	"srr/internal/fencing/enforcer"
 	"srr/internal/lease"
 	"srr/internal/lease/driver"
+	"srr/internal/platform"
 )
 
 // TestMissingInTheFile: the enforcer keeps covering a service that an earlier srrd started under a lease, even if it is
@@ -95,14 +96,14 @@ func TestAwaitLease(t *testing.T) {
 		}
 	}
 	now := clock.SinceBoot()
-	if err := awaitLease(ctx, at(now+time.Hour, 0)); err != nil || asked != 1 {
+	if err := awaitLease(ctx, clock.SinceBoot, at(now+time.Hour, 0)); err != nil || asked != 1 {
 		t.Errorf("a lease that lasts: %v after %d looks", err, asked)
 	}
-	if err := awaitLease(ctx, at(now, now+time.Hour)); err != nil || asked != 3 {
+	if err := awaitLease(ctx, clock.SinceBoot, at(now, now+time.Hour)); err != nil || asked != 3 {
 		t.Errorf("a lease that is renewed: %v after %d looks", err, asked)
 	}
 	cancel()
-	if err := awaitLease(ctx, at(now, now)); err == nil {
+	if err := awaitLease(ctx, clock.SinceBoot, at(now, now)); err == nil {
 		t.Error("a service is started whose lease has ended")
 	}
 }
@@ -118,7 +119,7 @@ func listOf(units map[string]enforcer.Unit) *killList {
 
 // listRecorder is an enforcer that keeps the latest list, and never acknowledges it.
 type listRecorder struct {
-	Enforcer
+	platform.Enforcer
 	units map[string]enforcer.Unit
 }
 

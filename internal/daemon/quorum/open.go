@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/fencing/enforcer"
 	"srr/internal/lease"
@@ -46,7 +45,7 @@ func (q *Quorum) Open(p Participant) error {
 	q.participant = p
 	c := q.host.Config().Config
 	if len(c.Quorum.Voters) == 0 {
-		enforcer.Dismiss(c.Paths.Run, q.host.Log)
+		q.host.DismissEnforcer(c.Paths.Run, q.host.Log)
 		return nil
 	}
 	l, err := q.openLeases(c)
@@ -70,13 +69,8 @@ func (q *Quorum) openLeases(c *config.Config) (*leases, error) {
 	l := newLeases(q.host, c.Quorum, q.opt.Disk)
 	l.tolerance = c.Tolerance
 	l.storage = storageAccess{pool: q.storage, cluster: StorageCluster(c), faults: map[string]string{}}
-	l.enforcer = q.opt.Enforcer
-	if l.enforcer != nil {
-		l.setWatchdog(c)
-		return l, nil
-	}
-	e, left, err := enforcer.Open(enforcer.Options{
-		Dir: c.Paths.Run, Boot: q.host.Boot, Group: c.Paths.Cgroup, Bus: q.opt.Bus(), Software: q.host.Software, Flags: q.host.HelperFlags,
+	e, left, err := q.host.OpenEnforcer(enforcer.Options{
+		Dir: c.Paths.Run, Boot: q.host.Boot, Group: c.Paths.Cgroup, Bus: q.host.Systemd.Optional(), Software: q.host.Software, Flags: q.host.HelperFlags,
 		Log: q.host.Log, Acted: q.enforcerActed, Trouble: l.enforcerDown.Store,
 	})
 	if err != nil {
@@ -95,7 +89,7 @@ func (q *Quorum) enforcerActed(unit string, done enforcer.Step) {
 
 // openVoter opens the voter of this node. With votes of a later format the node runs without it.
 func (q *Quorum) openVoter(c *config.Config) (*ownVoter, error) {
-	v, err := witness.OpenVoter(c, q.opt.Identity, q.host.Links, q.host.Log)
+	v, err := witness.OpenVoter(c, q.host.Platform, q.opt.Identity, q.host.Links, q.host.Log)
 	if errors.Is(err, votes.ErrLaterFormat) {
 		q.host.Log.Error("this node does not vote", "err", err)
 		return &ownVoter{abstains: err.Error()}, nil
@@ -108,8 +102,8 @@ func (q *Quorum) startLeases(l *leases, c *config.Config) {
 	if v != nil && v.Set().Version > 0 {
 		set = v.Set()
 	}
-	l.participant, l.started = q.participant, clock.SinceBoot()
-	l.client = votes.NewClient(c.Name, nil, q.opt.Identity, l.handleResponses, q.host.Log)
+	l.participant, l.started = q.participant, q.host.SinceBoot()
+	l.client = votes.NewClient(c.Name, nil, q.host.Sockets, q.opt.Identity, l.handleResponses, q.host.Log)
 	l.client.Links = q.host.Links
 	l.client.Renumbered = func(node string) (netip.AddrPort, bool) { return q.host.Config().Renumbered(node) }
 	// Request numbers of two incarnations of srrd must not be close to each other.

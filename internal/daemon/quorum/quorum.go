@@ -11,13 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"srr/internal/agent/systemd"
 	"srr/internal/base/cgroup"
-	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
-	"srr/internal/fencing/enforcer"
-	"srr/internal/fencing/watchdog"
 	"srr/internal/identity"
 	"srr/internal/journal"
 	"srr/internal/lease"
@@ -26,25 +22,11 @@ import (
 	"srr/internal/service"
 )
 
-// Enforcer is the part of enforcer.Client that this package uses.
-type Enforcer interface {
-	Set(units []enforcer.Unit) <-chan error
-	Renew(unit string, at lease.Deadlines)
-	Deadlines(unit string) lease.Deadlines
-	ExpectRestart()
-	SetWatchdog(watchdog.Settings)
-	Watchdog() watchdog.Status
-	Close() error
-}
-
 // Options are the dependencies of a Quorum.
 type Options struct {
 	Identity *identity.Store
-	Groups   *cgroup.Root           // of the services
-	Bus      func() *systemd.Bus    // returns nil without systemd
-	Disk     func() journal.Status  // of paths.state
-	Enforcer Enforcer               // nil: the enforcer process
-	Storage  storagewitness.Starter // of a storage witness; nil: helper processes
+	Groups   *cgroup.Root          // of the services
+	Disk     func() journal.Status // of paths.state
 }
 
 // Quorum is the subsystem. Without quorum.voters in the configuration it is idle.
@@ -165,7 +147,7 @@ func (q *Quorum) ExpectRestart() {
 // AwaitLease returns when the unit may be started, or when ctx ends. An agent calls it at the last moment,
 // because srrd may have been paused since the core decided on the start.
 func (q *Quorum) AwaitLease(ctx context.Context, unit service.Unit) error {
-	return awaitLease(ctx, func() lease.Deadlines {
+	return awaitLease(ctx, q.host.SinceBoot, func() lease.Deadlines {
 		l := q.leases()
 		if l == nil {
 			return lease.Deadlines{}
@@ -177,8 +159,8 @@ func (q *Quorum) AwaitLease(ctx context.Context, unit service.Unit) error {
 	})
 }
 
-func awaitLease(ctx context.Context, deadlines func() lease.Deadlines) error {
-	for clock.SinceBoot() >= deadlines().Stop {
+func awaitLease(ctx context.Context, sinceBoot func() time.Duration, deadlines func() lease.Deadlines) error {
+	for sinceBoot() >= deadlines().Stop {
 		select {
 		case <-ctx.Done():
 			return errors.New("its lease has ended")

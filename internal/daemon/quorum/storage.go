@@ -13,14 +13,11 @@ import (
 // startStorageWorker is the storagewitness.Starter. A helper needs a scope of its own, because srrd's unit may not open
 // devices.
 func (q *Quorum) startStorageWorker(ctx context.Context, device string) (storagewitness.Worker, error) {
-	if q.opt.Storage != nil {
-		return q.opt.Storage(ctx, device)
-	}
 	place := subprocess.Resident{Group: q.host.Config().Paths.Cgroup, Log: q.host.Log}
-	if bus := q.opt.Bus(); bus != nil {
+	if bus := q.host.Systemd.Optional(); bus != nil {
 		place.Enclose = bus.Enclose
 	}
-	return storagewitness.Helpers(place)(ctx, device)
+	return q.host.StorageWorkers(place)(ctx, device)
 }
 
 // CheckStorage returns why a path cannot be the storage witness of this server, with the remedy. It writes nothing, needs

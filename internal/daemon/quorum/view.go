@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/node"
+
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
-	"srr/internal/daemon/subsystem"
 	"srr/internal/lease"
 	"srr/internal/service"
 	"srr/internal/status/diagnosis"
@@ -34,7 +34,7 @@ func (q *Quorum) View() *api.Quorum {
 	s, name := q.currentStatus(), q.host.Config().Name
 	v := &api.Quorum{
 		Node: name, Set: s.set.Version, Reached: s.hasQuorum, LeaseSeconds: q.leases().length.Seconds(),
-		Voters: make([]api.Voter, 0, len(s.voters)), Leases: leaseViews(name, q.strict, s.units),
+		Voters: make([]api.Voter, 0, len(s.voters)), Leases: leaseViews(q.host.Now(), name, q.strict, s.units),
 		Differs: q.fileDifferences(&s.set), Alone: s.set.Alone(), OutbidBy: s.pair.outbidBy,
 	}
 	v.Watchdog = q.watchdogView()
@@ -45,7 +45,7 @@ func (q *Quorum) View() *api.Quorum {
 		v.Voters = append(v.Voters, q.voterView(&s.voters[i], s.voters))
 	}
 	if s.pair.faultSince > 0 {
-		v.Storage().Since = subsystem.WallTime(s.pair.faultSince)
+		v.Storage().Since = q.host.WallTime(s.pair.faultSince)
 	}
 	v.Reached = v.Reached && v.Responding() >= v.Needed()
 	diagnosis.AssessLoss(v)
@@ -69,7 +69,7 @@ func (q *Quorum) Model() *whatif.Quorum {
 func (q *Quorum) voterView(a *lease.VoterStatus, all []lease.VoterStatus) api.Voter {
 	v := api.Voter{Name: a.Node, Address: a.Address.String(), Self: a.Node == q.host.Config().Name, RoundTripSeconds: a.RoundTrip.Seconds()}
 	if a.Since > 0 {
-		v.Since = subsystem.WallTime(a.Since)
+		v.Since = q.host.WallTime(a.Since)
 	}
 	switch {
 	case a.IsStorage():
@@ -180,7 +180,9 @@ func strictUnits(s *api.Snapshot) (out []strictUnit) {
 }
 
 // RecordedLeases returns the leases of the strict units according to the records of the nodes alone.
-func RecordedLeases(s *api.Snapshot) []api.Lease { return leaseViews(s.Node, strictUnits(s), nil) }
+func RecordedLeases(s *api.Snapshot) []api.Lease {
+	return leaseViews(node.Now{}, s.Node, strictUnits(s), nil)
+}
 
 func leaseView(s *api.Snapshot, unit string, members []*api.Service) (l api.Lease, strict bool) {
 	l.Unit = unit
@@ -201,14 +203,15 @@ func leaseView(s *api.Snapshot, unit string, members []*api.Service) (l api.Leas
 
 // leaseViews overrides the holder and adds the expiry from the voters' responses, which are more reliable than the
 // records.
-func leaseViews(node string, units []strictUnit, statuses map[string]lease.Status) []api.Lease {
-	now, boot := clock.SinceBoot(), subsystem.WallTime(0) // read once: each reading is a system call
+func leaseViews(at node.Now, self string, units []strictUnit, statuses map[string]lease.Status) []api.Lease {
+	now := at.Boot
+	boot := at.Wall.Add(-at.Boot).Truncate(time.Millisecond)
 	out := make([]api.Lease, len(units))
 	for i := range units {
 		l := units[i].Lease
 		switch known := statuses[units[i].key]; {
 		case known.Held:
-			l.Holder, l.Until = node, boot.Add(known.Deadlines.End.Truncate(time.Millisecond))
+			l.Holder, l.Until = self, boot.Add(known.Deadlines.End.Truncate(time.Millisecond))
 		case known.Holder != "" && known.Free > now:
 			l.Holder, l.Until = known.Holder, boot.Add(known.Free.Truncate(time.Millisecond))
 		}

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/node"
+
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/lease"
@@ -84,7 +86,7 @@ func TestLeaseViews(t *testing.T) {
 			{Name: "web", Instances: []api.Instance{{RouterID: 1, Node: "n1"}}},
 		},
 	}
-	got := leaseViews(s.Node, strictUnits(s), map[string]lease.Status{"ledger": {Holder: "n1", Free: now + time.Minute}})
+	got := leaseViews(node.Now{Boot: now, Wall: time.Now()}, s.Node, strictUnits(s), map[string]lease.Status{"ledger": {Holder: "n1", Free: now + time.Minute}})
 	if len(got) != 2 || got[0].Unit != "group/db" || got[0].Holder != "n1" || !got[0].Until.IsZero() {
 		t.Errorf("%+v", got)
 	}

@@ -35,8 +35,8 @@ func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 			next.byName[s.Name], next.specs[s.Name] = old, spec
 			continue
 		}
-		made, err := s.Agent.Open(&kinds.Host{
-			Processes: sv.opt.Processes, Systemd: sv.opt.Systemd.Connect, RegisterMembers: sv.opt.Leases.EnforceMembers, Mirrors: sv.opt.Mirrors,
+		made, err := sv.host.OpenAgent(&s.Agent, &kinds.Host{
+			Processes: sv.opt.Processes, Systemd: sv.host.Systemd.Connect, RegisterMembers: sv.opt.Leases.EnforceMembers, Mirrors: sv.opt.Mirrors,
 			Cluster: cluster{sv.host, cmp.Or(c.Name, c.RouterID.String())}, StateDir: c.Paths.State, ServiceID: s.ID,
 		})
 		if err != nil {

@@ -1,7 +1,6 @@
 package services
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"net"
@@ -13,7 +12,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
-	"srr/internal/base/safepath"
+	"srr/internal/base/sockets"
 	"srr/internal/config"
 	"srr/internal/health"
 	"srr/internal/health/dnscheck"
@@ -110,12 +109,11 @@ func (sv *Services) makeChecker(s *config.Service, own agent.Agent, added map[ta
 	case config.CheckPrimitive:
 		return &health.Primitive{Caller: own, Request: sv.checkRequest(s)}, nil
 	case config.CheckCommand:
-		host, err := process.New(sv.opt.Processes, s.Name, "")
+		command, err := sv.host.OpenCommand(sv.opt.Processes, s.Name, process.Command{Argv: c.Command, Recall75: true})
 		if err != nil {
 			return nil, err
 		}
-		bound := process.Bound{Service: host, Command: process.Command{Argv: c.Command, Recall75: true}}
-		return &health.Primitive{Caller: command{bound, safepath.NewChecker(safepath.Program, c.Command[0])}, Request: sv.checkRequest(s)}, nil
+		return &health.Primitive{Caller: command, Request: sv.checkRequest(s)}, nil
 	}
 	all := &health.All{}
 	for _, t := range c.Targets {
@@ -145,20 +143,6 @@ func (sv *Services) addedWhileActive(s *config.Service, a netip.Addr) bool {
 	return was != nil && slices.Contains(s.Addresses, a) && !slices.Contains(was.Addresses, a) && !sv.host.Inactive(s.Name)
 }
 
-// command runs a program, and verifies before each call that its path is safe, as agents do.
-type command struct {
-	bound     process.Bound
-	pathCheck *safepath.Checker
-}
-
-// Call implements health.Caller.
-func (c command) Call(ctx context.Context, req agent.Request) service.Result {
-	if err := c.pathCheck.Check(ctx, req.Timeout); err != nil {
-		return process.CannotRun(err)
-	}
-	return c.bound.Call(ctx, req)
-}
-
 // checkRequest returns the request builder for a check that runs a program. The builder runs on the scheduler's
 // goroutines and uses only immutable data.
 func (sv *Services) checkRequest(s *config.Service) func() agent.Request {
@@ -171,32 +155,33 @@ func (sv *Services) checkRequest(s *config.Service) func() agent.Request {
 
 func (sv *Services) networkCheck(c *config.CheckSpec, t netip.AddrPort) (health.Check, error) {
 	if c.Kind == config.CheckICMP {
-		return &health.ICMP{Target: t.Addr(), Sockets: &sv.echo}, nil
+		return sv.host.Ping(t.Addr()), nil
 	}
-	return NetworkCheck(c, t)
+	return NetworkCheck(sv.host.Sockets, c, t)
 }
 
 // NetworkCheck builds a TCP, HTTP or DNS check for one target.
-func NetworkCheck(c *config.CheckSpec, t netip.AddrPort) (health.Check, error) {
+func NetworkCheck(network sockets.Dialer, c *config.CheckSpec, t netip.AddrPort) (health.Check, error) {
 	switch c.Kind {
 	case config.CheckTCP:
-		return &health.TCP{Target: t.String()}, nil
+		return &health.TCP{Network: network, Target: t.String()}, nil
 	case config.CheckDNS:
-		return &dnscheck.Check{Server: t.String(), Name: c.DNS.Name, Type: c.DNS.Type, Expect: c.DNS.Expect}, nil
+		return &dnscheck.Check{Network: network, Server: t.String(), Name: c.DNS.Name, Type: c.DNS.Type, Expect: c.DNS.Expect}, nil
 	case config.CheckHTTP:
-		return httpCheck(&c.HTTP, t)
+		return httpCheck(network, &c.HTTP, t)
 	}
 	return nil, fmt.Errorf("unknown kind %q", c.Kind)
 }
 
-func httpCheck(h *config.HTTPSpec, t netip.AddrPort) (health.Check, error) {
+func httpCheck(network sockets.Dialer, h *config.HTTPSpec, t netip.AddrPort) (health.Check, error) {
 	scheme := "http"
 	if h.TLS {
 		scheme = "https"
 	}
 	c := &health.HTTP{
-		URL:  scheme + "://" + net.JoinHostPort(t.Addr().String(), strconv.Itoa(int(t.Port()))) + h.Path,
-		Host: h.Host, Insecure: h.SkipVerify, Follow: h.Follow,
+		Network: network,
+		URL:     scheme + "://" + net.JoinHostPort(t.Addr().String(), strconv.Itoa(int(t.Port()))) + h.Path,
+		Host:    h.Host, Insecure: h.SkipVerify, Follow: h.Follow,
 	}
 	if h.StatusMin != 0 {
 		c.Status = []health.StatusRange{{From: h.StatusMin, To: h.StatusMax}}

@@ -83,7 +83,7 @@ func (sv *Services) Diagnose(ctx context.Context, r *subsystem.Report) error {
 	r.Add(sv.bootFindings()...)
 	services := sv.host.Config().Services
 	for i := range services {
-		for _, short := range services[i].ShortTimeouts(ctx, Prober{}) {
+		for _, short := range services[i].ShortTimeouts(ctx, Prober{Host: sv.host.Platform}) {
 			r.Add(doctor.Finding{
 				Name: "unit-timeout", On: services[i].Name, Level: doctor.Warn, Is: short.Error(), Want: short.Hint(),
 				Gain: "the service is not killed before it has shut down, so no crash recovery is needed",

@@ -24,11 +24,11 @@ const firstPreflight = 200 * time.Millisecond
 // planPreflight schedules the preflights for the current configuration.
 func (sv *Services) planPreflight() {
 	services := make([]preflight.Service, len(sv.host.Config().Services))
-	links := &lanInterfaces{index: map[string]int{}}
+	links := &lanInterfaces{kernel: sv.host.Interfaces, index: map[string]int{}}
 	for i := range sv.host.Config().Services {
 		s := &sv.host.Config().Services[i]
 		var needs []agent.Need
-		if fault := sv.opt.Platform.KernelFault(s.PlatformNeeds()); fault != nil {
+		if fault := sv.opt.Facts.KernelFault(s.PlatformNeeds()); fault != nil {
 			needs = append(needs, agent.NeedOf("kernel", "", func(context.Context) error { return fault }))
 		}
 		if s.Check.Kind == config.CheckCommand {
@@ -97,8 +97,9 @@ func (sv *Services) preflightOn(e node.Event) {
 
 // lanInterfaces examines the interfaces of all LAN addresses with one query to the kernel.
 type lanInterfaces struct {
-	wants []routing.Want
-	index map[string]int // into wants, by item
+	kernel lan.Kernel
+	wants  []routing.Want
+	index  map[string]int // into wants, by item
 }
 
 func (l *lanInterfaces) need(w routing.Want) agent.Need {
@@ -108,7 +109,7 @@ func (l *lanInterfaces) need(w routing.Want) agent.Need {
 }
 
 func (l *lanInterfaces) examine(_ context.Context, items []string) []error {
-	found, errs := lan.Check(l.wants), make([]error, len(items))
+	found, errs := lan.Check(l.kernel, l.wants), make([]error, len(items))
 	for i, item := range items {
 		if found == nil {
 			errs[i] = &agent.Unvalidated{Why: "the network interfaces cannot be read"}

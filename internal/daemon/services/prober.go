@@ -6,11 +6,20 @@ import (
 
 	"srr/internal/agent/kinds"
 	"srr/internal/base/safepath"
+	"srr/internal/fencing/fenceagent"
 	"srr/internal/notify"
+	"srr/internal/platform"
+	"srr/internal/routing/lan"
 )
 
 // Prober validates agents and files for config.Load.
-type Prober struct{}
+type Prober struct{ Host *platform.Platform }
+
+// Interfaces implements config.Prober.
+func (p Prober) Interfaces() lan.Kernel { return p.Host.Interfaces }
+
+// FenceAgents implements config.Prober.
+func (p Prober) FenceAgents() fenceagent.Runner { return p.Host.RunFenceAgent }
 
 // validateTimeout bounds the validation of one agent. An overloaded host gets most of the 25 s in which a server of a
 // shared cluster must validate a change.

@@ -8,28 +8,16 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
-	"srr/internal/base/safepath"
 	"srr/internal/config"
+	"srr/internal/platform"
 	"srr/internal/service"
 )
 
 // publishingAgent adds the publish action to an agent of any kind.
 type publishingAgent struct {
 	agent.Agent
-	publisher publisher
+	publisher platform.Command
 }
-
-// publisher carries out the publish action.
-type publisher interface {
-	Call(context.Context, agent.Request) service.Result
-	agent.Printer
-}
-
-// publishProgram is the publisher of the key publish.
-type publishProgram struct{ command }
-
-// Outputs implements agent.Printer.
-func (p publishProgram) Outputs() []agent.Output { return p.bound.Outputs() }
 
 // Call implements agent.Agent.
 func (p *publishingAgent) Call(ctx context.Context, req agent.Request) service.Result {
@@ -55,18 +43,18 @@ func (p *publishingAgent) Outputs() []agent.Output {
 }
 
 // addPublish wraps the agents of the services that have a publish program.
-func addPublish(processes *process.Host, services []config.Service, called map[string]agent.Agent) error {
+func (sv *Services) addPublish(services []config.Service, called map[string]agent.Agent) error {
 	for i := range services {
 		s := &services[i]
 		if len(s.Publish) == 0 {
 			continue
 		}
-		host, err := process.New(processes, s.Name, "")
+		program := process.Command{Argv: s.Publish, Dir: "/", Recall75: true, NoGrace: s.PublishEvery != 0}
+		command, err := sv.host.OpenCommand(sv.opt.Processes, s.Name, program)
 		if err != nil {
 			return fmt.Errorf("prepare publish of %s: %w", s.Name, err)
 		}
-		bound := process.Bound{Service: host, Command: process.Command{Argv: s.Publish, Dir: "/", Recall75: true, NoGrace: s.PublishEvery != 0}}
-		called[s.Name] = &publishingAgent{called[s.Name], publishProgram{command{bound, safepath.NewChecker(safepath.Program, s.Publish[0])}}}
+		called[s.Name] = &publishingAgent{Agent: called[s.Name], publisher: command}
 	}
 	return nil
 }

@@ -14,6 +14,8 @@ import (
 	"srr/internal/agent/none"
 	"srr/internal/agent/process"
 	"srr/internal/config"
+	"srr/internal/daemon/subsystem"
+	"srr/internal/platform"
 	"srr/internal/service"
 )
 
@@ -26,7 +28,7 @@ func TestPublish(t *testing.T) {
 	}
 	called := map[string]agent.Agent{"web": none.Agent{}, "dns": none.Agent{}}
 	services := []config.Service{{Spec: service.Spec{Name: "web"}, Publish: []string{program, "now"}}, {Spec: service.Spec{Name: "dns"}}}
-	if err := addPublish(&process.Host{RunDir: dir}, services, called); err != nil {
+	if err := onLinux(dir).addPublish(services, called); err != nil {
 		t.Fatal(err)
 	}
 	call := func(p service.Primitive, on string) service.Result {
@@ -61,7 +63,7 @@ func TestReconcilingPublishIsKilledAtOnce(t *testing.T) {
 	s := config.Service{Spec: service.Spec{Name: "web"}, Publish: []string{program}}
 	s.PublishEvery = time.Minute
 	called := map[string]agent.Agent{}
-	if err := addPublish(&process.Host{RunDir: dir}, []config.Service{s}, called); err != nil {
+	if err := onLinux(dir).addPublish([]config.Service{s}, called); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -70,4 +72,8 @@ func TestReconcilingPublishIsKilledAtOnce(t *testing.T) {
 	if _, err := os.Stat(handled); err == nil || r.Text != "cancelled" {
 		t.Errorf("%+v; the handler of TERM has run: %t", r, err == nil)
 	}
+}
+
+func onLinux(runDir string) *Services {
+	return &Services{host: subsystem.Host{Platform: platform.Linux()}, opt: Options{Processes: &process.Host{RunDir: runDir}}}
 }

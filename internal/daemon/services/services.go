@@ -47,11 +47,10 @@ type Leases interface {
 // Options are the dependencies of a Services.
 type Options struct {
 	Processes *process.Host
-	Systemd   *systemd.LazyBus
 	Mirrors   *server.Client
 	Addresses Addresses
 	Leases    Leases
-	Platform  hostcheck.Facts
+	Facts     hostcheck.Facts
 }
 
 // Services is the subsystem.
@@ -64,7 +63,6 @@ type Services struct {
 	agents    atomic.Pointer[agentSet]
 	runner    *agent.Runner
 	checks    *health.Scheduler
-	echo      health.EchoSockets
 	preflight *preflight.Runner
 	probes    *probes
 	results   results
@@ -93,7 +91,7 @@ type applied struct {
 func New(host subsystem.Host, opt Options) *Services {
 	sv := &Services{host: host, opt: opt, tolerance: host.Config().Tolerance, preflight: preflight.New(host.Log)}
 	opt.Processes.Tolerance = sv.tolerance
-	opt.Systemd.Tolerate(sv.tolerance)
+	host.Systemd.Tolerate(sv.tolerance)
 	sv.agents.Store(&agentSet{})
 	sv.runner = agent.NewRunner(func(name string) agent.Agent { return sv.agents.Load().called[name] }, sv.handleAgentEvent)
 	sv.probes = newProbes(func(name string) agent.Agent { return sv.agents.Load().byName[name] }, host.Send, sv.tolerance)
@@ -103,7 +101,7 @@ func New(host subsystem.Host, opt Options) *Services {
 	sv.weights.scheduler = health.NewScheduler(host.Seed, func(r health.Report) { host.Do(func() { sv.handleWeightReport(r) }) })
 	sv.hooks.verdicts = map[string]service.Health{}
 	sv.hooks.runner = &hooks.Runner{
-		Dir: filepath.Join(host.Config().Paths.Run, "hooks"), Boot: fmt.Sprintf("%x", host.Boot), Groups: opt.Processes.Groups, Log: host.Log,
+		Dir: filepath.Join(host.Config().Paths.Run, "hooks"), Boot: fmt.Sprintf("%x", host.Boot), Groups: opt.Processes.Groups, Start: host.StartHook, Log: host.Log,
 	}
 	return sv
 }
@@ -119,7 +117,7 @@ func (sv *Services) Prepare(next *config.Config) (commit func(), err error) {
 		return nil, err
 	}
 	agents.called = agentsToCall(next.Services, agents, checkers, sv.opt.Processes.RunDir)
-	if err := addPublish(sv.opt.Processes, next.Services, agents.called); err != nil {
+	if err := sv.addPublish(next.Services, agents.called); err != nil {
 		return nil, err
 	}
 	sv.addDNSRecords(next.Services, &agents)
@@ -191,5 +189,5 @@ func (sv *Services) Release(detach bool) {
 
 // Close waits for running hooks, until ctx ends.
 func (sv *Services) Close(ctx context.Context) error {
-	return errors.Join(sv.hooks.runner.Close(ctx), sv.preflight.Close(), sv.echo.Close())
+	return errors.Join(sv.hooks.runner.Close(ctx), sv.preflight.Close())
 }

@@ -7,7 +7,6 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
-	"srr/internal/agent/systemd"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem/subsystemtest"
 	"srr/internal/service"
@@ -32,7 +31,7 @@ func TestRelease(t *testing.T) {
 	for _, detach := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			host, _ := subsystemtest.New(t, &config.Config{})
-			sv, b := New(host, Options{Processes: &process.Host{}, Systemd: &systemd.LazyBus{}}), &blocking{began: make(chan struct{})}
+			sv, b := New(host, Options{Processes: &process.Host{}}), &blocking{began: make(chan struct{})}
 			sv.agents.Store(&agentSet{called: map[string]agent.Agent{"web": b}})
 			sv.applied.calls = map[string]agent.Request{"web": {ID: 1, Service: "web", Primitive: service.Stop}}
 			sv.runner.Set(sv.applied.calls)

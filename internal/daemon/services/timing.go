@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/journal"
 	"srr/internal/node"
@@ -119,7 +118,7 @@ func span(d time.Duration) string { return d.Round(time.Millisecond).String() }
 
 // finishTimings logs the starts that have just completed.
 func (sv *Services) finishTimings() {
-	now := clock.SinceBoot()
+	now := sv.host.SinceBoot()
 	for name, t := range sv.timing.open {
 		s := sv.host.Config().Service(name)
 		if s == nil {

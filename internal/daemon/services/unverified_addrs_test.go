@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"srr/internal/agent/process"
-	"srr/internal/agent/systemd"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/daemon/subsystem/subsystemtest"
@@ -36,7 +35,7 @@ func newServices(t *testing.T, services string) (*Services, *subsystemtest.Loop)
 	}
 	host, loop := subsystemtest.New(t, c)
 	loop.Node = nil
-	sv := New(host, Options{Systemd: &systemd.LazyBus{}, Processes: &process.Host{RunDir: t.TempDir()}, Addresses: leftAnnounced{}})
+	sv := New(host, Options{Processes: &process.Host{RunDir: t.TempDir()}, Addresses: leftAnnounced{}})
 	t.Cleanup(func() { sv.Release(false) })
 	return sv, loop
 }
@@ -47,7 +46,7 @@ func TestSilentNewAddress(t *testing.T) {
 	const web = "  web: {unit: web.service, check: {tcp: \"{address}:80\", fall: 2}, addresses: "
 	sv, loop := newServices(t, web+"[10.1.0.1]}\n")
 	c := loop.Config().Config
-	loop.Node = node.New(subsystem.Now(), node.Options{
+	loop.Node = node.New(sv.host.Now(), node.Options{
 		Cluster: "c", Name: "n1", RouterID: 1, Services: subsystem.Specs(c),
 		Saved: map[string]node.Saved{"instance/web": {State: service.Started}},
 		Found: map[string]node.Found{"web": {Running: true, Announced: c.Services[0].Addresses}},

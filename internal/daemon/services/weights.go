@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"srr/internal/agent/process"
-	"srr/internal/base/safepath"
 	"srr/internal/config"
 	"srr/internal/health"
 	"srr/internal/health/weights"
@@ -58,13 +57,12 @@ func (sv *Services) weightCheck(s *config.Service, c config.Weight) health.Check
 	if c.File != "" {
 		return &weights.File{Path: c.File}
 	}
-	host, err := process.New(sv.opt.Processes, s.Name, "")
+	command, err := sv.host.OpenCommand(sv.opt.Processes, s.Name, process.Command{Argv: c.Command})
 	if err != nil {
 		sv.host.Log.Error("a weight counts as 0 until its definition changes or srrd restarts", "service", s.Name, "err", err)
 		return &weights.File{}
 	}
-	bound := process.Bound{Service: host, Command: process.Command{Argv: c.Command}}
-	return &weights.Command{Of: &health.Primitive{Caller: command{bound, safepath.NewChecker(safepath.Program, c.Command[0])}, Request: sv.checkRequest(s)}}
+	return &weights.Command{Of: &health.Primitive{Caller: command, Request: sv.checkRequest(s)}}
 }
 
 // handleWeightReport processes the result of a probe, and notifies the core if the sum has changed.

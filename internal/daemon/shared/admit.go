@@ -42,7 +42,7 @@ func (s *Shared) Admit(ctx context.Context, n ca.Node, pin identity.Pin) (welcom
 const admitWait = 20 * time.Second
 
 func (s *Shared) commitAdmission(ctx context.Context, joined *history.Member) (*sharedconfig.Result, error) {
-	for end := clock.SinceBoot() + admitWait; ; {
+	for end := s.host.SinceBoot() + admitWait; ; {
 		r, err := s.commitOwn(ctx, func(x *situation) (*plan, error) {
 			p, err := x.planAdmit(joined)
 			if text := s.reuseWait(ctx, s.replica.View(), joined.Name); err == nil && text != "" {
@@ -54,7 +54,7 @@ func (s *Shared) commitAdmission(ctx context.Context, joined *history.Member) (*
 		if !ok || refusal.Rule != "majority" {
 			return r, err
 		}
-		if clock.SinceBoot() >= end || !clock.Pause(ctx, time.Second) {
+		if s.host.SinceBoot() >= end || !clock.Pause(ctx, time.Second) {
 			refusal.Advice = "start srrd on the other servers, including those that have just joined, and use the same token again"
 			return nil, refusal
 		}
@@ -96,7 +96,7 @@ func (s *Shared) reuseWait(ctx context.Context, v *sharedconfig.View, name strin
 	informed := slices.DeleteFunc(s.statuses(), func(m sharedconfig.Status) bool {
 		return !slices.Contains(voters, m.Name) || !v.Descends(m.Head, revocation.ID)
 	})
-	r, now := &s.revocations, clock.SinceBoot()
+	r, now := &s.revocations, s.host.SinceBoot()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.since[revocation.ID] == 0 {

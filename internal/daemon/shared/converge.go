@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/config/document"
 	"srr/internal/daemon/subsystem"
@@ -55,7 +54,7 @@ type converger struct {
 }
 
 func newConverger(s *Shared) *converger {
-	return &converger{Shared: s, started: clock.SinceBoot(), deactivated: map[string]bool{}, waitingSince: map[string]time.Duration{}}
+	return &converger{Shared: s, started: s.host.SinceBoot(), deactivated: map[string]bool{}, waitingSince: map[string]time.Duration{}}
 }
 
 func (c *converger) run(ctx context.Context) {
@@ -78,7 +77,7 @@ func (c *converger) pass(ctx context.Context) (busy bool) {
 	if !c.caughtUp {
 		// A node that cannot take a later revision is not alone: it knows that its definitions are outdated.
 		behind := isBehind(c.replica.Latest(), statuses)
-		alone := clock.SinceBoot()-c.started >= cfg.Join.AloneAfter && (!behind || len(c.replica.Faults()) == 0)
+		alone := c.host.SinceBoot()-c.started >= cfg.Join.AloneAfter && (!behind || len(c.replica.Faults()) == 0)
 		c.caughtUp = !cfg.OptedIn || alone || v != nil && !behind && hasAskedAll(statuses)
 	}
 	if v == nil || v.Removed {
@@ -172,8 +171,8 @@ func (c *converger) needsLoad(ctx context.Context, v *sharedconfig.View) bool {
 		c.blocked, c.failed, c.fault = nil, nil, ""
 		return false
 	}
-	due := clock.SinceBoot()-c.loaded >= retryInterval || slices.ContainsFunc(c.blocked, func(b config.Change) bool {
-		return b.Taken.IsValid() && clock.SinceBoot()-c.loaded >= time.Second
+	due := c.host.SinceBoot()-c.loaded >= retryInterval || slices.ContainsFunc(c.blocked, func(b config.Change) bool {
+		return b.Taken.IsValid() && c.host.SinceBoot()-c.loaded >= time.Second
 	})
 	return due || c.head != v.Head().ID || c.config != cfg || !maps.Equal(c.inactive, c.inactiveOf(ctx, c.blocked)) || v.Documents != nil && c.head == history.ID{}
 }
@@ -190,7 +189,7 @@ func (c *converger) inactiveOf(ctx context.Context, blocked []config.Change) map
 
 // load applies as much of the head as is possible now.
 func (c *converger) load(ctx context.Context, v *sharedconfig.View) {
-	c.head, c.loaded, c.blocked, c.failed, c.fault = v.Head().ID, clock.SinceBoot(), nil, map[string]string{}, ""
+	c.head, c.loaded, c.blocked, c.failed, c.fault = v.Head().ID, c.host.SinceBoot(), nil, map[string]string{}, ""
 	c.keep = map[string]int{}
 	if v.Documents == nil {
 		c.head = history.ID{} // so that their arrival is noticed
@@ -396,7 +395,7 @@ const author = "shared configuration"
 
 // slowStandby names a reachable server that still has the old definition of a service, for standbyWait at most.
 func (c *converger) slowStandby(v *sharedconfig.View, others []sharedconfig.Status, name string) string {
-	now := clock.SinceBoot()
+	now := c.host.SinceBoot()
 	if c.waitingSince[name] == 0 {
 		c.waitingSince[name] = now
 	}

@@ -32,7 +32,8 @@ const pendingWait = 2 * time.Second
 func (s *Shared) situation(ctx context.Context, v *sharedconfig.View) *situation {
 	c := s.host.Config()
 	x := &situation{
-		self: c.Name, direct: c.Direct, trust: v.Trust, docs: v.Documents, revoked: v.Revoked(), reports: s.statuses(),
+		interfaces: s.host.Interfaces,
+		self:       c.Name, direct: c.Direct, trust: v.Trust, docs: v.Documents, revoked: v.Revoked(), reports: s.statuses(),
 		snapshot: cmp.Or(s.host.Snapshot(), &api.Snapshot{}), inspector: inspector{},
 	}
 	applied := map[string]history.ID{}

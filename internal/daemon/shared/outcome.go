@@ -34,7 +34,7 @@ func (s *Shared) awaitOutcome(ctx context.Context, before *api.Snapshot, r *shar
 		}
 	}
 	o := diagnosis.NewOutcome(ran, restarted)
-	for !o.Observe(clock.SinceBoot(), s.host.Snapshot()) {
+	for !o.Observe(s.host.SinceBoot(), s.host.Snapshot()) {
 		if !clock.Pause(ctx, busyPoll) {
 			break
 		}

@@ -109,7 +109,7 @@ func (x *situation) addressFault() string {
 	if self == nil || len(x.reachable) > 1 || len(x.reports) == 1 || self.Peer.Addr().IsLoopback() {
 		return ""
 	}
-	if subnet.HasAny(append([]netip.Addr{self.Peer.Addr()}, self.Links...)) {
+	if subnet.HasAny(x.interfaces, append([]netip.Addr{self.Peer.Addr()}, self.Links...)) {
 		return ""
 	}
 	return fmt.Sprintf("no interface of this host has %s; restore that address, or name all members that have moved in srrctl node address %s=ADDRESS", self.Peer.Addr(), x.self)

@@ -10,13 +10,15 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/routerid"
+	"srr/internal/base/subnet"
 	"srr/internal/sharedconfig/history"
 )
 
 // threeVoters is seen by n1. The mirror disk is on n1 and n2, and web is on n2 and n3.
 func threeVoters() *situation {
 	x := &situation{
-		self: "n1", direct: true, trust: &history.Trust{Voters: []string{"n1", "n2", "n3"}}, reachable: []string{"n1", "n2", "n3"},
+		interfaces: subnet.Host{},
+		self:       "n1", direct: true, trust: &history.Trust{Voters: []string{"n1", "n2", "n3"}}, reachable: []string{"n1", "n2", "n3"},
 		docs: map[string]string{
 			"service/disk": "services:\n  disk: {nodes: [n1, n2], mirror: {device: /dev/a, mount: /a}}\n",
 			"service/web":  "services:\n  web: {nodes: [n2, n3], per-node: {n2: {preference: 7}}}\n",

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"srr/internal/config"
-	"srr/internal/daemon/subsystem"
 	"srr/internal/node"
 	"srr/internal/sharedconfig"
 )
@@ -38,7 +37,7 @@ func (c *converger) requestRollingRestart(ctx context.Context, name string) {
 	var refusal error
 	err := c.host.InLoop(ctx, func() {
 		if core := c.host.Core(); core.PendingKeep(name) != c.keep[name] && !core.Deactivating(name) {
-			_, refusal = core.Command(subsystem.Now(), node.Command{Verb: node.Deactivate, Subject: name, Author: author, Keep: c.keep[name]})
+			_, refusal = core.Command(c.host.Now(), node.Command{Verb: node.Deactivate, Subject: name, Author: author, Keep: c.keep[name]})
 		}
 	})
 	if err == nil && refusal == nil {
@@ -53,7 +52,7 @@ func (c *converger) cancelRollingRestart(ctx context.Context, name string) {
 	}
 	_ = c.host.InLoop(ctx, func() {
 		if c.host.Core().PendingKeep(name) > 0 {
-			_, _ = c.host.Core().Command(subsystem.Now(), node.Command{Verb: node.Activate, Subject: name, Author: author})
+			_, _ = c.host.Core().Command(c.host.Now(), node.Command{Verb: node.Activate, Subject: name, Author: author})
 		}
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/node"
 	"srr/internal/sharedconfig"
 )
@@ -20,7 +19,7 @@ type rollout struct {
 func (s *Shared) beginRollout() {
 	s.rollout.mu.Lock()
 	defer s.rollout.mu.Unlock()
-	s.rollout.since = clock.SinceBoot()
+	s.rollout.since = s.host.SinceBoot()
 	s.host.Send(node.Rollout{Active: true})
 	s.wakeConverger()
 }
@@ -32,7 +31,7 @@ func (s *Shared) endRollout() (waits bool) {
 	if s.rollout.since == 0 {
 		return false
 	}
-	if clock.SinceBoot() < s.rollout.since+node.MaxRollout && (s.replica.Committing() || s.someServerLags()) {
+	if s.host.SinceBoot() < s.rollout.since+node.MaxRollout && (s.replica.Committing() || s.someServerLags()) {
 		return true
 	}
 	s.rollout.since = 0

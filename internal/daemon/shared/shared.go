@@ -77,12 +77,13 @@ func New(host subsystem.Host, opt Options) *Shared {
 	c := host.Config()
 	s.awaited = sharedServices(c.Config) // until the node has caught up
 	s.ca = authority.New(authority.Options{
-		Dir: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, CAs: s.cas, Servers: s.servers, Address: s.renumberedAddress, Log: host.Log,
+		Network: host.Sockets, Dir: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, CAs: s.cas, Servers: s.servers, Address: s.renumberedAddress, Log: host.Log,
 		Alarm: func(text string) {
 			host.Raise(&s.alarms, string(alarm.Renewal)+" ca", api.NewAlarm(alarm.Renewal, api.Alarm{Text: text}))
 		},
 	})
 	s.replica = sharedconfig.Open(sharedconfig.Options{
+		Network: host.Sockets, SinceBoot: host.SinceBoot,
 		PKI: c.Paths.PKI, Name: c.Name, Identity: opt.Identity, Seeds: s.seeds, State: s.state, HasCA: s.ca.HasKey, Validate: s.validate,
 		Local: func() (map[string]string, error) { return host.Config().LocalDocuments() }, Log: host.Log,
 		Changed: s.wakeConverger, Reserved: s.beginRollout,

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/base/subnet"
 	"srr/internal/config/document"
 	"srr/internal/sharedconfig"
 	"srr/internal/sharedconfig/history"
@@ -15,15 +16,16 @@ import (
 
 // situation is the input of the planning and guarding of changes, which are pure.
 type situation struct {
-	self      string
-	direct    bool // router IDs derive from addresses
-	trust     *history.Trust
-	docs      map[string]string
-	revoked   []history.Member
-	reachable []string              // members that respond and can store a revision, including this one
-	reports   []sharedconfig.Status // of all members that have joined, including this one
-	snapshot  *api.Snapshot
-	inspector inspector
+	self       string
+	direct     bool // router IDs derive from addresses
+	trust      *history.Trust
+	docs       map[string]string
+	revoked    []history.Member
+	reachable  []string              // members that respond and can store a revision, including this one
+	reports    []sharedconfig.Status // of all members that have joined, including this one
+	snapshot   *api.Snapshot
+	inspector  inspector
+	interfaces subnet.Reader // of this server
 
 	// readRecord asks the voters about a mirror, by its ID. It returns nil without a quorum.
 	readRecord func(id string) *api.Mirror

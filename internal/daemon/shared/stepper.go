@@ -52,7 +52,7 @@ func (s *Shared) runSteps(ctx context.Context) {
 
 // pass returns the text of the alarm, and the time until the next pass.
 func (r *stepper) pass(ctx context.Context, v *sharedconfig.View) (text string, pause time.Duration) {
-	x, now, step := r.situation(ctx, v), clock.SinceBoot(), history.Step{}
+	x, now, step := r.situation(ctx, v), r.host.SinceBoot(), history.Step{}
 	r.observeRevocations(ctx, v)
 	if len(v.Trust.Steps) > 0 {
 		step = v.Trust.Steps[0]
@@ -143,7 +143,7 @@ func (r *stepper) idle(ctx context.Context, x *situation, now time.Duration) (al
 		if err := r.execute(ctx, action{voters: relocation}); err != nil {
 			r.relocationFault = "a voter cannot be reached at its new address; add that to its host, or correct it with srrctl node address NAME=ADDRESS: " + subsystem.ErrorText(err)
 		}
-		r.since = clock.SinceBoot()
+		r.since = r.host.SinceBoot()
 	default:
 		r.since = now
 		if _, err := r.commitOwn(ctx, func(x *situation) (*plan, error) { return x.planIdle(), nil }); err != nil {

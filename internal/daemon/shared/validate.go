@@ -104,7 +104,7 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *sharedcon
 		return p.Documents[name] != "" && (name != document.Settings || p.Trust == nil)
 	}
 	problems := slices.DeleteFunc(slices.Concat(next.Unvalidated, next.Warnings), func(x config.Problem) bool { return !isNew(x.Document) })
-	if err := checkOwnAddress(current, next); err != nil {
+	if err := checkOwnAddress(s.host.Interfaces, current, next); err != nil {
 		return verdict, err
 	}
 	verdict.Advice = problemTexts(slices.DeleteFunc(slices.Clone(problems), func(x config.Problem) bool { return !x.Advisory }))
@@ -136,10 +136,10 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *sharedcon
 }
 
 // checkOwnAddress refuses to move this server to an address that its host lacks: the others would lose it at once.
-func checkOwnAddress(current, next *config.Config) error {
+func checkOwnAddress(interfaces subnet.Reader, current, next *config.Config) error {
 	was, _ := current.Peer(current.Name)
 	is, listed := next.Peer(next.Name)
-	if a := is.Address.Addr(); listed && is.Address != was.Address && !a.IsLoopback() && !subnet.HasAny([]netip.Addr{a}) {
+	if a := is.Address.Addr(); listed && is.Address != was.Address && !a.IsLoopback() && !subnet.HasAny(interfaces, []netip.Addr{a}) {
 		return fmt.Errorf("no interface has %s: add that address to the host first, or in place of %s", a, was.Address.Addr())
 	}
 	return nil

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
@@ -26,7 +25,7 @@ func (st *Storage) Disk(service string) *status.Disk {
 		Copies: state.Copies, Verify: state.Verify, Problem: state.Problem, ProblemCode: state.ProblemCode,
 		VerifyEvery: s.Agent.Mirror.VerifyEvery, Reconnects: state.Reconnects, External: s.Agent.Mirror.Metadata != "",
 	}
-	if p := st.polled[service]; p.current(clock.SinceBoot()) != nil && state.Copies == nil {
+	if p := st.polled[service]; p.current(st.host.SinceBoot()) != nil && state.Copies == nil {
 		v.Primary, v.Copies, v.Verify = p.from, p.progress.Copies, p.progress.Verify
 	}
 	v.Data, v.Heard = st.client.Record(st.id(service))

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
@@ -62,7 +61,7 @@ func (st *Storage) polledOf(service string) *polled {
 
 // followProgress keeps the figures of a mirror current in the snapshots. It is called once a second.
 func (st *Storage) followProgress(service string, s *server.State, r *mirror.Record) {
-	now, p := clock.SinceBoot(), st.polledOf(service)
+	now, p := st.host.SinceBoot(), st.polledOf(service)
 	if s.Verify.Running() || slices.ContainsFunc(s.Copies, func(c mirror.ReplicaState) bool { return c.Joining }) {
 		st.host.Changed()
 	}

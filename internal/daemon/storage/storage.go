@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"srr/internal/agent/systemd"
 	"srr/internal/api"
 	"srr/internal/base/routerid"
 	"srr/internal/base/subprocess"
@@ -28,7 +27,6 @@ import (
 type Options struct {
 	Identity *identity.Store
 	Quorum   *quorum.Quorum
-	Bus      *systemd.Bus // nil without systemd
 }
 
 // Storage is the subsystem.
@@ -57,8 +55,8 @@ func New(host subsystem.Host, opt Options) *Storage {
 		Name: "mirror", Purpose: "serves mirrored disks", Group: paths.Cgroup, Log: host.Log, NeedsScope: true,
 		Args: append([]string{server.Command, paths.Run, host.Software}, host.HelperFlags...),
 	}
-	if opt.Bus != nil {
-		r.Enclose = opt.Bus.Enclose
+	if bus := host.Systemd.Optional(); bus != nil {
+		r.Enclose = bus.Enclose
 	}
 	st.client = server.NewClient(server.ClientOptions{
 		Resident: r, Path: filepath.Join(paths.Run, server.Socket), Software: host.Software, Log: host.Log,

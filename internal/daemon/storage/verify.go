@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/journal"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
@@ -92,7 +91,7 @@ func (st *Storage) queryPrimary(ctx context.Context, node string, q server.Prima
 	if progress == nil {
 		return nil, cmp.Or(failed[0], errors.New("its mirror process reports no progress"))
 	}
-	return progress, st.host.InLoop(ctx, func() { st.polledOf(q.Service).store(clock.SinceBoot(), node, progress) })
+	return progress, st.host.InLoop(ctx, func() { st.polledOf(q.Service).store(st.host.SinceBoot(), node, progress) })
 }
 
 // mayVerify refuses unless every replica is up to date, and its mirror process can compare it.

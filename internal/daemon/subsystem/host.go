@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/journal"
 	"srr/internal/medium"
 	"srr/internal/node"
+	"srr/internal/platform"
 	"srr/internal/service"
 )
 
@@ -25,6 +25,7 @@ const TickInterval = time.Second
 // Host is all that a subsystem sees of the daemon.
 type Host struct {
 	Loop
+	*platform.Platform
 	Log         *slog.Logger
 	ConfigPath  string   // of the main configuration file
 	Software    string   // the version
@@ -75,7 +76,7 @@ type Loop interface {
 func (h Host) Do(f func()) { _ = h.InLoop(context.Background(), f) }
 
 // Step passes events to the core at once. It may be called only in the loop.
-func (h Host) Step(events ...node.Input) { h.Core().Step(Now(), events...) }
+func (h Host) Step(events ...node.Input) { h.Core().Step(h.Now(), events...) }
 
 // Raise sets an alarm of a set that the loop owns, or clears it, from another goroutine.
 func (h Host) Raise(set *AlarmSet, key string, a api.Alarm) {
@@ -93,11 +94,11 @@ func (h Host) Inactive(name string) bool {
 }
 
 // Now is the current time for the core.
-func Now() node.Now { return node.Now{Boot: clock.SinceBoot(), Wall: time.Now()} }
+func (h Host) Now() node.Now { return node.Now{Boot: h.SinceBoot(), Wall: time.Now()} }
 
 // WallTime converts a time since boot.
-func WallTime(at time.Duration) time.Time {
-	return time.Now().Add(at - clock.SinceBoot()).Truncate(time.Millisecond)
+func (h Host) WallTime(at time.Duration) time.Time {
+	return time.Now().Add(at - h.SinceBoot()).Truncate(time.Millisecond)
 }
 
 // Config is a configuration with an index of its services.

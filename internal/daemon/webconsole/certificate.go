@@ -59,7 +59,7 @@ func (c *Console) certifyConsole(ctx context.Context) error {
 	nodes := c.reachableNodes()
 	rand.Shuffle(len(nodes), func(i, k int) { nodes[i], nodes[k] = nodes[k], nodes[i] })
 	search := enrol.FindIssuer(nodes, func(e members.Endpoint) error {
-		return enrol.CertifyConsole(ctx, c.identity, c.certificate, e)
+		return enrol.CertifyConsole(ctx, c.host.Sockets, c.identity, c.certificate, e)
 	})
 	if search.Found {
 		return nil

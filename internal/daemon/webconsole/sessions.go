@@ -50,7 +50,7 @@ func (c *Console) pushSessions(ctx context.Context, node members.Endpoint) error
 
 func (c *Console) pushSessionsTo(ctx context.Context, e members.Endpoint) (served bool, err error) {
 	for _, part := range c.server.Sessions(e.RouterID) {
-		resp, err := e.Request(ctx, e.TLS(c.identity), http.MethodPost, backend.SessionsPath, part)
+		resp, err := e.Request(ctx, c.host.Sockets, e.TLS(c.identity), http.MethodPost, backend.SessionsPath, part)
 		if err != nil {
 			return false, err
 		}

@@ -32,7 +32,7 @@ func device(t *testing.T, name, script, options string) Device {
 
 func load(t *testing.T, d Device) *Agent {
 	t.Helper()
-	a, err := d.Load()
+	a, err := d.Load(Run)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestBadOptions(t *testing.T) {
 	if err := os.Chmod(d.OptionsFile, 0o640); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.Load(); err == nil || !strings.Contains(err.Error(), "chmod 600") {
+	if _, err := d.Load(Run); err == nil || !strings.Contains(err.Error(), "chmod 600") {
 		t.Errorf("a file that the group can read: %v", err)
 	}
 }

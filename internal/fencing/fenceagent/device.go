@@ -51,12 +51,13 @@ type Agent struct {
 	program     string
 	optionsFile string
 	options     []option
+	runner      Runner
 }
 
 func (a *Agent) name() string { return filepath.Base(a.program) }
 
 // Load checks the agent and reads its options. It blocks if a disk hangs.
-func (d Device) Load() (*Agent, error) {
+func (d Device) Load(run Runner) (*Agent, error) {
 	if err := d.CheckAgent(); err != nil {
 		return nil, err
 	}
@@ -64,7 +65,7 @@ func (d Device) Load() (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Agent{d.Program(), d.OptionsFile, options}, nil
+	return &Agent{program: d.Program(), optionsFile: d.OptionsFile, options: options, runner: run}, nil
 }
 
 // Digest identifies what the agent controls. It covers the agent's name and all options but the secrets, so a new

@@ -43,13 +43,13 @@ type parameter struct {
 }
 
 // Metadata runs the action metadata. The agent gets none of the options.
-func (d Device) Metadata(ctx context.Context) (*Metadata, error) {
+func (d Device) Metadata(ctx context.Context, run Runner) (*Metadata, error) {
 	if err := d.CheckAgent(); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
-	a := &Agent{program: d.Program()}
+	a := &Agent{program: d.Program(), runner: run}
 	code, output, err := a.run(ctx, "metadata")
 	if err != nil {
 		return nil, err

@@ -25,7 +25,7 @@ func TestReview(t *testing.T) {
 	} {
 		d := Device{c.agent, write(t, filepath.Join(t.TempDir(), "options"), c.options, 0o600)}
 		if metadata[c.agent] == nil {
-			m, err := d.Metadata(t.Context())
+			m, err := d.Metadata(t.Context(), Run)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -47,7 +47,7 @@ func TestMetadataOfOtherAgents(t *testing.T) {
 		`echo 'a < b'; echo '<resource-agent><actions><action name="off"/></actions></resource-agent>'`: "has no action status",
 	} {
 		d := device(t, "agent", script, "ip=a")
-		m, err := d.Metadata(t.Context())
+		m, err := d.Metadata(t.Context(), Run)
 		if got := fmt.Sprint(err, load(t, d).Review(m)); !strings.Contains(got, want) {
 			t.Errorf("%s: %s, want %q", script, got, want)
 		}

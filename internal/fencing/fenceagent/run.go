@@ -2,6 +2,7 @@ package fenceagent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"regexp"
 	"runtime"
@@ -52,7 +53,7 @@ func (a *Agent) Status(ctx context.Context) (Power, error) {
 	return "", a.failure("status", fmt.Sprintf("exit code %d", code), output)
 }
 
-// run runs one action. No process of the agent's process group survives it, or the end of ctx.
+// run runs one action.
 func (a *Agent) run(ctx context.Context, action string) (code int, output string, err error) {
 	// Most agents are Python programs, whose deprecation warnings would crowd the cause out of an error message.
 	options, env := a.options, append(process.BaseEnv(""), "PYTHONWARNINGS=ignore")
@@ -64,24 +65,35 @@ func (a *Agent) run(ctx context.Context, action string) (code int, output string
 		input.WriteString(o.name + "=" + o.value + "\n")
 	}
 	input.WriteString("action=" + action + "\n")
+	code, output, err = a.runner(ctx, a.program, env, input.String())
+	if err != nil {
+		return 0, "", a.failure(action, err.Error(), output)
+	}
+	return code, output, nil
+}
 
+// Runner runs an agent with this standard input. An error means that it has no exit code.
+type Runner func(ctx context.Context, program string, env []string, input string) (code int, output string, err error)
+
+// Run is the Runner of this host. No process of the agent's process group survives it, or the end of ctx.
+func Run(ctx context.Context, program string, env []string, input string) (code int, output string, err error) {
 	var out boundedOutput
-	cmd := process.Query(ctx, a.program)
-	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = env, strings.NewReader(input.String()), &out, &out
+	cmd := process.Query(ctx, program)
+	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr = env, strings.NewReader(input), &out, &out
 	// An agent that outlived srrd could power a node off long after its lockout. The signal is tied to the thread.
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	if err := cgroup.Start(cmd); err != nil {
-		return 0, "", a.failure(action, err.Error(), "")
+		return 0, "", err
 	}
 	err = cmd.Wait()
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // usually the group is empty
 	switch {
 	case ctx.Err() != nil:
-		return 0, "", a.failure(action, "no result in time, so it was killed", out.String())
+		return 0, out.String(), errors.New("no result in time, so it was killed")
 	case cmd.ProcessState == nil || !cmd.ProcessState.Exited():
-		return 0, "", a.failure(action, err.Error(), out.String())
+		return 0, out.String(), err
 	}
 	return cmd.ProcessState.ExitCode(), out.String(), nil
 }

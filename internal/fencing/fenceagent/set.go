@@ -16,10 +16,10 @@ import (
 type Set []*Agent
 
 // LoadSet loads all devices of a node, or none: the others alone would not cut its power.
-func LoadSet(devices []Device) (Set, error) {
+func LoadSet(devices []Device, run Runner) (Set, error) {
 	var set Set
 	for _, d := range devices {
-		a, err := d.Load()
+		a, err := d.Load(run)
 		if err != nil {
 			return nil, err
 		}

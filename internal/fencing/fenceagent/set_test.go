@@ -46,7 +46,7 @@ func TestFailureOfOneDevice(t *testing.T) {
 	if err := os.Remove(broken.OptionsFile); err != nil {
 		t.Fatal(err)
 	}
-	if set, err := LoadSet([]Device{working, broken}); set != nil || err == nil {
+	if set, err := LoadSet([]Device{working, broken}, Run); set != nil || err == nil {
 		t.Errorf("loaded %d of the devices: %v", len(set), err)
 	}
 }

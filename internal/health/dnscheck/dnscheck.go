@@ -10,14 +10,16 @@ import (
 
 	"github.com/miekg/dns"
 
+	"srr/internal/base/sockets"
 	"srr/internal/health"
 )
 
 // Check is up when a name server answers a query without an error, and with the expected data.
 type Check struct {
-	Server string // HOST:PORT
-	Name   string // in full; the final dot may be missing
-	Type   string // "A", "SOA", …; empty: A
+	Network sockets.Dialer
+	Server  string // HOST:PORT
+	Name    string // in full; the final dot may be missing
+	Type    string // "A", "SOA", …; empty: A
 	// Expect is data that must all be among the answers, as in a zone file:
 	// "192.0.2.1", "10 mail.example.org."; empty: at least one answer.
 	Expect []string
@@ -52,7 +54,7 @@ func (c *Check) Check(ctx context.Context) health.Result {
 }
 
 func (c *Check) exchange(ctx context.Context, network string, question *dns.Msg) (*dns.Msg, error) {
-	conn, err := health.Dial(ctx, network, c.Server)
+	conn, err := health.Dial(ctx, c.Network, network, c.Server)
 	if err != nil {
 		return nil, err
 	}

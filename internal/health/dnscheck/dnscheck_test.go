@@ -9,6 +9,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"srr/internal/base/sockets"
 	"srr/internal/service"
 )
 
@@ -121,6 +122,7 @@ func TestCheck(t *testing.T) {
 			limit = 300 * time.Millisecond
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
+		c.check.Network = sockets.Host{}
 		r := c.check.Check(ctx)
 		cancel()
 		if r.Health != c.health || !strings.Contains(r.Text, c.text) {

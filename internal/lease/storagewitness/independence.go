@@ -18,7 +18,7 @@ func checkServer(address string, c *Cluster) error {
 	}
 	server = server.Unmap().WithZone("")
 	what := c.Addresses[server]
-	if what == "" && (server.IsLoopback() || slices.Contains(subnet.Own(), server)) {
+	if what == "" && (server.IsLoopback() || slices.Contains(subnet.Own(subnet.Host{}), server)) {
 		what = "an address of this server"
 	}
 	if what != "" {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
+	"srr/internal/base/sockets"
 	"srr/internal/lease"
 	"srr/internal/transport"
 )
@@ -28,6 +29,7 @@ type Client struct {
 
 	node     string
 	own      Voter // the local voter; nil: none
+	network  sockets.Dialer
 	identity Identity
 	handle   ResponseHandler
 	log      *slog.Logger
@@ -50,8 +52,8 @@ type endpoint struct {
 type ResponseHandler func(ctx context.Context, from string, answers []lease.Response)
 
 // NewClient returns a client that calls handle from several goroutines.
-func NewClient(node string, own Voter, id Identity, handle ResponseHandler, log *slog.Logger) *Client {
-	c := &Client{node: node, own: own, identity: id, handle: handle, log: log, links: map[endpoint]*queue{}}
+func NewClient(node string, own Voter, network sockets.Dialer, id Identity, handle ResponseHandler, log *slog.Logger) *Client {
+	c := &Client{node: node, own: own, network: network, identity: id, handle: handle, log: log, links: map[endpoint]*queue{}}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
 }
@@ -146,7 +148,7 @@ func (c *Client) serveLocal(q *queue) {
 
 // exchange connects, and sends requests until the connection ends.
 func (c *Client) exchange(w endpoint, q *queue, answered func()) error {
-	conn, err := transport.Dial(c.ctx, c.addresses(w), c.identity.ClientTLSByName(w.node), Protocol)
+	conn, err := transport.Dial(c.ctx, c.network, c.addresses(w), c.identity.ClientTLSByName(w.node), Protocol)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/lease"
 )
 
@@ -25,7 +26,7 @@ func TestOwnVoterWritesTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const services, write = 500, 10 * time.Millisecond
 		heard := make(chan uint64, services)
-		c := NewClient("n1", slowVoter{write}, nil, func(_ context.Context, _ string, answers []lease.Response) {
+		c := NewClient("n1", slowVoter{write}, sockets.Host{}, nil, func(_ context.Context, _ string, answers []lease.Response) {
 			for i := range answers {
 				heard <- answers[i].Claim
 			}

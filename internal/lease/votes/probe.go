@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/lease"
 	"srr/internal/transport"
 )
@@ -29,12 +30,12 @@ var (
 
 // Probe queries all voters of a set and returns the results in its order. If a voter reports a newer set, that set is
 // probed instead. The context bounds the wait.
-func Probe(ctx context.Context, node string, own Voter, id Identity, links transport.Links, set lease.Set) (lease.Set, []ProbeResult) {
+func Probe(ctx context.Context, node string, own Voter, network sockets.Dialer, id Identity, links transport.Links, set lease.Set) (lease.Set, []ProbeResult) {
 	for {
 		seen := make([]ProbeResult, len(set.Members))
 		var asking sync.WaitGroup
 		for i, m := range set.Members {
-			asking.Go(func() { seen[i] = probeOne(ctx, node, own, id, links, m, set.Version) })
+			asking.Go(func() { seen[i] = probeOne(ctx, node, own, network, id, links, m, set.Version) })
 		}
 		asking.Wait()
 		newest := set
@@ -50,7 +51,7 @@ func Probe(ctx context.Context, node string, own Voter, id Identity, links trans
 	}
 }
 
-func probeOne(ctx context.Context, node string, own Voter, id Identity, links transport.Links, m lease.Member, version uint64) ProbeResult {
+func probeOne(ctx context.Context, node string, own Voter, network sockets.Dialer, id Identity, links transport.Links, m lease.Member, version uint64) ProbeResult {
 	s, began := ProbeResult{Member: m}, time.Now()
 	req := lease.Request{Kind: lease.Read, StorageID: m.StorageID, Set: version}
 	var resp lease.Response
@@ -63,7 +64,7 @@ func probeOne(ctx context.Context, node string, own Voter, id Identity, links tr
 			s.Err = errors.New("its disk does not respond")
 		}
 	} else {
-		resp, s.Err = requestOnce(ctx, id, links, m, &req)
+		resp, s.Err = requestOnce(ctx, network, id, links, m, &req)
 	}
 	s.RoundTrip, s.WriteFault = time.Since(began), resp.WriteFault()
 	switch {
@@ -80,8 +81,8 @@ func probeOne(ctx context.Context, node string, own Voter, id Identity, links tr
 }
 
 // requestOnce sends one request over a new connection.
-func requestOnce(ctx context.Context, id Identity, links transport.Links, m lease.Member, req *lease.Request) (lease.Response, error) {
-	conn, err := transport.Dial(ctx, links.Of(m.Node, m.Address), id.ClientTLSByName(m.Node), Protocol)
+func requestOnce(ctx context.Context, network sockets.Dialer, id Identity, links transport.Links, m lease.Member, req *lease.Request) (lease.Response, error) {
+	conn, err := transport.Dial(ctx, network, links.Of(m.Node, m.Address), id.ClientTLSByName(m.Node), Protocol)
 	if err != nil {
 		return lease.Response{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/lease"
 	"srr/internal/pki/pkitest"
 	"srr/internal/transport"
@@ -20,7 +21,7 @@ func TestProbe(t *testing.T) {
 	call := func(set lease.Set) (lease.Set, []ProbeResult) {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
-		return Probe(ctx, a.name, a.voter, a.identity, nil, set)
+		return Probe(ctx, a.name, a.voter, sockets.Host{}, a.identity, nil, set)
 	}
 	a.await("all to begin", func() bool { _, changing := a.proposer.Changing(); return !changing })
 	set, seen := call(lease.Set{Members: a.voter.file}) // as a node that was away
@@ -47,7 +48,7 @@ func TestProbe(t *testing.T) {
 func TestPapers(t *testing.T) {
 	pki := pkitest.New(t, "shop")
 	id := pki.Store("n1", 1)
-	s := NewServer(nil, id, slog.New(slog.DiscardHandler))
+	s := NewServer(nil, sockets.Host{}, id, slog.New(slog.DiscardHandler))
 	s.HandleHTTP(transport.Witness, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		node, _ := id.Member(*r.TLS)
 		io.WriteString(w, node+r.URL.Path)
@@ -91,7 +92,7 @@ func TestWriteFault(t *testing.T) {
 		var set lease.Set
 		a.do(func() { set = a.proposer.Set() })
 		b.await("a roll call to find "+fault, func() bool { // a's own connection would compete with it
-			_, seen := Probe(t.Context(), b.name, b.voter, b.identity, nil, set)
+			_, seen := Probe(t.Context(), b.name, b.voter, sockets.Host{}, b.identity, nil, set)
 			return seen[2].Err == nil && seen[2].WriteFault == fault
 		})
 	}

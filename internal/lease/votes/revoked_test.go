@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/lease"
 	"srr/internal/pki/pkitest"
@@ -33,8 +34,8 @@ func TestNotVerifiedPerRequest(t *testing.T) {
 	pki := pkitest.New(t, "shop")
 	id := &counting{Identity: pki.Store("n1", 1)}
 	l, at := listen(t, "127.0.0.1:0")
-	go NewServer(slowVoter{}, id, slog.New(slog.DiscardHandler)).Serve(t.Context(), l)
-	conn, err := transport.Dial(t.Context(), []netip.AddrPort{at}, pki.Store("n2", 2).ClientTLSByName("n1"), Protocol)
+	go NewServer(slowVoter{}, sockets.Host{}, id, slog.New(slog.DiscardHandler)).Serve(t.Context(), l)
+	conn, err := transport.Dial(t.Context(), sockets.Host{}, []netip.AddrPort{at}, pki.Store("n2", 2).ClientTLSByName("n1"), Protocol)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,9 +62,9 @@ func TestRevokedVoter(t *testing.T) {
 	}
 	log := slog.New(slog.DiscardHandler)
 	l, at := listen(t, "127.0.0.1:0")
-	go NewServer(slowVoter{}, pki.Store("n2", 2), log).Serve(t.Context(), l)
+	go NewServer(slowVoter{}, sockets.Host{}, pki.Store("n2", 2), log).Serve(t.Context(), l)
 	var heard atomic.Bool
-	c := NewClient("n1", nil, n1, func(context.Context, string, []lease.Response) { heard.Store(true) }, log)
+	c := NewClient("n1", nil, sockets.Host{}, n1, func(context.Context, string, []lease.Response) { heard.Store(true) }, log)
 	defer c.Close()
 	askUntil := func(what string, done func() bool) {
 		t.Helper()
@@ -86,15 +87,15 @@ func TestRevokedVoter(t *testing.T) {
 func TestWitnessOnlyReads(t *testing.T) {
 	pki := pkitest.New(t, "shop")
 	l, at := listen(t, "127.0.0.1:0")
-	go NewServer(slowVoter{}, pki.Store("n1", 1), slog.New(slog.DiscardHandler)).Serve(t.Context(), l)
+	go NewServer(slowVoter{}, sockets.Host{}, pki.Store("n1", 1), slog.New(slog.DiscardHandler)).Serve(t.Context(), l)
 	voter, n2, pi := lease.Member{Node: "n1", Address: at}, pki.Store("n2", 2), pki.Store("pi", 0)
 	for kind := lease.Read; kind <= lease.Exclude; kind++ {
 		for saves := range uint64(2) { // a higher count than its own makes a voter discard its state
 			q := &lease.Request{Kind: kind, Saves: saves}
-			if _, err := requestOnce(t.Context(), n2, nil, voter, q); err != nil {
+			if _, err := requestOnce(t.Context(), sockets.Host{}, n2, nil, voter, q); err != nil {
 				t.Errorf("kind %d with saves %d, of a node: %v", kind, saves, err)
 			}
-			if _, err := requestOnce(t.Context(), pi, nil, voter, q); (err == nil) != (kind == lease.Read && saves == 0) {
+			if _, err := requestOnce(t.Context(), sockets.Host{}, pi, nil, voter, q); (err == nil) != (kind == lease.Read && saves == 0) {
 				t.Errorf("kind %d with saves %d, of a witness: %v", kind, saves, err)
 			}
 		}

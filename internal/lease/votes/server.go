@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/lease"
 	"srr/internal/transport"
 )
@@ -28,8 +29,8 @@ type Server struct {
 }
 
 // NewServer returns the server of a voter.
-func NewServer(v Voter, id Identity, log *slog.Logger) *Server {
-	s := &Server{Server: transport.NewServer("votes", id, log), voter: v, conns: map[string]net.Conn{}}
+func NewServer(v Voter, network sockets.Network, id Identity, log *slog.Logger) *Server {
+	s := &Server{Server: transport.NewServer("votes", network, id, log), voter: v, conns: map[string]net.Conn{}}
 	s.Handle(Protocol, transport.Node|transport.Witness, s.serve)
 	return s
 }

@@ -14,6 +14,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/journal"
 	"srr/internal/lease"
@@ -49,7 +50,7 @@ type node struct {
 // start starts the node on the listener's address.
 func (n *node) start(l net.Listener, file []lease.Member) {
 	log := slog.New(slog.NewTextHandler(n.t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("at", n.name)
-	store, found, err := journal.Open(n.dir, log)
+	store, found, err := journal.Open(n.dir, log, journal.OSDisk{})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -58,14 +59,14 @@ func (n *node) start(l net.Listener, file []lease.Member) {
 	ctx, cancel := context.WithCancel(context.Background())
 	n.stop = cancel
 	n.serving.Go(func() {
-		if err := NewServer(n.voter, n.identity, log).Serve(ctx, l); err != nil {
+		if err := NewServer(n.voter, sockets.Host{}, n.identity, log).Serve(ctx, l); err != nil {
 			n.t.Error(err)
 		}
 	})
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.proposer = lease.NewProposer(n.name, uint64(sinceStart())<<8, lease.Set{Members: file})
-	n.client = NewClient(n.name, n.voter, n.identity, func(_ context.Context, from string, answers []lease.Response) {
+	n.client = NewClient(n.name, n.voter, sockets.Host{}, n.identity, func(_ context.Context, from string, answers []lease.Response) {
 		for i := range answers {
 			n.do(func() { n.proposer.HandleResponse(sinceStart(), from, &answers[i]) })
 		}

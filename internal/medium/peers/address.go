@@ -44,7 +44,7 @@ func (m *Medium) checkOwnAddress(ctx context.Context) error {
 func (m *Medium) watchAddress(ctx context.Context) error {
 	var since time.Duration
 	for range clock.Every(ctx, time.Second) {
-		switch err, now := m.checkOwnAddress(ctx), clock.SinceBoot(); {
+		switch err, now := m.checkOwnAddress(ctx), m.SinceBoot(); {
 		case err == nil:
 			since = 0
 		case since == 0:

@@ -2,39 +2,36 @@ package peers
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/netip"
 	"syscall"
 
 	"golang.org/x/sys/unix"
-
-	"srr/internal/transport"
 )
 
-// Network is the medium's interface to the host's sockets.
-type Network interface {
-	// Listen opens TCP and UDP at one address.
-	Listen(netip.AddrPort) (net.Listener, net.PacketConn, error)
-	// Dial connects by TCP. For a closed port the error is syscall.ECONNREFUSED.
-	Dial(context.Context, netip.AddrPort) (net.Conn, error)
-}
-
-// host is the network of this host.
-type host struct{}
-
-// Listen also binds an address that is not yet assigned, or is temporarily missing.
-func (host) Listen(at netip.AddrPort) (net.Listener, net.PacketConn, error) {
-	return transport.ListenWithUDP(at)
+// listen binds TCP and UDP at one address. The address identifies the node, so there is no fallback for NAT, but it may
+// be missing for the moment.
+func (m *Medium) listen(at netip.AddrPort) (net.Listener, net.PacketConn, error) {
+	l, err := m.Network.ListenFree(at)
+	if err != nil {
+		return nil, nil, err
+	}
+	datagrams, err := m.Network.ListenUDP(at)
+	if err != nil {
+		return nil, nil, errors.Join(err, l.Close())
+	}
+	return l, datagrams, nil
 }
 
 // maxSegment fits into the smallest MTU of IPv6. Where a switch drops the jumbo frames of its hosts, heartbeats
 // and probes pass, so the records must pass too.
 const maxSegment = 1220
 
-// Dial limits the segments of both directions.
-func (host) Dial(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
+// dial connects by TCP, and limits the segments of both directions. For a closed port the error is syscall.ECONNREFUSED.
+func (m *Medium) dial(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
 	d := net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
 		return raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, maxSegment) }) // best effort
 	}}
-	return d.DialContext(ctx, "tcp", to.String())
+	return m.Network.Dial(ctx, &d, "tcp", to.String())
 }

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"testing"
 
+	"srr/internal/base/sockets"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -15,7 +17,7 @@ func TestSmallSegments(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	c, err := host{}.Dial(t.Context(), l.Addr().(*net.TCPAddr).AddrPort())
+	c, err := (&Medium{Options: Options{Network: sockets.Host{}}}).dial(t.Context(), l.Addr().(*net.TCPAddr).AddrPort())
 	if err != nil {
 		t.Fatal(err)
 	}

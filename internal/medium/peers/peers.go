@@ -16,6 +16,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
+	"srr/internal/base/sockets"
 	"srr/internal/medium"
 	"srr/internal/medium/peers/protocol"
 	"srr/internal/transport"
@@ -53,7 +54,8 @@ type Options struct {
 	// BesideOSPF is as in protocol.Options. Older versions then lack the records protocol, which is no fault.
 	BesideOSPF bool
 	Identity   Identity
-	Network    Network // nil: the host's network
+	Network    sockets.Network
+	SinceBoot  func() time.Duration
 	// Gateway opens a prober, which calls answered with the gateway's address, or with an invalid address if there is
 	// no gateway to probe.
 	Gateway func(answered func(netip.Addr)) (Gateway, error)
@@ -97,9 +99,6 @@ var _ medium.Medium = (*Medium)(nil)
 
 // New returns a medium, which opens nothing yet.
 func New(o Options) *Medium {
-	if o.Network == nil {
-		o.Network = host{}
-	}
 	m := &Medium{
 		Options: o, nextPeers: make(chan *peerList, 1), streams: map[routerid.ID]context.CancelFunc{},
 		inbox: make(chan func(time.Duration), 256), wanted: make(chan []medium.Record, 1),
@@ -134,7 +133,7 @@ func (m *Medium) Run(ctx context.Context, sink func(medium.Event)) error {
 		select {
 		case <-time.After(retryEvery):
 		case l := <-m.nextPeers:
-			m.applyPeers(clock.SinceBoot(), l)
+			m.applyPeers(m.SinceBoot(), l)
 		case <-ctx.Done():
 			return nil
 		}
@@ -159,7 +158,7 @@ func (m *Medium) session(ctx context.Context, sink func(medium.Event)) (listened
 	if err := m.checkOwnAddress(ctx); err != nil {
 		return false, err
 	}
-	l, datagrams, err := m.Network.Listen(m.Self.Address)
+	l, datagrams, err := m.listen(m.Self.Address)
 	if err != nil {
 		return false, fmt.Errorf("listen for peers: %w", err)
 	}
@@ -191,7 +190,7 @@ func (m *Medium) session(ctx context.Context, sink func(medium.Event)) (listened
 		}
 	})
 	s.running.Go(func() { end(m.watchAddress(ctx)) })
-	m.core.Listening(clock.SinceBoot())
+	m.core.Listening(m.SinceBoot())
 	s.loop(sink)
 	return true, context.Cause(ctx)
 }
@@ -200,7 +199,7 @@ func (m *Medium) session(ctx context.Context, sink func(medium.Event)) (listened
 // does not work.
 func (m *Medium) serveOtherAddresses(ctx context.Context, serve func(context.Context, netip.AddrPort, net.Listener, net.PacketConn) error) {
 	m.Links.Serve(ctx, m.Self.Name, m.Self.Address, func(ctx context.Context, at netip.AddrPort) {
-		l, datagrams, err := m.Network.Listen(at)
+		l, datagrams, err := m.listen(at)
 		if err == nil {
 			err = serve(ctx, at, l, datagrams)
 		}
@@ -255,29 +254,29 @@ func (s *session) loop(sink func(medium.Event)) {
 	for {
 		select {
 		case f := <-s.inbox:
-			f(clock.SinceBoot())
+			f(s.SinceBoot())
 		case records := <-s.wanted:
 			s.core.Set(records)
 		case l := <-s.nextPeers:
-			s.applyPeers(clock.SinceBoot(), l)
+			s.applyPeers(s.SinceBoot(), l)
 		case <-timer.C:
 		case <-s.ctx.Done():
 			return
 		}
 		for range len(s.inbox) { // do not declare a host dead whose response is queued here
-			(<-s.inbox)(clock.SinceBoot())
+			(<-s.inbox)(s.SinceBoot())
 		}
 		s.step(s.ctx, s.do, sink)
 		// Each heartbeat postpones the deadline, and after a Reset the Go runtime also wakes up at the old expiry.
 		timer.Stop()
-		timer = time.NewTimer(s.core.Deadline() - clock.SinceBoot())
+		timer = time.NewTimer(s.core.Deadline() - s.SinceBoot())
 	}
 }
 
 // step runs the core. A record is published to the peers no later than its echo is delivered. Between sessions do is
 // nil: all streams have ended with their session.
 func (m *Medium) step(ctx context.Context, do func(protocol.Action), sink func(medium.Event)) {
-	events, actions := m.core.Step(clock.SinceBoot())
+	events, actions := m.core.Step(m.SinceBoot())
 	if old := m.published.Load(); old.snapshot != m.core.Snapshot() {
 		m.published.Store(&publication{m.core.Snapshot(), make(chan struct{})})
 		close(old.replaced)

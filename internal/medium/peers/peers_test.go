@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/identity"
 	"srr/internal/medium"
 	"srr/internal/medium/mediumtest"
@@ -53,7 +54,7 @@ func newNetwork(t *testing.T) *network {
 
 func (n *network) Medium(i int) medium.Medium {
 	o := peers.Options{
-		Cluster: "main", Self: n.peers[i], Heartbeat: 500 * time.Millisecond, Identity: n.certs[i], Network: host{n, i}, Log: slog.New(slog.DiscardHandler),
+		Cluster: "main", Self: n.peers[i], Heartbeat: 500 * time.Millisecond, Identity: n.certs[i], Network: host{n, i}, SinceBoot: clock.SinceBoot, Log: slog.New(slog.DiscardHandler),
 		Gateway: func(answered func(netip.Addr)) (peers.Gateway, error) { return gateway(answered), nil },
 		Addressed: func() bool {
 			n.mu.Lock()
@@ -114,7 +115,21 @@ type host struct {
 	i int
 }
 
-func (h host) Listen(netip.AddrPort) (l net.Listener, datagrams net.PacketConn, err error) {
+func (h host) Listen(at netip.AddrPort) (net.Listener, error) { return h.ListenFree(at) }
+
+// ListenFree also opens the socket that ListenUDP returns.
+func (h host) ListenFree(netip.AddrPort) (net.Listener, error) {
+	l, _, err := h.listen()
+	return l, err
+}
+
+func (h host) ListenUDP(netip.AddrPort) (net.PacketConn, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return translating{h.nodes[h.i].datagrams, h}, nil
+}
+
+func (h host) listen() (l net.Listener, datagrams net.PacketConn, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.nodes[h.i].off {
@@ -141,7 +156,8 @@ func (l *listener) Close() error {
 	return l.Listener.Close()
 }
 
-func (h host) Dial(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
+func (h host) Dial(ctx context.Context, _ *net.Dialer, _, address string) (net.Conn, error) {
+	to := netip.MustParseAddrPort(address)
 	there, passes := h.way(h.i, to)
 	if !passes {
 		<-ctx.Done()
@@ -278,7 +294,7 @@ func TestOwnAddressGoesWithThePeers(t *testing.T) {
 func TestStalledHandshake(t *testing.T) {
 	t.Parallel()
 	n := newNetwork(t)
-	l, datagrams, err := host{n, 1}.Listen(n.peers[1].Address) // never accepts
+	l, datagrams, err := host{n, 1}.listen() // never accepts
 	if err != nil {
 		t.Fatal(err)
 	}

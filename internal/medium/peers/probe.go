@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/transport"
 )
 
@@ -43,10 +44,8 @@ func (m *Medium) knock(ctx context.Context, to []netip.AddrPort) (netip.AddrPort
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c, err := transport.Race(ctx, to, m.linkDelay(), func(ctx context.Context, at netip.AddrPort) (net.Conn, error) {
-		c, err := m.Network.Dial(ctx, at)
-		if tcp, ok := c.(*net.TCPConn); ok {
-			_ = tcp.SetLinger(0) // avoid a minute in TIME_WAIT for each probe
-		}
+		c, err := m.dial(ctx, at)
+		sockets.ResetOnClose(c)
 		if errors.Is(err, syscall.ECONNREFUSED) && len(to) > 1 {
 			time.AfterFunc(m.Heartbeat/2, cancel)
 		}

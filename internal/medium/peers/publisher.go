@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -80,9 +82,10 @@ func (ps *publishers) enter(key string, c net.Conn) (leave func()) {
 
 func (ps *publishers) finish() {
 	ps.mu.Lock()
-	defer ps.mu.Unlock()
+	all := slices.Collect(maps.Values(ps.conns))
+	ps.mu.Unlock()
 	late := time.After(drainTimeout)
-	for _, p := range ps.conns {
+	for _, p := range all {
 		select {
 		case <-p.ended:
 		case <-late:

@@ -158,7 +158,7 @@ func (s *session) connect(ctx context.Context, p, via Peer) (net.Conn, error) {
 	}
 	limited, cancel := context.WithTimeout(ctx, protocol.Patience)
 	defer cancel()
-	raw, err := transport.Race(limited, s.addresses(first), s.linkDelay(), s.Network.Dial)
+	raw, err := transport.Race(limited, s.addresses(first), s.linkDelay(), s.dial)
 	if err != nil {
 		return nil, err
 	}

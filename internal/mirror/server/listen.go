@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/base/batchio"
+	"srr/internal/base/sockets"
 	"srr/internal/mirror"
 	"srr/internal/transport"
 )
@@ -34,7 +35,7 @@ type Listener struct {
 
 // NewListener serves the replicas that find grants to a node. Its error is shown on that node.
 func NewListener(id Identity, find func(mirror, node string) (*Replica, error), log *slog.Logger) *Listener {
-	s := &Listener{Server: transport.NewServer("mirrors", id, log), log: log, find: find}
+	s := &Listener{Server: transport.NewServer("mirrors", sockets.Host{}, id, log), log: log, find: find}
 	s.handleRequest = func(*Request) reply { return reply{Error: "it answers no questions"} }
 	s.Handle(Protocol, transport.Node, s.serve)
 	return s

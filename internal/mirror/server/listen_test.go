@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
@@ -70,7 +71,7 @@ func TestOnlyNodesWithReplica(t *testing.T) {
 	p := &process{log: slog.New(slog.DiscardHandler), units: map[string]*unit{"disk": x.unit}}
 	go func() { _ = p.newListener(x.identity).Serve(t.Context(), l) }()
 	refusal := func(id Identity, g greeting) string {
-		conn, err := transport.Dial(t.Context(), []netip.AddrPort{l.Addr().(*net.TCPAddr).AddrPort()}, id.ClientTLSByName("n1"), Protocol)
+		conn, err := transport.Dial(t.Context(), sockets.Host{}, []netip.AddrPort{l.Addr().(*net.TCPAddr).AddrPort()}, id.ClientTLSByName("n1"), Protocol)
 		if err != nil {
 			t.Fatal(err)
 		}

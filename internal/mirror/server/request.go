@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
 	"srr/internal/transport"
@@ -56,7 +57,7 @@ const requestTimeout = 10 * time.Second
 func (q Request) Send(ctx context.Context, id Identity, node string, at ...netip.AddrPort) (Response, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, requestTimeout, fmt.Errorf("no answer within %v", requestTimeout))
 	defer cancel()
-	conn, err := transport.Dial(ctx, at, transport.NodeTLS(id, node), Protocol)
+	conn, err := transport.Dial(ctx, sockets.Host{}, at, transport.NodeTLS(id, node), Protocol)
 	if err != nil {
 		return Response{}, err
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
+	"srr/internal/base/sockets"
 	"srr/internal/mirror"
 	"srr/internal/transport"
 )
@@ -270,7 +271,7 @@ func (f *Volume) address(node string) netip.AddrPort {
 // dial connects to the mirror process of a node.
 func (f *Volume) dial(ctx context.Context, node string) (*transport.Conn, error) {
 	to := f.redundant.Of(node, f.address(node))
-	conn, err := transport.Dial(ctx, to, transport.NodeTLS(f.identity, node), Protocol)
+	conn, err := transport.Dial(ctx, sockets.Host{}, to, transport.NodeTLS(f.identity, node), Protocol)
 	if err == nil && len(to) > 1 {
 		conn.SwitchLinkAfter(f.settings().ReplicaTimeout() / 2)
 	}

@@ -61,7 +61,7 @@ func TestStates(t *testing.T) {
 func TestOrder(t *testing.T) {
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
-	r := &Runner{Dir: dir, Boot: "1", Log: slog.New(slog.DiscardHandler)}
+	r := &Runner{Dir: dir, Boot: "1", Start: Start, Log: slog.New(slog.DiscardHandler)}
 	hook := func(first string) [][]string {
 		return [][]string{{"/missing"}, {"/bin/sh", "-c", first + `; echo "$1 $2 $SRR_SERVICE" >>"$0"; exit 1`, log, "{state}", "{preference}"}}
 	}

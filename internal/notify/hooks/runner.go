@@ -42,6 +42,7 @@ type Runner struct {
 	Boot string
 	// Groups gives hooks a control group beside that of the service's own processes; nil: they stay in srrd's.
 	Groups *cgroup.Root
+	Start  Starter
 	Log    *slog.Logger
 
 	once    sync.Once
@@ -121,14 +122,14 @@ func (r *Runner) startAll(n Notice) (ended chan struct{}) {
 	var running sync.WaitGroup
 	for _, command := range n.Commands {
 		log := r.Log.With("service", n.Service, "to", n.State, "path", command[0])
-		cmd, err := r.start(n, command)
+		wait, err := r.Start(r.Groups, n, command)
 		if err != nil {
 			log.Error("a hook could not be started", "err", err)
 			continue
 		}
 		log.Info("a hook was started")
 		running.Go(func() {
-			if err := cmd.Wait(); err != nil {
+			if err := wait(); err != nil {
 				log.Warn("a hook failed", "err", err)
 			}
 		})
@@ -141,18 +142,22 @@ func (r *Runner) startAll(n Notice) (ended chan struct{}) {
 	return ended
 }
 
-func (r *Runner) start(n Notice, command []string) (*exec.Cmd, error) {
+// Starter starts one command of a notice, and returns a function that waits for its exit.
+type Starter func(groups *cgroup.Root, n Notice, command []string) (wait func() error, err error)
+
+// Start is the Starter of this host.
+func Start(groups *cgroup.Root, n Notice, command []string) (wait func() error, err error) {
 	if err := safepath.NewChecker(safepath.Program, command[0]).Check(context.Background(), checkTimeout); err != nil {
 		return nil, err
 	}
-	if r.Groups != nil {
+	if groups != nil {
 		cmd := n.process(command)
-		if r.Groups.Group(n.Service, "hooks").Start(cmd) == nil {
-			return cmd, nil
+		if groups.Group(n.Service, "hooks").Start(cmd) == nil {
+			return cmd.Wait, nil
 		}
 	}
 	cmd := n.process(command) // systemd makes no scope while the host shuts down
-	return cmd, cgroup.Start(cmd)
+	return cmd.Wait, cgroup.Start(cmd)
 }
 
 // process has /dev/null for its streams, as with keepalived: it may outlive any reader.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/transport/members"
 )
@@ -24,6 +25,7 @@ const (
 // Options of New. All are required.
 type Options struct {
 	Identity *identity.Store
+	Network  sockets.Dialer
 	Dir      string // of this member's certificates
 	Node     string // this member's name
 	// Directory lists the endpoints of all members, reachable or not. If this member has none, it cannot receive pushed

@@ -18,6 +18,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/pki/ca"
 	"srr/internal/pki/enrol"
@@ -84,7 +85,7 @@ func newClusterSince(t *testing.T, created, issued time.Time) *cluster {
 	t.Cleanup(func() { stop(); running.Wait() })
 	for name, m := range c.members {
 		s := New(Options{
-			Identity: m.Store, Dir: m.dir, Node: name, Directory: func() members.Directory { return endpoints },
+			Network: sockets.Host{}, Identity: m.Store, Dir: m.dir, Node: name, Directory: func() members.Directory { return endpoints },
 			Alarm: func(subject, text string) { m.alarms.Store(subject, text) }, Log: slog.New(slog.NewTextHandler(t.Output(), nil)).With("on", name),
 		})
 		running.Go(func() { s.Run(ctx) })

@@ -79,7 +79,7 @@ func (s *Syncer) exchange(ctx context.Context, e members.Endpoint) error {
 }
 
 func (s *Syncer) fetch(ctx context.Context, e members.Endpoint, config *tls.Config) ([]byte, error) {
-	status, text, err := request(ctx, e, config, http.MethodGet, nil)
+	status, text, err := s.request(ctx, e, config, http.MethodGet, nil)
 	if err == nil && status != http.StatusOK {
 		err = fmt.Errorf("fetch CRLs: status %d", status)
 	}
@@ -91,9 +91,9 @@ func (s *Syncer) push(ctx context.Context, e members.Endpoint, lists []byte) err
 	if err != nil {
 		return err
 	}
-	status, _, err := request(ctx, e, s.lenientTLS(e), http.MethodPost, body)
+	status, _, err := s.request(ctx, e, s.lenientTLS(e), http.MethodPost, body)
 	if err != nil || status != http.StatusOK { // a console accepts only small bodies, and can fetch instead
-		status, _, err = request(ctx, e, s.lenientTLS(e), http.MethodPost, nil)
+		status, _, err = s.request(ctx, e, s.lenientTLS(e), http.MethodPost, nil)
 	}
 	// The vote port of an older version accepts no POST; that member polls.
 	if err == nil && status != http.StatusOK && status != http.StatusMethodNotAllowed {
@@ -116,8 +116,8 @@ func (s *Syncer) lenientTLS(e members.Endpoint) *tls.Config {
 	return config
 }
 
-func request(ctx context.Context, e members.Endpoint, config *tls.Config, method string, body []byte) (status int, text []byte, _ error) {
-	response, err := e.Request(ctx, config, method, identity.CRLPath, body)
+func (s *Syncer) request(ctx context.Context, e members.Endpoint, config *tls.Config, method string, body []byte) (status int, text []byte, _ error) {
+	response, err := e.Request(ctx, s.Network, config, method, identity.CRLPath, body)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -219,7 +219,7 @@ func (s *Syncer) obtainRemotely(ctx context.Context, known string) (certs ca.Nod
 func (s *Syncer) requestRenewal(ctx context.Context, e members.Endpoint) (ca.NodeCertificates, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	certs, err := enrol.RequestRenewal(ctx, s.Identity, e)
+	certs, err := enrol.RequestRenewal(ctx, s.Network, s.Identity, e)
 	if err != nil && !errors.Is(err, enrol.ErrNotCAHost) {
 		s.Log.Debug("cannot request a renewal", "node", e.Member, "err", err)
 	}

@@ -17,6 +17,7 @@ import (
 	"net/http"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/pki/ca"
 )
@@ -45,18 +46,19 @@ const connectTimeout = 15 * time.Second
 const joinTimeout = timeout + AdmitTimeout
 
 // Join makes keys and has them certified. Nothing is written.
-func Join(ctx context.Context, t Token) (Enrolled, error) { return JoinUnless(ctx, t, UnfitForNothing) }
+func Join(ctx context.Context, t Token) (Enrolled, error) {
+	return JoinUnless(ctx, sockets.Host{}, t, UnfitForNothing)
+}
 
 // JoinUnless is Join for a host that may be unfit for a role. It returns ErrUnfit if the token grants that role.
-func JoinUnless(ctx context.Context, t Token, unfit Unfit) (Enrolled, error) {
+func JoinUnless(ctx context.Context, network sockets.Dialer, t Token, unfit Unfit) (Enrolled, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	keys, err := ca.NewPrivateKeys()
 	if err != nil {
 		return Enrolled{}, err
 	}
-	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTimeout}, Config: identity.EnrolTLS(t.CA)}
-	conn, err := dialer.DialContext(ctx, "tcp", t.Server)
+	conn, err := dialTLS(ctx, network, t.Server, identity.EnrolTLS(t.CA))
 	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" && ctx.Err() == nil {
 		return Enrolled{}, fmt.Errorf("enroll at %s: %w; check that srrd runs there and that no firewall blocks this port, and try the same token again", t.Server, err)
 	}
@@ -67,11 +69,30 @@ func JoinUnless(ctx context.Context, t Token, unfit Unfit) (Enrolled, error) {
 		return Enrolled{}, fmt.Errorf("enroll at %s: %w", t.Server, err)
 	}
 	defer conn.Close()
-	e, err := enrolOver(ctx, conn.(*tls.Conn), t, keys, unfit)
+	e, err := enrolOver(ctx, conn, t, keys, unfit)
 	if err != nil {
 		return Enrolled{}, fmt.Errorf("enroll at %s: %w", t.Server, err)
 	}
 	return e, nil
+}
+
+// dialTLS connects to HOST:PORT, and completes the handshake, within connectTimeout.
+func dialTLS(ctx context.Context, network sockets.Dialer, address string, config *tls.Config) (*tls.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	raw, err := network.Dial(ctx, &net.Dialer{}, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	if config.ServerName == "" {
+		config.ServerName, _, _ = net.SplitHostPort(address) // Dial has accepted it
+	}
+	conn := tls.Client(raw, config)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		raw.Close()
+		return nil, err
+	}
+	return conn, nil
 }
 
 // enrolOver enrols over one connection, to which the HMACs are bound.

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/pki/ca"
 	"srr/internal/transport/members"
@@ -108,7 +109,7 @@ func (h *ConsoleIssuer) CertifyOwn(c *identity.Console) error {
 
 // CertifyConsole requests the certificate of this node's console at the console or peer port of another node.
 // The error is ErrNotCAHost if that node has no CA, or is too old to know the path.
-func CertifyConsole(ctx context.Context, s *identity.Store, c *identity.Console, e members.Endpoint) error {
+func CertifyConsole(ctx context.Context, network sockets.Dialer, s *identity.Store, c *identity.Console, e members.Endpoint) error {
 	node := e.RouterID
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -120,7 +121,7 @@ func CertifyConsole(ctx context.Context, s *identity.Store, c *identity.Console,
 	if err != nil {
 		return err
 	}
-	response, err := e.Request(ctx, e.TLS(s), http.MethodPost, identity.ConsolePath, body)
+	response, err := e.Request(ctx, network, e.TLS(s), http.MethodPost, identity.ConsolePath, body)
 	if err != nil {
 		return fmt.Errorf("request the console's certificate from node %s: %w", node, err)
 	}

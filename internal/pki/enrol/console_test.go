@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/pki/pkitest"
 )
@@ -23,7 +24,7 @@ func TestConsoleIsCertified(t *testing.T) {
 	server.StartTLS()
 	defer server.Close()
 	at, own, other := endpointOf(1, server), identity.NewConsole(n1), identity.NewConsole(n2)
-	for _, err := range []error{issuer.CertifyOwn(own), CertifyConsole(t.Context(), n2, other, at)} {
+	for _, err := range []error{issuer.CertifyOwn(own), CertifyConsole(t.Context(), sockets.Host{}, n2, other, at)} {
 		if !errors.Is(err, ErrNotCAHost) {
 			t.Errorf("without a CA: %v", err)
 		}
@@ -31,11 +32,11 @@ func TestConsoleIsCertified(t *testing.T) {
 	issuer.mu.Lock()
 	issuer.Dir = p.Release()
 	issuer.mu.Unlock()
-	if err := errors.Join(issuer.CertifyOwn(own), own.Err(), CertifyConsole(t.Context(), n2, other, at), other.Err()); err != nil {
+	if err := errors.Join(issuer.CertifyOwn(own), own.Err(), CertifyConsole(t.Context(), sockets.Host{}, n2, other, at), other.Err()); err != nil {
 		t.Fatal(err)
 	}
 	first := other.TrustBundle().Own[0]
-	if err := CertifyConsole(t.Context(), n2, other, at); err != nil || string(other.TrustBundle().Own[0]) != string(first) {
+	if err := CertifyConsole(t.Context(), sockets.Host{}, n2, other, at); err != nil || string(other.TrustBundle().Own[0]) != string(first) {
 		t.Errorf("a repeated request makes another certificate: %v", err)
 	}
 
@@ -45,7 +46,7 @@ func TestConsoleIsCertified(t *testing.T) {
 		t.Fatal(err)
 	}
 	body, _ := json.Marshal(q)
-	response, err := at.Request(t.Context(), at.TLS(n3), http.MethodPost, identity.ConsolePath, body)
+	response, err := at.Request(t.Context(), sockets.Host{}, at.TLS(n3), http.MethodPost, identity.ConsolePath, body)
 	if err != nil {
 		t.Fatal(err)
 	}

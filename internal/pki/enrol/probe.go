@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 )
 
@@ -14,10 +15,10 @@ const probeTimeout = 2 * time.Second
 
 // ClusterAt returns the cluster named in the certificate of the server at HOST:PORT; "": there is no such server.
 // The answer is not authenticated, so it may only prevent an action.
-func ClusterAt(ctx context.Context, address string) (cluster string) {
+func ClusterAt(ctx context.Context, network sockets.Dialer, address string) (cluster string) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	dialer := tls.Dialer{Config: &tls.Config{
+	config := &tls.Config{
 		MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, // this host has no CA yet
 		VerifyConnection: func(state tls.ConnectionState) error {
 			uris := state.PeerCertificates[0].URIs
@@ -28,7 +29,7 @@ func ClusterAt(ctx context.Context, address string) (cluster string) {
 			}
 			return errors.New("only the certificate is needed")
 		},
-	}}
-	_, _ = dialer.DialContext(ctx, "tcp", address) // it always fails
+	}
+	_, _ = dialTLS(ctx, network, address, config) // it always fails
 	return cluster
 }

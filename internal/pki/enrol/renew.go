@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/pki/ca"
 	"srr/internal/transport/members"
@@ -131,7 +132,7 @@ var ErrFailed = errors.New("the renewal failed")
 
 // RequestRenewal asks a member for current certificates of the store's keys. The CA issues new
 // ones only if the last are due, so the request also serves to locate the CA.
-func RequestRenewal(ctx context.Context, s *identity.Store, e members.Endpoint) (ca.NodeCertificates, error) {
+func RequestRenewal(ctx context.Context, network sockets.Dialer, s *identity.Store, e members.Endpoint) (ca.NodeCertificates, error) {
 	none := ca.NodeCertificates{}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -143,7 +144,7 @@ func RequestRenewal(ctx context.Context, s *identity.Store, e members.Endpoint) 
 	if err != nil {
 		return none, err
 	}
-	response, err := e.Request(ctx, e.TLS(s), http.MethodPost, identity.RenewPath, body)
+	response, err := e.Request(ctx, network, e.TLS(s), http.MethodPost, identity.RenewPath, body)
 	if err != nil {
 		return none, err
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/sockets"
 	"srr/internal/base/tlsalert"
 	"srr/internal/identity"
 	"srr/internal/pki/ca"
@@ -59,7 +60,7 @@ func endpointOf(id routerid.ID, server *httptest.Server) members.Endpoint {
 
 // renew has a member ask the node with a router ID, and installs the result.
 func (b *renewalHost) renew(s *identity.Store, id routerid.ID) error {
-	certs, err := RequestRenewal(b.Context(), s, endpointOf(id, b.server))
+	certs, err := RequestRenewal(b.Context(), sockets.Host{}, s, endpointOf(id, b.server))
 	if err != nil {
 		return err
 	}

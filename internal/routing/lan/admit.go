@@ -79,7 +79,7 @@ func (a *Announcer) carrierFault(w routing.Want, l link) routing.State {
 // claim continues c, or begins a claim if there is none on that interface.
 func (a *Announcer) claim(w routing.Want, l link, c *claim) *claim {
 	if c == nil || c.link.index != l.index {
-		c = &claim{link: l, router: w.Addr.Is6() && setting("ipv6", l.name, "forwarding") == "1"}
+		c = &claim{link: l, router: w.Addr.Is6() && a.kernel.Setting("ipv6", l.name, "forwarding") == "1"}
 		if !a.begun && a.host.serves[w.Addr] != "" { // a predecessor has left it
 			c.phase = free
 		}
@@ -144,7 +144,7 @@ func (a *Announcer) shape(w routing.Want, l link) routing.LAN {
 		on.Subnet = p
 	case w.Addr.Is4() && !a.promoting[l.name]:
 		a.promoting[l.name] = true
-		promoteSecondaries(l.name)
+		promoteSecondaries(a.kernel, l.name)
 	}
 	return on
 }
@@ -182,7 +182,7 @@ func (a *Announcer) prepare(w routing.Want, l link) error {
 	}
 	err, done := a.ready[l.name]
 	if !done {
-		err = answerForAddressesOnly(l.name)
+		err = answerForAddressesOnly(a.kernel, l.name)
 		a.ready[l.name] = err
 	}
 	return err

@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/routing"
 	"srr/internal/routing/linkwatch"
 )
@@ -22,6 +21,7 @@ import (
 type Announcer struct {
 	routing.Announcer // puts addresses on their interfaces, and announces host routes
 
+	kernel    Kernel
 	now       func() time.Duration
 	wake      chan struct{} // Run has something to do sooner
 	tolerance time.Duration // see Tolerate
@@ -46,10 +46,10 @@ type Announcer struct {
 	news     bool // the result of Set has changed
 }
 
-// New returns an announcer in front of another one, which it closes.
-func New(next routing.Announcer) *Announcer {
+// New returns an announcer in front of another one, which it closes. Now is the boot clock.
+func New(next routing.Announcer, k Kernel, now func() time.Duration) *Announcer {
 	return &Announcer{
-		Announcer: next, now: clock.SinceBoot, wake: make(chan struct{}, 1), stale: true,
+		Announcer: next, kernel: k, now: now, wake: make(chan struct{}, 1), stale: true,
 		down: map[string]time.Duration{}, connected: map[attachment]bool{}, claims: map[netip.Addr]*claim{},
 		monitors: map[int]*monitor{},
 	}
@@ -82,7 +82,7 @@ func (a *Announcer) step() (wait time.Duration, news bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.conn != nil {
-		a.conn.catchUp()
+		a.conn.CatchUp()
 	}
 	next := a.stepWatches()
 	for addr, c := range a.claims {
@@ -187,7 +187,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 // refreshHost reads the interfaces if they are stale. If that fails, the previous state is kept.
 func (a *Announcer) refreshHost() (err error) {
 	if a.conn == nil {
-		a.conn, err = openPacketConn(&a.mu, a.handleAssertion, a.handlePacket)
+		a.conn, err = openPacketConn(a.kernel, &a.mu, a.handleAssertion, a.handlePacket)
 		if err != nil {
 			return err
 		}
@@ -195,7 +195,7 @@ func (a *Announcer) refreshHost() (err error) {
 	if !a.stale {
 		return nil
 	}
-	h, err := readHost(a.want)
+	h, err := readHost(a.kernel, a.want)
 	if err != nil && a.host == nil {
 		return err
 	}
@@ -229,7 +229,7 @@ func (a *Announcer) Close(leave time.Duration) error {
 	a.mu.Unlock()
 	err := a.Announcer.Close(leave)
 	if w != nil {
-		err = errors.Join(err, w.close())
+		err = errors.Join(err, w.Close())
 	}
 	return err
 }

@@ -17,6 +17,7 @@ import (
 // Gateway probes the host's default gateway, so that a node that reaches no peer can tell their failure from its own
 // isolation. It uses ARP or neighbor discovery, which no firewall drops.
 type Gateway struct {
+	kernel    Kernel
 	own       func() netip.Addr
 	routed    bool
 	isService func(netip.Addr) bool
@@ -44,16 +45,16 @@ const routeRefresh = 5 * time.Second
 // so there the gateway is that of any route that it has at the moment.
 //
 // isService reports whether an address is that of a service. Such a gateway dies with its holder, and so proves nothing.
-func OpenGateway(own func() netip.Addr, routed bool, isService func(netip.Addr) bool, answered func(netip.Addr)) (_ *Gateway, err error) {
-	g := &Gateway{own: own, routed: routed, isService: isService, answered: answered}
-	g.conn, err = openPacketConn(&g.mu, g.handleAssertion, nil)
+func OpenGateway(k Kernel, own func() netip.Addr, routed bool, isService func(netip.Addr) bool, answered func(netip.Addr)) (_ *Gateway, err error) {
+	g := &Gateway{kernel: k, own: own, routed: routed, isService: isService, answered: answered}
+	g.conn, err = openPacketConn(k, &g.mu, g.handleAssertion, nil)
 	return g, err
 }
 
 // Ask sends one probe without waiting for the reply.
 func (g *Gateway) Ask() {
 	w := g.find()
-	i, err := net.InterfaceByIndex(w.index)
+	i, err := interfaceByIndex(g.kernel, w.index)
 	switch {
 	case err != nil || i.Flags&net.FlagRunning == 0:
 	case w.gateway.IsValid() && len(i.HardwareAddr) == len(mac{}):
@@ -81,7 +82,7 @@ func (g *Gateway) find() nextHop {
 	if fresh && !g.routed && last.index != 0 {
 		return last
 	}
-	w, err := findNextHop(g.own(), g.routed) // without the lock, so that replies are not delayed
+	w, err := findNextHop(g.kernel, g.own(), g.routed) // without the lock, so that replies are not delayed
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.readAt = time.Now()
@@ -91,8 +92,8 @@ func (g *Gateway) find() nextHop {
 	return g.hop
 }
 
-func findNextHop(own netip.Addr, routed bool) (nextHop, error) {
-	host, err := subnet.Read()
+func findNextHop(k Kernel, own netip.Addr, routed bool) (nextHop, error) {
+	host, err := k.Subnets()
 	if err != nil {
 		return nextHop{}, err
 	}
@@ -100,30 +101,30 @@ func findNextHop(own netip.Addr, routed bool) (nextHop, error) {
 	if own.Is6() {
 		family = netlink.FAMILY_V6
 	}
-	routes, err := netlink.RouteListFiltered(family, &netlink.Route{}, netlink.RT_FILTER_DST) // the best one first
+	routes, err := k.DefaultRoutes(family)
 	if err != nil {
 		return nextHop{}, fmt.Errorf("read the default route: %w", err)
 	}
-	if w, ok := firstGateway(routes, host); ok {
+	if w, ok := firstGateway(k, routes, host); ok {
 		return w, nil
 	}
 	if routed {
-		routes, err = netlink.RouteList(nil, family)
-		w, _ := firstGateway(routes, host)
+		routes, err = k.Routes(family)
+		w, _ := firstGateway(k, routes, host)
 		return w, err
 	}
 	at := slices.IndexFunc(host, func(c subnet.Connected) bool { return c.Addr == own })
 	if at < 0 {
 		return nextHop{}, fmt.Errorf("no interface has %s", own)
 	}
-	i, err := net.InterfaceByName(host[at].Interface)
+	i, err := findInterface(k, func(i net.Interface) bool { return i.Name == host[at].Interface })
 	if err != nil {
 		return nextHop{}, err
 	}
 	return nextHop{index: i.Index}, nil
 }
 
-func firstGateway(routes []netlink.Route, host []subnet.Connected) (nextHop, bool) {
+func firstGateway(k Kernel, routes []netlink.Route, host []subnet.Connected) (nextHop, bool) {
 	for _, r := range routes {
 		if len(r.MultiPath) > 0 {
 			r.LinkIndex, r.Gw, r.Via = r.MultiPath[0].LinkIndex, r.MultiPath[0].Gw, r.MultiPath[0].Via
@@ -135,8 +136,8 @@ func firstGateway(routes []netlink.Route, host []subnet.Connected) (nextHop, boo
 		if !ok || r.Protocol == routing.KernelProtocol { // a route of a service leaves with it
 			continue
 		}
-		if i, err := net.InterfaceByIndex(r.LinkIndex); err == nil {
-			gateway = probeTarget(gateway.Unmap(), i.Index)
+		if i, err := interfaceByIndex(k, r.LinkIndex); err == nil {
+			gateway = probeTarget(k, gateway.Unmap(), i.Index)
 			return nextHop{index: i.Index, gateway: gateway, sender: senderFor(gateway, i.Name, host)}, true
 		}
 	}
@@ -148,11 +149,11 @@ func firstGateway(routes []netlink.Route, host []subnet.Connected) (nextHop, boo
 var unnumbered = netip.MustParseAddr("169.254.0.1")
 
 // probeTarget returns the address at which a gateway can be probed.
-func probeTarget(gateway netip.Addr, index int) netip.Addr {
+func probeTarget(k Tables, gateway netip.Addr, index int) netip.Addr {
 	if gateway != unnumbered {
 		return gateway
 	}
-	all, _ := netlink.NeighList(index, netlink.FAMILY_ALL) // on an error the gateway is probed as it is
+	all, _ := k.Neighbors(index, netlink.FAMILY_ALL) // on an error the gateway is probed as it is
 	made := slices.IndexFunc(all, func(n netlink.Neigh) bool { return n.IP.Equal(gateway.AsSlice()) && n.State == netlink.NUD_PERMANENT })
 	for _, n := range all {
 		if a, ok := netip.AddrFromSlice(n.IP); ok && made >= 0 && a.Unmap().Is6() && a.IsLinkLocalUnicast() && slices.Equal(n.HardwareAddr, all[made].HardwareAddr) {
@@ -175,7 +176,7 @@ func senderFor(gateway netip.Addr, name string, host []subnet.Connected) netip.A
 }
 
 // Close closes the sockets.
-func (g *Gateway) Close() error { return g.conn.close() }
+func (g *Gateway) Close() error { return g.conn.Close() }
 
 // Carrier reports whether the interface of any address has its carrier at this moment. Safe for concurrent use.
 func (a *Announcer) Carrier() bool {
@@ -194,7 +195,7 @@ func (a *Announcer) Carrier() bool {
 	if len(used) == 0 {
 		return false
 	}
-	all, _ := net.Interfaces() // unreadable: no carrier is known
+	all, _ := a.kernel.Interfaces() // unreadable: no carrier is known
 	return slices.ContainsFunc(all, func(i net.Interface) bool { return used[i.Index] && i.Flags&net.FlagRunning != 0 })
 }
 

@@ -7,9 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"srr/internal/base/subnet"
 	"srr/internal/routing"
@@ -26,6 +24,7 @@ type link struct {
 
 // host is a snapshot of this host's interfaces.
 type host struct {
+	sysctls Sysctls
 	links   map[string]link       // those with ARP, by name
 	own     map[mac]bool          // of all interfaces
 	subnets []subnet.Connected    // excluding those that come only from service addresses
@@ -47,20 +46,20 @@ type finding struct {
 	err  error
 }
 
-// readHost reads the interfaces in the network namespace of the calling thread. Want has the addresses of all services.
-func readHost(want []routing.Want) (*host, error) {
-	interfaces, err := net.Interfaces()
+// readHost reads the interfaces. Want has the addresses of all services.
+func readHost(k Kernel, want []routing.Want) (*host, error) {
+	interfaces, err := k.Interfaces()
 	if err != nil {
 		return nil, fmt.Errorf("read interfaces: %w", err)
 	}
-	h := &host{links: map[string]link{}, own: map[mac]bool{}, found: map[placement]finding{}}
+	h := &host{sysctls: k, links: map[string]link{}, own: map[mac]bool{}, found: map[placement]finding{}}
 	for _, i := range interfaces {
 		if len(i.HardwareAddr) == len(mac{}) {
 			h.links[i.Name] = link{name: i.Name, index: i.Index, mac: mac(i.HardwareAddr), carrier: i.Flags&net.FlagRunning != 0}
 			h.own[mac(i.HardwareAddr)] = true
 		}
 	}
-	all, err := subnet.Read()
+	all, err := k.Subnets()
 	h.connect(all, want)
 	return h, err
 }
@@ -156,19 +155,19 @@ func (h *host) withoutIPv6(name string) bool {
 	if _, there := h.links[name]; !there {
 		name = "all"
 	}
-	return WithoutIPv6(name)
+	return WithoutIPv6(h.sysctls, name)
 }
 
 // WithoutIPv6 reports whether IPv6 is disabled on an interface or in the kernel.
-func WithoutIPv6(name string) bool { return setting("ipv6", name, "disable_ipv6") != "0" }
+func WithoutIPv6(k Sysctls, name string) bool { return k.Setting("ipv6", name, "disable_ipv6") != "0" }
 
 // Check returns for each address why it could not be taken over on this host; nil if it could. It needs no privileges,
 // and returns nil if the host cannot be read.
-func Check(want []routing.Want) []error {
+func Check(k Kernel, want []routing.Want) []error {
 	if len(want) == 0 {
 		return nil
 	}
-	h, err := readHost(want)
+	h, err := readHost(k, want)
 	if err != nil {
 		return nil
 	}
@@ -179,24 +178,11 @@ func Check(want []routing.Want) []error {
 	return errs
 }
 
-const settings = "/proc/sys/net"
-
-// setting reads a sysctl of an interface; "": there is none.
-func setting(family, name, key string) string {
-	text, _ := os.ReadFile(filepath.Join(settings, family, "conf", name, key))
-	return strings.TrimSpace(string(text))
-}
-
-// configure writes an IPv4 sysctl of an interface.
-func configure(name, key, value string) error {
-	return os.WriteFile(filepath.Join(settings, "ipv4/conf", name, key), []byte(value), 0)
-}
-
 // promoteSecondaries keeps the other addresses of a subnet when one of a service, which may be the primary
 // one, expires. Where that cannot be set, package address still takes care of it when it removes one.
-func promoteSecondaries(name string) {
-	if setting("ipv4", name, "promote_secondaries") == "0" {
-		_ = configure(name, "promote_secondaries", "1")
+func promoteSecondaries(k Sysctls, name string) {
+	if k.Setting("ipv4", name, "promote_secondaries") == "0" {
+		_ = k.Configure(name, "promote_secondaries", "1")
 	}
 }
 
@@ -206,14 +192,14 @@ func promoteSecondaries(name string) {
 //
 // With arp_announce=2 it does not send ARP requests from such an address either, which would point the target's cache
 // back to this host. That only shortens an outage, so a failure is no error.
-func answerForAddressesOnly(name string) error {
-	if setting("ipv4", name, "arp_announce") != "2" && setting("ipv4", "all", "arp_announce") != "2" {
-		_ = configure(name, "arp_announce", "2")
+func answerForAddressesOnly(k Sysctls, name string) error {
+	if k.Setting("ipv4", name, "arp_announce") != "2" && k.Setting("ipv4", "all", "arp_announce") != "2" {
+		_ = k.Configure(name, "arp_announce", "2")
 	}
-	if setting("ipv4", name, "arp_ignore") != "0" || setting("ipv4", "all", "arp_ignore") != "0" {
+	if k.Setting("ipv4", name, "arp_ignore") != "0" || k.Setting("ipv4", "all", "arp_ignore") != "0" {
 		return nil
 	}
-	err := configure(name, "arp_ignore", "3")
+	err := k.Configure(name, "arp_ignore", "3")
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("%w: set net.ipv4.conf.all.arp_ignore=3 yourself", err)
 	}

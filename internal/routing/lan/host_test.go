@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"srr/internal/base/clock"
 	"srr/internal/base/subnet"
 	"srr/internal/routing"
 )
@@ -15,7 +16,7 @@ func TestOwnAddressGone(t *testing.T) {
 	want := []routing.Want{{Addr: vip, LAN: on}, {Addr: netip.MustParseAddr("192.0.2.81"), LAN: on}}
 	services := []subnet.Connected{onEth0("192.0.2.80/24", true), onEth0("192.0.2.81/24", true)}
 	for _, own := range [][]subnet.Connected{nil, {onEth0("192.0.2.1/24", false)}, {onEth0("192.0.2.1/24", true)}} {
-		h := &host{links: map[string]link{"eth0": {name: "eth0"}}, found: map[placement]finding{}}
+		h := &host{sysctls: Linux{}, links: map[string]link{"eth0": {name: "eth0"}}, found: map[placement]finding{}}
 		h.connect(append(own, services...), want)
 		if _, err := h.find(vip, on); (err == nil) != (own != nil) || h.serves[vip] != "eth0" {
 			t.Errorf("with %v: %v; it serves %v", own, err, h.serves)
@@ -41,9 +42,9 @@ func TestCreatedInterface(t *testing.T) {
 		{on(24, "eth0"), "write 192.0.2.80@vm0", "write 192.0.2.80@vm0"},
 		{routing.LAN{Bits: 32, Interface: "vm0"}, missing, missing},
 	} {
-		h := &host{links: map[string]link{"eth0": {name: "eth0"}, "eth1": {name: "eth1"}}, found: map[placement]finding{}}
+		h := &host{sysctls: Linux{}, links: map[string]link{"eth0": {name: "eth0"}, "eth1": {name: "eth1"}}, found: map[placement]finding{}}
 		h.connect([]subnet.Connected{onEth0("192.0.2.1/24", false)}, nil)
-		a := New(nil)
+		a := New(nil, Linux{}, clock.SinceBoot)
 		a.conn, a.stale, a.host, a.down["eth1"] = new(packetConn), false, h, 0
 		a.ready = map[string]error{"eth0": nil, "eth1": nil} // so that no sysctl is written
 		for announce, want := range map[bool]string{false: c.standby, true: c.holder} {

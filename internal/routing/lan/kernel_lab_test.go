@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"srr/internal/base/clock"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
 	"srr/internal/routing/announcetest"
@@ -49,7 +50,7 @@ func newNode(t *testing.T, commands ...string) *node {
 func (n *node) start() {
 	d, err := address.Open(address.Options{})
 	n.must(err)
-	a := lan.New(d.Routes(d))
+	a := lan.New(d.Routes(d), lan.Linux{}, clock.SinceBoot)
 	ctx, cancel := context.WithCancel(n.Context())
 	var running sync.WaitGroup
 	running.Go(func() { a.Run(ctx, func() {}) })
@@ -279,7 +280,7 @@ func TestLabGatewayOfAService(t *testing.T) {
 	w := withRoutes(virtual("203.0.113.2/30", "eth1"), routing.Route{To: netip.MustParsePrefix("0.0.0.0/0"), Via: netip.MustParseAddr("203.0.113.1")})
 	n.serve(w)
 	ask := func() {
-		g, err := lan.OpenGateway(func() netip.Addr { return netip.MustParseAddr("192.0.2.1") }, false, n.Announcer.(*lan.Announcer).IsServiceAddr, func(netip.Addr) {})
+		g, err := lan.OpenGateway(lan.Linux{}, func() netip.Addr { return netip.MustParseAddr("192.0.2.1") }, false, n.Announcer.(*lan.Announcer).IsServiceAddr, func(netip.Addr) {})
 		n.must(err)
 		g.Ask()
 		n.must(g.Close())

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"srr/internal/base/clock"
 	"srr/internal/routing"
 	"srr/internal/routing/announcetest"
 	"srr/internal/routing/lan"
@@ -15,7 +16,7 @@ import (
 // TestLabConformance: a LAN without other hosts; lab/networks has the neighbors.
 func TestLabConformance(t *testing.T) {
 	announcetest.Run(t, func(t *testing.T) announcetest.Harness {
-		h := announcetest.OnKernel(t, "eth0", func(next routing.Announcer) routing.Announcer { return lan.New(next) })
+		h := announcetest.OnKernel(t, "eth0", func(next routing.Announcer) routing.Announcer { return lan.New(next, lan.Linux{}, clock.SinceBoot) })
 		for _, command := range []string{
 			"link add eth0 type veth peer name switch", "link set switch up", "link set eth0 up",
 			"addr add 192.0.2.1/24 dev eth0", "addr add 2001:db8::1/64 dev eth0 nodad",

@@ -65,7 +65,7 @@ func (a *Announcer) assignWatches(want []routing.Want) {
 				a.monitors[l.index] = &monitor{Watch: linkwatch.New(a.tolerance + a.slack)}
 			}
 			a.monitors[l.index].link = l
-			all[l.index].OnOtherLink = func(m linkwatch.MAC) bool { return a.macs.onOtherLink(a.now(), l.index, m) }
+			all[l.index].OnOtherLink = func(m linkwatch.MAC) bool { return a.macs.onOtherLink(a.kernel, a.now(), l.index, m) }
 		}
 		include(all[l.index], w, a.host.subnetsOf(l.name, w))
 	}
@@ -81,7 +81,7 @@ func (a *Announcer) assignWatches(want []routing.Want) {
 		}
 		if m.needsTable(now) {
 			m.tableAt = now
-			m.Recall(neighborTable(index))
+			m.Recall(neighborTable(a.kernel, index))
 		}
 		m.reported = map[routerid.ID]linkwatch.State{}
 	}
@@ -168,8 +168,8 @@ func (a *Announcer) handlePacket(index int, s linkwatch.Packet) {
 }
 
 // neighborTable returns the hosts that the kernel has resolved on an interface, the most recently confirmed first.
-func neighborTable(index int) (addrs []netip.Addr) {
-	all, _ := netlink.NeighList(index, netlink.FAMILY_ALL) // without the table, only observed hosts are probed
+func neighborTable(k Tables, index int) (addrs []netip.Addr) {
+	all, _ := k.Neighbors(index, netlink.FAMILY_ALL) // without the table, only observed hosts are probed
 	slices.SortFunc(all, func(a, b netlink.Neigh) int { return cmp.Compare(a.Confirmed, b.Confirmed) })
 	for _, n := range all {
 		const resolved = netlink.NUD_REACHABLE | netlink.NUD_STALE | netlink.NUD_DELAY | netlink.NUD_PROBE
@@ -189,9 +189,9 @@ type macTable struct {
 // macTableFor is how long the cache is valid. Any host can cause a lookup.
 const macTableFor = 5 * time.Second
 
-func (t *macTable) onOtherLink(now time.Duration, index int, m linkwatch.MAC) bool {
+func (t *macTable) onOtherLink(k Tables, now time.Duration, index int, m linkwatch.MAC) bool {
 	if t.links == nil || now >= t.readAt+macTableFor {
-		all, _ := netlink.NeighList(0, netlink.FAMILY_V4) // without the table, every reply counts
+		all, _ := k.Neighbors(0, netlink.FAMILY_V4) // without the table, every reply counts
 		*t = macTable{now, map[linkwatch.MAC][]int{}}
 		for _, n := range all {
 			if len(n.HardwareAddr) == len(m) {

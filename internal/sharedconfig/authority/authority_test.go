@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/pki/ca"
 	"srr/internal/pki/certsync"
@@ -87,7 +88,7 @@ func newCluster(t *testing.T, years int) *cluster {
 
 func (c *cluster) listen(m *member) {
 	m.Replicator = New(Options{
-		Dir: m.dir, Name: m.name, Identity: m.Store, CAs: func() (CAs, bool) { return CAs{}, !m.unshared.Load() },
+		Dir: m.dir, Name: m.name, Network: sockets.Host{}, Identity: m.Store, CAs: func() (CAs, bool) { return CAs{}, !m.unshared.Load() },
 		Servers: func() members.Directory { return c.endpoints }, Alarm: func(string) {}, Log: slog.New(slog.DiscardHandler),
 	})
 	mux := enrol.ForVoters(m.Store, m.dir, slog.New(slog.DiscardHandler)).(*http.ServeMux)
@@ -120,7 +121,7 @@ func (c *cluster) start(started ...*member) {
 	c.Cleanup(func() { stop(); running.Wait() })
 	for _, m := range started {
 		syncer := certsync.New(certsync.Options{
-			Identity: m.Store, Dir: m.dir, Node: m.name, Directory: func() members.Directory { return c.endpoints },
+			Network: sockets.Host{}, Identity: m.Store, Dir: m.dir, Node: m.name, Directory: func() members.Directory { return c.endpoints },
 			Alarm: func(subject, text string) { c.Errorf("alarm %s on %s: %s", subject, m.name, text) }, Log: slog.New(slog.DiscardHandler),
 		})
 		running.Go(func() { syncer.Run(ctx) })
@@ -271,7 +272,7 @@ func TestCertificatesTenYearsOffAreReissued(t *testing.T) {
 func TestOnlyPinnedServersGetTheKey(t *testing.T) {
 	c := newCluster(t, 0)
 	gets := func(config *tls.Config) bool {
-		response, err := c.endpoints[0].Request(t.Context(), config, http.MethodGet, keyPath+ca.ID(c.n1.Issuer()), nil)
+		response, err := c.endpoints[0].Request(t.Context(), sockets.Host{}, config, http.MethodGet, keyPath+ca.ID(c.n1.Issuer()), nil)
 		c.must(err)
 		defer response.Body.Close()
 		return response.StatusCode == http.StatusOK

@@ -197,7 +197,7 @@ func (r *Replicator) request(ctx context.Context, e members.Endpoint, method, pa
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	// Unlike e.TLS, this accepts no console certificate.
-	response, err := e.Request(ctx, r.o.Identity.ClientTLSByName(e.Member), method, path, body)
+	response, err := e.Request(ctx, r.o.Network, r.o.Identity.ClientTLSByName(e.Member), method, path, body)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"time"
 
+	"srr/internal/base/sockets"
 	"srr/internal/identity"
 	"srr/internal/pki/ca"
 	"srr/internal/transport/members"
@@ -29,6 +30,7 @@ const (
 type Options struct {
 	Dir, Name string // this server's directory of certificates, and its name
 	Identity  *identity.Store
+	Network   sockets.Dialer
 	// CAs reports whether this node is shared. The CAs in force are those that Install has written, so that a key
 	// never travels ahead of the pins of its revision. It is called concurrently.
 	CAs func() (CAs, bool)

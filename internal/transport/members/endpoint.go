@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/sockets"
 	"srr/internal/base/tlsalert"
 	"srr/internal/identity"
 	"srr/internal/transport"
@@ -49,7 +50,7 @@ func (e Endpoint) TLS(own *identity.Store) *tls.Config {
 
 // Request sends one request over a new connection to the first address that accepts it. It follows no redirect.
 // A body is JSON. The context must end.
-func (e Endpoint) Request(ctx context.Context, config *tls.Config, method, path string, body []byte) (*http.Response, error) {
+func (e Endpoint) Request(ctx context.Context, network sockets.Dialer, config *tls.Config, method, path string, body []byte) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, method, "https://"+e.Addresses[0].String()+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -59,11 +60,9 @@ func (e Endpoint) Request(ctx context.Context, config *tls.Config, method, path 
 	}
 	// The context that net/http passes would outlast the request.
 	connect := func(context.Context, string, string) (net.Conn, error) {
-		return transport.Race(ctx, e.Addresses, headStart, dial)
+		return transport.Race(ctx, e.Addresses, headStart, func(ctx context.Context, at netip.AddrPort) (net.Conn, error) {
+			return network.Dial(ctx, &net.Dialer{}, "tcp", at.String())
+		})
 	}
 	return tlsalert.On(&http.Transport{TLSClientConfig: config, DialContext: connect, DisableKeepAlives: true}).RoundTrip(r)
-}
-
-func dial(ctx context.Context, at netip.AddrPort) (net.Conn, error) {
-	return new(net.Dialer).DialContext(ctx, "tcp", at.String())
 }

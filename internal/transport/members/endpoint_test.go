@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"srr/internal/base/sockets"
 	"srr/internal/base/tlsalert"
 	"srr/internal/identity"
 	"srr/internal/pki/pkitest"
@@ -24,7 +25,7 @@ func serve(t *testing.T, member *identity.Store) netip.AddrPort {
 }
 
 func fetchCRLs(t *testing.T, own *identity.Store, e Endpoint) error {
-	response, err := e.Request(t.Context(), e.TLS(own), http.MethodGet, identity.CRLPath, nil)
+	response, err := e.Request(t.Context(), sockets.Host{}, e.TLS(own), http.MethodGet, identity.CRLPath, nil)
 	if err != nil {
 		return err
 	}

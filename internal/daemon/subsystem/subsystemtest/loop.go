@@ -7,12 +7,15 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/journal"
 	"srr/internal/node"
+	"srr/internal/platform"
 )
 
 // Loop is a subsystem.Loop in which a mutex takes the place of the goroutine.
@@ -27,10 +30,12 @@ type Loop struct {
 
 // New returns a host whose core has the services of c.
 func New(t testing.TB, c *config.Config) (subsystem.Host, *Loop) {
-	l := &Loop{Node: node.New(subsystem.Now(), node.Options{Cluster: "c", Name: "n1", RouterID: 1, Services: subsystem.Specs(c)})}
+	l := &Loop{Node: node.New(now(), node.Options{Cluster: "c", Name: "n1", RouterID: 1, Services: subsystem.Specs(c)})}
 	l.SetConfig(c)
-	return subsystem.Host{Loop: l, Log: slog.New(slog.NewTextHandler(t.Output(), nil))}, l
+	return subsystem.Host{Loop: l, Platform: platform.Linux(), Log: slog.New(slog.NewTextHandler(t.Output(), nil))}, l
 }
+
+func now() node.Now { return node.Now{Boot: clock.SinceBoot(), Wall: time.Now()} }
 
 // SetConfig replaces the configuration, but not that of the core.
 func (l *Loop) SetConfig(c *config.Config) { l.config.Store(subsystem.Index(c)) }
@@ -46,7 +51,7 @@ func (l *Loop) Snapshot() *api.Snapshot { return l.snapshot.Load() }
 
 // Send implements subsystem.Loop.
 func (l *Loop) Send(in node.Input) {
-	_ = l.InLoop(context.Background(), func() { l.Node.Step(subsystem.Now(), in) })
+	_ = l.InLoop(context.Background(), func() { l.Node.Step(now(), in) })
 }
 
 // InLoop implements subsystem.Loop.

@@ -1,0 +1,284 @@
+package platformtest
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/agent/kinds"
+	"srr/internal/agent/process"
+	"srr/internal/base/cgroup"
+	"srr/internal/notify/hooks"
+	"srr/internal/platform"
+	"srr/internal/service"
+)
+
+// Behavior is how the program of a service behaves on one host. The zero value starts and stops at once.
+type Behavior struct {
+	StartTime, StopTime time.Duration
+	// Broken makes each start fail.
+	Broken bool
+}
+
+// failingProgram exits at once wherever a definition names it.
+const failingProgram = "/bin/false"
+
+// callTime is how long any program runs at least.
+const callTime = 2 * time.Millisecond
+
+// program is the running processes of a service. They outlive srrd.
+type program struct {
+	readyAt time.Time
+	hung    bool
+	ended   chan struct{}
+	cause   string // of its end
+}
+
+// SetBehavior applies to the next starts and stops of a service.
+func (h *Host) SetBehavior(service string, b Behavior) {
+	defer h.world.lock()()
+	h.behavior[service] = b
+}
+
+// Runs reports whether a service has processes.
+func (h *Host) Runs(service string) bool {
+	defer h.world.lock()()
+	return h.program(service) != nil
+}
+
+// Serves reports whether the program of a service would respond to a client.
+func (h *Host) Serves(service string) bool {
+	defer h.world.lock()()
+	return h.program(service).serves()
+}
+
+func (p *program) serves() bool { return p != nil && !p.hung && hasPassed(p.readyAt) }
+
+func (h *Host) program(service string) *program {
+	if h.kernel == nil {
+		return nil
+	}
+	return h.kernel.programs[service]
+}
+
+// Crash ends the program of a service.
+func (h *Host) Crash(service string) {
+	defer h.world.lock()()
+	h.endProgram(service, "crashed")
+}
+
+// Hang makes the program of a service unresponsive, until it is stopped.
+func (h *Host) Hang(service string) {
+	defer h.world.lock()()
+	if p := h.program(service); p != nil {
+		p.hung = true
+	}
+}
+
+func (h *Host) endProgram(service, cause string) {
+	p := h.program(service)
+	if p == nil {
+		return
+	}
+	delete(h.kernel.programs, service)
+	p.cause = cause
+	close(p.ended)
+	h.report(Event{Kind: Stopped, Service: service, Detail: cause})
+}
+
+// programAgent implements agent.Agent for all kinds of agents.
+type programAgent struct {
+	process    *Process
+	service    string
+	definition string
+}
+
+func (p *Process) openAgent(s *kinds.Spec, h *kinds.Host) (agent.Agent, error) {
+	if s.Kind == "" {
+		return s.Open(h)
+	}
+	return &programAgent{process: p, service: s.Service, definition: s.String()}, nil
+}
+
+func (a *programAgent) Call(ctx context.Context, req agent.Request) service.Result {
+	limited, cancel := context.WithTimeout(ctx, req.Timeout)
+	defer cancel()
+	err := a.process.run(limited, a.service+" "+req.Primitive.String())
+	if err == nil {
+		err = a.call(limited, &req)
+	}
+	switch {
+	case err == nil:
+		return service.Result{Verified: req.Primitive == service.Stop}
+	case ctx.Err() != nil, errors.Is(err, errKilled), errors.Is(err, errNotLeased):
+		return process.CannotRun(err)
+	case limited.Err() != nil:
+		return service.Result{Outcome: service.TimedOut, Text: "no answer within " + req.Timeout.String()}
+	}
+	return service.Result{Outcome: service.Failure, Code: 1, Text: err.Error()}
+}
+
+var errNotLeased = errors.New("its lease has ended")
+
+// run stands for a program that does nothing.
+func (p *Process) run(ctx context.Context, what string) error {
+	unlock := p.lock()
+	if !p.dead {
+		p.host.countRequest(what)
+	}
+	unlock()
+	return p.sleep(ctx, callTime)
+}
+
+func (a *programAgent) call(ctx context.Context, req *agent.Request) error {
+	switch req.Primitive {
+	case service.Start:
+		return a.start(ctx, req)
+	case service.Stop:
+		return a.stop(ctx)
+	case service.Restart:
+		if err := a.stop(ctx); err != nil {
+			return err
+		}
+		return a.start(ctx, req)
+	case service.Check, service.Status:
+		return a.process.check(ctx, a.service)
+	}
+	return nil
+}
+
+func (a *programAgent) start(ctx context.Context, req *agent.Request) error {
+	if req.Leased(ctx) != nil {
+		return errNotLeased
+	}
+	p, err := a.spawn()
+	if err != nil {
+		return err
+	}
+	if err := a.process.sleep(ctx, time.Until(p.readyAt)); err != nil {
+		return err
+	}
+	select {
+	case <-p.ended:
+		return errors.New(p.cause)
+	default:
+		return nil
+	}
+}
+
+func (a *programAgent) spawn() (*program, error) {
+	defer a.process.lock()()
+	h := a.process.host
+	b := h.behavior[a.service]
+	switch {
+	case a.process.dead:
+		return nil, errKilled
+	case b.Broken, strings.Contains(a.definition, failingProgram):
+		return nil, errors.New("exit status 1")
+	case h.program(a.service) == nil:
+		h.kernel.programs[a.service] = &program{readyAt: time.Now().Add(b.StartTime), ended: make(chan struct{})}
+		h.report(Event{Kind: Started, Service: a.service, Detail: a.definition})
+	}
+	p := h.program(a.service)
+	h.enforce()
+	return p, nil
+}
+
+// stop has its effect even if srrd dies meanwhile.
+func (a *programAgent) stop(ctx context.Context) error {
+	h := a.process.host
+	unlock := a.process.lock()
+	p := a.process.kernel.programs[a.service]
+	if p != nil && !a.process.dead {
+		p.hung = true
+		h.after(h.behavior[a.service].StopTime, func() {
+			if h.program(a.service) == p {
+				h.endProgram(a.service, "by srrd")
+			}
+		})
+	}
+	unlock()
+	if p == nil {
+		return nil
+	}
+	return a.process.awaitEnd(ctx, p)
+}
+
+func (p *Process) awaitEnd(ctx context.Context, of *program) error {
+	select {
+	case <-of.ended:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-p.killed:
+		return errKilled
+	}
+}
+
+// check waits for a hung program, as a real request would.
+func (p *Process) check(ctx context.Context, service string) error {
+	unlock := p.lock()
+	checked := p.kernel.programs[service]
+	serves := checked.serves()
+	isHung := checked != nil && checked.hung
+	unlock()
+	if isHung {
+		if err := p.awaitEnd(ctx, checked); err != nil {
+			return err
+		}
+	}
+	if !serves {
+		return errors.New("connection refused")
+	}
+	return nil
+}
+
+func (a *programAgent) Probe(context.Context) (agent.Found, error) {
+	if a.process.host.Runs(a.service) {
+		return agent.Found{Running: true, Text: "it has processes"}, nil
+	}
+	return agent.Found{Text: "no processes"}, nil
+}
+
+func (a *programAgent) Kill(context.Context) bool {
+	defer a.process.lock()()
+	if !a.process.dead {
+		a.process.host.endProgram(a.service, "killed by srrd")
+	}
+	return true
+}
+
+func (a *programAgent) Watch(ctx context.Context) agent.Exit {
+	unlock := a.process.lock()
+	p := a.process.kernel.programs[a.service]
+	unlock()
+	if p == nil {
+		return agent.Exit{Text: "no processes are left"}
+	}
+	select {
+	case <-p.ended:
+		return agent.Exit{Text: "its main process ended: " + p.cause}
+	case <-ctx.Done():
+		return agent.Exit{}
+	}
+}
+
+// command implements platform.Command. As a check it tests the program of its service, and otherwise it does nothing.
+type command struct{ programAgent }
+
+func (p *Process) openCommand(_ *process.Host, service string, _ process.Command) (platform.Command, error) {
+	return &command{programAgent{process: p, service: service}}, nil
+}
+
+func (*command) Outputs() []agent.Output { return nil }
+
+func (p *Process) startHook(_ *cgroup.Root, n hooks.Notice, _ []string) (wait func() error, err error) {
+	defer p.lock()()
+	if p.dead {
+		return nil, errKilled
+	}
+	p.host.report(Event{Kind: HookRan, Service: n.Service, Detail: string(n.State)})
+	return func() error { return p.sleep(context.Background(), callTime) }, nil
+}

@@ -1,0 +1,161 @@
+package lan
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"github.com/vishvananda/netlink"
+
+	"srr/internal/base/subnet"
+
+	"golang.org/x/sys/unix"
+)
+
+// Linux is the Kernel of the calling thread's network namespace.
+type Linux struct{ subnet.Host }
+
+// Interfaces implements Kernel.
+func (Linux) Interfaces() ([]net.Interface, error) { return net.Interfaces() }
+
+// DefaultRoutes implements Kernel.
+func (Linux) DefaultRoutes(family int) ([]netlink.Route, error) {
+	return netlink.RouteListFiltered(family, &netlink.Route{}, netlink.RT_FILTER_DST)
+}
+
+// Routes implements Kernel.
+func (Linux) Routes(family int) ([]netlink.Route, error) { return netlink.RouteList(nil, family) }
+
+// Neighbors implements Kernel.
+func (Linux) Neighbors(index, family int) ([]netlink.Neigh, error) {
+	return netlink.NeighList(index, family)
+}
+
+const settings = "/proc/sys/net"
+
+// Setting implements Kernel.
+func (Linux) Setting(family, name, key string) string {
+	text, _ := os.ReadFile(filepath.Join(settings, family, "conf", name, key))
+	return strings.TrimSpace(string(text))
+}
+
+// Configure implements Kernel.
+func (Linux) Configure(name, key, value string) error {
+	return os.WriteFile(filepath.Join(settings, "ipv4/conf", name, key), []byte(value), 0)
+}
+
+// packetSockets are one packet socket for each protocol (packet(7)).
+type packetSockets struct {
+	sockets []socket
+	receive func(Frame)
+}
+
+type socket struct {
+	*os.File
+	protocol uint16
+}
+
+// discoveryOnly spares this process all other packets of IPv6.
+var discoveryOnly = []unix.SockFilter{
+	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: 6},
+	{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: unix.IPPROTO_ICMPV6, Jf: 4},
+	{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_ABS, K: ipv6Header},
+	{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: solicitation, Jt: 1},
+	{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: advertisement, Jf: 1},
+	{Code: unix.BPF_RET | unix.BPF_K, K: snapLen},
+	{Code: unix.BPF_RET | unix.BPF_K},
+}
+
+// snapLen is how much of a packet is read.
+const snapLen = 128
+
+// sendBuffer has room for one packet for each of some thousand addresses at once.
+const sendBuffer = 4 << 20
+
+// OpenPackets implements Kernel.
+func (Linux) OpenPackets(lock sync.Locker, receive func(Frame)) (Packets, error) {
+	w := &packetSockets{receive: receive}
+	for _, protocol := range []uint16{unix.ETH_P_ARP, unix.ETH_P_IPV6} {
+		fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, int(networkOrder(protocol)))
+		if err != nil {
+			return nil, errors.Join(fmt.Errorf("open a packet socket: %w", err), w.Close())
+		}
+		s := socket{os.NewFile(uintptr(fd), "packet socket"), protocol}
+		w.sockets = append(w.sockets, s)
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, sendBuffer) // a dropped packet is repeated
+		if protocol == unix.ETH_P_IPV6 {
+			program := unix.SockFprog{Len: uint16(len(discoveryOnly)), Filter: &discoveryOnly[0]}
+			if err := unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &program); err != nil {
+				return nil, errors.Join(fmt.Errorf("filter a packet socket: %w", err), w.Close())
+			}
+		}
+		go w.listen(s, lock)
+	}
+	return w, nil
+}
+
+func networkOrder(v uint16) uint16 {
+	return binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, v))
+}
+
+func (w *packetSockets) listen(s socket, lock sync.Locker) {
+	raw, err := s.SyscallConn()
+	for err == nil {
+		err = raw.Read(func(fd uintptr) (more bool) {
+			lock.Lock()
+			defer lock.Unlock()
+			return w.read(int(fd), s.protocol)
+		})
+	}
+}
+
+// CatchUp implements Packets.
+func (w *packetSockets) CatchUp() {
+	for _, s := range w.sockets {
+		if raw, err := s.SyscallConn(); err == nil {
+			_ = raw.Control(func(fd uintptr) { w.read(int(fd), s.protocol) }) // fails only if closed
+		}
+	}
+}
+
+// readBatch is how many packets are read without letting go of the lock.
+const readBatch = 1024
+
+// read never waits, and reports whether there may be more.
+func (w *packetSockets) read(fd int, protocol uint16) (more bool) {
+	b := make([]byte, snapLen)
+	for range readBatch {
+		n, from, err := unix.Recvfrom(fd, b, 0)
+		if err != nil {
+			return err != unix.EAGAIN
+		}
+		// A frame for another host may belong to a VLAN that this host is not in.
+		if l, ok := from.(*unix.SockaddrLinklayer); ok && l.Pkttype != unix.PACKET_OTHERHOST {
+			w.receive(Frame{Index: l.Ifindex, Protocol: protocol, Peer: mac(l.Addr[:6]), Direct: l.Pkttype == unix.PACKET_HOST, Payload: b[:n]})
+		}
+	}
+	return true
+}
+
+// Send implements Packets.
+func (w *packetSockets) Send(f Frame) {
+	to := &unix.SockaddrLinklayer{Protocol: networkOrder(f.Protocol), Ifindex: f.Index, Halen: byte(len(f.Peer))}
+	copy(to.Addr[:], f.Peer[:])
+	if raw, err := w.sockets[0].SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { _ = unix.Sendto(int(fd), f.Payload, 0, to) })
+	}
+}
+
+// Close implements Packets.
+func (w *packetSockets) Close() error {
+	var errs []error
+	for _, f := range w.sockets {
+		errs = append(errs, f.Close())
+	}
+	return errors.Join(errs...)
+}

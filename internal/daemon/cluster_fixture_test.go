@@ -19,6 +19,7 @@ import (
 	"srr/internal/daemon/daemontest"
 	"srr/internal/pki/pkitest"
 	"srr/internal/platform/platformtest"
+	"srr/internal/transport/porttest"
 	"srr/lab/statuscheck"
 )
 
@@ -43,6 +44,7 @@ type cluster struct {
 	witnesses map[string]netip.AddrPort // the witness hosts in quorum.voters
 	lease     time.Duration
 	shared    bool // the members have opted in
+	ospf      bool // the medium is an ospfd that does not run, at a real port on loopback
 
 	mu         sync.Mutex
 	installed  map[*platformtest.Host]*member // the member that each host has started last
@@ -113,6 +115,10 @@ func (c *cluster) observe(e platformtest.Event) {
 		c.holders[e.Addr] = slices.DeleteFunc(c.holders[e.Addr], func(holder *member) bool { return holder.Host == e.Host })
 		if c.onWithdraw != nil && e.Detail != "power cut" {
 			c.onWithdraw(m, e.Addr)
+		}
+	case platformtest.Unguarded:
+		if strictSubnet.Contains(e.Addr) {
+			c.t.Errorf("%s, want the enforcer to be armed while the address is announced", e)
 		}
 	case platformtest.Announced:
 		isStrict := strictSubnet.Contains(e.Addr)
@@ -185,6 +191,9 @@ func (c *cluster) forbid(a netip.Addr) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.forbidden = a
+	if len(c.holders[a]) > 0 {
+		c.t.Errorf("%s announces %s, want no node to", c.holders[a][0].name, a)
+	}
 }
 
 // awaitHolder waits until one of the nodes announces an address.
@@ -212,14 +221,18 @@ func (m *member) writeConfig() {
 	if voters != nil {
 		quorum = "quorum: {lease: " + m.cluster.lease.String() + ", voters: {" + strings.Join(voters, ", ") + "}}"
 	}
+	medium := "}\nrouting: {mode: connected}"
+	if m.cluster.ospf {
+		const format = ", router-id: %s}\nmedium: {api-filter: none, ospf-api: %q}\nrouting: {frr: {vty: %s/frr}}"
+		medium = fmt.Sprintf(format, m.peer.Addr(), porttest.Reserve(m.cluster.t), m.Dir)
+	}
 	text := fmt.Sprintf(`cluster: main
-node: {name: %[1]s}
+node: {name: %[1]s%[7]s
 peers: {%[2]s}
 %[3]s
-routing: {mode: connected}
 paths: {run: %[4]s/run, state: %[4]s/state, pki: %[5]s}
 services:
-%[6]s`, m.name, strings.Join(peers, ", "), quorum, m.Dir, m.pki, m.services)
+%[6]s`, m.name, strings.Join(peers, ", "), quorum, m.Dir, m.pki, m.services, medium)
 	if m.cluster.shared {
 		text = "shared: true\n" + text
 	}

@@ -153,6 +153,7 @@ quorum: {lease: %[3]s, voters: {n1: '%[4]s', n2: '%[5]s', pi: '%[6]s'}}
 		c.t.Fatal(err)
 	}
 	pi.startAsConfigured()
+	c.t.Cleanup(pi.halt)
 }
 
 // TestExchangeStorageWitness: a witness host replaces the storage, and the storage replaces it again, while a strict

@@ -80,9 +80,13 @@ func TestExtension(t *testing.T) {
 		c.forbid(webAddr) // in the kernel
 		c.start()
 		c.awaitSettled("web")
-		holder := slices.IndexFunc(clouds, func(provider *cloud) bool { return provider.assigned.Load() })
+		isAssigned := func(provider *cloud) bool { return provider.assigned.Load() }
+		holder := slices.IndexFunc(clouds, isAssigned)
 		if holder < 0 {
 			t.Fatal("no cloud has the address, want one")
+		}
+		if slices.ContainsFunc(clouds[holder+1:], isAssigned) {
+			t.Fatal("two clouds have the address, want one")
 		}
 		m := c.members[holder]
 		for _, outage := range []bool{true, false} {

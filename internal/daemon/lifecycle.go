@@ -137,7 +137,8 @@ func (d *Daemon) detached() bool {
 	return d.core.AllHeard() || now-d.exit.detachedAt > detachGrace
 }
 
-// Abandon makes Run return at once. It stops no service and informs no node, as if the process had been killed.
+// Abandon makes Run return after the next output, like a detach that waits for no other node. It ends the goroutines of a
+// daemon whose platform no longer has any effect, such as that of a killed virtual process.
 func (d *Daemon) Abandon() {
 	d.host.Do(func() {
 		d.exit.abandoned = true

@@ -171,10 +171,10 @@ func (d *Daemon) tick(last time.Duration) time.Duration {
 		sdnotify.Notify("WATCHDOG=1")
 	}
 	d.noteStall(lateness(last, now))
-	d.host.Step(node.Tick{}) // The core has no timer for a hold on a service that is not configured here, but shows it.
 	for _, s := range d.subsystems {
 		s.Tick(now)
 	}
+	d.host.Step(node.Tick{}) // The core has no timer for a hold on a service that is not configured here, but shows it.
 	d.checkDisk()
 	d.syncAlarms()
 	d.retryPending()

@@ -17,6 +17,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // Root is the tree of one daemon's services: a cgroup for each of them.
@@ -86,7 +88,7 @@ func Open(prefix string) (*Root, error) {
 }
 
 // New returns a root whose cgroups the Manager creates. Closing the root closes the Manager.
-func New(k Manager) *Root { return &Root{manager: k, events: &notifier{}} }
+func New(k Manager) *Root { return &Root{manager: k, events: &notifier{create: unix.InotifyInit1}} }
 
 // tree is a Manager for a plain directory that no other program manages.
 type tree string

@@ -13,9 +13,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// notifier shares one inotify instance between all waits, since a user may have only 128 of them. If none was
+// notifier shares one inotify instance between all waits, since a user may have only 128 of them. While none is
 // available, subscribe fails.
 type notifier struct {
+	create func(flags int) (fd int, err error)
+
 	mu      sync.Mutex
 	file    *os.File // nil: not opened yet; it does not change afterwards
 	fd      int
@@ -35,13 +37,12 @@ var errClosed = errors.New("cgroup root is closed")
 
 // open creates the instance at its first use. The caller holds the lock.
 func (n *notifier) open() error {
-	if n.file != nil || n.err != nil {
-		return n.err
+	if n.file != nil {
+		return nil
 	}
-	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
+	fd, err := n.create(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
-		n.err = fmt.Errorf("initialize inotify: %w", err)
-		return n.err
+		return fmt.Errorf("initialize inotify: %w", err)
 	}
 	n.fd = fd
 	n.file = os.NewFile(uintptr(fd), "inotify")

@@ -16,11 +16,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+func refuseInotify(int) (int, error) { return -1, unix.EMFILE }
+
 // unwatched creates a fake cgroup without inotify events, which becomes empty after a while.
 func unwatched(t *testing.T, emptyAfter time.Duration) (*Group, *bytes.Buffer) {
 	t.Helper()
 	var log bytes.Buffer
-	root := &Root{Log: slog.New(slog.NewTextHandler(&log, nil)), events: &notifier{fd: -1}}
+	root := &Root{Log: slog.New(slog.NewTextHandler(&log, nil)), events: &notifier{create: refuseInotify}}
 	return populated(t, root, emptyAfter), &log
 }
 
@@ -38,21 +40,10 @@ func populated(t *testing.T, root *Root, emptyAfter time.Duration) *Group {
 	return g
 }
 
-// TestWithoutInotifyInstance: a user may have 128 instances, shared by all containers of a host. Here the kernel
-// refuses one because this process briefly cannot open any file.
+// TestWithoutInotifyInstance: a user may have 128 instances, shared by all containers of a host.
 func TestWithoutInotifyInstance(t *testing.T) {
-	var limit unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		t.Fatal(err)
-	}
-	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 0, Max: limit.Max}); err != nil {
-		t.Fatal(err)
-	}
 	root := New(tree(t.TempDir()))
-	_ = root.events.open() // the waits below report its error
-	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		t.Fatal(err)
-	}
+	root.events.create = refuseInotify
 	var log bytes.Buffer
 	root.Log = slog.New(slog.NewTextHandler(&log, nil))
 	synctest.Test(t, func(t *testing.T) {

@@ -225,10 +225,16 @@ func (s shellDialer) Dial(ctx context.Context, d *net.Dialer, network, address s
 	return s.node.operatorProcess().Dial(ctx, d, network, address)
 }
 
+// commandTimeout is when the operator interrupts a command. A drain waits without end for a service that no other node
+// can start.
+const commandTimeout = 2 * time.Minute
+
 // Srrctl runs a command as root on the host, and returns both its outputs and its exit code.
 func (n *Node) Srrctl(args ...string) (output string, code int) {
 	var out strings.Builder
-	code = cli.Run(n.cluster.T.Context(), cli.Env{
+	ctx, cancel := context.WithTimeout(n.cluster.T.Context(), commandTimeout)
+	defer cancel()
+	code = cli.Run(ctx, cli.Env{
 		Args:   append([]string{"--socket", n.socket()}, args...),
 		In:     strings.NewReader(""),
 		Out:    &out,

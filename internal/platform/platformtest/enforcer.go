@@ -103,7 +103,13 @@ func (c *enforcerClient) update(change func(*guard)) {
 		return
 	}
 	g := &c.process.kernel.guard
+	before := guard{units: slices.Clone(g.units)}
 	change(g)
+	for a := range c.process.kernel.assigned {
+		if before.guards(a) && !g.guards(a) {
+			c.process.host.report(Event{Kind: Unguarded, Addr: a})
+		}
+	}
 	for i := range g.units {
 		if at := &g.units[i].At; c.expectRestart {
 			at.Stop = at.Kill

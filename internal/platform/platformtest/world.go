@@ -50,6 +50,8 @@ const (
 	HookRan   EventKind = "ran a hook"
 	Booted    EventKind = "booted"
 	Fenced    EventKind = "was fenced"
+	// Unguarded is an announced address for which the enforcer no longer has a lease.
+	Unguarded EventKind = "no longer guards"
 	// Flooding is a request that is repeated without a pause.
 	Flooding EventKind = "floods"
 )

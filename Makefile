@@ -15,7 +15,7 @@ PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-
 # What the browser tests need besides.
 BROWSER_PACKAGES := chromium fonts-dejavu-core
 
-.PHONY: all build clients deps test shard test-all lint supply unit unit-short unit-seeded race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
+.PHONY: all build clients deps test shard test-all lint supply unit unit-short unit-seeded race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short schedules sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
 
 all: build
 
@@ -55,7 +55,7 @@ test:
 shard:
 	@.ci/shard $(LINE)
 
-# Every suite but sim-long, roughly the shortest first: about twelve hours. A failure does not stop the rest.
+# Every suite but sim-long and schedules, roughly the shortest first: about twelve hours. A failure does not stop the rest.
 ALL_SUITES := test lint unit race sim sim-crash lab lab-test browser fuzz-short flood-short supply lab-containers demo-anycast versus-keepalived crowd lab-agents journey-postgres journey-certificates \
 	journey-day-two journey-ansible journey-storage-witness journey-from-pacemaker journey-shared-disk journey-nfs sim-crowd lab-faults journey-faults test-guests test-packages lab-strict lab-soak sim-month mutants lab-busy fuzz flood lab-frr
 test-all:
@@ -63,7 +63,7 @@ test-all:
 	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
 
 # These are bound by the CPU, and memory is cheaper than garbage collection.
-build lint unit unit-short unit-seeded race race-build sim sim-short: export GOGC = 400
+build lint unit unit-short unit-seeded race race-build sim sim-short schedules: export GOGC = 400
 
 lint:
 	@fmt=$$($(GO) tool gofumpt -l $$(git ls-files '*.go')); [ -z "$$fmt" ] || { echo "not formatted:"; echo "$$fmt"; exit 1; }
@@ -99,7 +99,8 @@ unit-seeded:
 SEQUENTIAL := node|mirror|lease|sharedconfig/history|medium/ospf/opaque|medium/peers/protocol|status
 # Nor does it to these tests, which compare texts over simulated clusters, or parse thousands of certificates.
 SEQUENTIAL_TESTS := TestOneTruth|TestHintsCanBeTyped|TestAlertRules|TestLargeLists|TestManyMembers
-RACE_PACKAGES = $(shell $(GO) list ./internal/... ./lab/... | grep -vxE 'srr/internal/($(SEQUENTIAL))')
+# The seeded schedules would take ten minutes; the tests of package daemon run the same virtual cluster.
+RACE_PACKAGES = $(shell $(GO) list ./internal/... ./lab/... | grep -vxE 'srr/internal/($(SEQUENTIAL)|daemon/daemontest)')
 
 # Tests start their own binary as a helper, which would sleep for a second before each exit.
 race:
@@ -197,6 +198,13 @@ sim: lab-build
 	build/srrd sim --from $(FROM) --seeds $$(($(SEEDS) - $(FROM))) --jobs $(JOBS)
 	GOMAXPROCS=$(JOBS) $(GO) test ./internal/medium/peers/protocol -run 'TestSchedules|TestHealthyHolder' -seeds $(SEEDS) -timeout 0
 	GOMAXPROCS=$(JOBS) $(GO) test ./sim/leases -seeds $(SEEDS) -stride 7 -timeout 0
+
+# The whole daemon under seeded faults and commands: two seconds of CPU time for each. The first seed is today's, so
+# that each day plays others.
+schedules: SEEDS = 1000
+schedules: FROM ?= $(shell expr $$(date +%s) / 86400 '*' 10000)
+schedules:
+	$(GO) test ./internal/daemon/daemontest -run TestSchedules -from $(FROM) -seeds $(SEEDS) -timeout 0
 
 # A crash at 80 steps of each scenario, where `make unit` takes a few.
 sim-crash:

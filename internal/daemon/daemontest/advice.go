@@ -1,0 +1,64 @@
+package daemontest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/status/diagnosis"
+)
+
+const (
+	// adviceTime is how long the advice of status may take to lead to green.
+	adviceTime = 3 * time.Minute
+	// adviceInterval is how long the operator waits before each command.
+	adviceInterval = 15 * time.Second
+)
+
+// followAdvice runs the commands that status advises, one at a time, until all servers are green and all services served.
+func (p *player) followAdvice() {
+	for began := time.Now(); p.judge.verdict() == nil; {
+		at := slices.IndexFunc(p.servers, func(m *member) bool { _, code := m.status(); return code != 0 })
+		if at < 0 && p.judge.servesAll() {
+			p.judge.checkHooksAtRest()
+			return
+		}
+		m := p.servers[max(at, 0)]
+		if time.Since(began) > adviceTime {
+			output, _ := m.status()
+			p.judge.report(AdviceFails, "", fmt.Sprintf("status on %s after %s, want green:\n%s", m.name, adviceTime, output))
+			return
+		}
+		p.wait(adviceInterval)
+		p.obey(m)
+	}
+}
+
+// obey runs the remedy of the worst problem that has a command.
+func (p *player) obey(m *member) {
+	s, err := m.API.Snapshot(p.T.Context())
+	if err != nil {
+		return
+	}
+	problems := diagnosis.Problems(&s)
+	at := slices.IndexFunc(problems, func(problem api.Problem) bool { return problem.Action != nil })
+	if at < 0 {
+		return
+	}
+	action := problems[at].Action
+	for _, n := range s.Nodes {
+		if n.RouterID == action.On {
+			m = p.resolve(n.Name)
+		}
+	}
+	p.logf("on %s, as advised: %s", m.name, action.Command())
+	p.judge.beginRepair()
+	args := strings.Fields(action.Change().CommandLine())
+	output, code := m.Srrctl(args...)
+	if code != 0 && strings.Contains(output, "--yes") {
+		output, code = m.Srrctl(append(args, "--yes")...)
+	}
+	p.logf("exit code %d: %s", code, strings.TrimSpace(output))
+}

@@ -1,0 +1,328 @@
+package daemontest
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"srr/internal/base/clock"
+	"srr/internal/notify/hooks"
+	"srr/internal/platform/platformtest"
+)
+
+const (
+	// requestInterval is how often the client sends a request. Shorter interruptions show in the events of the hosts.
+	requestInterval = 100 * time.Millisecond
+	statusInterval  = 5 * time.Second
+)
+
+// judge checks the rules from the view of a client beyond the router.
+type judge struct {
+	site     *site
+	violated chan struct{} // closed at the first violation
+
+	eventsMu sync.Mutex
+	events   []platformtest.Event
+
+	mu         sync.Mutex
+	violation  *Violation
+	steps      []*step
+	steppedAt  time.Time
+	stepsApart int // see notePair
+	apartAt    time.Time
+	services   map[string]*observed
+	hooks      map[hookKey]hooks.State // the last one in this boot
+}
+
+type hookKey struct {
+	host    *platformtest.Host
+	service string
+}
+
+// observed is what the judge knows of a service.
+type observed struct {
+	*service
+	running  []*platformtest.Host
+	twiceAt  time.Time // when it has last run on several hosts
+	servedBy *member   // nil: the client is not served
+	servedAt time.Time
+	// excusedAt is when it was last served, or no server could have served it.
+	excusedAt time.Time
+	// allowed is the number of interruptions that the recent steps may still cause.
+	allowed int
+	// outdated means that its definition has changed since its last start, which takes one interruption at any time.
+	outdated bool
+	// leaseAtRisk is when a server that ran it has last lacked a quorum.
+	leaseAtRisk time.Time
+}
+
+func newJudge(s *site) *judge {
+	j := &judge{site: s, violated: make(chan struct{}), services: map[string]*observed{}, hooks: map[hookKey]hooks.State{}}
+	for _, svc := range s.services {
+		j.services[svc.name] = &observed{service: svc}
+	}
+	s.World.Observe(func(e platformtest.Event) {
+		j.eventsMu.Lock()
+		defer j.eventsMu.Unlock()
+		j.events = append(j.events, e)
+	})
+	return j
+}
+
+func (j *judge) lock() (unlock func()) {
+	j.mu.Lock()
+	return j.mu.Unlock
+}
+
+// begin starts the client and the reader of status.
+func (j *judge) begin() (end func()) {
+	ctx, cancel := context.WithCancel(j.site.T.Context())
+	j.steppedAt = time.Now()
+	j.request()
+	var running sync.WaitGroup
+	running.Go(func() {
+		for clock.Pause(ctx, requestInterval) {
+			j.request()
+		}
+	})
+	running.Go(func() {
+		for clock.Pause(ctx, statusInterval) {
+			j.checkStatus()
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+func (j *judge) verdict() *Violation {
+	defer j.lock()()
+	return j.violation
+}
+
+func (j *judge) has(m *member, verbs ...string) bool {
+	defer j.lock()()
+	return j.hasFault(m, verbs...)
+}
+
+func (j *judge) redefine(svc *service, next service) {
+	defer j.lock()()
+	j.services[svc.name].outdated = j.services[svc.name].outdated || *svc != next
+	*svc = next
+}
+
+func (j *judge) servesAll() bool {
+	defer j.lock()()
+	return !slices.ContainsFunc(j.site.services, func(svc *service) bool { return j.server(svc) == nil })
+}
+
+// beginStep allows one interruption of each service that a step concerns.
+func (j *judge) beginStep(s *step) {
+	defer j.lock()()
+	j.noteStep()
+	j.steps = append(j.steps, s)
+	for name, o := range j.services {
+		runsThere := s.node.Host.Runs(name)
+		if runsThere {
+			s.active = append(s.active, name)
+		}
+		mayStartThere := o.servedBy == nil || o.allowed > 0
+		isHarmed := s.harms != nil && s.harms(j.site.Features) && (runsThere || mayStartThere)
+		if isHarmed || s.service == o.service {
+			o.allowed++
+		}
+	}
+}
+
+// beginRepair allows an interruption only for an operator's move that is outstanding.
+func (j *judge) beginRepair() {
+	defer j.lock()()
+	j.noteStep()
+	for _, s := range j.steps {
+		if s.name == "move" && s.repairedAt.IsZero() {
+			j.services[s.service.name].allowed++
+		}
+	}
+}
+
+func (j *judge) noteStep() {
+	j.steppedAt = time.Now()
+	j.stepsApart++
+}
+
+func (j *judge) endStep(s *step) {
+	defer j.lock()()
+	s.repairedAt = time.Now()
+}
+
+// request judges the events since the last request, and then the response.
+func (j *judge) request() {
+	defer j.lock()()
+	j.eventsMu.Lock()
+	events := j.events
+	j.events = nil
+	j.eventsMu.Unlock()
+	for _, e := range events {
+		j.handle(e)
+	}
+	j.notePair()
+	for _, svc := range j.site.services {
+		j.checkService(j.services[svc.name])
+	}
+}
+
+func (j *judge) handle(e platformtest.Event) {
+	j.site.logf("%s", e)
+	o := j.services[e.Service]
+	switch e.Kind {
+	case platformtest.Started:
+		o.running = append(o.running, e.Host)
+		o.outdated = false
+		if o.exclusive && len(o.running) > 1 {
+			j.violate(RunsTwice, o.name, fmt.Sprintf("it runs on %s and on %s, want one host", o.running[0].Name, e.Host.Name))
+		}
+	case platformtest.Stopped:
+		o.running = slices.DeleteFunc(o.running, func(h *platformtest.Host) bool { return h == e.Host })
+		j.noteLoss(o, e)
+	case platformtest.Withdrawn:
+		for _, o := range j.services {
+			if o.address == e.Addr {
+				j.noteLoss(o, e)
+			}
+		}
+	case platformtest.HookRan:
+		key := hookKey{host: e.Host, service: e.Service}
+		if j.hooks[key] == hooks.State(e.Detail) {
+			j.violate(WrongHook, o.name, fmt.Sprintf("%s has run the hooks of %s twice in a row, want once", e.Host.Name, e.Detail))
+		}
+		j.hooks[key] = hooks.State(e.Detail)
+	case platformtest.Booted:
+		for name := range j.services {
+			delete(j.hooks, hookKey{host: e.Host, service: name})
+		}
+	case platformtest.Flooding:
+		j.violate(Floods, "", e.String())
+	}
+}
+
+func (j *judge) noteLoss(o *observed, e platformtest.Event) {
+	if o.servedBy != nil && o.servedBy.Host == e.Host {
+		j.interrupt(o, e.String())
+	}
+}
+
+// interrupt counts an interruption, unless it protects exclusion or an operator has asked for it.
+func (j *judge) interrupt(o *observed, cause string) {
+	leaseEnds := time.Since(o.leaseAtRisk) < j.site.Bound()
+	isDrained := j.hasFault(o.servedBy, "drain")
+	preferred := j.site.servers[0]
+	failsBack := j.site.Preferred && o.servedBy != preferred && preferred.Running()
+	o.servedBy = nil
+	switch {
+	case o.allowed > 0:
+		o.allowed--
+	case !leaseEnds && !isDrained && !failsBack && !o.outdated:
+		j.violate(Interrupted, o.name, cause+", want no interruption that no step calls for")
+	}
+}
+
+func (j *judge) checkService(o *observed) {
+	now := time.Now()
+	if len(o.running) > 1 {
+		o.twiceAt = now
+	}
+	for _, m := range j.site.servers {
+		if o.strict && slices.Contains(o.running, m.Host) && !j.hasQuorum(m) {
+			o.leaseAtRisk = now
+		}
+	}
+	server := j.server(o.service)
+	if server == nil && o.servedBy != nil {
+		j.interrupt(o, o.servedBy.name+" no longer responds")
+	}
+	o.servedBy = server
+	if server != nil {
+		o.servedAt = now
+	}
+	able := slices.IndexFunc(j.site.servers, func(m *member) bool { return j.couldServe(m, o.service) })
+	if server != nil || able < 0 || j.isUnmanaged(o.service) {
+		o.excusedAt = now
+	}
+	if !j.isOverdue(j.steppedAt) {
+		return
+	}
+	if server != nil {
+		o.allowed = 0
+	}
+	if j.isOverdue(o.excusedAt) {
+		j.violate(Unserved, o.name, fmt.Sprintf("%s could serve, want a response within %s", j.site.servers[able].name, j.site.Bound()))
+	}
+}
+
+func (j *judge) isOverdue(since time.Time) bool { return time.Since(since) > j.site.Bound() }
+
+// outage returns a service that has not been served for the bound, although no operator wants that; "" if there is none.
+func (j *judge) outage() string {
+	defer j.lock()()
+	for _, svc := range j.site.services {
+		if j.isOverdue(j.steppedAt) && j.isOverdue(j.services[svc.name].servedAt) && !j.isUnmanaged(svc) {
+			return svc.name
+		}
+	}
+	return ""
+}
+
+func (j *judge) checkStatus() {
+	for _, m := range j.site.servers {
+		if j.outage() == "" || !m.Running() {
+			continue
+		}
+		output, code := m.status()
+		if name := j.outage(); code == 0 && name != "" {
+			j.report(Green, name, fmt.Sprintf("status on %s exits with 0, want a problem:\n%s", m.name, output))
+		}
+	}
+}
+
+func (j *judge) checkHooksAtRest() {
+	defer j.lock()()
+	for key, state := range j.hooks {
+		announces := key.host.Announces(j.services[key.service].address)
+		if isMaster := state == hooks.Master; isMaster != announces {
+			j.violate(WrongHook, key.service, fmt.Sprintf("the last hook on %s was %s, want master only with the address", key.host.Name, state))
+		}
+	}
+}
+
+func (j *judge) report(rule Rule, service, text string) {
+	defer j.lock()()
+	j.violate(rule, service, text)
+}
+
+// violate records the first violation.
+func (j *judge) violate(rule Rule, service, text string) {
+	if j.violation != nil {
+		return
+	}
+	v := &Violation{Rule: rule, Service: service, Text: text, Features: j.site.Features}
+	if o := j.services[service]; o != nil {
+		v.Strict = o.strict
+		v.RanTwice = !j.isOverdue(o.twiceAt)
+	}
+	for _, s := range j.steps {
+		outstanding := s.repairedAt.IsZero()
+		ranAny := service == "" && len(s.active) > 0
+		v.Steps = append(v.Steps, Step{
+			Verb:        s.name,
+			Outstanding: outstanding,
+			Recent:      outstanding || time.Since(s.repairedAt) < 2*j.site.Bound(),
+			OnActive:    ranAny || slices.Contains(s.active, service) || s.node.Host.Runs(service),
+		})
+	}
+	j.site.logf("%s", v)
+	j.violation = v
+	close(j.violated)
+}

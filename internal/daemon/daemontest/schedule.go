@@ -1,0 +1,181 @@
+package daemontest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Schedule is a cluster, and the faults and commands that it goes through. A step is one of:
+//
+//	VERB NODE [SERVICE]  a fault or a command; see verbs
+//	repair VERB          its repair, or the opposite command
+//	wait DURATION
+//
+// NODE is a name, "@SERVICE" for a server that runs the service, or "!SERVICE" for one that does not. A step is skipped
+// if its node does not run srrd, is in maintenance mode, or has a hung disk. What is outstanding at the end is repaired.
+type Schedule struct {
+	Features Features
+	Steps    []string
+}
+
+const (
+	activeRole  = "@"
+	standbyRole = "!"
+)
+
+func (s Schedule) String() string {
+	return s.Features.String() + "\n\t" + strings.Join(s.Steps, "\n\t")
+}
+
+// step is a verb with its arguments.
+type step struct {
+	*verb
+	site    *site
+	judge   *judge
+	node    *member
+	service *service // nil unless the verb has one
+
+	// active lists the services that the node ran at that time.
+	active     []string
+	refused    bool
+	repairedAt time.Time // zero: it is outstanding
+}
+
+// The exit codes of srrctl for a command that has changed nothing.
+const (
+	exitUsage       = 2
+	exitUnreachable = 3
+	exitRefused     = 4
+)
+
+func (s *step) srrctl(args ...string) { s.noteResult(s.node.Srrctl(args...)) }
+
+func (s *step) noteResult(output string, code int) {
+	if code == exitUsage {
+		s.site.T.Fatalf("%s is a usage error, want a valid command: %s", s.name, output)
+	}
+	s.refused = code == exitUnreachable || code == exitRefused
+	s.site.logf("exit code %d: %s", code, strings.TrimSpace(output))
+}
+
+func (s *site) logf(format string, args ...any) {
+	fmt.Fprintf(s.T.Output(), "%s === %s\n", time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
+}
+
+// player plays one Schedule.
+type player struct {
+	*site
+	judge       *judge
+	outstanding []*step
+}
+
+// Play sets a cluster up, plays the steps, repairs everything, and follows the advice of status. It returns the first
+// violation of a rule, or nil. It must be called under Run.
+func Play(t testing.TB, s Schedule) *Violation {
+	p := &player{site: newSite(t, s.Features)}
+	p.judge = newJudge(p.site)
+	p.setUp()
+	defer p.judge.begin()()
+	for _, line := range s.Steps {
+		if p.judge.verdict() == nil {
+			p.play(strings.Fields(line))
+		}
+	}
+	p.repairAll()
+	p.followAdvice()
+	return p.judge.verdict()
+}
+
+func (p *player) play(words []string) {
+	switch words[0] {
+	case "wait":
+		d, err := time.ParseDuration(words[1])
+		p.must(err)
+		p.wait(d)
+	case "repair":
+		if at := slices.IndexFunc(p.outstanding, func(s *step) bool { return s.name == words[1] }); at >= 0 {
+			p.repair(p.outstanding[at])
+		}
+	default:
+		p.inject(words)
+	}
+}
+
+// wait ends early after a violation.
+func (p *player) wait(d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-p.judge.violated:
+	}
+}
+
+func (p *player) inject(words []string) {
+	at := slices.IndexFunc(verbs, func(v *verb) bool { return v.name == words[0] })
+	if at < 0 {
+		p.T.Fatalf("the step %q has no verb, want one of faults.go", words)
+	}
+	s := &step{verb: verbs[at], site: p.site, judge: p.judge, node: p.resolve(words[1])}
+	if s.node == nil || !s.node.Running() || p.judge.has(s.node, "maintenance", "disk-hang") {
+		p.logf("skipped: %s", strings.Join(words, " "))
+		return
+	}
+	if s.ofService {
+		s.service = p.services[slices.Index(p.serviceNames(), words[2])]
+	}
+	p.logf("%s %s %s", s.name, s.node.name, strings.Join(words[2:], " "))
+	p.judge.beginStep(s)
+	s.do(s)
+	if s.repair == nil || s.refused {
+		p.judge.endStep(s)
+	} else {
+		p.outstanding = append(p.outstanding, s)
+	}
+}
+
+// resolve returns nil if no server has the role.
+func (p *player) resolve(node string) *member {
+	for _, m := range p.members() {
+		runs := m.Host.Runs(node[1:])
+		isActive := strings.HasPrefix(node, activeRole) && runs
+		isStandby := strings.HasPrefix(node, standbyRole) && !runs && m != p.witness
+		if m.name == node || isActive || isStandby {
+			return m
+		}
+	}
+	return nil
+}
+
+// repair stays outstanding if it is a command that srrd has not taken.
+func (p *player) repair(s *step) {
+	p.logf("repair %s %s", s.name, s.node.name)
+	p.judge.beginRepair()
+	s.repair(s)
+	if s.refused && !s.node.Running() {
+		return
+	}
+	p.judge.endStep(s)
+	p.outstanding = slices.DeleteFunc(p.outstanding, func(other *step) bool { return other == s })
+}
+
+// repairAll repairs the faults, powers the fenced hosts on, and then takes the remaining commands back.
+func (p *player) repairAll() {
+	for range 2 {
+		for _, s := range slices.Clone(p.outstanding) {
+			if p.judge.verdict() == nil {
+				p.repair(s)
+				p.wait(p.Bound())
+			}
+		}
+		for _, m := range p.members() {
+			if p.judge.verdict() == nil && !m.Running() {
+				p.logf("power on %s", m.name)
+				p.judge.beginRepair()
+				powerOn(&step{site: p.site, node: m})
+				p.wait(p.Bound())
+			}
+		}
+	}
+}

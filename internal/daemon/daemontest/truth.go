@@ -1,0 +1,88 @@
+package daemontest
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// This file tells what the cluster could do. It asks the virtual hosts and the injected faults, and never srrd. The
+// judge's lock is held.
+
+// hasFault reports whether one of the verbs is outstanding on a member.
+func (j *judge) hasFault(m *member, names ...string) bool {
+	return slices.ContainsFunc(j.steps, func(s *step) bool {
+		return s.repairedAt.IsZero() && s.node == m && slices.Contains(names, s.name)
+	})
+}
+
+// server returns the server that responds to the client for a service; nil if none does. One that has withdrawn the
+// address does not count, although the router may still send to it.
+func (j *judge) server(svc *service) *member {
+	h := j.site.Client.Reach(svc.address)
+	for _, m := range j.site.servers {
+		if m.Host == h && h.Announces(svc.address) && h.Serves(svc.name) {
+			return m
+		}
+	}
+	return nil
+}
+
+// pathWorks reports whether the client would reach a service address on a server.
+func (j *judge) pathWorks(m *member) bool {
+	isCutOff := j.hasFault(m, "session-down", "no-default-route") || j.site.ManagementGateway && !m.management.Works()
+	return m.Uplink.Works() && !isCutOff
+}
+
+// canWrite reports whether a member can save a claim or a vote.
+func (j *judge) canWrite(m *member) bool {
+	return m.Running() && !j.hasFault(m, "disk-hang", "disk-full")
+}
+
+func (j *judge) reaches(from, to *member) bool {
+	return slices.ContainsFunc(to.addresses, func(a netip.Addr) bool { return from.Host.Reach(a) == to.Host })
+}
+
+// hasQuorum reports whether a server could get a lease.
+func (j *judge) hasQuorum(m *member) bool {
+	votes := 0
+	for _, voter := range j.site.members() {
+		if j.canWrite(voter) && (voter == m || j.reaches(m, voter)) {
+			votes++
+		}
+	}
+	if j.site.Voters != StorageWitness {
+		return votes >= 2
+	}
+	// Exception: after a second step, the other server may have continued alone, and then only that one has the data.
+	mayRace := j.canWrite(m) && !j.hasFault(m, "storage-hang") && j.stepsApart <= 1
+	return votes == 2 && j.stepsApart == 0 || mayRace
+}
+
+// notePair counts the steps since both servers of a storage witness have been healthy and connected for the bound.
+func (j *judge) notePair() {
+	first, second := j.site.servers[0], j.site.servers[1]
+	isHealthy := func(m *member) bool { return j.canWrite(m) && !j.hasFault(m, "storage-hang") }
+	if !isHealthy(first) || !isHealthy(second) || !j.reaches(first, second) {
+		j.apartAt = time.Now()
+	}
+	if time.Since(j.apartAt) > j.site.Bound()/2 && time.Since(j.steppedAt) > j.site.Bound()/2 {
+		j.stepsApart = 0
+	}
+}
+
+// couldServe reports whether a server has all that it needs for a service, and no operator has excluded it.
+func (j *judge) couldServe(m *member, svc *service) bool {
+	isBroken := slices.ContainsFunc(j.steps, func(s *step) bool {
+		return s.repairedAt.IsZero() && s.name == "break" && s.node == m && s.service == svc
+	})
+	isExcluded := j.hasFault(m, "drain", "maintenance")
+	return j.canWrite(m) && j.pathWorks(m) && !isBroken && !isExcluded && (!svc.strict || j.hasQuorum(m))
+}
+
+// isUnmanaged reports whether the operator has told SRR to leave a service alone: its server is in maintenance mode.
+func (j *judge) isUnmanaged(svc *service) bool {
+	return slices.ContainsFunc(j.steps, func(s *step) bool {
+		return s.repairedAt.IsZero() && s.name == "maintenance" && slices.Contains(s.active, svc.name)
+	})
+}

@@ -1,0 +1,57 @@
+package daemontest
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Rule is a promise that the judge checks in every schedule.
+type Rule string
+
+// The rules, named by their violation.
+const (
+	// RunsTwice: a strict service has processes on two hosts.
+	RunsTwice Rule = "runs twice"
+	// Unserved: some server could serve, and the client has not been served within Features.Bound of the last step.
+	Unserved Rule = "unserved"
+	// Interrupted: the client was served, and has lost the service more often than steps have concerned it.
+	Interrupted Rule = "interrupted"
+	// Green: the client has not been served for the bound, and status on a server exits with 0.
+	Green Rule = "green"
+	// AdviceFails: all is repaired, and the advice of status does not lead to green.
+	AdviceFails Rule = "advice fails"
+	// Floods: a request is repeated without a pause.
+	Floods Rule = "floods"
+	// WrongHook: hooks ran twice for one state, or the last state does not match the address.
+	WrongHook Rule = "wrong hook"
+)
+
+// Violation is a broken rule, with its circumstances.
+type Violation struct {
+	Rule     Rule
+	Service  string // empty: it concerns none
+	Text     string
+	Features Features
+	// Strict means that the service needs a lease.
+	Strict bool
+	// RanTwice means that the service has had processes on several hosts within the bound.
+	RanTwice bool
+	// Steps are all so far.
+	Steps []Step
+}
+
+// Step is a fault or a command that preceded a violation.
+type Step struct {
+	Verb string
+	// Outstanding means that it has not been repaired. Recent means that, or that it has ended within twice the bound.
+	Outstanding, Recent bool
+	// OnActive means that its node ran the service of the violation at that time, or runs it now. Without a service, any counts.
+	OnActive bool
+}
+
+func (v *Violation) String() string { return fmt.Sprintf("%s: %s: %s", v.Rule, v.Service, v.Text) }
+
+// Has reports whether one of the verbs has a step that satisfies a condition.
+func (v *Violation) Has(is func(Step) bool, verbs ...string) bool {
+	return slices.ContainsFunc(v.Steps, func(s Step) bool { return slices.Contains(verbs, s.Verb) && is(s) })
+}

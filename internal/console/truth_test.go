@@ -38,6 +38,9 @@ func TestOneTruth(t *testing.T) {
 	for seed := uint64(0); m.states < states; seed++ {
 		m.follow(seed)
 	}
+	if testing.Short() {
+		return // too few states to expect each kind among them
+	}
 	for _, runs := range []api.Runs{api.Running, api.NotRunning, api.NotKnown} {
 		if m.seen[runs] < states/20 {
 			t.Errorf("only %d services are %s: the states say little", m.seen[runs], runs)

@@ -21,7 +21,6 @@ type notifier struct {
 	mu      sync.Mutex
 	file    *os.File // nil: not opened yet; it does not change afterwards
 	fd      int
-	err     error                            // why there is no instance
 	waiters map[int32]map[chan struct{}]bool // by watch descriptor
 	closed  bool
 }

@@ -2,8 +2,10 @@ package daemontest
 
 import (
 	"net/netip"
+	"sync"
 	"time"
 
+	"srr/internal/base/tolerance"
 	"srr/internal/config"
 	"srr/internal/platform/platformtest"
 )
@@ -19,7 +21,9 @@ type verb struct {
 	ofService bool
 	// onWitness means that it can also be done to a witness host.
 	onWitness bool
-	do        func(*step)
+	// onAllServers means that it hits every server, whichever node the step names.
+	onAllServers bool
+	do           func(*step)
 	// repair undoes it, in the step "repair VERB"; nil: it leaves nothing behind.
 	repair func(*step)
 }
@@ -34,6 +38,9 @@ const supervisorDelay = 200 * time.Millisecond
 // bootTime is that of a virtual machine, which can be shorter than the tolerance.
 const bootTime = 2 * time.Second
 
+// slowProbe, plus the tolerance, is just within the time that a new srrd gives the probe of a service.
+const slowProbe = 2800 * time.Millisecond
+
 var verbs = []*verb{
 	{name: "power-off", harms: always, onWitness: true, do: powerOff, repair: powerOn},
 	{name: "reboot", harms: always, onWitness: true, do: func(s *step) {
@@ -41,10 +48,11 @@ var verbs = []*verb{
 		time.Sleep(bootTime)
 		powerOn(s)
 	}},
-	{name: "kill", onWitness: true, do: func(s *step) {
-		s.node.Kill()
-		time.Sleep(supervisorDelay)
-		startDaemon(s)
+	{name: "kill", onWitness: true, do: kill},
+	{name: "kill-under-load", do: func(s *step) {
+		s.node.Host.SetProbeTime(slowProbe + s.site.Tolerance)
+		kill(s)
+		s.node.Host.SetProbeTime(0)
 	}},
 	{name: "upgrade", do: func(s *step) {
 		s.site.must(s.node.Daemon().Detach(s.site.T.Context()))
@@ -62,6 +70,7 @@ var verbs = []*verb{
 		applies: func(f Features) bool { return f.Tolerance > 0 },
 		do:      func(s *step) { s.node.Stall(s.site.Tolerance - 500*time.Millisecond) },
 	},
+	{name: "stall-all", harms: always, onAllServers: true, do: stallAll},
 
 	{name: "link-down", harms: always, onWitness: true, do: setUplink(platformtest.Unplugged), repair: setUplink(platformtest.LinkUp)},
 	{name: "dead-port", harms: always, onWitness: true, do: setUplink(platformtest.DeadPort), repair: setUplink(platformtest.LinkUp)},
@@ -123,19 +132,32 @@ var verbs = []*verb{
 		do:        func(s *step) { s.srrctl("move", s.service.name, s.node.name) },
 		repair:    func(s *step) { s.srrctl("unmove", s.service.name) },
 	},
-	{name: "edit", applies: isShared, ofService: true, do: edit(func(svc *service) {
-		if svc.program == programs[0] {
-			svc.program = programs[1]
-		} else {
-			svc.program = programs[0]
-		}
-	})},
+	{name: "edit", applies: isShared, ofService: true, do: edit(switchProgram)},
+	{name: "bad-edit", applies: isShared, ofService: true, do: applyFailingProgram, repair: edit(switchProgram)},
+	{name: "add-service", applies: func(f Features) bool { return !f.Shared }, do: addService, repair: removeAddedService},
 	{
 		name:      "make-strict",
 		applies:   func(f Features) bool { return f.Shared && f.Voters != NoVoters },
 		ofService: true,
 		do:        edit(func(svc *service) { svc.strict = true }),
 	},
+}
+
+func kill(s *step) {
+	s.node.Kill()
+	time.Sleep(supervisorDelay)
+	startDaemon(s)
+}
+
+// stallAll blocks all servers at once, for longer than an address lives.
+func stallAll(s *step) {
+	var stalls sync.WaitGroup
+	for _, m := range s.site.servers {
+		if m.Running() {
+			stalls.Go(func() { m.Stall(s.site.Tolerance + tolerance.DefaultDeadAfter) })
+		}
+	}
+	stalls.Wait()
 }
 
 func powerOff(s *step) { s.node.Host.PowerOff() }
@@ -168,16 +190,3 @@ func blockPeers(blocked bool) func(*step) {
 }
 
 func command(args ...string) func(*step) { return func(s *step) { s.srrctl(args...) } }
-
-// edit changes a shared definition. A refusal leaves it as it was.
-func edit(change func(*service)) func(*step) {
-	return func(s *step) {
-		next := *s.service
-		change(&next)
-		output, code := s.site.apply(s.node, &next)
-		s.noteResult(output, code)
-		if !s.refused {
-			s.judge.redefine(s.service, next)
-		}
-	}
-}

@@ -17,11 +17,15 @@ type Features struct {
 	ManagementGateway bool
 	// Preferred gives n1 the highest preference, so that services fail back to it.
 	Preferred bool
-	Shared    bool
-	Fencing   bool
-	Hooks     bool
-	Tolerance time.Duration
+	// ShortLease sets quorum.lease to shortLease. A tolerance overrides that.
+	ShortLease bool
+	Shared     bool
+	Fencing    bool
+	Hooks      bool
+	Tolerance  time.Duration
 }
+
+const shortLease = 4 * time.Second
 
 // Voters selects the members of a cluster.
 type Voters int
@@ -47,6 +51,7 @@ func (f Features) String() string {
 		{name: "redundant", set: f.Redundant},
 		{name: "management gateway", set: f.ManagementGateway},
 		{name: "preferred", set: f.Preferred},
+		{name: "short lease", set: f.ShortLease},
 		{name: "shared", set: f.Shared},
 		{name: "fencing", set: f.Fencing},
 		{name: "hooks", set: f.Hooks},

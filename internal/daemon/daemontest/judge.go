@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"srr/internal/base/clock"
-	"srr/internal/notify/hooks"
 	"srr/internal/platform/platformtest"
 )
 
@@ -33,12 +32,7 @@ type judge struct {
 	stepsApart int // see notePair
 	apartAt    time.Time
 	services   map[string]*observed
-	hooks      map[hookKey]hooks.State // the last one in this boot
-}
-
-type hookKey struct {
-	host    *platformtest.Host
-	service string
+	hooks      map[hookKey]*hookHistory // in this boot
 }
 
 // observed is what the judge knows of a service.
@@ -59,7 +53,7 @@ type observed struct {
 }
 
 func newJudge(s *site) *judge {
-	j := &judge{site: s, violated: make(chan struct{}), services: map[string]*observed{}, hooks: map[hookKey]hooks.State{}}
+	j := &judge{site: s, violated: make(chan struct{}), services: map[string]*observed{}, hooks: map[hookKey]*hookHistory{}}
 	for _, svc := range s.services {
 		j.services[svc.name] = &observed{service: svc}
 	}
@@ -122,6 +116,7 @@ func (j *judge) servesAll() bool {
 // beginStep allows one interruption of each service that a step concerns.
 func (j *judge) beginStep(s *step) {
 	defer j.lock()()
+	s.undisturbed = j.isUndisturbed()
 	j.noteStep()
 	j.steps = append(j.steps, s)
 	for name, o := range j.services {
@@ -130,11 +125,22 @@ func (j *judge) beginStep(s *step) {
 			s.active = append(s.active, name)
 		}
 		mayStartThere := o.servedBy == nil || o.allowed > 0
-		isHarmed := s.harms != nil && s.harms(j.site.Features) && (runsThere || mayStartThere)
+		isHarmed := s.harms != nil && s.harms(j.site.Features) && (runsThere || mayStartThere || s.onAllServers)
 		if isHarmed || s.service == o.service {
 			o.allowed++
 		}
 	}
+}
+
+func (j *judge) isUndisturbed() bool {
+	for _, o := range j.services {
+		if o.servedBy == nil {
+			return false
+		}
+	}
+	isRecent := func(s *step) bool { return s.repairedAt.IsZero() || !j.isOverdue(s.repairedAt) }
+	isDown := func(m *member) bool { return !m.Running() }
+	return !slices.ContainsFunc(j.steps, isRecent) && !slices.ContainsFunc(j.site.members(), isDown)
 }
 
 // beginRepair allows an interruption only for an operator's move that is outstanding.
@@ -176,6 +182,10 @@ func (j *judge) request() {
 
 func (j *judge) handle(e platformtest.Event) {
 	j.site.logf("%s", e)
+	if e.Service == addedService {
+		return
+	}
+	j.checkHooks(e)
 	o := j.services[e.Service]
 	switch e.Kind {
 	case platformtest.Started:
@@ -192,16 +202,6 @@ func (j *judge) handle(e platformtest.Event) {
 			if o.address == e.Addr {
 				j.noteLoss(o, e)
 			}
-		}
-	case platformtest.HookRan:
-		key := hookKey{host: e.Host, service: e.Service}
-		if j.hooks[key] == hooks.State(e.Detail) {
-			j.violate(WrongHook, o.name, fmt.Sprintf("%s has run the hooks of %s twice in a row, want once", e.Host.Name, e.Detail))
-		}
-		j.hooks[key] = hooks.State(e.Detail)
-	case platformtest.Booted:
-		for name := range j.services {
-			delete(j.hooks, hookKey{host: e.Host, service: name})
 		}
 	case platformtest.Flooding:
 		j.violate(Floods, "", e.String())
@@ -283,16 +283,6 @@ func (j *judge) checkStatus() {
 		output, code := m.status()
 		if name := j.outage(); code == 0 && name != "" {
 			j.report(Green, name, fmt.Sprintf("status on %s exits with 0, want a problem:\n%s", m.name, output))
-		}
-	}
-}
-
-func (j *judge) checkHooksAtRest() {
-	defer j.lock()()
-	for key, state := range j.hooks {
-		announces := key.host.Announces(j.services[key.service].address)
-		if isMaster := state == hooks.Master; isMaster != announces {
-			j.violate(WrongHook, key.service, fmt.Sprintf("the last hook on %s was %s, want master only with the address", key.host.Name, state))
 		}
 	}
 }

@@ -23,6 +23,16 @@ func hasJustEnded(s Step) bool  { return s.Recent && !s.Outstanding }
 func isOnActive(s Step) bool    { return s.OnActive }
 func hitsActive(s Step) bool    { return s.Outstanding && s.OnActive }
 
+func countRecentEdits(v *Violation) (count int) {
+	for _, s := range v.Steps {
+		isEdit := s.Verb == "edit" || s.Verb == "bad-edit"
+		if isEdit && s.Recent {
+			count++
+		}
+	}
+	return count
+}
+
 var outage = []Rule{Unserved, Green}
 
 var knownFaults = []knownFault{
@@ -96,6 +106,16 @@ var knownFaults = []knownFault{
 		shown: Schedule{
 			Features: Features{Voters: ThreeServers, Shared: true},
 			Steps:    []string{"maintenance !web", "wait 5s", "make-strict @web web", "wait 70s"},
+		},
+	},
+	{
+		name:  "after two shared changes in quick succession, the standby starts the former definition and restarts",
+		rules: []Rule{Interrupted},
+		cause: func(v *Violation) bool { return countRecentEdits(v) > 1 },
+		shown: Schedule{
+			Features: Features{Voters: WitnessHost, Routed: true, Shared: true},
+			// The servers race, and about half of the pairs show it.
+			Steps: slices.Repeat([]string{"edit !web web", "wait 1.7s", "edit !web web", "wait 26s"}, 25),
 		},
 	},
 	{

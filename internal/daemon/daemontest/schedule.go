@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"srr/internal/platform/platformtest"
 )
 
 // Schedule is a cluster, and the faults and commands that it goes through. A step is one of:
@@ -39,9 +41,11 @@ type step struct {
 	service *service // nil unless the verb has one
 
 	// active lists the services that the node ran at that time.
-	active     []string
-	refused    bool
-	repairedAt time.Time // zero: it is outstanding
+	active []string
+	// undisturbed means that all services were served, and that all earlier steps had ended for the bound.
+	undisturbed bool
+	refused     bool
+	repairedAt  time.Time // zero: it is outstanding
 }
 
 // The exit codes of srrctl for a command that has changed nothing.
@@ -50,6 +54,9 @@ const (
 	exitUnreachable = 3
 	exitRefused     = 4
 )
+
+// exitDegraded is the exit code of srrctl for a change that was committed and has caused an outage.
+const exitDegraded = 5
 
 func (s *step) srrctl(args ...string) { s.noteResult(s.node.Srrctl(args...)) }
 
@@ -148,12 +155,14 @@ func (p *player) resolve(node string) *member {
 	return nil
 }
 
-// repair stays outstanding if it is a command that srrd has not taken.
+// repair stays outstanding if it is a command that srrd has not taken, or if it has left a definition that cannot start.
 func (p *player) repair(s *step) {
 	p.logf("repair %s %s", s.name, s.node.name)
 	p.judge.beginRepair()
 	s.repair(s)
-	if s.refused && !s.node.Running() {
+	isNotTaken := s.refused && !s.node.Running()
+	isStillFailing := s.name == "bad-edit" && s.service.program == platformtest.FailingProgram
+	if isNotTaken || isStillFailing {
 		return
 	}
 	p.judge.endStep(s)

@@ -138,9 +138,12 @@ func (s *site) mainFile(m *member) string {
 	}
 	switch s.Voters {
 	case ThreeServers, WitnessHost:
-		lines = append(lines, "quorum: {voters: {"+addressLists(s.members())+"}}")
+		lines = append(lines, "quorum:", "  voters: {"+addressLists(s.members())+"}")
 	case StorageWitness:
-		lines = append(lines, "quorum: {voters: {"+addressLists(s.servers)+", lun: {device: "+s.device+"}}}")
+		lines = append(lines, "quorum:", "  voters: {"+addressLists(s.servers)+", lun: {device: "+s.device+"}}")
+	}
+	if s.ShortLease {
+		lines = append(lines, "  lease: "+shortLease.String())
 	}
 	if m == s.witness {
 		return strings.Join(lines, "\n")

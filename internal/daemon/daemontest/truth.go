@@ -74,7 +74,8 @@ func (j *judge) notePair() {
 // couldServe reports whether a server has all that it needs for a service, and no operator has excluded it.
 func (j *judge) couldServe(m *member, svc *service) bool {
 	isBroken := slices.ContainsFunc(j.steps, func(s *step) bool {
-		return s.repairedAt.IsZero() && s.name == "break" && s.node == m && s.service == svc
+		breaksHere := s.name == "bad-edit" || s.name == "break" && s.node == m
+		return s.repairedAt.IsZero() && breaksHere && s.service == svc
 	})
 	isExcluded := j.hasFault(m, "drain", "maintenance")
 	return j.canWrite(m) && j.pathWorks(m) && !isBroken && !isExcluded && (!svc.strict || j.hasQuorum(m))

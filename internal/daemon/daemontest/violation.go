@@ -22,8 +22,11 @@ const (
 	AdviceFails Rule = "advice fails"
 	// Floods: a request is repeated without a pause.
 	Floods Rule = "floods"
-	// WrongHook: hooks ran twice for one state, or the last state does not match the address.
+	// WrongHook: hooks ran twice for one state, or for a failover that has not happened, or the last state does not match
+	// the address.
 	WrongHook Rule = "wrong hook"
+	// WrongResponse: in an undisturbed cluster, a command misses an outage that it has caused, or the effect of the one before.
+	WrongResponse Rule = "wrong response"
 )
 
 // Violation is a broken rule, with its circumstances.

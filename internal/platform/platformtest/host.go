@@ -19,6 +19,7 @@ type Host struct {
 	session  *Link      // of its routing session; nil: it is down
 	blocked  map[uint16]bool
 	behavior map[string]Behavior // by service
+	probing  time.Duration       // see SetProbeTime
 	disk     Fault
 	storage  Storage
 	watchdog Watchdog

@@ -1,6 +1,7 @@
 package platformtest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -18,12 +19,12 @@ import (
 // Behavior is how the program of a service behaves on one host. The zero value starts and stops at once.
 type Behavior struct {
 	StartTime, StopTime time.Duration
-	// Broken makes each start fail.
+	// Broken makes each start fail after the StartTime.
 	Broken bool
 }
 
-// failingProgram exits at once wherever a definition names it.
-const failingProgram = "/bin/false"
+// FailingProgram is Broken on every host.
+const FailingProgram = "/bin/false"
 
 // callTime is how long any program runs at least.
 const callTime = 2 * time.Millisecond
@@ -40,6 +41,22 @@ type program struct {
 func (h *Host) SetBehavior(service string, b Behavior) {
 	defer h.world.lock()()
 	h.behavior[service] = b
+}
+
+func (h *Host) startTime(service string) time.Duration {
+	defer h.world.lock()()
+	return h.behavior[service].StartTime
+}
+
+// SetProbeTime sets how long it takes to find out whether a service has processes.
+func (h *Host) SetProbeTime(d time.Duration) {
+	defer h.world.lock()()
+	h.probing = d
+}
+
+func (h *Host) probeTime() time.Duration {
+	defer h.world.lock()()
+	return h.probing
 }
 
 // Runs reports whether a service has processes.
@@ -120,7 +137,10 @@ func (a *programAgent) Call(ctx context.Context, req agent.Request) service.Resu
 	return service.Result{Outcome: service.Failure, Code: 1, Text: err.Error()}
 }
 
-var errNotLeased = errors.New("its lease has ended")
+var (
+	errNotLeased  = errors.New("its lease has ended")
+	errStartFails = errors.New("exit status 1")
+)
 
 // run stands for a program that does nothing.
 func (p *Process) run(ctx context.Context, what string) error {
@@ -154,6 +174,9 @@ func (a *programAgent) start(ctx context.Context, req *agent.Request) error {
 		return errNotLeased
 	}
 	p, err := a.spawn()
+	if errors.Is(err, errStartFails) {
+		return cmp.Or(a.process.sleep(ctx, a.process.host.startTime(a.service)), err)
+	}
 	if err != nil {
 		return err
 	}
@@ -175,8 +198,8 @@ func (a *programAgent) spawn() (*program, error) {
 	switch {
 	case a.process.dead:
 		return nil, errKilled
-	case b.Broken, strings.Contains(a.definition, failingProgram):
-		return nil, errors.New("exit status 1")
+	case b.Broken, strings.Contains(a.definition, FailingProgram):
+		return nil, errStartFails
 	case h.program(a.service) == nil:
 		h.kernel.programs[a.service] = &program{readyAt: time.Now().Add(b.StartTime), ended: make(chan struct{})}
 		h.report(Event{Kind: Started, Service: a.service, Detail: a.definition})
@@ -235,7 +258,10 @@ func (p *Process) check(ctx context.Context, service string) error {
 	return nil
 }
 
-func (a *programAgent) Probe(context.Context) (agent.Found, error) {
+func (a *programAgent) Probe(ctx context.Context) (agent.Found, error) {
+	if err := a.process.sleep(ctx, a.process.host.probeTime()); err != nil {
+		return agent.Found{}, err
+	}
 	if a.process.host.Runs(a.service) {
 		return agent.Found{Running: true, Text: "it has processes"}, nil
 	}

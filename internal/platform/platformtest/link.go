@@ -88,8 +88,7 @@ func (l *Link) receivers(to mac) (all []*Link) {
 	}
 	for _, other := range l.at.ports {
 		isAddressed := to == broadcast || to == other.mac
-		isCut := l.host.world.cuts[[2]*Host{l.host, other.host}]
-		if other != l && isAddressed && other.works() && !isCut {
+		if other != l && isAddressed && other.works() {
 			all = append(all, other)
 		}
 	}

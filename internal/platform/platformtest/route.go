@@ -87,7 +87,7 @@ func (h *Host) send(from netip.Addr, to netip.AddrPort) *Host {
 		}
 		at = next.host
 	}
-	isFiltered := at != h && at.blocked[to.Port()] || h.world.cuts[[2]*Host{h, at}]
+	isFiltered := at != h && at.blocked[to.Port()]
 	if isFiltered {
 		return nil
 	}

@@ -18,12 +18,11 @@ type World struct {
 	mu        sync.Mutex
 	hosts     []*Host
 	links     int
-	cuts      map[[2]*Host]bool
 	observers []func(Event)
 }
 
 // NewWorld returns a world without hosts.
-func NewWorld() *World { return &World{cuts: map[[2]*Host]bool{}} }
+func NewWorld() *World { return &World{} }
 
 // Event is a change of what a host really has or does.
 type Event struct {
@@ -92,13 +91,6 @@ func (h *Host) after(d time.Duration, f func()) *time.Timer {
 			f()
 		}
 	})
-}
-
-// SetCut drops or passes all packets between two hosts.
-func (w *World) SetCut(a, b *Host, cut bool) {
-	defer w.lock()()
-	w.cuts[[2]*Host{a, b}] = cut
-	w.cuts[[2]*Host{b, a}] = cut
 }
 
 // signal wakes the goroutines that wait for a change. The zero value is ready.

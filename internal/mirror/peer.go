@@ -154,6 +154,9 @@ func (h *Primary) Connected(now time.Duration, node string, w Welcome) {
 		return
 	}
 	stale, doubt := h.checkGeneration(p, w.Generation), p.doubt(&w)
+	if stale != nil && !p.full {
+		h.out.Stale = append(h.out.Stale, StaleReplica{Node: node, Err: stale})
+	}
 	p.full = stale != nil
 	if p.full {
 		p.cause = stale

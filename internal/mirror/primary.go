@@ -13,6 +13,14 @@ type Effects struct {
 	Sends     []Send
 	Responses []Response // to applications
 	Hangups   []string   // nodes whose connection must be closed and reopened
+	Stale     []StaleReplica
+}
+
+// StaleReplica is a replica that has connected with an older generation than it had reached. Its own node does not report
+// that if the replica is outdated anyway.
+type StaleReplica struct {
+	Node string
+	Err  error
 }
 
 // Send is an op for the replica of a node.

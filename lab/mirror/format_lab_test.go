@@ -67,10 +67,11 @@ func TestFormat(t *testing.T) {
 	b.awaitReplicas("[UU]")
 
 	b.Must(b.Lab.PowerOff(second))
+	p.write(1) // The replica is outdated from here on, so only the primary can detect the restore.
 	b.Must(os.WriteFile(device, snapshot, 0))
 	b.Must(b.Lab.PowerOn(second))
 	b.Eventually("the restore is detected", func() bool {
-		log, _ := os.ReadFile(b.Lab.Path(second, "log", "supervisor.out"))
+		log, _ := os.ReadFile(b.Lab.Path(first, "log", "supervisor.out"))
 		return strings.Contains(string(log), "a header from before the upgrade")
 	})
 	b.awaitFormat(second, mirror.LatestFormat)

@@ -164,6 +164,9 @@ func (f *Volume) applyEffects() {
 			l.hangUp()
 		}
 	}
+	for _, stale := range out.Stale {
+		f.log.Warn("the replica of another node is stale", "node", stale.Node, "err", stale.Err)
+	}
 	for i := range out.Sends {
 		f.send(out.Sends[i].Node, &out.Sends[i].Op)
 	}

@@ -126,6 +126,10 @@ func (c *Claim) handlePromise(now time.Duration, voter int, resp *Response) {
 	if resp.Verdict == Wait && resp.Wait < c.renewInterval() { // clock drift: the Prepare came a moment too early
 		c.next = min(c.next, now+resp.Wait+time.Millisecond)
 	}
+	// While a voter is down, two proposers can split the others. With equal timeouts they would do so again in every round.
+	if resp.Verdict == Preempted && !c.taken {
+		c.next = min(c.next, now+c.renewInterval()+c.backoff())
+	}
 	if !c.tally.lost(quorum) {
 		return
 	}

@@ -51,3 +51,39 @@ func TestThreeBecomeFive(t *testing.T) {
 	b.pass(6 * time.Second)
 	b.expect("n1", "ending 1")
 }
+
+// TestSplitVote: the witness is down, and both nodes ask at the same moment. Each reaches its own voter first.
+func TestSplitVote(t *testing.T) {
+	b := newTestCluster(t)
+	b.pass(time.Second)
+	b.want("n1", true)
+	b.want("n2", true)
+	held := false
+	for end := b.now + 5*time.Second; b.now < end; b.now += 5 * time.Millisecond {
+		var local, remote []func()
+		for _, node := range []string{"n1", "n2"} {
+			m := b.nodes[node]
+			m.Tick(b.now)
+			for _, e := range m.Envelopes() {
+				deliver := func() {
+					response, _ := b.voters[e.To.Node].Handle(b.now, node, &e.Request)
+					m.HandleResponse(b.now, e.To.Node, &response)
+				}
+				if e.To.Node == node {
+					local = append(local, deliver)
+				} else if e.To.Node != "pi" {
+					remote = append(remote, deliver)
+				}
+			}
+			for _, c := range m.Changes(b.now) {
+				held = held || c.Status.Held
+			}
+		}
+		for _, deliver := range slices.Concat(local, remote) {
+			deliver()
+		}
+	}
+	if !held {
+		t.Error("no node has the lease after 5 s, want the proposers to retry at different times")
+	}
+}

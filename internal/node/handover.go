@@ -48,7 +48,7 @@ func (n *Node) whyStays(u *unit) string {
 		}
 		best = cmp.Or(best, c.Node.String()+": "+why)
 	}
-	return cmp.Or(best, "it is not configured on any other node")
+	return cmp.Or(best, "it is not active on any other reachable node")
 }
 
 // whyNotDrained says why an instance runs on although the node is drained; "" if another node may

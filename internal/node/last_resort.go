@@ -16,11 +16,15 @@ const (
 )
 
 // lastResort retries the node with the oldest failure (lowest claim), with backoff, when every node that could run
-// the unit has failed or is in maintenance. It also ends failures that turn out not to be specific to this node.
+// the unit has failed, is in maintenance or is stranded. It also ends failures that turn out not to be specific to this node.
 func (n *Node) lastResort(u *unit) {
 	n.excuseTimeouts(u)
-	if !n.medium.up || !n.gate.open || n.peers.Alone() || n.needsWitness(u) || u.intent.Kind == medium.IntentStopped || n.maintenance() ||
-		len(u.view.blockers) > 0 { // a possible holder has not failed, even if its srrd is silent
+	n.noteOthersStranded(u)
+	if !n.medium.up || !n.gate.open || n.peers.Alone() || n.needsWitness(u) || u.intent.Kind == medium.IntentStopped || n.maintenance() {
+		return
+	}
+	relievesHolder := u.othersStranded && u.view.blockerFor(n.opt.RouterID) == nil
+	if len(u.view.blockers) > 0 && !relievesHolder { // a possible holder has not failed, even if its srrd is silent
 		return
 	}
 	if !n.isLastResort(u) {
@@ -47,6 +51,53 @@ func (n *Node) lastResort(u *unit) {
 	}
 }
 
+// isStranded reports whether clients would reach none of the unit's addresses on a node.
+func (v *view) isStranded(c *selection.Candidate) bool {
+	mayBeReached := func(m *medium.Instance) bool {
+		concernsAll := len(m.Addresses) == 1 || m.LAN.Silent == medium.AllOf(m.Addresses)
+		hasLostAll := m.Flags.Has(medium.Unreached) && concernsAll
+		return len(m.Addresses) > 0 && !hasLostAll
+	}
+	return c.Unreached && !c.Unhealthy && !slices.ContainsFunc(v.of(c.Node).Members, mayBeReached)
+}
+
+// isPassedOver reports whether a node is stranded, or ranks below one that is and does not hold the unit.
+func (v *view) isPassedOver(c *selection.Candidate) bool {
+	isExcluded := c.Drained || c.Maintained
+	return v.isStranded(c) || isExcluded && c.Hold == selection.HoldsNothing
+}
+
+// noteOthersStranded records whether the unit is left to a stranded node unless one on which it has failed tries again.
+// This node then floods no hold-off, so that all versions rank it above the stranded one.
+func (n *Node) noteOthersStranded(u *unit) {
+	stranded := !u.Anycast && !u.view.unreached() && u.view.onlyStrandedBesides(n.opt.RouterID)
+	if stranded == u.othersStranded {
+		return
+	}
+	u.othersStranded = stranded
+	for _, i := range u.members {
+		if i.failure.heldOff {
+			i.changed = true
+			u.rankMoved = n.now.Boot
+			n.mark(u)
+		}
+	}
+}
+
+func (v *view) onlyStrandedBesides(self routerid.ID) (found bool) {
+	hasFailed := func(m *medium.Instance) bool { return m.Failure.Count > 0 }
+	for k := range v.order {
+		switch c := &v.order[k]; {
+		case c.Node == self || !c.Eligible():
+		case v.isPassedOver(c):
+			found = found || v.isStranded(c)
+		case c.Hold == selection.HoldsUnit || !slices.ContainsFunc(v.of(c.Node).Members, hasFailed):
+			return false
+		}
+	}
+	return found
+}
+
 // isLastResort reports whether this node is the one to retry. Every failed anycast instance is, below the minimum.
 func (n *Node) isLastResort(u *unit) bool {
 	if u.Anycast {
@@ -62,6 +113,9 @@ func (n *Node) oldestFailure(u *unit) (who routerid.ID, all bool) {
 	low := uint64(1<<64 - 1)
 	for i := range u.view.order {
 		c := &u.view.order[i]
+		if u.othersStranded && u.view.isPassedOver(c) {
+			continue
+		}
 		if c.Bar == selection.NoBar && !c.Maintained {
 			return 0, false
 		}

@@ -156,7 +156,7 @@ func (n *Node) instanceFlags(i *instance) (f medium.InstanceFlags) {
 	}
 	set(i.released(), medium.Released)
 	set(i.restart.due, medium.Recovering)
-	set(i.failure.heldOff, medium.HeldOff)
+	set(i.failure.heldOff && !i.unit.othersStranded, medium.HeldOff)
 	set(i.state == service.Deactivated, medium.Leaving)
 	set(i.unit.lacking, medium.Lacking)
 	set(i.unit.Strict, medium.Strict)

@@ -71,6 +71,7 @@ type waiting struct {
 	fencing              stopFencing
 	lastTry              time.Duration // last resort
 	tries                int
+	othersStranded       bool // see noteOthersStranded
 	recalled             bool // anycast: this node was already drained when it started the instance
 }
 

@@ -401,7 +401,11 @@ func (c *converger) slowStandby(v *sharedconfig.View, others []sharedconfig.Stat
 	}
 	for _, s := range others {
 		server := slices.Contains(v.Trust.Servers(), s.Name)
-		if server && s.Reachable && s.Head == v.Head().ID && s.Fault == "" && (s.Seen != s.Head || slices.Contains(s.Outdated, name)) && now < c.waitingSince[name]+standbyWait {
+		isCurrent := s.Head == v.Head().ID
+		isApplying := isCurrent && (s.Seen != s.Head || slices.Contains(s.Outdated, name))
+		isReceiving := !isCurrent && s.Rejected == "" // or its last status predates the revision
+		isSlow := isApplying || isReceiving
+		if server && s.Reachable && s.Fault == "" && isSlow && now < c.waitingSince[name]+standbyWait {
 			return s.Name
 		}
 	}

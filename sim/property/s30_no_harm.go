@@ -25,7 +25,7 @@ import (
 type noHarm struct {
 	*truth
 	faulty    map[process]time.Duration    // when a fault of the service was last in effect
-	claimed   map[process]time.Duration    // when the host last ceased to start or run it
+	claimed   map[process]time.Duration    // when the host last claimed it, or ceased to start or run it
 	restarted map[process]time.Duration    // when a restart in place was last scheduled
 	stray     map[process]time.Duration    // when it was last a stray, or its probe failed
 	ospfd     map[*host.Host]time.Duration // when ospfd was last killed, stopped or resumed
@@ -77,7 +77,8 @@ func (p *noHarm) see(e *host.Effect) string {
 	if e.Kind != host.Said || e.Event.Kind != node.EventState {
 		return ""
 	}
-	if from := e.Event.From; from == service.Starting || from == service.Started {
+	// The claim of a srrd that crashes while it is starting ends without an event.
+	if from := e.Event.From; from == service.Starting || from == service.Started || e.Event.To == service.Starting {
 		p.claimed[process{e.Host, e.Event.Subject}] = e.At
 	}
 	s := e.Host.Spec(e.Event.Subject)

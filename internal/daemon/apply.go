@@ -22,8 +22,7 @@ func (d *Daemon) apply() (exit bool) {
 	d.services.Observe(events)
 	d.publishSoon(len(events) > 0)
 	d.services.RunHooks((d.exit.stopping || d.exit.shutdown) && !d.exit.detach)
-	finished := settled && (o.Exit || d.detached())
-	return finished || d.exit.abandoned
+	return settled && (o.Exit || d.detached())
 }
 
 // world implements apply.World, which defines the order of these calls.

@@ -13,12 +13,11 @@ import (
 
 // exit is how the daemon has been asked to end.
 type exit struct {
-	stopping  bool // by a signal
-	shutdown  bool // by an operator, or with the host: systemd must not restart srrd
-	detach    bool // services keep running
-	abandoned bool // see Abandon
-	// detachedAt is when the loop has first seen detach.
-	detachedAt time.Duration
+	stopping bool // by a signal
+	shutdown bool // by an operator, or with the host: systemd must not restart srrd
+	detach   bool // services keep running
+	// detachBy is when a detaching daemon stops waiting for the other nodes; 0: it has not begun to wait.
+	detachBy time.Duration
 }
 
 // ErrShutdown is returned by Run after an operator's shutdown, and when the host goes down. The daemon must not be
@@ -131,17 +130,17 @@ func (d *Daemon) detached() bool {
 		return false
 	}
 	now := d.host.SinceBoot()
-	if d.exit.detachedAt == 0 {
-		d.exit.detachedAt = now
+	if d.exit.detachBy == 0 {
+		d.exit.detachBy = now + detachGrace
 	}
-	return d.core.AllHeard() || now-d.exit.detachedAt > detachGrace
+	return d.core.AllHeard() || now >= d.exit.detachBy
 }
 
-// Abandon makes Run return after the next output, like a detach that waits for no other node. It ends the goroutines of a
-// daemon whose platform no longer has any effect, such as that of a killed virtual process.
+// Abandon detaches without waiting for any other node. It ends the goroutines of a daemon whose platform no longer has
+// any effect.
 func (d *Daemon) Abandon() {
 	d.host.Do(func() {
-		d.exit.abandoned = true
+		d.exit.detachBy = d.host.SinceBoot()
 		d.exit.detach = true
 	})
 }

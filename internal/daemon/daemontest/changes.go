@@ -2,28 +2,68 @@ package daemontest
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"srr/internal/platform/platformtest"
 )
 
-// This file has the steps that change definitions.
+// changes change definitions.
+var changes = []*verb{
+	{name: "edit", applies: isShared, ofService: true, do: edit(switchProgram)},
+	{name: "bad-edit", applies: isShared, ofService: true, do: applyFailingProgram, repair: rollBack},
+	{
+		name:      "edit-exclusion",
+		applies:   func(f Features) bool { return f.Shared && f.Voters != NoVoters },
+		ofService: true,
+		do:        edit(func(svc *service) { svc.strict = !svc.strict }),
+	},
+	{name: "rename", applies: isShared, ofService: true, do: rename},
+	{name: "add-service", applies: func(f Features) bool { return !f.Shared }, do: addService, repair: removeAddedService},
+}
 
 // edit changes a shared definition.
 func edit(change func(*service)) func(*step) {
 	return func(s *step) { s.redefine(change) }
 }
 
-// redefine returns the exit code of config apply. A refusal leaves the definition as it was.
+// redefine returns the exit code of config apply.
 func (s *step) redefine(change func(*service)) (code int) {
 	next := *s.service
 	change(&next)
-	output, code := s.site.apply(s.node, &next)
+	return s.commit(next.definition, "apply", s.site.definitionsFile(s.node, &next))
+}
+
+// commit runs a config command that leads to a definition. A refusal leaves the definition as it was.
+func (s *step) commit(next definition, args ...string) (code int) {
+	undo := s.judge.redefine(s.service, next)
+	output, code := s.node.Srrctl(slices.Concat([]string{"config"}, args, []string{"--yes"})...)
 	s.noteResult(output, code)
-	if !s.refused {
-		s.judge.redefine(s.service, next)
+	if s.refused {
+		undo()
 	}
 	return code
+}
+
+func rename(s *step) {
+	next := s.service.definition
+	next.name = s.service.id
+	if s.service.name == s.service.id {
+		next.name += renamedSuffix
+	}
+	s.commit(next, "rename", s.service.name, next.name)
+}
+
+// rollBack returns to the definition from before the step, or corrects the program if more than that has changed since.
+func rollBack(s *step) {
+	failing := s.former
+	failing.program = platformtest.FailingProgram
+	if s.service.definition == failing {
+		s.commit(s.former, "rollback", fmt.Sprint(s.revision), s.service.name)
+	} else {
+		s.redefine(switchProgram)
+	}
+	s.unrepaired = s.service.program == platformtest.FailingProgram
 }
 
 func switchProgram(svc *service) {
@@ -36,13 +76,17 @@ func switchProgram(svc *service) {
 
 // applyFailingProgram commits a valid definition that starts nowhere.
 func applyFailingProgram(s *step) {
+	s.former = s.service.definition
+	if snapshot, err := s.node.API.Snapshot(s.site.T.Context()); err == nil && snapshot.Shared != nil {
+		s.revision = snapshot.Shared.Revision.Number
+	}
 	began := time.Now()
 	code := s.redefine(func(svc *service) { svc.program = platformtest.FailingProgram })
 	took := time.Since(began)
 	isReportedInTime := code == exitDegraded && took <= s.site.Bound()
 	if s.undisturbed && !isReportedInTime {
 		text := fmt.Sprintf("config apply exits with %d after %s, want the outage reported within %s", code, took, s.site.Bound())
-		s.judge.report(WrongResponse, s.service.name, text)
+		s.judge.report(WrongResponse, s.service.id, text)
 	}
 }
 

@@ -13,10 +13,22 @@ const (
 	maxOutstanding = 2
 )
 
+// themes are verbs that are likely to interfere with each other. A schedule takes most of its steps from one of them, since
+// a given pair of all verbs would meet only once in thousands of seeds.
+var themes = [][]*verb{
+	verbs,
+	networkFaults,
+	slices.Concat(commands, changes),
+	slices.Concat(commands, programFaults),
+	slices.Concat(hostFaults, storageFaults),
+	slices.Concat(hostFaults, procedures),
+}
+
 // Draw returns the schedule of a seed.
 func Draw(seed uint64) Schedule {
 	r := rand.New(rand.NewPCG(seed, 0))
 	s := Schedule{Features: drawFeatures(r)}
+	theme := pick(r, themes...)
 	var outstanding []*verb
 	for range stepsPerSchedule {
 		if r.IntN(maxOutstanding+1) < len(outstanding) || len(outstanding) == maxOutstanding {
@@ -24,7 +36,10 @@ func Draw(seed uint64) Schedule {
 			s.Steps = append(s.Steps, "repair "+outstanding[at].name)
 			outstanding = slices.Delete(outstanding, at, at+1)
 		} else {
-			v := drawVerb(r, s.Features, outstanding)
+			v := drawVerb(r, s.Features, theme, outstanding)
+			if v.needsCalm {
+				s.Steps = append(s.Steps, "wait "+s.Features.Bound().String())
+			}
 			s.Steps = append(s.Steps, v.name+" "+drawArguments(r, s.Features, v))
 			if v.repair != nil {
 				outstanding = append(outstanding, v)
@@ -47,17 +62,19 @@ func drawFeatures(r *rand.Rand) Features {
 		Tolerance: pick(r, 0, 0, 3*time.Second, 5*time.Second),
 	}
 	f.ManagementGateway = !f.Routed && r.IntN(3) == 0
+	f.Groups = r.IntN(3) == 0
 	f.Preferred = r.IntN(3) == 0
 	f.Fencing = f.Voters != NoVoters && r.IntN(4) == 0
 	f.ShortLease = f.Voters != NoVoters && f.Tolerance == 0 && r.IntN(2) == 0
 	return f
 }
 
-func drawVerb(r *rand.Rand, f Features, outstanding []*verb) *verb {
+func drawVerb(r *rand.Rand, f Features, theme, outstanding []*verb) *verb {
 	for {
-		v := pick(r, verbs...)
+		v := pick(r, pick(r, theme, theme, verbs)...)
+		lacksCalm := v.needsCalm && len(outstanding) > 0
 		applies := v.applies == nil || v.applies(f)
-		if applies && !slices.Contains(outstanding, v) {
+		if applies && !lacksCalm && !slices.Contains(outstanding, v) {
 			return v
 		}
 	}

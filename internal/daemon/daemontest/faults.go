@@ -10,28 +10,6 @@ import (
 	"srr/internal/platform/platformtest"
 )
 
-// verb is a fault or a command of a Schedule. Its step is "VERB NODE", or "VERB NODE SERVICE".
-type verb struct {
-	name string
-	// applies reports whether a cluster has what the verb needs; nil: any has.
-	applies func(Features) bool
-	// harms reports whether the verb may interrupt the services that its node runs; nil: it must interrupt nothing.
-	harms func(Features) bool
-	// ofService means that it concerns one service, wherever that runs.
-	ofService bool
-	// onWitness means that it can also be done to a witness host.
-	onWitness bool
-	// onAllServers means that it hits every server, whichever node the step names.
-	onAllServers bool
-	do           func(*step)
-	// repair undoes it, in the step "repair VERB"; nil: it leaves nothing behind.
-	repair func(*step)
-}
-
-func always(Features) bool { return true }
-
-func isShared(f Features) bool { return f.Shared }
-
 // supervisorDelay is how long systemd takes to start the next srrd.
 const supervisorDelay = 200 * time.Millisecond
 
@@ -41,7 +19,7 @@ const bootTime = 2 * time.Second
 // slowProbe, plus the tolerance, is just within the time that a new srrd gives the probe of a service.
 const slowProbe = 2800 * time.Millisecond
 
-var verbs = []*verb{
+var hostFaults = []*verb{
 	{name: "power-off", harms: always, onWitness: true, do: powerOff, repair: powerOn},
 	{name: "reboot", harms: always, onWitness: true, do: func(s *step) {
 		powerOff(s)
@@ -71,7 +49,9 @@ var verbs = []*verb{
 		do:      func(s *step) { s.node.Stall(s.site.Tolerance - 500*time.Millisecond) },
 	},
 	{name: "stall-all", harms: always, onAllServers: true, do: stallAll},
+}
 
+var networkFaults = []*verb{
 	{name: "link-down", harms: always, onWitness: true, do: setUplink(platformtest.Unplugged), repair: setUplink(platformtest.LinkUp)},
 	{name: "dead-port", harms: always, onWitness: true, do: setUplink(platformtest.DeadPort), repair: setUplink(platformtest.LinkUp)},
 	{
@@ -95,9 +75,18 @@ var verbs = []*verb{
 		repair: func(s *step) { s.node.Host.SetGateway(s.node.gateway) },
 	},
 	{name: "block-peers", do: blockPeers(true), repair: blockPeers(false)},
+	{
+		name:      "partial-partition",
+		onWitness: true,
+		do:        func(s *step) { s.node.Host.SetIgnored(s.site.otherServer(s.node).Host) },
+		repair:    func(s *step) { s.node.Host.SetIgnored(nil) },
+	},
+}
 
-	{name: "disk-hang", harms: always, onWitness: true, do: setDisk(platformtest.Fault{Hung: true}), repair: setDisk(platformtest.Fault{})},
-	{name: "disk-full", harms: always, onWitness: true, do: setDisk(platformtest.Fault{Full: true}), repair: setDisk(platformtest.Fault{})},
+var storageFaults = []*verb{
+	{name: "disk-slow", onWitness: true, do: updateDisk, repair: repairDisk},
+	{name: "disk-hang", harms: always, onWitness: true, do: updateDisk, repair: repairDisk},
+	{name: "disk-full", harms: always, onWitness: true, do: updateDisk, repair: repairDisk},
 	{
 		name:    "storage-hang",
 		applies: func(f Features) bool { return f.Voters == StorageWitness },
@@ -110,37 +99,22 @@ var verbs = []*verb{
 		do:      func(s *step) { s.node.Host.SetFenceFault(true) },
 		repair:  func(s *step) { s.node.Host.SetFenceFault(false) },
 	},
+}
 
-	{name: "die", ofService: true, do: func(s *step) { s.node.Host.Crash(s.service.name) }},
-	{name: "hang", ofService: true, do: func(s *step) { s.node.Host.Hang(s.service.name) }},
+var programFaults = []*verb{
+	{name: "die", ofService: true, do: crash},
 	{
-		name:      "break",
+		name:      "dependency-dies",
+		applies:   func(f Features) bool { return f.Groups },
 		ofService: true,
-		do: func(s *step) {
-			s.node.Host.SetBehavior(s.service.name, platformtest.Behavior{Broken: true})
-			s.node.Host.Crash(s.service.name)
-		},
-		repair: func(s *step) { s.node.Host.SetBehavior(s.service.name, usualBehavior) },
+		do:        func(s *step) { s.node.Host.Crash(s.service.dependency()) },
 	},
-
-	{name: "drain", harms: always, do: command("drain"), repair: command("undrain")},
-	{name: "maintenance", do: command("maintenance", "on"), repair: command("maintenance", "off")},
-	{name: "reload", do: command("reload-config")},
-	{
-		name:      "move",
-		ofService: true,
-		do:        func(s *step) { s.srrctl("move", s.service.name, s.node.name) },
-		repair:    func(s *step) { s.srrctl("unmove", s.service.name) },
-	},
-	{name: "edit", applies: isShared, ofService: true, do: edit(switchProgram)},
-	{name: "bad-edit", applies: isShared, ofService: true, do: applyFailingProgram, repair: edit(switchProgram)},
-	{name: "add-service", applies: func(f Features) bool { return !f.Shared }, do: addService, repair: removeAddedService},
-	{
-		name:      "make-strict",
-		applies:   func(f Features) bool { return f.Shared && f.Voters != NoVoters },
-		ofService: true,
-		do:        edit(func(svc *service) { svc.strict = true }),
-	},
+	{name: "hang", ofService: true, do: func(s *step) { s.node.Host.Hang(s.service.nameOn(s.node.Host)) }},
+	{name: "slow", ofService: true, do: setBehavior(slowBehavior), repair: setBehavior(usualBehavior)},
+	{name: "break", ofService: true, repair: setBehavior(usualBehavior), do: func(s *step) {
+		s.service.setBehavior(s.node.Host, platformtest.Behavior{Broken: true})
+		crash(s)
+	}},
 }
 
 func kill(s *step) {
@@ -167,9 +141,9 @@ func powerOn(s *step) {
 	startDaemon(s)
 }
 
-// startDaemon does nothing on a host that has been fenced meanwhile.
+// startDaemon does nothing on a host that has been fenced or lost meanwhile.
 func startDaemon(s *step) {
-	if s.node.Host.On() && !s.node.Running() {
+	if s.node.Host.On() && !s.node.Running() && !s.node.erased {
 		s.site.must(s.node.Start())
 	}
 }
@@ -178,7 +152,28 @@ func setUplink(state platformtest.LinkState) func(*step) {
 	return func(s *step) { s.node.Uplink.SetState(state) }
 }
 
-func setDisk(f platformtest.Fault) func(*step) { return func(s *step) { s.node.Host.SetDisk(f) } }
+// slowAccess is the latency of an overloaded disk.
+const slowAccess = 200 * time.Millisecond
+
+// updateDisk gives the disk of a node all its outstanding faults.
+func updateDisk(s *step) {
+	f := platformtest.Fault{Hung: s.judge.has(s.node, "disk-hang"), Full: s.judge.has(s.node, "disk-full")}
+	if s.judge.has(s.node, "disk-slow") {
+		f.Delay = slowAccess
+	}
+	s.node.Host.SetDisk(f)
+}
+
+func repairDisk(s *step) {
+	s.judge.endStep(s)
+	updateDisk(s)
+}
+
+func crash(s *step) { s.node.Host.Crash(s.service.nameOn(s.node.Host)) }
+
+func setBehavior(b platformtest.Behavior) func(*step) {
+	return func(s *step) { s.service.setBehavior(s.node.Host, b) }
+}
 
 // blockPeers is a wrong firewall rule on all servers.
 func blockPeers(blocked bool) func(*step) {
@@ -188,5 +183,3 @@ func blockPeers(blocked bool) func(*step) {
 		}
 	}
 }
-
-func command(args ...string) func(*step) { return func(s *step) { s.srrctl(args...) } }

@@ -19,10 +19,12 @@ type Features struct {
 	Preferred bool
 	// ShortLease sets quorum.lease to shortLease. A tolerance overrides that.
 	ShortLease bool
-	Shared     bool
-	Fencing    bool
-	Hooks      bool
-	Tolerance  time.Duration
+	// Groups puts each service into a group, with a program on which it depends.
+	Groups    bool
+	Shared    bool
+	Fencing   bool
+	Hooks     bool
+	Tolerance time.Duration
 }
 
 const shortLease = 4 * time.Second
@@ -52,6 +54,7 @@ func (f Features) String() string {
 		{name: "management gateway", set: f.ManagementGateway},
 		{name: "preferred", set: f.Preferred},
 		{name: "short lease", set: f.ShortLease},
+		{name: "groups", set: f.Groups},
 		{name: "shared", set: f.Shared},
 		{name: "fencing", set: f.Fencing},
 		{name: "hooks", set: f.Hooks},

@@ -1,6 +1,7 @@
 package daemontest_test
 
 import (
+	"slices"
 	"testing"
 
 	"srr/internal/daemon/daemontest"
@@ -23,6 +24,14 @@ func TestFixedFaults(t *testing.T) {
 		"config apply reports a service that its nodes retry in turn": {
 			Features: daemontest.Features{Voters: daemontest.ThreeServers, Shared: true},
 			Steps:    []string{"bad-edit n1 web"},
+		},
+		"a standby on which a service has failed relieves a server without its uplink": {
+			Features: daemontest.Features{Redundant: true},
+			Steps:    []string{"break @web web", "wait 30s", "repair break", "dead-port @web", "wait 40s"},
+		},
+		"no standby starts the former definition after two changes in quick succession": {
+			Features: daemontest.Features{Voters: daemontest.WitnessHost, Routed: true, Shared: true},
+			Steps:    slices.Repeat([]string{"edit !web web", "wait 1.7s", "edit !web web", "wait 26s"}, 6), // the servers race
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

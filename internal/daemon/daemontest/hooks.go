@@ -47,11 +47,11 @@ func (j *judge) checkHook(e platformtest.Event) {
 	state := hooks.State(e.Detail)
 	switch {
 	case state == h.last:
-		j.violate(WrongHook, e.Service, fmt.Sprintf("%s has run the hooks of %s twice in a row, want once", e.Host.Name, state))
+		j.violate(WrongHook, idOf(e.Service), fmt.Sprintf("%s has run the hooks of %s twice in a row, want once", e.Host.Name, state))
 	case state == hooks.Master && h.kept:
-		j.violate(WrongHook, e.Service, e.Host.Name+" has run the hooks of backup and master, want none without a failover")
+		j.violate(WrongHook, idOf(e.Service), e.Host.Name+" has run the hooks of backup and master, want none without a failover")
 	case state == hooks.Master:
-		h.kept = len(j.services[e.Service].running) == 1
+		h.kept = len(j.services[idOf(e.Service)].running) == 1
 	case state != hooks.Backup:
 		h.kept = false
 	}
@@ -61,9 +61,10 @@ func (j *judge) checkHook(e platformtest.Event) {
 func (j *judge) checkHooksAtRest() {
 	defer j.lock()()
 	for key, h := range j.hooks {
-		announces := key.host.Announces(j.services[key.service].address)
+		o := j.services[idOf(key.service)]
+		announces := key.service == o.name && key.host.Announces(o.address)
 		if isMaster := h.last == hooks.Master; isMaster != announces {
-			j.violate(WrongHook, key.service, fmt.Sprintf("the last hook on %s was %s, want master only with the address", key.host.Name, h.last))
+			j.violate(WrongHook, o.id, fmt.Sprintf("the last hook on %s was %s, want master only with the address", key.host.Name, h.last))
 		}
 	}
 }

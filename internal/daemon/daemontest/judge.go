@@ -1,6 +1,7 @@
 package daemontest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -20,6 +21,7 @@ const (
 // judge checks the rules from the view of a client beyond the router.
 type judge struct {
 	site     *site
+	isKnown  func(*Violation) bool
 	violated chan struct{} // closed at the first violation
 
 	eventsMu sync.Mutex
@@ -31,6 +33,7 @@ type judge struct {
 	steppedAt  time.Time
 	stepsApart int // see notePair
 	apartAt    time.Time
+	contacts   map[contactKey]*contact
 	services   map[string]*observed
 	hooks      map[hookKey]*hookHistory // in this boot
 }
@@ -38,24 +41,35 @@ type judge struct {
 // observed is what the judge knows of a service.
 type observed struct {
 	*service
-	running  []*platformtest.Host
-	twiceAt  time.Time // when it has last run on several hosts
-	servedBy *member   // nil: the client is not served
-	servedAt time.Time
+	running, dependencyOn []*platformtest.Host
+	// exclusive means that it has been strict from the start.
+	exclusive bool
+	twiceAt   time.Time // when it has last run on several hosts
+	servedBy  *member   // nil: the client is not served
+	servedAt  time.Time
 	// excusedAt is when it was last served, or no server could have served it.
 	excusedAt time.Time
 	// allowed is the number of interruptions that the recent steps may still cause.
 	allowed int
 	// outdated means that its definition has changed since its last start, which takes one interruption at any time.
 	outdated bool
+	// failedBack means that it has been interrupted for the preferred server since the last step.
+	failedBack bool
 	// leaseAtRisk is when a server that ran it has last lacked a quorum.
 	leaseAtRisk time.Time
 }
 
-func newJudge(s *site) *judge {
-	j := &judge{site: s, violated: make(chan struct{}), services: map[string]*observed{}, hooks: map[hookKey]*hookHistory{}}
+func newJudge(s *site, isKnown func(*Violation) bool) *judge {
+	j := &judge{
+		site:     s,
+		isKnown:  isKnown,
+		violated: make(chan struct{}),
+		contacts: map[contactKey]*contact{},
+		services: map[string]*observed{},
+		hooks:    map[hookKey]*hookHistory{},
+	}
 	for _, svc := range s.services {
-		j.services[svc.name] = &observed{service: svc}
+		j.services[svc.id] = &observed{service: svc, exclusive: svc.strict}
 	}
 	s.World.Observe(func(e platformtest.Event) {
 		j.eventsMu.Lock()
@@ -102,10 +116,20 @@ func (j *judge) has(m *member, verbs ...string) bool {
 	return j.hasFault(m, verbs...)
 }
 
-func (j *judge) redefine(svc *service, next service) {
+func (j *judge) redefine(svc *service, next definition) (undo func()) {
 	defer j.lock()()
-	j.services[svc.name].outdated = j.services[svc.name].outdated || *svc != next
-	*svc = next
+	o := j.services[svc.id]
+	before := *o
+	former := svc.definition
+	o.outdated = o.outdated || former != next
+	o.exclusive = o.exclusive && next.strict
+	svc.definition = next
+	return func() {
+		defer j.lock()()
+		o.outdated = before.outdated
+		o.exclusive = before.exclusive
+		svc.definition = former
+	}
 }
 
 func (j *judge) servesAll() bool {
@@ -116,11 +140,11 @@ func (j *judge) servesAll() bool {
 // beginStep allows one interruption of each service that a step concerns.
 func (j *judge) beginStep(s *step) {
 	defer j.lock()()
-	s.undisturbed = j.isUndisturbed()
 	j.noteStep()
+	s.beganAt = time.Now()
 	j.steps = append(j.steps, s)
 	for name, o := range j.services {
-		runsThere := s.node.Host.Runs(name)
+		runsThere := o.runsOn(s.node.Host)
 		if runsThere {
 			s.active = append(s.active, name)
 		}
@@ -133,6 +157,7 @@ func (j *judge) beginStep(s *step) {
 }
 
 func (j *judge) isUndisturbed() bool {
+	defer j.lock()()
 	for _, o := range j.services {
 		if o.servedBy == nil {
 			return false
@@ -149,7 +174,7 @@ func (j *judge) beginRepair() {
 	j.noteStep()
 	for _, s := range j.steps {
 		if s.name == "move" && s.repairedAt.IsZero() {
-			j.services[s.service.name].allowed++
+			j.services[s.service.id].allowed++
 		}
 	}
 }
@@ -157,6 +182,9 @@ func (j *judge) beginRepair() {
 func (j *judge) noteStep() {
 	j.steppedAt = time.Now()
 	j.stepsApart++
+	for _, o := range j.services {
+		o.failedBack = false
+	}
 }
 
 func (j *judge) endStep(s *step) {
@@ -175,8 +203,9 @@ func (j *judge) request() {
 		j.handle(e)
 	}
 	j.notePair()
+	j.noteContacts()
 	for _, svc := range j.site.services {
-		j.checkService(j.services[svc.name])
+		j.checkService(j.services[svc.id])
 	}
 }
 
@@ -185,15 +214,17 @@ func (j *judge) handle(e platformtest.Event) {
 	if e.Service == addedService {
 		return
 	}
+	o := j.services[idOf(e.Service)]
+	if o != nil && e.Service == o.dependency() {
+		j.handleDependency(o, e)
+		return
+	}
 	j.checkHooks(e)
-	o := j.services[e.Service]
 	switch e.Kind {
 	case platformtest.Started:
 		o.running = append(o.running, e.Host)
 		o.outdated = false
-		if o.exclusive && len(o.running) > 1 {
-			j.violate(RunsTwice, o.name, fmt.Sprintf("it runs on %s and on %s, want one host", o.running[0].Name, e.Host.Name))
-		}
+		j.checkExclusion(o, e, o.running)
 	case platformtest.Stopped:
 		o.running = slices.DeleteFunc(o.running, func(h *platformtest.Host) bool { return h == e.Host })
 		j.noteLoss(o, e)
@@ -208,6 +239,25 @@ func (j *judge) handle(e platformtest.Event) {
 	}
 }
 
+func (j *judge) handleDependency(o *observed, e platformtest.Event) {
+	switch e.Kind {
+	case platformtest.Started:
+		o.dependencyOn = append(o.dependencyOn, e.Host)
+		j.checkExclusion(o, e, o.dependencyOn)
+	case platformtest.Stopped:
+		o.dependencyOn = slices.DeleteFunc(o.dependencyOn, func(h *platformtest.Host) bool { return h == e.Host })
+		j.noteLoss(o, e)
+	}
+}
+
+// checkExclusion judges a start, given the hosts that now run the program.
+func (j *judge) checkExclusion(o *observed, start platformtest.Event, running []*platformtest.Host) {
+	mustBeAlone := o.exclusive || start.Guarded
+	if mustBeAlone && len(running) > 1 {
+		j.violate(RunsTwice, o.id, fmt.Sprintf("%s runs on %s and on %s, want one host", start.Service, running[0].Name, start.Host.Name))
+	}
+}
+
 func (j *judge) noteLoss(o *observed, e platformtest.Event) {
 	if o.servedBy != nil && o.servedBy.Host == e.Host {
 		j.interrupt(o, e.String())
@@ -219,13 +269,16 @@ func (j *judge) interrupt(o *observed, cause string) {
 	leaseEnds := time.Since(o.leaseAtRisk) < j.site.Bound()
 	isDrained := j.hasFault(o.servedBy, "drain")
 	preferred := j.site.servers[0]
-	failsBack := j.site.Preferred && o.servedBy != preferred && preferred.Running()
+	failsBack := j.site.Preferred && o.servedBy != preferred && preferred.Running() && !o.failedBack
 	o.servedBy = nil
 	switch {
 	case o.allowed > 0:
 		o.allowed--
-	case !leaseEnds && !isDrained && !failsBack && !o.outdated:
-		j.violate(Interrupted, o.name, cause+", want no interruption that no step calls for")
+	case leaseEnds, isDrained, o.outdated, j.isStopped(o.service):
+	case failsBack:
+		o.failedBack = true
+	default:
+		j.violate(Interrupted, o.id, cause+", want no interruption that no step calls for")
 	}
 }
 
@@ -258,7 +311,7 @@ func (j *judge) checkService(o *observed) {
 		o.allowed = 0
 	}
 	if j.isOverdue(o.excusedAt) {
-		j.violate(Unserved, o.name, fmt.Sprintf("%s could serve, want a response within %s", j.site.servers[able].name, j.site.Bound()))
+		j.violate(Unserved, o.id, fmt.Sprintf("%s could serve, want a response within %s", j.site.servers[able].name, j.site.Bound()))
 	}
 }
 
@@ -268,8 +321,8 @@ func (j *judge) isOverdue(since time.Time) bool { return time.Since(since) > j.s
 func (j *judge) outage() string {
 	defer j.lock()()
 	for _, svc := range j.site.services {
-		if j.isOverdue(j.steppedAt) && j.isOverdue(j.services[svc.name].servedAt) && !j.isUnmanaged(svc) {
-			return svc.name
+		if j.isOverdue(j.steppedAt) && j.isOverdue(j.services[svc.id].servedAt) && !j.isUnmanaged(svc) {
+			return svc.id
 		}
 	}
 	return ""
@@ -292,25 +345,36 @@ func (j *judge) report(rule Rule, service, text string) {
 	j.violate(rule, service, text)
 }
 
-// violate records the first violation.
+// violate records the first violation that is no known fault. A known outage is judged again after another bound.
 func (j *judge) violate(rule Rule, service, text string) {
 	if j.violation != nil {
 		return
 	}
 	v := &Violation{Rule: rule, Service: service, Text: text, Features: j.site.Features}
-	if o := j.services[service]; o != nil {
+	v.StartedAlone = slices.ContainsFunc(j.site.servers, j.hasStartedAlone)
+	o := j.services[service]
+	if o != nil {
 		v.Strict = o.strict
 		v.RanTwice = !j.isOverdue(o.twiceAt)
 	}
 	for _, s := range j.steps {
 		outstanding := s.repairedAt.IsZero()
+		runsNow := o != nil && o.runsOn(s.node.Host)
 		ranAny := service == "" && len(s.active) > 0
 		v.Steps = append(v.Steps, Step{
 			Verb:        s.name,
 			Outstanding: outstanding,
 			Recent:      outstanding || time.Since(s.repairedAt) < 2*j.site.Bound(),
-			OnActive:    ranAny || slices.Contains(s.active, service) || s.node.Host.Runs(service),
+			Lasted:      cmp.Or(s.repairedAt, time.Now()).Sub(s.beganAt),
+			OnActive:    ranAny || slices.Contains(s.active, service) || runsNow,
 		})
+	}
+	if j.isKnown != nil && j.isKnown(v) {
+		if o != nil {
+			o.excusedAt = time.Now()
+			o.servedAt = time.Now()
+		}
+		return
 	}
 	j.site.logf("%s", v)
 	j.violation = v

@@ -17,20 +17,16 @@ type knownFault struct {
 	shown Schedule
 }
 
-func isOutstanding(s Step) bool { return s.Outstanding }
-func isRecent(s Step) bool      { return s.Recent }
-func hasJustEnded(s Step) bool  { return s.Recent && !s.Outstanding }
-func isOnActive(s Step) bool    { return s.OnActive }
-func hitsActive(s Step) bool    { return s.Outstanding && s.OnActive }
+func isRecent(s Step) bool     { return s.Recent }
+func hasJustEnded(s Step) bool { return s.Recent && !s.Outstanding }
+func hitsActive(s Step) bool   { return s.Outstanding && s.OnActive }
 
-func countRecentEdits(v *Violation) (count int) {
-	for _, s := range v.Steps {
-		isEdit := s.Verb == "edit" || s.Verb == "bad-edit"
-		if isEdit && s.Recent {
-			count++
-		}
-	}
-	return count
+func isOutstanding(s Step) bool { return s.Outstanding }
+
+// hasRebootedUnnoticed reports whether an active server was back before its peers had missed it.
+func hasRebootedUnnoticed(v *Violation) bool {
+	isBrief := func(s Step) bool { return s.OnActive && !s.Outstanding && s.Lasted <= v.Features.Tolerance+time.Second }
+	return v.Has(isBrief, "reboot", "power-off")
 }
 
 var outage = []Rule{Unserved, Green}
@@ -71,57 +67,60 @@ var knownFaults = []knownFault{
 		},
 	},
 	{
-		name:  "a server without its uplink keeps a service that has recently failed on the standbys",
+		name:  "a server without its uplink and its peers keeps a lease over the second link",
 		rules: []Rule{Unserved},
 		cause: func(v *Violation) bool {
-			return v.Features.Redundant && v.Has(hitsActive, "link-down", "dead-port") && v.Has(isOnActive, "break")
+			lacksPeers := v.Has(isOutstanding, "block-peers", "partial-partition")
+			return v.Strict && v.Features.Redundant && lacksPeers && v.Has(hitsActive, "link-down", "dead-port")
 		},
 		shown: Schedule{
-			Features: Features{Redundant: true},
-			Steps:    []string{"break @web web", "wait 30s", "repair break", "dead-port @web", "wait 40s"},
+			Features: Features{Voters: WitnessHost, Redundant: true},
+			Steps:    []string{"block-peers n1", "wait 5s", "link-down @db", "wait 40s"},
 		},
 	},
 	{
 		name:  "a shared server that starts alone waits for join.alone-after",
 		rules: outage,
-		cause: func(v *Violation) bool {
-			hasStarted := v.Has(hasJustEnded, "power-off", "stop-srrd", "reboot", "kill", "upgrade")
-			isAlone := v.Has(isOutstanding, "power-off", "stop-srrd", "link-down", "dead-port", "block-peers")
-			return v.Features.Shared && hasStarted && isAlone
-		},
+		cause: func(v *Violation) bool { return v.Features.Shared && v.StartedAlone },
 		shown: Schedule{Features: Features{Shared: true}, Steps: []string{"power-off n2", "wait 5s", "reboot n1", "wait 40s"}},
 	},
 	{
 		name:  "after a split brain, the instance that clients reach is stopped",
 		rules: []Rule{Interrupted},
 		cause: func(v *Violation) bool {
-			return v.RanTwice && v.Has(isRecent, "block-peers", "link-down", "dead-port", "no-default-route")
+			return v.RanTwice && v.Has(isRecent, "block-peers", "partial-partition", "link-down", "dead-port", "no-default-route")
 		},
 		shown: Schedule{Steps: []string{"block-peers n1", "wait 25s", "repair block-peers", "wait 10s"}},
 	},
 	{
 		name:  "a change of exclusion stops the service while a standby is in maintenance mode",
 		rules: outage,
-		cause: func(v *Violation) bool { return v.Has(isOutstanding, "maintenance") && v.Has(isRecent, "make-strict") },
+		cause: func(v *Violation) bool {
+			return v.Has(isOutstanding, "maintenance") && v.Has(isRecent, "edit-exclusion")
+		},
 		shown: Schedule{
 			Features: Features{Voters: ThreeServers, Shared: true},
-			Steps:    []string{"maintenance !web", "wait 5s", "make-strict @web web", "wait 70s"},
+			Steps:    []string{"maintenance !web", "wait 5s", "edit-exclusion @web web", "wait 70s"},
 		},
 	},
 	{
-		name:  "after two shared changes in quick succession, the standby starts the former definition and restarts",
+		name:  "renumbering a server ends a short lease",
 		rules: []Rule{Interrupted},
-		cause: func(v *Violation) bool { return countRecentEdits(v) > 1 },
-		shown: Schedule{
-			Features: Features{Voters: WitnessHost, Routed: true, Shared: true},
-			// The servers race, and about half of the pairs show it.
-			Steps: slices.Repeat([]string{"edit !web web", "wait 1.7s", "edit !web web", "wait 26s"}, 25),
+		cause: func(v *Violation) bool { return v.Features.ShortLease && v.Strict && v.Has(hasJustEnded, "renumber") },
+		shown: Schedule{Features: Features{Voters: ThreeServers, Shared: true, ShortLease: true}, Steps: []string{"renumber @db", "wait 10s"}},
+	},
+	{
+		name:  "a group stays down after its server has rebooted within the tolerance",
+		rules: []Rule{Unserved},
+		cause: func(v *Violation) bool {
+			return v.Features.Groups && !v.Strict && hasRebootedUnnoticed(v)
 		},
+		shown: Schedule{Features: Features{Groups: true, Tolerance: 5 * time.Second}, Steps: []string{"reboot @web", "wait 60s"}},
 	},
 	{
 		name:  "a reboot within the tolerance leaves the services of that server unknown",
 		rules: []Rule{AdviceFails, Interrupted},
-		cause: func(v *Violation) bool { return v.Features.Tolerance > 0 && v.Has(isOnActive, "reboot") },
+		cause: hasRebootedUnnoticed,
 		shown: Schedule{Features: Features{Voters: ThreeServers, Preferred: true, Tolerance: 5 * time.Second}, Steps: []string{"reboot @db", "wait 60s"}},
 	},
 }

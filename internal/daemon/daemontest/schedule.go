@@ -6,13 +6,11 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"srr/internal/platform/platformtest"
 )
 
 // Schedule is a cluster, and the faults and commands that it goes through. A step is one of:
 //
-//	VERB NODE [SERVICE]  a fault or a command; see verbs
+//	VERB NODE [SERVICE]  a fault, a command or a procedure; see verbs
 //	repair VERB          its repair, or the opposite command
 //	wait DURATION
 //
@@ -21,6 +19,8 @@ import (
 type Schedule struct {
 	Features Features
 	Steps    []string
+	// IsKnown selects the violations after which the schedule continues; nil: none.
+	IsKnown func(*Violation) bool
 }
 
 const (
@@ -36,6 +36,7 @@ func (s Schedule) String() string {
 type step struct {
 	*verb
 	site    *site
+	player  *player
 	judge   *judge
 	node    *member
 	service *service // nil unless the verb has one
@@ -45,7 +46,13 @@ type step struct {
 	// undisturbed means that all services were served, and that all earlier steps had ended for the bound.
 	undisturbed bool
 	refused     bool
+	unrepaired  bool // its repair has failed, and is to be repeated
+	beganAt     time.Time
 	repairedAt  time.Time // zero: it is outstanding
+
+	// former and revision are what a rollback of the step returns to.
+	former   definition
+	revision uint64
 }
 
 // The exit codes of srrctl for a command that has changed nothing.
@@ -76,14 +83,15 @@ func (s *site) logf(format string, args ...any) {
 type player struct {
 	*site
 	judge       *judge
+	verbs       []*verb
 	outstanding []*step
 }
 
 // Play sets a cluster up, plays the steps, repairs everything, and follows the advice of status. It returns the first
 // violation of a rule, or nil. It must be called under Run.
 func Play(t testing.TB, s Schedule) *Violation {
-	p := &player{site: newSite(t, s.Features)}
-	p.judge = newJudge(p.site)
+	p := &player{site: newSite(t, s.Features), verbs: verbs}
+	p.judge = newJudge(p.site, s.IsKnown)
 	p.setUp()
 	defer p.judge.begin()()
 	for _, line := range s.Steps {
@@ -93,7 +101,19 @@ func Play(t testing.TB, s Schedule) *Violation {
 	}
 	p.repairAll()
 	p.followAdvice()
-	return p.judge.verdict()
+	v := p.judge.verdict()
+	if v != nil && v.Service != "" {
+		p.explain(p.service(v.Service))
+	}
+	return v
+}
+
+// explain logs what each server says about a service.
+func (p *player) explain(svc *service) {
+	for _, m := range p.servers {
+		output, _ := m.Srrctl("explain", svc.name)
+		p.logf("explain on %s: %s", m.name, output)
+	}
 }
 
 func (p *player) play(words []string) {
@@ -119,18 +139,22 @@ func (p *player) wait(d time.Duration) {
 	}
 }
 
-func (p *player) inject(words []string) {
-	at := slices.IndexFunc(verbs, func(v *verb) bool { return v.name == words[0] })
+// inject returns nil if the step is skipped.
+func (p *player) inject(words []string) *step {
+	at := slices.IndexFunc(p.verbs, func(v *verb) bool { return v.name == words[0] })
 	if at < 0 {
-		p.T.Fatalf("the step %q has no verb, want one of faults.go", words)
+		p.T.Fatalf("the step %q has no verb, want one of verbs", words)
 	}
-	s := &step{verb: verbs[at], site: p.site, judge: p.judge, node: p.resolve(words[1])}
-	if s.node == nil || !s.node.Running() || p.judge.has(s.node, "maintenance", "disk-hang") {
+	s := &step{verb: p.verbs[at], site: p.site, player: p, judge: p.judge, node: p.resolve(words[1])}
+	s.undisturbed = p.judge.isUndisturbed()
+	isAvailable := s.node != nil && s.node.Running() && !p.judge.has(s.node, "maintenance", "disk-hang")
+	lacksCalm := s.needsCalm && !s.undisturbed
+	if !isAvailable || lacksCalm || p.judge.verdict() != nil {
 		p.logf("skipped: %s", strings.Join(words, " "))
-		return
+		return nil
 	}
 	if s.ofService {
-		s.service = p.services[slices.Index(p.serviceNames(), words[2])]
+		s.service = p.service(words[2])
 	}
 	p.logf("%s %s %s", s.name, s.node.name, strings.Join(words[2:], " "))
 	p.judge.beginStep(s)
@@ -140,14 +164,14 @@ func (p *player) inject(words []string) {
 	} else {
 		p.outstanding = append(p.outstanding, s)
 	}
+	return s
 }
 
 // resolve returns nil if no server has the role.
 func (p *player) resolve(node string) *member {
 	for _, m := range p.members() {
-		runs := m.Host.Runs(node[1:])
-		isActive := strings.HasPrefix(node, activeRole) && runs
-		isStandby := strings.HasPrefix(node, standbyRole) && !runs && m != p.witness
+		isActive := strings.HasPrefix(node, activeRole) && p.service(node[1:]).runsOn(m.Host)
+		isStandby := strings.HasPrefix(node, standbyRole) && !p.service(node[1:]).runsOn(m.Host) && m != p.witness
 		if m.name == node || isActive || isStandby {
 			return m
 		}
@@ -155,14 +179,14 @@ func (p *player) resolve(node string) *member {
 	return nil
 }
 
-// repair stays outstanding if it is a command that srrd has not taken, or if it has left a definition that cannot start.
+// repair stays outstanding if it is a command that srrd has not taken, or if it has failed.
 func (p *player) repair(s *step) {
 	p.logf("repair %s %s", s.name, s.node.name)
 	p.judge.beginRepair()
+	s.unrepaired = false
 	s.repair(s)
 	isNotTaken := s.refused && !s.node.Running()
-	isStillFailing := s.name == "bad-edit" && s.service.program == platformtest.FailingProgram
-	if isNotTaken || isStillFailing {
+	if isNotTaken || s.unrepaired {
 		return
 	}
 	p.judge.endStep(s)
@@ -171,7 +195,7 @@ func (p *player) repair(s *step) {
 
 // repairAll repairs the faults, powers the fenced hosts on, and then takes the remaining commands back.
 func (p *player) repairAll() {
-	for range 2 {
+	for range maxOutstanding + 1 {
 		for _, s := range slices.Clone(p.outstanding) {
 			if p.judge.verdict() == nil {
 				p.repair(s)
@@ -179,7 +203,7 @@ func (p *player) repairAll() {
 			}
 		}
 		for _, m := range p.members() {
-			if p.judge.verdict() == nil && !m.Running() {
+			if p.judge.verdict() == nil && !m.Running() && !m.erased {
 				p.logf("power on %s", m.name)
 				p.judge.beginRepair()
 				powerOn(&step{site: p.site, node: m})

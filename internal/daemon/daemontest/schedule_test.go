@@ -20,12 +20,15 @@ func TestSchedules(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			daemontest.Run(t, func(t *testing.T) {
 				s := daemontest.Draw(seed)
+				s.IsKnown = func(v *daemontest.Violation) bool {
+					known := knownFaultOf(v)
+					if known != nil {
+						t.Logf("the schedule has met the known fault %q", known.name)
+					}
+					return known != nil
+				}
 				v := daemontest.Play(t, s)
 				if v == nil {
-					return
-				}
-				if known := knownFaultOf(v); known != nil {
-					t.Logf("the schedule has ended at the known fault %q", known.name)
 					return
 				}
 				t.Errorf("%s\nschedule: %s\nrepeat it: go test ./internal/daemon/daemontest -run TestSchedules -from %d -seeds 1 -count 5", v, s, seed)

@@ -34,23 +34,8 @@ type member struct {
 	addresses  []netip.Addr
 	gateway    netip.Addr
 	management *platformtest.Link // nil: it has none
+	erased     bool               // its disks are lost, and it has not joined again
 }
-
-// service is a program with a check, and an address.
-type service struct {
-	name    string
-	address netip.Addr
-	strict  bool
-	// exclusive means that it has been strict from the start.
-	exclusive bool
-	program   string
-}
-
-// programs stand for two versions of a service's program. Any executable files that only root can change would do.
-var programs = [2]string{"/bin/true", "/bin/echo"}
-
-// usualBehavior is that of a healthy program.
-var usualBehavior = platformtest.Behavior{StartTime: 300 * time.Millisecond, StopTime: 200 * time.Millisecond}
 
 // newSite writes the files of a cluster. It starts no srrd.
 func newSite(t testing.TB, f Features) *site {
@@ -60,8 +45,8 @@ func newSite(t testing.TB, f Features) *site {
 		if f.Routed {
 			address = netip.AddrFrom4([4]byte{203, 0, 113, byte(1 + i)})
 		}
-		isStrict := name == "db"
-		s.services = append(s.services, &service{name: name, address: address, strict: isStrict, exclusive: isStrict, program: programs[0]})
+		first := definition{name: name, strict: name == "db", program: programs[0]}
+		s.services = append(s.services, &service{id: name, address: address, definition: first})
 	}
 	management := s.AddNetwork("10.8.0.0")
 	authority := pkitest.New(s.T, "main")
@@ -98,7 +83,7 @@ func (s *site) addMember(name string, number byte, management Network) *member {
 		m.Host.SetGateway(m.gateway)
 	}
 	for _, svc := range s.services {
-		m.Host.SetBehavior(svc.name, usualBehavior)
+		svc.setBehavior(m.Host, usualBehavior)
 	}
 	return m
 }
@@ -108,6 +93,13 @@ func (s *site) members() []*member {
 		return s.servers
 	}
 	return append(slices.Clone(s.servers), s.witness)
+}
+
+func (s *site) service(id string) *service { return s.services[slices.Index(s.serviceNames(), id)] }
+
+// otherServer returns the next server after a member.
+func (s *site) otherServer(m *member) *member {
+	return s.servers[(slices.Index(s.servers, m)+1)%len(s.servers)]
 }
 
 func (s *site) must(err error) {
@@ -166,33 +158,11 @@ func (s *site) mainFile(m *member) string {
 	return strings.Join(lines, "\n")
 }
 
-// definitions returns the section services.
-func (s *site) definitions(services ...*service) string {
-	lines := []string{"services:"}
-	for _, svc := range services {
-		address := svc.address.String()
-		if !s.Routed {
-			address += "/24"
-		}
-		lines = append(lines, "  "+svc.name+":", "    addresses: ["+address+"]", "    exec: "+svc.program, "    check: {interval: 1s}")
-		if svc.strict {
-			lines = append(lines, "    exclusion: strict")
-		}
-		if s.Preferred {
-			lines = append(lines, "    per-node: {n1: {preference: 200}}")
-		}
-		if s.Hooks {
-			lines = append(lines, "    hooks: [{command: ["+programs[0]+"]}]")
-		}
-	}
-	return strings.Join(lines, "\n") + "\n"
-}
-
-// apply runs config apply on a server.
-func (s *site) apply(on *member, services ...*service) (output string, code int) {
-	file := filepath.Join(on.Dir, "services.yaml")
-	s.write(file, s.definitions(services...))
-	return on.Srrctl("config", "apply", "--yes", file)
+// definitionsFile writes the argument of config apply.
+func (s *site) definitionsFile(on *member, services ...*service) (path string) {
+	path = filepath.Join(on.Dir, "services.yaml")
+	s.write(path, s.definitions(services...))
+	return path
 }
 
 // setUp starts the cluster as the manual describes, and waits until it is green.
@@ -204,7 +174,8 @@ func (s *site) setUp() {
 	if s.Shared {
 		s.repeat("cluster enable", func() (string, int) { return first.Srrctl("cluster", "enable", "--yes") })
 		time.Sleep(s.Bound())
-		s.repeat("config apply", func() (string, int) { return s.apply(first, s.services...) })
+		file := s.definitionsFile(first, s.services...)
+		s.repeat("config apply", func() (string, int) { return first.Srrctl("config", "apply", "--yes", file) })
 	}
 	time.Sleep(s.Bound())
 	if s.Fencing {
@@ -218,8 +189,8 @@ func (s *site) setUp() {
 func (m *member) status() (output string, code int) { return m.Srrctl("status", "--exit-code") }
 
 func (s *site) verifyFenceDevices() {
-	for i, target := range s.servers {
-		other := s.servers[(i+1)%len(s.servers)]
+	for _, target := range s.servers {
+		other := s.otherServer(target)
 		s.repeat("fence "+target.name, func() (string, int) { return other.Srrctl("fence", target.name, "--yes") })
 		s.repeat("fence --on", func() (string, int) { return other.Srrctl("fence", target.name, "--on") })
 		s.must(target.Start())
@@ -227,15 +198,19 @@ func (s *site) verifyFenceDevices() {
 	}
 }
 
-// repeat runs a command until it succeeds.
+// repeat runs a command until it succeeds, and fails the test if it does not.
 func (s *site) repeat(what string, command func() (output string, code int)) {
+	if output, code := s.retry(command); code != 0 {
+		s.T.Fatalf("%s exits with %d, want 0:\n%s", what, code, output)
+	}
+}
+
+// retry runs a command until it succeeds, for twice the bound at most.
+func (s *site) retry(command func() (string, int)) (output string, code int) {
 	for began := time.Now(); ; time.Sleep(2 * time.Second) {
-		output, code := command()
-		if code == 0 {
-			return
-		}
-		if time.Since(began) > 2*s.Bound() {
-			s.T.Fatalf("%s exits with %d, want 0:\n%s", what, code, output)
+		output, code = command()
+		if code == 0 || time.Since(began) > 2*s.Bound() {
+			return output, code
 		}
 	}
 }

@@ -21,7 +21,8 @@ func (j *judge) hasFault(m *member, names ...string) bool {
 func (j *judge) server(svc *service) *member {
 	h := j.site.Client.Reach(svc.address)
 	for _, m := range j.site.servers {
-		if m.Host == h && h.Announces(svc.address) && h.Serves(svc.name) {
+		hasDependency := !j.site.Groups || m.Host.Serves(svc.dependency())
+		if m.Host == h && h.Announces(svc.address) && h.Serves(svc.nameOn(h)) && hasDependency {
 			return m
 		}
 	}
@@ -78,12 +79,20 @@ func (j *judge) couldServe(m *member, svc *service) bool {
 		return s.repairedAt.IsZero() && breaksHere && s.service == svc
 	})
 	isExcluded := j.hasFault(m, "drain", "maintenance")
-	return j.canWrite(m) && j.pathWorks(m) && !isBroken && !isExcluded && (!svc.strict || j.hasQuorum(m))
+	mayStart := !j.mustAssumeHeld(m)
+	if svc.strict {
+		mayStart = j.hasQuorum(m)
+	}
+	return j.canWrite(m) && j.pathWorks(m) && !isBroken && !isExcluded && mayStart
 }
 
-// isUnmanaged reports whether the operator has told SRR to leave a service alone: its server is in maintenance mode.
+// isUnmanaged reports whether the operator has stopped a service, or has put its server into maintenance mode.
 func (j *judge) isUnmanaged(svc *service) bool {
-	return slices.ContainsFunc(j.steps, func(s *step) bool {
-		return s.repairedAt.IsZero() && s.name == "maintenance" && slices.Contains(s.active, svc.name)
+	return j.isStopped(svc) || slices.ContainsFunc(j.steps, func(s *step) bool {
+		return s.repairedAt.IsZero() && s.name == "maintenance" && slices.Contains(s.active, svc.id)
 	})
+}
+
+func (j *judge) isStopped(svc *service) bool {
+	return slices.ContainsFunc(j.steps, func(s *step) bool { return s.repairedAt.IsZero() && s.name == "stop" && s.service == svc })
 }

@@ -3,6 +3,7 @@ package daemontest
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 // Rule is a promise that the judge checks in every schedule.
@@ -25,7 +26,8 @@ const (
 	// WrongHook: hooks ran twice for one state, or for a failover that has not happened, or the last state does not match
 	// the address.
 	WrongHook Rule = "wrong hook"
-	// WrongResponse: in an undisturbed cluster, a command misses an outage that it has caused, or the effect of the one before.
+	// WrongResponse: in an undisturbed cluster, a command misses an outage that it has caused, or the effect of the one
+	// before, or a command of a procedure keeps failing.
 	WrongResponse Rule = "wrong response"
 )
 
@@ -39,6 +41,8 @@ type Violation struct {
 	Strict bool
 	// RanTwice means that the service has had processes on several hosts within the bound.
 	RanTwice bool
+	// StartedAlone means that srrd on a server has reached no other member since its start.
+	StartedAlone bool
 	// Steps are all so far.
 	Steps []Step
 }
@@ -48,6 +52,8 @@ type Step struct {
 	Verb string
 	// Outstanding means that it has not been repaired. Recent means that, or that it has ended within twice the bound.
 	Outstanding, Recent bool
+	// Lasted is the time until its end, or until the violation.
+	Lasted time.Duration
 	// OnActive means that its node ran the service of the violation at that time, or runs it now. Without a service, any counts.
 	OnActive bool
 }

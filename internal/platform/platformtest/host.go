@@ -18,6 +18,7 @@ type Host struct {
 	gateway  netip.Addr // of the default route; invalid: there is none
 	session  *Link      // of its routing session; nil: it is down
 	blocked  map[uint16]bool
+	ignored  *Host               // see SetIgnored
 	behavior map[string]Behavior // by service
 	probing  time.Duration       // see SetProbeTime
 	disk     Fault
@@ -151,6 +152,12 @@ func (h *Host) SetSession(l *Link) {
 func (h *Host) SetBlocked(port uint16, blocked bool) {
 	defer h.world.lock()()
 	h.blocked[port] = blocked
+}
+
+// SetIgnored makes the firewall drop all packets from and to another host, which is a partial partition. Nil ends that.
+func (h *Host) SetIgnored(other *Host) {
+	defer h.world.lock()()
+	h.ignored = other
 }
 
 // requestRate counts the requests of one kind in the current second.

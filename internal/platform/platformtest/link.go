@@ -73,6 +73,12 @@ func (l *Link) AddAddress(address netip.Prefix) {
 	}
 }
 
+// RemoveAddress removes an address of the host's own.
+func (l *Link) RemoveAddress(a netip.Addr) {
+	defer l.host.world.lock()()
+	l.addresses = slices.DeleteFunc(l.addresses, func(p netip.Prefix) bool { return p.Addr() == a })
+}
+
 // Works reports whether frames pass the link.
 func (l *Link) Works() bool {
 	defer l.host.world.lock()()

@@ -173,7 +173,7 @@ func (a *programAgent) start(ctx context.Context, req *agent.Request) error {
 	if req.Leased(ctx) != nil {
 		return errNotLeased
 	}
-	p, err := a.spawn()
+	p, err := a.spawn(req.Env.Epoch != 0)
 	if errors.Is(err, errStartFails) {
 		return cmp.Or(a.process.sleep(ctx, a.process.host.startTime(a.service)), err)
 	}
@@ -191,7 +191,7 @@ func (a *programAgent) start(ctx context.Context, req *agent.Request) error {
 	}
 }
 
-func (a *programAgent) spawn() (*program, error) {
+func (a *programAgent) spawn(leased bool) (*program, error) {
 	defer a.process.lock()()
 	h := a.process.host
 	b := h.behavior[a.service]
@@ -202,7 +202,7 @@ func (a *programAgent) spawn() (*program, error) {
 		return nil, errStartFails
 	case h.program(a.service) == nil:
 		h.kernel.programs[a.service] = &program{readyAt: time.Now().Add(b.StartTime), ended: make(chan struct{})}
-		h.report(Event{Kind: Started, Service: a.service, Detail: a.definition})
+		h.report(Event{Kind: Started, Service: a.service, Detail: a.definition, Guarded: leased})
 	}
 	p := h.program(a.service)
 	h.enforce()

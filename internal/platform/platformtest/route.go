@@ -88,7 +88,7 @@ func (h *Host) send(from netip.Addr, to netip.AddrPort) *Host {
 		at = next.host
 	}
 	isFiltered := at != h && at.blocked[to.Port()]
-	if isFiltered {
+	if isFiltered || at.ignored == h || h.ignored == at {
 		return nil
 	}
 	return at

@@ -31,7 +31,7 @@ type Event struct {
 	Kind    EventKind
 	Service string     // of a program or hook
 	Addr    netip.Addr // of Announced and Withdrawn
-	// Guarded means that the enforcer has a lease for an announced address.
+	// Guarded means that the enforcer has a lease for an announced address, or that a program was started under one.
 	Guarded bool
 	// Detail is the definition of a started program, the state of a hook, or the cause of any other event.
 	Detail string

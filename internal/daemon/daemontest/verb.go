@@ -1,0 +1,29 @@
+package daemontest
+
+import "slices"
+
+// verb is a fault, a command or a procedure of a Schedule. Its step is "VERB NODE", or "VERB NODE SERVICE".
+type verb struct {
+	name string
+	// applies reports whether a cluster has what the verb needs; nil: any has.
+	applies func(Features) bool
+	// harms reports whether the verb may interrupt the services that its node runs; nil: it must interrupt nothing.
+	harms func(Features) bool
+	// ofService means that it concerns one service, wherever that runs.
+	ofService bool
+	// onWitness means that it can also be done to a witness host.
+	onWitness bool
+	// onAllServers means that it hits every server, whichever node the step names.
+	onAllServers bool
+	// needsCalm means that the step is skipped unless the cluster is undisturbed.
+	needsCalm bool
+	do        func(*step)
+	// repair undoes it, in the step "repair VERB"; nil: it leaves nothing behind.
+	repair func(*step)
+}
+
+func always(Features) bool { return true }
+
+func isShared(f Features) bool { return f.Shared }
+
+var verbs = slices.Concat(hostFaults, networkFaults, storageFaults, programFaults, commands, changes, procedures)

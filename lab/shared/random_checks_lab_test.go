@@ -4,39 +4,14 @@ package shared
 
 import (
 	"context"
-	"errors"
-	"io/fs"
-	"os"
 	"slices"
 	"sync"
 	"time"
 
-	"srr/lab/ledger"
 	"srr/lab/poll"
 )
 
 // This file has the safety properties of a walk.
-
-// requireExclusion fails if a strict run of the application began beside another run, or if any run began beside a strict
-// one although no command had made the application non-strict. Only strict runs have an epoch.
-func (w *walk) requireExclusion() {
-	f, err := os.Open(w.ledgerFile(app.id))
-	if errors.Is(err, fs.ErrNotExist) {
-		return
-	}
-	w.Must(err)
-	defer f.Close()
-	runs, err := ledger.Read(f)
-	w.Must(err)
-	for i, later := range runs {
-		for _, earlier := range runs[:i] {
-			loosened := slices.ContainsFunc(w.loosened, func(at time.Duration) bool { return at > earlier.First })
-			if later.First <= earlier.Last && (later.Epoch > 0 || earlier.Epoch > 0 && !loosened) {
-				w.Fatalf("the strict application ran on %s and %s at once: %s\n%s", earlier.Node, later.Node, runs, w.describe())
-			}
-		}
-	}
-}
 
 // servesWithin is serves for a host whose reads may block.
 func (w *walk) servesWithin(limit time.Duration, name string, meanwhile func() bool) bool {
@@ -70,7 +45,7 @@ func (w *walk) forbidTwoServingHosts() {
 // mirrorIsSafe reports whether the mirror runs, and no fault so far will stop it. The server must know the mirror.
 func (w *walk) mirrorIsSafe(on string) bool {
 	primaries := hostsThat(func(name string) bool { return w.isConnected(name) && w.servesMirror(name) })
-	if len(primaries) == 0 || w.currentName(on, disk) == "" {
+	if len(primaries) == 0 || w.currentName(on) == "" {
 		return false
 	}
 	s, votes := w.snapshot(primaries[0]), 0

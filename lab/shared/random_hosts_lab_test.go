@@ -55,13 +55,7 @@ func (w *walk) isLost(name string) bool {
 
 func (w *walk) isSpare(name string) bool { return !w.isMember(name) && !w.hosts[name].installed }
 
-// address returns one of the two addresses that each host has.
-func address(name string, second bool) string {
-	if second {
-		return "10.71.1.10" + name[1:]
-	}
-	return "10.71.1." + name[1:]
-}
+func address(name string) string { return "10.71.1." + name[1:] }
 
 // replicaPath is the same on all hosts, and leads to each one's own device.
 func (w *walk) replicaPath() string { return w.Lab.Path("cl", "replica") }
@@ -92,7 +86,6 @@ func (w *walk) powerOff(name string) {
 
 func (w *walk) powerOn(name string) {
 	w.Must(w.Lab.PowerOn(name))
-	w.Exec(name, "ip", "address", "add", address(name, true)+"/24", "dev", "eth0")
 	if w.hosts[name].installed {
 		w.startDaemon(name)
 	}

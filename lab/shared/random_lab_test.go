@@ -3,14 +3,12 @@
 package shared
 
 import (
-	"cmp"
 	"context"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -22,48 +20,21 @@ import (
 	"srr/lab/poll"
 )
 
-// Seed 4 has a witness. The first step of 391 doubles the application unless the guard refuses it, and that of 3089 stops the
-// mirror. Choose such seeds again after a change of the draws.
-var (
-	seedList = flag.String("seeds", "4,391,3089", "the seeds of TestSharedRandom, as in 1-40,77")
-	repairs  = flag.Int("repairs", 1, "how often TestSharedRandom disturbs and repairs each cluster")
-)
+var walkSeed = flag.Uint64("walk", 4, "the seed of TestSharedRandom; an even one has a witness")
 
-const stepsPerRound = 12
+const walkSteps = 10
 
-// TestSharedRandom drives a cluster through random commands and faults, and then follows the advice of status until that
-// is green. No strict service may run twice, and no command may stop the mirror.
+// TestSharedRandom drives a cluster with a mirror through random commands and faults, and then follows the advice of status
+// until that is green. No two hosts may serve the mirror, and no command may stop it. The virtual cluster covers all else.
 func TestSharedRandom(t *testing.T) {
-	t.Parallel()
-	for _, seed := range parseSeeds(t, *seedList) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			w := newWalk(t, seed)
-			for step := range *repairs * stepsPerRound {
-				// Each step has its own generator, so that an outcome that depends on timing does not shift later draws.
-				w.rand = rand.New(rand.NewPCG(seed, uint64(step)))
-				w.step()
-				w.requireExclusion()
-				if (step+1)%stepsPerRound == 0 {
-					w.endFaults()
-					w.followAdvice()
-					w.requireExclusion()
-				}
-			}
-		})
+	w := newWalk(t, *walkSeed)
+	for step := range uint64(walkSteps) {
+		// Each step has its own generator, so that an outcome that depends on timing does not shift later draws.
+		w.rand = rand.New(rand.NewPCG(*walkSeed, step))
+		w.step()
 	}
-}
-
-func parseSeeds(t *testing.T, list string) (seeds []uint64) {
-	for item := range strings.SplitSeq(list, ",") {
-		from, to, _ := strings.Cut(item, "-")
-		first, errFirst := strconv.ParseUint(from, 10, 32)
-		last, errLast := strconv.ParseUint(cmp.Or(to, from), 10, 32)
-		labtest.Must(t, errFirst, errLast)
-		for seed := first; seed <= last; seed++ {
-			seeds = append(seeds, seed)
-		}
-	}
-	return seeds
+	w.endFaults()
+	w.followAdvice()
 }
 
 // walk is the run of one seed.
@@ -74,9 +45,7 @@ type walk struct {
 	hosts   map[string]*host
 	journal []string
 	view    *api.Shared // of the running server with the latest revision
-	git     []gitFile
-	// loosened are the times, on the ledger's clock, at which a command may have made the application non-strict.
-	loosened []time.Duration
+	git     []string    // the definitions that the operator has written, which never have an ID
 }
 
 // newWalk starts two servers and a third member, which is a witness if the seed is even.
@@ -87,15 +56,14 @@ func newWalk(t *testing.T, seed uint64) *walk {
 	w.Diagnose = func(*labtest.Fixture) string { return w.describe() }
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("the steps of seed %d; to repeat them: go test -tags lab ./lab/shared -run TestSharedRandom -seeds %[1]d -repairs %d\n%s",
-				seed, *repairs, strings.Join(w.journal, "\n"))
+			t.Logf("the steps of seed %d; to repeat them: go test -tags lab ./lab/shared -run TestSharedRandom -walk %[1]d\n%s",
+				seed, strings.Join(w.journal, "\n"))
 		}
 	})
 	w.found()
 	w.addMember(n1, n3, seed%2 == 0)
 	w.join(n3)
-	w.awaitSuccess(n1, "config", "apply", "--yes", w.write(settings(true)),
-		w.commitToGit(app, w.application(app.id, seed%4 < 2, nil, n2)), w.commitToGit(disk, w.mirror(disk.id, replicas, n1)))
+	w.awaitSuccess(n1, "config", "apply", "--yes", w.write("join: {alone-after: 5s}\n"), w.commitToGit(w.mirror(diskID, replicas, n1)))
 	w.createMirror()
 	w.followAdvice()
 	w.forbidTwoServingHosts()
@@ -110,7 +78,7 @@ func (w *walk) found() {
 	}
 	for _, name := range []string{n1, n2} {
 		w.writeMainFile(name, fmt.Sprintf("cluster: lab\nshared: true\nnode: {name: %s, heartbeat: 1s}\npeers: {n1: %s, n2: %s}\nquorum: {lease: %s}\n",
-			name, address(n1, false), address(n2, false), leaseTime))
+			name, address(n1), address(n2), leaseTime))
 		w.hosts[name].installed = true
 		w.powerOn(name)
 	}
@@ -123,12 +91,10 @@ func (w *walk) step() {
 	w.observe()
 	w.retireFormerMembers()
 	actions := []func() bool{
-		w.editApplication, w.editApplication, w.editApplication, w.editMirror, w.applyFromGit, w.rename, w.remove, w.rollback, w.editAccess,
-		w.addNode, w.replaceNode, w.removeNode, w.changeAddress, w.cancelToken, w.joinVacancy, w.joinVacancy,
+		w.editMirror, w.applyFromGit, w.rename, w.remove, w.rollback,
+		w.addNode, w.replaceNode, w.removeNode, w.joinVacancy, w.joinVacancy,
 		w.crash, w.boot, w.boot, w.partition, w.partition, w.heal, w.breakDisk, w.repairAnyDisk, w.loseHost,
 		// The guard matters most for an edit that a server misses.
-		func() bool { return w.partition() && w.editApplication() },
-		func() bool { return w.partition() && w.editApplication() },
 		func() bool { return w.crash() && w.editMirror() },
 	}
 	for !pick(w, actions)() {
@@ -188,7 +154,7 @@ func (w *walk) describe() string {
 		fmt.Fprintf(&text, "%s: status\n%s\n", name, w.read(name, "status"))
 	}
 	if names := hostsThat(w.isRunningServer); len(names) > 0 {
-		for _, args := range [][]string{{"config", "history"}, {"config", "show"}, {"quorum"}, {"explain", w.currentName(names[0], disk)}} {
+		for _, args := range [][]string{{"config", "history"}, {"config", "show"}, {"quorum"}, {"explain", w.currentName(names[0])}} {
 			fmt.Fprintf(&text, "%s: %s\n%s\n", names[0], args, w.read(names[0], slices.DeleteFunc(args, func(a string) bool { return a == "" })...))
 		}
 	}

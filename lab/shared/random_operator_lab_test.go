@@ -34,7 +34,7 @@ var remedies = []remedy{
 	{`srrctl config edit (\w+)`, (*walk).widen},
 	{`permanently lost: (configure a second node, )?run srrctl mirror create (\w+) --overwrite`, (*walk).recreateMirror},
 	{`srrctl (mirror add \w+ n\d --overwrite)`, (*walk).verbatim},
-	{`srrctl (mirror (?:add|remove|discard) \w+ n\d|mirror create \w+(?:$|\n)|quorum (?:replace|set)(?: n\d)+|(?:clear|activate) (?:app|shop|disk|store))`, (*walk).verbatim},
+	{`srrctl (mirror (?:add|remove|discard) \w+ n\d|mirror create \w+(?:$|\n)|quorum (?:replace|set)(?: n\d)+|(?:clear|activate) (?:disk|store))`, (*walk).verbatim},
 	{`srrctl (quorum recover(?: n\d)*)`, (*walk).recoverQuorum},
 	{`srrctl mirror accept (\w+) (n\d)`, (*walk).acceptReplica},
 	{`is lost: srrctl config remove (\w+)`, (*walk).abandonMirror},
@@ -147,7 +147,7 @@ func (w *walk) obey(on string, args ...string) string {
 }
 
 func (w *walk) verbatim(on string, match []string) string {
-	args := strings.Fields(strings.Replace(match[1], "SERVICE", w.nameOrID(on, disk), 1))
+	args := strings.Fields(strings.Replace(match[1], "SERVICE", w.nameOrID(on), 1))
 	out := w.obey(on, args...)
 	if args[0] == "mirror" && strings.Contains(out, "--overwrite") && !slices.Contains(args, "--overwrite") {
 		return w.obey(on, append(args, "--overwrite")...)
@@ -187,13 +187,10 @@ func (w *walk) addSpare(on string, _ []string) string {
 	return ""
 }
 
-// widen lets a service run on all servers.
+// widen lets the mirror run on all servers.
 func (w *walk) widen(on string, match []string) string {
 	nodes := w.servers()
-	if match[1] == disk.id || match[1] == disk.alias {
-		return w.config(on, "apply", w.write(w.mirror(match[1], nodes, nodes[0])))
-	}
-	return w.config(on, "apply", w.write(w.application(w.nameOrID(on, app), w.isStrict(on), nil, nodes[0])))
+	return w.config(on, "apply", w.write(w.mirror(match[1], nodes, nodes[0])))
 }
 
 // recoverQuorum applies only if no majority of the voters is left.

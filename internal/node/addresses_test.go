@@ -74,7 +74,7 @@ func addresses(seed int64) (why, out string) {
 func (c *addressed) watch(h *host, name string, now []netip.Addr, r node.WantRoute) {
 	was := h.announced[name]
 	for _, a := range was {
-		if r.Announce && slices.Contains(r.Addresses, a) && !slices.Contains(now, a) && c.now > c.since[fmt.Sprint(h.name, name, a)]+2*floodDelay {
+		if r.Announce && slices.Contains(r.Addresses, a) && !slices.Contains(now, a) && c.now() > c.since[fmt.Sprint(h.name, name, a)]+2*floodDelay {
 			c.bad = append(c.bad, fmt.Sprintf("%s %s takes %s away from %s, which runs", c.clock(), h.name, a, name))
 		}
 	}
@@ -82,7 +82,7 @@ func (c *addressed) watch(h *host, name string, now []netip.Addr, r node.WantRou
 		if slices.Contains(was, a) {
 			continue
 		}
-		c.since[fmt.Sprint(h.name, name, a)] = c.now
+		c.since[fmt.Sprint(h.name, name, a)] = c.now()
 		for _, other := range c.names {
 			if o := c.hosts[other]; o != h && c.sees(h, o) && slices.Contains(o.announced[name], a) {
 				c.bad = append(c.bad, fmt.Sprintf("%s %s announces %s for %s while %s does", c.clock(), h.name, a, name, other))

@@ -16,7 +16,7 @@ func darkFor(w *world, commands string) (dark time.Duration) {
 	heldUntil := map[*host]time.Duration{}
 	w.routed = func(h *host, name string, now []netip.Addr, _ node.WantRoute) {
 		if name == "web" && len(now) < len(h.announced[name]) {
-			heldUntil[h] = w.now + hold
+			heldUntil[h] = w.now() + hold
 		}
 	}
 	for line := range strings.SplitSeq(commands, ";") {
@@ -29,7 +29,7 @@ func darkFor(w *world, commands string) (dark time.Duration) {
 			w.run(step)
 			served := false
 			for _, h := range w.hosts {
-				served = served || h.routes["web"].Announced && !h.unrouted && w.now >= heldUntil[h]
+				served = served || h.routes["web"].Announced && !h.unrouted && w.now() >= heldUntil[h]
 			}
 			if !served {
 				dark += step

@@ -2,7 +2,6 @@ package node_test
 
 import (
 	"cmp"
-	"container/heap"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,14 +16,13 @@ import (
 	"srr/internal/node"
 	"srr/internal/service"
 	"srr/internal/status/alarm"
+	"srr/sim/event"
 )
 
 // world runs several cores on one virtual clock. Flooding takes a millisecond,
 // the loss of a node is noticed after detect, primitives take as long as told.
 type world struct {
-	now    time.Duration
-	seq    int
-	queue  events
+	queue  event.Queue
 	hosts  map[string]*host
 	names  []string
 	part   map[string]int // partition of each host
@@ -34,7 +32,6 @@ type world struct {
 	parted map[string]bool                    // hosts whose second router is no neighbor any more
 	bad    []string                           // invariant violations
 	noise  bool                               // print also calls
-	same   int                                // events without any time passing
 	// fullHints: suggested commands have their arguments, as in srrd.
 	fullHints bool
 	// checked: checks run by themselves.
@@ -62,24 +59,6 @@ const (
 	floodDelay = time.Millisecond
 	detect     = 50 * time.Millisecond
 )
-
-type event struct {
-	at   time.Duration
-	seq  int
-	host *host // dropped if the host's life has ended since
-	life int
-	do   func()
-}
-
-type events []event
-
-func (e events) Len() int { return len(e) }
-func (e events) Less(i, j int) bool {
-	return cmp.Or(cmp.Compare(e[i].at, e[j].at), e[i].seq-e[j].seq) < 0
-}
-func (e events) Swap(i, j int) { e[i], e[j] = e[j], e[i] }
-func (e *events) Push(x any)   { *e = append(*e, x.(event)) }
-func (e *events) Pop() any     { o := *e; x := o[len(o)-1]; *e = o[:len(o)-1]; return x }
 
 // host is one machine: its daemon's core, and what is real on it.
 type host struct {
@@ -123,7 +102,7 @@ type host struct {
 const carrierOnly = 10
 
 func newWorld(out *strings.Builder) *world {
-	return &world{hosts: map[string]*host{}, part: map[string]int{}, out: out, detect: detect, specs: map[string]map[string]service.Spec{}, parted: map[string]bool{}, registry: map[string]string{}, now: time.Hour}
+	return &world{hosts: map[string]*host{}, part: map[string]int{}, out: out, detect: detect, specs: map[string]map[string]service.Spec{}, parted: map[string]bool{}, registry: map[string]string{}}
 }
 
 func (w *world) addHost(name string) *host {
@@ -144,40 +123,34 @@ func (w *world) addClone(name, of string) {
 	w.specs[name] = maps.Clone(w.specs[of])
 }
 
+// now is the boot clock of all hosts, which have been up for an hour at the start.
+func (w *world) now() time.Duration { return time.Hour + w.queue.Now() }
+
+// at schedules an event after d. It is dropped if the life of h, which may be nil, ends before.
 func (w *world) at(d time.Duration, h *host, do func()) {
-	w.seq++
-	e := event{at: w.now + d, seq: w.seq, do: do, host: h}
-	if h != nil {
-		e.life = h.life
+	if h == nil {
+		w.queue.After(d, do)
+		return
 	}
-	heap.Push(&w.queue, e)
+	life := h.life
+	w.queue.After(d, func() {
+		if h.life == life {
+			do()
+		}
+	})
 }
 
 // run lets d pass.
 func (w *world) run(d time.Duration) {
-	end := w.now + d
-	for len(w.queue) > 0 && w.queue[0].at <= end {
-		e := heap.Pop(&w.queue).(event)
-		if w.now == e.at {
-			w.same++
-			if w.same > 20000 {
-				panic("time stands still")
-			}
-		} else {
-			w.same = 0
-		}
-		w.now = e.at
-		if e.host == nil || e.host.life == e.life {
-			e.do()
-		}
+	if !w.queue.Run(w.queue.Now()+d, func() bool { return false }) {
+		panic("time stands still")
 	}
-	w.now = end
 }
 
 var wallStart = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func (w *world) time() node.Now {
-	return node.Now{Boot: w.now, Wall: wallStart.Add(w.now)}
+	return node.Now{Boot: w.now(), Wall: wallStart.Add(w.now())}
 }
 
 // boot switches a host on, as after a power-off.
@@ -292,7 +265,7 @@ func (h *host) killDaemon() {
 	if detached {
 		lifetime = time.Minute
 	}
-	end := h.w.now + lifetime
+	end := h.w.now() + lifetime
 	for name, r := range h.routes {
 		if h.expires[name] == 0 && r.Announced {
 			h.expires[name] = end
@@ -729,17 +702,17 @@ func (h *host) guard(name string) {
 
 func (h *host) schedule() {
 	d := h.core.Deadline()
-	if d == h.wake || d > h.w.now+1000*time.Hour {
+	if d == h.wake || d > h.w.now()+1000*time.Hour {
 		return
 	}
 	h.wake = d
-	h.w.at(max(d-h.w.now, 0), h, func() {
+	h.w.at(max(d-h.w.now(), 0), h, func() {
 		h.wake = 1 << 62
 		h.step(node.Tick{})
 	})
 }
 
-func (w *world) clock() string { return fmt.Sprintf("%8.3f", (w.now - time.Hour).Seconds()) }
+func (w *world) clock() string { return fmt.Sprintf("%8.3f", (w.now() - time.Hour).Seconds()) }
 
 func (h *host) print() {
 	for _, e := range h.core.TakeEvents() {

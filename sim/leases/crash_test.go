@@ -17,12 +17,12 @@ var crashes = []struct {
 	name string
 	do   func(w *world, h *host)
 }{
-	{"power fails", func(w *world, h *host) { h.powerOff(); w.at(w.now+time.Millisecond, h.powerOn) }},
-	{"power fails for long", func(w *world, h *host) { h.powerOff(); w.at(w.now+2*length, h.powerOn) }},
+	{"power fails", func(w *world, h *host) { h.powerOff(); w.at(w.now()+time.Millisecond, h.powerOn) }},
+	{"power fails for long", func(w *world, h *host) { h.powerOff(); w.at(w.now()+2*length, h.powerOn) }},
 	{"srrd is killed", func(w *world, h *host) {
 		if h.voter != nil {
 			h.kill()
-			w.at(w.now+10*time.Millisecond, func() {
+			w.at(w.now()+10*time.Millisecond, func() {
 				if h.on && h.voter == nil {
 					h.start()
 				}
@@ -98,7 +98,7 @@ func crash(script func(*world), step, host, kind int, log *strings.Builder) (ste
 	w.at(watched+7*length, w.settle)
 	script(w)
 	w.after = func() {
-		if w.now < watched || w.now > watched+watch {
+		if w.now() < watched || w.now() > watched+watch {
 			return
 		}
 		steps++

@@ -37,8 +37,8 @@ func (w *world) breakDevice() {
 	if u := w.primary(); u != nil && w.random.IntN(4) > 0 {
 		s = u.storage
 	}
-	s.broken = min(w.now+w.between(0, 2*length), w.mended)
-	w.logf("the device of %s fails all writes for %v", s.host.name, s.broken-w.now)
+	s.broken = min(w.now()+w.between(0, 2*length), w.mended)
+	w.logf("the device of %s fails all writes for %v", s.host.name, s.broken-w.now())
 }
 
 // restoreQuickly restores a standby's device without a reboot, to a snapshot that probably has the current generation.
@@ -53,7 +53,7 @@ func (w *world) restoreQuickly() {
 		return
 	}
 	head, marks, data := s.head, s.marks.Clone(), s.cache
-	w.at(w.now+w.between(length/8, length/4), func() {
+	w.at(w.now()+w.between(length/8, length/4), func() {
 		if w.primary() != u || u.program.stops || s.flights > 0 {
 			return
 		}
@@ -111,7 +111,7 @@ func (s *storage) snapshot() {
 			return
 		}
 		if !s.mayRestore(head.Generation) {
-			w.at(w.now+100*time.Millisecond, restore)
+			w.at(w.now()+100*time.Millisecond, restore)
 			return
 		}
 		dataOnly := head.Generation%2 == 0 && s.mayRestore(0)
@@ -124,9 +124,9 @@ func (s *storage) snapshot() {
 			w.logf("the device of %s is restored to generation %d", s.host.name, head.Generation)
 		}
 		s.head, s.marks, s.data, s.cache = head, marks, data, data
-		w.at(w.now+w.between(0, length), s.host.powerOn)
+		w.at(w.now()+w.between(0, length), s.host.powerOn)
 	}
-	w.at(w.now+w.between(0, w.mended/2), restore)
+	w.at(w.now()+w.between(0, w.mended/2), restore)
 }
 
 // mayRestore reports whether the mirror promises to survive a restore now: the voters know a later

@@ -120,7 +120,7 @@ func (w *world) abandonLeases(h *host) {
 		h.process(h.life, func() { h.fencer.manager.Set(h.clock(), wants) })
 	}
 	want(true)
-	w.at(w.now+w.between(0, length), func() { want(false) })
+	w.at(w.now()+w.between(0, length), func() { want(false) })
 }
 
 // isolateHolder cuts the holder of a unit off for long enough to be fenced.
@@ -134,7 +134,7 @@ func (w *world) isolateHolder() {
 func (w *world) isolateFor(h *host, d time.Duration) {
 	w.logf("%s is cut off for %v", h.name, d)
 	w.isolate(h, true, true)
-	w.at(w.now+d, func() { w.isolate(h, false, false) })
+	w.at(w.now()+d, func() { w.isolate(h, false, false) })
 }
 
 func (w *world) fenceManually(by, target *host) {
@@ -155,7 +155,7 @@ func (h *host) startFencer() {
 	}
 	h.fencer, h.client = &fencer{h, m, map[string]*lease.FenceOperation{}}, m
 	if h.disk.head.Set.Version > 0 {
-		w.fencing.restarted = w.now
+		w.fencing.restarted = w.now()
 	}
 	var devices []lease.FenceDevice
 	for _, i := range fenceable {
@@ -214,8 +214,8 @@ func (f *fencer) held(name string, s *lease.Status) {
 	next := grant{h, last.from, h.real(r.until)}
 	if !slices.Equal(u.runs[h.index].epochs, r.epochs) {
 		w.logf("%s runs %s with %v", h.name, name, r.epochs)
-		next.from = w.now
-		if last.host != h && w.now < last.to {
+		next.from = w.now()
+		if last.host != h && w.now() < last.to {
 			truth.shortened++
 			if truth.proven[last.host.index] < last.from {
 				w.fail("no-proof", "%s takes %s before the lease of %s has ended, without a proof", h.name, name, last.host.name)
@@ -225,7 +225,7 @@ func (f *fencer) held(name string, s *lease.Status) {
 	u.runs[h.index], truth.granted[name] = r, next
 	truth.renewed[h.index] = max(truth.renewed[h.index], h.real(r.until-truth.length))
 	for _, a := range truth.attempts {
-		if a.target == h && w.now < a.to && a.set == h.proposer.Set().Version {
+		if a.target == h && w.now() < a.to && a.set == h.proposer.Set().Version {
 			w.checkSilent(a)
 		}
 	}
@@ -249,7 +249,7 @@ func (w *world) checkAttempt(a attempt) {
 		w.fail("unverified-device", "%s uses the device of %s, which controls another host", a.by.name, a.target.name)
 	}
 	for _, o := range f.attempts {
-		if o.by == a.target && o.target == a.by && w.now < o.to {
+		if o.by == a.target && o.target == a.by && w.now() < o.to {
 			w.fail("mutual-fencing", "%s and %s fence each other", a.by.name, a.target.name)
 		}
 	}
@@ -266,7 +266,7 @@ func (f *fencer) runAgent(r lease.AgentRun) {
 	device, killed := w.fencing.devices[target.index], h.real(r.Deadline)
 	w.logf("%s runs %s for %s, behavior %d", h.name, r.Action, r.Node, device)
 	if r.Action == lease.ActionOff && f.manual[r.Node] == nil {
-		w.checkAttempt(attempt{h, target, w.now, killed, h.proposer.Set().Version})
+		w.checkAttempt(attempt{h, target, w.now(), killed, h.proposer.Set().Version})
 		if !w.calm && w.random.IntN(3) == 0 { // the partition turns around after the lockout
 			w.isolate(target, false, false)
 			w.isolateFor(h, length)
@@ -281,16 +281,16 @@ func (f *fencer) runAgent(r lease.AgentRun) {
 	case wrongHost:
 		target = w.hosts[2]
 	}
-	w.at(w.now+w.between(0, takes), func() {
-		if w.now >= killed || !h.on || h.boots != boots {
+	w.at(w.now()+w.between(0, takes), func() {
+		if w.now() >= killed || !h.on || h.boots != boots {
 			return
 		}
 		code := w.operateDevice(device, r.Action, target)
-		w.at(w.now+w.between(0, takes), func() {
+		w.at(w.now()+w.between(0, takes), func() {
 			h.process(life, func() {
 				f.manager.AgentExited(h.clock(), r.ID, code)
 				if !w.calm && r.Action == lease.ActionStatus && w.random.IntN(2) == 0 { // the proof reaches the voters late
-					h.frozen = w.now + w.between(length/2, 3*length/2)
+					h.frozen = w.now() + w.between(length/2, 3*length/2)
 				}
 			})
 		})
@@ -311,9 +311,9 @@ func (w *world) operateDevice(device behavior, action lease.AgentAction, target 
 		if !w.calm {
 			down = w.between(0, length)
 		}
-		w.at(w.now+down, target.powerOn)
+		w.at(w.now()+down, target.powerOn)
 	case !target.on:
-		w.fencing.proven[target.index] = w.now
+		w.fencing.proven[target.index] = w.now()
 		return lease.ExitOff
 	}
 	return lease.ExitSuccess

@@ -69,7 +69,7 @@ func TestFencedTakeover(t *testing.T) {
 			if device == works && (len(f.attempts) != 1 || f.shortened != 2) {
 				t.Errorf("%d attempts end %d leases, want 1 and 2", len(f.attempts), f.shortened)
 			}
-			w.queue = nil
+			w.ends = w.now()
 		})
 		w.at(cut+2*length-1, w.settle)
 		if v := w.play(); v != nil {

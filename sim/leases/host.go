@@ -69,7 +69,7 @@ func (d *disk) copy() disk {
 
 // clock is the boot-time clock.
 func (h *host) clock() time.Duration {
-	return (h.world.now - h.boot) / 1000 * (1000 + h.drift)
+	return (h.world.now() - h.boot) / 1000 * (1000 + h.drift)
 }
 
 // real is when the clock will show t, or a little later.
@@ -81,7 +81,7 @@ func (h *host) real(t time.Duration) time.Duration {
 func (h *host) process(life int, do func()) {
 	switch {
 	case !h.on || h.life != life || h.voter == nil:
-	case h.world.now < h.frozen:
+	case h.world.now() < h.frozen:
 		h.world.at(h.frozen, func() { h.process(life, do) })
 	default:
 		gateway := h.world.hosts[4]
@@ -111,8 +111,8 @@ func (h *host) flush() {
 	for _, req := range h.proposer.StorageRequests() {
 		h.accessWitness(req)
 	}
-	next := max(h.real(min(h.client.Deadline(), time.Hour)), w.now+100*time.Microsecond)
-	if h.wakeAt > w.now && h.wakeAt <= next {
+	next := max(h.real(min(h.client.Deadline(), time.Hour)), w.now()+100*time.Microsecond)
+	if h.wakeAt > w.now() && h.wakeAt <= next {
 		return
 	}
 	h.wakeAt = next
@@ -132,11 +132,11 @@ func (h *host) handleRequest(from *host, b []byte) {
 	h.voter.ObserveSet(h.proposer.Set())
 	h.voter.Durable(h.disk.head.Saves)
 	a, save := h.voter.Handle(h.clock(), from.name, &q)
-	asked := w.now
+	asked := w.now()
 	if w.witness != nil {
 		h.reportStuckWrite(&q, &a, &save)
 	}
-	h.disk.busy = max(h.disk.busy, w.now, h.diskStall)
+	h.disk.busy = max(h.disk.busy, w.now(), h.diskStall)
 	if save.Head != nil {
 		h.disk.busy += w.between(0, 3*time.Millisecond)
 		if !w.calm && w.random.IntN(40) == 0 {
@@ -151,7 +151,7 @@ func (h *host) handleRequest(from *host, b []byte) {
 	encoded := a.Encode(nil)
 	durable := h.disk.busy
 	if a.Saves <= h.disk.head.Saves {
-		durable = w.now
+		durable = w.now()
 	}
 	w.at(durable, func() {
 		if h.life != life || !h.on {
@@ -183,7 +183,7 @@ func (h *host) handleRequest(from *host, b []byte) {
 // reportStuckWrite adds the fault of a disk that has not completed a write for long, as votes.DurableVoter does.
 func (h *host) reportStuckWrite(q *lease.Request, a *lease.Response, save *lease.Save) {
 	const stuckAfter = 5 * time.Second
-	switch now := h.world.now; {
+	switch now := h.world.now(); {
 	case h.voter.Head().Saves == h.disk.head.Saves:
 		h.writing = 0
 	case h.writing == 0 || save.Head != nil && save.Head.Saves == h.disk.head.Saves+1:
@@ -269,7 +269,7 @@ func (h *host) powerOn() {
 		return
 	}
 	h.world.logf("%s on", h.name)
-	h.on, h.boot, h.asleep = true, h.world.now, 0
+	h.on, h.boot, h.asleep = true, h.world.now(), 0
 	h.boots++
 	h.start()
 }

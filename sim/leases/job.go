@@ -34,7 +34,7 @@ func (j *job) later(within time.Duration) {
 	if w.calm {
 		within /= 4
 	}
-	w.at(w.now+w.between(0, within), func() { j.host.process(j.host.life, j.act) })
+	w.at(w.now()+w.between(0, within), func() { j.host.process(j.host.life, j.act) })
 }
 
 func (j *job) start(w lease.ClaimSpec) {
@@ -42,7 +42,7 @@ func (j *job) start(w lease.ClaimSpec) {
 	if world := j.host.world; !world.calm {
 		w.Length += world.between(0, world.longest-length) // the configured length may have changed
 	}
-	j.began = j.host.world.now
+	j.began = j.host.world.now()
 	j.claims = []*lease.Claim{j.host.proposer.Claim(j.host.clock(), w)}
 }
 
@@ -87,9 +87,9 @@ func (j *job) setValue(now time.Duration) {
 	w := j.host.world
 	i := w.random.IntN(len(j.unit.services))
 	s := j.unit.services[i]
-	w.n++
-	data := fmt.Sprint(w.n)
-	j.keeps = append(j.keeps, j.unit.history.call(w.now, operation{kind: keep, service: i, epoch: j.record(s).Epoch, data: data}))
+	w.serial++
+	data := fmt.Sprint(w.serial)
+	j.keeps = append(j.keeps, j.unit.history.call(w.now(), operation{kind: keep, service: i, epoch: j.record(s).Epoch, data: data}))
 	for _, c := range j.claims {
 		c.SetValue(now, s, data)
 	}
@@ -150,13 +150,13 @@ func (j *job) afterStep() {
 		}
 		for i, s := range j.unit.services {
 			r := j.record(s)
-			j.unit.history.call(j.began, operation{kind: what, service: i, epoch: r.Epoch, data: r.Data}).back(w.now)
+			j.unit.history.call(j.began, operation{kind: what, service: i, epoch: r.Epoch, data: r.Data}).back(w.now())
 		}
 		j.later(length)
 	}
 	if j.recorded() {
 		for _, o := range j.keeps {
-			o.back(w.now)
+			o.back(w.now())
 		}
 		j.keeps = nil
 	}

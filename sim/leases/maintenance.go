@@ -35,7 +35,7 @@ func (w *world) planUpkeep() {
 	w.at(w.ends-4*length+time.Second, w.corrupt)
 }
 
-func (w *world) wall() time.Time { return time.Unix(1e9, 0).Add(w.now) }
+func (w *world) wall() time.Time { return time.Unix(1e9, 0).Add(w.now()) }
 
 // primary is the user that serves the current epoch; nil: none does.
 func (w *world) primary() *user {
@@ -53,7 +53,7 @@ func (w *world) edit(what string, change func(*mirror.Record)) {
 		w.logf("%s is to %s", u.storage.host.name, what)
 		u.step(u.primary, func(now time.Duration) { u.primary.Edit(now, change) })
 	} else if !w.calm {
-		w.at(w.now+length/4, func() { w.edit(what, change) })
+		w.at(w.now()+length/4, func() { w.edit(what, change) })
 	}
 }
 
@@ -76,7 +76,7 @@ func (w *world) corrupt() {
 	w.corrupted, victim.cache[b], victim.data[b] = true, wrong, wrong
 	w.reached.corruptions++
 	w.edit("verify the disk", func(r *mirror.Record) { _ = r.StartVerify(w.wall(), "") })
-	w.at(w.now+length, func() {
+	w.at(w.now()+length, func() {
 		if u.primary == nil {
 			return // checkReplicas reports that
 		}
@@ -89,7 +89,7 @@ func (w *world) corrupt() {
 			w.fail("verify", "block %d differs on one of %d replicas, and the result is %+v", b, len(r.Copies), v)
 		}
 	})
-	w.at(w.now+2*length, func() {
+	w.at(w.now()+2*length, func() {
 		if got := victim.cache[b].id; got != want {
 			w.fail("verify", "block %d of %s has %d after the repair, and had %d", b, victim.host.name, got, want)
 		}

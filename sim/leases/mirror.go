@@ -32,7 +32,7 @@ func (w *world) planMirror() {
 		w.at(w.between(length, w.mended-2*length), func() { // all hosts lose power, and return in any order
 			for _, h := range w.hosts {
 				h.powerOff()
-				w.at(w.now+w.between(0, 3*length), h.powerOn)
+				w.at(w.now()+w.between(0, 3*length), h.powerOn)
 			}
 		})
 	}
@@ -91,7 +91,7 @@ func (w *world) upgradeFormat() {
 		}
 	}
 	if !w.calm {
-		w.at(w.now+length/4, w.upgradeFormat)
+		w.at(w.now()+length/4, w.upgradeFormat)
 	}
 }
 
@@ -110,10 +110,10 @@ func (w *world) breakDisk() {
 			if h.on && s.gate == nil && s.flights == 0 { // the old process exits when its I/O has completed
 				s.begin()
 			} else if h.on && s.gate == nil {
-				w.at(w.now+10*time.Millisecond, back)
+				w.at(w.now()+10*time.Millisecond, back)
 			}
 		}
-		w.at(w.now+w.between(0, time.Second), back)
+		w.at(w.now()+w.between(0, time.Second), back)
 	default:
 		h.pause(w.between(0, 3*length))
 	}

@@ -21,13 +21,13 @@ type stalls struct {
 // pause stops a whole machine. Its clock may stop, too.
 func (h *host) pause(d time.Duration) {
 	w := h.world
-	if w.now < h.asleep {
+	if w.now() < h.asleep {
 		return
 	}
 	w.logf("%s: the machine stands still for %v", h.name, d)
-	h.asleep, h.frozen = w.now+d, w.now+d
+	h.asleep, h.frozen = w.now()+d, w.now()+d
 	if boot := h.boots; w.random.IntN(2) == 0 {
-		w.at(w.now+d, func() {
+		w.at(w.now()+d, func() {
 			if h.boots == boot {
 				h.boot += d
 			}
@@ -39,7 +39,7 @@ func (h *host) pause(d time.Duration) {
 func (h *host) stallReplica(d time.Duration) {
 	if s := h.replica; s != nil {
 		h.world.logf("%s: the replica's device stalls for %v", h.name, d)
-		s.stalled = max(s.stalled, h.world.now+d)
+		s.stalled = max(s.stalled, h.world.now()+d)
 	}
 }
 
@@ -93,7 +93,7 @@ func (w *world) stallSome(d time.Duration) {
 			h.stallReplica(d)
 		case 3:
 			begin := w.between(0, d)
-			w.at(w.now+begin, func() { h.pause(d - begin) })
+			w.at(w.now()+begin, func() { h.pause(d - begin) })
 		}
 	}
 }
@@ -110,7 +110,7 @@ func (w *world) stallAny(d time.Duration) {
 		}
 		if w.random.IntN(odds) == 0 {
 			w.logf("%s: the voter's disk stalls for %v", h.name, d)
-			h.disk.busy = max(h.disk.busy, w.now+d)
+			h.disk.busy = max(h.disk.busy, w.now()+d)
 		}
 		if o := w.hosts[(h.index+1)%3]; w.random.IntN(odds) == 0 {
 			w.stallLink(h, o, d)
@@ -122,7 +122,7 @@ func (w *world) stallAny(d time.Duration) {
 func (w *world) stallLink(a, b *host, d time.Duration) {
 	w.logf("the link of %s and %s stalls for %v", a.name, b.name, d)
 	a.cut[b.index], b.cut[a.index] = true, true
-	w.at(w.now+d, func() { a.cut[b.index], b.cut[a.index] = false, false })
+	w.at(w.now()+d, func() { a.cut[b.index], b.cut[a.index] = false, false })
 	for _, ends := range [][2]*host{{a, b}, {b, a}} {
 		if s := ends[0].replica; s != nil && w.random.IntN(2) == 0 {
 			s.at(w.between(0, d), func() { s.user.reset(ends[1].name) })

@@ -52,7 +52,7 @@ func (w *world) any() *host {
 // fault injects a fault, and repairs it some time later.
 func (w *world) fault() {
 	h, o := w.any(), w.any()
-	after := func(most time.Duration, mend func()) { w.at(min(w.now+w.between(0, most), w.mended), mend) }
+	after := func(most time.Duration, mend func()) { w.at(min(w.now()+w.between(0, most), w.mended), mend) }
 	switch w.random.IntN(10) {
 	case 0, 1:
 		h.powerOff()
@@ -72,7 +72,7 @@ func (w *world) fault() {
 			})
 		}
 	case 3:
-		h.frozen = w.now + w.between(0, 2*length)
+		h.frozen = w.now() + w.between(0, 2*length)
 		w.logf("%s: srrd stands still until %v", h.name, h.frozen)
 	case 4, 5:
 		out, in := w.random.IntN(3) > 0, w.random.IntN(3) > 0
@@ -87,7 +87,7 @@ func (w *world) fault() {
 		w.loss = w.random.IntN(40)
 		after(3*length, func() { w.loss = 0 })
 	case 9:
-		end := min(w.now+w.between(0, 2*length), w.mended)
+		end := min(w.now()+w.between(0, 2*length), w.mended)
 		for _, s := range []*host{h, o, w.any()} {
 			w.logf("%s: the disk stalls until %v", s.name, end)
 			s.diskStall = end
@@ -158,7 +158,7 @@ func (w *world) restoreBackup() {
 		w.logf("%s is put back", h.name)
 		h.behind = h.disk.head.Saves > h.old.head.Saves
 		h.disk = h.old.copy()
-		w.at(w.now+w.between(0, length), h.powerOn)
+		w.at(w.now()+w.between(0, length), h.powerOn)
 	}
 	for _, o := range w.hosts {
 		if o != h && o.on {
@@ -170,8 +170,8 @@ func (w *world) restoreBackup() {
 // operate models the operator at one host, who bootstraps the set, readmits voters that have lost their disks, and
 // occasionally changes the voters.
 func (w *world) operate(h *host) {
-	w.at(w.now+w.between(length/2, 3*length), func() { w.operate(h) })
-	if !h.on || h.voter == nil || w.now < h.frozen {
+	w.at(w.now()+w.between(length/2, 3*length), func() { w.operate(h) })
+	if !h.on || h.voter == nil || w.now() < h.frozen {
 		return
 	}
 	if _, changing := h.proposer.Changing(); changing {
@@ -189,7 +189,7 @@ func (w *world) operate(h *host) {
 		switch {
 		case lost >= 0:
 			members[lost].StorageID = lease.StorageID{}
-		case w.kind != changing || w.now > healed || w.random.IntN(3) > 0:
+		case w.kind != changing || w.now() > healed || w.random.IntN(3) > 0:
 			return
 		case w.witness != nil:
 			members = w.otherPair(members)

@@ -85,7 +85,7 @@ func (u *user) write(h *mirror.Primary) {
 	}
 	u.checkReads()
 	switch p := &u.program; {
-	case w.now > w.ends-4*length:
+	case w.now() > w.ends-4*length:
 		return // the replicas must converge now
 	case p.stops:
 		if len(p.open) == 0 {
@@ -101,8 +101,8 @@ func (u *user) write(h *mirror.Primary) {
 		p.stops = true
 	default:
 		if r := u.draw(); r != nil {
-			w.n++
-			u.issue(uint64(w.n), r)
+			w.serial++
+			u.issue(uint64(w.serial), r)
 		}
 	}
 	pause := w.between(0, 60*time.Millisecond)
@@ -126,7 +126,7 @@ func (u *user) draw() *request {
 	}
 	r := &request{from: w.random.IntN(size), durable: w.random.IntN(5) == 0, zero: w.random.IntN(6) == 0}
 	if w.seldom { // stay in one region for a while, so that the others become clean
-		r.from = (int(w.now/(15*time.Second))*3*perRegion + w.random.IntN(perRegion)) % size
+		r.from = (int(w.now()/(15*time.Second))*3*perRegion + w.random.IntN(perRegion)) % size
 	}
 	r.to = min(r.from+1+w.random.IntN(3), size)
 	if r.zero {
@@ -159,8 +159,8 @@ func (u *user) issue(id uint64, r *request) {
 	}
 	if w := u.storage.host.world; r.from < r.to && !u.storage.marked.Has(r.from/perRegion) && !w.calm && w.random.IntN(4) == 0 {
 		host := u.storage.host // a write that reaches only some replicas must be found by their dirty bits
-		w.at(w.now+w.between(0, 3*time.Millisecond), host.powerOff)
-		w.at(w.now+w.between(0, 2*length), host.powerOn)
+		w.at(w.now()+w.between(0, 3*time.Millisecond), host.powerOff)
+		w.at(w.now()+w.between(0, 2*length), host.powerOn)
 	}
 	u.step(h, func(now time.Duration) {
 		switch off, length := int64(r.from)*mirror.BlockSize, int64(r.to-r.from)*mirror.BlockSize; {

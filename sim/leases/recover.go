@@ -38,14 +38,14 @@ func (w *world) planRecovery() {
 		}
 		for range w.random.IntN(4) {
 			h := w.hosts[[]int{left, 3, 4}[w.random.IntN(3)]]
-			w.at(w.now+w.between(0, 4*length), h.powerOff)
-			w.at(w.now+w.between(4*length, 5*length), h.powerOn)
+			w.at(w.now()+w.between(0, 4*length), h.powerOff)
+			w.at(w.now()+w.between(4*length, 5*length), h.powerOn)
 		}
 		next := []int{left, 3, 4}
 		if w.random.IntN(2) == 0 { // a holder of a lease from the lost voters does not hear of the recovery
 			next = next[:1]
 			w.isolate(w.hosts[3], true, true)
-			w.at(w.now+6*length, func() { w.isolate(w.hosts[3], false, false) })
+			w.at(w.now()+6*length, func() { w.isolate(w.hosts[3], false, false) })
 		}
 		w.recover(next)
 	})
@@ -53,7 +53,7 @@ func (w *world) planRecovery() {
 	w.at(settled, func() { // an operator may have had to wait for an earlier change to give up
 		late := max(w.mended-healed, 0)
 		w.ends += late
-		w.at(w.now+late, w.settle)
+		w.at(w.now()+late, w.settle)
 	})
 	if w.random.IntN(2) == 0 { // add a mirrored disk, which must not be started from a stale replica
 		for i := range 3 {
@@ -65,7 +65,7 @@ func (w *world) planRecovery() {
 // heartbeat makes a host send heartbeats, as Manager does.
 func (w *world) heartbeat(h *host) {
 	h.process(h.life, func() { h.proposer.Heartbeat(h.clock()) })
-	w.at(w.now+length/5, func() { w.heartbeat(h) })
+	w.at(w.now()+length/5, func() { w.heartbeat(h) })
 }
 
 // recover models the operator after the disaster, who retries the recovery on one of the next voters until it succeeds,
@@ -74,7 +74,7 @@ func (w *world) recover(next []int) {
 	if works, _ := w.newest(); works.Lost != nil {
 		for _, h := range w.hosts {
 			if h.lost {
-				w.at(w.between(w.now, settled+2*length), func() {
+				w.at(w.between(w.now(), settled+2*length), func() {
 					h.lost = false
 					h.powerOn()
 				})
@@ -82,7 +82,7 @@ func (w *world) recover(next []int) {
 		}
 		return
 	}
-	w.at(w.now+w.between(0, length), func() { w.recover(next) })
+	w.at(w.now()+w.between(0, length), func() { w.recover(next) })
 	by := w.hosts[next[w.random.IntN(len(next))]]
 	by.process(by.life, func() {
 		if _, changing := by.proposer.Changing(); changing {
@@ -93,7 +93,7 @@ func (w *world) recover(next []int) {
 			members = append(members, w.hosts[i].member())
 		}
 		err := by.proposer.Recover(by.clock(), members, w.longest)
-		w.mended = max(w.mended, w.now)
+		w.mended = max(w.mended, w.now())
 		w.logf("%s: recover with %v: %v", by.name, names(members), err)
 	})
 }

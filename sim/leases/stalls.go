@@ -61,16 +61,16 @@ func (w *world) stall(h *host, end time.Duration) {
 		w.logf("%s stalls until %v", h.name, end)
 		h.frozen = max(h.frozen, end)
 	case 1:
-		if w.now >= h.frozen {
+		if w.now() >= h.frozen {
 			w.logf("%s stalls with its clock until %v", h.name, end)
 			h.frozen = end
-			h.boot += end - w.now
+			h.boot += end - w.now()
 		}
 	case 2:
 		w.logf("%s: the disk stalls until %v", h.name, end)
 		h.diskStall = max(h.diskStall, end)
 	case 3:
-		w.isolateFor(h, end-w.now)
+		w.isolateFor(h, end-w.now())
 	}
 }
 
@@ -82,10 +82,10 @@ func (w *world) stallAllDisks(d time.Duration) {
 		units[name] = true
 	}
 	for _, h := range w.hosts {
-		h.diskStall = w.now + d
-		w.at(w.now+w.tolerance, func() { h.fencer.manager.Yield(units) })
-		w.at(w.now+d, func() { h.fencer.manager.Yield(nil) })
-		w.at(w.now+d-time.Second, func() {
+		h.diskStall = w.now() + d
+		w.at(w.now()+w.tolerance, func() { h.fencer.manager.Yield(units) })
+		w.at(w.now()+d, func() { h.fencer.manager.Yield(nil) })
+		w.at(w.now()+d-time.Second, func() {
 			if v, _ := h.fencer.manager.Value(h.clock(), "one"); v.Epoch != 0 && v.Committed {
 				w.fail("not-durable", "%s has committed a value that no disk has", h.name)
 			}
@@ -99,7 +99,7 @@ func (w *world) setValues() {
 	for _, h := range w.hosts {
 		h.process(h.life, func() {
 			for _, service := range []string{"one", "pair-a"} {
-				h.fencer.manager.SetValue(h.clock(), service, fmt.Sprint(w.now))
+				h.fencer.manager.SetValue(h.clock(), service, fmt.Sprint(w.now()))
 			}
 		})
 	}

@@ -102,13 +102,13 @@ func (s *storage) at(d time.Duration, do func()) {
 	try = func() {
 		switch {
 		case s.life != life || !s.host.on:
-		case w.now < s.host.asleep:
+		case w.now() < s.host.asleep:
 			w.at(s.host.asleep+w.between(0, time.Millisecond), try)
 		default:
 			do()
 		}
 	}
-	w.at(w.now+d, try)
+	w.at(w.now()+d, try)
 }
 
 // work schedules an I/O operation, which completes even if the process exits.
@@ -124,7 +124,7 @@ func (s *storage) work(do func()) {
 		if !s.host.on || s.host.boots != boot {
 			return
 		}
-		if w.now < s.stalled {
+		if w.now() < s.stalled {
 			w.at(s.stalled+w.between(0, 2*time.Millisecond), complete)
 			return
 		}
@@ -138,7 +138,7 @@ func (s *storage) work(do func()) {
 			}
 		}
 	}
-	w.at(w.now+d, complete)
+	w.at(w.now()+d, complete)
 }
 
 // whenIdle calls f when no I/O is in flight.
@@ -239,7 +239,7 @@ func (s *storage) do(hello mirror.Hello, op mirror.Op, data []int, done func(err
 			s.marks.Add(marks)
 			s.work(func() {
 				var err error
-				if w := s.host.world; w.now < s.broken {
+				if w := s.host.world; w.now() < s.broken {
 					err, data = errors.New("write error"), data[:w.random.IntN(len(data)+1)]
 				}
 				s.writes++
@@ -299,7 +299,7 @@ func (l *line) carry(to *storage, last *time.Duration, deliver func()) {
 	if !w.calm && w.random.IntN(80) == 0 {
 		d = w.between(0, 3*time.Second)
 	}
-	*last = max(*last, w.now+d)
+	*last = max(*last, w.now()+d)
 	from, boot := l.from, l.to.host.boots
 	if to == l.from {
 		from, boot = l.to, l.from.host.boots
@@ -309,7 +309,7 @@ func (l *line) carry(to *storage, last *time.Duration, deliver func()) {
 		switch {
 		case to.host.boots != boot || !to.host.on:
 		case from.host.cut[to.host.index]: // TCP retransmits
-			w.at(w.now+50*time.Millisecond, arrive)
+			w.at(w.now()+50*time.Millisecond, arrive)
 		default:
 			to.at(0, deliver)
 		}

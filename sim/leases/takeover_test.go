@@ -21,13 +21,13 @@ func TestTakeover(t *testing.T) {
 			for _, h := range w.hosts {
 				if u.active(h) {
 					h.powerOff()
-					off = w.now
+					off = w.now()
 				}
 			}
 		})
 		w.after = func() {
 			if off > 0 && on == 0 && w.holder(u).epochs != nil {
-				on = w.now
+				on = w.now()
 			}
 		}
 		if v := w.play(); v != nil {

@@ -188,9 +188,9 @@ func (u *user) act() {
 		}
 	}
 	w := s.host.world
-	if next := max(s.host.real(min(h.Deadline(), time.Hour)), w.now+100*time.Microsecond); u.wakes <= w.now || next < u.wakes {
+	if next := max(s.host.real(min(h.Deadline(), time.Hour)), w.now()+100*time.Microsecond); u.wakes <= w.now() || next < u.wakes {
 		u.wakes = next
-		s.at(next-w.now, func() { u.step(h, func(now time.Duration) { h.Tick(now) }) })
+		s.at(next-w.now(), func() { u.step(h, func(now time.Duration) { h.Tick(now) }) })
 	}
 }
 
@@ -289,7 +289,7 @@ func (u *user) maintain(h *mirror.Primary) {
 	if !w.calm && w.random.IntN(40) == 0 {
 		u.reset(w.any().name)
 	}
-	if w.now >= w.mended || w.random.IntN(20) == 0 { // A back-off outlasts most schedules.
+	if w.now() >= w.mended || w.random.IntN(20) == 0 { // A back-off outlasts most schedules.
 		u.step(h, h.Readmit)
 	}
 	for _, node := range slices.Sorted(maps.Keys(u.lines)) { // the other end has booted, or its process was killed

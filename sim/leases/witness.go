@@ -75,22 +75,22 @@ func (h *host) accessWitness(req lease.StorageRequest) {
 	}
 	respond := func(resp lease.StorageResponse) {
 		resp.Number = req.Number
-		w.at(w.now+w.storageDelay(), func() {
+		w.at(w.now()+w.storageDelay(), func() {
 			h.process(life, func() { h.proposer.HandleStorage(h.clock(), &resp) })
 		})
 	}
-	w.at(max(w.now+w.storageDelay(), w.witness.hung[h.index]), func() {
+	w.at(max(w.now()+w.storageDelay(), w.witness.hung[h.index]), func() {
 		if fault := d.write(w, h, &req); fault != "" {
 			respond(lease.StorageResponse{Fault: fault})
 			return
 		}
-		w.at(w.now+w.storageDelay(), func() { respond(d.read(w, h, &req)) })
+		w.at(w.now()+w.storageDelay(), func() { respond(d.read(w, h, &req)) })
 	})
 }
 
 // write performs the first two steps of a request. Whatever it reports, a duplicate may land later, whole or torn.
 func (d *witnessDevice) write(w *world, h *host, req *lease.StorageRequest) (fault string) {
-	down := w.now < w.witness.down[h.index]
+	down := w.now() < w.witness.down[h.index]
 	if req.Create && !down && d.id == (lease.StorageID{}) {
 		d.id = w.newStorageID()
 	}
@@ -107,7 +107,7 @@ func (d *witnessDevice) write(w *world, h *host, req *lease.StorageRequest) (fau
 		if w.random.IntN(3) == 0 {
 			data = data[:len(data)/2]
 		}
-		w.at(min(w.now+w.between(0, w.between(0, 8*length)), w.mended), func() { d.blocks[req.WriteAt] = data })
+		w.at(min(w.now()+w.between(0, w.between(0, 8*length)), w.mended), func() { d.blocks[req.WriteAt] = data })
 	}
 	if !w.storageFault() {
 		d.blocks[req.WriteAt] = req.Write
@@ -115,14 +115,14 @@ func (d *witnessDevice) write(w *world, h *host, req *lease.StorageRequest) (fau
 	}
 	if w.random.IntN(3) == 0 {
 		d.shown[req.WriteAt] = req.Write
-		w.at(w.now+w.between(0, length), func() { delete(d.shown, req.WriteAt) })
+		w.at(w.now()+w.between(0, length), func() { delete(d.shown, req.WriteAt) })
 	}
 	return "I/O error"
 }
 
 func (d *witnessDevice) read(w *world, h *host, req *lease.StorageRequest) lease.StorageResponse {
 	switch {
-	case w.now < w.witness.down[h.index] || w.storageFault() && w.random.IntN(4) == 0:
+	case w.now() < w.witness.down[h.index] || w.storageFault() && w.random.IntN(4) == 0:
 		return lease.StorageResponse{Fault: "I/O error"}
 	case d.id == lease.StorageID{}:
 		return lease.StorageResponse{Fault: "not initialised"}
@@ -138,7 +138,7 @@ func (d *witnessDevice) read(w *world, h *host, req *lease.StorageRequest) lease
 
 // breakWitness makes the storage fail or hang for one or two hosts.
 func (w *world) breakWitness() {
-	until, state, what := min(w.now+w.between(0, 3*length), w.mended), &w.witness.down, "fails"
+	until, state, what := min(w.now()+w.between(0, 3*length), w.mended), &w.witness.down, "fails"
 	if w.random.IntN(2) == 0 {
 		state, what = &w.witness.hung, "hangs"
 	}
@@ -169,7 +169,7 @@ func (w *world) checkRace(h *host, q *lease.Request, a *lease.Response) {
 	case q.Kind == lease.Bid && a.Verdict == lease.Yes && w.witness.conceded[seat{voter: a.StorageID, set: q.Set}]:
 		w.fail("broken-promise", "%s bids in a race that it has conceded", h.name)
 	case q.Kind == lease.Choose && a.Verdict == lease.Yes && !w.calm && (w.kind == changing || w.kind == faulty) && w.random.IntN(8) == 0:
-		w.at(w.now, func() { w.isolateFor(h, min(2*length, w.mended-w.now)) }) // after its response, and before the Seal
+		w.at(w.now(), func() { w.isolateFor(h, min(2*length, w.mended-w.now())) }) // after its response, and before the Seal
 	case q.Kind == lease.Win && a.Verdict == lease.Moved && w.witness.winners[q.Set] == "":
 		w.logf("%s wins the race for set %d", h.name, q.Set)
 		w.witness.winners[q.Set] = h.name

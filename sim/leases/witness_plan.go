@@ -47,10 +47,10 @@ func newPairedWorld(seed uint64, log *strings.Builder) *world {
 // then restart in the middle of the race.
 func (w *world) provokeTie() {
 	a, b := w.hosts[0], w.hosts[1]
-	resume, end := min(w.now+length, w.mended), min(w.now+w.between(length, 4*length), w.mended)
+	resume, end := min(w.now()+length, w.mended), min(w.now()+w.between(length, 4*length), w.mended)
 	w.logf("the link is cut until %v, and the storage hangs until %v", end, resume)
 	a.cut[1], b.cut[0] = true, true
-	w.at(w.now+length/6, func() { w.witness.hung[0], w.witness.hung[1] = resume, resume })
+	w.at(w.now()+length/6, func() { w.witness.hung[0], w.witness.hung[1] = resume, resume })
 	w.at(end, func() { a.cut[1], b.cut[0] = false, false })
 	if h := w.hosts[w.random.IntN(2)]; w.random.IntN(2) == 0 {
 		w.at(min(resume+w.between(0, w.between(0, length/2)), w.mended), func() {
@@ -167,7 +167,7 @@ func (w *world) failForGood(fault int, u *unit, holder, standby *host) {
 	case standbyIsolated:
 		w.isolate(standby, true, true)
 	case standbySlow:
-		standby.slowSince = w.now
+		standby.slowSince = w.now()
 	case linkCut:
 		holder.cut[standby.index], standby.cut[holder.index] = true, true
 	case storageDown:
@@ -176,7 +176,7 @@ func (w *world) failForGood(fault int, u *unit, holder, standby *host) {
 		w.witness.hung = [5]time.Duration{forever, forever}
 	}
 	if fault <= holderIsolated {
-		w.at(w.now+length*12/10, func() {
+		w.at(w.now()+length*12/10, func() {
 			if !u.active(standby) {
 				w.fail("no-takeover", "%s has not taken over within 1.2 leases", standby.name)
 			}

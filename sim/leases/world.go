@@ -5,14 +5,15 @@
 package leases
 
 import (
-	"container/heap"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"net/netip"
 	"strings"
 	"time"
 
 	"srr/internal/lease"
+	"srr/sim/event"
 )
 
 // Times of a run. Faults end at healed; then the cluster must converge.
@@ -32,24 +33,9 @@ type Violation struct {
 
 func (v Violation) String() string { return fmt.Sprintf("%s at %v: %s", v.Property, v.At, v.Detail) }
 
-type event struct {
-	at time.Duration
-	n  int
-	do func()
-}
-
-type queue []event
-
-func (q queue) Len() int           { return len(q) }
-func (q queue) Less(i, j int) bool { return q[i].at < q[j].at || q[i].at == q[j].at && q[i].n < q[j].n }
-func (q queue) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
-func (q *queue) Push(x any)        { *q = append(*q, x.(event)) }
-func (q *queue) Pop() any          { o := *q; e := o[len(o)-1]; *q = o[:len(o)-1]; return e }
-
 type world struct {
-	now    time.Duration
-	n      int
-	queue  queue
+	queue  event.Queue
+	serial int // numbers events, values and requests
 	random *rand.Rand
 	hosts  []*host
 	kind   kind
@@ -151,15 +137,9 @@ func (w *world) play() *Violation {
 		h.powerOn()
 		w.heartbeat(h)
 	}
-	for len(w.queue) > 0 && w.now < w.ends && w.found == nil {
-		e := heap.Pop(&w.queue).(event)
-		w.now = e.at
-		e.do()
-		w.check()
-		w.steps++
-		if w.after != nil {
-			w.after()
-		}
+	// The first event at or after w.ends is the last one.
+	if !w.queue.Run(math.MaxInt64, w.finishStep) {
+		w.fail("progress", "time stands still")
 	}
 	switch {
 	case w.found != nil, w.kind == surviving:
@@ -173,23 +153,35 @@ func (w *world) play() *Violation {
 	return w.found
 }
 
+// finishStep checks the state after an event.
+func (w *world) finishStep() (isLast bool) {
+	w.check()
+	w.steps++
+	if w.after != nil {
+		w.after()
+	}
+	return w.now() >= w.ends || w.found != nil
+}
+
 func (w *world) logf(f string, args ...any) {
 	if w.log != nil {
-		fmt.Fprintf(w.log, "%9.4f ", w.now.Seconds())
+		fmt.Fprintf(w.log, "%9.4f ", w.now().Seconds())
 		fmt.Fprintf(w.log, f+"\n", args...)
 	}
 }
 
 func (w *world) fail(property, f string, args ...any) {
 	if w.found == nil {
-		w.found = &Violation{w.now, property, fmt.Sprintf(f, args...)}
+		w.found = &Violation{w.now(), property, fmt.Sprintf(f, args...)}
 		w.logf("VIOLATION of %v", w.found)
 	}
 }
 
+func (w *world) now() time.Duration { return w.queue.Now() }
+
 func (w *world) at(t time.Duration, do func()) {
-	w.n++
-	heap.Push(&w.queue, event{max(t, w.now), w.n, do})
+	w.serial++
+	w.queue.At(t, do)
 }
 
 func (w *world) between(a, b time.Duration) time.Duration {
@@ -220,8 +212,8 @@ func (w *world) send(from, to *host, deliver func()) {
 			d = w.between(0, 2*length) // long enough to arrive in a later phase
 		}
 		if from != to && from.slowSince > 0 {
-			d += w.now - from.slowSince
+			d += w.now() - from.slowSince
 		}
-		w.at(w.now+d, func() { to.process(to.life, deliver) })
+		w.at(w.now()+d, func() { to.process(to.life, deliver) })
 	}
 }

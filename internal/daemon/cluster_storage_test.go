@@ -139,21 +139,22 @@ func TestWipedStorageWitness(t *testing.T) {
 	})
 }
 
-// startWitnessHost adds the witness pi to quorum.voters, and runs it.
-func (c *cluster) startWitnessHost() {
+// startWitnessHost starts a witness at 192.0.2.N, and makes it the one in quorum.voters.
+func (c *cluster) startWitnessHost(name string, number byte) *member {
 	n1, n2 := c.members[0], c.members[1]
-	pi := c.newHost("pi", 9)
-	c.witnesses = map[string]netip.AddrPort{"pi": pi.vote}
+	w := c.newHost(name, number)
+	c.witnesses = map[string]netip.AddrPort{name: w.vote}
 	text := fmt.Sprintf(`cluster: main
-node: {name: pi}
+node: {name: %[7]s}
 paths: {run: %[1]s/run, state: %[1]s/state, pki: %[2]s}
-quorum: {lease: %[3]s, voters: {n1: '%[4]s', n2: '%[5]s', pi: '%[6]s'}}
-`, pi.Dir, c.pki.Node("pi", 0), c.lease, n1.vote, n2.vote, pi.vote)
-	if err := os.WriteFile(pi.ConfigPath(), []byte(text), 0o600); err != nil {
+quorum: {lease: %[3]s, voters: {n1: '%[4]s', n2: '%[5]s', %[7]s: '%[6]s'}}
+`, w.Dir, c.pki.Node(name, 0), c.lease, n1.vote, n2.vote, w.vote, name)
+	if err := os.WriteFile(w.ConfigPath(), []byte(text), 0o600); err != nil {
 		c.t.Fatal(err)
 	}
-	pi.startAsConfigured()
-	c.t.Cleanup(pi.halt)
+	w.startAsConfigured()
+	c.t.Cleanup(w.halt)
+	return w
 }
 
 // TestExchangeStorageWitness: a witness host replaces the storage, and the storage replaces it again, while a strict
@@ -168,7 +169,7 @@ func TestExchangeStorageWitness(t *testing.T) {
 		allow := c.forbidInterruption(holder)
 
 		c.device = ""
-		c.startWitnessHost()
+		c.startWitnessHost("pi", 9)
 		n1.reloadFile()
 		n2.reloadFile()
 		n1.changeVoters(api.VoterChange{Old: "lun", New: "pi"}, "n1, n2, pi")

@@ -33,7 +33,6 @@ const (
 	witness = "pi"
 	first   = "n1"
 	second  = "n2"
-	spare   = "cl" // it has a certificate, so that it can take the place of the witness
 )
 
 // timers detect a dead neighbor after a second. That is less than any lease, and unlike with BFD, load on the machine
@@ -65,7 +64,7 @@ func Start(ctx context.Context, l *lab.Lab, o Options) (*Bed, error) {
 	if err := os.MkdirAll(b.dir, 0o755); err != nil {
 		return nil, fmt.Errorf("start strict service: %w", err)
 	}
-	pki, err := cluster.Certify(l, first, second, witness, spare)
+	pki, err := cluster.Certify(l, first, second, witness)
 	if err != nil {
 		return nil, err
 	}

@@ -89,7 +89,7 @@ func (b *bmc) section() string {
 }
 
 func (b *bmc) start(f *fixture) {
-	_, err := f.Lab.Start(spare, "bmc", "ipmi_sim", "-n", "-c", b.path("lan.conf"), "-f", b.path("commands"), "-s", b.dir)
+	_, err := f.Lab.Start("cl", "bmc", "ipmi_sim", "-n", "-c", b.path("lan.conf"), "-f", b.path("commands"), "-s", b.dir)
 	f.Must(err)
 	done := make(chan struct{})
 	f.Cleanup(func() { <-done })

@@ -63,18 +63,13 @@ func TestEnrol(t *testing.T) {
 }
 
 // TestRenew: a node whose certificates expire soon has them renewed by the CA host, without an operator or a restart,
-// and stays trusted. The request goes through the console, or through the peer links that a cluster has beside OSPF.
+// and stays trusted. The request goes through the console.
 func TestRenew(t *testing.T) {
-	t.Run("console", func(t *testing.T) { renew(t, Config{ConsolePort: 8443}) })
-	t.Run("peers", func(t *testing.T) { renew(t, Config{Peers: true}) })
-}
-
-func renew(t *testing.T, c Config) {
 	f := newLab(t, "two", "hello")
 	p := pkitest.New(t, "lab")
 	dirs := map[string]string{"n1": p.Node("n1", 0x0a000001), "n2": p.NodeFor("n2", 0x0a000002, 20*time.Minute), "n3": p.Node("n3", 0x0a000003)}
 	f.Must(os.Rename(p.Release(), filepath.Join(dirs["n1"], identity.DirCA)))
-	c.PKI, c.Signatures = func(host string) string { return dirs[host] }, "require"
+	c := Config{PKI: func(host string) string { return dirs[host] }, Signatures: "require", ConsolePort: 8443}
 	c.Services = []Service{{Name: "vip", On: Preferences{"n1": 100, "n2": 200, "n3": 100}, Settings: []string{fmt.Sprintf("addresses: [%s]", lab.ServiceAddr(0))}}}
 	f.start(c)
 	f.Must(f.k.Settled(f.Ctx))

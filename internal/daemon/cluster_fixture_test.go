@@ -19,7 +19,6 @@ import (
 	"srr/internal/daemon/daemontest"
 	"srr/internal/pki/pkitest"
 	"srr/internal/platform/platformtest"
-	"srr/internal/transport/porttest"
 	"srr/lab/statuscheck"
 )
 
@@ -44,7 +43,6 @@ type cluster struct {
 	witnesses map[string]netip.AddrPort // the witness hosts in quorum.voters
 	lease     time.Duration
 	shared    bool // the members have opted in
-	ospf      bool // the medium is an ospfd that does not run, at a real port on loopback
 
 	mu         sync.Mutex
 	installed  map[*platformtest.Host]*member // the member that each host has started last
@@ -221,18 +219,14 @@ func (m *member) writeConfig() {
 	if voters != nil {
 		quorum = "quorum: {lease: " + m.cluster.lease.String() + ", voters: {" + strings.Join(voters, ", ") + "}}"
 	}
-	medium := "}\nrouting: {mode: connected}"
-	if m.cluster.ospf {
-		const format = ", router-id: %s}\nmedium: {api-filter: none, ospf-api: %q}\nrouting: {frr: {vty: %s/frr}}"
-		medium = fmt.Sprintf(format, m.peer.Addr(), porttest.Reserve(m.cluster.t), m.Dir)
-	}
 	text := fmt.Sprintf(`cluster: main
-node: {name: %[1]s%[7]s
+node: {name: %[1]s}
+routing: {mode: connected}
 peers: {%[2]s}
 %[3]s
 paths: {run: %[4]s/run, state: %[4]s/state, pki: %[5]s}
 services:
-%[6]s`, m.name, strings.Join(peers, ", "), quorum, m.Dir, m.pki, m.services, medium)
+%[6]s`, m.name, strings.Join(peers, ", "), quorum, m.Dir, m.pki, m.services)
 	if m.cluster.shared {
 		text = "shared: true\n" + text
 	}

@@ -120,7 +120,6 @@ func TestClusterRevokesHolder(t *testing.T) {
 func TestPortsInUse(t *testing.T) {
 	daemontest.Run(t, func(t *testing.T) {
 		c := newCluster(t, 3, webService)
-		c.ospf = true
 		m := c.members[0]
 		var others []net.Listener
 		for _, at := range []netip.AddrPort{m.vote, m.peer} {

@@ -90,10 +90,10 @@ unit:
 unit-short:
 	$(UNIT_TEST) -short ./...
 
-# The packages for which -short makes a difference, with all seeds.
+# The packages for which -short makes a difference, with all seeds. `make sim` plays those of package daemon.
 SEEDED_FILES = $(shell grep -rlE 'seedtest\.Count|testing\.Short' --include='*_test.go' .)
 unit-seeded:
-	$(UNIT_TEST) $(sort $(dir $(SEEDED_FILES)))
+	$(UNIT_TEST) $(filter-out ./internal/daemon/,$(sort $(dir $(SEEDED_FILES))))
 
 # These packages and their slow tests run in one goroutine, so the race detector adds nothing to `make unit`.
 SEQUENTIAL := node|mirror|lease|sharedconfig/history|medium/ospf/opaque|medium/peers/protocol|status
@@ -196,7 +196,8 @@ JOBS ?= $(shell nproc)
 sim: FROM ?= 0
 sim: lab-build
 	build/srrd sim --from $(FROM) --seeds $$(($(SEEDS) - $(FROM))) --jobs $(JOBS)
-	GOMAXPROCS=$(JOBS) $(GO) test ./internal/medium/peers/protocol -run 'TestSchedules|TestHealthyHolder' -seeds $(SEEDS) -timeout 0
+	GOMAXPROCS=$(JOBS) $(GO) test ./internal/medium/peers/protocol -run TestSchedules -seeds $(SEEDS) -timeout 0
+	GOMAXPROCS=$(JOBS) $(GO) test ./internal/daemon -run 'TestHealthyHolder|TestLossOfOneNetwork' -seeds $$(($(SEEDS) / 160)) -timeout 0
 	GOMAXPROCS=$(JOBS) $(GO) test ./sim/leases -seeds $(SEEDS) -stride 7 -timeout 0
 
 # The whole daemon under seeded faults and commands: two seconds of CPU time for each. The first seed is today's, so

@@ -82,3 +82,11 @@ func TestRetainedAddress(t *testing.T) {
 		}
 	}
 }
+
+// The carrier of a LAN says nothing of a host route whose routing session is not known to be up.
+func TestCarrierKeepsNoHostRoute(t *testing.T) {
+	w, out := play("hosts n1 n2; service web address-only; boot n1; run 10s; boot n2; run 10s; carrier-only n1; run 1s")
+	if w.hosts["n1"].routes["web"].Announced {
+		t.Errorf("n1 announces web, want it withdrawn:\n%s", out)
+	}
+}

@@ -5,45 +5,20 @@ import (
 	"time"
 )
 
-// TestRemovedHolder: the service stays on a removed node while that runs, and fails over as usual.
-func TestRemovedHolder(t *testing.T) {
-	w, all := settledRouters(t, 3)
-	w.list(all[1].host, all[0].host, false)
-	w.list(all[2].host, all[0].host, false)
-	if !always(w, all, 2*revokedFor, onlyOn(all, 0)) {
-		t.Fatal("the service has moved or runs twice")
+// TestRemovedPeerIsFollowedWhileItRuns: it may still have services.
+func TestRemovedPeerIsFollowedWhileItRuns(t *testing.T) {
+	w := newWorld(t, 1, 2)
+	a, b := w.hosts[0], w.hosts[1]
+	w.list(a, b, false)
+	w.run(2 * revokedFor)
+	if !a.core.Follows(b.id) {
+		t.Error("Follows() = false while the peer runs, want true")
 	}
-	all[0].powerOff()
-	runBalancers(w, all, 2*time.Second)
-	if all[1].route.Announced == all[2].route.Announced {
-		t.Errorf("no single holder: %s", all[1].waits(w))
-	}
-	runBalancers(w, all, revokedFor)
-	if all[1].core.Follows(all[0].id) {
-		t.Error("the removed node is still followed")
-	}
-}
-
-// TestRemovedSilentHolder: a hold that never expires outlasts the removal, until the node is revoked.
-func TestRemovedSilentHolder(t *testing.T) {
-	w, all := settledRouters(t, 2)
-	for _, b := range all {
-		b.spec.DeadAfter = 0
-		b.powerOff()
-	}
-	for _, b := range all {
-		b.boot(w)
-	}
-	runBalancers(w, all, 10*time.Second)
-	all[0].core = nil
-	w.list(all[1].host, all[0].host, false)
-	if !always(w, all[1:], 2*revokedFor, onlyOn(all, 0)) {
-		t.Fatal("the service runs twice")
-	}
-	all[1].core.Revoked(w.now, all[0].id)
-	runBalancers(w, all[1:], revokedFor+2*time.Second)
-	if !all[1].route.Announced || all[1].core.Follows(all[0].id) {
-		t.Errorf("no takeover: %s", all[1].waits(w))
+	b.on = false
+	b.core = nil
+	w.run(revokedFor + 2*time.Second)
+	if a.core.Follows(b.id) {
+		t.Error("Follows() = true after the peer has lost power, want false")
 	}
 }
 
@@ -87,19 +62,5 @@ func TestListChangeKeepsStreams(t *testing.T) {
 	w.run(time.Second)
 	if !w.knows(a, c) || a.following[b.id] != stream || len(a.losses[b.id]) > 0 {
 		t.Errorf("records %v, lost %v", a.records, a.losses)
-	}
-}
-
-// TestReplacementOfRevoked: a new host with the address of a revoked one, and none of its state, is accepted.
-func TestReplacementOfRevoked(t *testing.T) {
-	w, all := settledRouters(t, 2)
-	w.rejected, w.revoked = all[0].id, true
-	runBalancers(w, all, revokedFor+2*time.Second)
-	all[0].powerOff()
-	w.rejected, w.revoked = 0, false
-	all[0].boot(w)
-	runBalancers(w, all, 15*time.Second)
-	if p := all[1].node.Others().Node(all[0].id); p == nil || p.Record == nil || !all[1].node.Others().Up(all[0].id) || all[0].route.Announced == all[1].route.Announced {
-		t.Errorf("%+v; routes %+v, %+v", p, all[0].route, all[1].route)
 	}
 }

@@ -14,8 +14,7 @@ import (
 
 const (
 	interval = 50 * time.Millisecond
-	theRoute = routerid.ID(200) // the gateway, in the first network
-	networks = 3
+	theRoute = routerid.ID(200) // the gateway
 )
 
 // world is hosts with a core each, on a network whose paths fail one by one and in one direction. It does what package
@@ -25,11 +24,7 @@ type world struct {
 	random    *rand.Rand
 	now       time.Duration
 	hosts     []*host
-	loss      int         // per cent of the heartbeats
-	carrier   bool        // all hosts have addresses of services on a LAN, with carrier
-	links     int         // on how many networks the hosts are peers, beginning with the first
-	rejected  routerid.ID // TLS fails between this host and all others
-	revoked   bool        // and they know that its certificate was revoked
+	loss      int // per cent of the heartbeats
 	tolerance time.Duration
 	later     map[time.Duration][]func()
 }
@@ -43,13 +38,9 @@ type host struct {
 	paused    bool                 // with frozen: neither does the kernel
 	unlisted  map[routerid.ID]bool // the hosts that are missing from its list of peers
 	blocked   map[routerid.ID]bool // the hosts that its packets do not reach
-	ports     [networks]port
-	paths     map[routerid.ID]int // the network of the last stream from a peer
 	following map[routerid.ID]*subscription
 	wanted    []medium.Record
 	version   medium.Version
-
-	told func(medium.Event) // receives its medium's events instead of the following fields; may be nil
 
 	// The state that its medium has reported.
 	up      bool
@@ -61,11 +52,7 @@ type host struct {
 	alone   bool                            // it has lost the last peer, and was not cut off
 }
 
-// port is the state of a host's switch port in one network.
-type port struct{ dead, unplugged bool }
-
 type subscription struct {
-	network int // of a direct stream; -1: it is not connected yet
 	author  *Core
 	via     routerid.ID
 	sent    *Snapshot
@@ -78,7 +65,7 @@ func newWorld(t *testing.T, seed uint64, hosts int) *world {
 }
 
 func newTolerantWorld(t *testing.T, seed uint64, hosts int, tolerance time.Duration) *world {
-	w := &world{t: t, links: 1, tolerance: tolerance, random: rand.New(rand.NewPCG(seed, 20)), now: time.Hour, later: map[time.Duration][]func(){}}
+	w := &world{t: t, tolerance: tolerance, random: rand.New(rand.NewPCG(seed, 20)), now: time.Hour, later: map[time.Duration][]func(){}}
 	for i := range hosts {
 		w.hosts = append(w.hosts, &host{id: routerid.ID(11 + i), on: true, blocked: map[routerid.ID]bool{}, unlisted: map[routerid.ID]bool{}})
 	}
@@ -113,7 +100,6 @@ func (w *world) start(h *host) {
 	o := Options{Cluster: "main", Self: h.id, Others: w.others(h), Heartbeat: interval, Tolerance: w.tolerance}
 	*h = host{
 		id: h.id, on: true, core: New(o), due: true, blocked: h.blocked, unlisted: h.unlisted, version: h.version,
-		ports: h.ports, paths: map[routerid.ID]int{},
 		following: map[routerid.ID]*subscription{}, records: map[medium.Key]medium.Version{}, losses: map[routerid.ID][]time.Duration{},
 		silent: map[routerid.ID][]time.Duration{},
 	}
@@ -141,22 +127,7 @@ func (w *world) passes(from, to *host) bool {
 }
 
 func (w *world) bothWays(a, b *host) bool {
-	return w.passes(a, b) && w.passes(b, a) && w.path(a, b) >= 0
-}
-
-func share(a, b *host, network int) bool { return !a.ports[network].dead && !b.ports[network].dead }
-
-// path returns the network on which a connection succeeds, preferably the last one; -1: there is none.
-func (w *world) path(from, to *host) int {
-	if last := from.paths[to.id]; share(from, to, last) {
-		return last
-	}
-	for network := range w.links {
-		if share(from, to, network) {
-			return network
-		}
-	}
-	return -1
+	return w.passes(a, b) && w.passes(b, a)
 }
 
 // soon hands a core an input after up to most milliseconds, if it still runs then.
@@ -195,25 +166,9 @@ func (w *world) run(length time.Duration) {
 // carry moves a stream on.
 func (w *world) carry(h, author *host, s *subscription) {
 	way := w.bothWays(h, author) && !author.frozen
-	if way && s.network < 0 {
-		s.network = w.path(h, author)
-		h.paths[author.id] = s.network
-	}
-	way = way && share(h, author, s.network)
 	if s.via != 0 {
 		via := w.host(s.via)
 		way = via.core != nil && !via.frozen && !author.frozen && w.bothWays(h, via) && w.bothWays(via, author)
-	}
-	if way && author.core != nil && (h.id == w.rejected || author.id == w.rejected) {
-		delete(h.following, author.id)
-		h.core.HandleStreamEnd(w.now, author.id, true)
-		if w.revoked && author.id == w.rejected {
-			h.core.Revoked(w.now, author.id)
-		} else {
-			h.core.Untrusted(w.now, author.id)
-		}
-		h.due = true
-		return
 	}
 	if way && (s.author == nil || author.core != s.author) || w.now-s.last > Patience {
 		delete(h.following, author.id)
@@ -223,7 +178,7 @@ func (w *world) carry(h, author *host, s *subscription) {
 	}
 	if s.sent != nil && s.via == 0 && author.core == s.author && !author.frozen && w.now >= s.beatDue {
 		s.beatDue = w.now + interval
-		if w.passes(author, h) && share(h, author, s.network) && w.random.IntN(100) >= w.loss {
+		if w.passes(author, h) && w.random.IntN(100) >= w.loss {
 			w.soon(h, 4, func(c *Core) {
 				if h.following[author.id] == s {
 					c.HandleHeartbeat(w.now, author.id)
@@ -267,36 +222,26 @@ func (w *world) do(h *host, a Action) {
 	switch a.Do {
 	case Probe:
 		if other := w.host(a.Peer); w.bothWays(h, other) {
-			listens, network := other.core != nil, w.path(h, other)
-			w.soon(h, 2, func(c *Core) {
-				if listens && network != h.paths[a.Peer] {
-					h.paths[a.Peer] = network
-					c.HandleDetour(w.now, a.Peer)
-				}
-				c.HandleProbeResult(w.now, a.Peer, listens)
-			})
+			listens := other.core != nil
+			w.soon(h, 2, func(c *Core) { c.HandleProbeResult(w.now, a.Peer, listens) })
 		}
 	case Subscribe:
 		if h.following[a.Peer] != nil {
 			w.t.Fatalf("%s subscribes to %s twice", h.id, a.Peer)
 		}
-		h.following[a.Peer] = &subscription{network: -1, author: w.host(a.Peer).core, via: a.Via, last: w.now}
+		h.following[a.Peer] = &subscription{author: w.host(a.Peer).core, via: a.Via, last: w.now}
 	case Disconnect:
 		delete(h.following, a.Peer)
 	case ProbeGateway:
-		if !h.blocked[theRoute] && !h.ports[0].dead {
+		if !h.blocked[theRoute] {
 			w.soon(h, 2, func(c *Core) { c.GatewayAnswered(theRoute) })
 		}
 	case CheckLAN:
-		w.soon(h, 2, func(c *Core) { c.LANAnswered(w.carrier) })
+		w.soon(h, 2, func(c *Core) { c.LANAnswered(false) })
 	}
 }
 
 func (w *world) hear(h *host, e medium.Event) {
-	if h.told != nil {
-		h.told(e)
-		return
-	}
 	switch e := e.(type) {
 	case medium.Up:
 		h.up, h.version = true, medium.Version{Incarnation: max(h.version.Incarnation, e.OwnHighest) + 1}

@@ -197,7 +197,7 @@ sim: FROM ?= 0
 sim: lab-build
 	build/srrd sim --from $(FROM) --seeds $$(($(SEEDS) - $(FROM))) --jobs $(JOBS)
 	GOMAXPROCS=$(JOBS) $(GO) test ./internal/medium/peers/protocol -run TestSchedules -seeds $(SEEDS) -timeout 0
-	GOMAXPROCS=$(JOBS) $(GO) test ./internal/daemon -run 'TestHealthyHolder|TestLossOfOneNetwork' -seeds $$(($(SEEDS) / 160)) -timeout 0
+	GOMAXPROCS=$(JOBS) $(GO) test ./internal/daemon -run 'TestHealthyHolder|TestLossOfOneNetwork' -seeds $$(($(SEEDS) / 70 + 1)) -timeout 0
 	GOMAXPROCS=$(JOBS) $(GO) test ./sim/leases -seeds $(SEEDS) -stride 7 -timeout 0
 
 # The whole daemon under seeded faults and commands: two seconds of CPU time for each. The first seed is today's, so

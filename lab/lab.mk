@@ -41,11 +41,11 @@ versus-keepalived: lab-build lab-keepalived
 lab-keepalived:
 	@$(LAB_SUDO) lab/agents/install.sh $(MAKE) --no-print-directory deps PACKAGES="frr iproute2 nftables procps haproxy keepalived"
 
-# How long a strict service is without a holder, 20 times each, and the
+# How long a strict service is without a holder, 20 times each; faults at random; and the
 # demonstration with a planted bug, which it must see: twenty minutes.
 TIMES ?= 20
 lab-strict: lab-build
-	$(GO) test -tags lab -count 1 -timeout 90m -v -exec "$(LAB_SUDO) env PATH=$$PATH" -run 'TestPowerOff|TestMove|TestPlantedBug' ./lab/strict -times $(TIMES)
+	$(GO) test -tags lab -count 1 -timeout 90m -v -exec "$(LAB_SUDO) env PATH=$$PATH" -run 'TestPowerOff|TestMove|TestStorm|TestPlantedBug' ./lab/strict -times $(TIMES) $(if $(SEED),-seed $(SEED))
 
 # Containers with the real Podman, and with Docker where dockerd is installed: under three minutes.
 lab-containers: lab-build

@@ -55,9 +55,7 @@ func TestTakeoverBesideARejectedNode(t *testing.T) {
 		web := programOn(0)
 		s := startServers(t, 3, web)
 		starts := s.countStarts(web)
-		s.changeCA(s.servers[1])
-		// Known fault: without the reboot n2 may lose n1 before n3, claim the service, and start it when n1 fails.
-		s.reboot(s.servers[1])
+		s.distrust(s.servers[1])
 		s.play(10 * time.Second)
 		s.servers[0].Host.PowerOff()
 		s.expect(web, 2*time.Second, "[] [n3]")

@@ -43,6 +43,8 @@ func (n *Node) lastResort(u *unit) {
 	reason := service.LastResort
 	if u.Anycast {
 		reason = service.BelowMinimum
+	} else if u.othersStranded {
+		reason = service.OthersUnreached
 	}
 	for _, i := range u.members {
 		if i.state == service.FailedReleased && u.essential(i) {
@@ -75,6 +77,9 @@ func (n *Node) noteOthersStranded(u *unit) {
 		return
 	}
 	u.othersStranded = stranded
+	if stranded {
+		u.lastTry = 0 // the delay begins now
+	}
 	for _, i := range u.members {
 		if i.failure.heldOff {
 			i.changed = true

@@ -119,7 +119,7 @@ func (n *Node) startDone(i *instance, r service.Result) {
 	case service.OK:
 		i.startTook = n.now.Boot - i.starting.calledAt
 		n.set(i, service.EvStarted, service.PrimitiveOK, r.Text)
-		if i.unit.runs() {
+		if i.unit.runs() && !i.unit.othersStranded { // each relief of a stranded holder stops that one, so it keeps backing off
 			i.unit.tries = 0
 		}
 	case service.Declined:

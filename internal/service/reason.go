@@ -72,6 +72,7 @@ const (
 	SilenceOver        Reason = "a node that watched it all the time says that it does not run any more"
 	FailureExpired     Reason = "the failure timed out"
 	LastResort         Reason = "it failed on every node; where it failed first, it is tried again"
+	OthersUnreached    Reason = "clients reach no other candidate, so it is tried again"
 	SlowEverywhere     Reason = "its check fails on the other nodes too, so this node is a standby again"
 	BelowMinimum       Reason = "too few other nodes serve it, so it is tried again"
 	StrayFound         Reason = "it ran although srrd had not started it"

@@ -403,7 +403,7 @@ func (c *converger) slowStandby(v *sharedconfig.View, others []sharedconfig.Stat
 		server := slices.Contains(v.Trust.Servers(), s.Name)
 		isCurrent := s.Head == v.Head().ID
 		isApplying := isCurrent && (s.Seen != s.Head || slices.Contains(s.Outdated, name))
-		isReceiving := !isCurrent && s.Rejected == "" // or its last status predates the revision
+		isReceiving := !isCurrent && v.Entry(s.Head) != nil && s.Rejected == "" && s.Unwritable == "" // or its last status predates the revision
 		isSlow := isApplying || isReceiving
 		if server && s.Reachable && s.Fault == "" && isSlow && now < c.waitingSince[name]+standbyWait {
 			return s.Name

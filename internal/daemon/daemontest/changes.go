@@ -97,7 +97,9 @@ const addedService = "added"
 func addService(s *step) {
 	definition := fmt.Sprintf("  %s: {exec: %s}\n", addedService, programs[0])
 	s.site.write(s.node.ConfigPath(), s.site.mainFile(s.node)+definition)
-	if _, code := s.node.Srrctl("reload-config"); code != 0 {
+	s.srrctl("reload-config")
+	if s.refused {
+		s.site.write(s.node.ConfigPath(), s.site.mainFile(s.node))
 		return
 	}
 	output, code := s.node.Srrctl("activate", addedService)
@@ -106,7 +108,15 @@ func addService(s *step) {
 	}
 }
 
+// removeAddedService keeps the definition for as long as the service runs.
 func removeAddedService(s *step) {
+	const inactiveAfter = 8 * time.Second
+	s.node.Srrctl("deactivate", addedService)
+	time.Sleep(inactiveAfter)
+	s.unrepaired = !s.node.Running() || s.node.Host.Runs(addedService)
+	if s.unrepaired {
+		return
+	}
 	s.site.write(s.node.ConfigPath(), s.site.mainFile(s.node))
 	s.srrctl("reload-config")
 }

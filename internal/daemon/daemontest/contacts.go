@@ -12,6 +12,8 @@ const (
 	acquaintance = 8 * time.Second
 	// detachFor is the default time for which services outlive a detached srrd.
 	detachFor = time.Minute
+	// aloneAfter is the default of join.alone-after.
+	aloneAfter = time.Minute
 )
 
 type contactKey struct {
@@ -61,7 +63,8 @@ func (c *contact) note(reached, running bool) {
 // hasStartedAlone reports whether srrd has had no time to ask another member since its start.
 func (j *judge) hasStartedAlone(m *member) bool {
 	wasAsked := func(other *member) bool { return j.contact(m, other).heard > acquaintance }
-	return m.Running() && !slices.ContainsFunc(j.site.members(), wasAsked)
+	isWaiting := time.Since(m.latest().began) < aloneAfter+acquaintance
+	return m.Running() && isWaiting && !slices.ContainsFunc(j.site.members(), wasAsked)
 }
 
 // mustAssumeHeld reports whether a server reaches the host of another one, and has not seen srrd exit there. That srrd may have

@@ -26,13 +26,13 @@ var hostFaults = []*verb{
 		time.Sleep(bootTime)
 		powerOn(s)
 	}},
-	{name: "kill", onWitness: true, do: kill},
+	{name: "kill", inMaintenance: true, onWitness: true, do: kill},
 	{name: "kill-under-load", do: func(s *step) {
 		s.node.Host.SetProbeTime(slowProbe + s.site.Tolerance)
 		kill(s)
 		s.node.Host.SetProbeTime(0)
 	}},
-	{name: "upgrade", do: func(s *step) {
+	{name: "upgrade", inMaintenance: true, do: func(s *step) {
 		s.site.must(s.node.Daemon().Detach(s.site.T.Context()))
 		s.site.must(s.node.Wait())
 		time.Sleep(supervisorDelay)
@@ -102,16 +102,17 @@ var storageFaults = []*verb{
 }
 
 var programFaults = []*verb{
-	{name: "die", ofService: true, do: crash},
+	{name: "die", harms: always, ofService: true, do: crash},
 	{
 		name:      "dependency-dies",
+		harms:     always,
 		applies:   func(f Features) bool { return f.Groups },
 		ofService: true,
 		do:        func(s *step) { s.node.Host.Crash(s.service.dependency()) },
 	},
-	{name: "hang", ofService: true, do: func(s *step) { s.node.Host.Hang(s.service.nameOn(s.node.Host)) }},
-	{name: "slow", ofService: true, do: setBehavior(slowBehavior), repair: setBehavior(usualBehavior)},
-	{name: "break", ofService: true, repair: setBehavior(usualBehavior), do: func(s *step) {
+	{name: "hang", harms: always, ofService: true, do: func(s *step) { s.node.Host.Hang(s.service.nameOn(s.node.Host)) }},
+	{name: "slow", harms: never, ofService: true, do: setBehavior(slowBehavior), repair: setBehavior(usualBehavior)},
+	{name: "break", harms: always, ofService: true, repair: setBehavior(usualBehavior), do: func(s *step) {
 		s.service.setBehavior(s.node.Host, platformtest.Behavior{Broken: true})
 		crash(s)
 	}},

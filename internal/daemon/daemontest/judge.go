@@ -30,6 +30,7 @@ type judge struct {
 	mu         sync.Mutex
 	violation  *Violation
 	steps      []*step
+	advice     string // as in Violation
 	steppedAt  time.Time
 	stepsApart int // see notePair
 	apartAt    time.Time
@@ -53,8 +54,8 @@ type observed struct {
 	allowed int
 	// outdated means that its definition has changed since its last start, which takes one interruption at any time.
 	outdated bool
-	// failedBack means that it has been interrupted for the preferred server since the last step.
-	failedBack bool
+	// yielded means that it has left for the preferred server, or left a drained one, since the last step.
+	yielded bool
 	// leaseAtRisk is when a server that ran it has last lacked a quorum.
 	leaseAtRisk time.Time
 }
@@ -141,6 +142,9 @@ func (j *judge) servesAll() bool {
 func (j *judge) beginStep(s *step) {
 	defer j.lock()()
 	j.noteStep()
+	if !s.ofService && s.name != "reload" {
+		j.stepsApart++
+	}
 	s.beganAt = time.Now()
 	j.steps = append(j.steps, s)
 	for name, o := range j.services {
@@ -150,9 +154,22 @@ func (j *judge) beginStep(s *step) {
 		}
 		mayStartThere := o.servedBy == nil || o.allowed > 0
 		isHarmed := s.harms != nil && s.harms(j.site.Features) && (runsThere || mayStartThere || s.onAllServers)
-		if isHarmed || s.service == o.service {
-			o.allowed++
+		isConcerned := isHarmed
+		if s.ofService {
+			isConcerned = s.service == o.service && (isHarmed || s.harms == nil)
 		}
+		if isConcerned {
+			o.allowed++
+			s.concerned = append(s.concerned, o)
+		}
+	}
+}
+
+// revoke takes the allowance of a refused command back.
+func (j *judge) revoke(s *step) {
+	defer j.lock()()
+	for _, o := range s.concerned {
+		o.allowed = max(o.allowed-1, 0)
 	}
 }
 
@@ -172,6 +189,7 @@ func (j *judge) isUndisturbed() bool {
 func (j *judge) beginRepair() {
 	defer j.lock()()
 	j.noteStep()
+	j.stepsApart++
 	for _, s := range j.steps {
 		if s.name == "move" && s.repairedAt.IsZero() {
 			j.services[s.service.id].allowed++
@@ -181,9 +199,8 @@ func (j *judge) beginRepair() {
 
 func (j *judge) noteStep() {
 	j.steppedAt = time.Now()
-	j.stepsApart++
 	for _, o := range j.services {
-		o.failedBack = false
+		o.yielded = false
 	}
 }
 
@@ -269,14 +286,15 @@ func (j *judge) interrupt(o *observed, cause string) {
 	leaseEnds := time.Since(o.leaseAtRisk) < j.site.Bound()
 	isDrained := j.hasFault(o.servedBy, "drain")
 	preferred := j.site.servers[0]
-	failsBack := j.site.Preferred && o.servedBy != preferred && preferred.Running() && !o.failedBack
+	failsBack := j.site.Preferred && o.servedBy != preferred && preferred.Running()
+	mayYield := (failsBack || isDrained) && !o.yielded
 	o.servedBy = nil
 	switch {
 	case o.allowed > 0:
 		o.allowed--
-	case leaseEnds, isDrained, o.outdated, j.isStopped(o.service):
-	case failsBack:
-		o.failedBack = true
+	case leaseEnds, o.outdated, j.isStopped(o.service):
+	case mayYield:
+		o.yielded = true
 	default:
 		j.violate(Interrupted, o.id, cause+", want no interruption that no step calls for")
 	}
@@ -350,7 +368,7 @@ func (j *judge) violate(rule Rule, service, text string) {
 	if j.violation != nil {
 		return
 	}
-	v := &Violation{Rule: rule, Service: service, Text: text, Features: j.site.Features}
+	v := &Violation{Rule: rule, Service: service, Text: text, Features: j.site.Features, Advice: j.advice}
 	v.StartedAlone = slices.ContainsFunc(j.site.servers, j.hasStartedAlone)
 	o := j.services[service]
 	if o != nil {
@@ -361,12 +379,15 @@ func (j *judge) violate(rule Rule, service, text string) {
 		outstanding := s.repairedAt.IsZero()
 		runsNow := o != nil && o.runsOn(s.node.Host)
 		ranAny := service == "" && len(s.active) > 0
+		wasActive := ranAny || slices.Contains(s.active, service)
 		v.Steps = append(v.Steps, Step{
 			Verb:        s.name,
 			Outstanding: outstanding,
 			Recent:      outstanding || time.Since(s.repairedAt) < 2*j.site.Bound(),
 			Lasted:      cmp.Or(s.repairedAt, time.Now()).Sub(s.beganAt),
-			OnActive:    ranAny || slices.Contains(s.active, service) || runsNow,
+			OnActive:    wasActive || runsNow,
+			WasActive:   wasActive,
+			OfService:   o != nil && s.service == o.service,
 		})
 	}
 	if j.isKnown != nil && j.isKnown(v) {

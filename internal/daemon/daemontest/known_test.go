@@ -2,6 +2,7 @@ package daemontest_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,11 +22,11 @@ func isRecent(s Step) bool     { return s.Recent }
 func hasJustEnded(s Step) bool { return s.Recent && !s.Outstanding }
 func hitsActive(s Step) bool   { return s.Outstanding && s.OnActive }
 
-func isOutstanding(s Step) bool { return s.Outstanding }
-
 // hasRebootedUnnoticed reports whether an active server was back before its peers had missed it.
 func hasRebootedUnnoticed(v *Violation) bool {
-	isBrief := func(s Step) bool { return s.OnActive && !s.Outstanding && s.Lasted <= v.Features.Tolerance+time.Second }
+	isBrief := func(s Step) bool {
+		return s.WasActive && !s.Outstanding && s.Lasted <= v.Features.Tolerance+time.Second
+	}
 	return v.Has(isBrief, "reboot", "power-off")
 }
 
@@ -59,7 +60,7 @@ var knownFaults = []knownFault{
 		name:  "a server without its uplink wins the race on the storage witness",
 		rules: []Rule{Unserved},
 		cause: func(v *Violation) bool {
-			return v.Features.Voters == StorageWitness && v.Strict && v.Has(hitsActive, "link-down", "dead-port")
+			return v.Features.Voters == StorageWitness && v.Features.ManagementGateway && v.Strict && v.Has(hitsActive, "link-down", "dead-port")
 		},
 		shown: Schedule{
 			Features: Features{Voters: StorageWitness, ManagementGateway: true},
@@ -70,7 +71,7 @@ var knownFaults = []knownFault{
 		name:  "a server without its uplink and its peers keeps a lease over the second link",
 		rules: []Rule{Unserved},
 		cause: func(v *Violation) bool {
-			lacksPeers := v.Has(isOutstanding, "block-peers", "partial-partition")
+			lacksPeers := v.Has(func(s Step) bool { return s.Outstanding }, "block-peers", "partial-partition")
 			return v.Strict && v.Features.Redundant && lacksPeers && v.Has(hitsActive, "link-down", "dead-port")
 		},
 		shown: Schedule{
@@ -96,7 +97,8 @@ var knownFaults = []knownFault{
 		name:  "a change of exclusion stops the service while a standby is in maintenance mode",
 		rules: outage,
 		cause: func(v *Violation) bool {
-			return v.Has(isOutstanding, "maintenance") && v.Has(isRecent, "edit-exclusion")
+			began := slices.IndexFunc(v.Steps, func(s Step) bool { return s.Verb == "maintenance" && s.Outstanding })
+			return began >= 0 && slices.ContainsFunc(v.Steps[began:], func(s Step) bool { return s.Verb == "edit-exclusion" && s.OfService })
 		},
 		shown: Schedule{
 			Features: Features{Voters: ThreeServers, Shared: true},
@@ -120,7 +122,9 @@ var knownFaults = []knownFault{
 	{
 		name:  "a reboot within the tolerance leaves the services of that server unknown",
 		rules: []Rule{AdviceFails, Interrupted},
-		cause: hasRebootedUnnoticed,
+		cause: func(v *Violation) bool {
+			return hasRebootedUnnoticed(v) && strings.Contains(v.Advice+v.Text, "confirm-stopped")
+		},
 		shown: Schedule{Features: Features{Voters: ThreeServers, Preferred: true, Tolerance: 5 * time.Second}, Steps: []string{"reboot @db", "wait 60s"}},
 	},
 }

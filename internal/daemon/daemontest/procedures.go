@@ -40,11 +40,12 @@ func (s *step) part(words ...string) (repair func()) {
 }
 
 // insist repeats a command until it succeeds, which it must if the cluster was undisturbed.
-func (s *step) insist(m *member, args ...string) {
+func (s *step) insist(m *member, args ...string) (succeeded bool) {
 	output, code := s.site.retry(func() (string, int) { return m.Srrctl(args...) })
 	if s.undisturbed && code != 0 {
 		s.judge.report(WrongResponse, "", fmt.Sprintf("%s on %s exits with %d, want 0: %s", strings.Join(args, " "), m.name, code, output))
 	}
+	return code == 0
 }
 
 // shutDown stops srrd and then the host. The result boots it again.
@@ -73,9 +74,11 @@ func patch(s *step) {
 
 // rollingUpgrade follows docs/upgrading.md. It ends at a server that does not become green.
 func rollingUpgrade(s *step) {
+	isDegraded := func(m *member) bool { _, code := m.status(); return code != 0 }
+	s.undisturbed = s.undisturbed && !slices.ContainsFunc(s.site.servers, isDegraded) // a failure may await srrctl clear
 	for _, m := range s.site.servers {
 		s.part("upgrade", m.name)
-		if _, code := s.site.retry(m.status); code != 0 {
+		if !s.insist(m, "status", "--exit-code") {
 			return
 		}
 	}

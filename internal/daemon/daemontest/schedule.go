@@ -15,7 +15,8 @@ import (
 //	wait DURATION
 //
 // NODE is a name, "@SERVICE" for a server that runs the service, or "!SERVICE" for one that does not. A step is skipped
-// if its node does not run srrd, is in maintenance mode, or has a hung disk. What is outstanding at the end is repaired.
+// if its node does not run srrd or has a hung disk, and most steps if it is in maintenance mode.
+// What is outstanding at the end is repaired.
 type Schedule struct {
 	Features Features
 	Steps    []string
@@ -43,6 +44,8 @@ type step struct {
 
 	// active lists the services that the node ran at that time.
 	active []string
+	// concerned lists those of which it allows an interruption.
+	concerned []*observed
 	// undisturbed means that all services were served, and that all earlier steps had ended for the bound.
 	undisturbed bool
 	refused     bool
@@ -147,9 +150,10 @@ func (p *player) inject(words []string) *step {
 	}
 	s := &step{verb: p.verbs[at], site: p.site, player: p, judge: p.judge, node: p.resolve(words[1])}
 	s.undisturbed = p.judge.isUndisturbed()
-	isAvailable := s.node != nil && s.node.Running() && !p.judge.has(s.node, "maintenance", "disk-hang")
+	isAvailable := s.node != nil && s.node.Running() && !p.judge.has(s.node, "disk-hang")
+	isSpared := !s.inMaintenance && p.judge.has(s.node, "maintenance")
 	lacksCalm := s.needsCalm && !s.undisturbed
-	if !isAvailable || lacksCalm || p.judge.verdict() != nil {
+	if !isAvailable || isSpared || lacksCalm || p.judge.verdict() != nil {
 		p.logf("skipped: %s", strings.Join(words, " "))
 		return nil
 	}
@@ -159,6 +163,9 @@ func (p *player) inject(words []string) *step {
 	p.logf("%s %s %s", s.name, s.node.name, strings.Join(words[2:], " "))
 	p.judge.beginStep(s)
 	s.do(s)
+	if s.refused {
+		p.judge.revoke(s)
+	}
 	if s.repair == nil || s.refused {
 		p.judge.endStep(s)
 	} else {

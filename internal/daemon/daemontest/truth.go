@@ -76,7 +76,10 @@ func (j *judge) notePair() {
 func (j *judge) couldServe(m *member, svc *service) bool {
 	isBroken := slices.ContainsFunc(j.steps, func(s *step) bool {
 		breaksHere := s.name == "bad-edit" || s.name == "break" && s.node == m
-		return s.repairedAt.IsZero() && breaksHere && s.service == svc
+		// No node sees the repair of a program, and the backoff is about as long as the fault has lasted.
+		awaitsRetry := s.name == "break" && time.Since(s.repairedAt) < s.repairedAt.Sub(s.beganAt)
+		isInEffect := s.repairedAt.IsZero() || awaitsRetry
+		return isInEffect && breaksHere && s.service == svc
 	})
 	isExcluded := j.hasFault(m, "drain", "maintenance")
 	mayStart := !j.mustAssumeHeld(m)

@@ -9,8 +9,10 @@ type verb struct {
 	applies func(Features) bool
 	// harms reports whether the verb may interrupt the services that its node runs; nil: it must interrupt nothing.
 	harms func(Features) bool
-	// ofService means that it concerns one service, wherever that runs.
+	// ofService means that it concerns one service: with harms on its node, and otherwise wherever that runs.
 	ofService bool
+	// inMaintenance means that it is also done to a node in maintenance mode.
+	inMaintenance bool
 	// onWitness means that it can also be done to a witness host.
 	onWitness bool
 	// onAllServers means that it hits every server, whichever node the step names.
@@ -23,6 +25,8 @@ type verb struct {
 }
 
 func always(Features) bool { return true }
+
+func never(Features) bool { return false }
 
 func isShared(f Features) bool { return f.Shared }
 

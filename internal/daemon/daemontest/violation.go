@@ -41,8 +41,10 @@ type Violation struct {
 	Strict bool
 	// RanTwice means that the service has had processes on several hosts within the bound.
 	RanTwice bool
-	// StartedAlone means that srrd on a server has reached no other member since its start.
+	// StartedAlone means that srrd on a server has started within join.alone-after, and has reached no other member since.
 	StartedAlone bool
+	// Advice is the last command that the operator has run as status advised; empty: none.
+	Advice string
 	// Steps are all so far.
 	Steps []Step
 }
@@ -56,6 +58,8 @@ type Step struct {
 	Lasted time.Duration
 	// OnActive means that its node ran the service of the violation at that time, or runs it now. Without a service, any counts.
 	OnActive bool
+	// WasActive is the first of these. OfService means that the step names that service.
+	WasActive, OfService bool
 }
 
 func (v *Violation) String() string { return fmt.Sprintf("%s: %s: %s", v.Rule, v.Service, v.Text) }

@@ -55,7 +55,9 @@ func TestTakeoverBesideARejectedNode(t *testing.T) {
 		web := programOn(0)
 		s := startServers(t, 3, web)
 		starts := s.countStarts(web)
-		s.distrust(s.servers[1])
+		s.changeCA(s.servers[1])
+		// Without the reboot n2 may lose n1 first, and claim the service. It must then start it, since n3 may wait for that claim.
+		s.reboot(s.servers[1])
 		s.play(10 * time.Second)
 		s.servers[0].Host.PowerOff()
 		s.expect(web, 2*time.Second, "[] [n3]")

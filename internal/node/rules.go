@@ -83,7 +83,7 @@ var memberRules = []rule[*instance]{memberStopped, memberNotProbed, dependencyDo
 // startRules say why a service that this node has claimed is not started yet.
 var startRules = []rule[*instance]{
 	withoutMedium, notEchoed, heldElsewhere, ofUnit(exclusionDiffers), ofUnit(notFirst), dependencyNotStarted, ofUnit(networkChanges),
-	ofUnit(peerLinksFailed), withoutLease,
+	withoutLease,
 }
 
 // stopRules say why a service does not go on starting or running here.

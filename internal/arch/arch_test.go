@@ -21,7 +21,7 @@ var pure = []string{
 	"mirror", "mirror/drbd",
 	"node", "node/apply", "node/membership", "node/selection",
 	"ospf/lsdb", "ospf/packet", "ospf/spf",
-	"routing/linkwatch",
+	"routing/linkwatch", "routing/uplink",
 	"service",
 	"sharedconfig/history",
 	"status/alarm",

@@ -25,9 +25,9 @@ var layers = map[string]string{
 		confirmation identity absence hold network address unit view`,
 	"node": `
 		adopt snapshot explain command output node input confirm
-		last_resort stop_failure move
+		last_resort probation stop_failure move
 		activate starting started stopping configure restore stray
-		rules pause restart slow anycast avoid peer_link rollout failback lan overlap handover ranking position takeover config_mismatch view
+		rules pause restart slow anycast avoid peer_link rollout failback lan overlap handover ranking position takeover config_mismatch former_holders view
 		stall duplicate medium peer_events notify publish
 		records evidence intent gate watchdog lease alias orphan superseded replica announce
 		instance standby alarms probe rank_check weight unit anycast_state calls check

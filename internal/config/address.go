@@ -58,6 +58,16 @@ func (l *loader) routingMode(f *File, c *Config) {
 	if c.Routing.Connected && f.Routing.FRR.Protocol != "" {
 		l.failAt(l.where(&f.Routing.FRR.Protocol), "remove one of the two keys", "with routing.mode: connected, srrd configures no routing protocol")
 	}
+	c.Routing.Check = f.Routing.Check
+	if len(c.Routing.Check) == 0 {
+		return
+	}
+	at := l.where(&f.Routing.Check)
+	if !c.Routing.Connected {
+		l.failAt(at, "remove the key, or set routing.mode: connected", "routing.check is for connected routes; srrd tests FRR and LANs itself")
+	} else if what, hint := ProgramRefusal(c.Routing.Check[0]); what != "" {
+		l.failAt(at, hint, "%s", what)
+	}
 }
 
 // hintSingleIPs corrects the hint for addresses such as 192.0.2.80/32 if no routing protocol could announce a host

@@ -248,6 +248,7 @@ func nodeLive(c *Config) []property {
 		{"node.leave-grace", DurationText(c.LeaveGrace)},
 		{"node.detach-for", DurationText(c.DetachFor)},
 		{"node.resync-rate", c.ResyncRate.String()},
+		{"routing.check", quoted(c.Routing.Check)},
 		{"routing.frr.min-arrival", DurationText(c.Routing.MinArrival)},
 		{"join.alone-after", DurationText(c.Join.AloneAfter)},
 		{"join.when-cut-off", map[bool]string{false: "stop", true: "start"}[c.Join.StartWhenCutOff]},

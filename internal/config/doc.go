@@ -87,7 +87,8 @@ type Routing struct {
 	BGP bool // bgpd announces host routes, and not ospfd and ospf6d
 	// Connected: srrd does not configure the routing daemon, which exports the addresses of lo.
 	Connected bool
-	VTY       string // directory of the vty sockets
+	Check     []string // tests the session of that daemon; nil: nothing does
+	VTY       string   // directory of the vty sockets
 	// MinArrival of every router of the domain: the minimum age of an LSA before its successor is accepted (RFC 2328,
 	// MinLSArrival).
 	MinArrival time.Duration

@@ -97,6 +97,8 @@ type MediumSection struct {
 type RoutingSection struct {
 	// How host routes are announced. With `frr`, srrd configures FRR and verifies the result. With `connected`, srrd only adds and removes the address on `lo`, and [any routing daemon](connected.md) exports it. Must be the same on all nodes. Default: frr.
 	Mode string `yaml:"mode" oneof:"frr|connected" reload:"restart"`
+	// With `mode: connected`, a program that [tests the routing session](connected.md#test-the-routing-session), with arguments. It runs once a second. While it fails or takes longer than 2 s, services with host routes prefer other nodes.
+	Check []string `yaml:"check"`
 	// Announce host routes through FRR on this host.
 	FRR FRRSection `yaml:"frr"`
 }

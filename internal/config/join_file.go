@@ -43,7 +43,11 @@ func JoinFile(c *Config, self Member, routerID routerid.ID, s *Shared) string {
 		section("medium", "ospf-api: "+yamlText(m.OSPFAPI.String()), fmt.Sprint("opaque-type: ", m.OpaqueType),
 			optional(!m.Filter, "api-filter: none"), "signatures: "+yamlText(formatSignatures(m.Signatures)))
 	}
-	section("routing", optional(c.Routing.Connected, "mode: %s", modeConnected), c.routingKeys())
+	var check []string
+	for _, word := range c.Routing.Check {
+		check = append(check, fmt.Sprintf("%q", word))
+	}
+	section("routing", optional(c.Routing.Connected, "mode: %s", modeConnected), optional(check != nil, "check: [%s]", strings.Join(check, ", ")), c.routingKeys())
 	section("quorum", lease)
 	if at := c.Console.Listen; at.IsValid() {
 		if !at.Addr().IsLoopback() || self.Peer.Addr().IsLoopback() { // a private console stays private

@@ -19,7 +19,7 @@ func (n *Node) Adopt(now Now, services []service.Spec, from string) {
 			continue
 		}
 		n.rankNodes(i.unit)
-		n.claim(i.unit, 0)
+		n.claim(i.unit, formerHolder{})
 		i.want.active = false
 		n.set(i, service.EvAdopt, service.Adopted, "its addresses were set by "+from)
 		i.serving.ready, i.serving.inherited = true, !i.spec.Resource()

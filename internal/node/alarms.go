@@ -102,6 +102,10 @@ func (i *instance) failureText() string {
 			return ""
 		}
 	case service.FailedReleased, service.FailedHeld:
+	case service.Stopped:
+		if i.failure.Code != service.FailNoResponse {
+			return ""
+		}
 	default:
 		return ""
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // The core floods evidence for status displays (medium.NodeEvidence). No ranking depends on it; readyOn reads it to
-// decide whether a reset, or giving up a slow restart, would help.
+// decide whether a reset, or giving up a slow restart or an unreachable instance, would help.
 
 // Report confirms this node's evidence to the others. It is due at the start, and every
 // medium.ReportEvery. Before the first one, records carry no evidence.
@@ -91,6 +91,7 @@ func (n *Node) stepProbedOutside(in ProbedOutside) {
 	if i := n.instances[in.Service]; i != nil && i.evidence.probeResults != in.ProbeResults {
 		i.evidence.probeResults = in.ProbeResults
 		i.changed, n.stale = true, true
+		n.mark(i.unit)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/medium"
+	"srr/internal/routing/uplink"
 	"srr/internal/service"
 )
 
@@ -41,6 +42,23 @@ func noHealthier(n *Node, u *unit) objection {
 		return objection{}
 	}
 	return objectIf(!v.holderUnreached() || n.byPreference(u), "its health check is down on this node, so it stays on "+v.holder.String())
+}
+
+// noBetterPath keeps a node that clients do not reach from displacing a holder, even a drained one. Between two such nodes,
+// an operator's command decides, and a preference does not.
+func noBetterPath(n *Node, u *unit) objection {
+	v := &u.view
+	hasPath := func(a uplink.Answer) bool {
+		return slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Path == a })
+	}
+	switch {
+	case v.holder == 0:
+	case hasPath(uplink.No):
+		return objectIf(!v.holderUnreached() || n.byPreference(u), "clients do not reach this node, so it stays on "+v.holder.String())
+	case hasPath(uplink.Pending):
+		return objection{detail: "this node is still testing whether clients reach it"}
+	}
+	return objection{}
 }
 
 // preflightNotPassed keeps a node that may be unable to serve from displacing a holder by preference alone. It still

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"srr/internal/medium"
+	"srr/internal/routing/uplink"
 	"srr/internal/service"
 )
 
@@ -54,6 +55,8 @@ type Route struct {
 	// Unreached is set if one of the addresses cannot be announced. Other nodes are then preferred, but the service
 	// runs here if there are none, since its other addresses may work.
 	Unreached bool
+	// Path is whether clients can reach this node. No implies Unreached.
+	Path      uplink.Answer
 	LostLinks LinkSet           // those that are the cause of Unreached
 	Lost      medium.AddressSet // the addresses on them
 	// Carried is set if the link or routing session of an address is known to be up, regardless of the medium.

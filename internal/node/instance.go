@@ -68,10 +68,13 @@ type phase struct {
 		calledAt time.Duration
 	}
 	serving struct { // started
-		inherited bool          // its address is still the previous srrd's; see addressExpired
-		ready     bool          // the first check after the start did not say down
-		lostAt    time.Duration // when the medium was lost; 0: it was not
-		publish   publishing
+		inherited          bool          // its address is still the previous srrd's; see addressExpired
+		ready              bool          // the first check after the start did not say down
+		lostAt             time.Duration // when the medium was lost; 0: it was not
+		publish            publishing
+		responded          bool          // its addresses have responded to the standbys
+		silentSince        time.Duration // since when one of them does not; 0: none is silent
+		unpublishableSince time.Duration // see isUnpublishable; 0: it is not
 	}
 	check    checking // started
 	restart  restart  // started

@@ -243,6 +243,7 @@ func (n *Node) evaluate(u *unit) {
 	n.noteAliases(u)
 	n.noteColocation(u)
 	n.rankNodes(u)
+	u.noteServer()
 	n.noteLANs(u)
 	n.stepOverlap(u)
 	n.noteAhead(u)
@@ -258,6 +259,7 @@ func (n *Node) evaluate(u *unit) {
 	for _, i := range u.members {
 		n.notePlaced(i)
 		n.stepAnycast(i)
+		n.stepProbation(i)
 		n.advance(i)
 		n.planProbe(i)
 		n.updateAlarms(i)

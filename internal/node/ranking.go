@@ -52,33 +52,6 @@ func (n *Node) rankNodes(u *unit) {
 	selection.Rank(v.order)
 	n.noteContest(u)
 	n.findRank(u)
-	u.noteServer()
-}
-
-// noteServer remembers the healthy holder, for lastServer.
-func (u *unit) noteServer() {
-	if !slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.Primitives[service.Publish] }) {
-		return
-	}
-	if id := u.view.healthyHolder(); id != 0 {
-		u.servers = append(slices.DeleteFunc(u.servers, func(was routerid.ID) bool { return was == id }), id)
-	}
-}
-
-// lastServer returns the node that clients are directed to in a voluntary move: the healthy holder or, if the start of its
-// successor has failed, the last holder that can still serve. It returns 0 in a failover.
-func (u *unit) lastServer() routerid.ID {
-	v := &u.view
-	startFailed := func(m *medium.Instance) bool { return m.Failed() && m.Failure.Code == service.FailStart }
-	if id := v.healthyHolder(); id != 0 || !slices.ContainsFunc(v.members, startFailed) {
-		return id
-	}
-	for _, id := range slices.Backward(u.servers) {
-		if slices.ContainsFunc(v.order, func(c selection.Candidate) bool { return c.Node == id && c.Serves() }) {
-			return id
-		}
-	}
-	return 0
 }
 
 // collectPeerFacts adds a peer's facts and holds for a unit to the view.

@@ -73,7 +73,7 @@ var claimRules = []rule[*unit]{
 	strayHere, notProbed,
 	ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
-	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(rollingOut), ifNew(noHealthier), ifNew(failbackDelayed),
+	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(rollingOut), ifNew(noHealthier), ifNew(noBetterPath), ifNew(failbackDelayed),
 	ifNew(preflightNotPassed), ifNew(lanUnconfirmed), ifNew(notTried), ifNew(leaseNotReturned),
 }
 

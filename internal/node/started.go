@@ -285,19 +285,3 @@ func (n *Node) restarted(i *instance, r service.Result) {
 		n.emitCall(i, service.Restarted, "")
 	}
 }
-
-// returnUnpublished fails the instance if the first `publish` after a voluntary move has failed. The clients are then
-// still directed to the former holder, which takes the unit back.
-func (n *Node) returnUnpublished(i *instance, r service.Result) bool {
-	u := i.unit
-	if r.Outcome == service.OK || r.Outcome == service.NotFinished || i.serving.publish.returned || !i.failureMovesUnit() {
-		return false
-	}
-	former := func(c selection.Candidate) bool { return c.Node == u.relieved && c.Serves() && !c.Maintained }
-	if n.maintenance() || !slices.ContainsFunc(u.view.order, former) || n.blockerFor(u, u.relieved) != nil {
-		return false
-	}
-	text := "publish " + r.Outcome.String() + ": " + r.Text
-	n.fail(i, service.FailStart, service.Result{Code: r.Code, Text: text}, service.PrimitiveFailed)
-	return true
-}

@@ -56,14 +56,15 @@ type impairment struct {
 
 // waiting holds the timers and retry state of a unit.
 type waiting struct {
-	addedAt      time.Duration // when the unit was configured on this node
-	onTrial      bool          // a member is in a trial, for which all members own their addresses
-	highestClaim uint64        // of any node so far, also of one whose records have gone since
-	superseded   uint64        // the newest claim of any node when this node last claimed the unit
-	relieved     routerid.ID   // the healthy holder from which this node last took the unit; 0: there was none
-	servers      []routerid.ID // other nodes that have been healthy holders, the latest last; only with `publish`
-	yieldedAt    time.Duration // when this node last yielded after a stall
-	aheadSince   time.Duration // since when this node has ranked above the holder; 0: it does not
+	addedAt      time.Duration  // when the unit was configured on this node
+	onTrial      bool           // a member is in a trial, for which all members own their addresses
+	highestClaim uint64         // of any node so far, also of one whose records have gone since
+	superseded   uint64         // the newest claim of any node when this node last claimed the unit
+	relieved     formerHolder   // the healthy holder from which this node last took the unit; zero: there was none
+	servers      []formerHolder // other nodes that have been healthy holders, the latest last
+	commanded    bool           // this node last took the unit as the target of an operator's move
+	yieldedAt    time.Duration  // when this node last yielded after a stall
+	aheadSince   time.Duration  // since when this node has ranked above the holder; 0: it does not
 
 	heldSinceLinkFailure bool // see peer_link.go
 	contest              contest
@@ -73,6 +74,12 @@ type waiting struct {
 	tries                int
 	othersStranded       bool // see noteOthersStranded
 	recalled             bool // anycast: this node was already drained when it started the instance
+}
+
+// formerHolder is another node that has run the unit, and passed its checks.
+type formerHolder struct {
+	node   routerid.ID
+	silent bool // an address had stopped responding to the standbys there
 }
 
 func (u *unit) priority() int {
@@ -119,11 +126,12 @@ func (n *Node) drawLot(u *unit) {
 
 // claim takes the newest claim of the unit, unless this node holds it already. A node that may only be
 // isolated puts that off, so a holder that has served all the time keeps the unit when they meet again.
-func (n *Node) claim(u *unit, relieved routerid.ID) {
+func (n *Node) claim(u *unit, relieved formerHolder) {
 	if holdsAny(u) {
 		return
 	}
 	u.superseded, u.relieved = u.view.maxClaim, relieved
+	u.commanded = u.view.self >= 0 && u.view.order[u.view.self].MoveTarget
 	if u.Strict || !n.carrierOnly() {
 		n.setClaim(u, u.newestClaim())
 	}

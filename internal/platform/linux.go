@@ -7,6 +7,7 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/agent/kinds"
+	"srr/internal/agent/preflight"
 	"srr/internal/agent/process"
 	"srr/internal/agent/systemd"
 	"srr/internal/api/apiserver"
@@ -32,12 +33,13 @@ func Linux() *Platform {
 		SinceBoot: clock.SinceBoot,
 		BootID:    bootID,
 
-		Sockets:       sockets.Host{},
-		Interfaces:    lan.Linux{},
-		ListenAPI:     apiserver.Listen,
-		OpenAddresses: func() (address.Kernel, error) { return address.OpenNetlink() },
-		Ping:          func(target netip.Addr) health.Check { return &health.ICMP{Target: target, Sockets: echo} },
-		BusyAddresses: connections.Busy,
+		Sockets:         sockets.Host{},
+		Interfaces:      lan.Linux{},
+		ListenAPI:       apiserver.Listen,
+		OpenAddresses:   func() (address.Kernel, error) { return address.OpenNetlink() },
+		Ping:            func(target netip.Addr) health.Check { return &health.ICMP{Target: target, Sockets: echo} },
+		RunRoutingCheck: func(ctx context.Context, argv []string) error { return preflight.Run(ctx, argv, process.BaseEnv("")) },
+		BusyAddresses:   connections.Busy,
 
 		Systemd:         &systemd.LazyBus{},
 		BeforeShutdown:  systemd.BeforeShutdown,

@@ -45,6 +45,8 @@ type Platform struct {
 	OpenAddresses func() (address.Kernel, error)
 	// Ping returns a check that sends ICMP echo requests.
 	Ping func(netip.Addr) health.Check
+	// RunRoutingCheck runs the program of routing.check.
+	RunRoutingCheck func(ctx context.Context, argv []string) error
 	// BusyAddresses returns the addresses of this host that have open TCP connections.
 	BusyAddresses func() (map[netip.Addr]bool, error)
 

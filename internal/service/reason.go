@@ -19,13 +19,14 @@ const (
 	FailStray                    // found running, and could not be stopped
 	FailRestart                  // primitive `restart` failed
 	FailCheckTimeout             // checks time out, also after a restart
+	FailNoResponse               // it has stopped responding to the standbys, or can no longer be published
 	numFailures
 )
 
 var failureNames = [numFailures]string{
 	"none", "activate failed", "medium refused", "start failed", "start timed out",
 	"stop failed", "stop not verified", "process died", "check down", "check unknown",
-	"address failed", "stray", "restart failed", "check timed out",
+	"address failed", "stray", "restart failed", "check timed out", "unreachable",
 }
 
 func (c FailureCode) String() string {
@@ -58,6 +59,7 @@ const (
 	DeadlinePassed     Reason = "the deadline passed"
 	ProcessDied        Reason = "the process died"
 	CheckDown          Reason = "the check says down"
+	NotReached         Reason = "clients do not reach it on this node"
 	CheckUnknownLong   Reason = "the check has been unknown for too long"
 	AddressFailed      Reason = "the address could not be set"
 	IntentIsStop       Reason = "an operator stopped the unit"

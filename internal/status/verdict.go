@@ -94,6 +94,8 @@ func (a *assessor) served(i *api.Instance) api.Verdict {
 		v = no(api.CauseUnhealthy, "it has died or fails its health check on "+on+", which is in maintenance")
 	case i.Health == "down":
 		v = no(api.CauseUnhealthy, "its health check fails on "+on)
+	case i.Has(api.FlagUnreached) && i.Has(api.FlagAnnounced):
+		v = no(api.CauseNotAnnounced, "it runs on "+on+", which has lost a path to its clients")
 	case !announced(i) && i.Evidence.Check == medium.CheckAwaited:
 		v = no(api.CauseNotAnnounced, "it has started on "+on+", and has not passed its first health check")
 	case !announced(i):

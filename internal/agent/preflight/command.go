@@ -43,14 +43,19 @@ func (c *Command) run(ctx context.Context) error {
 	} else if !standby {
 		return nil
 	}
-	if err := safepath.Program(c.Argv[0]); err != nil {
+	return Run(ctx, c.Argv, c.Env)
+}
+
+// Run runs an operator's test program outside any service. The error is the last line of its output.
+func Run(ctx context.Context, argv, env []string) error {
+	if err := safepath.Program(argv[0]); err != nil {
 		return err
 	}
 	var out tail
-	cmd := process.Query(ctx, c.Argv[0], c.Argv[1:]...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = c.Env, &out, &out
+	cmd := process.Query(ctx, argv[0], argv[1:]...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = env, &out, &out
 	if err := cgroup.Start(cmd); err != nil {
-		return fmt.Errorf("run %s: %w", c.Argv[0], err)
+		return fmt.Errorf("run %s: %w", argv[0], err)
 	}
 	err := cmd.Wait()
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // its leftover processes
@@ -60,7 +65,7 @@ func (c *Command) run(ctx context.Context) error {
 	case line != "":
 		return errors.New(line)
 	}
-	return fmt.Errorf("%s: %w", c.Argv[0], err)
+	return fmt.Errorf("%s: %w", argv[0], err)
 }
 
 // tail keeps the end of an output.

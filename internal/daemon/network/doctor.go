@@ -19,8 +19,8 @@ import (
 
 // Diagnose implements subsystem.Subsystem. It examines the router or the peers, the host, and the announcers.
 func (n *Network) Diagnose(ctx context.Context, r *subsystem.Report) error {
-	var onLAN []doctor.Finding
-	if err := n.host.InLoop(ctx, func() { onLAN = lanFindings(n.applied.states) }); err != nil {
+	var paths []doctor.Finding
+	if err := n.host.InLoop(ctx, func() { paths = append(lanFindings(n.applied.states), n.pathFindings()...) }); err != nil {
 		return err
 	}
 	c, s := n.host.Config().Config, n.host.Snapshot()
@@ -40,7 +40,7 @@ func (n *Network) Diagnose(ctx context.Context, r *subsystem.Report) error {
 		r.Add(frrcheck.CheckTolerance(ctx, n.vty, c.Tolerance)...)
 	}
 	hostRoutes := frrcheck.FitBFD(n.hostRoutes.Findings(ctx), c.Tolerance)
-	r.Add(slices.Concat(missingFindings(s), n.linkFindings(ctx, c), onLAN, hostRoutes, bindFindings(c.Services), n.ecmpFindings(ctx, c, s))...)
+	r.Add(slices.Concat(missingFindings(s), n.linkFindings(ctx, c), paths, hostRoutes, bindFindings(c.Services), n.ecmpFindings(ctx, c, s))...)
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"srr/internal/api"
@@ -65,9 +66,12 @@ type Network struct {
 	filtering  bool                 // srrd has installed the firewall rule for the OSPF API
 
 	outages outages
+	gateway atomic.Pointer[lan.Gateway] // nil unless the peers are the medium
+	heldAt  atomic.Int64                // when this node has last held a service, on the boot clock; 0: never
 
 	// The loop owns these.
 	applied     applied
+	paths       paths
 	remote      remoteRoutes
 	prober      *prober
 	foreign     foreignRoutes
@@ -189,6 +193,8 @@ func (n *Network) Run(ctx context.Context) {
 	go n.announcer.Run(ctx, func() { n.host.Do(n.opt.RouteAgain) })
 	go n.keepFilter(ctx, c.Medium)
 	go n.testLinks(ctx)
+	go n.watchUplinks(ctx)
+	go n.watchSession(ctx)
 	if err := n.medium.Run(ctx, func(e medium.Event) { n.handleMediumEvent(ctx, e) }); err != nil && ctx.Err() == nil {
 		n.host.Log.Error("the medium failed permanently", "err", err)
 		n.host.Send(node.Medium{Event: medium.Refused{Err: err}})
@@ -228,6 +234,7 @@ func (n *Network) handleMediumEvent(ctx context.Context, e medium.Event) {
 // Tick implements subsystem.Subsystem.
 func (n *Network) Tick(now time.Duration) {
 	n.Renew()
+	n.noteHeld()
 	n.lsdb.poll()
 	n.checkRemoteRoutes(now)
 	n.stepProbes(now)

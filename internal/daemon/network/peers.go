@@ -45,7 +45,9 @@ func (n *Network) newPeers() *peers.Medium {
 	}
 	routed := n.host.Config().Routing.BGP || n.host.Config().Routing.Connected
 	o.Gateway = func(answered func(netip.Addr)) (peers.Gateway, error) {
-		return lan.OpenGateway(n.host.Interfaces, own, routed, n.lan.IsServiceAddr, answered)
+		g, err := lan.OpenGateway(n.host.Interfaces, own, routed, n.lan.IsServiceAddr, answered)
+		n.gateway.Store(g)
+		return g, err
 	}
 	return peers.New(o)
 }

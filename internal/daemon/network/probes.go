@@ -129,6 +129,9 @@ func (n *Network) stepProbes(now time.Duration) {
 		if !outside(r.service) {
 			r.up, r.failed = medium.Probes{}, medium.Probes{}
 		}
+		if n.gateway.Load().Lossy() { // this node's own link may have lost the probes
+			r.failed = medium.Probes{}
+		}
 		t.record(r)
 	}
 	for _, name := range t.due(now, outside) {

@@ -35,6 +35,7 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 		return false
 	}
 	n.applied.shown = o.Shown
+	n.noteHeld()
 	ws := n.wants(o)
 	next := make(map[netip.Addr]routing.Want, len(ws))
 	for _, w := range ws {
@@ -53,13 +54,17 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 	}
 	n.applied.states = states
 	barred := n.followAreas()
-	changed = n.reportReady(states, barred)
 	routes := make(map[string]node.Route, len(n.host.Config().ByPriority))
+	faults := map[string]error{}
 	for _, s := range n.host.Config().ByPriority {
 		r := routeOf(s.Addresses, states, n.linkIDs)
 		r.Barred = subsystem.ErrorText(barred[s.Name])
+		if fault := cmp.Or(barred[s.Name], n.addPath(s, &r)); fault != nil {
+			faults[s.Name] = fault
+		}
 		routes[s.Name] = r
 	}
+	changed = n.reportReady(states, faults)
 	var events []node.Input
 	for _, s := range n.host.Config().ByPriority {
 		if f := routes[s.Name]; n.applied.routes[s.Name] != f {
@@ -78,8 +83,7 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 // linkIDs numbers the interfaces and routing protocols, for node.LinkSet.
 type linkIDs map[string]int
 
-func (ids linkIDs) of(s *routing.State) node.LinkSet {
-	name := cmp.Or(s.Link.Name, string(s.By))
+func (ids linkIDs) named(name string) node.LinkSet {
 	if _, known := ids[name]; !known {
 		ids[name] = len(ids)
 	}
@@ -98,7 +102,7 @@ func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State, links link
 		// A transient fault does not move a running service, but keeps others from starting here.
 		if s.Unrouted || s.By != routing.OSPF && s.Unable != nil && (s.Lost || !s.Announced) {
 			r.Unreached = true
-			r.LostLinks |= links.of(&s)
+			r.LostLinks |= links.named(cmp.Or(s.Link.Name, string(s.By)))
 			r.Lost.Include(k, true)
 		}
 		if r.Err == "" {
@@ -210,12 +214,12 @@ type readiness struct {
 // reportReady aggregates the states of all addresses, and reports whether it has sent the core a change. A fault of
 // ospfd blocks all starts. Faults of other announcers affect only the services with those addresses (see routeOf), and
 // share one alarm.
-func (n *Network) reportReady(states map[netip.Addr]routing.State, barred map[string]error) (changed bool) {
+func (n *Network) reportReady(states map[netip.Addr]routing.State, ofServices map[string]error) (changed bool) {
 	pending, fault := n.ospf.Ready()
 	var ospfd, others reasons
-	for _, name := range slices.Sorted(maps.Keys(barred)) {
+	for _, name := range slices.Sorted(maps.Keys(ofServices)) {
 		if len(others) <= reasonsShown {
-			others.add(barred[name])
+			others.add(ofServices[name])
 		}
 	}
 	lost := false

@@ -15,8 +15,9 @@ type Host struct {
 	world    *World
 	links    []*Link
 	forwards bool
-	gateway  netip.Addr // of the default route; invalid: there is none
-	session  *Link      // of its routing session; nil: it is down
+	gateway  netip.Addr                // of the default route; invalid: there is none
+	policy   map[netip.Addr]netip.Addr // see AddPolicyRoute
+	session  *Link                     // of its routing session; nil: it is down
 	blocked  map[uint16]bool
 	ignored  *Host               // see SetIgnored
 	behavior map[string]Behavior // by service
@@ -57,7 +58,7 @@ const uptimeAtBoot = 5 * time.Second
 
 // AddHost returns a running host without links.
 func (w *World) AddHost(name string) *Host {
-	h := &Host{Name: name, world: w, blocked: map[uint16]bool{}, behavior: map[string]Behavior{}}
+	h := &Host{Name: name, world: w, policy: map[netip.Addr]netip.Addr{}, blocked: map[uint16]bool{}, behavior: map[string]Behavior{}}
 	w.mu.Lock()
 	w.hosts = append(w.hosts, h)
 	w.mu.Unlock()
@@ -139,6 +140,12 @@ func (h *Host) powerOff() {
 func (h *Host) SetGateway(a netip.Addr) {
 	defer h.world.lock()()
 	h.gateway = a
+}
+
+// AddPolicyRoute adds a route to one destination, outside the main table.
+func (h *Host) AddPolicyRoute(to, via netip.Addr) {
+	defer h.world.lock()()
+	h.policy[to] = via
 }
 
 // SetSession makes the host export the addresses of lo to the routers on a link, as a routing daemon does. With nil,

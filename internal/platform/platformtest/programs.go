@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -307,4 +308,17 @@ func (p *Process) startHook(_ *cgroup.Root, n hooks.Notice, _ []string) (wait fu
 	}
 	p.host.report(Event{Kind: HookRan, Service: n.Service, Detail: string(n.State)})
 	return func() error { return p.sleep(context.Background(), callTime) }, nil
+}
+
+// checkSession succeeds while the routing session is established.
+func (p *Process) checkSession(ctx context.Context, _ []string) error {
+	if err := p.run(ctx, "routing check"); err != nil {
+		return err
+	}
+	defer p.lock()()
+	isRouter := func(l *Link) bool { return l.host.forwards }
+	if l := p.host.session; l == nil || !slices.ContainsFunc(l.receivers(broadcast), isRouter) {
+		return errors.New("the session is down")
+	}
+	return nil
 }

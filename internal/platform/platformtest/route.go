@@ -28,7 +28,7 @@ func (h *Host) isLocal(a netip.Addr) bool { return h.hasAddress(a) || h.kernel.o
 
 // nextHop returns the link and the neighbor for a destination; nil if there is no route.
 func (h *Host) nextHop(to netip.Addr) (*Link, netip.Addr) {
-	for _, via := range []netip.Addr{to, h.exporterOf(to), h.gateway} {
+	for _, via := range []netip.Addr{to, h.exporterOf(to), h.policy[to], h.gateway} {
 		for _, l := range h.links {
 			if _, onLink := l.addressFor(via); onLink && to.Is4() {
 				return l, via

@@ -12,6 +12,7 @@ import (
 
 	"srr/internal/base/subnet"
 	"srr/internal/routing"
+	"srr/internal/routing/uplink"
 )
 
 // Gateway probes the host's default gateway, so that a node that reaches no peer can tell their failure from its own
@@ -27,6 +28,65 @@ type Gateway struct {
 	mu     sync.Mutex
 	hop    nextHop
 	readAt time.Time
+	probes gatewayProbes // of hop
+}
+
+// gatewayProbes is the recent history of the probes.
+type gatewayProbes struct {
+	responded  bool
+	unanswered int       // since the last response
+	since      time.Time // of the first of those
+	missedAt   time.Time // when a probe was last found to be lost
+}
+
+const (
+	// silentProbes go unanswered, over silentFor at least, before the gateway counts as silent.
+	silentProbes = 4
+	silentFor    = 750 * time.Millisecond
+	// replyWithin is how long a probe must have been unanswered to count as lost.
+	replyWithin = 200 * time.Millisecond
+	// lossyFor is how long a lost probe casts doubt on the link.
+	lossyFor = 10 * time.Second
+)
+
+func (g *Gateway) noteProbe() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	p := &g.probes
+	if p.unanswered == 0 {
+		p.since = time.Now()
+	} else if p.responded && time.Since(p.since) >= replyWithin {
+		p.missedAt = time.Now()
+	}
+	p.unanswered++
+}
+
+// responds returns Unknown unless a next hop is the one that is probed. g may be nil.
+func (g *Gateway) responds(index int, gateway netip.Addr) uplink.Answer {
+	if g == nil || !gateway.IsValid() || g.isService(gateway) {
+		return uplink.Unknown
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	switch p := &g.probes; {
+	case g.hop.index != index || g.hop.gateway != gateway:
+		return uplink.Unknown
+	case p.unanswered >= silentProbes && time.Since(p.since) >= silentFor:
+		return uplink.No
+	case p.responded:
+		return uplink.Yes
+	}
+	return uplink.Pending
+}
+
+// Lossy reports whether a gateway that used to respond has recently missed a probe. g may be nil.
+func (g *Gateway) Lossy() bool {
+	if g == nil {
+		return false
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return time.Since(g.probes.missedAt) < lossyFor
 }
 
 // nextHop is the host's default gateway and the interface to it.
@@ -61,6 +121,7 @@ func (g *Gateway) Ask() {
 		if g.isService(w.sender) { // the interface has no other address, and this one may have moved since
 			w.sender = netip.Addr{}
 		}
+		g.noteProbe()
 		g.conn.send(w.index, request(mac(i.HardwareAddr), w.sender, w.gateway))
 	default:
 		g.answered(netip.Addr{})
@@ -70,6 +131,8 @@ func (g *Gateway) Ask() {
 // handleAssertion is called with the lock held.
 func (g *Gateway) handleAssertion(w assertion) {
 	if w.addr == g.hop.gateway && w.index == g.hop.index && !g.isService(w.addr) {
+		g.probes.responded = true
+		g.probes.unanswered = 0
 		g.answered(w.addr)
 	}
 }
@@ -86,8 +149,9 @@ func (g *Gateway) find() nextHop {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.readAt = time.Now()
-	if err == nil {
+	if err == nil && w != g.hop {
 		g.hop = w
+		g.probes = gatewayProbes{}
 	}
 	return g.hop
 }

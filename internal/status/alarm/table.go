@@ -35,7 +35,7 @@ var (
 	Unreached = declare(Kind{
 		Code: "cannot-announce", Severity: Critical,
 		Advice: "srrctl doctor",
-		Means:  "Clients could not reach some service addresses on this node: bgpd or ospf6d is down, has no neighbor or filters the addresses, or the interface on their LAN is missing, has no carrier, or is connected to a switch port that forwards nothing. The affected services move to a node that can announce them, and run here only if there is no such node. Other services are not affected.",
+		Means:  "Clients could not reach some service addresses on this node: bgpd or ospf6d is down, has no neighbor or filters the addresses, or the interface on their LAN is missing, has no carrier, or is connected to a switch port that forwards nothing; or the host has lost its [default route or gateway](paths.md), or `routing.check` fails. The affected services move to a node that can announce them, and run here only if there is no such node. Other services are not affected.",
 		Do:     "`srrctl doctor` prints the configuration lines to enter. If a filter was the cause, srrd retries when the configuration of that routing daemon changes.",
 	})
 	Redistribution = declare(Kind{
@@ -65,7 +65,7 @@ var (
 	NoAnswer = declare(Kind{
 		Code: "no-answer", Severity: Warning, About: "ROUTER-ID",
 		Advice: "look for a packet filter: run traceroute on this node and nft list ruleset on the other",
-		Means:  "A service address on the named node used to respond to [probes](protection.md#probes-from-standbys) from this node, and has now missed three in a row. This alarm does not start or stop any service.",
+		Means:  "A service address on the named node used to respond to [probes](protection.md#probes-from-standbys) from this node, and has now missed three in a row. The service may then [try another node](paths.md#trial-moves).",
 		Do:     "Look for a packet filter: run `traceroute ADDRESS` on this node, and `nft list ruleset` on the named node and on the routers.",
 	})
 	ForeignRoute = declare(Kind{

@@ -1,0 +1,133 @@
+package network
+
+import (
+	"errors"
+	"net/netip"
+	"path/filepath"
+	"slices"
+
+	"srr/internal/config"
+	"srr/internal/doctor"
+	"srr/internal/medium"
+	"srr/internal/node"
+	"srr/internal/routing"
+	"srr/internal/routing/uplink"
+	"srr/internal/service"
+)
+
+// This file gives the one answer to "can clients reach this service on this node?", for all announcers. It runs in the loop.
+
+// paths is the evidence that no announcer has.
+type paths struct {
+	uplinks [len(families)]uplinkState
+	session uplink.Verdict // of routing.check
+}
+
+func (p *paths) uplinkFor(a netip.Addr) uplinkState {
+	if a.Is4() {
+		return p.uplinks[0]
+	}
+	return p.uplinks[1]
+}
+
+// pathTo judges the path to an address, apart from the faults that its announcer reports.
+func (n *Network) pathTo(a netip.Addr) uplink.Verdict {
+	state := n.applied.states[a]
+	up := n.paths.uplinkFor(a)
+	onLAN := state.By == routing.ARP || state.By == routing.NDP
+	var session uplink.Verdict
+	switch {
+	case a.IsLinkLocalUnicast(), onLAN && state.Link.Name != up.link: // Its clients are on the link, or have other routes.
+		return uplink.Verdict{}
+	case onLAN:
+		return up.Verdict
+	case state.By == routing.Connected:
+		session = n.session()
+	case state.By == routing.OSPF, state.Carried:
+		session.Answer = uplink.Yes
+	}
+	if up.Answer == uplink.Yes || up.bypassed { // A gateway that responds need not have the host route.
+		return session
+	}
+	return session.And(up.Verdict)
+}
+
+func (n *Network) session() uplink.Verdict {
+	if len(n.host.Config().Routing.Check) > 0 && n.paths.session.Answer == uplink.Unknown {
+		return uplink.Verdict{Answer: uplink.Pending}
+	}
+	return n.paths.session
+}
+
+// pathOf judges the path to a service. One that only publishes is reached at an address of the host, in either family.
+func (n *Network) pathOf(s *config.Service) (v uplink.Verdict) {
+	if len(s.Addresses) == 0 && s.Primitives[service.Publish] {
+		for _, up := range n.paths.uplinks {
+			if !up.bypassed && v.Answer == uplink.Unknown {
+				v = up.Verdict
+			}
+		}
+	}
+	for _, a := range s.Addresses {
+		v = v.And(n.pathTo(a))
+	}
+	return v
+}
+
+// addPath completes the route of a service, and returns the fault that counts against this node, if the path has one.
+// That counts as a further link, so a node that still reaches the hosts of its LAN ranks above one that does not.
+func (n *Network) addPath(s *config.Service, r *node.Route) (fault error) {
+	v := n.pathOf(s)
+	hasLostAll := r.Unreached && r.Lost == medium.AllOf(s.Addresses)
+	r.Path = v.Answer
+	switch {
+	case v.Answer != uplink.No:
+	case !v.Lasting && n.holds(s):
+		r.Path = uplink.Pending
+	default:
+		r.Unreached = true
+		r.LostLinks |= n.linkIDs.named("default route")
+		fault = errors.New(v.Reason)
+	}
+	if hasLostAll { // The announcer knows the cause.
+		r.Path = uplink.No
+		return nil
+	}
+	return fault
+}
+
+func (n *Network) holds(s *config.Service) bool {
+	state, _ := n.host.Core().State(s.Name)
+	return state.Held()
+}
+
+func (n *Network) noteHeld() {
+	if slices.ContainsFunc(n.host.Config().ByPriority, n.holds) {
+		n.heldAt.Store(int64(n.host.SinceBoot()))
+	}
+}
+
+// pathFindings reports each verdict on which a service depends.
+func (n *Network) pathFindings() (all []doctor.Finding) {
+	c := n.host.Config()
+	for _, s := range c.ByPriority {
+		v := n.pathOf(s)
+		if v.Reason == "" || slices.ContainsFunc(all, func(f doctor.Finding) bool { return f.Is == v.Reason }) {
+			continue
+		}
+		f := doctor.Finding{Name: "path", Level: doctor.OK, Is: v.Reason}
+		if v.Answer == uplink.No {
+			f.Level = doctor.Fail
+			f.Gain = "clients reach the services on this node"
+			f.Want = "a working default route; if the host is to have none, delete " + filepath.Join(c.Paths.State, uplinksFile) + " and restart srrd"
+			if v == n.paths.session {
+				f.Want = "an established routing session"
+			}
+		}
+		all = append(all, f)
+	}
+	if c.Routing.Connected && len(c.Routing.Check) == 0 {
+		all = append(all, doctor.Finding{Name: "path", Level: doctor.OK, Is: "the routing session is not tested: routing.check is not set"})
+	}
+	return all
+}

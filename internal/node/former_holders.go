@@ -1,0 +1,69 @@
+package node
+
+import (
+	"slices"
+
+	"srr/internal/medium"
+	"srr/internal/node/selection"
+	"srr/internal/service"
+)
+
+// This file remembers where a unit can return to; see probation.go.
+
+// noteServer remembers the healthy holder, for lastServer.
+func (u *unit) noteServer() {
+	id := u.view.healthyHolder()
+	if id == 0 {
+		return
+	}
+	isSilent := func(i *instance) bool {
+		results := i.outsideResults(i.recordOn(id).Claim)
+		return results.Lost() != 0
+	}
+	u.servers = slices.DeleteFunc(u.servers, func(was formerHolder) bool { return was.node == id })
+	u.servers = append(u.servers, formerHolder{node: id, silent: slices.ContainsFunc(u.members, isSilent)})
+}
+
+// outsideResults sums up the probes of the holder with a claim, by the nodes that have the same definition and a path.
+func (i *instance) outsideResults(claim uint64) medium.ProbeResults {
+	sum := medium.ProbeResults{Claim: claim}
+	for _, f := range i.unit.view.facts {
+		for _, m := range f.Members {
+			isSame := m.Service == i.spec.Name && m.Digest == i.spec.Digest && m.Evidence.CheckDigest == i.spec.CheckDigest
+			if isSame && f.Reachable && !m.Flags.Has(medium.Unreached) {
+				sum.Add(m.ProbeResults)
+			}
+		}
+	}
+	return sum
+}
+
+// lastServer returns the node that a voluntary move takes the unit from: the healthy holder or, if that or its successor
+// has given up, the last holder that can take it back. It returns none in a failover.
+func (u *unit) lastServer() formerHolder {
+	v := &u.view
+	holder := v.healthyHolder()
+	hasGivenUp := func(m *medium.Instance) bool {
+		return m.Failed() && (m.Failure.Code == service.FailStart || wasUnreachable(m))
+	}
+	if holder == 0 && !slices.ContainsFunc(v.members, hasGivenUp) {
+		return formerHolder{}
+	}
+	for _, s := range slices.Backward(u.servers) {
+		if s.node == holder || v.couldTakeBack(s) {
+			return s
+		}
+	}
+	return formerHolder{}
+}
+
+// wasUnreachable reports whether a node has given the service up so that another one can try.
+func wasUnreachable(m *medium.Instance) bool { return m.Failure.Code == service.FailNoResponse }
+
+func (v *view) couldTakeBack(s formerHolder) bool {
+	return slices.ContainsFunc(v.order, func(c selection.Candidate) bool {
+		standsBack := c.Bar == selection.BarFailed && slices.ContainsFunc(v.of(c.Node).Members, wasUnreachable)
+		isCandidate := c.Eligible() || standsBack
+		return c.Node == s.node && isCandidate && !c.Unreached && !c.Maintained
+	})
+}

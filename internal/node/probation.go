@@ -1,0 +1,127 @@
+package node
+
+import (
+	"slices"
+	"time"
+
+	"srr/internal/medium"
+	"srr/internal/node/selection"
+	"srr/internal/routing/uplink"
+	"srr/internal/service"
+)
+
+// After a voluntary move, an instance is on probation until clients reach it. If they do not, it fails, so the unit
+// returns, and the failure holds the move off. A holder that falls silent for an unknown reason begins one such move by
+// failing, too, but is a candidate again as soon as another node runs the unit (docs/decisions/paths.md).
+
+const (
+	// silentFor is how long the standbys must have reported an address as silent. With their three probes, that gives the
+	// routers ten seconds to converge.
+	silentFor = 6 * time.Second
+	// unpublishableFor exceeds the interval and the timeout of the preflight, so that a standby's result is newer than the fault.
+	unpublishableFor = 45 * time.Second
+)
+
+const noResponse = "its address does not respond to probes from the standbys"
+
+func (n *Node) stepProbation(i *instance) {
+	u := i.unit
+	switch {
+	case u.Anycast:
+	case i.state == service.Started:
+		n.watchResponses(i)
+		n.watchPublishing(i)
+	case i.state == service.FailedReleased && i.failure.Code == service.FailNoResponse && u.view.holder != 0:
+		n.expire(i, service.FailureExpired)
+	}
+}
+
+// watchResponses gives up an instance that passes its check, and that the standbys do not reach.
+func (n *Node) watchResponses(i *instance) {
+	u := i.unit
+	if i.spec.Resource() {
+		return
+	}
+	results := i.outsideResults(u.claim)
+	if results.Answered != (medium.Probes{}) && results.Confirmed() {
+		i.serving.responded = true
+	}
+	works := i.address.Announced && i.floodedHealth() != service.Down && !i.restart.due && n.gate.open
+	if !n.hasLasted(u, &i.serving.silentSince, works && results.Lost() != 0, silentFor) {
+		return
+	}
+	isNew := !i.serving.responded
+	if isNew && u.commanded {
+		return
+	}
+	wasNoWorse := !u.relieved.silent || slices.ContainsFunc(u.view.of(u.relieved.node).Members, wasUnreachable)
+	if isNew && wasNoWorse && n.giveBack(i, service.Result{Text: noResponse}, service.NotReached) {
+		return
+	}
+	if !u.Strict && i.address.Path == uplink.Unknown && i.hasUntriedStandby() {
+		n.standBack(i, noResponse)
+	}
+}
+
+// watchPublishing gives up an instance that cannot be published from here, and could be from a standby.
+func (n *Node) watchPublishing(i *instance) {
+	if n.hasLasted(i.unit, &i.serving.unpublishableSince, i.isUnpublishable(), unpublishableFor) {
+		n.standBack(i, i.evidence.fault)
+	}
+}
+
+func (i *instance) isUnpublishable() bool {
+	fails := i.spec.PublishEvery != 0 && i.serving.publish.fault != "" && i.evidence.preflight == medium.PreflightFailed
+	return fails && i.hasUntriedStandby()
+}
+
+// hasLasted tracks a condition, and reports whether it has held for a time plus the tolerance.
+func (n *Node) hasLasted(u *unit, since *time.Duration, holds bool, d time.Duration) bool {
+	n.noteSince(since, holds)
+	if !holds {
+		return false
+	}
+	end := *since + d + n.opt.Tolerance
+	n.wakeAt(u, end)
+	return n.now.Boot >= end
+}
+
+// hasUntriedStandby reports whether another node is ready for the service, and no node has stood back for one yet.
+func (i *instance) hasUntriedStandby() bool {
+	v := &i.unit.view
+	isReady := func(c selection.Candidate) bool {
+		return c.Node != v.facts[0].Node && i.readyOn(&c) && !c.Unreached && !c.Drained && !c.HeldOff
+	}
+	return !slices.ContainsFunc(v.members, wasUnreachable) && slices.ContainsFunc(v.order, isReady)
+}
+
+// standBack lets another node try, unless an operator keeps the unit here.
+func (n *Node) standBack(i *instance, why string) {
+	v := &i.unit.view
+	isKept := n.maintenance() || v.self < 0 || v.order[v.self].MoveTarget
+	if !isKept && i.failureMovesUnit() {
+		n.fail(i, service.FailNoResponse, service.Result{Text: why}, service.NotReached)
+	}
+}
+
+// giveBack fails an instance on probation, provided that the former holder can take the unit back.
+func (n *Node) giveBack(i *instance, r service.Result, reason service.Reason) bool {
+	u := i.unit
+	hasReturned := i.failure.Code == service.FailNoResponse
+	isKept := n.maintenance() || hasReturned || !i.failureMovesUnit()
+	if isKept || !u.view.couldTakeBack(u.relieved) || n.blockerFor(u, u.relieved.node) != nil {
+		return false
+	}
+	n.fail(i, service.FailStart, r, reason)
+	return true
+}
+
+// returnUnpublished gives the unit back if the first `publish` has failed. That applies to an operator's move, too, since
+// the clients are still directed to the former holder.
+func (n *Node) returnUnpublished(i *instance, r service.Result) bool {
+	if r.Outcome == service.OK || r.Outcome == service.NotFinished || i.serving.publish.returned {
+		return false
+	}
+	text := "publish " + r.Outcome.String() + ": " + r.Text
+	return n.giveBack(i, service.Result{Code: r.Code, Text: text}, service.PrimitiveFailed)
+}

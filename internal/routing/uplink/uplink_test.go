@@ -1,0 +1,60 @@
+package uplink
+
+import (
+	"math/rand/v2"
+	"net/netip"
+	"testing"
+	"time"
+)
+
+func TestJudge(t *testing.T) {
+	gateway := netip.MustParseAddr("192.0.2.254")
+	hop := func(responds Answer) Hop {
+		return Hop{Gateway: gateway, Interface: "eth0", Carrier: true, Responds: responds}
+	}
+	unplugged := Hop{Gateway: gateway, Interface: "eth1"}
+	for name, c := range map[string]struct {
+		before, now []Hop
+		servicesRun bool
+		want        Answer
+	}{
+		"it never had a route":            {want: Unknown},
+		"it has lost its route":           {before: []Hop{hop(Unknown)}, want: No},
+		"the route may be a service's":    {before: []Hop{hop(Yes)}, servicesRun: true, want: Unknown},
+		"no carrier":                      {now: []Hop{unplugged}, want: No},
+		"one of two next hops works":      {now: []Hop{unplugged, hop(Yes)}, want: Yes},
+		"the gateway has never responded": {now: []Hop{hop(No)}, want: Unknown},
+		"the gateway has fallen silent":   {before: []Hop{hop(Yes)}, now: []Hop{hop(No)}, want: No},
+		"its first probe is outstanding":  {before: []Hop{hop(Yes)}, now: []Hop{hop(Pending)}, want: Pending},
+	} {
+		var m Memory
+		m.Learn(c.before, c.servicesRun)
+		if got := m.Judge(c.now); got.Answer != c.want {
+			t.Errorf("%s: Judge() = %+v, want the answer %d", name, got, c.want)
+		}
+	}
+}
+
+// TestCommonFault: whenever two nodes notice the same fault and its repair, the standby never looks better off.
+func TestCommonFault(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 0))
+	for range 200 {
+		length := time.Duration(r.IntN(12)) * time.Second
+		observer := func() func(time.Duration) Verdict {
+			var f Filter
+			from := time.Duration(r.Int64N(int64(skew)))
+			return func(now time.Duration) Verdict {
+				if now >= from && now < from+length {
+					return f.Step(now, 0, Verdict{Answer: No})
+				}
+				return f.Step(now, 0, Verdict{Answer: Yes})
+			}
+		}
+		holder, standby := observer(), observer()
+		for now := time.Duration(0); now < 20*time.Second; now += time.Second {
+			if h, s := holder(now), standby(now); h.Lasting && s.Answer != No {
+				t.Fatalf("at %s of a fault of %s only the holder is out, want the standby out, too", now, length)
+			}
+		}
+	}
+}

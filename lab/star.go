@@ -47,3 +47,14 @@ func PlainStar() Topology {
 	}
 	return t
 }
+
+// ManagedStar is PlainStar with a management network between the hosts.
+func ManagedStar() Topology {
+	t := PlainStar()
+	t.Name = "star-managed"
+	t.LANs = append(t.LANs, LAN{Name: "M"})
+	for k, n := range t.Hosts() {
+		n.Links = append(n.Links, link("eth1", "M", "10.71.8", k+1, 10, 0))
+	}
+	return t
+}

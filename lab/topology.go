@@ -90,7 +90,7 @@ var Topologies = map[string]func() Topology{
 	"two": Two, "areas": Areas, "rough": Rough, "witness": Witness, "guests": Guests, "guest": OneGuest, "pair": TwoGuests,
 	"lan": Plain, "lan-five": PlainFive, "uplink": Uplink, "vlans": VLANs, "dual": DualStack, "bgp": Fabric,
 	"ecmp": ECMP, "ecmp-dual": ECMPDualStack, "ecmp-bgp": ECMPFabric,
-	"star": Star, "star-no-opaque": StarWithoutOpaque, "star-stub": StarInStubArea, "star-plain": PlainStar,
+	"star": Star, "star-no-opaque": StarWithoutOpaque, "star-stub": StarInStubArea, "star-plain": PlainStar, "star-managed": ManagedStar,
 	"wide20": Wide(20 * time.Millisecond), "wide100": Wide(100 * time.Millisecond),
 }
 

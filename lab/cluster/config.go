@@ -38,6 +38,10 @@ type Config struct {
 	Apart bool
 	// Connected sets routing.mode.
 	Connected bool
+	// RoutingCheck is routing.check without OSPF, in YAML; empty: none.
+	RoutingCheck string
+	// SecondLinks makes the second link of each host a redundant one of the peers.
+	SecondLinks bool
 	// Heartbeat is that of peers, where there is no OSPF; 0: the default.
 	Heartbeat time.Duration
 	// Tolerance is that key on all nodes, the witness included; 0: none.
@@ -190,7 +194,11 @@ func (c *Config) renderPeers(b *strings.Builder, peers []*lab.Node) {
 	}
 	b.WriteString("peers:\n")
 	for _, p := range peers {
-		fmt.Fprintf(b, "  %s: %s\n", p.Name, p.RouterID)
+		if c.SecondLinks {
+			fmt.Fprintf(b, "  %s: [%s, %s]\n", p.Name, p.RouterID, p.Links[1].Addr.Addr())
+		} else {
+			fmt.Fprintf(b, "  %s: %s\n", p.Name, p.RouterID)
+		}
 	}
 }
 
@@ -252,7 +260,10 @@ func (c *Config) write(l *lab.Lab, host string) (path string, err error) {
 	if l.Topology().BGP {
 		text += "routing: {frr: {protocol: bgp}}\n"
 	} else if l.Topology().Plain && c.Connected {
-		text += "routing: {mode: connected}\n"
+		text += "routing:\n  mode: connected\n"
+		if c.RoutingCheck != "" {
+			text += "  check: " + c.RoutingCheck + "\n"
+		}
 	}
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		return "", fmt.Errorf("configure %s: %w", host, err)

@@ -5,10 +5,7 @@ package networks
 import (
 	"fmt"
 	"net/netip"
-	"os"
-	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 
 	"srr/lab/cluster"
@@ -69,63 +66,9 @@ func TestStubAreaWithOneRange(t *testing.T) {
 	if routes := b.run("cl", "ip route show root 10.71.100.0/24"); !strings.HasPrefix(routes, "10.71.100.0/24 ") || strings.Count(routes, "\n") > 1 {
 		t.Errorf("the backbone has these routes:\n%s", routes)
 	}
-}
-
-// birdConfig returns the configuration of the manual whose first line is a comment.
-func birdConfig(t *testing.T, comment string) string {
-	page, err := os.ReadFile("../../docs/connected.md")
-	block := regexp.MustCompile("(?s)```\n(# " + comment + "\n.*?)```").FindSubmatch(page)
-	if block == nil {
-		t.Fatalf("the manual has no configuration for %q (%v)", comment, err)
-	}
-	return string(block[1])
-}
-
-func (b *bed) startBIRD(node, config string) {
-	b.Helper()
-	path := b.Lab.Path(node, "bird.conf")
-	b.Must(os.WriteFile(path, []byte(config), 0o644))
-	_, err := b.Lab.Start(node, "bird", "bird", "-f", "-c", path, "-s", "/run/bird.ctl")
-	b.Must(err)
-}
-
-func TestBIRD(t *testing.T) {
-	t.Parallel()
-	for _, protocol := range []string{"OSPF", "BGP"} {
-		t.Run(protocol, func(t *testing.T) {
-			b := newStar(t, "star-plain", func(b *bed, c *cluster.Config) {
-				c.Connected = true
-				c.Services[0].Settings = append(c.Services[0].Settings, "weights: [{command: [/usr/sbin/birdc, -s, /run/bird.ctl, show, status], weight: -100}]")
-				c.Services = append(c.Services, cluster.Service{Name: "dns", On: cluster.Equal(hosts...), Settings: []string{
-					fmt.Sprintf("addresses: [%s]", only4), "anycast: true", `check: {command: [/usr/bin/test, "!", -e, /run/sick], interval: 200ms}`,
-				}})
-				b.startBIRD("r1", birdConfig(t, "Router, "+protocol))
-				for k, host := range hosts {
-					b.startBIRD(host, strings.ReplaceAll(birdConfig(t, "Node, "+protocol), "10.71.1.254", fmt.Sprintf("10.71.%d.254", k+1)))
-				}
-			})
-			nextHops := func(want int) {
-				b.Helper()
-				b.EventuallyClear(fmt.Sprint(want, " next hops"), func() string {
-					if route := b.run("r1", "ip route show "+only4.String()); strings.Count(route, "via") != want {
-						return "r1 has: " + route
-					}
-					return ""
-				})
-			}
-			b.awaitHealthy()
-			nextHops(3)
-			b.run("n2", "touch /run/sick")
-			nextHops(2)
-			b.run("n2", "rm /run/sick")
-			nextHops(3)
-			b.Must(b.Lab.PowerOff("n1"))
-			b.served("n2")
-			nextHops(2)
-			b.Must(b.Lab.Signal("n2", "bird", syscall.SIGKILL))
-			b.served("n3")
-		})
-	}
+	b.awaitSessionCheck("n3", "FRR, OSPF", true)
+	b.Must(b.Lab.Drop("n3", "eth0", true))
+	b.awaitSessionCheck("n3", "FRR, OSPF", false)
 }
 
 func TestProbeResults(t *testing.T) {

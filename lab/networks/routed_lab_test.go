@@ -168,6 +168,12 @@ func TestBGP(t *testing.T) {
 			b.AwaitNodeSrrctl("n1", "status", "neither a peer nor the gateway answers")
 			b.Must(b.Lab.Restart("n1", "bgpd"))
 		}},
+		{"the manual's routing.check sees the sessions", func(b *bed) {
+			b.awaitSessionCheck("n3", "FRR, BGP", true)
+			b.configure("n3", "router bgp", "bgp shutdown")
+			b.awaitSessionCheck("n3", "FRR, BGP", false)
+			b.configure("n3", "router bgp", "no bgp shutdown")
+		}},
 		{"our line is taken away", func(b *bed) {
 			b.configure("n1", router, family6, fmt.Sprintf("no network %s/128", routed6))
 		}},

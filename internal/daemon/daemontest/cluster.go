@@ -31,7 +31,9 @@ func Run(t *testing.T, test func(*testing.T)) {
 // Network is a switch with a /24, in which the router has the host number 254.
 type Network struct {
 	*platformtest.Switch
-	prefix netip.Addr
+	// Gateway is the router's link.
+	Gateway *platformtest.Link
+	prefix  netip.Addr
 }
 
 const routerNumber = 254
@@ -63,7 +65,8 @@ type Cluster struct {
 	Client *platformtest.Host
 	LAN    Network // 192.0.2.0/24
 
-	nodes []*Node
+	clientAddress netip.Addr
+	nodes         []*Node
 }
 
 // New returns a cluster without nodes. All hosts lose power at the end of the test.
@@ -74,6 +77,7 @@ func New(t testing.TB) *Cluster {
 	clients := c.AddNetwork("10.99.0.0")
 	c.Client = c.World.AddHost("client")
 	clients.Connect(c.Client, 1)
+	c.clientAddress = clients.Address(1)
 	c.Client.SetGateway(clients.Router())
 	t.Cleanup(func() {
 		for _, h := range c.World.Hosts() {
@@ -89,7 +93,7 @@ func New(t testing.TB) *Cluster {
 // AddNetwork connects another /24 to the router.
 func (c *Cluster) AddNetwork(prefix string) Network {
 	n := Network{Switch: &platformtest.Switch{}, prefix: netip.MustParseAddr(prefix)}
-	n.Connect(c.Router, routerNumber)
+	n.Gateway = n.Connect(c.Router, routerNumber)
 	return n
 }
 

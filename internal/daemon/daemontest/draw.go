@@ -62,6 +62,7 @@ func drawFeatures(r *rand.Rand) Features {
 		Tolerance: pick(r, 0, 0, 3*time.Second, 5*time.Second),
 	}
 	f.ManagementGateway = !f.Routed && r.IntN(3) == 0
+	f.RoutingCheck = f.Routed && r.IntN(2) == 0
 	f.Groups = r.IntN(3) == 0
 	f.Preferred = r.IntN(3) == 0
 	f.Fencing = f.Voters != NoVoters && r.IntN(4) == 0

@@ -57,7 +57,6 @@ var networkFaults = []*verb{
 	{
 		name:    "management-down",
 		applies: Features.hasManagement,
-		harms:   func(f Features) bool { return f.ManagementGateway },
 		do:      func(s *step) { s.node.management.SetState(platformtest.Unplugged) },
 		repair:  func(s *step) { s.node.management.SetState(platformtest.LinkUp) },
 	},
@@ -73,6 +72,14 @@ var networkFaults = []*verb{
 		harms:  always,
 		do:     func(s *step) { s.node.Host.SetGateway(netip.Addr{}) },
 		repair: func(s *step) { s.node.Host.SetGateway(s.node.gateway) },
+	},
+	{
+		name:         "gateway-down",
+		applies:      func(f Features) bool { return !f.ManagementGateway }, // no node would know of that router
+		harms:        always,
+		onAllServers: true, // on a LAN, they have the same one
+		do:           func(s *step) { s.node.network.Gateway.SetState(platformtest.DeadPort) },
+		repair:       func(s *step) { s.node.network.Gateway.SetState(platformtest.LinkUp) },
 	},
 	{name: "block-peers", do: blockPeers(true), repair: blockPeers(false)},
 	{

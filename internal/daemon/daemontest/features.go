@@ -11,9 +11,11 @@ type Features struct {
 	Voters Voters
 	// Routed means connected routes, with each server in its own subnet. Otherwise the services have virtual IPs on the LAN.
 	Routed bool
+	// RoutingCheck gives connected routes a test of the session.
+	RoutingCheck bool
 	// Redundant makes a management network a second link of the members.
 	Redundant bool
-	// ManagementGateway puts the default route on that network.
+	// ManagementGateway puts the default route on that network. Responses to the client still take the LAN.
 	ManagementGateway bool
 	// Preferred gives n1 the highest preference, so that services fail back to it.
 	Preferred bool
@@ -50,6 +52,7 @@ func (f Features) String() string {
 		set  bool
 	}{
 		{name: "routed", set: f.Routed},
+		{name: "routing check", set: f.RoutingCheck},
 		{name: "redundant", set: f.Redundant},
 		{name: "management gateway", set: f.ManagementGateway},
 		{name: "preferred", set: f.Preferred},

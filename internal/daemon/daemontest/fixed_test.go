@@ -33,6 +33,22 @@ func TestFixedFaults(t *testing.T) {
 			Features: daemontest.Features{Voters: daemontest.WitnessHost, Routed: true, Shared: true},
 			Steps:    slices.Repeat([]string{"edit !web web", "wait 1.7s", "edit !web web", "wait 26s"}, 6), // the servers race
 		},
+		"with connected routes and a second link, a lost uplink fails over": {
+			Features: daemontest.Features{Voters: daemontest.WitnessHost, Routed: true, Redundant: true},
+			Steps:    []string{"link-down @db", "wait 26s", "repair link-down", "wait 10s", "dead-port @db", "wait 26s"},
+		},
+		"a lost routing session fails over": {
+			Features: daemontest.Features{Voters: daemontest.WitnessHost, Routed: true, RoutingCheck: true},
+			Steps:    []string{"session-down @db", "wait 26s"},
+		},
+		"a service that falls silent for an unknown reason tries another node": {
+			Features: daemontest.Features{Routed: true},
+			Steps:    []string{"session-down @web", "wait 26s"},
+		},
+		"a lost default route fails over, and is still missed after a reboot": {
+			Features: daemontest.Features{Preferred: true},
+			Steps:    []string{"no-default-route n1", "wait 26s", "reboot n1", "wait 40s"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			daemontest.Run(t, func(t *testing.T) {

@@ -319,7 +319,7 @@ func (j *judge) checkService(o *observed) {
 		o.servedAt = now
 	}
 	able := slices.IndexFunc(j.site.servers, func(m *member) bool { return j.couldServe(m, o.service) })
-	if server != nil || able < 0 || j.isUnmanaged(o.service) {
+	if server != nil || able < 0 || j.isUnmanaged(o.service) || j.isUnobservable(o.service) {
 		o.excusedAt = now
 	}
 	if !j.isOverdue(j.steppedAt) {

@@ -34,29 +34,6 @@ var outage = []Rule{Unserved, Green}
 
 var knownFaults = []knownFault{
 	{
-		name:  "with connected routes and a second link, a lost uplink does not fail over",
-		rules: outage,
-		cause: func(v *Violation) bool {
-			return v.Features.Routed && v.Features.Redundant && v.Has(hitsActive, "link-down", "dead-port")
-		},
-		shown: Schedule{Features: Features{Routed: true, Redundant: true}, Steps: []string{"link-down @web", "wait 40s"}},
-	},
-	{
-		name:  "with connected routes, a lost routing session does not fail over",
-		rules: outage,
-		cause: func(v *Violation) bool { return v.Has(hitsActive, "session-down") },
-		shown: Schedule{Features: Features{Routed: true}, Steps: []string{"session-down @web", "wait 40s"}},
-	},
-	{
-		name:  "a server without a working default route keeps its services",
-		rules: outage,
-		cause: func(v *Violation) bool {
-			lostGateway := v.Features.ManagementGateway && v.Has(hitsActive, "management-down")
-			return lostGateway || v.Has(hitsActive, "no-default-route")
-		},
-		shown: Schedule{Steps: []string{"no-default-route @web", "wait 40s"}},
-	},
-	{
 		name:  "a server without its uplink wins the race on the storage witness",
 		rules: []Rule{Unserved},
 		cause: func(v *Violation) bool {
@@ -65,18 +42,6 @@ var knownFaults = []knownFault{
 		shown: Schedule{
 			Features: Features{Voters: StorageWitness, ManagementGateway: true},
 			Steps:    []string{"link-down @db", "wait 40s"},
-		},
-	},
-	{
-		name:  "a server without its uplink and its peers keeps a lease over the second link",
-		rules: []Rule{Unserved},
-		cause: func(v *Violation) bool {
-			lacksPeers := v.Has(func(s Step) bool { return s.Outstanding }, "block-peers", "partial-partition")
-			return v.Strict && v.Features.Redundant && lacksPeers && v.Has(hitsActive, "link-down", "dead-port")
-		},
-		shown: Schedule{
-			Features: Features{Voters: WitnessHost, Redundant: true},
-			Steps:    []string{"block-peers n1", "wait 5s", "link-down @db", "wait 40s"},
 		},
 	},
 	{

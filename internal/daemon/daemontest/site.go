@@ -33,6 +33,7 @@ type member struct {
 	pki        string
 	addresses  []netip.Addr
 	gateway    netip.Addr
+	network    Network            // of its uplink
 	management *platformtest.Link // nil: it has none
 	erased     bool               // its disks are lost, and it has not joined again
 }
@@ -71,7 +72,7 @@ func (s *site) addMember(name string, number byte, management Network) *member {
 	if s.Routed {
 		on = s.AddNetwork(fmt.Sprintf("10.%d.0.0", 10+number))
 	}
-	m := &member{Node: s.AddNode(name, on, number), name: name, addresses: []netip.Addr{on.Address(number)}, gateway: on.Router()}
+	m := &member{Node: s.AddNode(name, on, number), name: name, addresses: []netip.Addr{on.Address(number)}, gateway: on.Router(), network: on}
 	if s.hasManagement() {
 		m.management = management.Connect(m.Host, number)
 	}
@@ -81,6 +82,7 @@ func (s *site) addMember(name string, number byte, management Network) *member {
 	if s.ManagementGateway {
 		m.gateway = management.Router()
 		m.Host.SetGateway(m.gateway)
+		m.Host.AddPolicyRoute(s.clientAddress, on.Router())
 	}
 	for _, svc := range s.services {
 		svc.setBehavior(m.Host, usualBehavior)
@@ -142,7 +144,10 @@ func (s *site) mainFile(m *member) string {
 	}
 	lines = append(lines, "peers: {"+addressLists(s.servers)+"}")
 	if s.Routed {
-		lines = append(lines, "routing: {mode: connected}")
+		lines = append(lines, "routing:", "  mode: connected")
+	}
+	if s.RoutingCheck {
+		lines = append(lines, "  check: ["+programs[0]+"]")
 	}
 	if s.Fencing {
 		lines = append(lines, "fencing:")

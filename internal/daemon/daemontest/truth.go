@@ -31,8 +31,9 @@ func (j *judge) server(svc *service) *member {
 
 // pathWorks reports whether the client would reach a service address on a server.
 func (j *judge) pathWorks(m *member) bool {
-	isCutOff := j.hasFault(m, "session-down", "no-default-route") || j.site.ManagementGateway && !m.management.Works()
-	return m.Uplink.Works() && !isCutOff
+	lacksRoute := !j.site.ManagementGateway && j.hasFault(m, "no-default-route")
+	isCutOff := lacksRoute || j.hasFault(m, "session-down")
+	return m.Uplink.Works() && m.network.Gateway.Works() && !isCutOff
 }
 
 // canWrite reports whether a member can save a claim or a vote.
@@ -84,7 +85,7 @@ func (j *judge) couldServe(m *member, svc *service) bool {
 	isExcluded := j.hasFault(m, "drain", "maintenance")
 	mayStart := !j.mustAssumeHeld(m)
 	if svc.strict {
-		mayStart = j.hasQuorum(m)
+		mayStart = j.hasQuorum(m) && !j.isLeasedOutOfSight(m, svc)
 	}
 	return j.canWrite(m) && j.pathWorks(m) && !isBroken && !isExcluded && mayStart
 }
@@ -98,4 +99,22 @@ func (j *judge) isUnmanaged(svc *service) bool {
 
 func (j *judge) isStopped(svc *service) bool {
 	return slices.ContainsFunc(j.steps, func(s *step) bool { return s.repairedAt.IsZero() && s.name == "stop" && s.service == svc })
+}
+
+// isLeasedOutOfSight reports whether another server runs a strict service with a quorum, and has no peer link to this one. It
+// knows of no better node, and so keeps its lease.
+func (j *judge) isLeasedOutOfSight(m *member, svc *service) bool {
+	return j.site.Voters != StorageWitness && slices.ContainsFunc(j.site.servers, func(holder *member) bool {
+		return holder != m && svc.runsOn(holder.Host) && j.hasQuorum(holder) && j.contact(holder, m).since.IsZero()
+	})
+}
+
+// isUnobservable reports whether the server of a service has lost a routing session that nothing tests. Only a service that
+// is not strict then tries another node, and only once.
+func (j *judge) isUnobservable(svc *service) bool {
+	isFirstFault := len(j.steps) == 1
+	getsTrial := isFirstFault && !svc.strict
+	return !j.site.RoutingCheck && !getsTrial && slices.ContainsFunc(j.site.servers, func(m *member) bool {
+		return svc.runsOn(m.Host) && j.hasFault(m, "session-down")
+	})
 }

@@ -197,6 +197,7 @@ func assign(text, name, value string) string {
 // ospfdState is the state of ospfd before the setup.
 type ospfdState struct {
 	RouterID   string `json:"routerId"`
+	Opaque     bool   `json:"opaqueCapable"` // where it is the default, the configuration does not show it
 	Interfaces map[string]struct {
 		Enabled bool `json:"ospfEnabled"`
 	} `json:"interfaces"`
@@ -237,7 +238,7 @@ func (s *frrSetup) missing(has ospfdState) (lines []string, err error) {
 	if !strings.Contains(has.section, "\n ospf router-id ") {
 		lines = append(lines, "ospf router-id "+id)
 	}
-	if !strings.Contains(has.section, "\n capability opaque") {
+	if !has.Opaque {
 		lines = append(lines, "capability opaque")
 	}
 	area, joins := cmp.Or(s.area, "0"), !has.Interfaces[s.link].Enabled

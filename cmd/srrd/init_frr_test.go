@@ -43,9 +43,12 @@ func TestFRRDaemons(t *testing.T) {
 
 // TestFRRLines: a configured ospfd gets the missing lines, and keeps its router ID and areas.
 func TestFRRLines(t *testing.T) {
+	const opaqueByDefault = "\nrouter ospf\n ospf router-id 10.0.0.9\nexit\n"
 	const fresh = "router ospf;ospf router-id 10.1.0.5;capability opaque;exit;interface eth0;ip ospf area 0;exit"
 	for _, c := range []struct{ running, link, id, want string }{
 		{"", "", "", fresh},
+		{opaqueByDefault, "eth0", "", ""},
+		{"\nrouter ospf\n ospf router-id 10.0.0.9\n no capability opaque\nexit\n", "eth0", "", "router ospf;capability opaque;exit"},
 		{"\nrouter ospf vrf red\n capability opaque\nexit\n", "", "", fresh},
 		{"", "", "10.0.0.1", strings.Replace(fresh, "10.1.0.5", "10.0.0.1", 1)},
 		{"\nrouter ospf\n ospf router-id 10.0.0.9\n capability opaque\nexit\n", "eth0", "", ""},
@@ -56,6 +59,9 @@ func TestFRRLines(t *testing.T) {
 		outputs := map[string]string{
 			"show running-config": c.running, "show ip ospf json": `{"routerId": "10.0.0.9"}`,
 			"show ip ospf interface json": `{"interfaces": {"` + c.link + `": {"ospfEnabled": true}}}`,
+		}
+		if strings.Contains(c.running, "\n capability opaque") || c.running == opaqueByDefault {
+			outputs["show ip ospf json"] = `{"routerId": "10.0.0.9", "opaqueCapable": true}`
 		}
 		s := &frrSetup{link: "eth0", address: netip.MustParsePrefix("10.1.0.5/24"), routerID: c.id}
 		s.run = func(argv ...string) (string, error) { return outputs[argv[len(argv)-1]], nil }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -65,12 +66,23 @@ func checkConfig(t *testing.T, c *Config) {
 	}
 }
 
+func TestKeysOnOneLineAreNotNested(t *testing.T) {
+	var services []string
+	for i := range 40 {
+		services = append(services, fmt.Sprintf(`"s%d": {"addresses": ["10.1.0.%[1]d"], "preference": 1, "priority": 1}`, i))
+	}
+	if _, problem := parse("srr.yaml", `{"services": {`+strings.Join(services, ", ")+"}}"); problem != nil {
+		t.Errorf("JSON on one line is refused, want it accepted: %s", problem.Message)
+	}
+}
+
 // TestDeepNesting: the parser recurses, and a stack that overflows cannot be
 // recovered from.
 func TestDeepNesting(t *testing.T) {
 	for _, text := range []string{
 		strings.Repeat("[", maxFileSize-1), strings.Repeat("[\n", maxFileSize/3), strings.Repeat("{a: ", 1000),
 		strings.Repeat("- ", 2000) + "x", strings.Repeat("? ", 2000), ladder(2000),
+		"[" + strings.Repeat("a: ", 1000), "[" + strings.Repeat("- ", 1000), strings.Repeat("[a, ", 1000),
 	} {
 		inDir(t, text)
 		_, err := Load(t.Context(), "srr.yaml", Source{})

@@ -99,18 +99,25 @@ func refuseText(file, text string) *Problem {
 }
 
 func refuseNesting(file string, tokens token.Tokens) *Problem {
-	depth := 0
+	var brackets []int // for each open one, the number of columns outside it
 	columns := []int{}
 	for _, t := range tokens {
 		switch t.Type {
 		case token.MappingStartType, token.SequenceStartType:
-			depth++
-		case token.MappingEndType, token.SequenceEndType:
-			depth--
+			brackets = append(brackets, len(columns))
+		case token.MappingEndType, token.SequenceEndType, token.CollectEntryType:
+			if len(brackets) == 0 {
+				continue
+			}
+			last := len(brackets) - 1
+			columns = columns[:min(len(columns), brackets[last])] // an entry ends with all that is nested in it
+			if t.Type != token.CollectEntryType {
+				brackets = brackets[:last]
+			}
 		case token.SequenceEntryType, token.MappingKeyType, token.MappingValueType:
 			columns = nest(columns, t.Position.Column)
 		}
-		if depth+len(columns) > maxNesting {
+		if len(brackets)+len(columns) > maxNesting {
 			return &Problem{
 				Position: Position{File: file, Line: t.Position.Line, Column: t.Position.Column},
 				Message:  fmt.Sprintf("nested more than %d levels deep", maxNesting),

@@ -54,7 +54,7 @@ type link struct {
 
 func (r *Replica) newLink(m *history.Member) *link {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		return r.opt.Network.Dial(ctx, &net.Dialer{Timeout: connectTimeout}, network, address)
+		return transport.SmallFrames(r.opt.Network).Dial(ctx, &net.Dialer{Timeout: connectTimeout}, network, address)
 	}
 	others := m.Links
 	if m.Former.IsValid() {

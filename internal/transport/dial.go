@@ -45,17 +45,26 @@ func NodeTLS(id Identity, node string) *tls.Config {
 	return config
 }
 
-// Connect opens a TCP connection to one of the addresses of a member. It prefers earlier ones.
+// Connect opens a TCP connection with SmallFrames to one of the addresses of a member. It prefers earlier ones.
 func Connect(ctx context.Context, network sockets.Dialer, to []netip.AddrPort) (net.Conn, error) {
+	return connect(ctx, SmallFrames(network), to)
+}
+
+func connect(ctx context.Context, network sockets.Dialer, to []netip.AddrPort) (net.Conn, error) {
+	return Race(ctx, to, linkDelay, func(ctx context.Context, at netip.AddrPort) (net.Conn, error) {
+		return connectLink(ctx, network, at, len(to))
+	})
+}
+
+// connectLink connects to one address of a member that has so many links.
+func connectLink(ctx context.Context, network sockets.Dialer, at netip.AddrPort, links int) (net.Conn, error) {
 	dialer := net.Dialer{Timeout: userTimeout, KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: keepAliveIdle, Interval: time.Second}}
 	timeout := userTimeout
-	if len(to) > 1 {
+	if links > 1 {
 		timeout = redundantTimeout
 		dialer.KeepAliveConfig.Idle = redundantTimeout
 	}
-	raw, err := Race(ctx, to, linkDelay, func(ctx context.Context, at netip.AddrPort) (net.Conn, error) {
-		return network.Dial(ctx, &dialer, "tcp", at.String())
-	})
+	raw, err := network.Dial(ctx, &dialer, "tcp", at.String())
 	if err == nil {
 		sockets.SetUserTimeout(raw, timeout)
 	}
@@ -64,8 +73,12 @@ func Connect(ctx context.Context, network sockets.Dialer, to []netip.AddrPort) (
 
 // Dial is Connect, and continues as Client.
 func Dial(ctx context.Context, network sockets.Dialer, to []netip.AddrPort, config *tls.Config, protocol string) (*Conn, error) {
+	return dial(ctx, SmallFrames(network), to, config, protocol)
+}
+
+func dial(ctx context.Context, network sockets.Dialer, to []netip.AddrPort, config *tls.Config, protocol string) (*Conn, error) {
 	deadline := time.Now().Add(HandshakeTime)
-	raw, err := Connect(ctx, network, to)
+	raw, err := connect(ctx, network, to)
 	if err != nil {
 		return nil, err
 	}
@@ -78,15 +91,27 @@ func Dial(ctx context.Context, network sockets.Dialer, to []netip.AddrPort, conf
 // identity.Store and names the node that may answer. Raw is closed after an error, when ctx ends, and when
 // config.VerifyConnection no longer accepts the server.
 func Client(ctx context.Context, raw net.Conn, config *tls.Config, protocol string) (*Conn, error) {
-	config.NextProtos = []string{protocol}
+	conn, err := handshake(ctx, raw, config, []string{protocol})
+	if err != nil {
+		return nil, err
+	}
+	return newClientConn(ctx, conn, config), nil
+}
+
+func handshake(ctx context.Context, raw net.Conn, config *tls.Config, protocols []string) (*tls.Conn, error) {
+	config.NextProtos = protocols
 	conn := tls.Client(newGathering(raw), config)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		raw.Close()
 		return nil, err
 	}
+	return conn, nil
+}
+
+func newClientConn(ctx context.Context, conn *tls.Conn, config *tls.Config) *Conn {
 	c := newConn(ctx, conn)
 	go c.reverify(config.VerifyConnection)
-	return c, nil
+	return c
 }
 
 // SwitchLinkAfter extends how long a connection to a member with several addresses survives without acknowledgements.

@@ -5,6 +5,7 @@ package networks
 
 import (
 	"fmt"
+	"net"
 	"net/netip"
 	"strings"
 	"testing"
@@ -40,14 +41,21 @@ func newBed(t *testing.T, change func(*bed, *cluster.Config)) *bed {
 	return b
 }
 
-// newBedOn starts web, which prefers n1 and then n2.
-func newBedOn(t *testing.T, topology string, change func(*bed, *cluster.Config)) *bed {
+// newBareBed starts a topology without a cluster.
+func newBareBed(t *testing.T, topology string) *bed {
 	t.Helper()
 	b := &bed{Fixture: labtest.Up(t, labtest.Options{
 		Topology: topology, Timers: "hello", Timeout: 15*time.Minute + *busyFor,
 		Poll: poll.Policy{Timeout: 90 * time.Second, Interval: 50 * time.Millisecond},
 	})}
 	b.Must(b.Lab.WaitReady(b.Ctx))
+	return b
+}
+
+// newBedOn starts web, which prefers n1 and then n2.
+func newBedOn(t *testing.T, topology string, change func(*bed, *cluster.Config)) *bed {
+	t.Helper()
+	b := newBareBed(t, topology)
 	c := cluster.Config{Binary: labtest.Built("srrd"), Restart: 100 * time.Millisecond, Services: []cluster.Service{
 		{Name: web, On: cluster.Preferences{"n1": 200, "n2": 150, "n3": 100}, Settings: []string{fmt.Sprintf(`addresses: [%s, "%s"]`, v4, v6)}},
 	}}
@@ -68,6 +76,17 @@ func newBedOn(t *testing.T, topology string, change func(*bed, *cluster.Config))
 func (b *bed) run(node, command string) string {
 	b.Helper()
 	return b.Exec(node, strings.Fields(command)...)
+}
+
+// listen opens a TCP port on a node, until the test ends.
+func (b *bed) listen(node, address string) (l net.Listener) {
+	b.Helper()
+	b.Must(lab.InNamespace(b.Lab.NodeNamespace(node), func() (err error) {
+		l, err = net.Listen("tcp4", address)
+		return err
+	}))
+	b.Cleanup(func() { l.Close() })
+	return l
 }
 
 // has reports whether an address is on an interface of a node.

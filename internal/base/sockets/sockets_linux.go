@@ -49,6 +49,32 @@ func SetUserTimeout(c net.Conn, timeout time.Duration) {
 	}
 }
 
+// LimitSegments makes the TCP connections of d carry at most size bytes per segment, in both directions (TCP_MAXSEG).
+func LimitSegments(d *net.Dialer, size int) {
+	d.Control = func(_, _ string, raw syscall.RawConn) error {
+		return raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, size) }) // best effort
+	}
+}
+
+// ethernetSegment fills a frame at an MTU of 1500.
+const ethernetSegment = 1460
+
+// SegmentSize returns how many bytes fill a segment of a TCP connection. If that is unknown, it assumes Ethernet.
+func SegmentSize(c net.Conn) (size int) {
+	tcp, isTCP := c.(*net.TCPConn)
+	if !isTCP {
+		return ethernetSegment
+	}
+	err := control(tcp, func(fd int) (err error) {
+		size, err = unix.GetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_MAXSEG)
+		return err
+	})
+	if err != nil {
+		return ethernetSegment
+	}
+	return size
+}
+
 // PeerUID returns the user ID of the process at the other end of a unix socket (SO_PEERCRED, unix(7)).
 func PeerUID(c net.Conn) (uid uint32, err error) {
 	switch c := c.(type) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -29,7 +28,7 @@ const (
 	linkTestsFailed = 2                       // in a row raise the alarm
 )
 
-// testLinks raises an alarm for each member that accepts connections at some of its addresses, but not at all.
+// testLinks raises an alarm for each member that is reachable at some of its addresses, but not at all.
 func (n *Network) testLinks(ctx context.Context) {
 	failed := map[string]int{}
 	for range clock.Every(ctx, linkTestEvery) {
@@ -91,33 +90,32 @@ func (n *Network) linkFindings(ctx context.Context, c *config.Config) (all []doc
 	return all
 }
 
-// describeLinks returns "" if all addresses accept a connection, or none does: other alarms cover a member that is down.
+// describeLinks returns "" if all links work, or none does: other alarms cover a member that is down.
 func describeLinks(ctx context.Context, network sockets.Dialer, name string, all []netip.AddrPort) string {
 	errs := make([]error, len(all))
 	var tests sync.WaitGroup
 	for k, at := range all {
-		tests.Go(func() { errs[k] = connect(ctx, network, at) })
+		tests.Go(func() { errs[k] = transport.CheckLink(ctx, network, at, linkTestTimeout) })
 	}
 	tests.Wait()
+	// A member that hangs responds to no frame, so only a response on another link puts the blame on this one.
+	responds := slices.Contains(errs, nil)
 	var lost []string
 	for k, err := range errs {
-		if errors.Is(err, syscall.ECONNREFUSED) {
-			lost = append(lost, all[k].Addr().String()+" (connection refused)")
-		} else if err != nil {
-			lost = append(lost, all[k].Addr().String())
+		address := all[k].Addr().String()
+		switch {
+		case errors.Is(err, transport.ErrLargeFrame):
+			if responds {
+				lost = append(lost, address+" (large frames are dropped: check the MTU)")
+			}
+		case errors.Is(err, syscall.ECONNREFUSED):
+			lost = append(lost, address+" (connection refused)")
+		case err != nil:
+			lost = append(lost, address)
 		}
 	}
 	if len(lost) == 0 || len(lost) == len(all) {
 		return ""
 	}
 	return fmt.Sprintf("%s is unreachable at %s, and has %d of %d links left", name, strings.Join(lost, " and "), len(all)-len(lost), len(all))
-}
-
-func connect(ctx context.Context, network sockets.Dialer, at netip.AddrPort) error {
-	c, err := network.Dial(ctx, &net.Dialer{Timeout: linkTestTimeout}, "tcp", at.String())
-	if err != nil {
-		return err
-	}
-	sockets.ResetOnClose(c)
-	return c.Close()
 }

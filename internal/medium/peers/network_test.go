@@ -32,6 +32,7 @@ func TestSmallSegments(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
+	const maxSegment = 1220
 	if size, err := unix.GetsockoptInt(int(file.Fd()), unix.IPPROTO_TCP, unix.TCP_MAXSEG); err != nil || size > maxSegment {
 		t.Errorf("segments of %d bytes: %v", size, err)
 	}

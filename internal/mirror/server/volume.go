@@ -274,7 +274,7 @@ func (f *Volume) address(node string) netip.AddrPort {
 // dial connects to the mirror process of a node.
 func (f *Volume) dial(ctx context.Context, node string) (*transport.Conn, error) {
 	to := f.redundant.Of(node, f.address(node))
-	conn, err := transport.Dial(ctx, sockets.Host{}, to, transport.NodeTLS(f.identity, node), Protocol)
+	conn, err := transport.DialBulk(ctx, sockets.Host{}, to, transport.NodeTLS(f.identity, node), Protocol)
 	if err == nil && len(to) > 1 {
 		conn.SwitchLinkAfter(f.settings().ReplicaTimeout() / 2)
 	}

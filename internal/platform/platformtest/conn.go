@@ -26,6 +26,7 @@ type conn struct {
 	peer          *conn
 	userTimeout   time.Duration
 	keepAlive     net.KeepAliveConfig
+	smallSegments bool
 
 	received []byte
 	eof      bool
@@ -59,7 +60,7 @@ func (c *conn) transmit() {
 	if c.local.Network() == "tcp" {
 		target = target.exchange(addrPort(c.local), addrPort(c.remote))
 	}
-	if target == nil {
+	if target == nil || c.isTooLarge() {
 		c.retransmit()
 		return
 	}
@@ -78,6 +79,24 @@ func (c *conn) transmit() {
 	if !c.closed {
 		c.timer.Reset(c.keepAlive.Idle)
 	}
+}
+
+// largeSegment is the size above which DropLargeFrames applies.
+const largeSegment = 1400
+
+// DropLargeFrames sets whether the switch port drops the full-size TCP segments that its host sends.
+func (l *Link) DropLargeFrames(drops bool) {
+	defer l.host.world.lock()()
+	l.dropsLargeFrames = drops
+}
+
+// isTooLarge reports whether the unsent data need a frame that their link drops.
+func (c *conn) isTooLarge() bool {
+	if c.smallSegments || len(c.unsent) <= largeSegment {
+		return false
+	}
+	l, _ := c.process.host.nextHop(addrPort(c.remote).Addr())
+	return l != nil && l.dropsLargeFrames
 }
 
 // retransmit backs off exponentially, or gives the connection up.

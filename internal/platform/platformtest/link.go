@@ -20,6 +20,8 @@ type Link struct {
 	at        *Switch
 	addresses []netip.Prefix // of the host's own, the primary one first
 	state     LinkState
+
+	dropsLargeFrames bool
 }
 
 type mac = [6]byte

@@ -160,6 +160,8 @@ func (p *Process) connect(d *net.Dialer, remote net.Addr) (*conn, error) {
 	}
 	client := p.newConn(local, remote, d.KeepAliveConfig)
 	server := l.process.newConn(remote, local, net.KeepAliveConfig{})
+	client.smallSegments = d.Control != nil // only sockets.LimitSegments sets it
+	server.smallSegments = client.smallSegments
 	client.peer = server
 	server.peer = client
 	l.backlog = append(l.backlog, server)

@@ -59,7 +59,7 @@ var (
 	LinkLost = declare(Kind{
 		Code: "link-lost", Severity: Warning,
 		Advice: "check the network of that address, and the firewall on both nodes",
-		Means:  "A member with [redundant links](networks.md#redundant-links) does not accept connections at one of its addresses, but does at another. Nothing fails over.",
+		Means:  "A member with [redundant links](networks.md#redundant-links) is reachable at one of its addresses. At another it accepts no connections, or large frames do not reach it. Nothing fails over.",
 		Do:     "Repair that network before another one fails. A member that is not yet upgraded listens only at its first address.",
 	})
 	NoAnswer = declare(Kind{

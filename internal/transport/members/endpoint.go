@@ -61,7 +61,7 @@ func (e Endpoint) Request(ctx context.Context, network sockets.Dialer, config *t
 	// The context that net/http passes would outlast the request.
 	connect := func(context.Context, string, string) (net.Conn, error) {
 		return transport.Race(ctx, e.Addresses, headStart, func(ctx context.Context, at netip.AddrPort) (net.Conn, error) {
-			return network.Dial(ctx, &net.Dialer{}, "tcp", at.String())
+			return transport.SmallFrames(network).Dial(ctx, &net.Dialer{}, "tcp", at.String())
 		})
 	}
 	return tlsalert.On(&http.Transport{TLSClientConfig: config, DialContext: connect, DisableKeepAlives: true}).RoundTrip(r)

@@ -39,6 +39,8 @@ func Linux() *Platform {
 		Ping:          func(target netip.Addr) health.Check { return &health.ICMP{Target: target, Sockets: echo} },
 		BusyAddresses: connections.Busy,
 
+		ForgetRedirect: health.ForgetRedirect,
+
 		Systemd:         &systemd.LazyBus{},
 		BeforeShutdown:  systemd.BeforeShutdown,
 		Abort:           abort,

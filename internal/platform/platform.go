@@ -45,6 +45,8 @@ type Platform struct {
 	OpenAddresses func() (address.Kernel, error)
 	// Ping returns a check that sends ICMP echo requests.
 	Ping func(netip.Addr) health.Check
+	// ForgetRedirect removes a cached ICMP redirect, as health.ForgetRedirect does.
+	ForgetRedirect func(netip.Addr) error
 	// BusyAddresses returns the addresses of this host that have open TCP connections.
 	BusyAddresses func() (map[netip.Addr]bool, error)
 

@@ -133,7 +133,11 @@ func (n *Network) stepProbes(now time.Duration) {
 	}
 	for _, name := range t.due(now, outside) {
 		s, r := n.host.Config().Service(name), roundResult{service: name, subject: t.services[name].subject}
-		go func() { t.results <- n.probeRound(s, r) }()
+		doubtful := t.services[name].doubtfulRoutes(s.Addresses)
+		go func() {
+			n.forgetRedirects(doubtful)
+			t.results <- n.probeRound(s, r)
+		}()
 	}
 	if inputs := t.changes(); len(inputs) > 0 {
 		n.host.Step(inputs...)

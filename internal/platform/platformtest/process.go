@@ -92,6 +92,8 @@ func (p *Process) Platform(dir string) *platform.Platform {
 		Ping:          p.ping,
 		BusyAddresses: p.busyAddresses,
 
+		ForgetRedirect: forgetRedirect,
+
 		Systemd:         WithoutSystemd(dir),
 		BeforeShutdown:  func(context.Context, func()) error { return errors.New("this host has no logind") },
 		Abort:           func(string) { p.Kill() },

@@ -146,3 +146,6 @@ func (e echo) Check(ctx context.Context) health.Result {
 		}
 	}
 }
+
+// forgetRedirect does nothing, since the routers send no redirects.
+func forgetRedirect(netip.Addr) error { return nil }

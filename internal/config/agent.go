@@ -28,13 +28,14 @@ func (v *validator) agents(s *ServiceSection) (given []*kinds.Kind, last any) {
 // checkAgentKeys validates the agent keys. The Prober checks whether the files and units that they name exist.
 func (v *validator) checkAgentKeys(s *ServiceSection) {
 	given, last := v.agents(s)
+	hasEffect := len(s.Addresses) > 0 || v.has(&s.Hooks) || v.has(&s.DNSUpdate) || v.has(&s.Publish)
 	switch {
 	case len(given) > 1:
 		v.failAt(v.where(last), "keep one", "a service has one agent, not both %s and %s", given[0].Key, given[1].Key)
 		return
 	case len(given) == 1:
 		v.agentValue(last, given[0], s)
-	case len(s.Addresses) == 0 && !v.has(&s.Hooks) && !v.has(&s.DNSUpdate) && !v.partial[&s.Addresses] && !v.partial[s]:
+	case !hasEffect && !v.partial[&s.Addresses] && !v.partial[s]:
 		v.failAt(v.where(s), "give it addresses, or one of "+kinds.List("and", nil),
 			"the service has neither an address nor anything to run")
 		return

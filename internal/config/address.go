@@ -200,7 +200,7 @@ func AddressRefusal(a ServiceAddress, self routerid.ID, direct bool, protocol st
 	case a.LAN.Is() || !direct:
 	case protocol == "":
 		return "would be a host route, but a cluster of direct peers has no routing protocol to announce it",
-			fmt.Sprintf("write it with the prefix length of its LAN, as in %s/%d; or set routing: {frr: {protocol: bgp}} for FRR, or routing: {mode: connected} for any routing daemon", a.Addr, a.usualBits())
+			fmt.Sprintf("write it with the prefix length of its LAN, as in %s/%d, or in a cloud with its interface, as in %[1]s@eth0; or set routing: {frr: {protocol: bgp}} for FRR, or routing: {mode: connected} for any routing daemon", a.Addr, a.usualBits())
 	case protocol == "ospf" && a.Is4():
 		return "would be announced by ospfd, which a cluster of direct peers does not use",
 			"add medium: {} and node.router-id, so that the nodes communicate through ospfd; or set routing.mode to connected"

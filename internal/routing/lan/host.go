@@ -126,6 +126,9 @@ func (h *host) find(a netip.Addr, on routing.LAN) (link, error) {
 func (h *host) resolve(p placement) (link, error) {
 	name, err := h.interfaceName(p)
 	l, there := h.links[name]
+	if !there && len(h.addressesOf(name)) > 0 {
+		return link{}, fmt.Errorf("%s is not an Ethernet interface: write %s as a host route, without prefix length and interface, and set routing: {mode: connected}", name, p.prefix.Addr())
+	}
 	if !there && name != "" {
 		return link{}, fmt.Errorf("this host has no Ethernet interface %s for %s: see ip link", name, p.prefix.Addr())
 	}

@@ -178,6 +178,7 @@ type Service struct {
 // Address describes how an address of a service is announced.
 func (c *Config) Address(s *Service, a netip.Addr) routing.Want {
 	w := routing.Want{Addr: a, Service: s.Name, LAN: s.LAN[a], BGP: c.Routing.BGP, Connected: c.Routing.Connected, Anycast: s.Anycast > 0}
+	w.Published = len(s.Publish) > 0
 	if len(s.Routes) > 0 {
 		w.Routes = &s.Routes
 	}

@@ -44,6 +44,8 @@ type Want struct {
 	BGP       bool // the host route is announced by BGP instead of OSPF
 	// Connected: the routing daemon exports the host route by its own configuration.
 	Connected bool
+	// Published: a command of the service directs the traffic to this node, as through the API of a cloud.
+	Published bool
 	// Routes are those of the service, the same for each of its addresses; nil: none. The pointer keeps
 	// a Want comparable.
 	Routes *[]Route

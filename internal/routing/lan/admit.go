@@ -96,6 +96,10 @@ func (a *Announcer) claim(w routing.Want, l link, c *claim) *claim {
 		c.refresh = refresh
 		c.again(a.now())
 	}
+	needsProxy := c.phase != announced || c.conflict(a.now(), w.Addr) != nil // the routing table may be large, so it is not read at rest
+	if needsProxy || !w.Published {
+		c.proxy = a.proxyOf(w, l)
+	}
 	a.claims[w.Addr] = c
 	return c
 }

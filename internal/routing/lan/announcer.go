@@ -39,6 +39,7 @@ type Announcer struct {
 	mu       sync.Mutex // guards the fields that Set, Run and the packet readers share
 	host     *host
 	conn     *packetConn
+	proxies  map[linkFamily]*proxy
 	claims   map[netip.Addr]*claim
 	monitors map[int]*monitor // by interface index
 	budget   linkwatch.Budget
@@ -51,7 +52,7 @@ func New(next routing.Announcer, k Kernel, now func() time.Duration) *Announcer 
 	return &Announcer{
 		Announcer: next, kernel: k, now: now, wake: make(chan struct{}, 1), stale: true,
 		down: map[string]time.Duration{}, connected: map[attachment]bool{}, claims: map[netip.Addr]*claim{},
-		monitors: map[int]*monitor{},
+		monitors: map[int]*monitor{}, proxies: map[linkFamily]*proxy{},
 	}
 }
 
@@ -85,9 +86,16 @@ func (a *Announcer) step() (wait time.Duration, news bool) {
 		a.conn.CatchUp()
 	}
 	next := a.stepWatches()
+	asked := map[*proxy]bool{}
 	for addr, c := range a.claims {
 		was := c.phase
-		for _, f := range c.frames(c.step(a.now()), addr) { // read the clock for each: a thousand probes take longer than probeWait
+		what := c.step(a.now()) // read the clock for each: a thousand probes take longer than probeWait
+		proxyMayReply := what != nothing && c.proxy != nil
+		if proxyMayReply && !asked[c.proxy] {
+			asked[c.proxy] = true
+			a.resolveProxy(c)
+		}
+		for _, f := range c.frames(what, addr) {
 			a.conn.send(c.link.index, f)
 		}
 		a.news = a.news || c.phase == free && was != free
@@ -107,8 +115,9 @@ func (a *Announcer) wakeUp() {
 // handleAssertion handles an assertion received on a link, except from this host's other interfaces, which answer for
 // its addresses too. The lock is held.
 func (a *Announcer) handleAssertion(w assertion) {
+	a.learnProxy(w)
 	c := a.claims[w.addr]
-	if c == nil || c.link.index != w.index || a.host.own[w.from] {
+	if c == nil || c.link.index != w.index || a.host.own[w.from] || c.proxy.hasAnswered(w) {
 		return
 	}
 	now, next := a.now(), c.next
@@ -171,7 +180,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 			if s.Announced {
 				c.taken(now, w.EffectiveLifetime())
 			} else if c.phase == announced { // it has expired or was removed, so another host may have it now
-				*c = claim{link: c.link, router: c.router}
+				*c = claim{link: c.link, router: c.router, proxy: c.proxy}
 			}
 			s.Err = errors.Join(s.Err, c.conflict(now, addr))
 		}

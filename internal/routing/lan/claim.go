@@ -79,6 +79,7 @@ type claim struct {
 	router bool // this host forwards IPv6 there
 	// refresh is the interval of the announcements that follow the first series; 0: there are none.
 	refresh time.Duration
+	proxy   *proxy // nil: every reply counts
 
 	phase   phase
 	next    time.Duration // when step has something to do

@@ -41,6 +41,8 @@ func Linux() *Platform {
 		RunRoutingCheck: func(ctx context.Context, argv []string) error { return preflight.Run(ctx, argv, process.BaseEnv("")) },
 		BusyAddresses:   connections.Busy,
 
+		ForgetRedirect: health.ForgetRedirect,
+
 		Systemd:         &systemd.LazyBus{},
 		BeforeShutdown:  systemd.BeforeShutdown,
 		Abort:           abort,

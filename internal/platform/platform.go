@@ -47,6 +47,8 @@ type Platform struct {
 	Ping func(netip.Addr) health.Check
 	// RunRoutingCheck runs the program of routing.check.
 	RunRoutingCheck func(ctx context.Context, argv []string) error
+	// ForgetRedirect removes a cached ICMP redirect, as health.ForgetRedirect does.
+	ForgetRedirect func(netip.Addr) error
 	// BusyAddresses returns the addresses of this host that have open TCP connections.
 	BusyAddresses func() (map[netip.Addr]bool, error)
 

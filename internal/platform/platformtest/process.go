@@ -93,6 +93,8 @@ func (p *Process) Platform(dir string) *platform.Platform {
 		RunRoutingCheck: p.checkSession,
 		BusyAddresses:   p.busyAddresses,
 
+		ForgetRedirect: forgetRedirect,
+
 		Systemd:         WithoutSystemd(dir),
 		BeforeShutdown:  func(context.Context, func()) error { return errors.New("this host has no logind") },
 		Abort:           func(string) { p.Kill() },

@@ -20,6 +20,7 @@ type Link struct {
 	at        *Switch
 	addresses []netip.Prefix // of the host's own, the primary one first
 	state     LinkState
+	rack      *Rack // nil: it is plugged into the switch itself
 }
 
 type mac = [6]byte
@@ -94,7 +95,7 @@ func (l *Link) receivers(to mac) (all []*Link) {
 	}
 	for _, other := range l.at.ports {
 		isAddressed := to == broadcast || to == other.mac
-		if other != l && isAddressed && other.works() {
+		if other != l && isAddressed && other.works() && l.island() == other.island() {
 			all = append(all, other)
 		}
 	}

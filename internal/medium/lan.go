@@ -10,10 +10,12 @@ import (
 // LANReport is the author's evidence about the LANs of a service's addresses (docs/decisions/lans.md). It is zero while
 // nothing is in doubt.
 type LANReport struct {
-	// Silent are the addresses on whose LAN no host responds to the author.
+	// Silent are the addresses on whose LAN the gateway does not respond to the author, or no host does.
 	Silent AddressSet
 	// Heard are the addresses on whose LAN a host other than their holder responds to the author.
 	Heard AddressSet
+	// GatewayHeard are the addresses on whose LAN the author's gateway has responded since another node became silent.
+	GatewayHeard AddressSet
 	// Split are the addresses whose holder no longer responds to the author on their LAN.
 	Split AddressSet
 	// WasConnected are the addresses on whose LAN the nodes have reached each other. A new standby cannot know that.
@@ -72,7 +74,8 @@ func (s AddressSet) Translate(from, to []netip.Addr) (translated AddressSet) {
 	return translated
 }
 
-// The LAN TLV: silent u16, heard u16, split u16, was connected u16, bits u8, 3 reserved bytes, then each neighbor in 16 bytes.
+// The LAN TLV: silent u16, heard u16, split u16, was connected u16, bits u8, a reserved byte, gateway heard u16,
+// then each neighbor in 16 bytes.
 const (
 	lanFixed       = 12
 	lanNeighbor    = 16
@@ -88,7 +91,8 @@ func (w *writer) lanReport(r *LANReport) {
 	for _, set := range []AddressSet{r.Silent, r.Heard, r.Split, r.WasConnected} {
 		b = binary.BigEndian.AppendUint16(b, uint16(set))
 	}
-	b = append(b, 0, 0, 0, 0)
+	b = append(b, 0, 0)
+	b = binary.BigEndian.AppendUint16(b, uint16(r.GatewayHeard))
 	if r.CoAnnounces {
 		b[8] |= bitCoAnnounces
 	}
@@ -109,6 +113,7 @@ func parseLANReport(v []byte) (r LANReport, err error) {
 	r.Split = AddressSet(binary.BigEndian.Uint16(v[4:]))
 	r.WasConnected = AddressSet(binary.BigEndian.Uint16(v[6:]))
 	r.CoAnnounces = v[8]&bitCoAnnounces != 0
+	r.GatewayHeard = AddressSet(binary.BigEndian.Uint16(v[10:]))
 	for raw := range slices.Chunk(v[lanFixed:], lanNeighbor) {
 		r.Neighbors.Add(netip.AddrFrom16([lanNeighbor]byte(raw)).Unmap())
 	}

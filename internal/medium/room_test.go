@@ -64,7 +64,7 @@ func TestRoom(t *testing.T) {
 }
 
 func TestLANReport(t *testing.T) {
-	report := LANReport{Silent: 1, Heard: 2, Split: 3, CoAnnounces: true}
+	report := LANReport{Silent: 1, Heard: 2, Split: 3, GatewayHeard: 1, CoAnnounces: true}
 	report.Neighbors.Add(netip.MustParseAddr("192.0.2.1"), netip.Addr{}, netip.MustParseAddr("fe80::1"), netip.MustParseAddr("192.0.2.1"))
 	r := Record{Author: 1, Nonce: 1, Version: Version{1, 1}, Instance: &Instance{Service: "a", State: service.Started, LAN: report}}
 	b, err := Encode("c", r)

@@ -17,9 +17,9 @@ import (
 // LANReports is the sum of the other nodes' reports about the LANs of a service.
 type LANReports struct {
 	Holder routerid.ID // the other node that announces its addresses; 0: none
-	// Silent, Heard and WasConnected are as in medium.LANReport, for the addresses as they are configured here.
-	Silent, Heard, WasConnected medium.AddressSet
-	Neighbors                   medium.Neighbors
+	// The sets are as in medium.LANReport, for the addresses as they are configured here.
+	Silent, Heard, GatewayHeard, WasConnected medium.AddressSet
+	Neighbors                                 medium.Neighbors
 }
 
 // lanState is the state of an instance with an address on a LAN.
@@ -52,6 +52,7 @@ func (i *instance) collectLANReports() (r LANReports) {
 		}
 		r.Silent |= m.LAN.Silent.Translate(m.Addresses, i.spec.Addresses)
 		r.Heard |= m.LAN.Heard.Translate(m.Addresses, i.spec.Addresses)
+		r.GatewayHeard |= m.LAN.GatewayHeard.Translate(m.Addresses, i.spec.Addresses)
 		r.WasConnected |= (m.LAN.WasConnected | m.LAN.Split).Translate(m.Addresses, i.spec.Addresses)
 		r.Neighbors.Add(m.LAN.Neighbors[:]...)
 	}

@@ -248,7 +248,7 @@ func (n *Node) uncarriedIntents() (in []medium.UnitIntent) {
 func (i *instance) lanReport() medium.LANReport {
 	r := i.address.LAN
 	if len(i.address.withheld) > 0 {
-		for _, set := range []*medium.AddressSet{&r.Silent, &r.Heard, &r.Split, &r.WasConnected} {
+		for _, set := range []*medium.AddressSet{&r.Silent, &r.Heard, &r.GatewayHeard, &r.Split, &r.WasConnected} {
 			*set = set.Translate(i.spec.Addresses, i.offered())
 		}
 	}

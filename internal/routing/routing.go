@@ -52,8 +52,9 @@ type Want struct {
 // LinkReports is what the other nodes report about the LAN of an address.
 type LinkReports struct {
 	Holder       routerid.ID // the other node that announces the address; 0: none
-	Silent       bool        // no host there responds to one of them
+	Silent       bool        // the gateway or all hosts there do not respond to one of them
 	Heard        bool        // a host other than the holder responds to one of them
+	GatewayHeard bool        // the gateway responds to one of them
 	WasConnected bool        // the nodes have reached each other there
 	Neighbors    medium.Neighbors
 }

@@ -106,6 +106,7 @@ func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State, links link
 		}
 		r.LAN.Silent.Include(k, s.Link.Silent)
 		r.LAN.Heard.Include(k, s.Link.Heard)
+		r.LAN.GatewayHeard.Include(k, s.Link.GatewayHeard)
 		r.LAN.Split.Include(k, s.Link.Split)
 		r.LAN.WasConnected.Include(k, s.Link.WasConnected)
 		r.LAN.Neighbors.Add(s.Link.Neighbors[:]...)
@@ -117,7 +118,10 @@ func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State, links link
 
 // linkReports returns what the other nodes report about the LAN of the address at position k.
 func linkReports(r node.LANReports, k int) routing.LinkReports {
-	return routing.LinkReports{Holder: r.Holder, Silent: r.Silent.Has(k), Heard: r.Heard.Has(k), WasConnected: r.WasConnected.Has(k), Neighbors: r.Neighbors}
+	return routing.LinkReports{
+		Holder: r.Holder, Silent: r.Silent.Has(k), Heard: r.Heard.Has(k), GatewayHeard: r.GatewayHeard.Has(k),
+		WasConnected: r.WasConnected.Has(k), Neighbors: r.Neighbors,
+	}
 }
 
 // Renew extends the lifetime of the announced addresses. It logs a lasting fault once; the core raises the alarm.

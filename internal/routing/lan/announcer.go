@@ -44,6 +44,9 @@ type Announcer struct {
 	budget   linkwatch.Budget
 	macs     macTable
 	news     bool // the result of Set has changed
+
+	gateways      []linkGateway // only followGateways writes it, with the lock
+	gatewaysStale chan struct{}
 }
 
 // New returns an announcer in front of another one, which it closes. Now is the boot clock.
@@ -51,7 +54,7 @@ func New(next routing.Announcer, k Kernel, now func() time.Duration) *Announcer 
 	return &Announcer{
 		Announcer: next, kernel: k, now: now, wake: make(chan struct{}, 1), stale: true,
 		down: map[string]time.Duration{}, connected: map[attachment]bool{}, claims: map[netip.Addr]*claim{},
-		monitors: map[int]*monitor{},
+		monitors: map[int]*monitor{}, gatewaysStale: make(chan struct{}, 1),
 	}
 }
 
@@ -60,6 +63,7 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 	var next sync.WaitGroup
 	defer next.Wait()
 	next.Go(func() { a.Announcer.Run(ctx, changed) })
+	next.Go(func() { a.followGateways(ctx, changed) })
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {

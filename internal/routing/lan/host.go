@@ -100,6 +100,23 @@ func (h *host) addressesOf(name string) (all []netip.Addr) {
 	return all
 }
 
+// senderTo returns the host's own address from which it probes a gateway, which may be outside its subnets.
+func (h *host) senderTo(l link, gateway netip.Addr) (sender netip.Addr) {
+	if gateway.Is6() {
+		return l.local
+	}
+	for _, c := range h.subnets {
+		if c.Interface != l.name || !c.Addr.Is4() || h.wanted[c.Addr] {
+			continue
+		}
+		if c.Subnet.Contains(gateway) {
+			return c.Addr
+		}
+		sender = cmp.Or(sender, c.Addr)
+	}
+	return sender
+}
+
 // subnetsOf returns the subnets in which the neighbors of an address are. Without a prefix length, it belongs to all
 // subnets of its interface.
 func (h *host) subnetsOf(name string, w routing.Want) []netip.Prefix {

@@ -41,6 +41,17 @@ func (m *monitor) needsTable(now time.Duration) bool {
 	return m.tableAt == 0 || m.Doubts() && now >= m.tableAt+tableEvery
 }
 
+// fault describes a verdict; nil if there is none.
+func (m *monitor) fault(s linkwatch.State) error {
+	switch {
+	case s.Dead:
+		return fmt.Errorf("%s has carrier, but hosts on its LAN respond to other nodes and not to this one: check the switch port and its VLAN", m.link.name)
+	case s.GatewayLost:
+		return fmt.Errorf("the gateway %s does not respond on %s, while another node reaches its gateway: check the switch port and the uplink of the switch", m.Gateway.Target, m.link.name)
+	}
+	return nil
+}
+
 // watchedLink returns the interface on which an address is monitored. One that a service creates is not, since the
 // standbys lack it.
 func (a *Announcer) watchedLink(w routing.Want) (l link, is bool) {
@@ -63,6 +74,7 @@ func (a *Announcer) assignWatches(want []routing.Want) {
 			all[l.index] = &linkwatch.Assignment{Services: a.host.wanted, Own: a.host.addressesOf(l.name), Held: map[routerid.ID][]netip.Addr{}}
 			if a.monitors[l.index] == nil {
 				a.monitors[l.index] = &monitor{Watch: linkwatch.New(a.tolerance + a.slack)}
+				a.rereadGateways()
 			}
 			a.monitors[l.index].link = l
 			all[l.index].OnOtherLink = func(m linkwatch.MAC) bool { return a.macs.onOtherLink(a.kernel, a.now(), l.index, m) }
@@ -75,6 +87,11 @@ func (a *Announcer) assignWatches(want []routing.Want) {
 		m := a.monitors[index]
 		for _, addrs := range next.Held {
 			slices.SortFunc(addrs, netip.Addr.Compare)
+		}
+		next.MAC = linkwatch.MAC(m.link.mac)
+		next.Gateway = a.gatewayProbe(m.link, next.Subnets)
+		if next.GatewayHeard && !m.GatewayHeard { // no verdict about a gateway that has been replaced
+			a.rereadGateways()
 		}
 		if m.Assign(now, *next) {
 			a.wakeUp()
@@ -100,6 +117,7 @@ func include(s *linkwatch.Assignment, w routing.Want, subnets []netip.Prefix) {
 	}
 	s.Silent = s.Silent || r.Silent
 	s.Heard = s.Heard || r.Heard
+	s.GatewayHeard = s.GatewayHeard || r.GatewayHeard
 	s.WasConnected = s.WasConnected || r.WasConnected
 	s.Hints.Add(r.Neighbors[:]...)
 }
@@ -116,8 +134,8 @@ func (a *Announcer) judge(w routing.Want, s *routing.State) {
 			m.reported[w.Reports.Holder] = state
 		}
 		s.Link.State, name = state, l.name
-		if state.Dead && s.Unable == nil {
-			s.Unable = fmt.Errorf("%s has carrier, but hosts on its LAN respond to other nodes and not to this one: check the switch port and its VLAN", l.name)
+		if fault := m.fault(state); fault != nil && s.Unable == nil {
+			s.Unable = fault
 			s.Lost = true
 		}
 	}

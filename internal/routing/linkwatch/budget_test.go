@@ -34,3 +34,31 @@ func TestBudget(t *testing.T) {
 		}
 	}
 }
+
+// The even VLANs are on a dead port, and the odd ones on a port that works.
+func TestVerdictExtendsToOnePort(t *testing.T) {
+	const faultAt = 20 * time.Second
+	var all []*Watch
+	for vlan := range byte(40) {
+		neighbor := netip.AddrFrom4([4]byte{10, 0, vlan, 1})
+		w := New(0)
+		w.Assign(time.Second, Assignment{MAC: MAC{2, vlan % 2}, Subnets: []netip.Prefix{netip.PrefixFrom(neighbor, 24)}, Heard: true})
+		w.Recall([]netip.Addr{neighbor})
+		all = append(all, w)
+	}
+	var b Budget
+	now := time.Second
+	respond := func(vlan int, p Probe) {
+		if now < faultAt || vlan%2 == 1 {
+			all[vlan].Observe(now, Packet{MAC: MAC{4}, Sender: p.Target, Reply: true, Direct: true})
+		}
+	}
+	for now < faultAt+3*time.Second {
+		now = b.Step(now, time.Second, all, respond)
+	}
+	for vlan, w := range all {
+		if got, want := w.State(now, 0).Dead, vlan%2 == 0; got != want {
+			t.Errorf("VLAN %d is dead: %t, want %t", vlan, got, want)
+		}
+	}
+}

@@ -1,8 +1,8 @@
 // Package linkwatch decides whether a node reaches a LAN. It is pure: package lan has the sockets.
 //
 // A switch port can keep its carrier and forward nothing. So each node probes the LANs of the service addresses: a
-// standby probes the holder, and a holder any neighbor. Silence alone proves nothing, since the neighbors may be gone.
-// A link is dead only if it stays silent while another node gets responses there (docs/decisions/lans.md).
+// standby probes the holder, and all probe the gateway, or else any neighbor. Silence alone proves nothing, since those may
+// be gone. A link is dead only if they stay silent while they respond to another node (docs/decisions/lans.md).
 package linkwatch
 
 import (
@@ -18,10 +18,8 @@ import (
 const (
 	// retryInterval is the time between probes while something is in doubt. Otherwise it is a second.
 	retryInterval = 250 * time.Millisecond
-	// urgentFor is how long a doubt keeps that rate, besides the tolerance.
-	urgentFor = 3 * time.Second
-	// searchWidth is how many neighbors are probed at a time.
-	searchWidth  = 2
+	// searchSteps is how many steps keep that rate to find a neighbor, after a report of another node.
+	searchSteps  = 6
 	maxNeighbors = 8
 
 	// overdueAfter is how late a step must be to show a stall of this process.
@@ -45,15 +43,17 @@ type MAC [6]byte
 
 // Assignment is what a Watch has to monitor.
 type Assignment struct {
+	MAC      MAC                 // of the interface
+	Gateway  Probe               // for the default gateway on the link; zero: there is none
 	Subnets  []netip.Prefix      // of the service addresses; only hosts in them count
 	Own      []netip.Addr        // the host's addresses on the link
 	Services map[netip.Addr]bool // the addresses of all services
 	// Held are the addresses on the link that other nodes announce, in a stable order.
 	Held map[routerid.ID][]netip.Addr
-	// Silent, Heard and Hints sum up the other nodes' medium.LANReport.
-	Silent, Heard bool
-	WasConnected  bool // another node reports a split, or that the nodes have reached each other here
-	Hints         medium.Neighbors
+	// Silent, Heard, GatewayHeard and Hints sum up the other nodes' medium.LANReport.
+	Silent, Heard, GatewayHeard bool
+	WasConnected                bool // another node reports a split, or that the nodes have reached each other here
+	Hints                       medium.Neighbors
 	// OnOtherLink reports whether this host knows a MAC address on another interface. It may be nil.
 	OnOtherLink func(MAC) bool
 }
@@ -76,35 +76,20 @@ type Probe struct {
 
 // State is the evidence about the link, for one address.
 type State struct {
-	Silent bool // no host responds
+	Silent bool // the gateway does not respond, or no host does
 	Dead   bool // no host responds, not even those that respond to another node
+	// GatewayLost: the gateway does not respond, although that of another node does.
+	GatewayLost bool
+	// GatewayHeard: the gateway has responded since another node became silent.
+	GatewayHeard bool
 	// Heard: a host other than the holder responds. It is determined only while another node may be cut off.
 	Heard bool
-	// Unconfirmed: the holder does not respond, or has only just begun to respond again.
+	// Unconfirmed: the holder or the gateway does not respond, or has only just begun to respond again.
 	Unconfirmed bool
 	Split       bool // the holder has not responded for seconds
 	// WasConnected: the nodes have reached each other here. It is set only while another node has a doubt.
 	WasConnected bool
 	Neighbors    medium.Neighbors
-}
-
-// exchange tracks the probes to one destination.
-type exchange struct {
-	unansweredSince time.Duration // 0: the last probe was answered, or none was sent
-	waited          time.Duration // since then, as of the last step, without the stalls of this process
-}
-
-func (e *exchange) sent(now time.Duration) {
-	if e.unansweredSince == 0 {
-		e.unansweredSince = now
-	}
-}
-
-func (e *exchange) advance(now, stalled time.Duration) {
-	if e.unansweredSince != 0 {
-		e.unansweredSince = min(e.unansweredSince+stalled, now)
-		e.waited = max(e.waited, now-e.unansweredSince)
-	}
 }
 
 // holder is another node that announces addresses on the link.
@@ -126,43 +111,53 @@ type response struct {
 // Watch monitors one link. It is plain data: time comes as an argument.
 type Watch struct {
 	Assignment
-	exchange // with any host
+	anyHost  path
+	gateway  path
 	patience time.Duration
 
-	next        time.Duration // when Step has something to do
+	next        time.Duration // when step has something to do
 	tick        time.Duration // the next regular probe
-	urgentUntil time.Duration
+	searches    int           // what remains of searchSteps
+	askedAt     time.Duration // when another node became silent
 	holders     map[routerid.ID]*holder
 	holderHeard bool // a holder has ever responded here, so the switch does not isolate the nodes from each other
 
-	neighbors []netip.Addr       // the most recently seen first
-	macs      map[netip.Addr]MAC // of the neighbors
-	elsewhere []MAC              // see fromOtherInterface
-	search    []netip.Addr       // those that remain to be probed in this pass
-	witness   response           // of a neighbor that is no holder
-	asked     exchange           // with the witness
-	probedAt  time.Duration      // when a standby without an address on the link last proved it
-	responses [2]response        // the last ones of two different hosts
-
-	verifying exchange // silent, while another node gets responses
-	dead      bool     // until a host responds
-	offered   medium.Neighbors
+	gatewayMAC MAC                // of its last response
+	neighbors  []netip.Addr       // the most recently seen first
+	macs       map[netip.Addr]MAC // of the neighbors
+	elsewhere  []MAC              // see fromOtherInterface
+	search     []netip.Addr       // those that remain to be probed in this pass
+	witness    response           // of a neighbor that is no holder
+	asked      exchange           // with the witness
+	probedAt   time.Duration      // when a standby without an address on the link last proved it
+	responses  [2]response        // the last ones of two different hosts
+	offered    medium.Neighbors   // to the other nodes, while no host responds
 }
 
 // New returns a watch without an assignment. patience extends every wait that can move a service.
 func New(patience time.Duration) *Watch {
-	return &Watch{patience: patience, holders: map[routerid.ID]*holder{}, macs: map[netip.Addr]MAC{}}
+	unused := path{timeout: silentAfter + patience}
+	return &Watch{anyHost: unused, gateway: unused, patience: patience, holders: map[routerid.ID]*holder{}, macs: map[netip.Addr]MAC{}}
 }
 
-// Assign replaces the assignment, and reports whether Step is due because of that.
+// Assign replaces the assignment, and reports whether a step is due because of that.
 func (w *Watch) Assign(now time.Duration, a Assignment) (due bool) {
-	due = a.Silent && !w.Silent || a.Heard && !w.Heard || a.Hints != w.Hints
-	if due {
-		w.urgentUntil = now + urgentFor + w.patience
+	asked := a.Silent && !w.Silent
+	newlyHeard := a.Heard && !w.Heard
+	hinted := newlyHeard || a.Hints != w.Hints
+	gatewayHeard := a.GatewayHeard && !w.GatewayHeard
+	due = asked || hinted || gatewayHeard || w.next == 0
+	if asked {
+		w.askedAt = now
 	}
-	hinted := a.Hints != w.Hints || a.Heard && !w.Heard
-	due = due || w.next == 0
-	w.Assignment, w.holderHeard = a, w.holderHeard || a.WasConnected
+	if asked || hinted {
+		w.searches = searchSteps
+	}
+	if a.Gateway.Target != w.Gateway.Target {
+		w.gateway = path{timeout: w.gateway.timeout}
+	}
+	w.Assignment = a
+	w.holderHeard = w.holderHeard || a.WasConnected
 	if hinted {
 		w.search = slices.DeleteFunc(slices.Clone(a.Hints[:]), w.foreign)
 	}
@@ -175,7 +170,7 @@ func (w *Watch) Assign(now time.Duration, a Assignment) (due bool) {
 		w.holders[id].addrs = addrs
 	}
 	if due {
-		w.next = now
+		w.next = min(w.next, now) // it keeps its place in the queue of the Budget
 	}
 	return due
 }
@@ -225,10 +220,21 @@ func (w *Watch) Recall(table []netip.Addr) {
 
 // Observe handles a packet of another host.
 func (w *Watch) Observe(now time.Duration, s Packet) {
-	if !w.covers(s.Sender) && !w.covers(s.Target) && !slices.Contains(w.neighbors, s.Sender) && !slices.Contains(w.Hints[:], s.Sender) {
+	isGateway := s.Sender.IsValid() && s.Sender == w.Gateway.Target
+	isNeighbor := slices.Contains(w.neighbors, s.Sender) || slices.Contains(w.Hints[:], s.Sender)
+	isOnLAN := isNeighbor || w.covers(s.Sender) || w.covers(s.Target)
+	if !isOnLAN && !isGateway {
 		return // the port may have been moved to another VLAN
 	}
 	if s.Reply && w.fromOtherInterface(s) {
+		return
+	}
+	if isGateway && s.Reply && s.Direct {
+		w.gateway.responded(now)
+		w.gatewayMAC = s.MAC
+		w.relax()
+	}
+	if isGateway && w.foreign(s.Sender) {
 		return
 	}
 	if w.covers(s.Sender) { // a request, so the interface is in this LAN after all
@@ -237,7 +243,7 @@ func (w *Watch) Observe(now time.Duration, s Packet) {
 	if !w.foreign(s.Sender) {
 		w.macs[s.Sender] = s.MAC
 	}
-	if w.learn(s.Sender) && w.unansweredSince != 0 && now >= w.urgentUntil {
+	if w.learn(s.Sender) && w.anyHost.silent() && w.urgency() == atRest {
 		w.search = []netip.Addr{s.Sender}
 		w.next = min(w.next, now+retryInterval)
 	}
@@ -285,74 +291,110 @@ func (w *Watch) responded(r response) {
 		w.responses[1] = w.responses[0]
 	}
 	w.responses[0] = r
-	replaces := w.witness.at == 0 || w.asked.waited > 0 || r.from == w.witness.from
-	if replaces && !w.foreign(r.from) && !w.isHolder(r.mac) {
-		w.witness, w.asked = r, exchange{}
+	replaces := w.witness.at == 0 || w.asked.waited > 0 || r.from == w.witness.from || r.from == w.Gateway.Target
+	if replaces && !w.foreign(r.from) && !w.isHolder(r) {
+		w.witness = r
+		w.asked = exchange{}
+		w.searches = 0
 	}
-	w.exchange, w.verifying, w.dead = exchange{}, exchange{}, false
-	if !w.waiting() {
+	w.anyHost.responded(r.at)
+	w.relax()
+}
+
+// relax cancels a retry that a response has made needless.
+func (w *Watch) relax() {
+	if w.urgency() == atRest {
 		w.next = w.tick
 	}
 }
 
-func (w *Watch) isHolder(m MAC) bool {
+// isFrom reports whether a response is that of a holder. With proxy ARP all hosts have the same MAC address, but a node
+// never names its own address in a hint.
+func (w *Watch) isFrom(h *holder, r response) bool {
+	hinted := r.from.IsValid() && slices.Contains(w.Hints[:], r.from)
+	return r.mac == h.mac && !hinted
+}
+
+func (w *Watch) isHolder(r response) bool {
+	return w.anyHolder(func(h *holder) bool { return w.isFrom(h, r) })
+}
+
+func (w *Watch) anyHolder(is func(*holder) bool) bool {
 	for _, h := range w.holders {
-		if h.mac == m {
+		if is(h) {
 			return true
 		}
 	}
 	return false
 }
 
-// waiting reports whether any probe is unanswered.
-func (w *Watch) waiting() bool {
-	for _, h := range w.holders {
-		if h.unansweredSince != 0 {
-			return true
-		}
-	}
-	return w.unansweredSince != 0 || w.asked.unansweredSince != 0
-}
-
 // Doubts reports whether the link of this node or another one may be dead.
 func (w *Watch) Doubts() bool {
-	for _, h := range w.holders {
-		if h.waited > 0 {
-			return true
-		}
-	}
-	return w.waited > 0 || w.Silent
+	return w.Silent || w.anyHost.waited > 0 || w.anyHolder(func(h *holder) bool { return h.waited > 0 })
 }
 
-// Step returns the probes to send. untilTick is the time until the next regular one.
-func (w *Watch) Step(now, untilTick time.Duration) (probes []Probe) {
+// urgency is how close a watch is to a verdict.
+type urgency int
+
+const (
+	atRest    urgency = iota
+	searching         // for a neighbor or a holder
+	retrying          // this node may become silent
+	answering         // another node is silent
+	verifying         // this node is silent, and another one is not
+)
+
+func (w *Watch) urgency() urgency {
+	maySplit := func(h *holder) bool { return h.unanswered() && h.waited < splitAfter+w.patience }
+	switch {
+	case w.anyHost.dead():
+		return atRest
+	case w.anyHost.suspect() && w.Heard, w.gateway.suspect() && w.GatewayHeard:
+		return verifying
+	case w.searches > 0 && w.Silent:
+		return answering
+	case w.anyHost.retrying(), w.gateway.retrying():
+		return retrying
+	case w.searches > 0, w.asked.unanswered(), w.anyHolder(maySplit):
+		return searching
+	}
+	return atRest
+}
+
+// step returns the probes to send, of which width may be for neighbors. untilTick is the time until the next regular one.
+func (w *Watch) step(now, untilTick time.Duration, width int) (probes []Probe) {
 	if now < w.next {
 		return nil
 	}
-	doubted := w.Doubts()
 	w.advance(now)
-	if w.Doubts() && !doubted || w.asked.waited > 0 && w.asked.waited < 2*retryInterval {
-		w.urgentUntil = now + urgentFor + w.patience
-	}
 	for _, id := range slices.Sorted(maps.Keys(w.holders)) {
 		probes = append(probes, w.probeHolder(now, w.holders[id]))
 	}
-	proven := len(w.holders) > 0 || w.probedAt != 0 && now < w.probedAt+heardFor
-	if !proven || w.Doubts() {
-		probes = append(probes, w.probeNeighbors(now)...)
-	} else {
+	hasGateway := w.Gateway.Target.IsValid()
+	if hasGateway {
+		width = 1
+	}
+	gatewayIsNeighbor := !w.foreign(w.Gateway.Target)
+	probedByStandby := w.probedAt != 0 && now < w.probedAt+heardFor
+	proven := len(w.holders) > 0 || probedByStandby
+	switch {
+	case gatewayIsNeighbor && !w.gateway.unanswered(), proven && !w.Doubts():
 		w.asked = exchange{}
+	default:
+		probes = append(probes, w.probeNeighbors(now, width)...)
 	}
-	if len(probes) > 0 {
-		w.sent(now)
+	if len(probes) > 0 || gatewayIsNeighbor {
+		w.anyHost.sent(now)
 	} else {
-		w.exchange = exchange{}
+		w.anyHost.exchange = exchange{}
 	}
+	if hasGateway {
+		probes = append(probes, w.probeGateway(now))
+	}
+	w.searches = max(w.searches-1, 0)
 	w.tick = now + untilTick
-	w.next = w.tick
-	if len(probes) > 0 && (now < w.urgentUntil || !w.Doubts()) {
-		w.next = min(w.tick, now+retryInterval)
-	}
+	w.next = min(w.tick, now+retryInterval)
+	w.relax()
 	return probes
 }
 
@@ -365,28 +407,29 @@ func (w *Watch) advance(now time.Duration) {
 	for _, h := range w.holders {
 		h.advance(now, stalled)
 	}
-	wasSilent := w.isSilent()
-	w.exchange.advance(now, stalled)
-	w.asked.advance(now, stalled)
-	w.verifying.advance(now, stalled)
-	if w.isSilent() && !wasSilent {
+	if !w.anyHost.silent() {
 		w.offered = medium.Neighbors{}
 		w.offered.Add(w.neighbors...)
 	}
-	if w.isSilent() && w.Heard {
-		w.verifying.sent(now)
-	} else {
-		w.verifying = exchange{}
-	}
-	w.dead = w.dead || w.verifying.waited >= verifyFor
+	w.asked.advance(now, stalled)
+	w.anyHost.judge(now, stalled, w.Heard)
+	w.gateway.judge(now, stalled, w.GatewayHeard)
 }
 
-func (w *Watch) isSilent() bool { return w.waited >= silentAfter+w.patience }
+// probeGateway uses unicast while the gateway responds.
+func (w *Watch) probeGateway(now time.Duration) Probe {
+	p := w.Gateway
+	if w.gateway.respondedAt != 0 && !w.gateway.unanswered() {
+		p.To = w.gatewayMAC
+	}
+	w.gateway.sent(now)
+	return p
+}
 
 // probeHolder uses unicast while the holder responds. Otherwise it tries the holder's addresses in turn.
 func (w *Watch) probeHolder(now time.Duration, h *holder) Probe {
 	to := h.mac
-	if h.unansweredSince != 0 {
+	if h.unanswered() {
 		to = MAC{}
 		h.turn++
 	}
@@ -395,8 +438,9 @@ func (w *Watch) probeHolder(now time.Duration, h *holder) Probe {
 }
 
 // probeNeighbors probes the witness, and searches for another one if that does not respond.
-func (w *Watch) probeNeighbors(now time.Duration) (probes []Probe) {
-	if w.witness.at != 0 && w.asked.unansweredSince == 0 && !w.isHolder(w.witness.mac) {
+func (w *Watch) probeNeighbors(now time.Duration, width int) (probes []Probe) {
+	isGateway := func(a netip.Addr) bool { return a == w.Gateway.Target }
+	if w.witness.at != 0 && !w.asked.unanswered() && !w.isHolder(w.witness) && !isGateway(w.witness.from) {
 		w.asked.sent(now)
 		return []Probe{w.probe(w.witness.from, w.witness.mac)}
 	}
@@ -404,7 +448,8 @@ func (w *Watch) probeNeighbors(now time.Duration) (probes []Probe) {
 	if len(w.search) == 0 {
 		w.search = slices.DeleteFunc(slices.Concat(w.Hints[:], w.neighbors), w.foreign)
 	}
-	count := min(len(w.search), searchWidth)
+	w.search = slices.DeleteFunc(w.search, isGateway)
+	count := min(len(w.search), width)
 	for _, a := range w.search[:count] {
 		probes = append(probes, w.probe(a, MAC{}))
 	}
@@ -427,27 +472,32 @@ func (w *Watch) probe(target netip.Addr, to MAC) Probe {
 	return p
 }
 
-// Next returns when Step has something to do.
+// Next returns when step has something to do.
 func (w *Watch) Next() time.Duration { return w.next }
 
 // State returns the evidence for an address of a holder, which is 0 if no other node announces it.
 func (w *Watch) State(now time.Duration, id routerid.ID) State {
-	s := State{Silent: w.isSilent() || w.dead, Dead: w.dead}
+	s := State{Silent: w.anyHost.silent() || w.gateway.silent(), Dead: w.anyHost.dead(), GatewayLost: w.gateway.dead()}
 	h := w.holders[id]
 	if h == nil {
 		h = &holder{}
 	}
 	// A holder that has never responded may be behind a switch that isolates its ports from each other. Another host
-	// must then respond.
-	expected := w.holderHeard || w.waited > 0 || w.dead
-	s.Unconfirmed = expected && h.waited > 0 || now < h.confirmedAt
+	// must then respond, if one ever has.
+	fellSilent := w.anyHost.waited > 0 && w.anyHost.respondedAt != 0
+	expected := w.holderHeard || fellSilent || w.anyHost.undecided() || w.urgency() == verifying || s.Dead
+	holderMissing := expected && h.waited > 0
+	s.Unconfirmed = holderMissing || w.gateway.undecided() || now < max(h.confirmedAt, w.anyHost.confirmedAt, w.gateway.confirmedAt)
+	isRecent := func(at time.Duration) bool { return at != 0 && now < at+heardFor }
+	s.GatewayHeard = w.Silent && w.gateway.waited == 0 && w.gateway.respondedAt >= w.askedAt && isRecent(w.gateway.respondedAt)
 	s.WasConnected = w.holderHeard && (w.Silent || w.Heard)
 	s.Split = w.holderHeard && h.waited >= splitAfter+w.patience
 	if w.Silent || h.waited >= silentAfter+w.patience {
-		s.Heard = slices.ContainsFunc(w.responses[:], func(r response) bool { return r.at != 0 && r.mac != h.mac && now < r.at+heardFor })
+		isEvidence := func(r response) bool { return isRecent(r.at) && !w.isFrom(h, r) }
+		s.Heard = isEvidence(w.witness) || slices.ContainsFunc(w.responses[:], isEvidence)
 	}
 	switch {
-	case s.Silent:
+	case w.anyHost.silent():
 		s.Neighbors = w.offered
 	case s.Heard:
 		s.Neighbors.Add(w.witness.from)

@@ -38,7 +38,7 @@ func newBench(patience time.Duration, standby bool) *bench {
 func (b *bench) run(length time.Duration) State {
 	b.Assign(b.now, b.next)
 	for end := b.now + length; b.now < end; b.now += 10 * time.Millisecond {
-		for _, p := range b.Step(b.now, time.Second-b.now%time.Second) {
+		for _, p := range b.step(b.now, time.Second-b.now%time.Second, searchWidth) {
 			b.probes++
 			if b.up[p.Target] {
 				b.Observe(b.now, Packet{MAC: macs[p.Target], Sender: p.Target, Reply: true, Direct: true})
@@ -76,7 +76,7 @@ func TestSilenceAloneIsNoVerdict(t *testing.T) {
 		t.Fatalf("the verdict has not outlasted its witness: %+v", s)
 	}
 	b.up[client] = true
-	if s := b.run(1100 * time.Millisecond); s != (State{}) {
+	if s := b.run(1100 * time.Millisecond); s != (State{Unconfirmed: true}) {
 		t.Fatalf("after the repair: %+v", s)
 	}
 }
@@ -181,7 +181,35 @@ func TestLinkLocalNeighborIsALastResort(t *testing.T) {
 		t.Error("the only neighbor does not count")
 	}
 	w.Recall([]netip.Addr{host})
-	if probes := w.Step(time.Second, time.Second); len(probes) != 1 || probes[0].Target != host {
+	if probes := w.step(time.Second, time.Second, searchWidth); len(probes) != 1 || probes[0].Target != host {
 		t.Errorf("probes %v, want one for %s", probes, host)
+	}
+}
+
+// In a routed cloud, no host responds on the link.
+func TestLinkThatHasNeverResponded(t *testing.T) {
+	b := newBench(0, true)
+	clear(b.up)
+	if s := b.run(2 * time.Second); !s.Unconfirmed {
+		t.Errorf("the state is %+v, want Unconfirmed until the other nodes have reported", s)
+	}
+	if s := b.run(4 * time.Second); s.Unconfirmed {
+		t.Errorf("the state is %+v, want no obstacle to a failback", s)
+	}
+}
+
+// In a private VLAN, a router replies for the holder with its own MAC address.
+func TestProxyIsAThirdHost(t *testing.T) {
+	holder := macs[vip]
+	defer func() { macs[vip] = holder }()
+	macs[vip] = macs[client]
+	b := newBench(0, true)
+	b.next.Silent = true
+	if s := b.run(3 * time.Second); s.Heard {
+		t.Errorf("the state is %+v, want no evidence from an address that may be the holder's", s)
+	}
+	b.next.Hints.Add(client)
+	if s := b.run(100 * time.Millisecond); !s.Heard {
+		t.Errorf("the state is %+v, want Heard for a neighbor of the holder", s)
 	}
 }

@@ -64,6 +64,28 @@ func VLANs() Topology {
 	return t
 }
 
+// TrunkVLANs is the number of VLANs of Trunk.
+const TrunkVLANs = 30
+
+// Trunk is Plain with many more switches, which stand for the VLANs of a trunk. n1, n2 and the client are in 10.71.2.0/24
+// with eth1, in 10.71.3.0/24 with eth2, and so on.
+func Trunk() Topology {
+	t := Plain()
+	t.Name = "trunk"
+	members := map[string]int{"n1": 1, "n2": 2, "cl": 10}
+	for vlan := 1; vlan <= TrunkVLANs; vlan++ {
+		name := fmt.Sprint("V", vlan)
+		t.LANs = append(t.LANs, LAN{Name: name})
+		for i := range t.Nodes {
+			n := &t.Nodes[i]
+			if host, is := members[n.Name]; is {
+				n.Links = append(n.Links, link(fmt.Sprint("eth", vlan), name, fmt.Sprint("10.71.", vlan+1), host, 0, 0))
+			}
+		}
+	}
+	return t
+}
+
 // OnPlain is address number i of the plain LAN, in both families.
 func OnPlain(i byte) (v4, v6 netip.Prefix) {
 	a := netip.AddrFrom4([4]byte{10, 71, 1, i})

@@ -88,7 +88,7 @@ func ServiceAddr(i int) netip.Addr {
 // Topologies by name.
 var Topologies = map[string]func() Topology{
 	"two": Two, "areas": Areas, "rough": Rough, "witness": Witness, "guests": Guests, "guest": OneGuest, "pair": TwoGuests,
-	"lan": Plain, "lan-five": PlainFive, "uplink": Uplink, "vlans": VLANs, "dual": DualStack, "bgp": Fabric,
+	"lan": Plain, "lan-five": PlainFive, "uplink": Uplink, "vlans": VLANs, "trunk": Trunk, "dual": DualStack, "bgp": Fabric,
 	"ecmp": ECMP, "ecmp-dual": ECMPDualStack, "ecmp-bgp": ECMPFabric,
 	"star": Star, "star-no-opaque": StarWithoutOpaque, "star-stub": StarInStubArea, "star-plain": PlainStar,
 	"wide20": Wide(20 * time.Millisecond), "wide100": Wide(100 * time.Millisecond),

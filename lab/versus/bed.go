@@ -131,7 +131,7 @@ func (b *bed) shell(ctx context.Context, node, script string, args ...string) er
 // act carries out actions, which are separated by "; ". Besides the faults of lab.Verbs there are:
 //
 //	on NODE COMMAND     run a shell command
-//	switch COMMAND      run a program on the switch of LAN A
+//	switch COMMAND      run a program on the switch of LAN A; switch-b: of LAN B
 //	boot HOST           power on and start the daemon, but not haproxy
 //	proxy HOST          start haproxy
 //	pause SECONDS HOST… stop all processes of the hosts and drop their frames for that long
@@ -155,7 +155,9 @@ func (b *bed) actOnce(ctx context.Context, verb string, args []string) error {
 	case "on":
 		return b.shell(ctx, node, strings.Join(args[1:], " "))
 	case "switch":
-		return lab.InNamespace(b.lab.SwitchNamespace("A"), func() error { return exec.CommandContext(ctx, args[0], args[1:]...).Run() })
+		return b.onSwitch(ctx, "A", args)
+	case "switch-b":
+		return b.onSwitch(ctx, "B", args)
 	case "boot":
 		if err := b.lab.PowerOn(node); err != nil {
 			return err
@@ -178,6 +180,10 @@ func (b *bed) actOnce(ctx context.Context, verb string, args []string) error {
 		return errors.New("unknown action")
 	}
 	return lab.Verbs[i].Run(b.lab, args)
+}
+
+func (b *bed) onSwitch(ctx context.Context, lan string, argv []string) error {
+	return lab.InNamespace(b.lab.SwitchNamespace(lan), exec.CommandContext(ctx, argv[0], argv[1:]...).Run)
 }
 
 func (b *bed) startDaemon(host string) error {

@@ -254,4 +254,7 @@ var scenarios = []scenario{
 	firewallPair("firewall-ports-with-carrier", "drop", "undrop"),
 	threeNodes("three-nodes-ports", "link-down", "link-up"),
 	threeNodes("three-nodes-ports-with-carrier", "drop", "undrop"),
+	manyVLANs(),
+	privateVLAN(),
+	rackWithoutUplink(),
 }

@@ -22,6 +22,7 @@ type Link struct {
 	state     LinkState
 
 	dropsLargeFrames bool
+	rack             *Rack // nil: it is plugged into the switch itself
 }
 
 type mac = [6]byte
@@ -96,7 +97,7 @@ func (l *Link) receivers(to mac) (all []*Link) {
 	}
 	for _, other := range l.at.ports {
 		isAddressed := to == broadcast || to == other.mac
-		if other != l && isAddressed && other.works() {
+		if other != l && isAddressed && other.works() && l.island() == other.island() {
 			all = append(all, other)
 		}
 	}

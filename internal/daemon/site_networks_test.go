@@ -175,7 +175,7 @@ func TestGroupMovesOnlyForMoreLinks(t *testing.T) {
 			{port: n1.ports[0], state: platformtest.DeadPort, holder: n1}, // nothing shows whose port on that LAN is dead
 			{port: n2.ports[0], state: platformtest.LinkUp, holder: n2},
 			{port: n1.ports[0], state: platformtest.LinkUp, holder: n2},
-			{port: n2.ports[0], state: platformtest.DeadPort, holder: n2}, // no failback to a node that lacks a link
+			{port: n2.ports[0], state: platformtest.DeadPort, holder: n1}, // the link with the default route counts twice
 			{port: n1.ports[1], state: platformtest.LinkUp, holder: n1},
 		} {
 			t.Log("step", i)

@@ -81,6 +81,14 @@ var networkFaults = []*verb{
 		do:           func(s *step) { s.node.network.Gateway.SetState(platformtest.DeadPort) },
 		repair:       func(s *step) { s.node.network.Gateway.SetState(platformtest.LinkUp) },
 	},
+	{
+		name:         "rack-uplink-down",
+		applies:      func(f Features) bool { return !f.Routed && !f.ManagementGateway },
+		harms:        always,
+		onAllServers: true, // the last member is in the rack, too
+		do:           func(s *step) { setRackUplink(s, false) },
+		repair:       func(s *step) { setRackUplink(s, true) },
+	},
 	{name: "block-peers", do: blockPeers(true), repair: blockPeers(false)},
 	{
 		name:      "partial-partition",
@@ -158,6 +166,12 @@ func startDaemon(s *step) {
 
 func setUplink(state platformtest.LinkState) func(*step) {
 	return func(s *step) { s.node.Uplink.SetState(state) }
+}
+
+// setRackUplink puts the node and the last member behind one uplink.
+func setRackUplink(s *step, works bool) {
+	members := s.site.members()
+	s.site.World.AddRack(s.node.Uplink, members[len(members)-1].Uplink).SetUplink(works)
 }
 
 // slowAccess is the latency of an overloaded disk.

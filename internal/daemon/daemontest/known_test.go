@@ -54,7 +54,7 @@ var knownFaults = []knownFault{
 		name:  "after a split brain, the instance that clients reach is stopped",
 		rules: []Rule{Interrupted},
 		cause: func(v *Violation) bool {
-			return v.RanTwice && v.Has(isRecent, "block-peers", "partial-partition", "link-down", "dead-port", "no-default-route")
+			return v.RanTwice && v.Has(isRecent, "block-peers", "partial-partition", "link-down", "dead-port", "no-default-route", "gateway-down", "rack-uplink-down")
 		},
 		shown: Schedule{Steps: []string{"block-peers n1", "wait 25s", "repair block-peers", "wait 10s"}},
 	},

@@ -33,7 +33,7 @@ func (j *judge) server(svc *service) *member {
 func (j *judge) pathWorks(m *member) bool {
 	lacksRoute := !j.site.ManagementGateway && j.hasFault(m, "no-default-route")
 	isCutOff := lacksRoute || j.hasFault(m, "session-down")
-	return m.Uplink.Works() && m.network.Gateway.Works() && !isCutOff
+	return m.Host.Reach(m.network.Router()) != nil && !isCutOff
 }
 
 // canWrite reports whether a member can save a claim or a vote.

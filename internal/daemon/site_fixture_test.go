@@ -168,6 +168,9 @@ func (s *site) definitions(v *server) []string {
 			placement = "group: " + svc.group
 			groups = append(groups, fmt.Sprintf("  %s: {%s}", svc.group, preference))
 		}
+		if strings.Contains(svc.keys, "anycast") {
+			placement = "scope: as" // it takes no preference
+		}
 		services = append(services, fmt.Sprintf("  %s: {addresses: [%s], %s, %s}", svc.name, address, placement, svc.keys))
 	}
 	return append(services, slices.Compact(groups)...)

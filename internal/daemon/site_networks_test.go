@@ -103,10 +103,8 @@ func (o *outage) check() {
 	repair := o.play(settleTime)
 	for _, svc := range onAllLANs {
 		o.checkFailover(svc, failover[svc])
-		// Known fault: when every node is alone, all may yield a group, and announce it together 4 s later.
-		allMayYield := o.isolatesAll() && svc.group != ""
 		switch after := repair[svc]; {
-		case len(rest[svc]) > 1 && !allMayYield:
+		case len(rest[svc]) > 1:
 			o.T.Fatalf("%v: after the failover %s is on %s, want no change", o, svc.name, rest[svc])
 		case len(after.last()) != 1:
 			o.T.Fatalf("%v: after the repair %s is on %s, want one holder in the end", o, svc.name, after)
@@ -189,9 +187,9 @@ func TestGroupMovesOnlyForMoreLinks(t *testing.T) {
 // TestIsolatedGroup: the servers are peers only on the inside LAN of their group.
 func TestIsolatedGroup(t *testing.T) {
 	pair := layout{servers: 2, services: onAllLANs, clients: true}
-	// Known fault: with a faultPhase below about 250 ms, both servers yield the outside address, and then both announce it.
 	runVirtual(t, "it stays if the switch fails", func(t *testing.T) {
 		s := startSite(t, pair)
+		time.Sleep(600 * time.Millisecond) // just after the servers have read their interfaces
 		setPorts(s.servers, inside.lan, platformtest.Unplugged)
 		s.expect(outside, 20*time.Second, "[n1]")
 	})

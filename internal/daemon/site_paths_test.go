@@ -2,6 +2,8 @@ package daemon_test
 
 import (
 	"net/netip"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -47,8 +49,9 @@ func TestTrialMoves(t *testing.T) {
 	runVirtual(t, "a drain returns", func(t *testing.T) {
 		s := startServers(t, 2, hostRoute)
 		s.servers[1].Host.SetSession(nil)
-		s.servers[0].Srrctl("drain")
-		s.play(20 * time.Second)
+		if output, _ := s.servers[0].Srrctl("drain"); !strings.Contains(output, "web has returned to n1") {
+			t.Errorf("drain prints\n%s\nwant the return", output)
+		}
 		s.expectMoves(hostRoute, 20*time.Second, "[n1]")
 	})
 	runVirtual(t, "a plain move stays", func(t *testing.T) {
@@ -58,12 +61,20 @@ func TestTrialMoves(t *testing.T) {
 		s.play(time.Second)
 		s.expectMoves(hostRoute, 40*time.Second, "[n2]")
 	})
+	runVirtual(t, "a moved service that falls silent later tries another node", func(t *testing.T) {
+		s := startServers(t, 2, hostRoute)
+		s.command(0, "move", "web", "n2", "--wait")
+		s.servers[1].Host.SetSession(nil)
+		s.expectMoves(hostRoute, 30*time.Second, "[n2] [n1]")
+	})
 	runVirtual(t, "silence everywhere costs one try of each node", func(t *testing.T) {
 		s := startServers(t, 3, hostRoute)
 		for _, v := range s.servers {
 			v.Host.SetSession(nil)
 		}
 		s.expectMoves(hostRoute, 90*time.Second, "[n1] [n2] [n3] [n1]")
+		s.servers[0].Host.PowerOff()
+		s.expectMoves(hostRoute, 2*time.Second, "[n2]")
 	})
 }
 
@@ -92,5 +103,42 @@ func TestStandbyWithoutDefaultRoute(t *testing.T) {
 		}
 		s.servers[0].Host.PowerOff()
 		s.expectMoves(vip, settleTime, "[n2]")
+	})
+}
+
+func TestFlappingDefaultRoute(t *testing.T) {
+	daemontest.Run(t, func(t *testing.T) {
+		s := startServers(t, 2, vip)
+		for _, want := range []string{"[n2] [n1]", "[n2] [n1]", "[n2]", "[n2]"} {
+			s.servers[0].Host.SetGateway(netip.Addr{})
+			s.play(6 * time.Second)
+			s.servers[0].Host.SetGateway(onLAN(0, 254).Addr())
+			s.expectMoves(vip, 8*time.Second, want)
+		}
+		s.expectMoves(vip, time.Minute, "[n2] [n1]")
+	})
+}
+
+// TestHolderLearnsItsDefaultRoute: it has been upgraded in place, from a version that did not remember the route.
+func TestHolderLearnsItsDefaultRoute(t *testing.T) {
+	daemontest.Run(t, func(t *testing.T) {
+		s := startServers(t, 2, vip)
+		n1 := s.servers[0]
+		s.must(os.Remove(filepath.Join(n1.Dir, "state", "uplinks.json")))
+		s.restart(n1)
+		s.play(settleTime)
+		n1.Host.SetGateway(netip.Addr{})
+		s.expectMoves(vip, settleTime, "[n1] [n2]")
+	})
+}
+
+func TestAnycastWithoutDefaultRoute(t *testing.T) {
+	daemontest.Run(t, func(t *testing.T) {
+		dns := siteService{name: "dns", number: 53, routed: true, keys: "anycast: true"}
+		s := startSite(t, layout{servers: 2, services: []siteService{dns}})
+		s.servers[0].Host.SetGateway(netip.Addr{})
+		s.expectMoves(dns, settleTime, "[n1 n2] [n2]")
+		s.servers[1].Host.SetGateway(netip.Addr{})
+		s.expectMoves(dns, settleTime, "[n2] [n1 n2]")
 	})
 }

@@ -14,7 +14,8 @@ const redirected = 0x40000
 
 // ForgetRedirect removes the ICMP redirect that the kernel has cached for a target, if any. No socket option bypasses one.
 //
-// For IPv4, Linux can only drop all cached redirects and path MTUs together. It learns them again when it needs them.
+// For IPv4, Linux can only drop all cached redirects and path MTUs together, and for IPv6 the path MTU of the target
+// goes, too. It learns them again when it needs them.
 func ForgetRedirect(target netip.Addr) error {
 	routes, err := netlink.RouteGet(target.AsSlice())
 	if err != nil {

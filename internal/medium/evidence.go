@@ -87,6 +87,8 @@ type InstanceEvidence struct {
 	Unpublished bool
 	// ProbeFailed: the last probe could not tell whether the service runs on this standby.
 	ProbeFailed bool
+	// Stranded: clients would reach none of its addresses on the author.
+	Stranded    bool
 	CheckDigest uint32 // of the definition of the health check; 0: there is none
 }
 
@@ -126,6 +128,7 @@ const (
 	bitUnfit              = 1 << 1
 	bitUnpublished        = 1 << 2
 	bitProbeFailed        = 1 << 3
+	bitStranded           = 1 << 4
 )
 
 // room is the longest value that still fits into the record. Evidence is written last and is truncated or omitted, so
@@ -214,6 +217,9 @@ func (w *writer) instanceEvidence(e *InstanceEvidence) {
 	if e.Unpublished {
 		b[2] |= bitUnpublished
 	}
+	if e.Stranded {
+		b[2] |= bitStranded
+	}
 	if e.ProbeFailed {
 		b[2] |= bitProbeFailed
 	}
@@ -228,7 +234,7 @@ func parseInstanceEvidence(v []byte) (InstanceEvidence, error) {
 	}
 	return InstanceEvidence{
 		Preflight: Preflight(v[0]), Check: CheckAge(v[1]), NeedsNeighbor: v[2]&bitNeedsNeighbor != 0, Unfit: v[2]&bitUnfit != 0,
-		Unpublished: v[2]&bitUnpublished != 0, ProbeFailed: v[2]&bitProbeFailed != 0,
+		Unpublished: v[2]&bitUnpublished != 0, ProbeFailed: v[2]&bitProbeFailed != 0, Stranded: v[2]&bitStranded != 0,
 		CheckDigest: binary.BigEndian.Uint32(v[4:]), Fault: string(v[instanceEvidenceFixed:]),
 	}, nil
 }

@@ -88,6 +88,9 @@ func lanUnconfirmed(n *Node, u *unit) objection {
 		if i.spec.OnLAN && (i.address.Unconfirmed || i.address.Unreached) {
 			return objection{detail: "it fails back when this node has reached the LAN of " + i.spec.Name + " for a few seconds"}
 		}
+		if i.address.Unconfirmed {
+			return objection{detail: "it fails back when the path of this node has worked for a minute"}
+		}
 	}
 	return objection{}
 }

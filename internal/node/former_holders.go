@@ -44,7 +44,7 @@ func (u *unit) lastServer() formerHolder {
 	v := &u.view
 	holder := v.healthyHolder()
 	hasGivenUp := func(m *medium.Instance) bool {
-		return m.Failed() && (m.Failure.Code == service.FailStart || wasUnreachable(m))
+		return m.Failed() && slices.Contains([]service.FailureCode{service.FailStart, service.FailTrial, service.FailNoResponse}, m.Failure.Code)
 	}
 	if holder == 0 && !slices.ContainsFunc(v.members, hasGivenUp) {
 		return formerHolder{}

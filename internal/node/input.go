@@ -57,6 +57,7 @@ type Route struct {
 	Unreached bool
 	// Path is whether clients can reach this node. No implies Unreached.
 	Path      uplink.Answer
+	NoUplink  bool              // the default route or routing.check has failed for all addresses
 	LostLinks LinkSet           // those that are the cause of Unreached
 	Lost      medium.AddressSet // the addresses on them
 	// Carried is set if the link or routing session of an address is known to be up, regardless of the medium.
@@ -69,7 +70,8 @@ type Route struct {
 
 	// LAN is the result of probes on the LANs of the addresses.
 	LAN medium.LANReport
-	// Unconfirmed is set if the holder does not respond on one of those LANs, or has only just begun to respond again.
+	// Unconfirmed is set if the holder does not respond on one of those LANs, or has only just begun to respond again,
+	// or if the path of this node flaps.
 	Unconfirmed bool
 	// Contended is set if another host is waiting to take one of the announced addresses, or has one that is to be announced.
 	Contended bool

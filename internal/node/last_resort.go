@@ -56,7 +56,7 @@ func (n *Node) lastResort(u *unit) {
 // isStranded reports whether clients would reach none of the unit's addresses on a node.
 func (v *view) isStranded(c *selection.Candidate) bool {
 	mayBeReached := func(m *medium.Instance) bool {
-		concernsAll := len(m.Addresses) == 1 || m.LAN.Silent == medium.AllOf(m.Addresses)
+		concernsAll := m.Evidence.Stranded || len(m.Addresses) == 1 // earlier versions lack that evidence
 		hasLostAll := m.Flags.Has(medium.Unreached) && concernsAll
 		return len(m.Addresses) > 0 && !hasLostAll
 	}

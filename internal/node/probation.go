@@ -18,6 +18,8 @@ const (
 	// silentFor is how long the standbys must have reported an address as silent. With their three probes, that gives the
 	// routers ten seconds to converge.
 	silentFor = 6 * time.Second
+	// probationFor is how long after its startup an instance can return. It covers a round of probes of 1,000 services.
+	probationFor = 2 * time.Minute
 	// unpublishableFor exceeds the interval and the timeout of the preflight, so that a standby's result is newer than the fault.
 	unpublishableFor = 45 * time.Second
 )
@@ -31,8 +33,9 @@ func (n *Node) stepProbation(i *instance) {
 	case i.state == service.Started:
 		n.watchResponses(i)
 		n.watchPublishing(i)
-	case i.state == service.FailedReleased && i.failure.Code == service.FailNoResponse && u.view.holder != 0:
-		n.expire(i, service.FailureExpired)
+	case i.state != service.FailedReleased || u.view.holder == 0:
+	case i.failure.Code == service.FailNoResponse, i.failure.Code == service.FailTrial && u.view.holder == u.relieved.node:
+		n.expire(i, service.FailureExpired) // its program works, so it is a standby again
 	}
 }
 
@@ -45,21 +48,36 @@ func (n *Node) watchResponses(i *instance) {
 	results := i.outsideResults(u.claim)
 	if results.Answered != (medium.Probes{}) && results.Confirmed() {
 		i.serving.responded = true
+		n.forgetSilence(i)
 	}
 	works := i.address.Announced && i.floodedHealth() != service.Down && !i.restart.due && n.gate.open
 	if !n.hasLasted(u, &i.serving.silentSince, works && results.Lost() != 0, silentFor) {
 		return
 	}
 	isNew := !i.serving.responded
-	if isNew && u.commanded {
+	isCommanded := u.commanded || u.isMoveTarget() // the first does not outlast a restart of srrd
+	hasReturned := i.failure.Code == service.FailNoResponse
+	staysAsOrdered := isNew && isCommanded
+	if staysAsOrdered || hasReturned {
 		return
 	}
+	onProbation := isNew && n.now.Boot < i.since+i.spec.Timeout[service.Start]+probationFor
 	wasNoWorse := !u.relieved.silent || slices.ContainsFunc(u.view.of(u.relieved.node).Members, wasUnreachable)
-	if isNew && wasNoWorse && n.giveBack(i, service.Result{Text: noResponse}, service.NotReached) {
+	if onProbation && wasNoWorse && n.mayGiveBack(i) {
+		n.fail(i, service.FailTrial, service.Result{Text: noResponse}, service.NotReached)
 		return
 	}
 	if !u.Strict && i.address.Path == uplink.Unknown && i.hasUntriedStandby() {
 		n.standBack(i, noResponse)
+	}
+}
+
+// forgetSilence clears the failure of an instance that has returned here, and responds again.
+func (n *Node) forgetSilence(i *instance) {
+	if i.failure.Code == service.FailNoResponse && i.serving.publish.fault == "" {
+		i.failure = failure{}
+		i.changed = true
+		n.saveInstance(i)
 	}
 }
 
@@ -95,33 +113,26 @@ func (i *instance) hasUntriedStandby() bool {
 	return !slices.ContainsFunc(v.members, wasUnreachable) && slices.ContainsFunc(v.order, isReady)
 }
 
-// standBack lets another node try, unless an operator keeps the unit here.
+// standBack lets another node try.
 func (n *Node) standBack(i *instance, why string) {
-	v := &i.unit.view
-	isKept := n.maintenance() || v.self < 0 || v.order[v.self].MoveTarget
-	if !isKept && i.failureMovesUnit() {
+	if !n.maintenance() && i.failureMovesUnit() {
 		n.fail(i, service.FailNoResponse, service.Result{Text: why}, service.NotReached)
 	}
 }
 
-// giveBack fails an instance on probation, provided that the former holder can take the unit back.
-func (n *Node) giveBack(i *instance, r service.Result, reason service.Reason) bool {
+// mayGiveBack reports whether a failure of the instance would let the former holder take the unit back.
+func (n *Node) mayGiveBack(i *instance) bool {
 	u := i.unit
-	hasReturned := i.failure.Code == service.FailNoResponse
-	isKept := n.maintenance() || hasReturned || !i.failureMovesUnit()
-	if isKept || !u.view.couldTakeBack(u.relieved) || n.blockerFor(u, u.relieved.node) != nil {
-		return false
-	}
-	n.fail(i, service.FailStart, r, reason)
-	return true
+	return !n.maintenance() && i.failureMovesUnit() && u.view.couldTakeBack(u.relieved) && n.blockerFor(u, u.relieved.node) == nil
 }
 
 // returnUnpublished gives the unit back if the first `publish` has failed. That applies to an operator's move, too, since
 // the clients are still directed to the former holder.
 func (n *Node) returnUnpublished(i *instance, r service.Result) bool {
-	if r.Outcome == service.OK || r.Outcome == service.NotFinished || i.serving.publish.returned {
+	if r.Outcome == service.OK || r.Outcome == service.NotFinished || i.serving.publish.returned || !n.mayGiveBack(i) {
 		return false
 	}
 	text := "publish " + r.Outcome.String() + ": " + r.Text
-	return n.giveBack(i, service.Result{Code: r.Code, Text: text}, service.PrimitiveFailed)
+	n.fail(i, service.FailStart, service.Result{Code: r.Code, Text: text}, service.PrimitiveFailed)
+	return true
 }

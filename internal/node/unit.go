@@ -131,11 +131,13 @@ func (n *Node) claim(u *unit, relieved formerHolder) {
 		return
 	}
 	u.superseded, u.relieved = u.view.maxClaim, relieved
-	u.commanded = u.view.self >= 0 && u.view.order[u.view.self].MoveTarget
+	u.commanded = u.isMoveTarget()
 	if u.Strict || !n.carrierOnly() {
 		n.setClaim(u, u.newestClaim())
 	}
 }
+
+func (u *unit) isMoveTarget() bool { return u.view.self >= 0 && u.view.order[u.view.self].MoveTarget }
 
 func (u *unit) newestClaim() uint64 { return max(u.view.maxClaim+1, u.claim+1, selection.FirstClaim) }
 

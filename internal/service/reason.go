@@ -20,13 +20,14 @@ const (
 	FailRestart                  // primitive `restart` failed
 	FailCheckTimeout             // checks time out, also after a restart
 	FailNoResponse               // it has stopped responding to the standbys, or can no longer be published
+	FailTrial                    // after a planned move, it has not responded to the standbys
 	numFailures
 )
 
 var failureNames = [numFailures]string{
 	"none", "activate failed", "medium refused", "start failed", "start timed out",
 	"stop failed", "stop not verified", "process died", "check down", "check unknown",
-	"address failed", "stray", "restart failed", "check timed out", "unreachable",
+	"address failed", "stray", "restart failed", "check timed out", "unreachable", "trial move failed",
 }
 
 func (c FailureCode) String() string {

@@ -26,13 +26,13 @@ var hostFaults = []*verb{
 		time.Sleep(bootTime)
 		powerOn(s)
 	}},
-	{name: "kill", inMaintenance: true, onWitness: true, do: kill},
-	{name: "kill-under-load", do: func(s *step) {
+	{name: "kill", restartsDaemon: true, onWitness: true, do: kill},
+	{name: "kill-under-load", restartsDaemon: true, do: func(s *step) {
 		s.node.Host.SetProbeTime(slowProbe + s.site.Tolerance)
 		kill(s)
 		s.node.Host.SetProbeTime(0)
 	}},
-	{name: "upgrade", inMaintenance: true, do: func(s *step) {
+	{name: "upgrade", restartsDaemon: true, do: func(s *step) {
 		s.site.must(s.node.Daemon().Detach(s.site.T.Context()))
 		s.site.must(s.node.Wait())
 		time.Sleep(supervisorDelay)

@@ -49,6 +49,10 @@ func TestFixedFaults(t *testing.T) {
 			Features: daemontest.Features{Preferred: true},
 			Steps:    []string{"no-default-route n1", "wait 26s", "reboot n1", "wait 40s"},
 		},
+		"an isolated server without its default route withdraws its host routes": {
+			Features: daemontest.Features{Routed: true, Preferred: true},
+			Steps:    []string{"no-default-route n1", "wait 26s", "power-off n1"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			daemontest.Run(t, func(t *testing.T) {

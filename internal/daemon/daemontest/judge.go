@@ -154,7 +154,9 @@ func (j *judge) beginStep(s *step) {
 		}
 		mayStartThere := o.servedBy == nil || o.allowed > 0
 		isHarmed := s.harms != nil && s.harms(j.site.Features) && (runsThere || mayStartThere || s.onAllServers)
-		isConcerned := isHarmed
+		// The next srrd stops what has no record of its start, since another node may have that.
+		isUnrecorded := runsThere && s.restartsDaemon && j.hasFault(s.node, "disk-full")
+		isConcerned := isHarmed || isUnrecorded
 		if s.ofService {
 			isConcerned = s.service == o.service && (isHarmed || s.harms == nil)
 		}

@@ -78,9 +78,10 @@ var knownFaults = []knownFault{
 	},
 	{
 		name:  "a group stays down after its server has rebooted within the tolerance",
-		rules: []Rule{Unserved},
+		rules: []Rule{Unserved, AdviceFails},
 		cause: func(v *Violation) bool {
-			return v.Features.Groups && !v.Strict && hasRebootedUnnoticed(v)
+			staysDown := v.Rule == Unserved || strings.Contains(v.Text, "not running: starting on")
+			return staysDown && v.Features.Groups && !v.Strict && hasRebootedUnnoticed(v)
 		},
 		shown: Schedule{Features: Features{Groups: true, Tolerance: 5 * time.Second}, Steps: []string{"reboot @web", "wait 60s"}},
 	},

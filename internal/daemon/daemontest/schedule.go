@@ -151,7 +151,7 @@ func (p *player) inject(words []string) *step {
 	s := &step{verb: p.verbs[at], site: p.site, player: p, judge: p.judge, node: p.resolve(words[1])}
 	s.undisturbed = p.judge.isUndisturbed()
 	isAvailable := s.node != nil && s.node.Running() && !p.judge.has(s.node, "disk-hang")
-	isSpared := !s.inMaintenance && p.judge.has(s.node, "maintenance")
+	isSpared := !s.restartsDaemon && p.judge.has(s.node, "maintenance")
 	lacksCalm := s.needsCalm && !s.undisturbed
 	if !isAvailable || isSpared || lacksCalm || p.judge.verdict() != nil {
 		p.logf("skipped: %s", strings.Join(words, " "))

@@ -11,8 +11,8 @@ type verb struct {
 	harms func(Features) bool
 	// ofService means that it concerns one service: with harms on its node, and otherwise wherever that runs.
 	ofService bool
-	// inMaintenance means that it is also done to a node in maintenance mode.
-	inMaintenance bool
+	// restartsDaemon means that the next srrd adopts the services. Only such a verb is done in maintenance mode.
+	restartsDaemon bool
 	// onWitness means that it can also be done to a witness host.
 	onWitness bool
 	// onAllServers means that it hits every server, whichever node the step names.

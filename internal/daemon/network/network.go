@@ -67,7 +67,7 @@ type Network struct {
 
 	outages outages
 	gateway atomic.Pointer[lan.Gateway] // nil unless the peers are the medium
-	heldAt  atomic.Int64                // when this node has last held a service, on the boot clock; 0: never
+	heldAt  atomic.Int64                // when this node has last held a service that may set a route, on the boot clock; 0: never
 
 	// The loop owns these.
 	applied     applied

@@ -47,7 +47,7 @@ func (n *Network) pathTo(a netip.Addr) uplink.Verdict {
 		session.Answer = uplink.Yes
 	}
 	if up.Answer == uplink.Yes || up.bypassed { // A gateway that responds need not have the host route.
-		return session
+		return session.And(uplink.Verdict{Flaps: up.Flaps})
 	}
 	return session.And(up.Verdict)
 }
@@ -59,13 +59,15 @@ func (n *Network) session() uplink.Verdict {
 	return n.paths.session
 }
 
-// pathOf judges the path to a service. One that only publishes is reached at an address of the host, in either family.
+// pathOf judges the path to a service. One that only publishes is reached at an address of the host, by IPv4 if it has that.
 func (n *Network) pathOf(s *config.Service) (v uplink.Verdict) {
 	if len(s.Addresses) == 0 && s.Primitives[service.Publish] {
-		for _, up := range n.paths.uplinks {
-			if !up.bypassed && v.Answer == uplink.Unknown {
-				v = up.Verdict
-			}
+		up := n.paths.uplinks[0]
+		if up.link == "" {
+			up = n.paths.uplinks[1]
+		}
+		if !up.bypassed {
+			v = up.Verdict
 		}
 	}
 	for _, a := range s.Addresses {
@@ -80,11 +82,11 @@ func (n *Network) addPath(s *config.Service, r *node.Route) (fault error) {
 	v := n.pathOf(s)
 	hasLostAll := r.Unreached && r.Lost == medium.AllOf(s.Addresses)
 	r.Path = v.Answer
-	switch {
-	case v.Answer != uplink.No:
-	case !v.Lasting && n.holds(s):
-		r.Path = uplink.Pending
-	default:
+	r.Unconfirmed = r.Unconfirmed || v.Flaps
+	if v.Answer == uplink.No {
+		r.NoUplink = !slices.ContainsFunc(s.Addresses, func(a netip.Addr) bool { return n.pathTo(a).Answer != uplink.No })
+		attractsInVain := r.NoUplink && !s.OnLAN // An isolated node must withdraw, or routers would keep choosing it.
+		r.Carried = r.Carried && !attractsInVain
 		r.Unreached = true
 		r.LostLinks |= n.linkIDs.named("default route")
 		fault = errors.New(v.Reason)
@@ -96,13 +98,21 @@ func (n *Network) addPath(s *config.Service, r *node.Route) (fault error) {
 	return fault
 }
 
-func (n *Network) holds(s *config.Service) bool {
+func setsDefaultRoute(s *config.Service) bool {
+	return slices.ContainsFunc(s.Routes, func(r routing.Route) bool { return r.To.Bits() == 0 && r.Table == 0 })
+}
+
+// maySetRoute reports whether this node holds a service with a hook or a script, which may do anything.
+func (n *Network) maySetRoute(s *config.Service) bool {
+	if len(s.Hooks) == 0 && !s.Agent.Traits().Scripts {
+		return false
+	}
 	state, _ := n.host.Core().State(s.Name)
 	return state.Held()
 }
 
 func (n *Network) noteHeld() {
-	if slices.ContainsFunc(n.host.Config().ByPriority, n.holds) {
+	if slices.ContainsFunc(n.host.Config().ByPriority, n.maySetRoute) {
 		n.heldAt.Store(int64(n.host.SinceBoot()))
 	}
 }

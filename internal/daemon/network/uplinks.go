@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/vishvananda/netlink"
@@ -88,6 +89,9 @@ func (n *Network) judgeUplink(family int, m *uplink.Memory, f *uplink.Filter, st
 	now := n.host.SinceBoot()
 	heldAt := time.Duration(n.heldAt.Load())
 	m.Learn(hops, heldAt != 0 && now < heldAt+hooksEndWithin)
+	if slices.ContainsFunc(n.host.Config().ByPriority, setsDefaultRoute) {
+		m.Interface = "" // it may have been learned while another program ran that service
+	}
 	state.link = m.Interface
 	if len(hops) > 0 {
 		state.link = hops[0].Interface
@@ -95,7 +99,7 @@ func (n *Network) judgeUplink(family int, m *uplink.Memory, f *uplink.Filter, st
 	v := m.Judge(hops)
 	v.Reason += " (" + families[family].name + ")"
 	state.Verdict = f.Step(now, n.host.Config().Tolerance, v)
-	state.bypassed = state.Answer == uplink.No && lan.HasLearnedRoutes(n.host.Interfaces, number)
+	state.bypassed = state.Answer >= uplink.Pending && lan.HasLearnedRoutes(n.host.Interfaces, number)
 }
 
 // saveUplinks has its own goroutine, so that a hung disk delays no verdict.

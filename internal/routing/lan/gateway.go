@@ -37,6 +37,7 @@ type gatewayProbes struct {
 	unanswered int       // since the last response
 	since      time.Time // of the first of those
 	missedAt   time.Time // when a probe was last found to be lost
+	missed     int       // each within lossyFor of the one before
 }
 
 const (
@@ -45,8 +46,9 @@ const (
 	silentFor    = 750 * time.Millisecond
 	// replyWithin is how long a probe must have been unanswered to count as lost.
 	replyWithin = 200 * time.Millisecond
-	// lossyFor is how long a lost probe casts doubt on the link.
-	lossyFor = 10 * time.Second
+	// lossyProbes lost ones cast doubt on the link, for lossyFor.
+	lossyProbes = 3
+	lossyFor    = 5 * time.Second
 )
 
 func (g *Gateway) noteProbe() {
@@ -56,6 +58,10 @@ func (g *Gateway) noteProbe() {
 	if p.unanswered == 0 {
 		p.since = time.Now()
 	} else if p.responded && time.Since(p.since) >= replyWithin {
+		if time.Since(p.missedAt) > lossyFor {
+			p.missed = 0
+		}
+		p.missed++
 		p.missedAt = time.Now()
 	}
 	p.unanswered++
@@ -79,14 +85,16 @@ func (g *Gateway) responds(index int, gateway netip.Addr) uplink.Answer {
 	return uplink.Pending
 }
 
-// Lossy reports whether a gateway that used to respond has recently missed a probe. g may be nil.
+// Lossy reports whether the gateway has recently missed several probes, but is not dead. g may be nil.
 func (g *Gateway) Lossy() bool {
 	if g == nil {
 		return false
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return time.Since(g.probes.missedAt) < lossyFor
+	p := &g.probes
+	isDead := p.unanswered > 0 && time.Since(p.since) > 2*lossyFor
+	return p.missed >= lossyProbes && time.Since(p.missedAt) < lossyFor && !isDead
 }
 
 // nextHop is the host's default gateway and the interface to it.

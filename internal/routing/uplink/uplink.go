@@ -16,7 +16,7 @@ type Answer uint8
 const (
 	Unknown Answer = iota
 	Yes
-	Pending // the first test since the start of srrd is in progress
+	Pending // the first test is in progress, or a fault has only just begun or ended
 	No
 )
 
@@ -24,16 +24,17 @@ const (
 type Verdict struct {
 	Answer Answer
 	Reason string
-	// Lasting is set with No once the other nodes have had the time to notice the same fault. Only then does a holder yield.
-	Lasting bool
+	// Flaps means that the path has failed repeatedly, the last time within a minute.
+	Flaps bool
 }
 
 // And returns the verdict about a path that has both parts.
 func (v Verdict) And(other Verdict) Verdict {
-	lastsLonger := other.Lasting && !v.Lasting
-	if other.Answer > v.Answer || lastsLonger {
-		return other
+	flaps := v.Flaps || other.Flaps
+	if other.Answer > v.Answer {
+		v = other
 	}
+	v.Flaps = flaps
 	return v
 }
 
@@ -51,9 +52,9 @@ type Memory struct {
 	Responder netip.Addr `json:"responder,omitzero"`  // the gateway that has last responded
 }
 
-// Learn notes what works now. While services run, the route may be theirs, and rightly go away with them.
-func (m *Memory) Learn(hops []Hop, servicesRun bool) {
-	if len(hops) > 0 && !servicesRun {
+// Learn notes what works now. The route of a service rightly goes away with it, and so may one over a tunnel or PPP.
+func (m *Memory) Learn(hops []Hop, mayBeOfService bool) {
+	if len(hops) > 0 && hops[0].Gateway.IsValid() && !mayBeOfService {
 		m.Interface = hops[0].Interface
 	}
 	if at := slices.IndexFunc(hops, func(h Hop) bool { return h.Responds == Yes }); at >= 0 {
@@ -91,32 +92,46 @@ func (m *Memory) judgeHop(h Hop) Verdict {
 	return Verdict{Answer: h.Responds, Reason: gateway + " does not respond"}
 }
 
-// skew is how far apart two nodes can notice the same fault or repair.
-const skew = 3 * time.Second
+const (
+	// skew is how far apart two nodes can notice the same fault or repair.
+	skew = 3 * time.Second
+	// A path flaps after flapCount faults, each within flapWindow of the one before.
+	flapCount  = 3
+	flapWindow = time.Minute
+)
 
-// Filter keeps a fault that hits all nodes from moving anything. A standby is out from the first No until a moment after
-// the repair, and a holder only while the fault is lasting.
+// Filter keeps a fault that hits all nodes from moving anything. At its beginning and after its end the answer is Pending,
+// with which a node neither yields nor displaces another one.
 type Filter struct {
 	failing      bool
+	lasting      bool
 	since, until time.Duration
-	reason       string
+	faults       int // that have lasted, in close succession
+	lastFault    time.Duration
 }
 
 // Step filters the latest verdict.
 func (f *Filter) Step(now, tolerance time.Duration, v Verdict) Verdict {
-	if v.Answer != No {
-		f.failing = false
-		if now < f.until {
-			return Verdict{Answer: No, Reason: f.reason}
-		}
-		return v
-	}
 	if !f.failing {
-		f.failing = true
 		f.since = now
 	}
-	f.reason = v.Reason
-	f.until = now + skew + time.Second
-	v.Lasting = now >= f.since+skew+tolerance
+	if now > f.lastFault+flapWindow {
+		f.faults = 0
+	}
+	f.failing = v.Answer == No
+	wasLasting := f.lasting
+	f.lasting = f.failing && now >= f.since+skew+tolerance
+	if f.failing {
+		f.until = now + skew + time.Second
+	}
+	if f.lasting && !wasLasting {
+		f.faults++
+	}
+	if f.lasting {
+		f.lastFault = now
+	} else if now < f.until {
+		v.Answer = Pending
+	}
+	v.Flaps = f.faults >= flapCount
 	return v
 }

@@ -52,8 +52,8 @@ func TestCommonFault(t *testing.T) {
 		}
 		holder, standby := observer(), observer()
 		for now := time.Duration(0); now < 20*time.Second; now += time.Second {
-			if h, s := holder(now), standby(now); h.Lasting && s.Answer != No {
-				t.Fatalf("at %s of a fault of %s only the holder is out, want the standby out, too", now, length)
+			if h, s := holder(now), standby(now); h.Answer == No && s.Answer == Yes {
+				t.Fatalf("at %s of a fault of %s only the holder is out, want the standby to hold back", now, length)
 			}
 		}
 	}

@@ -191,6 +191,7 @@ func TestIsolatedGroup(t *testing.T) {
 		s := startSite(t, pair)
 		time.Sleep(600 * time.Millisecond) // just after the servers have read their interfaces
 		setPorts(s.servers, inside.lan, platformtest.Unplugged)
+		s.expectMoves(outside, 4*time.Second, "[n1]") // both may yield for a moment
 		s.expect(outside, 20*time.Second, "[n1]")
 	})
 	runVirtual(t, "it returns if the successor dies", func(t *testing.T) {

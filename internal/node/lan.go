@@ -120,6 +120,10 @@ func (n *Node) nameOf(id routerid.ID) string {
 // yieldFor is how long a node that has yielded a unit waits before it tests whether the other host still has the addresses.
 const yieldFor = 4 * time.Second
 
+// firstYieldFor takes its place after a withdrawal. The contender may have found the same fault, and yielded too.
+// Otherwise it probes within a second.
+const firstYieldFor = 1500 * time.Millisecond
+
 // noteYield decides whether an isolated node gives up a unit that has lost one of its LANs. It does so when another node
 // waits for the addresses on the remaining LANs, or has them already. The node therefore never looks like a contender
 // itself, and two impaired nodes do not take the addresses from each other.
@@ -131,9 +135,12 @@ func (n *Node) noteYield(u *unit) {
 	})
 	seen := slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool { return f.Reachable })
 	contended := slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Contended })
+	announces := slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Announced && i.address.Contended })
 	switch {
 	case !impaired || seen:
 		u.yieldsUntil = 0
+	case announces:
+		u.yieldsUntil = n.now.Boot + firstYieldFor
 	case contended:
 		u.yieldsUntil = n.now.Boot + yieldFor
 	case n.now.Boot >= u.yieldsUntil && slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Announced }):

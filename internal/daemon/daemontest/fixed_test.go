@@ -53,6 +53,10 @@ func TestFixedFaults(t *testing.T) {
 			Features: daemontest.Features{Routed: true, Preferred: true},
 			Steps:    []string{"no-default-route n1", "wait 26s", "power-off n1"},
 		},
+		"a service that is renamed and made strict waits for its former name to stop": {
+			Features: daemontest.Features{Voters: daemontest.WitnessHost, Shared: true},
+			Steps:    []string{"maintenance @web", "rename !web web", "edit-exclusion !web web", "wait 10s"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			daemontest.Run(t, func(t *testing.T) {

@@ -15,11 +15,17 @@ import (
 	"srr/internal/sharedconfig/history"
 )
 
-// renames knows the names that each service has had. A lease is keyed by the ID, so a strict service cannot run under
-// two names. For the others, the new name is not activated until the old one has stopped everywhere.
+// renames knows the names that each service has had. A lease is keyed by the ID, so a service that is strict under both
+// names cannot run twice. Otherwise the new name is not activated until the old one has stopped everywhere.
 type renames struct {
 	head   history.ID
-	former map[string][]string // by the current name of a service that is not strict
+	former map[string]renamedService // by the current name
+}
+
+// renamedService is a service that has had other names.
+type renamedService struct {
+	names  []string
+	strict bool // under its current name
 }
 
 // stillRunning returns the services that a node may run under a former name.
@@ -28,24 +34,27 @@ func (r *renames) stillRunning(v *sharedconfig.View, s *api.Snapshot) (names []s
 		r.head, r.former = v.Head().ID, formerNames(v)
 	}
 	for name, former := range r.former {
-		if slices.ContainsFunc(former, func(old string) bool { return occupied(s, old) }) {
+		if slices.ContainsFunc(former.names, func(old string) bool { return former.conflicts(s, old) }) {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-func occupied(s *api.Snapshot, name string) bool {
+// conflicts reports whether a node may run the service under a former name, and no lease excludes that.
+func (r renamedService) conflicts(s *api.Snapshot, name string) bool {
 	svc, err := s.FindService(name)
 	return err == nil && slices.ContainsFunc(svc.Instances, func(i api.Instance) bool {
-		return i.Occupies() && (i.LastKnown.IsZero() || i.Hold == api.Unknown)
+		isCurrent := i.LastKnown.IsZero() || i.Hold == api.Unknown
+		sharesLease := r.strict && i.Has(api.FlagStrict)
+		return i.Occupies() && isCurrent && !sharesLease
 	})
 }
 
 // explicitID finds the few documents that are worth parsing.
 var explicitID = regexp.MustCompile(`\bid["']?\s*:`)
 
-func formerNames(v *sharedconfig.View) map[string][]string {
+func formerNames(v *sharedconfig.View) map[string]renamedService {
 	namesOf := map[string][]string{} // by ID
 	for _, e := range v.Entries() {
 		for doc, id := range e.Documents {
@@ -56,12 +65,12 @@ func formerNames(v *sharedconfig.View) map[string][]string {
 			}
 		}
 	}
-	former := map[string][]string{}
+	former := map[string]renamedService{}
 	for id, names := range namesOf {
 		retired := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return v.Documents[document.ServicePrefix+name] != "" })
 		for _, name := range names {
-			if info, err := document.Inspect(v.Documents[document.ServicePrefix+name]); err == nil && info.ID == id && !info.Strict {
-				former[name] = retired
+			if info, err := document.Inspect(v.Documents[document.ServicePrefix+name]); err == nil && info.ID == id {
+				former[name] = renamedService{names: retired, strict: info.Strict}
 			}
 		}
 	}

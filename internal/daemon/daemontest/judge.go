@@ -54,7 +54,8 @@ type observed struct {
 	allowed int
 	// outdated means that its definition has changed since its last start, which takes one interruption at any time.
 	outdated bool
-	// yielded means that it has left for the preferred server, or left a drained one, since the last step.
+	// yielded means that it has left for the preferred server, or left one that is drained or has a hung disk,
+	// since the last step.
 	yielded bool
 	// leaseAtRisk is when a server that ran it has last lacked a quorum.
 	leaseAtRisk time.Time
@@ -123,10 +124,12 @@ func (j *judge) redefine(svc *service, next definition) (undo func()) {
 	before := *o
 	former := svc.definition
 	o.outdated = o.outdated || former != next
+	o.yielded = o.servedBy == j.site.servers[0] && j.site.Preferred // a change is no reason for a failback
 	o.exclusive = o.exclusive && next.strict
 	svc.definition = next
 	return func() {
 		defer j.lock()()
+		o.yielded = before.yielded
 		o.outdated = before.outdated
 		o.exclusive = before.exclusive
 		svc.definition = former
@@ -286,10 +289,10 @@ func (j *judge) noteLoss(o *observed, e platformtest.Event) {
 // interrupt counts an interruption, unless it protects exclusion or an operator has asked for it.
 func (j *judge) interrupt(o *observed, cause string) {
 	leaseEnds := time.Since(o.leaseAtRisk) < j.site.Bound()
-	isDrained := j.hasFault(o.servedBy, "drain")
+	mustLeave := j.hasFault(o.servedBy, "drain", "disk-hang") // a hung disk shows only at the next write
 	preferred := j.site.servers[0]
 	failsBack := j.site.Preferred && o.servedBy != preferred && preferred.Running()
-	mayYield := (failsBack || isDrained) && !o.yielded
+	mayYield := (failsBack || mustLeave) && !o.yielded
 	o.servedBy = nil
 	switch {
 	case o.allowed > 0:

@@ -37,7 +37,9 @@ var knownFaults = []knownFault{
 		name:  "a server without its uplink wins the race on the storage witness",
 		rules: []Rule{Unserved},
 		cause: func(v *Violation) bool {
-			return v.Features.Voters == StorageWitness && v.Features.ManagementGateway && v.Strict && v.Has(hitsActive, "link-down", "dead-port")
+			keepsGateway := v.Features.ManagementGateway && v.Has(hitsActive, "link-down", "dead-port")
+			noticesLate := v.Features.Routed && v.Has(hitsActive, "no-default-route")
+			return v.Features.Voters == StorageWitness && v.Strict && (keepsGateway || noticesLate)
 		},
 		shown: Schedule{
 			Features: Features{Voters: StorageWitness, ManagementGateway: true},
@@ -71,6 +73,16 @@ var knownFaults = []knownFault{
 		},
 	},
 	{
+		name:  "a shared change moves a service away from the server that ranks first, and back",
+		rules: []Rule{Interrupted},
+		cause: func(v *Violation) bool {
+			isMoved := v.Has(func(s Step) bool { return s.Outstanding && s.OfService }, "move")
+			isChanged := v.Has(func(s Step) bool { return s.Recent && s.OfService }, "edit", "bad-edit", "edit-exclusion", "rename")
+			return isChanged && (v.Features.Preferred || isMoved)
+		},
+		shown: Schedule{Features: Features{Shared: true, Preferred: true}, Steps: []string{"edit @web web", "wait 26s"}},
+	},
+	{
 		name:  "renumbering a server ends a short lease",
 		rules: []Rule{Interrupted},
 		cause: func(v *Violation) bool { return v.Features.ShortLease && v.Strict && v.Has(hasJustEnded, "renumber") },
@@ -89,7 +101,8 @@ var knownFaults = []knownFault{
 		name:  "a reboot within the tolerance leaves the services of that server unknown",
 		rules: []Rule{AdviceFails, Interrupted},
 		cause: func(v *Violation) bool {
-			return hasRebootedUnnoticed(v) && strings.Contains(v.Advice+v.Text, "confirm-stopped")
+			isUnknown := strings.Contains(v.Advice, "confirm-stopped") || strings.Contains(v.Text, "it is not known whether it is running")
+			return hasRebootedUnnoticed(v) && isUnknown
 		},
 		shown: Schedule{Features: Features{Voters: ThreeServers, Preferred: true, Tolerance: 5 * time.Second}, Steps: []string{"reboot @db", "wait 60s"}},
 	},

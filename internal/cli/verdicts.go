@@ -12,7 +12,7 @@ import (
 // servedCell is the short form of whether a service is served.
 func servedCell(v *api.Verdict, now time.Time) cell {
 	if v != nil && v.Cause == api.CauseNotAnnounced {
-		return rated(diagnosis.ServedLevel(v), "no, without its address")
+		return rated(diagnosis.ServedLevel(v), "no, not reachable")
 	}
 	return rated(diagnosis.ServedLevel(v), shortVerdict(v, now))
 }

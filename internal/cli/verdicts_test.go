@@ -35,7 +35,7 @@ func TestStatusIsGreenOnlyWithEvidence(t *testing.T) {
 		}, exitDegraded, "unknown, stale (3m00s old)"},
 		"no address": {func(dns *api.Service) {
 			dns.Served = &api.Verdict{Answer: api.AnswerNo, Cause: api.CauseNotAnnounced}
-		}, exitDegraded, "no, without its address"},
+		}, exitDegraded, "no, not reachable"},
 	} {
 		snap := apitest.Healthy()
 		c.change(&snap.Services[1])

@@ -67,6 +67,8 @@ func (l *loader) routingMode(f *File, c *Config) {
 		l.failAt(at, "remove the key, or set routing.mode: connected", "routing.check is for connected routes; srrd tests FRR and LANs itself")
 	} else if what, hint := ProgramRefusal(c.Routing.Check[0]); what != "" {
 		l.failAt(at, hint, "%s", what)
+	} else if slices.Contains(c.Routing.Check, "|") {
+		l.failAt(at, `write [/bin/sh, -c, "COMMAND | COMMAND"]`, "routing.check is run without a shell, so | is no pipe")
 	}
 }
 

@@ -1,5 +1,7 @@
 package config
 
+import "path/filepath"
+
 // HookSection is one entry of hooks.
 type HookSection struct {
 	// The states of this node in which the hook runs: the node has the addresses (`master`), could take them (`backup`), cannot take them (`fault`), or has left the service (`stop`). Default: all.
@@ -34,6 +36,9 @@ func (h Hook) String() string {
 // hookChecks returns the host checks for the programs of hooks, weights and preflight. They only warn: a service runs
 // without them.
 func (l *loader) hookChecks(f *File, prober Prober) (out []hostCheck) {
+	if check := f.Routing.Check; len(check) > 0 && filepath.IsAbs(check[0]) {
+		out = append(out, programCheck(prober, l.where(&f.Routing.Check), check, awaited))
+	}
 	for _, s := range f.Services {
 		program := func(command *[]string) {
 			if len(*command) > 0 && !l.broken[s] {

@@ -39,7 +39,7 @@ func TestTrialMoves(t *testing.T) {
 		s.play(settleTime)
 		s.boot(n1)
 		s.expectMoves(hostRoute, time.Minute, "[n2] [n1] [n2]")
-		if output, _ := n1.Srrctl("status"); !strings.Contains(output, "srrctl clear web") {
+		if output, _ := n1.Srrctl("status"); !strings.Contains(output, "a missing route; srrctl clear web") {
 			t.Errorf("status prints\n%s\nwant the advice to clear the failure", output)
 		}
 		n1.Host.SetSession(n1.Uplink)

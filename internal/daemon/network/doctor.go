@@ -87,7 +87,7 @@ func peerFindings(s *api.Snapshot, c *config.Config) (all []doctor.Finding) {
 	}
 	f := doctor.Finding{Name: "gateway", Level: doctor.OK, Is: "it responds, or the carrier of a link is used instead"}
 	if others == 0 && !needed {
-		f.Is = "it does not respond, or is a peer or a service address; virtual IPs on a LAN need only the carrier"
+		f.Is = "it does not respond, or is a peer or a service address; without peers, the carrier is enough to keep virtual IPs"
 	} else if others == 0 && !c.Join.StartWhenCutOff && (len(c.Peers) < 3 || len(s.Medium.Neighbors) == 0) {
 		f.Level, f.Is, f.Want = doctor.Warn, "it does not respond, or is a peer or a service address", "a default gateway that answers ARP (ip route); or join: {when-cut-off: start}"
 		f.Gain = "this node keeps working when it loses its peers, and does not consider itself cut off"
@@ -125,7 +125,7 @@ func lanFindings(states map[netip.Addr]routing.State) []doctor.Finding {
 		return nil
 	}
 	return []doctor.Finding{{
-		Name: "interface", Level: doctor.Fail, Is: why.String(), Want: "a carrier, and an address of this host in the subnet of each service (ip addr)",
+		Name: "interface", Level: doctor.Fail, Is: why.String(), Want: "a carrier, a gateway that responds, and an address of this host in the subnet of each service (ip addr)",
 		Gain: "clients reach these services on this node, too",
 	}}
 }

@@ -53,7 +53,7 @@ func (n *Network) pathTo(a netip.Addr) uplink.Verdict {
 }
 
 func (n *Network) session() uplink.Verdict {
-	if len(n.host.Config().Routing.Check) > 0 && n.paths.session.Answer == uplink.Unknown {
+	if len(n.host.Config().Routing.Check) > 0 && n.paths.session.Reason == "" {
 		return uplink.Verdict{Answer: uplink.Pending}
 	}
 	return n.paths.session

@@ -12,6 +12,7 @@ import (
 
 	"srr/internal/base/atomicfile"
 	"srr/internal/base/clock"
+	"srr/internal/base/safepath"
 	"srr/internal/routing/lan"
 	"srr/internal/routing/uplink"
 )
@@ -141,10 +142,16 @@ func (n *Network) checkSession(ctx context.Context) uplink.Verdict {
 	}
 	ctx, cancel := clock.WithTimeout(ctx, sessionTimeout+c.Tolerance)
 	defer cancel()
-	if err := n.host.RunRoutingCheck(ctx, c.Routing.Check); err != nil {
-		return uplink.Verdict{Answer: uplink.No, Reason: "routing.check fails: " + err.Error()}
+	err := n.host.RunRoutingCheck(ctx, c.Routing.Check)
+	switch {
+	case err == nil: // A filter may still drop the route, which only the probes can show.
+		return uplink.Verdict{Reason: "routing.check succeeds"}
+	case ctx.Err() != nil:
+		return uplink.Verdict{Answer: uplink.No, Reason: "routing.check has timed out"}
+	case safepath.Program(c.Routing.Check[0]) != nil: // loading the configuration warns of that
+		return uplink.Verdict{Reason: "the routing session is not tested: " + err.Error()}
 	}
-	return uplink.Verdict{Answer: uplink.Yes, Reason: "routing.check succeeds"}
+	return uplink.Verdict{Answer: uplink.No, Reason: "routing.check fails: " + err.Error()}
 }
 
 func (n *Network) updatePaths(change func(*paths)) {

@@ -31,7 +31,7 @@ type Verdict struct {
 // And returns the verdict about a path that has both parts.
 func (v Verdict) And(other Verdict) Verdict {
 	flaps := v.Flaps || other.Flaps
-	if other.Answer > v.Answer {
+	if other.Answer > v.Answer || v == (Verdict{}) {
 		v = other
 	}
 	v.Flaps = flaps

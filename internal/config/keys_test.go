@@ -29,6 +29,7 @@ var keyContexts = map[string]string{
 	"shared":                       withPeers,
 	"peers":                        withPeers,
 	"node.heartbeat":               withPeers + "medium: null\nrouting: {frr: {protocol: bgp}}",
+	"routing.check":                "routing: {mode: connected}",
 	"fencing[]":                    withVoters + "fencing: [{node: n2, agent: fence_a, options-file: /o}]",
 	"notify[]":                     "notify: [{command: [/c]}]",
 	"notify[].webhook":             `notify: [{webhook: {url: "https://h/"}}]`,

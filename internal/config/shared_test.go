@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -180,6 +181,7 @@ func TestJoinFileLoads(t *testing.T) {
 	const common = "quorum: {lease: 20s}\nconsole: {listen: '0.0.0.0:9443', edit: true}\n"
 	for _, main := range []string{
 		"node: {name: n1, heartbeat: 1s}\nrouting: {frr: {protocol: ospf, min-arrival: 0s}}\n",
+		"node: {name: n1}\nrouting: {mode: connected, check: [/bin/sh, -c, \"echo 'a, b' | grep a\"]}\n",
 		"node: {name: n1, router-id: 10.0.0.1}\nmedium: {opaque-type: 200, api-filter: none}\nrouting: {frr: {protocol: bgp}}\n",
 	} {
 		inDir(t, sharedHead+common+main)
@@ -190,7 +192,7 @@ func TestJoinFileLoads(t *testing.T) {
 		if next.Name != "007" || !next.OptedIn || len(next.Peers) != 4 || next.protocol != c.protocol || next.Console.Listen.String() != "127.0.0.4:9443" {
 			t.Errorf("%+v", next)
 		}
-		if next.Medium != c.Medium || next.Routing != c.Routing || next.Heartbeat != c.Heartbeat || next.Quorum.Lease != c.Quorum.Lease || !next.Console.Edit {
+		if next.Medium != c.Medium || !reflect.DeepEqual(next.Routing, c.Routing) || next.Heartbeat != c.Heartbeat || next.Quorum.Lease != c.Quorum.Lease || !next.Console.Edit {
 			t.Errorf("%+v", next)
 		}
 		write(t, "srr.yaml", JoinFile(c, Member{Name: "w", Witness: true, Vote: self.Vote}, 0, s))

@@ -39,7 +39,8 @@ var knownFaults = []knownFault{
 		cause: func(v *Violation) bool {
 			keepsGateway := v.Features.ManagementGateway && v.Has(hitsActive, "link-down", "dead-port")
 			noticesLate := v.Features.Routed && v.Has(hitsActive, "no-default-route")
-			return v.Features.Voters == StorageWitness && v.Strict && (keepsGateway || noticesLate)
+			bidsEarly := v.Features.ShortLease && v.Has(hitsActive, "link-down", "dead-port", "gateway-down")
+			return v.Features.Voters == StorageWitness && v.Strict && (keepsGateway || noticesLate || bidsEarly)
 		},
 		shown: Schedule{
 			Features: Features{Voters: StorageWitness, ManagementGateway: true},

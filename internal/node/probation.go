@@ -18,6 +18,9 @@ const (
 	// silentFor is how long the standbys must have reported an address as silent. With their three probes, that gives the
 	// routers ten seconds to converge.
 	silentFor = 6 * time.Second
+	// silentWithFRR takes its place where srrd verifies the route itself, which takes up to 20 s. That finding comes first,
+	// since it names the cause and ends with the repair.
+	silentWithFRR = 22 * time.Second
 	// probationFor is how long after its startup an instance can return. It covers a round of probes of 1,000 services.
 	probationFor = 2 * time.Minute
 	// unpublishableFor exceeds the interval and the timeout of the preflight, so that a standby's result is newer than the fault.
@@ -51,7 +54,12 @@ func (n *Node) watchResponses(i *instance) {
 		n.forgetSilence(i)
 	}
 	works := i.address.Announced && i.floodedHealth() != service.Down && !i.restart.due && n.gate.open
-	if !n.hasLasted(u, &i.serving.silentSince, works && results.Lost() != 0, silentFor) {
+	limit := silentFor
+	if i.address.Path == uplink.Yes && !i.spec.OnLAN {
+		limit = silentWithFRR
+	}
+	isUnexplained := works && !i.address.Unreached && results.Lost() != 0
+	if !n.hasLasted(u, &i.serving.silentSince, isUnexplained, limit) {
 		return
 	}
 	isNew := !i.serving.responded

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -107,6 +108,17 @@ func (f *fixture) starve(pid int) {
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		f.Fatalf("%v: %s", err, out)
+	}
+	// The limit hits only a heap that grows, and single requests may fit into the present one.
+	var requests sync.WaitGroup
+	defer requests.Wait()
+	for range 40 {
+		c := f.as("anna", identity.Viewer)
+		requests.Go(func() {
+			for _, page := range []string{"/services", "/nodes", "/docs/cli.md", "/docs/configuration.md", "/docs/alarms.md"} {
+				f.status(c, page)
+			}
+		})
 	}
 }
 

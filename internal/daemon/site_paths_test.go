@@ -142,3 +142,13 @@ func TestAnycastWithoutDefaultRoute(t *testing.T) {
 		s.expectMoves(dns, settleTime, "[n2] [n1 n2]")
 	})
 }
+
+func TestPreferredHolderReturnsFromIsolation(t *testing.T) {
+	daemontest.Run(t, func(t *testing.T) {
+		s := startServers(t, 2, vip)
+		s.servers[0].Uplink.SetState(platformtest.DeadPort)
+		s.play(7600 * time.Millisecond)
+		s.servers[0].Uplink.SetState(platformtest.LinkUp)
+		s.expectMoves(vip, settleTime, "[n1 n2] [n1]")
+	})
+}

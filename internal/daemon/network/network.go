@@ -235,6 +235,7 @@ func (n *Network) handleMediumEvent(ctx context.Context, e medium.Event) {
 func (n *Network) Tick(now time.Duration) {
 	n.Renew()
 	n.noteHeld()
+	n.noteIsolation(now)
 	n.lsdb.poll()
 	n.checkRemoteRoutes(now)
 	n.stepProbes(now)

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"srr/internal/config"
 	"srr/internal/doctor"
@@ -21,6 +22,17 @@ import (
 type paths struct {
 	uplinks [len(families)]uplinkState
 	session uplink.Verdict // of routing.check
+	// isolatedUntil is a moment after this node has last reached neither a peer nor its gateway.
+	isolatedUntil time.Duration
+}
+
+// noteIsolation is called each second. An isolated node has nobody to yield to, and its peers return before its next test of
+// the gateway, whose former result would then make it yield.
+func (n *Network) noteIsolation(now time.Duration) {
+	const retestWithin = 3 * time.Second
+	if links, _ := n.host.Core().Others().Links(); links.LANOnly {
+		n.paths.isolatedUntil = now + retestWithin
+	}
 }
 
 func (p *paths) uplinkFor(a netip.Addr) uplinkState {
@@ -39,6 +51,8 @@ func (n *Network) pathTo(a netip.Addr) uplink.Verdict {
 	switch {
 	case a.IsLinkLocalUnicast(), onLAN && state.Link.Name != up.link: // Its clients are on the link, or have other routes.
 		return uplink.Verdict{}
+	case onLAN && up.Answer == uplink.No && n.host.SinceBoot() < n.paths.isolatedUntil:
+		return uplink.Verdict{Answer: uplink.Pending}
 	case onLAN:
 		return up.Verdict
 	case state.By == routing.Connected:

@@ -102,7 +102,7 @@ var knownFaults = []knownFault{
 		name:  "a reboot within the tolerance leaves the services of that server unknown",
 		rules: []Rule{AdviceFails, Interrupted},
 		cause: func(v *Violation) bool {
-			isUnknown := strings.Contains(v.Advice, "confirm-stopped") || strings.Contains(v.Text, "it is not known whether it is running")
+			isUnknown := strings.Contains(v.Advice+v.Text, "confirm-stopped") || strings.Contains(v.Text, "it is not known whether it is running")
 			return hasRebootedUnnoticed(v) && isUnknown
 		},
 		shown: Schedule{Features: Features{Voters: ThreeServers, Preferred: true, Tolerance: 5 * time.Second}, Steps: []string{"reboot @db", "wait 60s"}},

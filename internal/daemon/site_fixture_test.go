@@ -90,7 +90,7 @@ func startSite(t *testing.T, l layout) *site {
 	s.pki = pkitest.New(s.T, "main")
 	first := s.AddNetwork("10.0.0.0")
 	switches := [lans]*platformtest.Switch{first.Switch, {}, {}}
-	s.gateway = first.PortOf(s.Router)
+	s.gateway = first.Gateway
 	for i := range l.servers {
 		v := &server{name: fmt.Sprint("n", i+1), number: byte(i + 1)}
 		v.Node = s.AddNode(v.name, first, v.number)

@@ -113,14 +113,3 @@ func (l *Link) addressFor(neighbor netip.Addr) (_ netip.Addr, onLink bool) {
 	}
 	return netip.Addr{}, false
 }
-
-// PortOf returns the link of a host to the switch; nil if it has none.
-func (s *Switch) PortOf(h *Host) *Link {
-	defer h.world.lock()()
-	for _, l := range s.ports {
-		if l.host == h {
-			return l
-		}
-	}
-	return nil
-}

@@ -59,14 +59,22 @@ func (n *Network) watchUplinks(ctx context.Context) {
 	saved := memories
 	var filters [len(families)]uplink.Filter
 	var states [len(families)]uplinkState
+	var hops [len(families)][]uplink.Hop
+	var tookBefore time.Duration
 	for {
 		began := time.Now()
 		next := states
-		for k := range families {
-			n.judgeUplink(k, &memories[k], &filters[k], &next[k])
+		for k, family := range families {
+			read, err := lan.DefaultHops(n.host.Interfaces, family.number, n.gateway.Load())
+			if err == nil { // otherwise the last state stays
+				hops[k] = read
+				next[k] = n.judgeUplink(k, read, &memories[k], &filters[k])
+			}
 		}
 		took := time.Since(began)
-		if next != states {
+		readTime := min(took, tookBefore) // a single long read may have been a stall
+		tookBefore = took
+		if n.lan.SetDefaultHops(slices.Concat(hops[:]...)) || next != states {
 			states = next
 			n.updatePaths(func(p *paths) { p.uplinks = next })
 		}
@@ -74,19 +82,13 @@ func (n *Network) watchUplinks(ctx context.Context) {
 			saved = memories
 			saves <- saved
 		}
-		if !clock.Pause(ctx, max(clock.Until(time.Second), tableShare*took)) {
+		if !clock.Pause(ctx, max(clock.Until(time.Second), tableShare*readTime)) {
 			return
 		}
 	}
 }
 
-// judgeUplink keeps the last state if the routes cannot be read.
-func (n *Network) judgeUplink(family int, m *uplink.Memory, f *uplink.Filter, state *uplinkState) {
-	number := families[family].number
-	hops, err := lan.DefaultHops(n.host.Interfaces, number, n.gateway.Load())
-	if err != nil {
-		return
-	}
+func (n *Network) judgeUplink(family int, hops []uplink.Hop, m *uplink.Memory, f *uplink.Filter) (state uplinkState) {
 	now := n.host.SinceBoot()
 	heldAt := time.Duration(n.heldAt.Load())
 	m.Learn(hops, heldAt != 0 && now < heldAt+hooksEndWithin)
@@ -100,7 +102,8 @@ func (n *Network) judgeUplink(family int, m *uplink.Memory, f *uplink.Filter, st
 	v := m.Judge(hops)
 	v.Reason += " (" + families[family].name + ")"
 	state.Verdict = f.Step(now, n.host.Config().Tolerance, v)
-	state.bypassed = state.Answer >= uplink.Pending && lan.HasLearnedRoutes(n.host.Interfaces, number)
+	state.bypassed = state.Answer >= uplink.Pending && lan.HasLearnedRoutes(n.host.Interfaces, families[family].number)
+	return state
 }
 
 // saveUplinks has its own goroutine, so that a hung disk delays no verdict.

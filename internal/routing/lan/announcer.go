@@ -44,10 +44,8 @@ type Announcer struct {
 	monitors map[int]*monitor // by interface index
 	budget   linkwatch.Budget
 	macs     macTable
+	gateways []linkGateway
 	news     bool // the result of Set has changed
-
-	gateways      []linkGateway // only followGateways writes it, with the lock
-	gatewaysStale chan struct{}
 }
 
 // New returns an announcer in front of another one, which it closes. Now is the boot clock.
@@ -56,7 +54,6 @@ func New(next routing.Announcer, k Kernel, now func() time.Duration) *Announcer 
 		Announcer: next, kernel: k, now: now, wake: make(chan struct{}, 1), stale: true,
 		down: map[string]time.Duration{}, connected: map[attachment]bool{}, claims: map[netip.Addr]*claim{},
 		monitors: map[int]*monitor{}, proxies: map[linkFamily]*proxy{},
-		gatewaysStale: make(chan struct{}, 1),
 	}
 }
 
@@ -65,7 +62,6 @@ func (a *Announcer) Run(ctx context.Context, changed func()) {
 	var next sync.WaitGroup
 	defer next.Wait()
 	next.Go(func() { a.Announcer.Run(ctx, changed) })
-	next.Go(func() { a.followGateways(ctx, changed) })
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {

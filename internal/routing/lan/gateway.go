@@ -46,9 +46,12 @@ const (
 	silentFor    = 750 * time.Millisecond
 	// replyWithin is how long a probe must have been unanswered to count as lost.
 	replyWithin = 200 * time.Millisecond
-	// lossyProbes lost ones cast doubt on the link, for lossyFor.
+	// A lost probe casts doubt on the link for doubtFor, and lossyProbes of them for lossyFor.
+	doubtFor    = 3 * time.Second
 	lossyProbes = 3
-	lossyFor    = 5 * time.Second
+	lossyFor    = 20 * time.Second
+	// deadAfter is the silence from which the gateway is at fault, and not the link.
+	deadAfter = 10 * time.Second
 )
 
 func (g *Gateway) noteProbe() {
@@ -85,7 +88,7 @@ func (g *Gateway) responds(index int, gateway netip.Addr) uplink.Answer {
 	return uplink.Pending
 }
 
-// Lossy reports whether the gateway has recently missed several probes, but is not dead. g may be nil.
+// Lossy reports whether the gateway has recently missed probes, but is not dead. g may be nil.
 func (g *Gateway) Lossy() bool {
 	if g == nil {
 		return false
@@ -93,8 +96,12 @@ func (g *Gateway) Lossy() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	p := &g.probes
-	isDead := p.unanswered > 0 && time.Since(p.since) > 2*lossyFor
-	return p.missed >= lossyProbes && time.Since(p.missedAt) < lossyFor && !isDead
+	isDead := p.unanswered > 0 && time.Since(p.since) > deadAfter
+	limit := doubtFor
+	if p.missed >= lossyProbes {
+		limit = lossyFor
+	}
+	return time.Since(p.missedAt) < limit && !isDead
 }
 
 // nextHop is the host's default gateway and the interface to it.
@@ -139,6 +146,9 @@ func (g *Gateway) Ask() {
 // handleAssertion is called with the lock held.
 func (g *Gateway) handleAssertion(w assertion) {
 	if w.addr == g.hop.gateway && w.index == g.hop.index && !g.isService(w.addr) {
+		if g.probes.unanswered > 0 && time.Since(g.probes.since) > deadAfter { // an outage is no loss of single frames
+			g.probes = gatewayProbes{}
+		}
 		g.probes.responded = true
 		g.probes.unanswered = 0
 		g.answered(w.addr)

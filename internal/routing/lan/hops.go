@@ -31,6 +31,7 @@ func DefaultHops(k Tables, family int, prober *Gateway) (hops []uplink.Hop, _ er
 			}
 			gateway, _ := netip.AddrFromSlice(next.Gw) // a point-to-point link has none
 			h := uplink.Hop{Gateway: gateway.Unmap(), Interface: links[at].Name, Carrier: links[at].Flags&net.FlagRunning != 0}
+			h.Sole = len(r.MultiPath) == 0 && r.Protocol != routing.KernelProtocol
 			h.Responds = prober.responds(next.LinkIndex, h.Gateway)
 			hops = append(hops, h)
 		}

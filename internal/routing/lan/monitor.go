@@ -74,7 +74,6 @@ func (a *Announcer) assignWatches(want []routing.Want) {
 			all[l.index] = &linkwatch.Assignment{Services: a.host.wanted, Own: a.host.addressesOf(l.name), Held: map[routerid.ID][]netip.Addr{}}
 			if a.monitors[l.index] == nil {
 				a.monitors[l.index] = &monitor{Watch: linkwatch.New(a.tolerance + a.slack)}
-				a.rereadGateways()
 			}
 			a.monitors[l.index].link = l
 			all[l.index].OnOtherLink = func(m linkwatch.MAC) bool { return a.macs.onOtherLink(a.kernel, a.now(), l.index, m) }
@@ -90,9 +89,6 @@ func (a *Announcer) assignWatches(want []routing.Want) {
 		}
 		next.MAC = linkwatch.MAC(m.link.mac)
 		next.Gateway = a.gatewayProbe(m.link, next.Subnets)
-		if next.GatewayHeard && !m.GatewayHeard { // no verdict about a gateway that has been replaced
-			a.rereadGateways()
-		}
 		if m.Assign(now, *next) {
 			a.wakeUp()
 		}

@@ -43,7 +43,9 @@ type Hop struct {
 	Gateway   netip.Addr // invalid on a point-to-point link
 	Interface string
 	Carrier   bool
-	Responds  Answer // Unknown: it is not probed
+	// Sole means that it is the only next hop of a route that does not belong to a service.
+	Sole     bool
+	Responds Answer // Unknown: it is not probed
 }
 
 // Memory is what has worked on this host before, in one address family. Only its loss is a fault.
@@ -98,6 +100,8 @@ const (
 	// A path flaps after flapCount faults, each within flapWindow of the one before.
 	flapCount  = 3
 	flapWindow = time.Minute
+	// maxPending, plus the tolerance, ends the doubt that a series of short faults keeps up. It exceeds that of one fault.
+	maxPending = 4 * skew
 )
 
 // Filter keeps a fault that hits all nodes from moving anything. At its beginning and after its end the answer is Pending,
@@ -108,6 +112,7 @@ type Filter struct {
 	since, until time.Duration
 	faults       int // that have lasted, in close succession
 	lastFault    time.Duration
+	pendingSince time.Duration
 }
 
 // Step filters the latest verdict.
@@ -118,6 +123,9 @@ func (f *Filter) Step(now, tolerance time.Duration, v Verdict) Verdict {
 	if now > f.lastFault+flapWindow {
 		f.faults = 0
 	}
+	if f.lasting || now >= f.until {
+		f.pendingSince = now
+	}
 	f.failing = v.Answer == No
 	wasLasting := f.lasting
 	f.lasting = f.failing && now >= f.since+skew+tolerance
@@ -127,9 +135,13 @@ func (f *Filter) Step(now, tolerance time.Duration, v Verdict) Verdict {
 	if f.lasting && !wasLasting {
 		f.faults++
 	}
-	if f.lasting {
+	switch {
+	case f.lasting:
 		f.lastFault = now
-	} else if now < f.until {
+	case !f.failing && now >= f.pendingSince+maxPending+tolerance: // it is better than a node that has no path at all
+		f.faults = flapCount
+		f.lastFault = now
+	case now < f.until:
 		v.Answer = Pending
 	}
 	v.Flaps = f.faults >= flapCount

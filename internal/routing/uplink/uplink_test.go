@@ -58,3 +58,19 @@ func TestCommonFault(t *testing.T) {
 		}
 	}
 }
+
+// TestShortFaultsEndTheDoubt: a standby whose path keeps failing for a second must still relieve a holder that has none.
+func TestShortFaultsEndTheDoubt(t *testing.T) {
+	var f Filter
+	var last Verdict
+	for second := range 21 {
+		v := Verdict{Answer: Yes}
+		if second%3 == 0 {
+			v.Answer = No
+		}
+		last = f.Step(time.Duration(second)*time.Second, 0, v)
+	}
+	if want := (Verdict{Answer: Yes, Flaps: true}); last != want {
+		t.Errorf("between the faults, Step() = %+v, want %+v", last, want)
+	}
+}

@@ -48,7 +48,8 @@ type Request struct {
 	Until     time.Time `json:"until,omitzero"`   // expiry of move and start; zero: the default of 8 h
 	Reason    string    `json:"reason,omitempty"` // at most 64 bytes
 	StopRest  bool      `json:"stop_rest,omitempty"`
-	Member    bool      `json:"member,omitempty"` // stop: only the service named by Unit and its dependents
+	Member    bool      `json:"member,omitempty"`  // stop: only the service named by Unit and its dependents
+	OrBack    bool      `json:"or_back,omitempty"` // move: the service returns if clients do not reach it on Node
 	On        bool      `json:"on,omitempty"`
 	Pending   bool      `json:"pending,omitempty"`
 	Confirmed bool      `json:"confirmed,omitempty"`
@@ -68,6 +69,7 @@ type Command struct {
 	// Named is the member of a group by whose name Unit was given, or "".
 	Named   string
 	Member  bool // stop: only Named and its dependents
+	OrBack  bool // move: it is a trial
 	On      bool // maintenance
 	Pending bool // reload-config: defer changes that need an inactive service
 	// Confirmed: the operator has acknowledged the risk. A command that lacks a required confirmation gets a Refusal
@@ -131,6 +133,7 @@ func (r *Request) CommandLine() string {
 		{r.Verb == Maintenance && !r.On, "off"},
 		{r.StopRest, "--stop"},
 		{r.Member, "--member"},
+		{r.OrBack, "--or-back"},
 		{r.Pending, "--pending"},
 		{r.Confirmed, "--yes"},
 		{!r.Until.IsZero(), "--until " + r.Until.Format(time.RFC3339)},

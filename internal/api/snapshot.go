@@ -33,6 +33,8 @@ type Snapshot struct {
 	// LongestStallSeconds is the longest delay of the responding daemon's once-a-second timer since it started. The stall
 	// that caused it may have been up to a second longer.
 	LongestStallSeconds float64 `json:"longest_stall_seconds,omitempty"`
+	// ToleranceSeconds is the tolerance of the responding node.
+	ToleranceSeconds float64 `json:"tolerance_seconds,omitempty"`
 }
 
 // Medium is the state of the signalling medium at the responding node.

@@ -14,7 +14,6 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/command"
-	"srr/internal/base/clock"
 	"srr/internal/status/diagnosis"
 )
 
@@ -40,7 +39,8 @@ func (a *app) drainWaits(_ *command.Spec, drain *cobra.Command) {
 		defer cancel()
 		w := drainWait{a: a, limit: limit, here: occupied(&before)}
 		probed := probedFromOutside(&before)
-		if err := w.wait(ctx, a.client.Watch(ctx)); err != nil || len(probed) == 0 {
+		stopsRest, _ := cmd.Flags().GetBool("stop") // then nothing returns
+		if err := w.wait(ctx, a.client.Watch(ctx)); err != nil || len(probed) == 0 || stopsRest {
 			return err
 		}
 		return a.awaitTrials(ctx, probed)
@@ -57,29 +57,24 @@ func probedFromOutside(s *api.Snapshot) []remaining {
 
 // awaitTrials waits until the services that have left respond on their new nodes, since they return otherwise.
 func (a *app) awaitTrials(ctx context.Context, left []remaining) error {
-	for began := time.Now(); len(left) > 0; clock.Pause(ctx, 100*time.Millisecond) {
-		s, err := a.client.Snapshot(ctx)
-		if errors.Is(ctx.Err(), context.Canceled) {
-			return errors.New("interrupted; the services have left, and return if they do not respond")
-		}
-		if err != nil || time.Since(began) >= probedWithin {
-			a.printError("warning: no standby has reached %s yet, which may still return", names(left))
-			return nil
-		}
-		if back := occupied(&s); len(back) > 0 {
-			return fmt.Errorf("%s has returned to %s, which stays drained; see srrctl status", names(back), s.Node)
+	over, err := a.awaitResponses(ctx, func(s *api.Snapshot, _ time.Duration) (string, error) {
+		if back := occupied(s); len(back) > 0 {
+			return "", fmt.Errorf("%s has returned to %s, which stays drained; see srrctl status", names(back), s.Node)
 		}
 		left = slices.DeleteFunc(left, func(x remaining) bool {
 			svc, err := s.FindService(x.service)
-			return err != nil || svc.Outside == api.OutsideAnswers || !isOnTrial(svc)
+			return err != nil || svc.Outside == api.OutsideAnswers
 		})
+		return names(left), nil
+	})
+	switch {
+	case over:
+		return err
+	case errors.Is(ctx.Err(), context.Canceled):
+		return errors.New("interrupted; the services have left, and return if they do not respond")
 	}
+	a.warnUnverified(names(left))
 	return nil
-}
-
-// isOnTrial is false for a service that no node has taken, as after drain --stop.
-func isOnTrial(svc *api.Service) bool {
-	return slices.ContainsFunc(svc.Instances, func(i api.Instance) bool { return i.LastKnown.IsZero() && i.Occupies() })
 }
 
 // drainWait is the state of the wait for a drain.

@@ -13,17 +13,15 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/command"
-	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/service"
 	"srr/internal/status/diagnosis"
 )
 
-// moveWaits adds --wait and --or-back to move, for scripts that continue only after the move.
+// moveWaits adds --wait to move, for scripts that continue only after the move. --or-back waits, too.
 func (a *app) moveWaits(_ *command.Spec, move *cobra.Command) {
-	var wait, orBack bool
+	var wait bool
 	move.Flags().BoolVar(&wait, "wait", false, "wait until the service runs on that node and responds to the standbys, or the move has failed")
-	move.Flags().BoolVar(&orBack, "or-back", false, "like --wait, and move the service back if the move fails or times out")
 	timeout := timeoutFlag(move)
 	send := move.RunE
 	move.RunE = func(cmd *cobra.Command, given []string) error {
@@ -31,6 +29,7 @@ func (a *app) moveWaits(_ *command.Spec, move *cobra.Command) {
 		if err != nil {
 			return a.usage(err)
 		}
+		orBack, _ := cmd.Flags().GetBool("or-back") // the Spec declares it
 		origin := ""
 		if orBack {
 			if origin, err = a.activeNode(cmd.Context(), given[0]); err != nil {
@@ -45,8 +44,11 @@ func (a *app) moveWaits(_ *command.Spec, move *cobra.Command) {
 			return failed
 		}
 		if cmd.Context().Err() != nil {
-			return fmt.Errorf("%v, and is not undone; to undo it: srrctl move %s %s", failed, given[0], origin)
+			return fmt.Errorf("%v, and is undone only if it fails; to undo it: srrctl move %s %s", failed, given[0], origin)
 		}
+		// The target gives a failed trial back. A move to the origin also cancels one that has timed out, or whose target
+		// has an earlier version, and keeps the ranking from choosing a third node.
+		_ = cmd.Flags().Set("or-back", "false")
 		back := send(cmd, []string{given[0], origin})
 		if back == nil {
 			back = a.followMove(cmd.Context(), limit, given[0], origin, false)
@@ -99,7 +101,7 @@ func (a *app) followMove(ctx context.Context, limit time.Duration, unit, node st
 func (a *app) awaitMove(ctx context.Context, m *moveWait, snapshots iter.Seq2[api.Snapshot, error]) error {
 	over, err := follow(snapshots, m.observe)
 	if over && err == nil && m.probed {
-		over, err = a.awaitProbes(ctx, m)
+		over, err = a.awaitResponses(ctx, m.unverified)
 	} else if over && err == nil && m.drill {
 		a.printError("warning: no standby has ever reached an address of %s, so the move is not verified from outside", m.unit)
 	}
@@ -193,43 +195,26 @@ func (m *moveWait) observe(s *api.Snapshot) (over bool, err error) {
 	return false, nil
 }
 
-const (
-	// convergeWithin is how long after a move an address may be silent, while the routers converge.
-	convergeWithin = 10 * time.Second
-	// probedWithin is how long a move waits for a probe. No standby may be able to send one.
-	probedWithin = 30 * time.Second
-)
-
-// awaitProbes waits until the standbys reach the unit that has moved. It polls, since an idle node sends no snapshots.
-func (a *app) awaitProbes(ctx context.Context, m *moveWait) (over bool, err error) {
-	for began := time.Now(); ; clock.Pause(ctx, 200*time.Millisecond) {
-		s, err := a.client.Snapshot(ctx)
-		if err != nil {
-			return false, err
-		}
-		over, err := m.observeProbes(&s, time.Since(began))
-		if over || err != nil {
-			return true, err
-		}
-		if time.Since(began) >= probedWithin {
-			a.printError("warning: %s, so the move is not verified from outside", m.waits)
-			return true, nil
-		}
+// unverified implements responseWait for the unit that has moved.
+func (m *moveWait) unverified(s *api.Snapshot, waited time.Duration) (pending string, err error) {
+	there, _ := m.members(s)
+	if k := slices.IndexFunc(there, member.failedTrial); k >= 0 {
+		return "", fmt.Errorf("the move of %s to %s has failed: %s", m.unit, m.title, there[k].Failure.Text)
 	}
-}
-
-func (m *moveWait) observeProbes(s *api.Snapshot, since time.Duration) (over bool, err error) {
-	over = true
+	limit := convergeWithin
+	if m.drill {
+		limit = trialWithin + toleranceOf(s)
+	}
 	for k := range s.Services {
 		switch svc := &s.Services[k]; {
 		case svc.Unit() != m.unit:
-		case svc.Outside == api.OutsideSilent && since >= convergeWithin:
-			return true, fmt.Errorf("%s has moved to %s, but %s is not served: %s", m.unit, m.title, svc.Name, svc.Served.Reason)
-		case svc.Outside == api.OutsideSilent, svc.Outside == api.OutsidePending:
-			over, m.waits = false, svc.Name+" has not responded to a standby yet"
+		case svc.Outside == api.OutsideSilent && waited >= limit:
+			return "", fmt.Errorf("%s has moved to %s, but %s is not served: %s", m.unit, m.title, svc.Name, svc.Served.Reason)
+		case svc.Outside != api.OutsideAnswers && svc.Outside != "":
+			pending = svc.Name
 		}
 	}
-	return over, nil
+	return pending, nil
 }
 
 // step describes the pending step of a move that may still complete.
@@ -339,6 +324,10 @@ func (x member) comingUp() bool {
 
 func (x member) failed() bool {
 	return x.Failure != nil && (x.State == service.FailedReleased.String() || x.State == service.FailedHeld.String())
+}
+
+func (x member) failedTrial() bool {
+	return x.Failure != nil && x.Failure.Code == service.FailTrial.String() && !x.Runs()
 }
 
 // failure describes the first failed member on the target, or returns "".

@@ -1,6 +1,7 @@
 package daemon_test
 
 import (
+	"math/rand/v2"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -61,6 +62,26 @@ func TestTrialMoves(t *testing.T) {
 		s.play(time.Second)
 		s.expectMoves(hostRoute, 40*time.Second, "[n2]")
 	})
+	runVirtual(t, "move --or-back returns, and can be repeated after the repair", func(t *testing.T) {
+		s := startServers(t, 2, hostRoute)
+		n2 := s.servers[1]
+		n2.Host.SetSession(nil)
+		const want = "has failed: its address does not respond to probes from the standbys; it was moved back to n1"
+		if output, _ := s.servers[0].Srrctl("move", "web", "n2", "--or-back"); !strings.Contains(output, want) {
+			t.Errorf("move prints\n%s\nwant %q", output, want)
+		}
+		s.expectMoves(hostRoute, 20*time.Second, "[n1]")
+		n2.Host.SetSession(n2.Uplink)
+		s.command(0, "move", "web", "n2", "--or-back")
+		s.expectMoves(hostRoute, 20*time.Second, "[n2]")
+	})
+	runVirtual(t, "move --or-back returns although srrctl has lost its server", func(t *testing.T) {
+		s := startServers(t, 3, hostRoute)
+		s.servers[1].Host.SetSession(nil)
+		time.AfterFunc(2*time.Second, func() { s.restart(s.servers[2]) })
+		s.servers[2].Srrctl("move", "web", "n2", "--or-back")
+		s.expectMoves(hostRoute, 30*time.Second, "[n2] [n1]")
+	})
 	runVirtual(t, "a moved service that falls silent later tries another node", func(t *testing.T) {
 		s := startServers(t, 2, hostRoute)
 		s.command(0, "move", "web", "n2", "--wait")
@@ -75,6 +96,27 @@ func TestTrialMoves(t *testing.T) {
 		s.expectMoves(hostRoute, 90*time.Second, "[n1] [n2] [n3] [n1]")
 		s.servers[0].Host.PowerOff()
 		s.expectMoves(hostRoute, 2*time.Second, "[n2]")
+	})
+}
+
+// TestLossyStandby: the standby's own port loses 40 % of its frames, and with them its probes of the holder.
+func TestLossyStandby(t *testing.T) {
+	daemontest.Run(t, func(t *testing.T) {
+		s := startSite(t, layout{servers: 2, redundant: true, services: []siteService{hostRoute}})
+		r := rand.New(rand.NewPCG(1, 0))
+		for range 300 {
+			for range 20 {
+				state := platformtest.LinkUp
+				if r.IntN(100) < 40 {
+					state = platformtest.DeadPort
+				}
+				s.servers[1].Uplink.SetState(state)
+				time.Sleep(50 * time.Millisecond)
+			}
+			if output, _ := s.servers[0].Srrctl("status"); strings.Contains(output, "not served") {
+				t.Fatalf("status prints\n%s\nwant no outage", output)
+			}
+		}
 	})
 }
 

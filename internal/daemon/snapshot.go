@@ -180,6 +180,7 @@ func (d *Daemon) complete(s api.Snapshot) api.Snapshot {
 	}
 	s.Shared = d.shared.View()
 	s.LongestStallSeconds = d.longestStall.Round(time.Millisecond).Seconds()
+	s.ToleranceSeconds = d.config.Load().Tolerance.Seconds()
 	s.Alarms = slices.Concat(s.Alarms, d.syncAlarms())
 	return s
 }

@@ -17,11 +17,15 @@ const (
 	intentFixed   = 36
 	intentStopped = 1 << 0 // of IntentVersion
 	intentGroup   = 1 << 1 // the unit is a group; node records only
+	intentTrial   = 1 << 2
 )
 
 func appendIntent(b []byte, i *Intent, flags byte) []byte {
 	if i.Version.Stopped {
 		flags |= intentStopped
+	}
+	if i.Trial {
+		flags |= intentTrial
 	}
 	b = append(b, byte(i.Kind), flags, byte(len(i.Author)), byte(len(i.Reason)))
 	b = binary.BigEndian.AppendUint32(b, uint32(i.Version.Author))
@@ -64,6 +68,7 @@ func parseIntent(v []byte) (Intent, []byte, error) {
 		},
 		Target: routerid.ID(binary.BigEndian.Uint32(v[8:])),
 		Until:  until,
+		Trial:  v[1]&intentTrial != 0,
 		Author: string(rest[:author]),
 		Reason: string(rest[author : author+reason]),
 	}, rest[author+reason:], nil

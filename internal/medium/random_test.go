@@ -71,6 +71,7 @@ func (m maker) intent() Intent {
 		Until:   m.time(),
 		Author:  m.text(maxAuthor),
 		Reason:  m.text(maxReason),
+		Trial:   m.IntN(2) == 0,
 	}
 }
 

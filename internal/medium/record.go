@@ -164,6 +164,8 @@ type Intent struct {
 	Until   time.Time   // of IntentPrefer; zero: no expiry. Whole seconds. Only the target evaluates it
 	Author  string      // the requesting operator, at most 32 bytes
 	Reason  string      // at most 64 bytes
+	// Trial marks an IntentPrefer that the target gives back if clients do not reach it. Earlier versions drop the mark.
+	Trial bool `json:",omitzero"`
 }
 
 // IntentVersion orders writes of one register. At equal counters a stop beats

@@ -52,8 +52,9 @@ type Command struct {
 	Author  string
 	Reason  string
 	// Keep makes deactivate wait until this many other instances of an anycast service serve.
-	Keep int
-	Stop bool // for drain and shutdown: stop the services that cannot move
+	Keep  int
+	Stop  bool // for drain and shutdown: stop the services that cannot move
+	Trial bool // for a move: the unit returns if clients do not reach it on the target
 }
 
 // ErrRefused is wrapped by every Refusal.

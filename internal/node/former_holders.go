@@ -16,8 +16,9 @@ func (u *unit) noteServer() {
 	if id == 0 {
 		return
 	}
+	claim := u.view.of(id).Members[0].Claim
 	isSilent := func(i *instance) bool {
-		results := i.outsideResults(i.recordOn(id).Claim)
+		results := i.outsideResults(claim)
 		return results.Lost() != 0
 	}
 	u.servers = slices.DeleteFunc(u.servers, func(was formerHolder) bool { return was.node == id })
@@ -27,6 +28,9 @@ func (u *unit) noteServer() {
 // outsideResults sums up the probes of the holder with a claim, by the nodes that have the same definition and a path.
 func (i *instance) outsideResults(claim uint64) medium.ProbeResults {
 	sum := medium.ProbeResults{Claim: claim}
+	if i.spec.Resource() {
+		return sum
+	}
 	for _, f := range i.unit.view.facts {
 		for _, m := range f.Members {
 			isSame := m.Service == i.spec.Name && m.Digest == i.spec.Digest && m.Evidence.CheckDigest == i.spec.CheckDigest

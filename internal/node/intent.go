@@ -34,12 +34,27 @@ func (n *Node) learnIntents(r *medium.Record) {
 
 func (n *Node) setIntent(u *unit, in medium.Intent) {
 	u.intent = in
+	n.retryTrial(u)
 	for _, i := range u.members {
 		i.changed = true
 	}
 	n.saveUnit(u)
 	n.event(Event{Kind: EventIntent, Subject: u.Key.String(), Detail: describeIntent(in)})
 	n.mark(u)
+}
+
+// retryTrial clears the failed trials of a unit when an operator moves it here again.
+func (n *Node) retryTrial(u *unit) {
+	if u.intent.Kind != medium.IntentPrefer || u.intent.Target != n.opt.RouterID {
+		return
+	}
+	for _, i := range u.members {
+		if i.failure.heldOff && i.failure.Code == service.FailTrial {
+			i.failure = failure{}
+			u.rankMoved = n.now.Boot
+			n.saveInstance(i)
+		}
+	}
 }
 
 // intentAuthor formats the author of an intent, and its reason if there is one.

@@ -9,6 +9,7 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/node/selection"
+	"srr/internal/service"
 )
 
 // finishMove ends a move. Only the target decides this: when it runs the unit and all preferences are equal, when the
@@ -113,6 +114,7 @@ func (n *Node) unitVerb(u *unit, c Command) (string, error) {
 		when += u.preflightWarning(c.Node)
 		in.Kind, in.Target = medium.IntentPrefer, c.Node
 		in.Until = n.expiry(c.Until)
+		in.Trial = c.Trial
 	}
 	in.Version = medium.IntentVersion{
 		Counter: u.intent.Version.Counter + 1, Stopped: in.Kind == medium.IntentStopped,
@@ -157,7 +159,7 @@ func (n *Node) movable(u *unit, id routerid.ID) (when string, err error) {
 			return "", refuse("the check of %s is down on %s; `srrctl status` there", u.Key, id)
 		case !c.Eligible():
 			return "", refuse("%s cannot run on %s: %s", u.Key, id, c.Bar)
-		case c.HeldOff:
+		case c.HeldOff && slices.ContainsFunc(u.view.of(id).Members, needsClear):
 			return "", refuse("%s is held off on %s after a failure; `srrctl clear %s` there first", u.Key, id, u.failedOn(id))
 		case c.Unreached && slices.ContainsFunc(u.view.order, selection.Candidate.Serves):
 			return "", refuse("%s would be unreachable on %s: %s; `srrctl doctor` there", u.Key, id, unreachedThere)
@@ -191,10 +193,15 @@ func (u *unit) preflightWarning(id routerid.ID) string {
 	return ""
 }
 
+// needsClear reports whether a hold-off keeps an operator's move away. That of a failed trial does not; see retryTrial.
+func needsClear(m *medium.Instance) bool {
+	return m.Flags.Has(medium.HeldOff) && m.Failure.Code != service.FailTrial
+}
+
 // failedOn names a service of the unit that is held off on a node.
 func (u *unit) failedOn(id routerid.ID) string {
 	for _, m := range u.view.of(id).Members {
-		if m.Flags.Has(medium.HeldOff) {
+		if needsClear(m) {
 			return m.Service
 		}
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -49,23 +50,24 @@ func (n *Node) watchResponses(i *instance) {
 		return
 	}
 	results := i.outsideResults(u.claim)
+	move := cmp.Or(u.moveHere(), u.commanded) // the second does not outlast a restart of srrd
 	if results.Answered != (medium.Probes{}) && results.Confirmed() {
 		i.serving.responded = true
 		n.forgetSilence(i)
 	}
 	works := i.address.Announced && i.floodedHealth() != service.Down && !i.restart.due && n.gate.open
+	isNew := !i.serving.responded
+	isWatched := isNew && move == trialMove // the operator waits, and has chosen the moment
 	limit := silentFor
-	if i.address.Path == uplink.Yes && !i.spec.OnLAN {
+	if i.address.Path == uplink.Yes && !i.spec.OnLAN && !isWatched {
 		limit = silentWithFRR
 	}
 	isUnexplained := works && !i.address.Unreached && results.Lost() != 0
 	if !n.hasLasted(u, &i.serving.silentSince, isUnexplained, limit) {
 		return
 	}
-	isNew := !i.serving.responded
-	isCommanded := u.commanded || u.isMoveTarget() // the first does not outlast a restart of srrd
 	hasReturned := i.failure.Code == service.FailNoResponse
-	staysAsOrdered := isNew && isCommanded
+	staysAsOrdered := isNew && move == plainMove
 	if staysAsOrdered || hasReturned {
 		return
 	}

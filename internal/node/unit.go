@@ -62,7 +62,7 @@ type waiting struct {
 	superseded   uint64         // the newest claim of any node when this node last claimed the unit
 	relieved     formerHolder   // the healthy holder from which this node last took the unit; zero: there was none
 	servers      []formerHolder // other nodes that have been healthy holders, the latest last
-	commanded    bool           // this node last took the unit as the target of an operator's move
+	commanded    moveKind       // the operator's move as whose target this node last took the unit
 	yieldedAt    time.Duration  // when this node last yielded after a stall
 	aheadSince   time.Duration  // since when this node has ranked above the holder; 0: it does not
 
@@ -131,13 +131,31 @@ func (n *Node) claim(u *unit, relieved formerHolder) {
 		return
 	}
 	u.superseded, u.relieved = u.view.maxClaim, relieved
-	u.commanded = u.isMoveTarget()
+	u.commanded = u.moveHere()
 	if u.Strict || !n.carrierOnly() {
 		n.setClaim(u, u.newestClaim())
 	}
 }
 
-func (u *unit) isMoveTarget() bool { return u.view.self >= 0 && u.view.order[u.view.self].MoveTarget }
+// moveKind tells what an operator's move asks of its target.
+type moveKind int
+
+const (
+	noMove moveKind = iota
+	plainMove
+	trialMove
+)
+
+// moveHere returns the kind of the move to this node that is in force.
+func (u *unit) moveHere() moveKind {
+	switch {
+	case u.view.self < 0 || !u.view.order[u.view.self].MoveTarget:
+		return noMove
+	case u.intent.Trial:
+		return trialMove
+	}
+	return plainMove
+}
 
 func (u *unit) newestClaim() uint64 { return max(u.view.maxClaim+1, u.claim+1, selection.FirstClaim) }
 

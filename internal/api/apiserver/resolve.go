@@ -29,7 +29,7 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 	}
 	c := api.Command{
 		Verb: r.Verb, Service: r.Service, Until: r.Until.Truncate(time.Second), Reason: r.Reason,
-		StopRest: r.StopRest, Member: r.Member, On: r.On, Pending: r.Pending, Confirmed: r.Confirmed,
+		StopRest: r.StopRest, Member: r.Member, OrBack: r.OrBack, On: r.On, Pending: r.Pending, Confirmed: r.Confirmed,
 		Author: author,
 	}
 	if r.Service != "" {
@@ -91,6 +91,7 @@ func checkForm(r *api.Request, spec *command.Spec, now time.Time) error {
 		{"until", "a time", !r.Until.IsZero()},
 		{"stop_rest", "stop_rest", r.StopRest},
 		{"member", "member", r.Member},
+		{"or_back", "or_back", r.OrBack},
 		{"on", "on", r.On},
 		{"pending", "pending", r.Pending},
 	}

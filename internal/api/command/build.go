@@ -46,6 +46,7 @@ func buildVerb(r api.Request, v Values) (_ api.Change, err error) {
 	r.Reason = v.Get("reason")
 	r.StopRest = v.On("stop_rest")
 	r.Member = v.On("member")
+	r.OrBack = v.On("or_back")
 	r.On = v.On("on")
 	r.Pending = v.On("pending")
 	r.Confirmed = v.On(Confirmed)

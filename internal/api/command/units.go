@@ -18,6 +18,11 @@ var (
 	// unusedYes lets scripts pass --yes to a command that does not ask.
 	unusedYes = Param{Name: Confirmed, Kind: Switch, Label: yes.Label, Flag: "yes", Shorthand: "y", Usage: yes.Usage, Hidden: true}
 
+	orBack = Param{
+		Name: "or_back", Kind: Switch, Label: "Return if the service does not respond there",
+		Flag: "or-back", Usage: "like --wait, and move the service back if the move fails or times out",
+	}
+
 	unit  = Param{Name: "unit", Kind: Unit, Arg: "SERVICE|GROUP", Subject: true}
 	hours = Param{Name: "hours", Kind: Number, Label: "Duration in hours", Hint: "empty: 8"}
 	until = Param{
@@ -58,7 +63,7 @@ unmove. If the nodes have equal preferences, the move ends once the service runs
 NODE, and the service stays there. A move also cancels a stop.
 ` + wholeGroup + `
 A move to a node that is drained, in maintenance, held off or failed is refused, and so
-is a move of an anycast service.
+is a move of an anycast service. A node on which only a trial has failed is tried again.
 
 The command returns immediately. With --wait or --timeout it waits until the service
 is announced on NODE and has stopped on the other nodes. The exit code is then 1 if
@@ -67,7 +72,7 @@ the move fails, and 5 if --timeout expires; the move continues in that case.`,
   srrctl move web n2 --timeout 2m && apt upgrade nginx
   srrctl move web n2 --until 18:30 --reason "new disk in n1"`,
 		},
-		Params: []Param{unit, {Name: "node", Kind: Node, Arg: "NODE", Label: "Target node", Options: moveTargets}, hours, until, reason},
+		Params: []Param{unit, {Name: "node", Kind: Node, Arg: "NODE", Label: "Target node", Options: moveTargets}, hours, until, orBack, reason},
 		Forms: []Form{{
 			Title: "Move", Risky: true,
 			Effect:      "The service moves to the node that you choose. Unless overlap is allowed, clients see a short interruption.",

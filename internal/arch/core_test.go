@@ -24,7 +24,7 @@ var layers = map[string]string{
 		snapshot configure reach record expiry
 		confirmation identity absence hold network address unit view`,
 	"node": `
-		adopt snapshot explain command output node input confirm
+		adopt snapshot fitness explain command output node input confirm
 		last_resort probation stop_failure move
 		activate starting started stopping configure restore stray
 		rules pause restart slow anycast avoid peer_link rollout failback lan overlap handover ranking position takeover config_mismatch former_holders view

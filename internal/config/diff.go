@@ -106,12 +106,12 @@ func reloadedQuorum(old, next *Config) Quorum {
 	case len(next.Quorum.Voters) == 0, old.Votes() && next.Votes() && was != is && !renumbered:
 		return old.Quorum
 	}
-	return Quorum{Voters: next.Quorum.Voters, Storage: next.Quorum.Storage, Lease: old.Quorum.Lease}
+	return Quorum{Voters: next.Quorum.Voters, Storage: next.Quorum.Storage, Lease: old.Quorum.Lease, StopTime: old.Quorum.StopTime}
 }
 
 func (d *diff) quorum(old, next *Config) {
 	properties := func(q Quorum) []property {
-		return []property{{"quorum.voters", formatVoters(q.Members())}, {"quorum.lease", DurationText(q.Lease)}}
+		return []property{{"quorum.voters", formatVoters(q.Members())}, {"quorum.lease", DurationText(q.Lease)}, {"quorum.stop-time", DurationText(q.StopTime)}}
 	}
 	reloaded := properties(reloadedQuorum(old, next))
 	d.properties(nil, properties(old.Quorum), reloaded, atOnce)

@@ -120,9 +120,10 @@ type Join struct {
 // Quorum configures the voters that grant leases on strict services, and the lease duration. The voters in the file
 // only bootstrap the first voter set; they do not change a later one.
 type Quorum struct {
-	Voters  []Voter        // the hosts, sorted by name
-	Storage StorageWitness // zero: there is none
-	Lease   time.Duration  // effective: it allows for the tolerance
+	Voters   []Voter        // the hosts, sorted by name
+	Storage  StorageWitness // zero: there is none
+	Lease    time.Duration  // effective: it allows for the tolerance
+	StopTime time.Duration  // 0: the deadlines are shares of Lease
 }
 
 // StorageWitness is a shared block device or a file on a file share, which is the third voter of two servers.

@@ -151,8 +151,10 @@ type ConsoleSection struct {
 type QuorumSection struct {
 	// The voters by node name, each with the address at which the others reach it, such as `{n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}`. There must be three, five or seven; a strict service needs a majority. The default port is 8444 (TCP); write `192.0.2.10:9000` for another. A list gives a voter [redundant links](networks.md#redundant-links), in addition to those in `peers`. If all voters are `peers`, a list of their names is enough. The third voter of two servers can be a [storage witness](storage-witness.md), as in `lun: {device: /dev/disk/by-id/wwn-0x6001405f}`: a shared block device of at least 1 MiB, or a file on an NFS or SMB mount, which SRR creates. Its path is the same on both servers, and has at most 255 bytes. Required, except on a server with `shared`.
 	Voters Voters `yaml:"voters"`
-	// Lease duration: how long a node may run a strict service after its last renewal by a majority. If the node loses power, the others wait this long before they take over. With a `tolerance`, the lease is at least 10s plus twice the tolerance.
+	// Lease duration: how long a node may run a strict service after its last renewal by a majority. If the node loses power, the others wait this long before they take over. With a `tolerance`, the lease is at least 10s plus twice the tolerance. `stop-time` gives a faster failover, and replaces this key.
 	Lease time.Duration `yaml:"lease" min:"2s" max:"5m" reload:"restart"`
+	// How long strict services may take to stop in order when their lease was not renewed, before they are killed. The lease is then the `tolerance` plus this time plus 4s; see [the deadlines](strict.md#deadlines). `srrd init` writes 5s. Without it, `lease` applies.
+	StopTime time.Duration `yaml:"stop-time" min:"1s" max:"2m" reload:"restart"`
 }
 
 // JoinSection is the section join.

@@ -32,6 +32,9 @@ func JoinFile(c *Config, self Member, routerID routerid.ID, s *Shared) string {
 	}
 	name := "name: " + yamlText(self.Name)
 	lease := optional(c.Quorum.Lease != 0 && c.Quorum.Lease != tolerance.Lease(c.Tolerance, tolerance.DefaultLease), "lease: %s", c.Quorum.Lease)
+	if c.Quorum.StopTime != 0 { // A witness holds no lease.
+		lease = optional(!self.Witness, "stop-time: %s", c.Quorum.StopTime)
+	}
 	if self.Witness {
 		section("node", name)
 		section("quorum", "voters: "+seeds(seedVoters(self, s), VotesPort), lease)

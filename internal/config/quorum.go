@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/goccy/go-yaml/ast"
 
@@ -85,7 +86,8 @@ func (q *Quorum) Members() []lease.Member {
 func (l *loader) quorum(f *File, c *Config) {
 	q := f.Quorum
 	if q != nil {
-		c.Quorum = Quorum{Voters: l.voters(q, f), Storage: q.Voters.storage(), Lease: tolerance.Lease(f.Tolerance, q.Lease)}
+		c.Quorum = Quorum{Voters: l.voters(q, f), Storage: q.Voters.storage(), StopTime: q.StopTime}
+		c.Quorum.Lease = l.lease(q, f.Tolerance)
 		l.storageServers(f, c)
 		malformed := slices.ContainsFunc(l.problems, func(p Problem) bool { return p.Position == l.where(q) })
 		if !f.Shared && !l.has(&q.Voters) && !malformed {
@@ -111,6 +113,25 @@ func (l *loader) quorum(f *File, c *Config) {
 			"%s has no router-id, so it must be a witness, but it is not one of the voters", c.Name)
 	}
 }
+
+// lease returns the effective length.
+func (l *loader) lease(q *QuorumSection, stall time.Duration) time.Duration {
+	if q.StopTime != 0 {
+		if l.has(&q.Lease) {
+			l.failAt(l.where(&q.Lease), "remove lease", "lease contradicts stop-time, from which the length of the lease follows")
+		}
+		return tolerance.LeaseFor(stall, q.StopTime)
+	}
+	length := tolerance.Lease(stall, q.Lease)
+	if l.has(&q.Lease) && length != q.Lease {
+		l.warnAt(l.where(&q.Lease), "replace it by stop-time, the time that an orderly stop may take",
+			"lease has no effect: with a tolerance of %s, the lease is %s", DurationText(stall), DurationText(length))
+	}
+	return length
+}
+
+// StopAfter returns how long strict services run without a renewal.
+func (q *Quorum) StopAfter() time.Duration { return tolerance.StopAfter(q.Lease, q.StopTime) }
 
 // onlyWitnessKeys reports whether the file has no section that a witness would ignore.
 func (l *loader) onlyWitnessKeys(f *File) bool {

@@ -19,7 +19,7 @@ const voters = "quorum: {voters: {pi: 192.0.2.10, n1: \"10.0.0.1:9000\", n2: 10.
 func TestQuorum(t *testing.T) {
 	inDir(t, head+voters)
 	c := mustLoad(t)
-	if got := fmt.Sprint(c.Quorum); got != "{[{n1 10.0.0.1:9000} {n2 10.0.1.1:8444} {pi 192.0.2.10:8444}] { } 10s}" || c.Witness() {
+	if got := fmt.Sprint(c.Quorum); got != "{[{n1 10.0.0.1:9000} {n2 10.0.1.1:8444} {pi 192.0.2.10:8444}] { } 10s 0s}" || c.Witness() {
 		t.Errorf("%s, witness: %t", got, c.Witness())
 	}
 	write(t, "srr.yaml", "cluster: shop\nnode: {name: pi}\n"+strings.Replace(voters, "}}", "}, lease: 2s}", 1))
@@ -102,5 +102,17 @@ func TestQuorumReload(t *testing.T) {
 	p = PlanReload(next, old, idle)
 	if len(p.Now.Quorum.Voters) != 3 || len(p.Now.Services) != 1 || p.Now.Services[0].Strict {
 		t.Errorf("and back: %+v", p.Now)
+	}
+}
+
+func TestStopTime(t *testing.T) {
+	const voters = "voters: {n1: 10.0.0.1, n2: 10.0.1.1, pi: 192.0.2.10}"
+	inDir(t, head+"tolerance: 20s\nwatchdog: observe\nquorum: {stop-time: 5s, "+voters+"}\n")
+	c := mustLoad(t)
+	if want := 29 * time.Second; c.Quorum.Lease != want {
+		t.Errorf("the lease is %s, want %s", c.Quorum.Lease, want)
+	}
+	if got := c.WatchdogSettings().Timeout; got != 22*time.Second {
+		t.Errorf("the watchdog's timeout is %s, want 2 s more than the tolerance", got)
 	}
 }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"time"
 
 	"srr/internal/doctor"
 	"srr/internal/fencing/watchdog"
@@ -13,7 +14,11 @@ func (c *Config) WatchdogSettings() watchdog.Settings {
 	if c.Watchdog == watchdog.Off || len(c.Quorum.Voters) == 0 {
 		return watchdog.Settings{}
 	}
-	return watchdog.Settings{Mode: c.Watchdog, Device: c.WatchdogDevice, Timeout: watchdog.Timeout(c.Quorum.Lease)}
+	timeout := watchdog.Timeout(c.Quorum.Lease)
+	if c.Quorum.StopTime != 0 { // It must outlast a stall of the whole host.
+		timeout = max(timeout, c.Quorum.StopAfter().Truncate(time.Second))
+	}
+	return watchdog.Settings{Mode: c.Watchdog, Device: c.WatchdogDevice, Timeout: timeout}
 }
 
 func (l *loader) watchdog(f *File, c *Config) {

@@ -15,6 +15,7 @@ func (d *Daemon) apply() (exit bool) {
 		d.log.Error("the routes do not converge")
 	}
 	d.network.Applied()
+	d.quorum.ReportFitness(o.Version)
 	events := d.core.TakeEvents()
 	for _, e := range events {
 		d.logEvent(e)

@@ -18,8 +18,7 @@ func TestStorageWitnessStatus(t *testing.T) {
 		n1, n2 := c.members[0], c.members[1]
 		protected := func(s *api.Snapshot) bool { return len(s.Services) == 1 && s.Services[0].Protected.Yes() }
 		n1.await("protection", protected)
-		n2.Signal()
-		_ = n2.Wait() // only its end matters
+		n2.Kill()
 		n1.await("the effect of continuing alone", func(s *api.Snapshot) bool {
 			return strings.HasPrefix(s.Quorum.Loss, "n1 continues alone") && s.Quorum.Reached && !protected(s)
 		})

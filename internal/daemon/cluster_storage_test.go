@@ -221,3 +221,58 @@ func TestDifferentStorageIsRefused(t *testing.T) {
 		})
 	})
 }
+
+// TestSlowStorage: status says protected exactly as long as the holder would win a race in time.
+func TestSlowStorage(t *testing.T) {
+	const limit = 1500 * time.Millisecond // with the default lease
+	slowPair := func(t *testing.T, delay time.Duration) (c *cluster, holder, standby *member) {
+		c = newStoragePair(t)
+		c.start()
+		c.awaitAllVoters()
+		c.awaitSettled("web")
+		holder = c.holder(webAddr)
+		for _, m := range c.members {
+			m.Host.SetStorage(platformtest.Storage{Fault: platformtest.Fault{Delay: delay}})
+			if m != holder {
+				standby = m
+			}
+		}
+		time.Sleep(30 * time.Second)
+		return c, holder, standby
+	}
+	for phase := range 8 {
+		runVirtual(t, fmt.Sprint("below the limit ", phase), func(t *testing.T) {
+			c, holder, standby := slowPair(t, limit-10*time.Millisecond)
+			time.Sleep(time.Duration(phase) * 430 * time.Millisecond)
+			c.awaitAllVoters()
+			defer c.forbidInterruption(holder)()
+			standby.Host.PowerOff()
+			time.Sleep(20 * time.Second)
+		})
+	}
+	runVirtual(t, "above the limit", func(t *testing.T) {
+		_, holder, _ := slowPair(t, limit+10*time.Millisecond)
+		holder.awaitStorageFault("is too slow")
+	})
+}
+
+// TestShutdownNeedsNoStorage: the standby hands its vote over.
+func TestShutdownNeedsNoStorage(t *testing.T) {
+	daemontest.Run(t, func(t *testing.T) {
+		c := newStoragePair(t)
+		c.start()
+		c.awaitAllVoters()
+		c.awaitSettled("web")
+		holder := c.holder(webAddr)
+		defer c.forbidInterruption(holder)()
+		for _, m := range c.members {
+			m.Host.SetStorage(platformtest.Storage{Fault: platformtest.Fault{Hung: true}})
+		}
+		for _, m := range c.members {
+			if m != holder {
+				m.stopAndWait()
+			}
+		}
+		time.Sleep(30 * time.Second)
+	})
+}

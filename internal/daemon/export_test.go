@@ -28,9 +28,3 @@ func eventually(t testing.TB, what string, ok func() bool) {
 
 // Config returns the configuration in force.
 func (d *Daemon) Config() *config.Config { return d.config.Load().Config }
-
-// Isolated reports whether the server would let its peer win the race on a storage witness.
-func (d *Daemon) Isolated(ctx context.Context) (isolated bool, err error) {
-	err = d.inLoop(ctx, func() { isolated = d.core.Isolated() })
-	return isolated, err
-}

@@ -55,6 +55,9 @@ func (d *Daemon) Run(ctx context.Context) error {
 	if !d.exit.detach { // After a detach, systemd is to start the next srrd soon, whatever this one waits for.
 		sdnotify.Notify("STOPPING=1") // This also ends its watchdog.
 	}
+	if !d.exit.detach {
+		d.quorum.HandOverVote(d.snapshot.Load())
+	}
 	d.release()
 	stopBackground()
 	for _, wait := range waits {

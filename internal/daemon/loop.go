@@ -132,7 +132,6 @@ func (d *Daemon) loop(ctx context.Context) error {
 		default:
 			afterStall()
 		}
-		d.quorum.SetIsolated(d.core.Isolated())
 		began := d.host.SinceBoot()
 		deferred = began < rested && !d.applier.Due(began)
 		if deferred {

@@ -141,6 +141,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	d.closers.add("cgroup", processes.Groups.Close)
 
 	d.quorum = quorum.New(d.host, quorum.Options{
+		TestPath: d.network.TestPath,
 		Identity: store, Groups: processes.Groups, Disk: d.store.Status,
 	})
 	d.closers.addContext("quorum", d.quorum.Close)

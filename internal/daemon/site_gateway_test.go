@@ -94,34 +94,3 @@ func TestCarrierStartsNothingElse(t *testing.T) {
 		s.expect(routedProgram, takeoverTime, "[] [n2]")
 	})
 }
-
-// TestIsolationWithCarrier: an isolated server lets its peer win the race on a storage witness. It must not wait for a
-// peer that has failed long after the gateway.
-func TestIsolationWithCarrier(t *testing.T) {
-	daemontest.Run(t, func(t *testing.T) {
-		s := startServers(t, 2, vip)
-		n1, n2 := s.servers[0], s.servers[1]
-		n1.Uplink.SetState(platformtest.DeadPort)
-		s.play(takeoverTime)
-		s.expectIsolation(10*time.Second, map[*server]bool{n1: true, n2: false})
-
-		s.gateway.SetState(platformtest.DeadPort)
-		n1.Uplink.SetState(platformtest.LinkUp)
-		s.play(5 * time.Second)
-		n2.Host.PowerOff()
-		s.expectIsolation(5*time.Second, map[*server]bool{n1: false})
-	})
-}
-
-func (s *site) expectIsolation(length time.Duration, servers map[*server]bool) {
-	s.T.Helper()
-	for end := time.Now().Add(length); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
-		for v, want := range servers {
-			got, err := v.Daemon().Isolated(s.T.Context())
-			s.must(err)
-			if got != want {
-				s.T.Fatalf("Isolated() on %s = %t, want %t", v.name, got, want)
-			}
-		}
-	}
-}

@@ -11,15 +11,18 @@ type arbiter struct {
 	proposer   *Proposer
 	configured Set
 	timing     pairTiming
-	isolated   bool
+	fitness    Fitness
+	leaving    bool // see HandOverVote
 
-	nextPoll time.Duration
-	own      ownVoter
-	peer     contact
-	race     race
-	asked    Kind // of the own voter, since the last poll
-	storages []*storage
-	requests []StorageRequest
+	nextPoll     time.Duration
+	nextDecision time.Duration // when the silence of the peer calls for the next step
+	own          ownVoter
+	peer         contact
+	rivalry      rivalry
+	race         race
+	asked        Kind // of the own voter, since the last poll
+	storages     []*storage
+	requests     []StorageRequest
 
 	restored time.Duration // when this node last began to restore the pair
 	pause    time.Duration // until it may do so again
@@ -30,6 +33,12 @@ type ownVoter struct {
 	storageID StorageID
 	quiet     bool // it grants no new lease
 	faulty    bool // it cannot write
+	conceded  bool // it has given up the race for the current set
+}
+
+// replaced reports whether the voter has lost the state with which it is a member of a set.
+func (v *ownVoter) replaced(s *Set) bool {
+	return v.storageID != StorageID{} && !has(s.Members, v.storageID)
 }
 
 // contact is what the polls show of the peer's voter.
@@ -38,31 +47,47 @@ type contact struct {
 	heard  time.Duration // when the last poll was sent that it has answered
 	since  time.Duration // the first one after a silence; 0: none yet
 	quiet  bool          // it grants no new lease
+	faulty bool          // it cannot write
 	tested bool          // its node can use the storage witness
 }
 
 // raceClaim is the claim number of Bid, Concede and Win. Their round has the version of the set and the kind.
-// pollRound marks the heartbeats of the arbiter, which are more frequent than those that decide on liveness. The other
-// bits of their round are the time at which they were sent.
+// pollRound marks the heartbeats of the arbiter, which are more frequent than those that decide on liveness. Their round
+// also has the low bits of the set's version and, below those, the microsecond at which they were sent.
 const (
-	raceClaim = excludeClaim - 2
-	pollRound = 1 << 63
+	raceClaim    = excludeClaim - 2
+	pollRound    = 1 << 63
+	pollTimeBits = 51
 )
 
-func pollRequest(now time.Duration) Request {
-	return Request{Kind: Read, Round: pollRound | uint64(now)}
+func (p *Proposer) pollRequest(now time.Duration) Request {
+	return Request{Kind: Read, Round: pollRound | p.set.Version<<pollTimeBits | uint64(now/time.Microsecond)}
+}
+
+// pollTime returns when a poll was sent.
+func pollTime(resp *Response) time.Duration {
+	return time.Duration(resp.Round%(1<<pollTimeBits)) * time.Microsecond
+}
+
+// isCurrent reports whether a poll was sent in the current set.
+func (p *Proposer) isCurrent(resp *Response) bool {
+	return resp.Round>>pollTimeBits == p.pollRequest(0).Round>>pollTimeBits
 }
 
 func isPoll(claim, round uint64) bool { return claim == 0 && round&pollRound != 0 }
 
-// UseStorage gives the proposer the configured voters, and the settings for the timers of a storage witness.
-func (p *Proposer) UseStorage(file []Member, length, tolerance time.Duration) {
-	p.arbiter.configured = NewSet(file)
-	p.arbiter.timing = pairTiming{length, tolerance}
+// Timing has the settings from which the deadlines of the leases and the timers of a storage witness follow.
+type Timing struct {
+	Length    time.Duration // of a lease
+	StopTime  time.Duration // with it, Length is tolerance.LeaseFor; 0: the deadlines are shares of Length
+	Tolerance time.Duration // the longest stall of the peer for which this node does not use the storage witness
 }
 
-// SetIsolated says whether the node reaches neither a peer nor a router. It then lets its peer win a race.
-func (p *Proposer) SetIsolated(isolated bool) { p.arbiter.isolated = isolated }
+// Configure gives the proposer the configured voters and its timing.
+func (p *Proposer) Configure(file []Member, t Timing) {
+	p.arbiter.configured = NewSet(file)
+	p.arbiter.timing = pairTiming{term: term{length: t.Length, stopTime: t.StopTime}, tolerance: t.Tolerance}
+}
 
 // devices returns the storage witnesses that this node accesses.
 func (a *arbiter) devices() (all []string) {
@@ -95,7 +120,7 @@ func (a *arbiter) deadline() time.Duration {
 	if len(a.storages) == 0 && len(a.devices()) == 0 {
 		return never
 	}
-	next := a.nextPoll
+	next := min(a.nextPoll, a.nextDecision)
 	for _, s := range a.storages {
 		if s.pending == nil {
 			next = min(next, s.next)
@@ -111,6 +136,7 @@ func (a *arbiter) tick(now time.Duration) {
 	}
 	if now >= a.nextPoll {
 		a.poll(now)
+		a.mergeHistories(now)
 		a.restorePair(now)
 	}
 	a.advance(now)
@@ -133,6 +159,8 @@ func (a *arbiter) follow(now time.Duration) {
 	}
 	hosts := p.set.Hosts()
 	a.race = race{version: p.set.Version, row: index(hosts, p.node)}
+	a.rivalry = rivalry{}
+	a.own.conceded = false
 	a.asked = 0
 	a.peer.quiet = false
 	s := a.storage(p.set.Storage.Device)
@@ -143,6 +171,9 @@ func (a *arbiter) follow(now time.Duration) {
 	s.next = now
 	if peer := hosts[1-a.race.row].Node; peer != a.peer.node {
 		a.peer = contact{node: peer, heard: now}
+	}
+	if p.set.Alone() != "" { // A peer that has handed its vote over still responds for a moment.
+		a.peer.since = 0
 	}
 }
 
@@ -160,7 +191,7 @@ func (a *arbiter) poll(now time.Duration) {
 	}
 	tested := a.witnessFault(now) == ""
 	for _, m := range p.set.Hosts() {
-		req := pollRequest(now)
+		req := p.pollRequest(now)
 		req.Tested = tested && m.Node == p.node
 		p.send(m, req)
 	}
@@ -172,7 +203,7 @@ func (a *arbiter) pollOwnVoter(now time.Duration) {
 	p := a.proposer
 	servers := slices.Concat(p.set.Hosts(), a.configured.Members)
 	if i := index(servers, p.node); i >= 0 {
-		p.send(servers[i], pollRequest(now))
+		p.send(servers[i], p.pollRequest(now))
 	}
 }
 
@@ -185,16 +216,22 @@ func (a *arbiter) handleResponse(now time.Duration, from string, resp *Response)
 		a.advance(now)
 	case !isPoll(resp.Claim, resp.Round):
 	case from == p.node:
-		a.own = ownVoter{storageID: resp.StorageID, quiet: resp.Wait > 0, faulty: resp.WriteFault() != ""}
+		a.own = ownVoter{storageID: resp.StorageID, quiet: resp.Wait > 0, faulty: resp.WriteFault() != "", conceded: resp.Verdict == Preempted}
+		a.confirmRivalry(pollTime(resp), resp)
 	case from == a.peer.node:
 		a.handlePeer(now, resp)
 	}
 }
 
 // handlePeer counts a response unless this node would be better off alone: the peer has lost its state as a member, or
-// it cannot write while this node can. Nor does a voter of another quorum count, whose records a reunion would discard.
+// it cannot write while this node can. Nor does a voter of another quorum or history count, whose records a reunion
+// would discard.
 func (a *arbiter) handlePeer(now time.Duration, resp *Response) {
 	set := &a.proposer.set
+	sent := pollTime(resp) // as for a lease, so that a peer that is too slow counts as silent
+	if a.race.version == set.Version && a.examine(now, resp) {
+		return
+	}
 	inOtherQuorum := resp.Set.Version > 0 && !a.proposer.overlaps(&resp.Set)
 	if !has(set.Hosts(), resp.StorageID) && (set.paired() || inOtherQuorum) || resp.WriteFault() != "" && !a.own.faulty {
 		return
@@ -202,9 +239,9 @@ func (a *arbiter) handlePeer(now time.Duration, resp *Response) {
 	if !a.peerResponds(now) {
 		a.peer.since = now
 	}
-	sent := time.Duration(resp.Round &^ pollRound) // as for a lease, so that a peer that is too slow counts as silent
 	a.peer.heard = max(a.peer.heard, min(sent, now))
 	a.peer.quiet = resp.Verdict == Yes && resp.Wait > 0
+	a.peer.faulty = resp.WriteFault() != ""
 	a.peer.tested = resp.Tested
 	a.race.ready = a.race.ready && a.racing(now)
 }
@@ -213,31 +250,51 @@ func (a *arbiter) peerResponds(now time.Duration) bool {
 	return a.peer.since > 0 && now < a.peer.heard+a.timing.grace()
 }
 
-// racing reports whether this node wants to continue without its peer.
-func (a *arbiter) racing(now time.Duration) bool {
-	p := a.proposer
-	if a.peer.node == "" || !p.set.paired() || a.race.version != p.set.Version {
-		return false
-	}
-	return now >= a.peer.heard+a.timing.patience(p.holdsAny(now), a.isolated)
-}
-
 // advance takes the next step of the race, and starts the accesses that are due.
 func (a *arbiter) advance(now time.Duration) {
 	p, racing := a.proposer, a.racing(now)
-	if kind := a.race.nextRequest(); racing && kind != 0 && kind != a.asked {
-		a.asked = kind
-		p.send(p.set.Hosts()[a.race.row], Request{Kind: kind, Claim: raceClaim, Round: a.race.version<<8 | uint64(kind)})
+	if racing {
+		a.ask(a.race.nextRequest())
+	}
+	suspects, bidAt := a.suspects(now), never
+	a.nextDecision = never
+	if a.inPair() && !racing {
+		bidAt = a.bidAt(now)
+		for _, at := range []time.Duration{bidAt, a.peer.heard + a.timing.suspectAfter()} {
+			if at > now {
+				a.nextDecision = min(a.nextDecision, at)
+			}
+		}
 	}
 	for _, s := range a.storages {
-		races := racing && a.votes(s) && !s.split
-		urgent := races && s.fault == "" && a.race.nextWrite() >= 0 && s.id == p.set.Storage.StorageID
-		if races {
+		decides := a.votes(s) && !s.split
+		races := racing && decides
+		isUsable := s.fault == "" && s.id == p.set.Storage.StorageID
+		urgent := races && isUsable && a.race.nextWrite() >= 0
+		if decides && (racing || suspects) {
 			s.next = min(s.next, now+a.timing.pollInterval()/2)
 		}
-		if s.pending == nil && (now >= s.next || urgent) {
-			a.access(now, s, races)
+		if decides && suspects && isUsable && s.nextMark > s.markedAt+a.timing.pollInterval() {
+			s.nextMark = s.markedAt + a.timing.pollInterval()
+			s.next = min(s.next, s.nextMark)
 		}
+		awaitsVoter := races && a.race.nextRequest() == Bid && now < a.bidAt(now)+a.timing.pollInterval()
+		delaysBid := decides && isUsable && a.race.read && (awaitsVoter || suspects && now+s.accessTime() > bidAt)
+		switch {
+		case s.pending != nil:
+		case urgent, now >= s.next && !delaysBid:
+			a.access(now, s, races)
+		case now >= s.next:
+			s.next = now + a.timing.pollInterval()/2
+		}
+	}
+}
+
+// ask sends a request of the race to this node's voter, once per poll. The kind may be 0.
+func (a *arbiter) ask(kind Kind) {
+	if kind != 0 && kind != a.asked {
+		a.asked = kind
+		a.proposer.send(a.proposer.set.Hosts()[a.race.row], Request{Kind: kind, Claim: raceClaim, Round: a.race.version<<8 | uint64(kind)})
 	}
 }
 
@@ -246,20 +303,22 @@ func (a *arbiter) advance(now time.Duration) {
 //   - readmits the peer of a server that votes alone, unless the storage is unusable: the pair would then depend on
 //     both servers;
 //   - leaves a slot behind whose remains of a race would block a server in the next one;
+//   - lets a server that has given up its race on a copy of the storage bid again, once that is repaired;
 //   - ends the quiet period of a restarted peer, during which no service could move.
 //
 // The pause between two changes doubles while they follow each other closely, as on a link that flaps.
 func (a *arbiter) restorePair(now time.Duration) {
 	p := a.proposer
 	steady := a.peerResponds(now) && now >= a.peer.since+a.timing.grace()
-	if !steady || p.change != nil || now < a.restored+a.pause {
+	if !steady || a.leaving || a.rivalry.seenAt != 0 || p.change != nil || now < a.restored+a.pause {
 		return
 	}
+	mayBeCopy := a.own.conceded && !a.recent(now, a.storage(p.set.Storage.Device).confirmed[a.peer.node])
 	servers := p.set.Hosts()
 	switch {
 	case p.set.Alone() == p.node && a.witnessFault(now) == "":
 		servers[1-a.race.row].StorageID = StorageID{}
-	case p.set.paired() && (a.race.slot.used || a.peer.quiet && !a.own.quiet):
+	case p.set.paired() && !mayBeCopy && (a.race.slot.used || a.own.conceded || a.peer.quiet && !a.own.quiet):
 	default:
 		return
 	}

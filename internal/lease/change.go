@@ -37,6 +37,7 @@ type change struct {
 	want      []Member // named, with the storage IDs that new voters have reported
 	responded []Member // the members of want that have responded to this attempt
 	storage   Member   // the storage witness that the operator has named; zero: none
+	absent    Member   // the server that hands its vote over; zero: none
 	to        Set
 	problem   string
 	awaited   []Member  // the silent voters that problem names; nil for any other problem
@@ -337,6 +338,7 @@ func (c *change) handleProposed(now time.Duration, voter int, resp *Response) {
 		was := &c.proposer.set
 		c.to = was.successor()
 		c.to.Members, c.to.Storage = c.want, c.storage
+		c.to.Absent = c.absent
 		c.to.Former, c.to.Lost = was.Members, others(was.Lost, c.want)
 	}
 	c.broadcast(now, choosing, c.asked, Request{Kind: Choose, Next: c.to})

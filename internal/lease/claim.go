@@ -23,6 +23,8 @@ type ClaimSpec struct {
 	Fast bool
 	// Watch means that the claim only reads the records.
 	Watch bool
+	// Guard means that no service runs under the lease; see Manager.guardSilence.
+	Guard bool
 }
 
 // phase is the state of a claim.
@@ -80,6 +82,7 @@ type Claim struct {
 	releasing bool
 	overtakes bool          // spec.Stopped has the epochs of unreachable holders
 	yields    bool          // it sends nothing but its release; see Manager.Yield and Want.Abandoned
+	yielded   bool          // a renewal was left out for that reason, and none has succeeded since
 	until     time.Duration // end of the lease; 0: none yet
 
 	tally    tally
@@ -116,7 +119,15 @@ func (c *Claim) resumes() bool {
 
 // Deadlines returns the deadlines of a held claim.
 func (c *Claim) Deadlines() Deadlines {
-	return deadlines(c.until-c.spec.Length, c.spec.Length)
+	return c.term().deadlines(c.until - c.spec.Length)
+}
+
+// term has the stop time of the node, unless the claim is not for a lease of the configured length.
+func (c *Claim) term() term {
+	if t := c.proposer.arbiter.timing.term; t.length == c.spec.Length {
+		return t
+	}
+	return term{length: c.spec.Length}
 }
 
 // Committed reports whether a majority has accepted the result of Entries, including every SetValue. That takes a
@@ -141,16 +152,12 @@ func (c *Claim) Wait(now time.Duration) (time.Duration, bool) {
 // fastRenewal is the renewal interval of a lease that may be overtaken.
 const fastRenewal = 300 * time.Millisecond
 
-// slowestRenewal limits the renewal interval of a long lease. The age of the last renewal shortens the stall that the
-// lease survives.
-const slowestRenewal = time.Second
-
 // renewInterval returns how often the lease is renewed.
 func (c *Claim) renewInterval() time.Duration {
 	if c.spec.Fast {
-		return min(c.spec.Length/10, fastRenewal)
+		return min(c.term().renewInterval(), fastRenewal)
 	}
-	return min(c.spec.Length/10, slowestRenewal)
+	return c.term().renewInterval()
 }
 
 // Overtake asks for a Fast lease before it expires, because its holder is unreachable. Voters that still hear from the
@@ -294,6 +301,7 @@ func (c *Claim) renew(now time.Duration) {
 
 func (c *Claim) sendRound(k Kind, round uint64, entries []Entry) {
 	if c.yields && !c.releasing {
+		c.yielded = true
 		return
 	}
 	for _, m := range c.proposer.set.Members {

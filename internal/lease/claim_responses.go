@@ -199,6 +199,7 @@ func (c *Claim) handleAccepted(now time.Duration, voter int, resp *Response) {
 		c.finish(Released)
 	case until > now: // otherwise all responses are too late, and the next round counts
 		c.taken, c.written, c.until = true, true, max(c.until, until)
+		c.yielded = false
 		c.postponeRenewal(sent)
 	}
 }

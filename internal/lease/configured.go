@@ -65,14 +65,14 @@ func (m *Manager) handleSought(now time.Duration, from string, s *Set) {
 			agree++
 		}
 	}
-	if p.overlaps(s) || agree >= majority(m.file) && !p.holdsAny(now) {
+	if p.mayLearn(s) || !p.overlaps(s) && agree >= majority(m.file) && !p.holdsAny(now) {
 		p.Learn(now, *s)
 	}
 }
 
 func (p *Proposer) holdsAny(now time.Duration) bool {
 	for _, c := range p.claims {
-		if now < c.until {
+		if now < c.until && !c.spec.Guard {
 			return true
 		}
 	}

@@ -25,7 +25,7 @@ const confirmTimeout = 3 * time.Second
 // stays below the time for which a client waits.
 func (m *Manager) commandTimeout() time.Duration {
 	const usualLease, limit = 10 * time.Second, 30 * time.Second
-	stall := max(m.length-usualLease, 0) / 2
+	stall := max(m.term().equivalent()-usualLease, 0) / 2
 	return min(confirmTimeout+stall, limit)
 }
 

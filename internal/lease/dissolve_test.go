@@ -14,7 +14,7 @@ func TestDissolvedSetStaysForgotten(t *testing.T) {
 		former.Members = append(former.Members, Member{Node: name, Address: at, StorageID: StorageID{byte(i + 1)}})
 	}
 	p := NewProposer("n1", 1, Set{Members: former.Members})
-	m := NewManager(0, p, former.Members, 10*time.Second)
+	m := NewManager(0, p, former.Members, Timing{Length: 10 * time.Second})
 	p.trusts("n2", &former)
 	p.Learn(0, former)
 

@@ -59,8 +59,8 @@ func verificationKey(node string) string { return "fence." + node }
 func timingKey(node string) string { return "fence-time." + node }
 
 // fenceWindow is how long the agent may run in a failover: what is left of the reservation when the lockout begins.
-func fenceWindow(length time.Duration) time.Duration {
-	return withinDrift(ReservedFor(length) - fenceAfter(length))
+func (t term) fenceWindow() time.Duration {
+	return withinDrift(ReservedFor(t.length) - fenceAfter(max(t.length, t.equivalent())))
 }
 
 // withinDrift shortens a voter's time by a margin that covers a clock drift of 2 % each way.

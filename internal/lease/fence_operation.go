@@ -184,6 +184,7 @@ func (o *FenceOperation) handleMajority(now time.Duration, quorum int) {
 	switch o.step {
 	case lockingOut:
 		end := -o.tally.nth(quorum, func(v *vote) (time.Duration, bool) { return -v.free, v.yes })
+		end = min(end, m.leasesEnd(o.device.Node)) // the lockout also covers the lease of guardSilence
 		o.agreed = cmp.Or(o.agreed, now)
 		if end > now+m.length/20 && len(o.leases) > 0 && o.chosen(now, quorum) && m.shouldFence(o.device) {
 			o.runAgent(now, poweringOff, ActionOff, end)

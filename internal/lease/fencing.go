@@ -80,6 +80,7 @@ type fencing struct {
 	devices []*device // sorted by node
 	peers   map[string]PeerState
 	runs    []AgentRun
+	guard   *Claim // see guardSilence; nil: none
 }
 
 func (f *fencing) device(node string) *device {
@@ -142,7 +143,7 @@ func (m *Manager) FenceStatuses() []FenceStatus {
 	var all []FenceStatus
 	for _, d := range m.fencing.devices {
 		all = append(all, FenceStatus{
-			Node: d.Node, Verification: d.verification(), Took: d.took(), Window: fenceWindow(m.length),
+			Node: d.Node, Verification: d.verification(), Took: d.took(), Window: m.term().fenceWindow(),
 			Active: d.operation.active(), Last: d.last,
 		})
 	}
@@ -188,12 +189,44 @@ func (m *Manager) stepFencing(now time.Duration) {
 	}
 }
 
-// shouldFence reports whether this node waits for a lease of a lost node with a verified device. A Fast unit does not
-// count, since it is taken over sooner without fencing.
+// shouldFence reports whether this node waits for a lease of a lost node, whose device is verified and would deliver its proof
+// before that lease expires.
 func (m *Manager) shouldFence(d *device) bool {
-	return m.fencing.peers[d.Node] == PeerLost && d.Node != m.proposer.node &&
-		slices.ContainsFunc(m.sorted, func(u *unitLease) bool { return u.waitsFor(d.Node) && u.want.Free && !u.want.Fast }) &&
-		d.verification() == Verified
+	gainsByFencing := func(u *unitLease) bool { // A Fast unit is taken over sooner without.
+		return u.waitsFor(d.Node) && u.want.Free && !u.want.Fast && !u.want.Unreached
+	}
+	isLost := m.fencing.peers[d.Node] == PeerLost && d.Node != m.proposer.node
+	return isLost && slices.ContainsFunc(m.sorted, gainsByFencing) && d.verification() == Verified && d.took() <= m.term().fenceWindow()
+}
+
+// silenceKey names the record of guardSilence.
+func silenceKey(node string) string { return "silence." + node }
+
+// guardSilence keeps this node from being fenced while its services would survive. Voters of all versions permit a lockout
+// after half of the node's longest lease, which a long tolerance exceeds if the lease has a stop time. The node then holds
+// a further lease, for no service, whose half is long enough.
+func (m *Manager) guardSilence(now time.Duration) {
+	f, length := &m.fencing, m.term().equivalent()
+	isNeeded := len(f.devices) > 0 && length > m.length && m.proposer.set.Version > 0
+	switch {
+	case f.guard != nil && f.guard.End() != NotOver:
+		f.guard = nil
+	case f.guard != nil && !isNeeded:
+		f.guard.Release(now)
+	}
+	if f.guard == nil && isNeeded {
+		f.guard = m.proposer.Claim(now, ClaimSpec{Services: []string{silenceKey(m.proposer.node)}, Length: length, Guard: true})
+	}
+}
+
+// leasesEnd returns when the last lease of a node expires that this one waits for.
+func (m *Manager) leasesEnd(node string) (end time.Duration) {
+	for _, u := range m.sorted {
+		if u.waitsFor(node) {
+			end = max(end, u.last.Free)
+		}
+	}
+	return end
 }
 
 // fenceAt returns from when a node is to be fenced, according to the last renewal that the voters have reported. The
@@ -208,7 +241,11 @@ func (m *Manager) fenceAt(d *device) time.Duration {
 			continue
 		}
 		renewed := u.last.Free - ReservedFor(u.last.holderLength)
-		at = max(at, renewed+fenceAfter(u.last.holderLength))
+		holder := term{length: u.last.holderLength}
+		if holder.length == m.length {
+			holder = m.term()
+		}
+		at = max(at, renewed+fenceAfter(holder.equivalent()))
 	}
 	return at
 }

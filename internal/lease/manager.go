@@ -13,6 +13,7 @@ type Want struct {
 	// Free means that no node advertises the services as held any more, so asking at once is worthwhile.
 	Free        bool
 	Fast        bool // as in ClaimSpec
+	Unreached   bool // clients would not reach the services here, so no node is fenced for them
 	NoReacquire bool // a lease that has ended is not acquired again
 	Abandoned   bool // the lease is neither renewed nor released, and so expires
 }
@@ -26,8 +27,9 @@ type Held struct {
 // Status is the state of a unit's lease on this node.
 type Status struct {
 	Held bool
-	// Ending means that half of the lease has passed without a renewal. The services must stop.
+	// Ending means that Deadlines.Stop has passed. The services must stop.
 	Ending    bool
+	Yielded   bool              // with Ending: this node has left out the renewals, because its disk hangs
 	Epochs    map[string]uint64 // by service, while held; read-only
 	Deadlines Deadlines         // while held
 	// Holder is the other node that has the lease according to the voters, and Free is the earliest time for a
@@ -92,9 +94,9 @@ type unitLease struct {
 }
 
 // NewManager returns a manager without leases. file has the configured voters, which bootstrap the first set.
-func NewManager(now time.Duration, p *Proposer, file []Member, length time.Duration) *Manager {
-	p.UseStorage(file, length, 0)
-	return &Manager{proposer: p, file: file, reported: map[string]uint64{}, length: length, units: map[string]*unitLease{}, claims: map[uint64]*unitLease{}, watched: map[string]*Claim{}, nextDeadline: never, nextHeartbeat: now, nextBootstrap: now}
+func NewManager(now time.Duration, p *Proposer, file []Member, t Timing) *Manager {
+	p.Configure(file, t)
+	return &Manager{proposer: p, file: file, reported: map[string]uint64{}, length: t.Length, units: map[string]*unitLease{}, claims: map[uint64]*unitLease{}, watched: map[string]*Claim{}, nextDeadline: never, nextHeartbeat: now, nextBootstrap: now}
 }
 
 // Adopt continues a lease of a previous srrd process. It must be called before Set names the unit.
@@ -180,6 +182,7 @@ const (
 func (m *Manager) Tick(now time.Duration) {
 	m.proposer.Tick(now)
 	m.maintainVoters(now)
+	m.guardSilence(now)
 	m.stepFencing(now)
 	m.stepYielding(now)
 	m.step(now)
@@ -218,7 +221,11 @@ func (m *Manager) step(now time.Duration) {
 	}
 }
 
-func (m *Manager) heartbeatInterval() time.Duration { return min(m.length/5, minQuietLease/2) }
+func (m *Manager) term() term { return m.proposer.arbiter.timing.term }
+
+func (m *Manager) heartbeatInterval() time.Duration {
+	return min(m.length/5, m.term().equivalent()/5, minQuietLease/2)
+}
 
 // maintainVoters sends heartbeats, and bootstraps the voter set as long as this node knows none.
 func (m *Manager) maintainVoters(now time.Duration) {
@@ -256,9 +263,9 @@ func (m *Manager) Wants(unit string) bool {
 // Envelopes drains the requests to be sent; see Proposer.Envelopes.
 func (m *Manager) Envelopes() []Envelope { return m.proposer.Envelopes() }
 
-// HasQuorum reports whether a majority of the voters has responded within half a lease.
+// HasQuorum reports whether a majority of the voters has responded within the time for which services run without one.
 func (m *Manager) HasQuorum(now time.Duration) bool {
-	return m.proposer.Set().Version > 0 && m.proposer.HasQuorum(now-m.length/2)
+	return m.proposer.Set().Version > 0 && m.proposer.HasQuorum(now-m.term().stopAfter())
 }
 
 // Changes returns the status changes since the last call. It reports the expiry of a lease even if the caller has
@@ -319,6 +326,7 @@ func (u *unitLease) status(now time.Duration) (s Status) {
 	case c.Held(now):
 		s.Held, s.Deadlines, s.Epochs = true, c.Deadlines(), u.epochs()
 		s.Ending = now >= s.Deadlines.Stop
+		s.Yielded = s.Ending && c.yielded && !u.want.Abandoned
 		return s
 	}
 	switch wait, known := c.Wait(now); {

@@ -41,7 +41,7 @@ func newTestCluster(t *testing.T) *testCluster {
 }
 
 func (b *testCluster) start(node string, file []Member) {
-	b.nodes[node] = NewManager(b.now, NewProposer(node, uint64(len(b.status)+1)<<32, Set{Members: file}), file, 10*time.Second)
+	b.nodes[node] = NewManager(b.now, NewProposer(node, uint64(len(b.status)+1)<<32, Set{Members: file}), file, Timing{Length: 10 * time.Second})
 	b.wants[node], b.status[node] = map[string]Want{}, map[string]Status{}
 }
 
@@ -302,7 +302,7 @@ func TestRestartWithAnotherLength(t *testing.T) {
 		b.pass(3 * time.Second)
 		file := b.nodes["n1"].file
 		b.start("n1", file)
-		b.nodes["n1"] = NewManager(b.now, NewProposer("n1", 1<<40, Set{Members: file}), file, length)
+		b.nodes["n1"] = NewManager(b.now, NewProposer("n1", 1<<40, Set{Members: file}), file, Timing{Length: length})
 		b.nodes["n1"].Adopt(b.now, "db", []string{"db", "disk"}, Held{Epochs: left.Epochs, At: left.Deadlines})
 		for _, c := range b.nodes["n1"].Changes(b.now) {
 			b.status["n1"][c.Unit] = c.Status
@@ -326,11 +326,11 @@ func TestShorterLeaseAndDeath(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		b := newTestCluster(t)
 		file := b.nodes["n1"].file
-		b.nodes["n1"] = NewManager(b.now, NewProposer("n1", 1<<40, Set{Members: file}), file, time.Minute)
+		b.nodes["n1"] = NewManager(b.now, NewProposer("n1", 1<<40, Set{Members: file}), file, Timing{Length: time.Minute})
 		b.want("n1", true)
 		b.pass(time.Minute)
 		left := b.status["n1"]["db"]
-		b.nodes["n1"] = NewManager(b.now, NewProposer("n1", 1<<41, Set{Members: file}), file, 2*time.Second)
+		b.nodes["n1"] = NewManager(b.now, NewProposer("n1", 1<<41, Set{Members: file}), file, Timing{Length: 2 * time.Second})
 		b.nodes["n1"].Adopt(b.now, "db", []string{"db", "disk"}, Held{Epochs: left.Epochs, At: left.Deadlines})
 		b.pass(5 * time.Millisecond)
 		delete(b.nodes, "n1")

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/tolerance"
+
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 )
@@ -92,10 +94,23 @@ func TestOutdatedServerDoesNotBid(t *testing.T) {
 
 // TestPatience: the holder bids first and in time, and never within the tolerance.
 func TestPatience(t *testing.T) {
-	for _, timing := range []pairTiming{{MinLength, 0}, {10 * time.Second, 0}, {MaxLength, 0}, {12 * time.Second, time.Second}, {70 * time.Second, 30 * time.Second}} {
-		holder, standby, isolated := timing.patience(true, false), timing.patience(false, false), timing.patience(true, true)
-		if holder <= timing.tolerance || standby < holder+timing.grace() || standby >= timing.length/2 || isolated < standby+timing.grace() {
-			t.Errorf("%+v: %v, %v, %v", timing, holder, standby, isolated)
+	shares := func(length, stall time.Duration) pairTiming { return pairTiming{term{length: length}, stall} }
+	sums := func(stopTime, stall time.Duration) pairTiming {
+		return pairTiming{term{length: tolerance.LeaseFor(stall, stopTime), stopTime: stopTime}, stall}
+	}
+	for _, timing := range []pairTiming{
+		shares(MinLength, 0), shares(10*time.Second, 0), shares(MaxLength, 0), shares(12*time.Second, time.Second), shares(70*time.Second, 30*time.Second),
+		sums(time.Second, 0), sums(2*time.Minute, 0), sums(5*time.Second, 2*time.Minute),
+	} {
+		holder, standby := timing.earliest(true), timing.earliest(false)
+		if holder <= timing.tolerance {
+			t.Errorf("%+v: the holder bids after %v, want more than the tolerance", timing, holder)
+		}
+		if standby < holder+timing.grace() || standby > timing.stopAfter() {
+			t.Errorf("%+v: the standby bids after %v, want that between the holder's race and its stop", timing, standby)
+		}
+		if timing.latest() < standby+timing.grace() {
+			t.Errorf("%+v: the worse server bids after %v, want that after the standby's race", timing, timing.latest())
 		}
 	}
 }
@@ -114,5 +129,13 @@ func TestForeignStorage(t *testing.T) {
 	s.marks[1] = mark{node: "n2", voter: member("n2").StorageID, set: 2}
 	if user := s.foreign(&hosts, StorageID{1}); user != "" {
 		t.Errorf("storage that this quorum has used belongs to %s", user)
+	}
+}
+
+func TestDeadlinesWithStopTime(t *testing.T) {
+	const s = time.Second
+	got := term{length: tolerance.LeaseFor(20*s, 5*s), stopTime: 5 * s}.deadlines(100 * s)
+	if want := (Deadlines{Stop: 122*s + s/2, Kill: 127*s + s/2, Reset: 128*s + s/2, End: 129 * s}); got != want {
+		t.Errorf("the deadlines are %+v, want %+v", got, want)
 	}
 }

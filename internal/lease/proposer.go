@@ -112,7 +112,7 @@ func (p *Proposer) HandleResponse(now time.Duration, from string, resp *Response
 	if absent {
 		p.recordResponse(now, &p.set.Absent, resp)
 		p.lastResponse[from] = now // so that HasQuorum holds while it rejoins
-		if p.overlaps(&resp.Set) {
+		if p.mayLearn(&resp.Set) {
 			p.Learn(now, resp.Set)
 		}
 		return
@@ -130,6 +130,8 @@ func (p *Proposer) HandleResponse(now time.Duration, from string, resp *Response
 		return
 	case resp.StorageID != m.StorageID:
 		return // a voter that has lost its storage does not count
+	case resp.Verdict == Moved && resp.Set.Alone() == from && resp.Set.Version < p.set.Version:
+		return // either a late response, or another history; see rival.go
 	case resp.Verdict == Moved:
 		p.completeChange(now)
 		return
@@ -184,6 +186,7 @@ func (p *Proposer) Learn(now time.Duration, s Set) {
 	if s.Version <= p.set.Version || checkLeft(s.Listed()) != nil {
 		return
 	}
+	p.abandonHistory(&s)
 	p.set, p.learned = s, p.heartbeat
 	if p.change != nil && (p.change.to.Version < s.Version || p.change.step <= choosing) {
 		p.change = nil // it was based on an outdated set

@@ -2,7 +2,6 @@ package lease
 
 import (
 	"encoding/binary"
-	"time"
 )
 
 // The race for one voter set:
@@ -56,6 +55,7 @@ type race struct {
 	read    bool // slot is known
 
 	ready    bool // the voter has completed a write since the peer fell silent, so it can store a win
+	sent     bool // a write of the bid was requested
 	bid      bool // a write of the bid has succeeded
 	conceded bool // the voter has stored that
 	won      bool
@@ -63,11 +63,14 @@ type race struct {
 
 func (r *race) rivalHasBid() bool { return r.slot.bids[1-r.row] }
 
+// entered reports whether a bid of this node may be on the storage.
+func (r *race) entered() bool { return r.sent || r.slot.bids[r.row] }
+
 // nextWrite returns the row that this node has to write while it races, or -1.
 func (r *race) nextWrite() int {
 	switch {
 	case !r.read || r.slot.outdated:
-	case r.conceded && !r.slot.concession:
+	case r.conceded && r.row == 1 && !r.slot.concession:
 		return concessionRow
 	case r.ready && !r.conceded && !r.bid && (!r.rivalHasBid() || r.slot.bids[r.row]):
 		return r.row
@@ -77,6 +80,7 @@ func (r *race) nextWrite() int {
 
 // write adds a bid or the concession to a request.
 func (r *race) write(id StorageID, row int, req *StorageRequest) {
+	r.sent = true
 	req.StorageID = id
 	req.WriteAt = slotBlock(r.version, row)
 	req.Write = encodeBlock(id, req.WriteAt, binary.BigEndian.AppendUint64(nil, r.version))
@@ -115,36 +119,3 @@ func (r *race) handleResponse(kind Kind, verdict Verdict) {
 		r.ready = true
 	}
 }
-
-// pairTiming has the settings from which the timers of a storage witness follow.
-type pairTiming struct {
-	length    time.Duration // of a lease
-	tolerance time.Duration
-}
-
-// grace is the silence beyond the tolerance after which a server with a lease bids. Its services stop after half of
-// the lease, which leaves about as much time again for the race.
-func (t pairTiming) grace() time.Duration { return min(t.length/5, 2*time.Second) }
-
-// patience returns how long a server waits for its peer before it bids. In a partition, a server with a lease so wins
-// against one without, and any server against one that is isolated from its clients.
-func (t pairTiming) patience(holds, isolated bool) time.Duration {
-	holder := t.tolerance + t.grace()
-	switch {
-	case isolated:
-		return t.length * 4 / 5
-	case holds:
-		return holder
-	}
-	return max(holder+t.grace(), t.length*2/5)
-}
-
-// pollInterval is how often a server queries both voters, and the storage during a race.
-func (t pairTiming) pollInterval() time.Duration { return t.grace() / 4 }
-
-// markInterval is how often a server tests the storage while the evidence is complete.
-func (t pairTiming) markInterval() time.Duration { return t.pollInterval() * 6 }
-
-// evidenceAge is how long a test counts. The peer reads a mark within one interval and repeats it after another, this
-// node reads that within a third, and the next confirmation follows after a fourth.
-func (t pairTiming) evidenceAge() time.Duration { return 6*t.markInterval() + t.tolerance }

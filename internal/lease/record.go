@@ -89,20 +89,3 @@ func (e *Entry) merge(o *Entry) {
 		e.Record = o.Record
 	}
 }
-
-// Deadlines are the times at which the services under a lease must end. They are absolute times on the node's boot-time
-// clock, and are checked again before each action. The field names are a wire format.
-type Deadlines struct {
-	Stop  time.Duration // 50 % without a renewal: withdraw the addresses, call stop
-	Kill  time.Duration // 85 %: kill the remaining processes
-	Reset time.Duration // 95 %: only a reset of the host can end a process that is still alive
-	End   time.Duration // the lease has expired
-}
-
-// Disown is at 80 %: the addresses of a service that has not stopped yet are removed completely.
-func (d Deadlines) Disown() time.Duration { return d.Kill - (d.End-d.Kill)/3 }
-
-// deadlines returns the deadlines of a lease whose last successful renewal was sent at the given time.
-func deadlines(sent, length time.Duration) Deadlines {
-	return Deadlines{Stop: sent + length/2, Kill: sent + length*85/100, Reset: sent + length*95/100, End: sent + length}
-}

@@ -97,11 +97,12 @@ func (c *change) recover(now time.Duration) {
 	c.seal(now)
 }
 
-// gap is a pseudo-random offset that gives two concurrent recoveries different versions; the higher one wins.
+// gap is a pseudo-random offset that gives two concurrent recoveries different versions; the higher one wins. It is
+// never 0, which is that of a merge of two histories.
 func (c *change) gap() uint64 {
 	h := fnv.New64a()
 	fmt.Fprint(h, c.proposer.node, c.number)
-	return h.Sum64() % 256
+	return 1 + h.Sum64()%255
 }
 
 // others returns the members of list that are not among voters.

@@ -23,7 +23,7 @@ func (b *testCluster) back(nodes ...string) {
 		head := b.voters[node].Head()
 		b.voters[node] = NewVoter(b.now, head, b.voters[node].Entries(), file)
 		b.start(node, file)
-		b.nodes[node] = NewManager(b.now, NewProposer(node, uint64(b.now), head.Set), file, 10*time.Second)
+		b.nodes[node] = NewManager(b.now, NewProposer(node, uint64(b.now), head.Set), file, Timing{Length: 10 * time.Second})
 	}
 }
 

@@ -12,6 +12,7 @@ type storageAccess struct {
 	creates bool
 	race    uint64 // version of the set whose slot it reads; 0: none
 	bids    bool
+	writes  bool
 }
 
 // StorageRequests drains the accesses to storage witnesses. Each needs a call of HandleStorage.
@@ -41,9 +42,10 @@ func (a *arbiter) access(now time.Duration, s *storage, races bool) {
 		a.race.write(p.set.Storage.StorageID, row, &req)
 		s.pending.bids = row != concessionRow
 	case now >= s.nextMark && s.id != StorageID{} && a.markBlock(s) >= 0 && s.foreign(&p.set, a.own.storageID) == "":
-		s.writeMark(now, a.mark(req.Number), a.markBlock(s), &req)
+		s.writeMark(now, a.mark(req.Number), a.standing(now, s), a.markBlock(s), &req)
 		s.nextMark = now + a.testInterval(now, s)
 	}
+	s.pending.writes = req.Write != nil
 	a.requests = append(a.requests, req)
 }
 
@@ -86,8 +88,9 @@ func (p *Proposer) HandleStorage(now time.Duration, resp *StorageResponse) {
 	s.pending = nil
 	s.fault = oneLine(resp.Fault, maxStorageFault)
 	if s.fault == "" {
-		s.roundTrip = now - access.sent
-		s.readMarks(p.node, resp)
+		s.noteDuration(now-access.sent, access.writes)
+		s.risk = oneLine(resp.Risk, maxStorageFault)
+		s.readMarks(now, p.node, resp)
 		a.handleSlot(s, access, resp)
 	} else {
 		s.id = StorageID{}
@@ -99,7 +102,7 @@ func (p *Proposer) HandleStorage(now time.Duration, resp *StorageResponse) {
 		s.since = now
 	}
 	s.next = max(s.nextMark, now+a.timing.pollInterval())
-	if a.race.version == p.set.Version && access.race != a.race.version && p.set.paired() && a.votes(s) {
+	if a.inPair() && access.race != a.race.version && a.votes(s) {
 		s.next = now // the set has changed meanwhile, and its slot is not known yet
 	}
 	a.advance(now)

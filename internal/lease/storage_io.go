@@ -45,7 +45,9 @@ type StorageRequest struct {
 type StorageResponse struct {
 	Number uint64
 	// Fault says why a step has failed, or the write was skipped, with the remedy. The write may still land.
-	Fault     string
+	Fault string
+	// Risk says why an access may be blocked when the other server has died, with the remedy.
+	Risk      string
 	StorageID StorageID // of the header
 	Blocks    [][]byte  // in the order of Read; trailing zeros may be left out
 }

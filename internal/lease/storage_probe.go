@@ -13,7 +13,8 @@ type mark struct {
 	voter StorageID
 	set   uint64 // version of the set in which the server is a voter; 0: none
 	stamp uint64
-	seen  [markBlocks]uint64
+	// seen has the server's standing in the position of its own block, which earlier versions do not read.
+	seen [markBlocks]uint64
 }
 
 func (m *mark) code(c *coder) {
@@ -52,20 +53,38 @@ type storage struct {
 	pending  *storageAccess // nil: none
 	next     time.Duration  // when the next access is due
 	nextMark time.Duration
-	create   bool   // the next access may initialise the storage
-	refusal  string // why that has failed, until admit has reported it
+	markedAt time.Duration // when the last mark was sent
+	create   bool          // the next access may initialise the storage
+	refusal  string        // why that has failed, until admit has reported it
 
-	id        StorageID // zero: unknown, or the last access has failed
-	fault     string    // of the last access
-	marks     [markBlocks]mark
-	stamps    []stamp
-	verified  time.Duration            // when this node last read its own mark back; 0: never
-	confirmed map[string]time.Duration // by server: when this node wrote the newest mark that it has seen
-	roundTrip time.Duration
-	since     time.Duration // when the storage began or ceased to work
+	id           StorageID // zero: unknown, or the last access has failed
+	fault        string    // of the last access
+	marks        [markBlocks]mark
+	stamps       []stamp
+	verified     time.Duration            // when this node last read its own mark back; 0: never
+	confirmed    map[string]time.Duration // by server: when this node wrote the newest mark that it has seen
+	peerMarkedAt time.Duration            // when this node first read the newest mark of the other voting server
+	roundTrip    time.Duration
+	durations    [3]time.Duration // of the last accesses with a write
+	risk         string           // see StorageResponse.Risk
+	since        time.Duration    // when the storage began or ceased to work
 
 	doubted time.Duration // since when both servers can use it without a confirmation; 0: that is not so
 	split   bool          // that has lasted, so each server has its own copy and could win there
+}
+
+func (s *storage) noteDuration(took time.Duration, wrote bool) {
+	s.roundTrip = took
+	if wrote {
+		s.durations = [...]time.Duration{took, s.durations[0], s.durations[1]}
+	}
+}
+
+// accessTime is how long a bid is expected to take. It is the median, so that a single slow access raises no alarm.
+func (s *storage) accessTime() time.Duration {
+	sorted := s.durations
+	slices.Sort(sorted[:])
+	return sorted[1]
 }
 
 // markBlock returns the block for this node's mark, or -1. The first two belong to the servers for which the storage
@@ -82,10 +101,12 @@ func (a *arbiter) markBlock(s *storage) int {
 }
 
 // writeMark adds this node's next mark to a request.
-func (s *storage) writeMark(now time.Duration, own mark, at int, req *StorageRequest) {
+func (s *storage) writeMark(now time.Duration, own mark, standing standing, at int, req *StorageRequest) {
 	for i := range s.marks {
 		own.seen[i] = s.marks[i].stamp
 	}
+	own.seen[at] = standing.encode()
+	s.markedAt = now
 	s.stamps = append(s.stamps, stamp{own.stamp, now})
 	s.stamps = s.stamps[max(len(s.stamps)-keptStamps, 0):]
 	c := encoder(nil)
@@ -96,7 +117,7 @@ func (s *storage) writeMark(now time.Duration, own mark, at int, req *StorageReq
 }
 
 // readMarks takes the result of a successful access.
-func (s *storage) readMarks(self string, resp *StorageResponse) {
+func (s *storage) readMarks(now time.Duration, self string, resp *StorageResponse) {
 	if resp.StorageID != s.id {
 		s.id = resp.StorageID
 		s.verified = 0
@@ -104,6 +125,9 @@ func (s *storage) readMarks(self string, resp *StorageResponse) {
 	}
 	for i := range s.marks {
 		m := decodeMark(s.id, i, resp.Blocks[i])
+		if i < 2 && m.node != self && m.stamp != s.marks[i].stamp {
+			s.peerMarkedAt = now
+		}
 		s.marks[i] = m
 		for _, own := range s.stamps {
 			if m.node == self && m.stamp == own.number {
@@ -171,7 +195,7 @@ func (a *arbiter) sharingFault(now time.Duration, s *storage, server string) str
 }
 
 // checkSharing detects that the servers use different copies of the storage witness, as after a volume was cloned. This
-// node then takes no part in races until it sees its peer's writes again.
+// node then concedes the race, which its voter stores, and takes part in none until it sees its peer's writes again.
 func (a *arbiter) checkSharing(now time.Duration, tested bool) {
 	s := a.storage(a.proposer.set.Storage.Device)
 	switch {
@@ -183,6 +207,9 @@ func (a *arbiter) checkSharing(now time.Duration, tested bool) {
 		s.doubted = now
 	case now >= s.doubted+a.timing.evidenceAge()/2:
 		s.split = true
+	}
+	if s.split && a.inPair() && !a.own.conceded {
+		a.ask(Concede)
 	}
 }
 

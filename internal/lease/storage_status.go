@@ -1,6 +1,9 @@
 package lease
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // witnessFault returns why this server cannot use the storage witness of the current set.
 func (a *arbiter) witnessFault(now time.Duration) string {
@@ -39,6 +42,10 @@ func (a *arbiter) witnessStatus(now time.Duration) VoterStatus {
 	status.Since = s.since
 	status.RoundTrip = s.roundTrip
 	status.StorageLost = a.replaced(s)
+	if status.Responding && p.set.paired() {
+		status.Fault = a.raceFault(s)
+		status.Unknown = status.Fault != ""
+	}
 	if fault := a.sharingFault(now, s, a.peer.node); status.Responding && fault != "" {
 		status.Unknown = true
 		if s.split || a.peerResponds(now) && now >= max(a.peer.since, s.since)+a.timing.evidenceAge() {
@@ -46,6 +53,15 @@ func (a *arbiter) witnessStatus(now time.Duration) VoterStatus {
 		}
 	}
 	return status
+}
+
+// raceFault returns why a holder might not win a race before its services stop.
+func (a *arbiter) raceFault(s *storage) string {
+	if limit := a.accessLimit(); s.accessTime() > limit {
+		return fmt.Sprintf("%s is too slow: an access takes more than %s, so a race would end after the services have stopped; "+
+			"use faster storage, or a witness host", s.device, limit.Round(10*time.Millisecond))
+	}
+	return s.risk
 }
 
 // CandidateFault returns why this node cannot use a configured storage witness that does not vote yet.
@@ -62,19 +78,22 @@ func (m *Manager) CandidateFault(now time.Duration) string {
 // the race, or may have, so only its return or a recovery gives this server a quorum.
 func (m *Manager) OutbidBy(now time.Duration) string {
 	a := &m.proposer.arbiter
-	if !a.racing(now) || a.race.won || !a.race.rivalHasBid() && !a.race.slot.outdated {
+	if !a.overdue(now) || a.race.won || !a.race.rivalHasBid() && !a.race.slot.outdated {
 		return ""
 	}
 	return a.peer.node
 }
 
-// SetTolerance sets the longest stall of the peer for which this node does not use the storage witness.
-func (m *Manager) SetTolerance(tolerance time.Duration) {
-	m.proposer.UseStorage(m.file, m.length, tolerance)
+// PeerRuns reports whether the storage witness shows that the silent peer is still running.
+func (m *Manager) PeerRuns(now time.Duration) bool {
+	return m.proposer.arbiter.peerOutlivesContact(now)
 }
 
-// SetIsolated is Proposer.SetIsolated.
-func (m *Manager) SetIsolated(isolated bool) { m.proposer.SetIsolated(isolated) }
+// Suspects reports whether the peer has just fallen silent. The node should then test its path, and call SetFitness.
+func (m *Manager) Suspects(now time.Duration) bool { return m.proposer.arbiter.suspects(now) }
+
+// SetFitness is Proposer.SetFitness.
+func (m *Manager) SetFitness(f Fitness) { m.proposer.SetFitness(f) }
 
 // StorageRequests is Proposer.StorageRequests.
 func (m *Manager) StorageRequests() []StorageRequest { return m.proposer.StorageRequests() }

@@ -61,6 +61,7 @@ func TestAmendOutlastsStall(t *testing.T) {
 	b := newTestCluster(t)
 	b.pass(time.Second)
 	b.nodes["n1"].length = 40 * time.Second
+	b.nodes["n1"].proposer.arbiter.timing.length = 40 * time.Second
 	b.cut["n1"] = true
 	a := b.nodes["n1"].Amend(b.now, "disk", func(Value) (string, error) { return "created", nil })
 	for end := b.now + 10*time.Second; ; b.pass(5 * time.Millisecond) {

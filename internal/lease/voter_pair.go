@@ -37,7 +37,7 @@ func (v *Voter) win(self int, resp *Response) Save {
 	return save
 }
 
-// relayTest tells the peer whether this voter's node can use the storage witness.
+// relayTest tells the peer whether this voter's node can use the storage witness, and that node whether it has conceded.
 func (v *Voter) relayTest(from string, req *Request, resp *Response) {
 	h := &v.head
 	if !isPoll(req.Claim, req.Round) {
@@ -45,6 +45,9 @@ func (v *Voter) relayTest(from string, req *Request, resp *Response) {
 	}
 	if i := index(h.Set.Members, from); i >= 0 && h.Set.Members[i].StorageID == h.StorageID {
 		v.tested = req.Tested
+		if h.Conceded {
+			resp.Verdict = Preempted
+		}
 	}
 	resp.Tested = v.tested
 }

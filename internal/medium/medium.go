@@ -75,9 +75,6 @@ type Links struct {
 	// LANOnly: neither a peer nor the gateway responds, but a LAN with service addresses has carrier, and a placeholder
 	// for it is listed in Full. The node is isolated for all services except those on a LAN.
 	LANOnly bool
-	// Severed: the gateway has stopped responding together with the last peer, and neither is back. The fault is then
-	// probably this node's, whatever its carrier.
-	Severed bool
 	// Estranged: no peer is connected, and TLS errors, which may be this node's fault, are a cause.
 	Estranged bool
 }

@@ -76,6 +76,19 @@ func (r *Record) Demote(node string, header uint64) bool {
 	return true
 }
 
+// SetAside protects a replica that has been written to in another history, and prepares the record for the recovery that
+// merges the histories. The only up-to-date replica stays so: then this history has no writes that it lacks.
+func (r *Record) SetAside(node string, losses uint64) {
+	r.Losses = losses
+	c := r.Of(node)
+	if c == nil || c.New || c.Good && len(r.good()) == 1 {
+		return
+	}
+	c.Good = false
+	c.Aside = true
+	c.Full = true
+}
+
 // Discard gives up the data unique to a replica that was set aside. The replica is then resynced.
 func (r *Record) Discard(node string) error {
 	c := r.Of(node)
@@ -146,12 +159,16 @@ type Change struct {
 	Verify     int64
 	Keep       string
 	StopVerify bool
+	// Losses is the argument of Record.SetAside for Node; 0: this is another change.
+	Losses uint64
 }
 
 // Made reports whether a record has the change.
 func (c *Change) Made(r *Record) bool {
 	now := r.Of(c.Node)
 	switch {
+	case c.Losses != 0:
+		return r.Losses >= c.Losses
 	case c.Upgrade:
 		return r.Format() == LatestFormat
 	case c.Size != 0:
@@ -171,6 +188,9 @@ func (c *Change) Made(r *Record) bool {
 // Make applies the change to a record.
 func (c *Change) Make(r *Record) error {
 	switch {
+	case c.Losses != 0:
+		r.SetAside(c.Node, c.Losses)
+		return nil
 	case c.Upgrade:
 		r.Upgrade()
 		return nil

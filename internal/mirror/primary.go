@@ -353,7 +353,7 @@ func (h *Primary) propose() {
 			c.Generation, c.Full, changed = p.generation, c.Full && !p.checkpoints(), true
 		}
 		gone := p.evicting && (p != h.local || h.peersAlive)
-		good := (p.good || p.resyncDone()) && !gone && c.ID == was.ID // with another ID it is on a new device
+		good := (p.good || p.resyncDone()) && !gone && !c.Aside && c.ID == was.ID // with another ID it is on a new device
 		if c.Good == good {
 			continue
 		}

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -16,6 +17,8 @@ const (
 	DefaultTimeout = 2 * time.Second
 	// localTimeout is the timeout of the primary's local replica, whose failure forces a failover.
 	localTimeout = 10 * time.Second
+	// departedTimeout is that of a replica whose node has shut down.
+	departedTimeout = 50 * time.Millisecond
 	// stallThreshold is a gap between two steps that only occurs if this process was stalled. Responses may then be
 	// waiting for it, so the gap does not count against the replicas.
 	stallThreshold = 500 * time.Millisecond
@@ -29,6 +32,15 @@ type Settings struct {
 	VerifyEvery time.Duration // 0: never
 	Tolerance   time.Duration // see package tolerance
 	Successors
+	Absences
+}
+
+// Absences is what the daemon knows about the nodes of other replicas.
+type Absences struct {
+	// Departed are the nodes that have shut down in order, whose replicas are not waited for.
+	Departed []string
+	// Barred is a node whose replica may have a history of its own, and gets no new connection.
+	Barred string
 }
 
 // Successors is what the daemon knows about a failover of the service.
@@ -125,11 +137,16 @@ func (h *Primary) waitFor(c *peer) (first wait) {
 }
 
 func (h *Primary) timeoutFor(c *peer, p *pending) time.Duration {
+	if c != h.local && h.hasDeparted(c) {
+		return departedTimeout
+	}
 	if c == h.local || c.connected && p.Kind == Zero && p.Length > MaxPiece {
 		return h.settings.localTimeout()
 	}
 	return h.settings.ReplicaTimeout()
 }
+
+func (h *Primary) hasDeparted(c *peer) bool { return slices.Contains(h.settings.Departed, c.node) }
 
 // expire evicts the replicas that have not responded in time.
 func (h *Primary) expire() {
@@ -151,7 +168,9 @@ func (h *Primary) expire() {
 		if w.op.Kind == Compare { // It may hang on a bad sector, which a write remaps.
 			c.backlog.add(w.op.Off, w.op.Length)
 		}
-		if h.required()&c.bit() != 0 {
+		if h.hasDeparted(c) {
+			why = errors.New("its node has shut down")
+		} else if h.required()&c.bit() != 0 {
 			c.backoff.timedOut(h.now, h.settings.ReplicaTimeout())
 		}
 		h.evict(c, why)

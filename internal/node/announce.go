@@ -77,7 +77,7 @@ type address struct {
 
 // linkState returns the part of the route that does not depend on the instance's state.
 func (a *address) linkState() Route {
-	return Route{Unreached: a.Unreached, Path: a.Path, NoUplink: a.NoUplink, LostLinks: a.LostLinks, Lost: a.Lost, Barred: a.Barred, Carried: a.Carried, LAN: a.LAN, Unconfirmed: a.Unconfirmed}
+	return Route{Unreached: a.Unreached, Path: a.Path, NoUplink: a.NoUplink, LostLinks: a.LostLinks, Lost: a.Lost, Barred: a.Barred, Carried: a.Carried, LAN: a.LAN, Unconfirmed: a.Unconfirmed, Doubted: a.Doubted}
 }
 
 // mayAnnounce reports whether the instance's addresses may be announced. A node withdraws when it is cut off and the
@@ -108,7 +108,15 @@ func (n *Node) cutOff() bool { return n.peers.Alone() && !n.gate.goesOn }
 
 // offLAN reports whether this node is cut off for the unit although it serves addresses on a LAN. Either the unit has
 // no LAN address, or this node has yielded it.
-func (n *Node) offLAN(u *unit) bool { return u.yielded || n.carrierOnly() && !u.onLAN() }
+func (n *Node) offLAN(u *unit) bool {
+	return u.yielded || n.carrierOnly() && !u.onLAN() && !u.needsOnlyLease()
+}
+
+// needsOnlyLease reports whether a unit is strict, and has nothing to announce.
+func (u *unit) needsOnlyLease() bool {
+	announces := func(i *instance) bool { return !i.spec.Resource() || i.spec.Primitives[service.Publish] }
+	return u.Strict && !slices.ContainsFunc(u.members, announces)
+}
 
 func (u *unit) onLAN() bool {
 	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.spec.OnLAN })

@@ -83,12 +83,6 @@ func (n *Node) checkCutOff() {
 	n.markAll()
 }
 
-// Isolated reports whether this node is cut off, or has lost its gateway together with its last peer.
-func (n *Node) Isolated() bool {
-	links, _ := n.peers.Links()
-	return n.cutOff() || links.Severed
-}
-
 // checkGate opens the gate when its conditions hold.
 func (n *Node) checkGate() {
 	g := &n.gate

@@ -13,9 +13,10 @@ import (
 
 // Lease is this node's right to run a strict unit, granted by the voters. The caller tracks its expiry.
 type Lease struct {
-	Held   bool
-	Ending bool              // it could not be renewed for half of its length
-	Epochs map[string]uint64 // by service, while it is held; read-only
+	Held    bool
+	Ending  bool              // it was not renewed in time, so the services must stop
+	Yielded bool              // with Ending: this node has left out the renewals, because its disk hangs
+	Epochs  map[string]uint64 // by service, while it is held; read-only
 	// Disown is, with Ending, the boot time from which a service that is still stopping must not reach its clients.
 	Disown time.Duration
 	// Holder is the node that has the lease, and Free the boot time until which others must wait. Both are zero if
@@ -43,6 +44,8 @@ type WantLease struct {
 	Orphans []string
 	// Free is set if no other node reports holding the services.
 	Free bool
+	// Unreached is set if clients would not reach the unit here. No node is fenced for it.
+	Unreached bool
 	// Kept is set if the unit cannot be started here. An expired lease is then not reacquired, which would only block
 	// the other nodes.
 	Kept bool
@@ -51,7 +54,7 @@ type WantLease struct {
 }
 
 func (w *WantLease) same(o *WantLease) bool {
-	return w.Free == o.Free && w.Kept == o.Kept && w.Abandoned == o.Abandoned && slices.Equal(w.Services, o.Services) && slices.Equal(w.Orphans, o.Orphans)
+	return w.Free == o.Free && w.Unreached == o.Unreached && w.Kept == o.Kept && w.Abandoned == o.Abandoned && slices.Equal(w.Services, o.Services) && slices.Equal(w.Orphans, o.Orphans)
 }
 
 // strict reports whether the unit runs only with a lease.
@@ -124,6 +127,7 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 		}
 		w := WantLease{Services: n.leasedAliases(u), Free: len(u.view.blockers) == 0, Abandoned: u.fencing.abandons}
 		for _, i := range u.members {
+			w.Unreached = w.Unreached || i.address.Unreached
 			w.Services = append(w.Services, i.spec.Name)
 		}
 		if next == nil {
@@ -199,8 +203,10 @@ func leaseEnds(n *Node, i *instance) objection {
 		return objection{reason: service.LeaseEnds, detail: lost}
 	case !u.lease.Held:
 		return objection{reason: service.LeaseEnds, detail: "it is over"}
+	case u.lease.Yielded:
+		return objection{reason: service.LeaseEnds, detail: "the disk of paths.state has hung, so this node has left the lease to another one"}
 	case u.lease.Ending:
-		return objection{reason: service.LeaseEnds, detail: "no majority of the voters has responded for half of the lease time"}
+		return objection{reason: service.LeaseEnds, detail: "no majority of the voters has renewed it in time"}
 	}
 	return objection{}
 }

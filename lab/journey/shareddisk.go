@@ -8,14 +8,16 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/base/tolerance"
 	"srr/lab/guest"
 	"srr/lab/manual"
 	"srr/lab/poll"
 )
 
-// The settings of docs/shared-disk.md. The tolerance is the longest that does not extend the lease.
+// The settings of docs/shared-disk.md.
 const (
-	sharedLease     = 30 * time.Second
+	sharedStopTime  = 14 * time.Second
+	sharedLease     = sharedTolerance + tolerance.RenewalMargin + sharedStopTime + tolerance.KillMargin
 	sharedTolerance = 10 * time.Second
 )
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"srr/internal/base/tolerance"
 	"srr/internal/mirror/nbd"
 	"srr/lab/guest"
 	"srr/lab/manual"
@@ -21,18 +20,15 @@ func TestSharedDiskGuide(t *testing.T) {
 	if err := unmatched(sections, new(sharedDisk).hooks()); err != nil {
 		t.Error(err)
 	}
-	setsLease := func(s manual.Step) bool { return strings.Contains(s.Text, "lease: "+sharedLease.String()+"\n") }
+	setsLease := func(s manual.Step) bool { return strings.Contains(s.Text, "stop-time: "+sharedStopTime.String()+"/") }
 	if !slices.ContainsFunc(sections, func(s manual.Section) bool { return slices.ContainsFunc(s.Steps, setsLease) }) {
-		t.Errorf("no step sets a lease of %s", sharedLease)
+		t.Errorf("no step sets a stop time of %s", sharedStopTime)
 	}
 	setsTolerance := func(s manual.Step) bool {
 		return strings.Contains(s.Text, "--tolerance "+sharedTolerance.String()+"\n")
 	}
 	if !slices.ContainsFunc(sections, func(s manual.Section) bool { return slices.ContainsFunc(s.Steps, setsTolerance) }) {
 		t.Errorf("no step sets a tolerance of %s", sharedTolerance)
-	}
-	if lease := tolerance.Lease(sharedTolerance, sharedLease); lease != sharedLease {
-		t.Errorf("the tolerance extends the lease to %s", lease)
 	}
 }
 

@@ -126,7 +126,7 @@ func (w *storageWitness) stages() []stage {
 }
 
 func (w *storageWitness) lease() time.Duration {
-	return tolerance.Lease(w.tolerance, tolerance.DefaultLease)
+	return tolerance.LeaseFor(w.tolerance, tolerance.ProposedStopTime)
 }
 
 // recovered waits until the standby could take over again.

@@ -69,7 +69,7 @@ func (d *sharedDisk) refusals(name string) task {
 			// The chipset's iTCO cannot do 1 s, which its driver reveals only when the timeout is set. A tolerance
 			// would extend the lease, and with it that timeout.
 			d.on(name, `modprobe lpc_ich; modprobe iTCO_wdt; udevadm settle; cp /etc/srr/srr.yaml good.yaml
-sed -i '/^tolerance:/d; s/lease: .*/lease: 3s/; $a watchdog-device: /dev/watchdog1' /etc/srr/srr.yaml; systemctl start srrd`),
+sed -i '/^tolerance:/d; s/stop-time: .*/lease: 3s/; $a watchdog-device: /dev/watchdog1' /etc/srr/srr.yaml; systemctl start srrd`),
 			func(ctx context.Context) error {
 				return d.await(ctx, name, "srrctl status", "cannot use a timeout of 1s")
 			},

@@ -29,8 +29,8 @@ func (d *daemon) startLeases() {
 	}
 	now := d.now().Boot
 	proposer := lease.NewProposer(h.Name, uint64(h.boots)<<48|uint64(d.life)<<32, lease.NewSet(q.Voters))
-	l := &leases{d: d, manager: lease.NewManager(now, proposer, q.Voters, q.Length), wakeAt: -1}
-	l.manager.SetTolerance(h.env.Tolerance)
+	timing := lease.Timing{Length: q.Length, StopTime: q.StopTime, Tolerance: h.env.Tolerance}
+	l := &leases{d: d, manager: lease.NewManager(now, proposer, q.Voters, timing), wakeAt: -1}
 	l.driver, d.leases = driver.New(l.manager, l, d.send), l
 	for _, name := range slices.Sorted(maps.Keys(h.enforced)) {
 		e := h.enforced[name]
@@ -55,6 +55,10 @@ func (l *leases) want(wanted map[service.Unit]node.WantLease) {
 // turn is one iteration of the lease goroutine.
 func (l *leases) turn() {
 	h, now := l.d.host, l.d.now().Boot
+	if l.d.core != nil && l.manager.Voters().Storage.IsStorage() {
+		units, able := l.d.core.Fitness()
+		l.manager.SetFitness(lease.Fitness{Units: units, Able: able})
+	}
 	l.driver.Tick(now)
 	for _, envelope := range l.manager.Envelopes() {
 		h.askVoter(l.d, envelope)

@@ -11,9 +11,10 @@ import (
 
 // Quorum has the voters and the lease time of a run. Vote messages travel over the same links as all others.
 type Quorum struct {
-	Voters []lease.Member
-	Length time.Duration
-	Hosts  map[string]*Host
+	Voters   []lease.Member
+	Length   time.Duration
+	StopTime time.Duration // as in lease.Timing
+	Hosts    map[string]*Host
 
 	// With a storage witness among the voters:
 	Alone        string // the server that has won the race before the run
@@ -34,6 +35,10 @@ func (q *Quorum) Continue(held []lease.Entry) {
 	q.continuePair(&set)
 	for _, h := range q.Hosts {
 		h.ballots = ballots{lease.Head{StorageID: h.storageID(), Set: set, Longest: q.Length}, map[string]lease.Entry{}}
+		if h.Name == set.Absent.Node { // it has learned that it no longer votes
+			h.ballots.head.Next = set
+			h.ballots.head.Sealed = true
+		}
 		for _, e := range held {
 			h.ballots.entries[e.Service] = e
 		}

@@ -1,10 +1,12 @@
 package leases
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
 
+	"srr/internal/base/tolerance"
 	"srr/internal/lease"
 )
 
@@ -24,7 +26,7 @@ const (
 
 // fencingWorld is the ground truth of the schedules with fencing.
 type fencingWorld struct {
-	length    time.Duration // of the lease that a srrd reads when it starts
+	timings   [5]lease.Timing // that a srrd reads when it starts; zero: length
 	devices   [5]behavior
 	attempts  []attempt
 	proven    [5]time.Duration // when a device last reported that the host was off
@@ -33,6 +35,10 @@ type fencingWorld struct {
 	paranoid  bool             // all nodes consider all others lost
 	granted   map[string]grant // the last lease of each unit
 	shortened int              // leases that were taken over before their end
+}
+
+func (f *fencingWorld) timing(h *host) lease.Timing {
+	return cmp.Or(f.timings[h.index], lease.Timing{Length: length})
 }
 
 // attempt is an automatic "off", with the time in which its agent may run.
@@ -66,7 +72,7 @@ var fenceable = []int{0, 1, 3, 4}
 
 // commission sets up a healthy cluster, in which an operator fences each host once.
 func (w *world) commission() {
-	w.kind, w.calm, w.fencing = fenced, true, &fencingWorld{length: length, granted: map[string]grant{}}
+	w.kind, w.calm, w.fencing = fenced, true, &fencingWorld{granted: map[string]grant{}}
 	w.truth.units["one"] = &unit{services: []string{"one"}, hosts: []int{0, 1, 3}}
 	w.truth.units["pair"] = &unit{services: []string{"pair-a", "pair-b"}, hosts: []int{3, 4}}
 	for k, i := range fenceable {
@@ -149,10 +155,7 @@ func (w *world) fenceManually(by, target *host) {
 // startFencer gives a new srrd its manager, which wants every unit that the host may run.
 func (h *host) startFencer() {
 	w, now := h.world, h.clock()
-	m := lease.NewManager(now, h.proposer, h.file, w.fencing.length)
-	if w.witness != nil {
-		m.SetTolerance(w.witness.tolerance)
-	}
+	m := lease.NewManager(now, h.proposer, h.file, w.fencing.timing(h))
 	h.fencer, h.client = &fencer{h, m, map[string]*lease.FenceOperation{}}, m
 	if h.disk.head.Set.Version > 0 {
 		w.fencing.restarted = w.now()
@@ -223,7 +226,7 @@ func (f *fencer) held(name string, s *lease.Status) {
 		}
 	}
 	u.runs[h.index], truth.granted[name] = r, next
-	truth.renewed[h.index] = max(truth.renewed[h.index], h.real(r.until-truth.length))
+	truth.renewed[h.index] = max(truth.renewed[h.index], h.real(r.until-truth.timing(h).Length))
 	for _, a := range truth.attempts {
 		if a.target == h && w.now() < a.to && a.set == h.proposer.Set().Version {
 			w.checkSilent(a)
@@ -234,7 +237,9 @@ func (f *fencer) held(name string, s *lease.Status) {
 // checkSilent checks that the target of an attempt has reached its Stop deadline, and renews nothing. Lockouts do not
 // survive the restart of a voter.
 func (w *world) checkSilent(a attempt) {
-	if f := w.fencing; f.renewed[a.target.index] > a.from-f.length/2 && f.restarted < a.from-length {
+	f := w.fencing
+	t := f.timing(a.target)
+	if f.renewed[a.target.index] > a.from-tolerance.StopAfter(t.Length, t.StopTime) && f.restarted < a.from-length {
 		w.fail("fenced-while-renewing", "%s fences %s, which has renewed at %v", a.by.name, a.target.name, f.renewed[a.target.index])
 	}
 }

@@ -84,8 +84,7 @@ func (h *host) process(life int, do func()) {
 	case h.world.now() < h.frozen:
 		h.world.at(h.frozen, func() { h.process(life, do) })
 	default:
-		gateway := h.world.hosts[4]
-		h.proposer.SetIsolated(h.cut[gateway.index] || gateway.cut[h.index])
+		h.reportFitness()
 		do()
 		h.flush()
 	}
@@ -103,6 +102,7 @@ func (h *host) flush() {
 	if h.fencer != nil {
 		h.fencer.afterStep()
 	}
+	h.checkHistory()
 	for _, l := range h.proposer.Envelopes() {
 		to := w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.address == l.To.Address })]
 		b := l.Request.Encode(nil)
@@ -242,7 +242,7 @@ func (h *host) start() {
 		set.Members = h.file
 	}
 	h.proposer = lease.NewProposer(h.name, uint64(h.life)<<32, set)
-	h.proposer.UseStorage(h.file, length, 0)
+	h.proposer.Configure(h.file, lease.Timing{Length: length})
 	h.client = h.proposer
 	if w.fencing != nil {
 		h.startFencer()

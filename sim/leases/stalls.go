@@ -22,11 +22,14 @@ func (w *world) planStalls() {
 	limit := w.between(time.Second, 30*time.Second)
 	long := tolerance.Lease(limit, 0)
 	w.at(commissioned, func() {
-		w.fencing.length = long
-		if w.witness != nil {
-			w.witness.tolerance = limit
-		}
+		withStopTime := w.random.IntN(3) // none, some or all of the hosts; the others fence as earlier versions do
 		for _, h := range w.hosts {
+			t := lease.Timing{Length: long, Tolerance: limit}
+			if w.random.IntN(2) < withStopTime {
+				t.StopTime = w.between(time.Second, 5*time.Second)
+				t.Length = tolerance.LeaseFor(limit, t.StopTime)
+			}
+			w.fencing.timings[h.index] = t
 			h.kill()
 			h.start()
 		}

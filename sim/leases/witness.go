@@ -10,16 +10,20 @@ import (
 
 // witnessWorld is the ground truth of the schedules with a storage witness.
 type witnessWorld struct {
-	devices   map[string]*witnessDevice
-	clone     *witnessDevice   // the second host uses this copy instead; nil: it does not
-	faults    int              // per cent of the accesses that are slow, fail, or whose write lands again
-	down      [5]time.Duration // the host's accesses fail until then
-	hung      [5]time.Duration // they do not complete until then
-	bid       [5]uint64        // the newest set for which the host may have written a bid
-	tolerance time.Duration    // that a srrd reads when it starts
-	winners   map[uint64]string
-	conceded  map[seat]bool
-	sets      map[uint64][]lease.Member // the members of each decided set
+	devices  map[string]*witnessDevice
+	clone    *witnessDevice   // the second host uses this copy instead; nil: it does not
+	faults   int              // per cent of the accesses that are slow, fail, or whose write lands again
+	down     [5]time.Duration // the host's accesses fail until then
+	hung     [5]time.Duration // they do not complete until then
+	bid      [5]uint64        // the newest set for which the host may have written a bid
+	delay    time.Duration    // of each way of an access; 0: it is drawn
+	lies     bool             // the hosts report any fitness
+	earlier  [5]bool          // the host has the rules of a version without standings
+	restored bool             // two servers may win
+	rivals   [5]lease.History // the last one that the host has found
+	winners  map[uint64]string
+	conceded map[seat]bool
+	sets     map[uint64][]lease.Member // the members of each decided set
 }
 
 // witnessDevice is shared storage that only keeps blocks.
@@ -56,6 +60,9 @@ func (w *world) storageFault() bool { return !w.calm && w.random.IntN(100) < w.w
 
 // storageDelay draws the time for one way of an access.
 func (w *world) storageDelay() time.Duration {
+	if w.witness.delay > 0 {
+		return w.witness.delay
+	}
 	if w.storageFault() {
 		return w.between(0, w.between(0, 2*length))
 	}
@@ -73,7 +80,15 @@ func (h *host) accessWitness(req lease.StorageRequest) {
 		w.logf("%s writes row %d for set %d", h.name, req.WriteAt-req.Read[4], h.proposer.Set().Version)
 		w.witness.bid[h.index] = h.proposer.Set().Version
 	}
+	if w.witness.earlier[h.index] {
+		req.Write = withoutStanding(req.StorageID, req.WriteAt, req.Write)
+	}
 	respond := func(resp lease.StorageResponse) {
+		for i := range resp.Blocks {
+			if w.witness.earlier[h.index] {
+				resp.Blocks[i] = withoutStanding(resp.StorageID, req.Read[i], resp.Blocks[i])
+			}
+		}
 		resp.Number = req.Number
 		w.at(w.now()+w.storageDelay(), func() {
 			h.process(life, func() { h.proposer.HandleStorage(h.clock(), &resp) })
@@ -154,7 +169,7 @@ func (w *world) checkOneSuccessor(h *host) {
 	if h.disk.head.Sealed {
 		set = h.disk.head.Next
 	}
-	if known, decided := w.witness.sets[set.Version]; decided && !slices.Equal(known, set.Members) {
+	if known, decided := w.witness.sets[set.Version]; decided && !w.witness.restored && !slices.Equal(known, set.Members) {
 		w.fail("two-sets", "set %d has the members %v, and at %s %v", set.Version, names(known), h.name, names(set.Members))
 	}
 	w.witness.sets[set.Version] = set.Members

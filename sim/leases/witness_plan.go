@@ -22,6 +22,10 @@ func newPairedWorld(seed uint64, log *strings.Builder) *world {
 	w.useWitness()
 	drawn := pairedKinds[seed%uint64(len(pairedKinds))]
 	w.kind = drawn
+	w.witness.lies = w.random.IntN(3) == 0
+	if w.random.IntN(4) == 0 {
+		w.witness.earlier[w.random.IntN(2)] = true
+	}
 	w.planKind()
 	switch drawn {
 	case stalling, restored:
@@ -40,7 +44,33 @@ func newPairedWorld(seed uint64, log *strings.Builder) *world {
 	for range w.random.IntN(10) {
 		w.at(w.between(from, w.mended), w.provokeTie)
 	}
+	for range w.random.IntN(4) {
+		w.at(w.between(from, w.mended-length), w.stopInOrder)
+	}
 	return w
+}
+
+// stopInOrder lets a server hand its vote over. Its srrd exits at any step of that, and starts again later.
+func (w *world) stopInOrder() {
+	h := w.hosts[w.random.IntN(2)]
+	h.process(h.life, func() {
+		life := h.life
+		if !h.proposer.HandOverVote(h.clock()) {
+			return
+		}
+		w.logf("%s hands its vote over", h.name)
+		w.at(w.now()+w.between(0, w.between(0, length/10)), func() {
+			if h.life != life {
+				return
+			}
+			h.kill()
+			w.at(min(w.now()+w.between(0, 2*length), w.mended), func() {
+				if h.on && h.voter == nil {
+					h.start()
+				}
+			})
+		})
+	})
 }
 
 // provokeTie cuts the link between the servers, and delays their accesses so that both bid at once. One of them may
@@ -71,7 +101,7 @@ func (w *world) otherPair(current []lease.Member) []lease.Member {
 	}
 	for _, h := range w.hosts {
 		h.file = slices.Clone(next)
-		h.process(h.life, func() { h.proposer.UseStorage(h.file, length, 0) })
+		h.process(h.life, func() { h.proposer.Configure(h.file, lease.Timing{Length: length}) })
 	}
 	for i := range next {
 		if k := slices.IndexFunc(current, func(m lease.Member) bool { return m.Place() == next[i].Place() }); k >= 0 {
@@ -132,6 +162,9 @@ const (
 	linkCut
 	storageDown
 	storageHung
+	standbyAndGatewayOff
+	standbyOffOnSlowStorage
+	standbyStopsWithoutStorage
 	singleFaults
 )
 
@@ -174,6 +207,21 @@ func (w *world) failForGood(fault int, u *unit, holder, standby *host) {
 		w.witness.down = [5]time.Duration{forever, forever}
 	case storageHung:
 		w.witness.hung = [5]time.Duration{forever, forever}
+	case standbyAndGatewayOff:
+		standby.powerOff()
+		holder.cut[4] = !slices.Contains(w.witness.earlier[:], true) // an earlier version takes itself for isolated
+	case standbyOffOnSlowStorage:
+		w.witness.delay = w.between(length/40, length/8)
+		w.ends += 3 * length
+		w.at(w.now()+3*length+w.between(0, length), func() {
+			if isUnusable := func(v lease.VoterStatus) bool { return v.Unknown }; !slices.ContainsFunc(holder.proposer.VoterStatuses(holder.clock()), isUnusable) {
+				standby.powerOff()
+			}
+		})
+	case standbyStopsWithoutStorage:
+		w.witness.hung = [5]time.Duration{forever, forever}
+		standby.process(standby.life, func() { standby.proposer.HandOverVote(standby.clock()) })
+		w.at(w.now()+length/10, standby.powerOff)
 	}
 	if fault <= holderIsolated {
 		w.at(w.now()+length*12/10, func() {

@@ -178,16 +178,23 @@ func (w *World) setQuorum(l Line) error {
 		q.Voters = append(q.Voters, lease.Member{Node: name, Address: address})
 	}
 	for _, o := range l.Options {
-		if o.Key != "lease" {
+		if o.Key != "lease" && o.Key != "stop-time" {
 			return fmt.Errorf("no option %q", o.Key)
 		}
 		d, err := duration(o.Value)
 		if err != nil {
 			return err
 		}
-		q.Length = d
+		if o.Key == "lease" {
+			q.Length = d
+		} else {
+			q.StopTime = d
+		}
 	}
 	q.Length = tolerance.Lease(w.env.Tolerance, q.Length)
+	if q.StopTime != 0 {
+		q.Length = tolerance.LeaseFor(w.env.Tolerance, q.StopTime)
+	}
 	w.env.Quorum = q
 	return lease.Check(q.Voters)
 }

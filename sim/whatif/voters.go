@@ -16,9 +16,10 @@ import (
 
 // Quorum describes the voters for strict services.
 type Quorum struct {
-	Voters []Voter
-	Lease  time.Duration
-	Alone  string // the server of a storage witness that continues alone, or may
+	Voters   []Voter
+	Lease    time.Duration
+	StopTime time.Duration `json:",omitzero"`
+	Alone    string        // the server of a storage witness that continues alone, or may
 }
 
 // Voter is one member of a Quorum.
@@ -134,7 +135,7 @@ func (w *world) vote() {
 	if q == nil {
 		return
 	}
-	quorum := &host.Quorum{Length: q.Lease, Hosts: map[string]*host.Host{}, Alone: q.Alone}
+	quorum := &host.Quorum{Length: q.Lease, StopTime: q.StopTime, Hosts: map[string]*host.Host{}, Alone: q.Alone}
 	for _, v := range q.Voters {
 		quorum.Voters = append(quorum.Voters, v.Member)
 		if v.IsStorage() && !v.Answers {

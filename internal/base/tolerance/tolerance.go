@@ -7,13 +7,37 @@ import "time"
 // DefaultLease is the default of quorum.lease.
 const DefaultLease = 10 * time.Second
 
-// Lease returns the effective length of a lease. A holder stops its services when half of the lease has passed without
+// Lease returns the effective length of a lease without quorum.stop-time. A holder stops its services when half of the lease has passed without
 // a renewal, so the lease grows by twice the tolerance.
 func Lease(tolerance, configured time.Duration) time.Duration {
 	if tolerance == 0 {
 		return configured
 	}
 	return max(configured, DefaultLease+2*tolerance)
+}
+
+// The fixed parts of a lease with quorum.stop-time.
+const (
+	// RenewalMargin is how long beyond the tolerance the services run without a renewal.
+	RenewalMargin = 2500 * time.Millisecond
+	// KillMargin lies between the kill and the end of the lease. A watchdog resets the host within its last second.
+	KillMargin = 1500 * time.Millisecond
+)
+
+// ProposedStopTime is the quorum.stop-time that new clusters get.
+const ProposedStopTime = 5 * time.Second
+
+// LeaseFor returns the length of a lease that pays the tolerance once.
+func LeaseFor(tolerance, stopTime time.Duration) time.Duration {
+	return tolerance + RenewalMargin + stopTime + KillMargin
+}
+
+// StopAfter returns how long strict services run without a renewal. stopTime is 0 if the key is not set.
+func StopAfter(lease, stopTime time.Duration) time.Duration {
+	if stopTime == 0 {
+		return lease / 2
+	}
+	return lease - KillMargin - stopTime
 }
 
 const (

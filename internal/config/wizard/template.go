@@ -6,7 +6,9 @@ import (
 	"strconv"
 	"strings"
 	"text/template"
+	"time"
 
+	"srr/internal/base/tolerance"
 	"srr/internal/config"
 	"srr/internal/config/sketch"
 )
@@ -28,6 +30,9 @@ func (d *draft) text() ([]byte, error) {
 	}
 	return b.Bytes(), nil
 }
+
+// StopTime is the value of quorum.stop-time.
+func (*draft) StopTime() time.Duration { return tolerance.ProposedStopTime }
 
 // comment keeps external text on one line, so that it cannot escape a YAML comment.
 func comment(s string) string { return config.Clip(strings.Join(strings.Fields(s), " ")) }

@@ -67,6 +67,7 @@ func drawFeatures(r *rand.Rand) Features {
 	f.Preferred = r.IntN(3) == 0
 	f.Fencing = f.Voters != NoVoters && r.IntN(4) == 0
 	f.ShortLease = f.Voters != NoVoters && f.Tolerance == 0 && r.IntN(2) == 0
+	f.StopTime = f.Voters != NoVoters && !f.ShortLease && r.IntN(2) == 0
 	return f
 }
 

@@ -21,6 +21,8 @@ type Features struct {
 	Preferred bool
 	// ShortLease sets quorum.lease to shortLease. A tolerance overrides that.
 	ShortLease bool
+	// StopTime sets quorum.stop-time as srrd init does.
+	StopTime bool
 	// Groups puts each service into a group, with a program on which it depends.
 	Groups    bool
 	Shared    bool
@@ -57,6 +59,7 @@ func (f Features) String() string {
 		{name: "management gateway", set: f.ManagementGateway},
 		{name: "preferred", set: f.Preferred},
 		{name: "short lease", set: f.ShortLease},
+		{name: "stop time", set: f.StopTime},
 		{name: "groups", set: f.Groups},
 		{name: "shared", set: f.Shared},
 		{name: "fencing", set: f.Fencing},

@@ -34,20 +34,6 @@ var outage = []Rule{Unserved, Green}
 
 var knownFaults = []knownFault{
 	{
-		name:  "a server without its uplink wins the race on the storage witness",
-		rules: []Rule{Unserved},
-		cause: func(v *Violation) bool {
-			keepsGateway := v.Features.ManagementGateway && v.Has(hitsActive, "link-down", "dead-port")
-			noticesLate := v.Features.Routed && v.Has(hitsActive, "no-default-route")
-			bidsEarly := v.Features.ShortLease && v.Has(hitsActive, "link-down", "dead-port", "gateway-down")
-			return v.Features.Voters == StorageWitness && v.Strict && (keepsGateway || noticesLate || bidsEarly)
-		},
-		shown: Schedule{
-			Features: Features{Voters: StorageWitness, ManagementGateway: true},
-			Steps:    []string{"link-down @db", "wait 40s"},
-		},
-	},
-	{
 		name:  "a shared server that starts alone waits for join.alone-after",
 		rules: outage,
 		cause: func(v *Violation) bool { return v.Features.Shared && v.StartedAlone },

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/tolerance"
 	"srr/internal/config"
 	"srr/internal/identity"
 	"srr/internal/pki/pkitest"
@@ -135,6 +136,9 @@ func (s *site) mainFile(m *member) string {
 		lines = append(lines, "quorum:", "  voters: {"+addressLists(s.members())+"}")
 	case StorageWitness:
 		lines = append(lines, "quorum:", "  voters: {"+addressLists(s.servers)+", lun: {device: "+s.device+"}}")
+	}
+	if s.StopTime {
+		lines = append(lines, "  stop-time: "+tolerance.ProposedStopTime.String())
 	}
 	if s.ShortLease {
 		lines = append(lines, "  lease: "+shortLease.String())

@@ -65,9 +65,10 @@ type Network struct {
 	driver     *address.Driver      // the kernel, at the end of the chain
 	filtering  bool                 // srrd has installed the firewall rule for the OSPF API
 
-	outages outages
-	gateway atomic.Pointer[lan.Gateway] // nil unless the peers are the medium
-	heldAt  atomic.Int64                // when this node has last held a service that may set a route, on the boot clock; 0: never
+	pathDoubted chan struct{} // capacity 1; see TestPath
+	outages     outages
+	gateway     atomic.Pointer[lan.Gateway] // nil unless the peers are the medium
+	heldAt      atomic.Int64                // when this node has last held a service that may set a route, on the boot clock; 0: never
 
 	// The loop owns these.
 	applied     applied
@@ -88,6 +89,7 @@ type Network struct {
 func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err error) {
 	c := host.Config().Config
 	n = &Network{host: host, opt: opt, prober: newProber(), linkIDs: linkIDs{}, vty: vty.New(vty.Options{RunDir: c.Routing.VTY})}
+	n.pathDoubted = make(chan struct{}, 1)
 	if err := n.installFilter(ctx); err != nil {
 		return n, err
 	}

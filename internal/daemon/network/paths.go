@@ -73,16 +73,22 @@ func (n *Network) session() uplink.Verdict {
 	return n.paths.session
 }
 
-// pathOf judges the path to a service. One that only publishes is reached at an address of the host, by IPv4 if it has that.
+// toHost judges the path to the host's own address, by IPv4 if it has that.
+func (p *paths) toHost() uplink.Verdict {
+	up := p.uplinks[0]
+	if up.link == "" {
+		up = p.uplinks[1]
+	}
+	if up.bypassed {
+		return uplink.Verdict{}
+	}
+	return up.Verdict
+}
+
+// pathOf judges the path to a service. One that only publishes is reached at an address of the host.
 func (n *Network) pathOf(s *config.Service) (v uplink.Verdict) {
 	if len(s.Addresses) == 0 && s.Primitives[service.Publish] {
-		up := n.paths.uplinks[0]
-		if up.link == "" {
-			up = n.paths.uplinks[1]
-		}
-		if !up.bypassed {
-			v = up.Verdict
-		}
+		v = n.paths.toHost()
 	}
 	for _, a := range s.Addresses {
 		v = v.And(n.pathTo(a))
@@ -97,6 +103,8 @@ func (n *Network) addPath(s *config.Service, r *node.Route) (fault error) {
 	hasLostAll := r.Unreached && r.Lost == medium.AllOf(s.Addresses)
 	r.Path = v.Answer
 	r.Unconfirmed = r.Unconfirmed || v.Flaps
+	isOnHost := len(s.Addresses) == 0 && s.Group == "" // Nothing else is known of its clients.
+	r.Doubted = r.Doubted || v.Answer >= uplink.Pending || isOnHost && n.paths.toHost().Answer >= uplink.Pending
 	if v.Answer == uplink.No {
 		r.NoUplink = !slices.ContainsFunc(s.Addresses, func(a netip.Addr) bool { return n.pathTo(a).Answer != uplink.No })
 		attractsInVain := r.NoUplink && !s.OnLAN // An isolated node must withdraw, or routers would keep choosing it.

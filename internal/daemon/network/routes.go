@@ -115,6 +115,7 @@ func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State, links link
 		r.LAN.WasConnected.Include(k, s.Link.WasConnected)
 		r.LAN.Neighbors.Add(s.Link.Neighbors[:]...)
 		r.Unconfirmed = r.Unconfirmed || s.Link.Unconfirmed
+		r.Doubted = r.Doubted || s.Link.Doubted
 		r.Contended = r.Contended || s.Link.Contended
 	}
 	return r

@@ -27,6 +27,9 @@ const (
 	// hooksEndWithin is how long after a stop its hooks may still remove a route.
 	hooksEndWithin = time.Minute
 	sessionTimeout = 2 * time.Second
+	// After TestPath, the gateway is probed at hurryInterval for hurryFor.
+	hurryInterval = 200 * time.Millisecond
+	hurryFor      = 1500 * time.Millisecond
 )
 
 var families = [...]struct {
@@ -61,6 +64,7 @@ func (n *Network) watchUplinks(ctx context.Context) {
 	var states [len(families)]uplinkState
 	var hops [len(families)][]uplink.Hop
 	var tookBefore time.Duration
+	var hurryUntil time.Time
 	for {
 		began := time.Now()
 		next := states
@@ -82,9 +86,27 @@ func (n *Network) watchUplinks(ctx context.Context) {
 			saved = memories
 			saves <- saved
 		}
-		if !clock.Pause(ctx, max(clock.Until(time.Second), tableShare*readTime)) {
+		pause := clock.Until(time.Second)
+		if g := n.gateway.Load(); g != nil && time.Now().Before(hurryUntil) {
+			g.Ask()
+			pause = hurryInterval
+		}
+		select {
+		case <-time.After(max(pause, tableShare*readTime)):
+		case <-n.pathDoubted:
+			hurryUntil = time.Now().Add(hurryFor)
+			n.lan.ProbeLinks()
+		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// TestPath makes this node test its links and its gateway at once. It does not block, and is safe for concurrent use.
+func (n *Network) TestPath() {
+	select {
+	case n.pathDoubted <- struct{}{}:
+	default:
 	}
 }
 

@@ -23,7 +23,7 @@ func (q *Quorum) Tick(now time.Duration) {
 	s := q.currentStatus()
 	q.reportVoters(s, now)
 	q.tickWatchdog(now)
-	if !s.hasQuorum && now > q.leases().started+q.leases().length/2 {
+	if !s.hasQuorum && now > q.leases().started+q.leases().timing.Length/2 {
 		q.raise(alarm.Quorum, "", noQuorumAlarm(s))
 	}
 	for i := range s.voters {
@@ -37,9 +37,13 @@ func (q *Quorum) Tick(now time.Duration) {
 	}
 	for key, unit := range s.units {
 		if unit.Ending && !q.abandons(key) {
+			cause := "no majority of the voters has renewed it in time"
+			if unit.Yielded {
+				cause = "this node has not renewed it, because the disk of paths.state has hung"
+			}
 			for id := range unit.Epochs {
 				name := serviceName(q.host.Config().Config, id)
-				q.raise(alarm.Lease, name, api.Alarm{Service: name, Text: "its lease is expiring: no majority of the voters has responded for half of the lease time"})
+				q.raise(alarm.Lease, name, api.Alarm{Service: name, Text: "its lease is expiring: " + cause})
 			}
 		}
 	}

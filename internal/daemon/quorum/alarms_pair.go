@@ -16,6 +16,7 @@ func lasts(now, since time.Duration) bool { return since > 0 && now >= since+sil
 func (q *Quorum) raisePairAlarms(now time.Duration, s *status) {
 	c := q.host.Config()
 	q.raise(alarm.Alone, "", aloneAlarm(now, s, c.Name))
+	q.raise(alarm.TwoHistories, "", historiesAlarm(now, &s.pair, c.Name))
 	configured := lease.NewSet(c.Quorum.Members())
 	q.raise(alarm.StorageWitness, configured.Storage.Node, candidateAlarm(now, s, &configured.Storage))
 	if a := storageAlarm(now, s, c.Name); a.Text != "" { // it takes precedence over a candidate with the same name
@@ -36,6 +37,28 @@ func aloneAlarm(now time.Duration, s *status, self string) api.Alarm {
 	if self != alone {
 		a.Advice += "; on " + alone + ": srrctl quorum"
 	}
+	return a
+}
+
+// mergeShownFor is how long a notice recalls a merge. A replica that was set aside has an alarm of its own.
+const mergeShownFor = 24 * time.Hour
+
+// historiesAlarm has no text unless both servers have continued alone.
+func historiesAlarm(now time.Duration, p *pairStatus, self string) api.Alarm {
+	a, h := api.Alarm{}, p.history
+	if h.Rival == "" {
+		a.Severity = api.Notice
+		h = p.merged
+	}
+	if h.Rival == "" || p.history.Rival == "" && now >= p.mergedAt+mergeShownFor {
+		return api.Alarm{}
+	}
+	survivor, other := self, h.Rival
+	if !h.Survives {
+		survivor, other = h.Rival, self
+	}
+	a.Text = fmt.Sprintf("both servers have continued alone, so strict services may have run twice: the records of %s count, "+
+		"and the replicas of %s are set aside", survivor, other)
 	return a
 }
 
@@ -85,6 +108,11 @@ func noQuorumAlarm(s *status) api.Alarm {
 	switch {
 	case s.bootstrapConflict != "":
 		return api.Alarm{Text: "the voters have not formed a quorum, so strict services cannot run: " + s.bootstrapConflict}
+	case s.pair.outbidBy != "" && s.pair.peerRuns:
+		return api.Alarm{
+			Text:   "no quorum: " + s.pair.outbidBy + " does not respond, but the storage witness shows that it runs and has continued alone" + effect,
+			Advice: "repair the link to " + s.pair.outbidBy + "; do not power it off, since only it has the latest records",
+		}
 	case s.pair.outbidBy != "":
 		return awaitWinner(s.pair.outbidBy, " does not respond, and the storage witness shows that it may have continued alone")
 	case s.set.Alone() != "":

@@ -9,6 +9,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/base/subnet"
+	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/doctor"
 	"srr/internal/status/alarm"
@@ -22,7 +23,7 @@ const shortestLease = 7 * time.Second
 func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
 	if c := q.host.Config(); len(c.Quorum.Voters) > 0 {
 		on, within := r.Router.NoticesWithin()
-		r.Add(leaseFinding(c.Quorum.Lease, on, within))
+		r.Add(leaseFinding(&c.Quorum, on, within))
 		if self, known := c.VoteAddress(c.Name); known {
 			r.Add(voterFinding(self.Addr(), subnet.Own(q.host.Interfaces)))
 		}
@@ -43,16 +44,20 @@ func strictFindings(alarms []api.Alarm) (all []doctor.Finding) {
 	return all
 }
 
-func leaseFinding(length time.Duration, on string, within time.Duration) doctor.Finding {
+func leaseFinding(q *config.Quorum, on string, within time.Duration) doctor.Finding {
+	length := q.Lease
 	f := doctor.Finding{Name: "lease", Level: doctor.OK, Is: length.String()}
 	switch {
-	case length < shortestLease:
+	case length < shortestLease && q.StopTime == 0:
 		f.Level, f.Want = doctor.Warn, fmt.Sprintf("quorum.lease of %s or more", shortestLease)
 		f.Gain = "strict services keep running through a brief stall of a host or the network"
-	case length/2 <= within:
+	case q.StopAfter() <= within:
 		f.Level, f.Is = doctor.Warn, fmt.Sprintf("%s; a dead router on %s is noticed after up to %s", length, on, within)
 		f.Want = fmt.Sprintf("BFD or a shorter dead interval on %s, or quorum.lease of more than %s", on, 2*within)
-		f.Gain = "strict services survive a router failure; they stop if the voters are unreachable for half of the lease time"
+		if q.StopTime != 0 {
+			f.Want = fmt.Sprintf("BFD or a shorter dead interval on %s, or a tolerance of %s", on, within)
+		}
+		f.Gain = fmt.Sprintf("strict services survive a router failure; they stop if the voters are unreachable for %s", q.StopAfter())
 	}
 	return f
 }

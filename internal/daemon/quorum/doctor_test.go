@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/config"
 	"srr/internal/doctor"
 	"srr/internal/status/alarm"
 )
@@ -21,7 +22,7 @@ func TestLeaseFinding(t *testing.T) {
 		{10 * time.Second, 40 * time.Second, doctor.Warn},
 		{90 * time.Second, 40 * time.Second, doctor.OK},
 	} {
-		if f := leaseFinding(c.lease, "eth0", c.within); f.Level != c.want || (f.Want == "") != (c.want == doctor.OK) {
+		if f := leaseFinding(&config.Quorum{Lease: c.lease}, "eth0", c.within); f.Level != c.want || (f.Want == "") != (c.want == doctor.OK) {
 			t.Errorf("%s, %s: %+v", c.lease, c.within, f)
 		}
 	}

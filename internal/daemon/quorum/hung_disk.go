@@ -21,7 +21,7 @@ func (l *leases) unitsToYield() map[string]bool {
 // of the lease. A full disk does not count: it responds, and may be full on every node.
 func (l *leases) diskHangs() bool {
 	s := l.disk()
-	return s.Err == nil && !s.PendingSince.IsZero() && time.Since(s.PendingSince) > max(l.length/4, l.tolerance)
+	return s.Err == nil && !s.PendingSince.IsZero() && time.Since(s.PendingSince) > max(l.timing.Length/4, l.timing.Tolerance)
 }
 
 // movableUnits returns the strict units for which another node is eligible and reports no fault of its disk.

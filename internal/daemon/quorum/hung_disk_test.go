@@ -8,6 +8,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/base/routerid"
 	"srr/internal/journal"
+	"srr/internal/lease"
 )
 
 // TestUnitsToYield: a unit is yielded only if the disk is unresponsive beyond the tolerance, and another node could run
@@ -29,7 +30,7 @@ func TestUnitsToYield(t *testing.T) {
 		"no other candidate":   {disk: hung, eligible: []routerid.ID{1}},
 		"its disk fails too":   {disk: hung, eligible: []routerid.ID{1, 3}},
 	} {
-		l := &leases{length: 10 * time.Second, tolerance: c.tolerance, disk: func() journal.Status { return c.disk }}
+		l := &leases{timing: lease.Timing{Length: 10 * time.Second, Tolerance: c.tolerance}, disk: func() journal.Status { return c.disk }}
 		movable := movableUnits(s, []strictUnit{{key: "db", eligible: c.eligible}})
 		l.movable.Store(&movable)
 		if l.unitsToYield()["db"] != c.want {

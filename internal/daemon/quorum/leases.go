@@ -29,16 +29,15 @@ import (
 type leases struct {
 	// These are safe in any goroutine.
 	host         subsystem.Host
-	length       time.Duration
-	tolerance    time.Duration
+	timing       lease.Timing
 	started      time.Duration
 	disk         func() journal.Status
 	movable      atomic.Pointer[map[string]bool] // see movableUnits; nil: there is no snapshot yet
 	occupied     sync.Map                        // has the units that must not start, because an orphan with the ID of a member may run
 	client       *votes.Client
 	enforcer     platform.Enforcer
-	enforcerDown atomic.Bool // it has not been running for a while
-	isolated     atomic.Bool // see Quorum.SetIsolated
+	enforcerDown atomic.Bool  // it has not been running for a while
+	fitness      atomic.Value // lease.Fitness; see Quorum.ReportFitness
 	mailbox
 
 	// The lease goroutine owns these.
@@ -61,8 +60,10 @@ type leases struct {
 	statusAt     time.Duration // when status was stored; 0: it is outdated
 }
 
-func newLeases(host subsystem.Host, c config.Quorum, disk func() journal.Status) *leases {
-	l := &leases{host: host, length: c.Lease, configured: c.Members(), disk: disk}
+func newLeases(host subsystem.Host, c *config.Config, disk func() journal.Status) *leases {
+	l := &leases{host: host, configured: c.Quorum.Members(), disk: disk}
+	l.timing = lease.Timing{Length: c.Quorum.Lease, StopTime: c.Quorum.StopTime, Tolerance: c.Tolerance}
+	l.fitness.Store(lease.Fitness{})
 	l.wants, l.configs = make(chan map[service.Unit]node.WantLease, 1), make(chan configuration, 1)
 	l.requests, l.wake = make(chan func(time.Duration)), make(chan struct{}, 1)
 	return l
@@ -115,12 +116,13 @@ func (l *leases) run(ctx context.Context) {
 		case <-timer.C:
 		}
 		now := l.host.SinceBoot()
-		if l.wanted == nil && now > l.started+l.length { // A srrd that hangs in its startup must not prevent a failover.
+		if l.wanted == nil && now > l.started+l.timing.Length { // A srrd that hangs in its startup must not prevent a failover.
 			continue
 		}
 		l.manager.Yield(l.unitsToYield())
-		l.manager.SetIsolated(l.isolated.Load())
+		l.manager.SetFitness(l.fitness.Load().(lease.Fitness))
 		l.renew(now)
+		l.prepareRace(now)
 		l.accessStorage(ctx)
 		l.driver.Report(now)
 		l.releaseToCore()

@@ -133,8 +133,8 @@ func (r *listRecorder) Set(units []enforcer.Unit) <-chan error {
 
 func startLeases(t *testing.T, now time.Duration, k *killList, inherited []enforcer.Unit) (*leases, *listRecorder) {
 	host, _ := subsystemtest.New(t, &config.Config{})
-	l, e := newLeases(host, config.Quorum{Lease: 10 * time.Second}, nil), &listRecorder{}
-	l.manager = lease.NewManager(0, lease.NewProposer("n1", 1, lease.Set{Version: 1, Members: []lease.Member{{Node: "n2"}}}), nil, l.length)
+	l, e := newLeases(host, &config.Config{Quorum: config.Quorum{Lease: 10 * time.Second}}, nil), &listRecorder{}
+	l.manager = lease.NewManager(0, lease.NewProposer("n1", 1, lease.Set{Version: 1, Members: []lease.Member{{Node: "n2"}}}), nil, l.timing)
 	l.enforcer, l.inherited = e, inherited
 	l.start(now, k)
 	return l, e

@@ -131,5 +131,5 @@ func (l *leases) storeStatus(now time.Duration) {
 	s.awaits, s.changing = l.manager.Changing()
 	s.pair = newPairStatus(now, l.manager, s, l.status.Load())
 	l.status.Store(s)
-	l.logPair(&s.set)
+	l.logPair(&s.set, s.pair.history)
 }

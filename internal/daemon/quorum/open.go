@@ -66,9 +66,8 @@ func (q *Quorum) Open(p Participant) error {
 }
 
 func (q *Quorum) openLeases(c *config.Config) (*leases, error) {
-	l := newLeases(q.host, c.Quorum, q.opt.Disk)
-	l.tolerance = c.Tolerance
-	l.storage = storageAccess{pool: q.storage, cluster: StorageCluster(c), faults: map[string]string{}}
+	l := newLeases(q.host, c, q.opt.Disk)
+	l.storage = storageAccess{pool: q.storage, cluster: StorageCluster(c), faults: map[string]string{}, testPath: q.opt.TestPath}
 	e, left, err := q.host.OpenEnforcer(enforcer.Options{
 		Dir: c.Paths.Run, Boot: q.host.Boot, Group: c.Paths.Cgroup, Bus: q.host.Systemd.Optional(), Software: q.host.Software, Flags: q.host.HelperFlags,
 		Log: q.host.Log, Acted: q.enforcerActed, Trouble: l.enforcerDown.Store,
@@ -107,8 +106,7 @@ func (q *Quorum) startLeases(l *leases, c *config.Config) {
 	l.client.Links = q.host.Links
 	l.client.Renumbered = func(node string) (netip.AddrPort, bool) { return q.host.Config().Renumbered(node) }
 	// Request numbers of two incarnations of srrd must not be close to each other.
-	l.manager = lease.NewManager(l.started, lease.NewProposer(c.Name, rand.Uint64()>>1, set), l.configured, l.length)
-	l.manager.SetTolerance(l.tolerance)
+	l.manager = lease.NewManager(l.started, lease.NewProposer(c.Name, rand.Uint64()>>1, set), l.configured, l.timing)
 	if v != nil {
 		l.useVoter(v)
 	}

@@ -27,6 +27,8 @@ type Options struct {
 	Identity *identity.Store
 	Groups   *cgroup.Root          // of the services
 	Disk     func() journal.Status // of paths.state
+	// TestPath makes this node test its path to the clients now. It must not block.
+	TestPath func()
 }
 
 // Quorum is the subsystem. Without quorum.voters in the configuration it is idle.
@@ -47,12 +49,13 @@ type Quorum struct {
 	members map[string][]string // of EnforceMembers, while there are no voters
 
 	// The loop owns these.
-	wanted   map[service.Unit]node.WantLease // nil: the core has not said yet
-	inFile   []config.Service                // of IdentifyAgents
-	fault    string                          // why a reload's voters are not in use yet
-	strict   []strictUnit                    // of the latest snapshot
-	alarms   subsystem.AlarmSet
-	reported node.Voters // to the core
+	wanted    map[service.Unit]node.WantLease // nil: the core has not said yet
+	inFile    []config.Service                // of IdentifyAgents
+	fault     string                          // why a reload's voters are not in use yet
+	strict    []strictUnit                    // of the latest snapshot
+	alarms    subsystem.AlarmSet
+	reported  node.Voters // to the core
+	fitnessOf uint64      // the version of the core's output; see ReportFitness
 
 	watchdog      watchdogState
 	watchdogInput node.Watchdog // as reported to the core

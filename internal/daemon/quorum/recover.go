@@ -28,10 +28,10 @@ func (l *leases) recover(now time.Duration, self string, c *api.VoterChange) (me
 	if longest < lease.MinLength || longest > lease.MaxLength {
 		return nil, fmt.Errorf("%s is not a valid lease time: the range is %s to %s", longest, lease.MinLength, lease.MaxLength)
 	}
-	if longest < l.length {
+	if longest < l.timing.Length {
 		return nil, &api.Refusal{
-			Rule: "voters", Text: fmt.Sprintf("the longest lease is not %s: quorum.lease of this node is %s", longest, l.length),
-			Advice: fmt.Sprintf("--longest-lease %s, or more if any node, including the lost ones, is configured with a longer lease", l.length),
+			Rule: "voters", Text: fmt.Sprintf("the longest lease is not %s: quorum.lease of this node is %s", longest, l.timing.Length),
+			Advice: fmt.Sprintf("--longest-lease %s, or more if any node, including the lost ones, is configured with a longer lease", l.timing.Length),
 		}
 	}
 	lost, err := l.manager.CheckRecovery(now, members)

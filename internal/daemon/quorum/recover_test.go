@@ -13,8 +13,8 @@ import (
 // TestLongestLease: the longest lease of all nodes cannot be shorter than that of this one.
 func TestLongestLease(t *testing.T) {
 	file := []lease.Member{voter("n1", "10.0.0.1:8444", 0)}
-	l := &leases{length: 10 * time.Second, configured: file}
-	l.manager = lease.NewManager(0, lease.NewProposer("n1", 1, lease.Set{Members: file}), file, l.length)
+	l := &leases{timing: lease.Timing{Length: 10 * time.Second}, configured: file}
+	l.manager = lease.NewManager(0, lease.NewProposer("n1", 1, lease.Set{Members: file}), file, l.timing)
 	for seconds, short := range map[float64]bool{2: true, 9.9: true, 10: false, 0: false} {
 		_, err := l.recover(0, "n1", &api.VoterChange{Recover: true, LongestLeaseSeconds: seconds})
 		r, refused := errors.AsType[*api.Refusal](err)

@@ -31,21 +31,17 @@ func StorageCluster(c *config.Config) storagewitness.Cluster {
 	return storagewitness.Cluster{Name: c.Cluster, Addresses: c.OwnAddresses(), Devices: c.OwnDevices()}
 }
 
-// SetIsolated says whether this node has lost its network, and so lets its peer win a race. It is called in the loop.
-func (q *Quorum) SetIsolated(isolated bool) {
-	if l := q.leases(); l != nil && l.isolated.Swap(isolated) != isolated {
-		q.Wake()
-	}
-}
-
 // storageAccess is the lease goroutine's state of the storage witness.
 type storageAccess struct {
 	pool    *storagewitness.Pool
 	cluster storagewitness.Cluster
 
 	// As last logged.
-	faults map[string]string // by device
-	alone  string
+	faults   map[string]string // by device
+	alone    string
+	rival    string
+	suspects bool // as last reported to testPath
+	testPath func()
 }
 
 // accessStorage starts the requests that are due. There is at most one for each device.
@@ -77,11 +73,19 @@ func (l *leases) logStorageFault(device, fault string) {
 	l.storage.faults[device] = fault
 }
 
-// logPair reports when a server begins or ceases to vote alone.
-func (l *leases) logPair(set *lease.Set) {
+// logPair reports when a server begins or ceases to vote alone, and a second history.
+func (l *leases) logPair(set *lease.Set, h lease.History) {
+	if h.Rival != "" && h.Rival != l.storage.rival {
+		l.host.Log.Error("both servers have continued alone", "other", h.Rival, "survives", h.Survives)
+	}
+	l.storage.rival = h.Rival
 	switch alone := set.Alone(); {
 	case alone == l.storage.alone:
 	case alone != "":
+		if len(set.Former) == 2 {
+			l.host.Log.Info("one server has handed its vote over, and the other continues alone", "alone", alone, "absent", set.Absent.Node, "set", set.Version)
+			break
+		}
 		l.host.Log.Warn("one server has won the race on the storage witness, and continues alone", "winner", alone, "absent", set.Absent.Node, "set", set.Version)
 	case set.Storage.IsStorage():
 		l.host.Log.Info("both servers vote again", "set", set.Version)

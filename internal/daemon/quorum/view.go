@@ -33,7 +33,7 @@ func (q *Quorum) View() *api.Quorum {
 	}
 	s, name := q.currentStatus(), q.host.Config().Name
 	v := &api.Quorum{
-		Node: name, Set: s.set.Version, Reached: s.hasQuorum, LeaseSeconds: q.leases().length.Seconds(),
+		Node: name, Set: s.set.Version, Reached: s.hasQuorum, LeaseSeconds: q.leases().timing.Length.Seconds(),
 		Voters: make([]api.Voter, 0, len(s.voters)), Leases: leaseViews(q.host.Now(), name, q.strict, s.units),
 		Differs: q.fileDifferences(&s.set), Alone: s.set.Alone(), OutbidBy: s.pair.outbidBy,
 	}
@@ -58,7 +58,7 @@ func (q *Quorum) Model() *whatif.Quorum {
 		return nil
 	}
 	s := q.currentStatus()
-	m := &whatif.Quorum{Lease: q.leases().length, Alone: cmp.Or(s.set.Alone(), s.pair.outbidBy)}
+	m := &whatif.Quorum{Lease: q.leases().timing.Length, StopTime: q.leases().timing.StopTime, Alone: cmp.Or(s.set.Alone(), s.pair.outbidBy)}
 	for _, v := range s.voters {
 		answers := v.Responding && !v.StorageLost && v.WriteFault == "" && v.Fault == ""
 		m.Voters = append(m.Voters, whatif.Voter{Member: v.Member, Answers: answers})

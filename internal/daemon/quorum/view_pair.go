@@ -13,6 +13,10 @@ import (
 // pairStatus is the part of a status that concerns two servers with a storage witness.
 type pairStatus struct {
 	outbidBy       string
+	peerRuns       bool // the storage shows that
+	history        lease.History
+	merged         lease.History // the last one that has ended, at mergedAt
+	mergedAt       time.Duration
 	candidateFault string // of a configured storage witness that does not vote yet
 
 	// When each condition began; 0: it does not hold.
@@ -32,6 +36,14 @@ func newPairStatus(now time.Duration, m *lease.Manager, s, previous *status) pai
 		return cmp.Or(since, now)
 	}
 	p := pairStatus{outbidBy: m.OutbidBy(now), candidateFault: m.CandidateFault(now)}
+	p.peerRuns = m.PeerRuns(now)
+	p.history = m.History()
+	p.merged = before.merged
+	p.mergedAt = before.mergedAt
+	if before.history.Rival != "" && p.history.Rival == "" {
+		p.merged = before.history
+		p.mergedAt = now
+	}
 	storage := s.storage()
 	p.aloneSince = onset(s.set.Alone() != "", before.aloneSince)
 	p.faultSince = onset(storage != nil && storage.Fault != "", before.faultSince)

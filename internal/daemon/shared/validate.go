@@ -14,6 +14,7 @@ import (
 	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/config/document"
+	"srr/internal/lease/storagewitness"
 	"srr/internal/sharedconfig"
 	"srr/internal/sharedconfig/history"
 )
@@ -32,6 +33,10 @@ func (s *Shared) validate(ctx context.Context, _ *sharedconfig.View, p *sharedco
 	}
 	if err == nil && beginsAdmission(v.Trust, p.Trust) { // It may wait for the storage, so no reload waits for it.
 		err = s.opt.Admin.CheckStorage(ctx, p.Trust.Storage.Device)
+		if risk, is := errors.AsType[storagewitness.Risk](err); is {
+			verdict.Advice = append(verdict.Advice, risk.Error())
+			err = nil
+		}
 	}
 	if problems, ok := errors.AsType[config.Problems](err); ok {
 		verdict.Errors = problemTexts(problems)

@@ -47,6 +47,7 @@ func (p *participant) Configure(now time.Duration, m *lease.Manager, c *config.C
 // Step implements quorum.Participant. It passes each mirror's record from the voters to the mirror process, and
 // the process's proposals back.
 func (p *participant) Step(now time.Duration, m *lease.Manager, busy bool) {
+	p.client.SetBarred(m.Unexamined(now))
 	for _, id := range p.mirrored {
 		name := p.names[id]
 		v, known := m.Value(now, id)

@@ -38,6 +38,7 @@ type Storage struct {
 	client   *server.Client
 
 	processDown atomic.Bool // the mirror process has not been running for a while
+	merging     atomic.Bool // see prepareMerge
 	supervising sync.WaitGroup
 
 	// The loop owns these.
@@ -45,6 +46,7 @@ type Storage struct {
 	alarms   subsystem.AlarmSet
 	polled   map[string]*polled       // by service
 	verified map[string]mirror.Verify // by service, as seen last
+	departed []string                 // the nodes that have shut down in order; immutable
 }
 
 // New returns the subsystem. The mirror process is started when a mirror is configured, and exits when none is.
@@ -109,12 +111,28 @@ func desired(c *config.Config) server.Desired {
 // Tick implements subsystem.Subsystem.
 func (st *Storage) Tick(time.Duration) {
 	st.checkMirrors()
+	st.prepareMerge()
 	if s := st.host.Snapshot(); s != nil {
 		for _, name := range mirroredBy(st.host.Config().Services) {
 			st.client.SetSuccessors(st.id(name), mirror.Successors{Ineligible: ineligible(s, name), Standby: hasStandby(s, name)})
 		}
 	}
 	st.client.SetCRLs(st.identity.UnsavedCRLs()) // those that could not be written, as on a full disk
+}
+
+// Observe tells the primaries which nodes have shut down in order. It is called in the loop.
+func (st *Storage) Observe(s *api.Snapshot) {
+	for i := range s.Nodes {
+		n := &s.Nodes[i]
+		isListed := slices.Contains(st.departed, n.Name)
+		switch {
+		case n.Has(api.FlagLeaving) && !n.Self && !isListed:
+			st.departed = append(slices.Clip(st.departed), n.Name)
+		case !n.Has(api.FlagLeaving) && n.State == api.NodeUp && isListed:
+			st.departed = slices.DeleteFunc(slices.Clone(st.departed), func(name string) bool { return name == n.Name })
+		}
+	}
+	st.client.SetDeparted(st.departed)
 }
 
 // hasStandby reports whether another node is eligible for the unit of a service.

@@ -109,6 +109,18 @@ type Objection struct{ Cause, Remedy string }
 
 func (o Objection) Error() string { return o.Cause + "; " + o.Remedy }
 
+// withoutPower lists agents that have the actions of a power switch, and are none.
+var withoutPower = map[string]string{
+	"fence_sbd":     "only leaves a message on a disk",
+	"fence_scsi":    "only removes a node's access to a disk",
+	"fence_mpath":   "only removes a node's access to a disk",
+	"fence_brocade": "only disables a port of a switch",
+	"fence_ifmib":   "only disables a port of a switch",
+}
+
+// ipmiAgents need an address, which their metadata declare as optional.
+var ipmiAgents = []string{"fence_ipmilan", "fence_ipmilanplus", "fence_idrac", "fence_ilo3", "fence_ilo4", "fence_ilo5", "fence_imm"}
+
 // Review compares the options with the agent's metadata, which is nil if the agent has none. Like the errors of Load, the
 // objections never quote the file.
 func (a *Agent) Review(m *Metadata) (all []Objection) {
@@ -119,6 +131,13 @@ func (a *Agent) Review(m *Metadata) (all []Objection) {
 				"remove the line, and verify the device again",
 			})
 		}
+	}
+	if why := withoutPower[a.name()]; why != "" {
+		all = append(all, Objection{a.name() + " " + why + ", so it cannot prove that a node is off", "use an agent that switches the power, or remove the device: a failover needs none"})
+	}
+	hasAddress := func(o option) bool { return slices.Contains([]string{"ip", "ipaddr", "port", "plug"}, o.name) }
+	if slices.Contains(ipmiAgents, a.name()) && !slices.ContainsFunc(a.options, hasAddress) {
+		all = append(all, Objection{a.optionsFile + " lacks ip, the address of the BMC", "add it; " + a.manual()})
 	}
 	if m == nil {
 		return all

@@ -152,7 +152,7 @@ func (f *Feeder) arm() error {
 	}
 	if err != nil {
 		f.disarm()
-		return fmt.Errorf("%s cannot use a timeout of %s (%w): change quorum.lease, or name another device in watchdog-device", s.Device, s.Timeout, err)
+		return fmt.Errorf("%s cannot use a timeout of %s (%w): change quorum.stop-time or quorum.lease, or name another device in watchdog-device", s.Device, s.Timeout, err)
 	}
 	f.tested = true
 	return nil

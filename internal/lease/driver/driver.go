@@ -92,7 +92,7 @@ func (d *Driver) Configure(strict []service.Unit) {
 func Wants(wanted map[service.Unit]node.WantLease, fast map[string]bool) map[string]lease.Want {
 	wants := make(map[string]lease.Want, len(wanted))
 	for u, w := range wanted {
-		wants[u.String()] = lease.Want{Services: w.Services, Free: w.Free, Fast: fast[u.String()], NoReacquire: w.Kept, Abandoned: w.Abandoned}
+		wants[u.String()] = lease.Want{Services: w.Services, Free: w.Free, Unreached: w.Unreached, Fast: fast[u.String()], NoReacquire: w.Kept, Abandoned: w.Abandoned}
 	}
 	return wants
 }
@@ -195,7 +195,7 @@ func (d *Driver) reportWhenArmed(c lease.Change) {
 
 func (d *Driver) report(c lease.Change) {
 	s := &c.Status
-	l := node.Lease{Held: s.Held, Ending: s.Ending, Epochs: s.Epochs, Holder: s.Holder, Free: s.Free}
+	l := node.Lease{Held: s.Held, Ending: s.Ending, Yielded: s.Yielded, Epochs: s.Epochs, Holder: s.Holder, Free: s.Free}
 	if s.Ending {
 		l.Disown = s.Deadlines.Disown()
 	}

@@ -43,7 +43,7 @@ func newFixture() *fixture {
 // restart replaces the driver by a new one on the named node.
 func (f *fixture) restart(name string) {
 	f.name = name
-	f.Driver = New(lease.NewManager(f.now, lease.NewProposer(name, 1, lease.Set{Members: f.members}), f.members, length), f, func(in node.Input) {
+	f.Driver = New(lease.NewManager(f.now, lease.NewProposer(name, 1, lease.Set{Members: f.members}), f.members, lease.Timing{Length: length}), f, func(in node.Input) {
 		if l, ok := in.(node.Leased); ok && l.Unit == ledger {
 			f.reported = append(f.reported, l.Lease)
 		}

@@ -81,8 +81,16 @@ func (p *Pool) Check(ctx context.Context, c Cluster, path string) error {
 	if resp.Fault != "" {
 		return errors.New(resp.Fault)
 	}
+	if resp.Risk != "" {
+		return Risk(resp.Risk)
+	}
 	return nil
 }
+
+// Risk is the error of a Check of storage that can vote, but may fail when it is needed.
+type Risk string
+
+func (r Risk) Error() string { return string(r) }
 
 // Check is Pool.Check for the commands of the program srrd. The daemon uses Quorum.CheckStorage instead, because its
 // control group may not open devices.

@@ -34,7 +34,24 @@ func (s *storage) checkShare(f *os.File, c *Cluster) error {
 	}
 	_, id, _ := strings.Cut(string(info), "mnt_id:")
 	id, _, _ = strings.Cut(id, "\n")
-	return findMount(string(table), strings.TrimSpace(id)).check(c)
+	s.share = findMount(string(table), strings.TrimSpace(id))
+	return s.share.check(c)
+}
+
+// risk returns why a dead server may block the other one's access: the file server first recalls the SMB lease or the NFS
+// delegation that it has granted. From NFS 4.1 on, O_DIRECT declines a delegation. A check also warns of SMB as such.
+func (m mount) risk(isCheck bool) string {
+	const effect = ", so after the loss of one server the other may be blocked until its services have stopped: "
+	isSMB := m.kind == "cifs" || m.kind == "smb3"
+	switch {
+	case isSMB && !slices.Contains(m.options, "nolease"):
+		return "is on an SMB mount that takes leases" + effect + "mount the share with nolease"
+	case slices.Contains(m.options, "vers=4.0"):
+		return "is on an NFS 4.0 mount, which takes delegations" + effect + "mount the share with vers=4.1 or later, or vers=3"
+	case isSMB && isCheck:
+		return "is on SMB, with which SRR has not been tested: prefer NFS or a block device, or test the power loss of each server"
+	}
+	return ""
 }
 
 func findMount(table, id string) mount {

@@ -38,7 +38,8 @@ type Job struct {
 
 // storage performs jobs in the calling process, one at a time.
 type storage struct {
-	plainFiles bool // a file may be on any file system
+	plainFiles bool  // a file may be on any file system
+	share      mount // of the current job; zero: it is on a block device
 	// writer stays open between the jobs on a block device, because udev probes a device whenever a writer closes it.
 	writer *os.File
 }
@@ -54,8 +55,12 @@ func isBlockDevice(info fs.FileInfo) bool { return info.Mode().Type() == fs.Mode
 
 func (s *storage) perform(job *Job) lease.StorageResponse {
 	resp := lease.StorageResponse{Number: job.Number}
+	s.share = mount{}
 	if err := s.access(job, &resp); err != nil {
 		return faultResponse(job, err)
+	}
+	if risk := s.share.risk(job.Check); risk != "" {
+		resp.Risk = job.Device + " " + risk
 	}
 	return resp
 }
@@ -84,7 +89,7 @@ func (s *storage) access(job *Job, resp *lease.StorageResponse) error {
 	}
 	switch {
 	case errors.Is(err, errBlank) && job.Check:
-		return t.checkBlank()
+		err = t.checkBlank()
 	case errors.Is(err, errBlank) && job.Create:
 		id, err = s.initialise(t, job.Cluster.Name)
 	}
@@ -101,11 +106,7 @@ func (s *storage) access(job *Job, resp *lease.StorageResponse) error {
 			return err
 		}
 	}
-	resp.Blocks, err = t.readBlocks(job.Read)
-	if err != nil {
-		return err
-	}
-	resp.StorageID, err = t.readHeader(job.Cluster.Name)
+	resp.StorageID, resp.Blocks, err = t.readBlocksAndHeader(job)
 	return err
 }
 
@@ -168,6 +169,31 @@ func (t *target) readHeader(cluster string) (lease.StorageID, error) {
 	return decodeHeader(b, cluster)
 }
 
+// readBlocksAndHeader reads the header last, in one request with the blocks that adjoin it.
+func (t *target) readBlocksAndHeader(job *Job) (id lease.StorageID, blocks [][]byte, err error) {
+	adjoining := 0
+	for adjoining < len(job.Read) && job.Read[adjoining] == adjoining {
+		adjoining++
+	}
+	others, err := t.readBlocks(job.Read[adjoining:])
+	if err != nil {
+		return id, nil, err
+	}
+	b, err := readAt(t.File, 0, (1+adjoining)*blockSize)
+	if err != nil {
+		return id, nil, err
+	}
+	id, err = decodeHeader(b[:blockSize], job.Cluster.Name)
+	return id, append(splitBlocks(b[blockSize:]), others...), err
+}
+
+func splitBlocks(b []byte) (blocks [][]byte) {
+	for block := range slices.Chunk(b, blockSize) {
+		blocks = append(blocks, bytes.TrimRight(block, "\x00"))
+	}
+	return blocks
+}
+
 // readBlocks reads each run of consecutive blocks with one system call.
 func (t *target) readBlocks(numbers []int) (blocks [][]byte, err error) {
 	for len(numbers) > 0 {
@@ -179,9 +205,7 @@ func (t *target) readBlocks(numbers []int) (blocks [][]byte, err error) {
 		if err != nil {
 			return nil, err
 		}
-		for block := range slices.Chunk(b, blockSize) {
-			blocks = append(blocks, bytes.TrimRight(block, "\x00"))
-		}
+		blocks = append(blocks, splitBlocks(b)...)
 		numbers = numbers[run:]
 	}
 	return blocks, nil

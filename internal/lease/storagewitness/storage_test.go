@@ -169,3 +169,23 @@ func TestLayers(t *testing.T) {
 	wantText(t, checkLayers(layers(root+"/dm-0"), root, own), "the address of server n2")
 	wantText(t, checkLayers(layers(root+"/dm-1"), root, &cluster), "lies on drbd0")
 }
+
+func TestRiskyMounts(t *testing.T) {
+	for _, c := range []struct {
+		kind, options string
+		isCheck       bool
+		want          string
+	}{
+		{kind: "nfs4", options: "vers=4.2", isCheck: true},
+		{kind: "nfs", options: "vers=3", isCheck: true},
+		{kind: "nfs4", options: "vers=4.0", want: "vers=4.1 or later"},
+		{kind: "cifs", options: "cache=none", want: "with nolease"},
+		{kind: "cifs", options: "cache=none,nolease"},
+		{kind: "cifs", options: "cache=none,nolease", isCheck: true, want: "has not been tested"},
+	} {
+		got := mount{kind: c.kind, options: strings.Split(c.options, ",")}.risk(c.isCheck)
+		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("%+v: the risk is %q, want %q", c, got, c.want)
+		}
+	}
+}

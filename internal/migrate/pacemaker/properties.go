@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/base/tolerance"
 	"srr/internal/migrate"
 )
 
@@ -128,12 +129,8 @@ func (u *unit) stopTime() (sum time.Duration) {
 
 // noteLease does not raise the lease: timeouts are far above real stops, and each failover waits for the lease.
 func (u *unit) noteLease(stop time.Duration) {
-	const defaultLease, longestLease = 10 * time.Second, 5 * time.Minute
-	const cut = "%s may take %s to stop, but a node that loses the quorum kills it after 3.5 s: "
-	switch lease := 3 * stop; {
-	case lease > longestLease:
-		u.changed(u.tops[0].Place, cut+"no quorum.lease is long enough for that; set it to three times the real stop time", u.name, stop)
-	case lease > defaultLease:
-		u.changed(u.tops[0].Place, cut+"quorum.lease: %s would allow the whole time, and delay a failover by as much", u.name, stop, lease)
+	if stop > tolerance.ProposedStopTime {
+		u.changed(u.tops[0].Place, "%s may take %s to stop, but a node that loses the quorum kills it after %s: "+
+			"set quorum.stop-time to the real stop time, which a failover waits for", u.name, stop, tolerance.ProposedStopTime)
 	}
 }

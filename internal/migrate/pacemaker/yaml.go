@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/base/tolerance"
 	"srr/internal/config/sketch"
 	"srr/internal/migrate"
 )
@@ -36,6 +37,7 @@ func (c *cluster) mainFile(n *node) string {
 	if c.needsWatchdog() {
 		y.line(0, "watchdog: required")
 	}
+	y.line(0, "quorum:\n  stop-time: %s", tolerance.ProposedStopTime)
 	y.line(0, "node:\n  name: %s\npeers:", sketch.Name(n.name))
 	for _, peer := range c.nodes {
 		addresses := sketch.List(peer.addressTexts())

@@ -55,6 +55,7 @@ func (c *Client) Set(o Desired) {
 			w := &o.Mirrors[i]
 			if was := now.of(w.Service); was != nil {
 				w.Settings.Successors = was.Settings.Successors
+				w.Settings.Absences = was.Settings.Absences
 				was.Name, was.Device, was.Use, was.Peers, was.Settings = w.Name, w.Device, w.Use, w.Peers, w.Settings
 				was.Mkfs, was.Metadata, was.DRBDMetadata = w.Mkfs, w.Metadata, w.DRBDMetadata
 				*w = *was
@@ -77,6 +78,29 @@ func (c *Client) SetSuccessors(service string, s mirror.Successors) {
 		return
 	}
 	c.editLocked(func(o *Desired) { o.of(service).Settings.Successors = s })
+}
+
+// SetDeparted updates that part of the settings of all mirrors, and keeps the list.
+func (c *Client) SetDeparted(nodes []string) {
+	c.editAbsences(func(a *mirror.Absences) { a.Departed = nodes })
+}
+
+// SetBarred updates that part of the settings of all mirrors.
+func (c *Client) SetBarred(node string) {
+	c.editAbsences(func(a *mirror.Absences) { a.Barred = node })
+}
+
+func (c *Client) editAbsences(change func(*mirror.Absences)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i := range c.desired.Mirrors {
+		was := c.desired.Mirrors[i].Settings.Absences
+		next := was
+		change(&next)
+		if next.Barred != was.Barred || !slices.Equal(next.Departed, was.Departed) {
+			c.editLocked(func(o *Desired) { o.Mirrors[i].Settings.Absences = next })
+		}
+	}
 }
 
 // HasStandby is as in the last call of SetSuccessors, or false.

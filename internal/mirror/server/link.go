@@ -127,10 +127,15 @@ var errDisconnected = errors.New("the connection has ended")
 // errNoVoter: the configuration no longer has an address for the node.
 var errNoVoter = errors.New("it is not in quorum.voters: if it is permanently gone, remove its replica with srrctl mirror remove SERVICE NODE")
 
+var errBarred = errors.New("this server continues alone, and waits until the srrd of that node shows that it has not done the same")
+
 // runConnection connects, and carries ops and results until the connection ends.
 func (l *link) runConnection(ctx context.Context) error {
 	if !l.volume.address(l.node).IsValid() {
 		return errNoVoter
+	}
+	if l.volume.settings().Barred == l.node {
+		return errBarred
 	}
 	conn, err := l.volume.dial(ctx, l.node)
 	if err != nil {

@@ -141,6 +141,16 @@ func (a *Announcer) judge(w routing.Want, s *routing.State) {
 	}
 }
 
+// ProbeLinks makes all watches probe now. Safe for concurrent use.
+func (a *Announcer) ProbeLinks() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, m := range a.monitors {
+		m.Probe(a.now())
+	}
+	a.wakeUp()
+}
+
 // stepWatches sends the due probes, and returns the time of the next. The lock is held.
 func (a *Announcer) stepWatches() (next time.Duration) {
 	if len(a.monitors) == 0 {

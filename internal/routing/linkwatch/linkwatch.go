@@ -86,7 +86,9 @@ type State struct {
 	Heard bool
 	// Unconfirmed: the holder or the gateway does not respond, or has only just begun to respond again.
 	Unconfirmed bool
-	Split       bool // the holder has not responded for seconds
+	// Doubted: the last probe of the gateway is unanswered. Without a gateway, no host is known to respond.
+	Doubted bool
+	Split   bool // the holder has not responded for seconds
 	// WasConnected: the nodes have reached each other here. It is set only while another node has a doubt.
 	WasConnected bool
 	Neighbors    medium.Neighbors
@@ -120,6 +122,7 @@ type Watch struct {
 	searches    int           // what remains of searchSteps
 	askedAt     time.Duration // when another node became silent
 	holders     map[routerid.ID]*holder
+	knowsNoHost bool // the last step had none to probe
 	holderHeard bool // a holder has ever responded here, so the switch does not isolate the nodes from each other
 
 	gatewayMAC MAC                // of its last response
@@ -173,6 +176,12 @@ func (w *Watch) Assign(now time.Duration, a Assignment) (due bool) {
 		w.next = min(w.next, now) // it keeps its place in the queue of the Budget
 	}
 	return due
+}
+
+// Probe makes a step due, in which the earlier probes of a standby prove nothing.
+func (w *Watch) Probe(now time.Duration) {
+	w.probedAt = 0
+	w.next = min(w.next, now)
 }
 
 func (w *Watch) covers(a netip.Addr) bool {
@@ -383,6 +392,7 @@ func (w *Watch) step(now, untilTick time.Duration, width int) (probes []Probe) {
 	default:
 		probes = append(probes, w.probeNeighbors(now, width)...)
 	}
+	w.knowsNoHost = len(probes) == 0 && !gatewayIsNeighbor && !probedByStandby
 	if len(probes) > 0 || gatewayIsNeighbor {
 		w.anyHost.sent(now)
 	} else {
@@ -488,6 +498,10 @@ func (w *Watch) State(now time.Duration, id routerid.ID) State {
 	expected := w.holderHeard || fellSilent || w.anyHost.undecided() || w.urgency() == verifying || s.Dead
 	holderMissing := expected && h.waited > 0
 	s.Unconfirmed = holderMissing || w.gateway.undecided() || now < max(h.confirmedAt, w.anyHost.confirmedAt, w.gateway.confirmedAt)
+	s.Doubted = w.anyHost.waited > 0 || w.knowsNoHost
+	if w.gateway.respondedAt != 0 {
+		s.Doubted = w.gateway.waited > 0
+	}
 	isRecent := func(at time.Duration) bool { return at != 0 && now < at+heardFor }
 	s.GatewayHeard = w.Silent && w.gateway.waited == 0 && w.gateway.respondedAt >= w.askedAt && isRecent(w.gateway.respondedAt)
 	s.WasConnected = w.holderHeard && (w.Silent || w.Heard)

@@ -311,6 +311,12 @@ var (
 		Means:  "One of the two servers of a storage witness has continued without the other for 15 s, and is the only voter. If it fails or is shut down, strict services stop until it returns. The other server cannot replace it until it has rejoined, even if the storage works.",
 		Do:     "Start the other server, or repair the link between them. It rejoins by itself, provided that it can write to its `paths.state` and that the server that is alone can use the storage witness. Until then, do not shut down the server that is alone.",
 	})
+	TwoHistories = declare(Kind{
+		Code: "two-histories", Severity: Critical, Doctor: true,
+		Advice: "check the data of the strict services, and find out what was restored; srrctl show MIRROR lists the replicas",
+		Means:  "Both servers of a storage witness have continued alone, because the storage or a server was restored from a snapshot, or the storage has lost a write. One history survives, and the replicas of the other server are set aside. When that is done, the alarm remains as a notice for a day, or until srrd restarts.",
+		Do:     "See [two histories](storage-witness.md#two-histories).",
+	})
 	Voters = declare(Kind{
 		Code: "voters", Severity: Notice,
 		Advice: "copy the voters that srrctl quorum shows into quorum.voters; if the file is correct: srrctl quorum set",
@@ -320,7 +326,7 @@ var (
 	Lease = declare(Kind{
 		Code: "lease", Severity: Critical, About: "SERVICE",
 		Advice: "srrctl quorum",
-		Means:  "This node could not renew the service's lease with a majority of the voters for half of the lease time, so it stops the service (self-fencing). Another node may start the service after the lease has expired.",
+		Means:  "This node could not renew the service's lease with a majority of the voters [in time](strict.md#deadlines), so it stops the service (self-fencing). Another node may start the service after the lease has expired.",
 		Do:     "`srrctl quorum` shows which voters do not respond, and why.",
 	})
 	Fence = declare(Kind{

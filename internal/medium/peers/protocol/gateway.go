@@ -26,7 +26,6 @@ type gateway struct {
 	id              routerid.ID   // 0: it does not answer
 	unansweredSince time.Duration // time of the first unanswered probe; 0: none
 	probeAt         time.Duration
-	severed         bool // see medium.Links
 	lan             bool // a LAN with addresses of services has its carrier
 }
 
@@ -49,7 +48,6 @@ func (c *Core) LANAnswered(carrier bool) { c.gateway.lan = carrier }
 func (c *Core) watchGateway(now time.Duration, alone bool) {
 	g := &c.gateway
 	if g.id != 0 && g.unansweredSince != 0 && (alone && now >= g.unansweredSince+c.opt.Heartbeat/2 || c.wakeAt(now, g.unansweredSince+gatewayTimeout+c.opt.Tolerance)) {
-		g.severed = alone && c.independent(g.id) && g.id != Carrier // a direct cable loses its carrier with the peer
 		g.id = 0
 	}
 	along := g.unansweredSince == 0 && now >= g.probeAt-2*gatewayProbeSlack // a heartbeat has woken this node anyway

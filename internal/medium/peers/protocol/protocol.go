@@ -250,8 +250,6 @@ func (c *Core) levels(now time.Duration) {
 		reach[Carrier], links.Full = medium.Reach{State: medium.ReachUp, Source: "no peers"}, []routerid.ID{Carrier}
 	}
 	alone := links.Full == nil
-	c.gateway.severed = c.gateway.severed && alone
-	links.Severed = c.gateway.severed
 	if alone && c.gateway.lan { // clients on that LAN need neither a peer nor the gateway
 		reach[Carrier], links.Full = medium.Reach{State: medium.ReachUp, Source: "carrier"}, []routerid.ID{Carrier}
 	}
@@ -279,7 +277,7 @@ func (c *Core) levels(now time.Duration) {
 // of its peers would take over their services.
 func (c *Core) emitLevels(links medium.Links, reach map[routerid.ID]medium.Reach) {
 	if was := &c.links; c.reach == nil || links.Exchanging != was.Exchanging || links.LANOnly != was.LANOnly ||
-		links.Severed != was.Severed || links.Estranged != was.Estranged || !slices.Equal(links.Full, was.Full) {
+		links.Estranged != was.Estranged || !slices.Equal(links.Full, was.Full) {
 		c.links = links
 		c.emit(links)
 	}

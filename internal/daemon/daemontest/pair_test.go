@@ -1,0 +1,59 @@
+package daemontest
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"srr/internal/base/seedtest"
+)
+
+// singleFaults lists the loss of each link and part, on the active server and on the standby.
+func singleFaults(f Features) (steps []string) {
+	isPart := func(v *verb) bool {
+		return v.name == "power-off" || v.name == "stop-srrd" || v.name == "disk-hang" || v.name == "storage-hang"
+	}
+	for _, v := range verbs {
+		applies := v.applies == nil || v.applies(f)
+		if applies && (isPart(v) || slices.Contains(networkFaults, v)) {
+			steps = append(steps, v.name+" @db", v.name+" !db")
+		}
+	}
+	return steps
+}
+
+// isSplitBrain excuses the service that is not strict, which no witness concerns.
+func isSplitBrain(v *Violation) bool { return !v.Strict && v.RanTwice }
+
+// TestSingleFaultsOfAPair: two servers with a storage witness satisfy the rules under which a witness host is judged.
+func TestSingleFaultsOfAPair(t *testing.T) {
+	var all []Schedule
+	for i, f := range []Features{
+		{},
+		{ManagementGateway: true},
+		{Redundant: true},
+		{Routed: true, RoutingCheck: true},
+		{ManagementGateway: true, Fencing: true},
+		{Fencing: true},
+	} {
+		f.Voters = StorageWitness
+		for k, step := range singleFaults(f) {
+			timing := (i + k/2) % 4
+			f.ShortLease = timing == 1
+			f.StopTime = timing >= 2
+			f.Tolerance = time.Duration(timing/3) * 3 * time.Second
+			all = append(all, Schedule{Features: f, IsKnown: isSplitBrain, Steps: []string{step, "wait " + (f.Bound() + time.Second).String()}})
+		}
+	}
+	stride := len(all) / int(seedtest.Count(uint64(len(all))))
+	for i := 0; i < len(all); i += stride {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			Run(t, func(t *testing.T) {
+				if v := Play(t, all[i]); v != nil {
+					t.Errorf("%s\nschedule: %s", v, all[i])
+				}
+			})
+		})
+	}
+}

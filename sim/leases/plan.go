@@ -193,6 +193,9 @@ func (w *world) operate(h *host) {
 			return
 		case w.witness != nil:
 			members = w.otherPair(members)
+			if i := slices.Index(members, set.Absent); i >= 0 { // as srrd does, since it may have lost its state
+				members[i].StorageID = lease.StorageID{}
+			}
 		default:
 			members = w.others(members)
 		}

@@ -2,13 +2,18 @@ package main
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
 
+	"srr/internal/agent"
 	"srr/internal/agent/kinds"
+	"srr/internal/agent/systemd"
 	"srr/internal/base/sockets"
 	"srr/internal/base/subnet"
+	"srr/internal/config"
 	"srr/internal/config/wizard"
 	"srr/internal/doctor/hostcheck"
 	"srr/internal/identity"
@@ -69,6 +74,9 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 			env := wizard.Env{In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Hostname: host, PKI: identity.DefaultDir, ClusterAt: clusterAt}
 			env.Virtual = isVirtual()
 			env.CheckOSPF = func() error { return checkServer(cmd.Context(), o, true) }
+			if o.File == config.DefaultPath { // another file may be meant for another host
+				env.CheckUnit = func(unit string) error { return checkUnit(cmd.Context(), unit) }
+			}
 			env.Subnets, err = subnet.Read()
 			if err != nil {
 				return err
@@ -101,6 +109,14 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 	frr = frrFlags(cmd)
 	cmd.MarkFlagsMutuallyExclusive("peers", "ospf-interface")
 	return cmd
+}
+
+// checkUnit refuses a unit only if systemd says that it cannot load it.
+func checkUnit(ctx context.Context, unit string) error {
+	if absent, is := errors.AsType[*agent.Absent](systemd.Validate(ctx, unit, false, nil)); is {
+		return fmt.Errorf("%w on this host: correct the name, or install the program first", absent)
+	}
+	return nil
 }
 
 func clusterAt(ctx context.Context, address string) string {

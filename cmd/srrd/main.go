@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/agent/ocf/crm"
+	"srr/internal/agent/systemd"
 	"srr/internal/base/asynclog"
 	"srr/internal/base/cgroup"
 	"srr/internal/base/memlock"
@@ -120,7 +121,7 @@ like "srrctl reload-config".`,
 	}
 	root.PersistentFlags().StringVarP(&path, "config", "c", config.DefaultPath, "configuration file; the conf.d directory next to it is also read")
 	logFlags(root, &json, &debug)
-	root.AddCommand(checkConfig(&path), initialise(&path), importCommand(), switchOver(&path), cleanUp(), exposeReplica(), notifyTest(&path), demonstrate(), simulate(), simulationHelper(), consoleHelper(), resident(enforcer.Command, enforcer.Run), resident(server.Command, server.Run), deviceHelper(), storageHelper())
+	root.AddCommand(checkConfig(&path), initialise(&path), importCommand(), switchOver(&path), cleanUp(), exposeReplica(), notifyTest(&path), demonstrate(), simulate(), simulationHelper(), consoleHelper(), resident(enforcer.Command, enforcer.Run), resident(server.Command, server.Run), deviceHelper(), storageHelper(), conditionsHelper())
 	root.CompletionOptions.HiddenDefaultCmd = true
 	manual.Page(root, 8)
 	manual.StrictHelp(root)
@@ -183,6 +184,11 @@ func storageHelper() *cobra.Command {
 		Use: storagewitness.Command + " DEVICE", Hidden: true, Args: cobra.ExactArgs(1),
 		RunE: func(*cobra.Command, []string) error { return storagewitness.Run() },
 	}
+}
+
+// conditionsHelper is the hidden subcommand that distinguishes this version from those before systemd.Conditions.
+func conditionsHelper() *cobra.Command {
+	return &cobra.Command{Use: systemd.ConditionsCommand, Hidden: true, Args: cobra.NoArgs, Run: func(*cobra.Command, []string) {}}
 }
 
 // resident returns the hidden subcommand of a process that outlives srrd, such as the enforcer.

@@ -27,6 +27,8 @@ type Request struct {
 	// Lease is called right before a strict service is started. It blocks until the service may run here, or returns
 	// why it may not: the lease may have expired while this process was stalled. nil: no lease is needed.
 	Lease func(ctx context.Context) error
+	// Stopped is called during a restart, when the former processes have ended and the start begins. It may be nil.
+	Stopped func()
 	// Env is added to the environment, see docs/agents.md: SRR_SERVICE,
 	// SRR_ADDRESSES, SRR_NODE, SRR_PEERS, SRR_GROUP, SRR_REASON, …
 	Env Env
@@ -38,6 +40,13 @@ func (r *Request) Leased(ctx context.Context) error {
 		return nil
 	}
 	return r.Lease(ctx)
+}
+
+// ReportStopped calls Stopped, if the request is a restart.
+func (r *Request) ReportStopped() {
+	if r.Stopped != nil && r.Primitive == service.Restart {
+		r.Stopped()
+	}
 }
 
 // Env is the context that is passed to a primitive.
@@ -67,6 +76,12 @@ type Event struct {
 	// outside of any call. Exit says how.
 	Died bool
 	Exit
+}
+
+// Start is a start of a running service that srrd has not asked for. See node.Starting for its fields.
+type Start struct {
+	Ago        time.Duration
+	Invocation string
 }
 
 // Exit says how a service has ended by itself.

@@ -12,6 +12,9 @@ type Absent struct{ Why string }
 func (e *Absent) Error() string { return e.Why }
 
 // Warning means that the agent works, but probably not as the operator expects.
-type Warning struct{ Why, Hint string }
+type Warning struct {
+	Why, Hint string
+	Advisory  bool // it may be deliberate, and so refuses no change of a shared configuration
+}
 
 func (e *Warning) Error() string { return e.Why }

@@ -20,6 +20,9 @@ type Service struct {
 	// Runs is running, not running or not known. Why is the reason if the service is not known to be running.
 	Runs Runs `json:"runs,omitempty"`
 	Why  Why  `json:"why,omitempty"`
+	// DownSince is when the responding node saw the service cease to run without an operator's stop. Starts that fail
+	// do not change it.
+	DownSince time.Time `json:"down_since,omitzero"`
 	// StoppedMember is the member of the group whose stop by an operator keeps this service from running: the service
 	// itself, or one that it depends on.
 	StoppedMember string `json:"stopped_member,omitempty"`

@@ -64,6 +64,9 @@ func (p *printer) printServices(s *api.Snapshot) {
 			runsOn = a.Summary()
 			since, health, elsewhere = nil, slices.Compact(slices.Sorted(slices.Values(health))), []string{a.NotServing()}
 		}
+		if !svc.DownSince.IsZero() {
+			since = []string{age(svc.DownSince, s.At)}
+		}
 		healthCell := text("")
 		if len(health) > 0 {
 			healthCell = rated(worstHealth, strings.Join(health, ", "))

@@ -185,6 +185,7 @@ func (s *ServiceSection) timeouts() (t [service.NumPrimitives]time.Duration) {
 
 // agentChecks returns the host checks for all agents, health check commands and publish programs.
 func (l *loader) agentChecks(c *Config, f *File, prober Prober) (out []hostCheck) {
+	units := indexUnits(c.Services)
 	for i := range c.Services {
 		s := &c.Services[i]
 		section := f.Services[s.Name]
@@ -196,7 +197,7 @@ func (l *loader) agentChecks(c *Config, f *File, prober Prober) (out []hostCheck
 			out = append(out, q)
 		}
 		if s.Agent.Kind != "" {
-			need(l.agentCheck(s, section, prober))
+			need(l.agentCheck(s, section, prober, units))
 		}
 		if s.Check.Kind == CheckCommand {
 			need(programCheck(prober, l.where(&section.Check.Command, section), s.Check.Command, required))
@@ -209,7 +210,9 @@ func (l *loader) agentChecks(c *Config, f *File, prober Prober) (out []hostCheck
 }
 
 // agentCheck returns the host check of a service's agent and of its timeouts.
-func (l *loader) agentCheck(s *Service, section *ServiceSection, prober Prober) hostCheck {
+func (l *loader) agentCheck(s *Service, section *ServiceSection, prober Prober, units unitIndex) hostCheck {
+	spec := s.Agent
+	spec.ForeignUnit = units.foreignTo(s)
 	timeouts := l.where(&section.Timeouts, section)
 	q := hostCheck{
 		at:         l.where(s.Agent.Traits().Value(&section.Keys), section),
@@ -217,7 +220,7 @@ func (l *loader) agentCheck(s *Service, section *ServiceSection, prober Prober) 
 		missing:    missingHint(s.Agent.Run),
 		parameters: &section.Parameters,
 		run: func(ctx context.Context) error {
-			err := prober.CheckAgent(ctx, s.Agent)
+			err := errors.Join(prober.CheckAgent(ctx, spec), units.shared(s))
 			for _, h := range s.ShortTimeouts(ctx, prober) {
 				h.at = timeouts
 				err = errors.Join(err, h)

@@ -204,6 +204,9 @@ func (v *validator) service(name string) Service {
 	if g := v.file.Groups[s.Group]; g != nil {
 		out.Preference, out.Priority = g.Preference, g.Priority
 	}
+	if t := &s.Timeouts; !v.has(&t.Restart) {
+		out.Timeout[service.Restart] = max(t.Restart, t.Stop+t.Start)
+	}
 	if out.Agent.Traits().Timeouts != nil {
 		t := &s.Timeouts
 		out.OwnTimeout[service.Start] = !v.has(&t.Start)

@@ -50,7 +50,7 @@ func TestDiff(t *testing.T) {
 		"times": {
 			replace: []string{"unit:", "timeouts: {start: 5m}, failure-timeout: 1m, dead-after: 9s, unit:"},
 			live: `service web: failure-timeout "10m" → "1m"|service web: dead-after "7s" → "9s"|` +
-				`service web: timeouts.start "1m" → "5m"`,
+				`service web: timeouts.start "1m" → "5m"|service web: timeouts.restart "1m30s" → "5m30s"`,
 		},
 		"who is told": {
 			replace: []string{"groups:", "notify: [{command: [/bin/tell], on: [failure, return]}, {webhook: \"https://h/secret\"}]\ngroups:"},

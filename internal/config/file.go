@@ -260,13 +260,13 @@ type TimeoutsSection struct {
 	Activate time.Duration `yaml:"activate" min:"100ms" max:"24h"`
 	// Timeout for the deactivate action, including retries.
 	Deactivate time.Duration `yaml:"deactivate" min:"100ms" max:"24h"`
-	// Timeout for the start action, including retries. Default for a systemd unit: its TimeoutStartSec.
+	// Timeout for the start action, including retries. After a start or a restart, the health check has the same time again to succeed. Default for a systemd unit: its TimeoutStartSec.
 	Start time.Duration `yaml:"start" min:"100ms" max:"24h"`
 	// Timeout for the stop action, including retries. Default for a systemd unit: its TimeoutStopSec.
 	Stop time.Duration `yaml:"stop" min:"100ms" max:"24h"`
 	// Timeout for the reload action.
 	Reload time.Duration `yaml:"reload" min:"100ms" max:"24h"`
-	// Timeout for the restart action, including retries. The health check then has at most the same time again to succeed.
+	// Timeout for the restart action, including retries. By default, at least the sum of `stop` and `start`.
 	Restart time.Duration `yaml:"restart" min:"100ms" max:"24h"`
 	// Timeout for the join action.
 	Join time.Duration `yaml:"join" min:"100ms" max:"24h"`

@@ -152,7 +152,7 @@ func (l *loader) report(q *hostCheck, err error) {
 		return
 	}
 	if d, ok := errors.AsType[*agent.Warning](err); ok {
-		l.warnAt(q.at, d.Hint, "%s", d)
+		l.warnings = append(l.warnings, Problem{Position: q.at, Message: d.Why, Hint: d.Hint, Advisory: d.Advisory})
 		return
 	}
 	if o, ok := errors.AsType[fenceagent.Objection](err); ok { // it must not block a change of the shared settings

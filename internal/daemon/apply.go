@@ -47,7 +47,11 @@ func (w world) Save(saves map[string]node.Saved) (durable func() bool) {
 // Wake sends an empty request: the loop applies the output after each one.
 func (w world) Wake(after time.Duration) { time.AfterFunc(after, func() { w.d.host.Do(func() {}) }) }
 
-func (w world) Route(o *node.Output, again bool) bool        { return w.d.network.Route(o, again) }
+func (w world) Route(o *node.Output, again bool) bool {
+	w.d.services.Bar(o)
+	return w.d.network.Route(o, again)
+}
+
 func (w world) Lease(wanted map[service.Unit]node.WantLease) { w.d.quorum.Want(wanted) }
 func (w world) Flood(records []medium.Record)                { w.d.network.Flood(records) }
 func (w world) Call(calls map[string]node.Call)              { w.d.services.Call(calls) }

@@ -15,6 +15,7 @@ import (
 type exit struct {
 	stopping bool // by a signal
 	shutdown bool // by an operator, or with the host: systemd must not restart srrd
+	withHost bool // the host goes down
 	detach   bool // services keep running
 	// detachBy is when a detaching daemon stops waiting for the other nodes; 0: it has not begun to wait.
 	detachBy time.Duration
@@ -42,7 +43,8 @@ func (d *Daemon) Run(ctx context.Context) error {
 	go d.serveAPI(background)
 	go d.watchEdits(background, editWatch{parsed: d.files.stamp})
 	go d.watchRechecks(background)
-	go d.awaitHostShutdown(background)
+	go d.awaitLogind(background)
+	go d.awaitShutdownJob(background)
 	var waits []func()
 	for _, s := range d.subsystems {
 		waits = append(waits, start(background, s.Run, s.grace))
@@ -110,7 +112,7 @@ func (d *Daemon) serveAPI(ctx context.Context) {
 	}
 }
 
-// beginStop moves the services to other nodes. In maintenance mode it leaves them running.
+// beginStop moves the services to other nodes. In maintenance mode it leaves them running, unless the host goes down.
 func (d *Daemon) beginStop() {
 	if d.exit.stopping {
 		return // The host is going down, and now systemd has sent its signal, too.
@@ -118,7 +120,7 @@ func (d *Daemon) beginStop() {
 	d.exit.stopping = true
 	sdnotify.Notify("STOPPING=1")
 	verb := node.Shutdown
-	if d.core.Self().Maintenance() {
+	if d.core.Self().Maintenance() && !d.exit.withHost && !d.hostIsStopping() {
 		verb = node.Detach
 	}
 	if _, err := d.core.Command(d.host.Now(), node.Command{Verb: verb, Author: "signal", Stop: true}); err != nil {
@@ -148,13 +150,26 @@ func (d *Daemon) Abandon() {
 	})
 }
 
-// awaitHostShutdown moves the services before systemd stops the units of this host.
-func (d *Daemon) awaitHostShutdown(ctx context.Context) {
+// hostIsStopping asks systemd, whose signal to srrd may overtake awaitShutdownJob.
+func (d *Daemon) hostIsStopping() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	bus := d.host.Systemd.Optional()
+	return bus != nil && bus.ShuttingDown(ctx)
+}
+
+// awaitShutdownJob moves the services when a shutdown begins without logind. systemd signals srrd only after the units
+// that are ordered after it have stopped, and those may be waiting for srrd (systemd.StopOrder).
+func (d *Daemon) awaitShutdownJob(ctx context.Context) {
+	if bus := d.host.Systemd.Optional(); bus != nil && bus.AwaitShutdown(ctx) == nil {
+		d.host.Do(d.hostGoesDown)
+	}
+}
+
+// awaitLogind moves the services before systemd stops the units of this host.
+func (d *Daemon) awaitLogind(ctx context.Context) {
 	for {
-		err := d.host.BeforeShutdown(ctx, func() {
-			d.log.Info("the host goes down: handing over")
-			d.host.Do(d.hostGoesDown)
-		})
+		err := d.host.BeforeShutdown(ctx, func() { d.host.Do(d.hostGoesDown) })
 		if err != nil {
 			d.log.Debug("logind will not tell when the host goes down", "err", err)
 		}
@@ -167,6 +182,10 @@ func (d *Daemon) awaitHostShutdown(ctx context.Context) {
 // hostGoesDown stops for good. Other units may delay the shutdown for half a minute, and a srrd that systemd
 // restarted meanwhile would take its services back.
 func (d *Daemon) hostGoesDown() {
+	if !d.exit.withHost {
+		d.log.Info("the host goes down: handing over")
+	}
 	d.exit.shutdown = true
+	d.exit.withHost = true
 	d.beginStop()
 }

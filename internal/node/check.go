@@ -22,20 +22,57 @@ type checking struct {
 	// is when that wait began.
 	every, since    time.Duration
 	startupDeadline time.Duration // down is tolerated until then; 0 after the first other result
+	invocation      string        // of the start from outside that began the wait, see Starting
 	slow            slowness
 }
 
 // checked is the health check state that outlives a stop.
 type checked struct {
-	now         uint64 // each change requests an immediate check
-	text        string
-	at          time.Time
-	startupTook time.Duration // from start or restart to the first result other than down; 0: unknown
+	now  uint64 // each change requests an immediate check
+	text string
+	at   time.Time
 }
 
-// awaitCheck requests the first check after a start or a restart in place, and begins the grace period in which the
-// service may still be down (docs/decisions/placement.md).
-func (n *Node) awaitCheck(i *instance, after service.Primitive) {
+// Starting reports that the program of a started service is being started again: a `restart` has ended the former
+// processes, or systemd restarts the unit without srrd. It is repeated for as long as systemd works on that.
+type Starting struct {
+	Service string
+	Call    uint64 // the ID of the `restart`; 0: srrd has not asked for it
+	// Ago is how long ago the start has ended, if srrd has noticed it only now.
+	Ago time.Duration
+	// Invocation identifies a start that systemd makes after a failure (Restart=); empty for any other.
+	Invocation string
+}
+
+func (Starting) isInput() {}
+
+// stepStarting gives the program its start timeout. Of the restarts in a crash loop, only the first gets it.
+func (n *Node) stepStarting(in Starting) {
+	i := n.instances[in.Service]
+	if i == nil || i.state != service.Started {
+		return
+	}
+	n.mark(i.unit)
+	if in.Call != 0 || i.restart.due {
+		i.restart.stopped = i.restart.stopped || in.Call != 0 && in.Call == i.call.id
+		return
+	}
+	deadline := n.startupDeadline(i) - in.Ago
+	crashLoop := in.Invocation != "" && in.Invocation != i.check.invocation
+	switch {
+	case !i.spec.HasCheck || i.spec.Ranked || deadline <= n.now.Boot:
+	case i.check.every == 0:
+		n.awaitCheck(i)
+		i.check.startupDeadline = deadline
+		i.check.invocation = in.Invocation
+	case !crashLoop:
+		i.check.startupDeadline = max(i.check.startupDeadline, deadline)
+	}
+}
+
+// awaitCheck requests the first check after a start or a restart. The service may be down until its start timeout has
+// passed (docs/decisions/placement.md).
+func (n *Node) awaitCheck(i *instance) {
 	if i.spec.Ranked && !i.spec.WithAddresses { // this check runs continuously
 		return
 	}
@@ -43,24 +80,15 @@ func (n *Node) awaitCheck(i *instance, after service.Primitive) {
 	if !i.spec.HasCheck || i.spec.Ranked {
 		return
 	}
-	i.check.every, i.check.since = firstCheck, n.now.Boot
-	i.check.startupDeadline = n.now.Boot + i.gracePeriod(after) + n.opt.Tolerance
+	i.check.every = firstCheck
+	i.check.since = n.now.Boot
+	i.check.startupDeadline = n.startupDeadline(i)
+	i.check.invocation = ""
 }
 
-// defaultRestartGrace is the grace period after a restart in place if the startup time is unknown, as for an adopted service.
-const defaultRestartGrace = 10 * time.Second
-
-// gracePeriod returns how long a service may be down after a primitive. After `restart` that is twice its last startup
-// time, because clients are waiting and another node may do better.
-func (i *instance) gracePeriod(after service.Primitive) time.Duration {
-	most := max(i.spec.Timeout[after], time.Second)
-	switch {
-	case after == service.Start:
-		return most
-	case i.checked.startupTook == 0:
-		return min(most, defaultRestartGrace)
-	}
-	return min(most, max(2*i.checked.startupTook, time.Second))
+// startupDeadline returns until when a program that starts now may be down.
+func (n *Node) startupDeadline(i *instance) time.Duration {
+	return n.now.Boot + max(i.spec.Timeout[service.Start], time.Second) + n.opt.Tolerance
 }
 
 // firstCheckMax returns the longest interval between first checks. It grows with the number of starting services, to

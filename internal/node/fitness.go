@@ -29,6 +29,9 @@ func (n *Node) couldServe(u *unit) bool {
 	if n.admin.leaving || n.admin.flags.Has(medium.DrainHard) || slices.ContainsFunc(u.members, lacksPath) {
 		return false
 	}
+	if n.condition.watchdogFault != "" && !holdsStarted(u) {
+		return false
+	}
 	isUnfit := func(i *instance) bool {
 		isUsable := i.state.Active() && i.state != service.FailedReleased && i.state != service.FailedHeld
 		return i.staleReplica != "" || u.essential(i) && (!isUsable || i.unhealthy())

@@ -118,6 +118,8 @@ func (n *Node) handleInput(in Input) {
 		n.stepDone(in)
 	case Died:
 		n.stepDied(in)
+	case Starting:
+		n.stepStarting(in)
 	case Checked:
 		if i := n.instances[in.Service]; i != nil {
 			n.noteCheck(i, in.Health)

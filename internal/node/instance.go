@@ -47,8 +47,7 @@ type instance struct {
 // history is what has happened to an instance since it was last configured, or since srrd started.
 type history struct {
 	wasActive bool
-	placed    bool          // it has run on some node
-	startTook time.Duration // duration of the last `start` here; 0: unknown
+	placed    bool // it has run on some node
 }
 
 // entry describes how the current state was entered.
@@ -63,9 +62,8 @@ type entry struct {
 // phase holds the data specific to one state. Every transition resets it.
 type phase struct {
 	starting struct {
-		owns     bool // the addresses should be owned
-		called   bool // `start` was called
-		calledAt time.Duration
+		owns   bool // the addresses should be owned
+		called bool // `start` was called
 	}
 	serving struct { // started
 		inherited          bool          // its address is still the previous srrd's; see addressExpired
@@ -161,7 +159,7 @@ func (n *Node) set(i *instance, on service.Event, reason service.Reason, detail 
 	switch {
 	case to == service.Started:
 		i.serving.ready, i.serving.publish.due = !i.spec.HasCheck || i.spec.Ranked, true
-		n.awaitCheck(i, service.Start)
+		n.awaitCheck(i)
 	case to != service.Stopping:
 		i.restarts = nil
 	}

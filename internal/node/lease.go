@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/medium"
 	"srr/internal/node/membership"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 
@@ -164,6 +166,23 @@ func (n *Node) Epoch(name string) uint64 {
 		return max(i.lease.epoch, i.lease.ranUnder)
 	}
 	return 0
+}
+
+// barred reports whether the host must not start the service, whoever asks. A service that runs without a known lease
+// was adopted or has just become strict. In maintenance mode an operator may start it while no other node can have it.
+func (n *Node) barred(i *instance) bool {
+	u := i.unit
+	if !i.spec.Strict || u.lease.Held && !u.lease.Ending || i.state == service.Started && !u.leaseKnown {
+		return false
+	}
+	observes := n.gate.open && !n.condition.noQuorum && !n.admin.leaving && !n.admin.flags.Has(medium.Detached)
+	if !n.maintenance() || !observes || len(u.view.blockers) > 0 {
+		return true
+	}
+	mayHold := func(f selection.Facts) bool {
+		return f.Node != n.opt.RouterID && (!f.Reachable || !f.Known || slices.ContainsFunc(f.Members, (*medium.Instance).Holds))
+	}
+	return slices.ContainsFunc(u.view.facts, mayHold)
 }
 
 // withoutLease blocks a start until the lease is held. A service that a reload added to a running unit first needs

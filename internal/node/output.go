@@ -13,7 +13,7 @@ import (
 //
 //  1. The entries of TakeSaves are persisted. Records of a new incarnation wait
 //     for the write; everything else continues after a short timeout.
-//  2. Routes: withdraw, disown, own, announce. Leases.
+//  2. Routes: withdraw, disown, own, announce. Barred. Leases.
 //  3. Records.
 //  4. Calls: cancelled ones are killed, then new ones begin.
 //  5. Checks, Watch, Probes and Drains.
@@ -29,6 +29,8 @@ type Output struct {
 	Checks map[string]CheckWant
 	// Watch are the services whose process exits are to be reported with Died.
 	Watch map[string]bool
+	// Barred are the strict services that nobody may start on this host.
+	Barred map[string]bool
 	// Probes are the services that should not be running here. The caller reports what it finds with Probed.
 	Probes map[string]ProbeWant
 	// Drains are the addresses of units that move once they have no open connection, which is reported with Idle.
@@ -42,7 +44,7 @@ type Output struct {
 	Exit bool
 	// Version changes whenever anything else may have.
 	Version uint64
-	// Shown is the version of Routes, Checks, Watch, Probes, Drains and LANs, and Called that of Calls. Most outputs differ
+	// Shown is the version of Routes, Checks, Watch, Barred, Probes, Drains and LANs, and Called that of Calls. Most outputs differ
 	// only in a record.
 	Shown, Called uint64
 }
@@ -92,6 +94,7 @@ func (n *Node) Output() Output {
 		Calls:   n.calls.share(),
 		Checks:  n.output.Checks,
 		Watch:   n.output.Watch,
+		Barred:  n.output.Barred,
 		Probes:  n.output.Probes,
 		Drains:  n.output.Drains,
 		LANs:    n.output.LANs,
@@ -109,6 +112,7 @@ func (n *Node) Output() Output {
 // hostState is an instance's part of the last output, apart from its record and call.
 type hostState struct {
 	own, announce, inherited, watch, check, drains bool
+	barred                                         bool
 	want                                           CheckWant
 	probe                                          ProbeWant
 	successor                                      routerid.ID
@@ -128,6 +132,7 @@ func (n *Node) buildHostState(o *Output) {
 			s.check = i.runsRanked()
 		}
 		s.probe, s.lan = i.probe.want, i.address.lan.reports
+		s.barred = n.barred(i)
 		s.own, s.announce = n.wantRoute(i)
 		s.inherited = s.announce && i.serving.inherited
 		s.drains = s.announce && i.unit.overlap.awaitsIdle()
@@ -149,6 +154,7 @@ func (n *Node) buildHostState(o *Output) {
 	o.Shown++
 	o.Routes, o.Checks, o.Watch = map[string]WantRoute{}, map[string]CheckWant{}, map[string]bool{}
 	o.Drains = map[service.Unit][]netip.Addr{}
+	o.Barred = map[string]bool{}
 	o.Probes = map[string]ProbeWant{}
 	o.LANs = map[string]LANReports{}
 	for _, i := range n.order {
@@ -167,6 +173,9 @@ func (n *Node) buildHostState(o *Output) {
 		}
 		if s.lan != (LANReports{}) {
 			o.LANs[name] = s.lan
+		}
+		if s.barred {
+			o.Barred[name] = true
 		}
 		if s.watch {
 			o.Watch[name] = true

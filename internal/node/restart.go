@@ -18,6 +18,7 @@ type restart struct {
 	at       time.Duration     // not before
 	began    time.Duration     // since when neither the backoff nor maintenance delays it
 	recovers bool              // it follows a failure
+	stopped  bool              // it has ended the former processes, and starts the program
 	needed   bool              // the service has failed since it was last started, whoever asks for the restart
 	died     bool              // it needs recovery, which is deferred until the maintenance ends
 	fault    string            // describes that deferred failure
@@ -77,9 +78,8 @@ func (n *Node) expireRestarts(i *instance) {
 // canRestart reports whether a restart in place is possible. An agent that starts processes needs `restart` for that.
 func canRestart(s *service.Spec) bool { return s.Primitives[service.Restart] || !hasProcesses(s) }
 
-// restartWithin is how long a recovery may take while a standby is ready, in addition to twice the duration of the
-// last start.
-const restartWithin = 5 * time.Second
+// stopWithin is how long a recovery may take to end the former processes while a standby is ready.
+const stopWithin = 5 * time.Second
 
 // scheduleRestart makes a restart pending.
 func (n *Node) scheduleRestart(i *instance, at time.Duration, why string) {
@@ -87,6 +87,7 @@ func (n *Node) scheduleRestart(i *instance, at time.Duration, why string) {
 	i.restart.at = at
 	i.restart.began = 0
 	i.restart.recovers = false
+	i.restart.stopped = false
 	i.changed = true
 	n.cancel(i)
 	n.emitCall(i, service.Restarting, why)

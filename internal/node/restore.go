@@ -38,7 +38,9 @@ func (s Saved) bounded() Saved {
 func (n *Node) startUp(i *instance) {
 	saved, was := n.opt.Saved[instanceKey(i.spec.Name)]
 	found := n.opt.Found[i.spec.Name]
-	i.probe = probe{} // Found is its first probe
+	if !found.Pending {
+		i.probe = probe{} // Found is its first probe
+	}
 	sameBoot := was && saved.Boot == n.opt.Boot
 	if was && saved.Failure.Count > 0 && (saved.Failure.Code != service.FailActivate || !i.want.active) { // a failed activation is retried
 		i.failure.Failure, i.failure.heldOff = saved.Failure, saved.HeldOff

@@ -206,6 +206,18 @@ func (w *world) command(line string) {
 		w.hosts[f[1]].behave[f[2]+" "+f[3]] = f[4]
 	case "die": // die HOST SERVICE
 		w.hosts[f[1]].step(node.Died{Service: f[2], Text: "killed by signal 9"})
+	case "stopped": // stopped HOST SERVICE: its restart has ended the former processes
+		h := w.hosts[f[1]]
+		h.step(node.Starting{Service: f[2], Call: h.core.Output().Calls[f[2]].ID})
+	case "starting": // starting HOST SERVICE [ago=DURATION|invocation=ID]: systemd restarts it
+		in := node.Starting{Service: f[2]}
+		switch key, value, _ := strings.Cut(f[len(f)-1], "="); key {
+		case "ago":
+			in.Ago = duration(value)
+		case "invocation":
+			in.Invocation = value
+		}
+		w.hosts[f[1]].step(in)
 	case "expire": // expire HOST SERVICE: it ends itself at the deadline of its lease
 		w.hosts[f[1]].step(node.Died{Service: f[2], Text: "the lease ends", Expired: true})
 	case "check": // check HOST SERVICE up|down|unknown|standby

@@ -2,7 +2,6 @@ package node
 
 import (
 	"slices"
-	"time"
 
 	"srr/internal/node/selection"
 	"srr/internal/service"
@@ -105,10 +104,10 @@ func (n *Node) firstChecked(i *instance, in Checked) {
 	n.mark(i.unit)
 	if in.Health != service.Down && in.Last != service.Down {
 		i.serving.ready, i.check.every, i.check.startupDeadline = true, 0, 0
-		i.checked.startupTook = max(n.now.Boot-i.check.since, time.Millisecond)
 		return
 	}
-	i.serving.ready = i.serving.ready || n.announcesUnchecked(i)
+	staysAnnounced := i.serving.ready && !i.unit.Anycast
+	i.serving.ready = staysAnnounced || n.announcesUnchecked(i)
 	if n.now.Boot < i.check.startupDeadline || in.TimedOut && !in.Slow {
 		i.check.every = min(2*i.check.every, n.firstCheckMax())
 		if in.TimedOut && i.serving.ready { // no client waits for the result, and more checks would add to the load
@@ -180,7 +179,10 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 	if code != service.FailRestart {
 		n.forgetRestarts(i)
 	}
+	failedToStart := reason == service.CheckDown && i.check.startupDeadline != 0 // another attempt would take as long again
 	switch {
+	case failedToStart && i.failureMovesUnit() && n.hasReadyStandby(i):
+		n.fail(i, code, service.Result{Text: text}, reason)
 	case n.restartInPlace(i, reason, text):
 	case checkFailed && n.lastHolder(i):
 		i.check.overruled = true
@@ -219,7 +221,7 @@ func (n *Node) advanceRestart(i *instance) {
 	n.noteSince(&i.restart.began, mayBegin)
 	switch {
 	case n.restartHangs(i):
-		n.fail(i, service.FailRestart, service.Result{Text: "the restart did not finish in time, and a standby is ready"}, service.DeadlinePassed)
+		n.fail(i, service.FailRestart, service.Result{Text: "the stop for a restart did not finish in time, and a standby is ready"}, service.DeadlinePassed)
 	case i.call.id != 0:
 	case i.call.again != 0:
 		if r, over := n.recallUntil(i, service.Restart); over {
@@ -244,14 +246,15 @@ func (n *Node) advanceRestart(i *instance) {
 	}
 }
 
-// restartHangs reports whether a recovery has passed its deadline, and another node could serve the clients without
-// waiting for this one.
+// restartHangs reports whether a recovery has not ended the former processes in time, and another node could serve the
+// clients without waiting for this one.
 func (n *Node) restartHangs(i *instance) bool {
 	u := i.unit
-	if !i.restart.recovers || i.restart.began == 0 || u.Anycast || n.maintenance() || !u.essential(i) {
+	stops := i.restart.recovers && i.restart.began != 0 && !i.restart.stopped
+	if !stops || u.Anycast || n.maintenance() || !u.essential(i) {
 		return false
 	}
-	end := i.restart.began + restartWithin + 2*i.startTook + n.allowance(service.Restart)
+	end := i.restart.began + stopWithin + n.allowance(service.Restart)
 	n.wakeAt(u, end)
 	return n.now.Boot >= end && u.releasedByAddress() && i.failureMovesUnit() && n.hasReadyStandby(i)
 }
@@ -276,7 +279,7 @@ func (n *Node) restarted(i *instance, r service.Result) {
 	}
 	i.restart.died, i.restart.fault = false, ""
 	i.restart.needed = false
-	n.awaitCheck(i, service.Restart)
+	n.awaitCheck(i)
 	if i.unit.Anycast && i.check.every != 0 {
 		i.serving.ready = false
 	}

@@ -42,7 +42,6 @@ func (n *Node) advanceStarting(i *instance) {
 		return
 	}
 	i.starting.called, i.lease.ranUnder = true, i.lease.epoch
-	i.starting.calledAt = n.now.Boot
 	i.call.deadline = n.now.Boot + i.spec.Timeout[service.Start]
 	if n.request(i, service.Start, service.RanksFirst) {
 		n.startDone(i, done)
@@ -117,7 +116,6 @@ func (n *Node) startDone(i *instance, r service.Result) {
 	}
 	switch r.Outcome {
 	case service.OK:
-		i.startTook = n.now.Boot - i.starting.calledAt
 		n.set(i, service.EvStarted, service.PrimitiveOK, r.Text)
 		if i.unit.runs() && !i.unit.othersStranded { // each relief of a stranded holder stops that one, so it keeps backing off
 			i.unit.tries = 0

@@ -49,6 +49,7 @@ type View struct {
 	report report               // of this node
 	peers  map[routerid.ID]*peer
 	roster roster
+	down   map[string]time.Time // api.Service.DownSince, by service
 }
 
 // since is a state and the time at which it began, which is zero if that was not observed.
@@ -83,7 +84,25 @@ func (v *View) Snapshot(src *Source) api.Snapshot {
 	dropOldReasons(&s)
 	pauseVerifications(&s)
 	(&assessor{c, &s, &v.report, &v.roster, map[heldGroup]*failover{}}).assess()
+	v.dateOutages(&s)
 	return s
+}
+
+// dateOutages sets DownSince.
+func (v *View) dateOutages(s *api.Snapshot) {
+	before := v.down
+	v.down = map[string]time.Time{}
+	for i := range s.Services {
+		svc := &s.Services[i]
+		if svc.Why != api.WhyChanging && svc.Why != api.WhyNowhere {
+			continue
+		}
+		svc.DownSince = before[svc.Name]
+		if svc.DownSince.IsZero() {
+			svc.DownSince = s.At
+		}
+		v.down[svc.Name] = svc.DownSince
+	}
 }
 
 func mediumView(src *Source) api.Medium {

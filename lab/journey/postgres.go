@@ -112,7 +112,7 @@ func (p *postgres) hooks() map[string]hook {
 	return map[string]hook{
 		"Stop PostgreSQL":        {after: p.observe},
 		lastSetup:                {after: p.write},
-		"Test a power failure":   {before: p.cutPower, after: p.servedBy("db2"), endsShort: true},
+		"Test a power failure":   {before: p.crashAndCutPower, after: p.servedBy("db2"), endsShort: true},
 		"Bring the server back":  {before: p.restorePower, after: p.servedBy("db2")},
 		"Move the database":      {after: p.servedBy("db1")},
 		"Reboot the primary":     {after: p.servedBy("db2")},
@@ -170,6 +170,13 @@ func (p *postgres) servedBy(name string) func(context.Context) error {
 			return nil
 		})
 	}
+}
+
+func (p *postgres) crashAndCutPower(ctx context.Context) error {
+	if err := p.crash(ctx); err != nil {
+		return err
+	}
+	return p.cutPower(ctx)
 }
 
 // cutPower waits for both replicas, as the page did before: a busy machine may have dropped one since.

@@ -56,7 +56,11 @@ func TestEnforcerKillsMembers(t *testing.T) {
 }
 
 // bootWithWitnesses returns n1, with srrd installed, on a LAN with two running witnesses.
-func bootWithWitnesses(t *testing.T, config string) *node {
+func bootWithWitnesses(t *testing.T, config string) *node { return bootVoters(t, 1, config)[0] }
+
+// bootVoters returns three voters on a LAN. The first ones are servers with that configuration, and have not started
+// srrd. The others are running witnesses.
+func bootVoters(t *testing.T, servers int, config string) []*node {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -75,7 +79,7 @@ func bootWithWitnesses(t *testing.T, config string) *node {
 		n.run("sh", "-ec", "ip addr add "+address+"/24 dev lan; ip link set lan up")
 		n.install()
 		file, subject := membersQuorum+"node: {name: "+name+"}\n", ca.Node{Name: name}
-		if i == 0 {
+		if i < servers {
 			file += config
 			subject.RouterID, err = routerid.Parse(address)
 			must(err)
@@ -88,9 +92,9 @@ func bootWithWitnesses(t *testing.T, config string) *node {
 		revoked, err := authority.CRL(time.Now())
 		must(err)
 		must(ca.WriteNode(n.m.Path("/etc/srr/pki"), authority.Certificate, revoked, certs, &keys))
-		if i > 0 {
+		if i >= servers {
 			n.run("systemctl", "start", "srr-witness")
 		}
 	}
-	return all[0]
+	return all
 }

@@ -71,6 +71,9 @@ func (r *runner) start(name string, l *lane) {
 	if c.Primitive == service.Start && !c.Kill {
 		h.setProcess(name, true)
 	}
+	if c.Primitive == service.Restart && h.behaviour(name, service.Restart) == Slow { // it is the start that takes long
+		h.after(0, func() { r.d.send(node.Starting{Service: name, Call: c.ID}) })
+	}
 	boot, emptied := h.boots, h.emptied[name]
 	h.after(a.took, func() {
 		if h.boots != boot || l.running.ID != c.ID || h.emptied[name] != emptied {

@@ -130,6 +130,7 @@ func (a *Agent) start(ctx context.Context, req agent.Request, grace time.Duratio
 	if !a.sweep(ctx) {
 		return process.Failure(1, "processes of an earlier container cannot be killed")
 	}
+	req.ReportStopped()
 	res := a.launch(ctx, f.engine, req)
 	if res.Outcome != service.OK {
 		return res

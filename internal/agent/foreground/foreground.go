@@ -89,6 +89,7 @@ func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 		// A process that does not end by itself must leave time to start the next one.
 		res = a.stop(ctx, deadline.Add(-req.Timeout/2))
 		if res.Outcome == service.OK {
+			req.ReportStopped()
 			left := max(time.Until(deadline), req.Timeout/2) // a stall may have outlasted the deadline
 			res = a.start(ctx, req, time.Now().Add(left))
 		}

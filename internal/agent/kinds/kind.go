@@ -83,6 +83,7 @@ type Host struct {
 	Processes       *process.Host
 	Systemd         func() (*systemd.Bus, error) // connects with the first call
 	RegisterMembers systemd.RegisterFunc
+	Restarting      func(agent.Start) // see systemd.Agent
 	Mirrors         *server.Client
 	Cluster         agent.Cluster
 	StateDir        string // for state that must survive a reboot

@@ -24,6 +24,9 @@ type Spec struct {
 	// Has marks the primitives that the agent implements.
 	Has [service.NumPrimitives]bool
 
+	// ForeignUnit returns the service of a systemd unit that this one should not start, or "". It is set only for Validate.
+	ForeignUnit func(unit string) string
+
 	// The rest is set for kinds with an Engine; Fenced also for units.
 	Cluster  string
 	Fenced   bool // the service, or another one of its group, is strict

@@ -94,7 +94,9 @@ var All = []*Kind{
 			Order: 1, Title: "systemd unit", Note: "as shipped by packages; it must not be enabled at boot", Field: "Unit", Example: "NAME.service",
 			Question: "Name of the unit", Propose: true, Next: "systemctl disable --now VALUE    # srrd starts it",
 		},
-		Validate: func(ctx context.Context, s *Spec) error { return systemd.Validate(ctx, s.Unit, s.Fenced) },
+		Validate: func(ctx context.Context, s *Spec) error {
+			return systemd.Validate(ctx, s.Unit, s.Fenced, s.ForeignUnit)
+		},
 		Timeouts: func(ctx context.Context, s *Spec) (Timeouts, error) { return systemd.Timeouts(ctx, s.Unit) },
 		Open: func(h *Host, s *Spec) (agent.Agent, error) {
 			bus, err := h.Systemd()
@@ -102,10 +104,13 @@ var All = []*Kind{
 				return nil, err
 			}
 			a, err := systemd.New(bus, s.Service, s.Unit)
-			if err == nil {
-				a.Register, a.MembersFile = h.RegisterMembers, filepath.Join(h.Processes.RunDir, s.Service, "members")
+			if err != nil {
+				return nil, err
 			}
-			return a, err
+			a.Register = h.RegisterMembers
+			a.Restarting = h.Restarting
+			a.KeepStateIn(filepath.Join(h.Processes.RunDir, s.Service))
+			return a, nil
 		},
 	},
 	{

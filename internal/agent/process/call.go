@@ -37,6 +37,9 @@ func (s *Service) Call(ctx context.Context, cmd Command, req agent.Request) serv
 	if req.Primitive == service.Stop {
 		s.expect(false)
 	}
+	if req.Primitive == service.Restart {
+		defer s.reportStop(ctx, req)()
+	}
 	if startsService(req.Primitive) {
 		s.Forget() // another main process may take over, and write the PID file late
 	}

@@ -245,22 +245,25 @@ func wake(set map[chan struct{}]bool) {
 // anyUnit subscribes to all units.
 const anyUnit = ""
 
-// subscribe returns a channel that is filled when the unit's state changes or
-// could have.
-func (b *Bus) subscribe(unit string) (c chan struct{}, cancel func()) {
+// subscribe returns a channel that is filled when the state of one of the units changes, or could have.
+func (b *Bus) subscribe(units ...string) (c chan struct{}, cancel func()) {
 	c = make(chan struct{}, 1)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.waiters[unit] == nil {
-		b.waiters[unit] = make(map[chan struct{}]bool)
+	for _, unit := range units {
+		if b.waiters[unit] == nil {
+			b.waiters[unit] = make(map[chan struct{}]bool)
+		}
+		b.waiters[unit][c] = true
 	}
-	b.waiters[unit][c] = true
 	return c, func() {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		delete(b.waiters[unit], c)
-		if len(b.waiters[unit]) == 0 {
-			delete(b.waiters, unit)
+		for _, unit := range units {
+			delete(b.waiters[unit], c)
+			if len(b.waiters[unit]) == 0 {
+				delete(b.waiters, unit)
+			}
 		}
 	}
 }

@@ -74,14 +74,17 @@ func (c *census) take(ctx context.Context, conn *sd.Conn) error {
 
 // readWholes returns the names of a unit, and the units with which it stops.
 func readWholes(ctx context.Context, conn *sd.Conn, unit string) ([]string, error) {
-	names := []string{unit}
 	p, err := conn.GetUnitPropertiesContext(ctx, unit)
 	if err != nil && !refused(err) { // refused: it has been unloaded meanwhile
 		return nil, err
 	}
+	return append(wholes(p), unit), nil
+}
+
+func wholes(properties map[string]any) (names []string) {
 	for _, property := range []string{"Names", "PartOf", "BindsTo", "StopPropagatedFrom"} {
-		units, _ := p[property].([]string)
+		units, _ := properties[property].([]string)
 		names = append(names, units...)
 	}
-	return names, nil
+	return names
 }

@@ -1,6 +1,7 @@
 package systemd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -37,7 +38,7 @@ func (a *Agent) job(ctx context.Context, method jobMethod) service.Result {
 	case err != nil:
 		return errorResult(err)
 	case result != "done":
-		return a.failed(ctx, "job "+result)
+		return a.failedJob(ctx, result)
 	}
 	return service.Result{}
 }
@@ -87,16 +88,29 @@ func errorResult(err error) service.Result {
 	return cannotRun(err)
 }
 
-func (a *Agent) failed(ctx context.Context, what string) service.Result {
-	if s, err := a.bus.state(ctx, a.unit); err == nil {
-		what += ", unit is " + s.why()
+// failedJob explains the result of a job. If that is "dependency", systemd's own messages name the cause.
+func (a *Agent) failedJob(ctx context.Context, result string) service.Result {
+	s, err := a.bus.state(ctx, a.unit)
+	if err != nil {
+		return failure("job " + result + "; see journalctl -u " + a.unit)
 	}
-	return failure(what + "; see journalctl -u " + a.unit)
+	return failedUnit(ctx, s, "job "+result)
+}
+
+// failedUnit describes a failure by the unit's own last lines, or else by its state.
+func failedUnit(ctx context.Context, s state, what string) service.Result {
+	if s.active != "inactive" { // an inactive unit has not run, or systemd has forgotten it
+		if lines := lastLines(ctx, s); lines != "" {
+			return failure(s.id + ": " + cmp.Or(s.cause(), what) + lines)
+		}
+	}
+	return failure(what + ", unit " + s.id + " is " + s.why() + "; see journalctl -u " + s.id)
 }
 
 // stop stops the unit, waits for its members, kills the remaining processes after the timeout, and verifies.
 func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Result {
-	_, _ = a.members(limit) // a wrapper that is down may be unloaded; an error shows again below
+	before, _ := a.members(limit) // a wrapper that is down may be unloaded; an error shows again below
+	crashed := a.crashed(before)
 	res := a.job(limit, (*sd.Conn).StopUnitContext)
 	a.awaitMembers(limit)
 	if ctx.Err() != nil {
@@ -112,9 +126,13 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 	}
 	if !gone {
 		gone = a.Kill(ctx)
+		m = a.membersOr(ctx, m)
 		if gone && (late || res.Outcome == service.OK) {
 			res = service.Result{Text: "killed: it did not exit by itself"}
 		}
+	}
+	if cause := a.failedStop(ctx, before, m, crashed); cause != "" {
+		return failure(cause)
 	}
 	switch {
 	case gone:
@@ -128,6 +146,16 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 	resource := len(req.Env.Addresses) == 0
 	res.Verified = gone && (res.Outcome == service.OK || !resource)
 	return res
+}
+
+// membersOr queries the members, and returns last if that fails.
+func (a *Agent) membersOr(ctx context.Context, last members) members {
+	ctx, cancel := clock.WithTimeout(ctx, a.bus.allow(killGrace))
+	defer cancel()
+	if m, err := a.members(ctx); err == nil {
+		return m
+	}
+	return last
 }
 
 // awaitMembers waits for the stop jobs of the members: that of a wrapper ends before them.
@@ -160,8 +188,8 @@ func (a *Agent) requestStop(ctx context.Context, m members) {
 	}
 }
 
-// Kill ends all processes of all members by force, and stops them so that systemd
-// does not start them again.
+// Kill ends all processes of all members by force, and stops them so that systemd does not start them again. That does
+// not make up for a command of the stop that has failed.
 func (a *Agent) Kill(ctx context.Context) bool {
 	ctx, cancel := clock.WithTimeout(ctx, a.bus.allow(killGrace))
 	defer cancel()
@@ -169,7 +197,7 @@ func (a *Agent) Kill(ctx context.Context) bool {
 		m, err := a.members(ctx)
 		running := a.bus.running(m)
 		if err == nil && len(running) == 0 && !(first && m.busy()) { // a start may be queued
-			return true
+			return a.history.failedStop(m) == ""
 		}
 		a.requestStop(ctx, m)
 		for _, unit := range running.names() {

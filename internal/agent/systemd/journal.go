@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"srr/internal/agent"
@@ -15,9 +16,10 @@ import (
 )
 
 const (
-	journalLines = 30
-	journalTime  = 3 * time.Second
-	maxJournal   = 64 << 10 // the same as for any output
+	journalLines  = 30
+	journalTime   = 3 * time.Second
+	lastLinesTime = 500 * time.Millisecond // a recovery waits for them
+	maxJournal    = 64 << 10               // the same as for any output
 )
 
 // noteCall notes a call that the unit's journal explains: one that has failed, and any restart, which is a
@@ -57,19 +59,42 @@ func (a *Agent) Outputs() (all []agent.Output) {
 func journal(units []string) []byte {
 	ctx, cancel := context.WithTimeout(context.Background(), journalTime)
 	defer cancel()
-	args := []string{"--no-pager", "--quiet", "--no-hostname", "--output=short-iso", "--lines=" + strconv.Itoa(journalLines)}
+	args := []string{"--no-hostname", "--output=short-iso", "--lines=" + strconv.Itoa(journalLines)}
 	for _, unit := range units {
 		args = append(args, "--unit="+unit)
 	}
+	out, err := journalctl(ctx, args...)
+	if err != nil {
+		out = fmt.Appendf(out, "read the journal of %s: %v; see journalctl -u %[1]s\n", units[0], err)
+	}
+	return out[max(0, len(out)-maxJournal):]
+}
+
+// lastLines returns ": " and the last two lines that the processes of the unit's invocation have logged, or "". Many
+// programs print the cause, and then that they give up.
+func lastLines(ctx context.Context, s state) string {
+	if s.invocation == "" {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, lastLinesTime)
+	defer cancel()
+	out, err := journalctl(ctx, "--output=cat", "--lines=2", "_SYSTEMD_INVOCATION_ID="+s.invocation)
+	text := process.OneLine(strings.ReplaceAll(strings.TrimSpace(string(out)), "\n", "; "))
+	if err != nil || text == "" {
+		return ""
+	}
+	return ": " + text
+}
+
+func journalctl(ctx context.Context, args ...string) ([]byte, error) {
 	var out bytes.Buffer
-	cmd := process.Query(ctx, "journalctl", args...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = process.BaseEnv(""), &out, &out
+	cmd := process.Query(ctx, "journalctl", append([]string{"--no-pager", "--quiet"}, args...)...)
+	cmd.Env = process.BaseEnv("")
+	cmd.Stdout = &out
+	cmd.Stderr = &out
 	err := cgroup.Start(cmd)
 	if err == nil {
 		err = cmd.Wait()
 	}
-	if err != nil {
-		fmt.Fprintf(&out, "read the journal of %s: %v; see journalctl -u %[1]s\n", units[0], err)
-	}
-	return out.Bytes()[max(0, out.Len()-maxJournal):]
+	return out.Bytes(), err
 }

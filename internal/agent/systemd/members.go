@@ -2,13 +2,9 @@ package systemd
 
 import (
 	"context"
-	"fmt"
 	"path"
 	"slices"
-	"strings"
 	"time"
-
-	"srr/internal/agent"
 )
 
 // members are the units whose control groups hold the processes of a service: first the configured
@@ -50,6 +46,38 @@ func (b *Bus) members(ctx context.Context, units ...string) (all members, err er
 	return all, nil
 }
 
+// program queries the units that run the program of a service.
+func (b *Bus) program(ctx context.Context, unit string) (members, error) {
+	root, err := b.state(ctx, unit)
+	if err != nil || !root.wrapper() {
+		return members{root}, err
+	}
+	m, err := b.members(ctx, unit)
+	if err != nil {
+		return nil, err
+	}
+	return m.program(), nil
+}
+
+// program returns the configured unit and, for a wrapper, the members that its start activates. Others merely stop with
+// it, like a program that is bound to a mount. A unit that is activated on demand may exit when it is idle.
+func (m members) program() members {
+	found := members{m[0]}
+	if !m[0].wrapper() {
+		return found
+	}
+	for k := 0; k < len(found); k++ {
+		from := found[k]
+		for _, s := range m {
+			activated := slices.Contains(from.pulls, s.id) && !slices.Contains(s.triggers, from.id)
+			if activated && !slices.Contains(found.names(), s.id) {
+				found = append(found, s)
+			}
+		}
+	}
+	return found
+}
+
 func (m members) names() (names []string) {
 	for i := range m {
 		names = append(names, m[i].id)
@@ -75,64 +103,6 @@ func (s state) daemon() bool {
 // wrapper reports whether the unit leaves the work to other units, or to processes that systemd does not track.
 func (s state) wrapper() bool {
 	return !s.daemon() && slices.Contains([]string{".service", ".target", ".socket", ".timer", ".path"}, path.Ext(s.id))
-}
-
-// checkKillable warns if a stop or the enforcer may miss processes of the service.
-func (b *Bus) checkKillable(ctx context.Context, m members) error {
-	const remedy = "name the unit that runs the processes (such as postgresql@15-main.service), or give that unit PartOf="
-	root := m[0]
-	if !root.wrapper() {
-		return nil
-	}
-	if !slices.ContainsFunc(m, state.daemon) {
-		return &agent.Warning{
-			Why:  fmt.Sprintf("unit %s has no processes that srrd can find, so its stop cannot be verified or forced, and the strict service may run twice", root.id),
-			Hint: remedy + root.id,
-		}
-	}
-	var outside []string
-	for _, unit := range root.pulls {
-		if path.Ext(unit) != ".service" || slices.Contains(m.names(), unit) {
-			continue
-		}
-		s, err := b.state(ctx, unit)
-		if err != nil {
-			return &agent.Unvalidated{Why: err.Error()}
-		}
-		if s.daemon() && s.file != "enabled" { // one that is enabled at boot belongs to the host
-			outside = append(outside, unit)
-		}
-	}
-	if len(outside) == 0 {
-		return nil
-	}
-	slices.Sort(outside)
-	return &agent.Warning{
-		Why:  fmt.Sprintf("unit %s starts %s but does not stop it, so that part of the strict service may run twice", root.id, strings.Join(outside, ", ")),
-		Hint: remedy + root.id,
-	}
-}
-
-// triggered warns of a socket, timer or path unit that outlasts a stop, and starts a member again without a lease.
-func (b *Bus) triggered(ctx context.Context, m members) error {
-	for _, member := range m {
-		for _, unit := range member.triggers {
-			if slices.Contains(m.names(), unit) {
-				continue
-			}
-			s, err := b.state(ctx, unit)
-			if err != nil {
-				return &agent.Unvalidated{Why: err.Error()}
-			}
-			if !s.down() || s.file == "enabled" || slices.ContainsFunc(m, func(o state) bool { return slices.Contains(o.pulls, unit) }) {
-				return &agent.Warning{
-					Why:  fmt.Sprintf("%s does not stop with unit %s and can start %s again, so the strict service may run twice", unit, m[0].id, member.id),
-					Hint: fmt.Sprintf("systemctl disable --now %s; if the service needs it, also give it PartOf=%s", unit, m[0].id),
-				}
-			}
-		}
-	}
-	return nil
 }
 
 // members includes the units that were members at any time since the last verified stop: `systemctl
@@ -191,4 +161,29 @@ func (a *Agent) follow(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// Parts are the units of a service, for those who do not run it.
+type Parts struct {
+	Unit    string   // the real name of the configured one
+	All     []string // with the units that stop with it
+	Wrapper bool     // units may join it at any time
+	// StopTime is how long systemd lets all of them stop, up to a day each.
+	StopTime time.Duration
+}
+
+// Parts queries the units of a service. If that fails, the result has only the configured unit.
+func (b *Bus) Parts(ctx context.Context, unit string) (Parts, error) {
+	m, err := b.members(ctx, unit)
+	if err != nil {
+		if refused(err) {
+			err = nil
+		}
+		return Parts{Unit: unit, All: []string{unit}}, err
+	}
+	p := Parts{Unit: m[0].id, All: m.names(), Wrapper: m[0].wrapper()}
+	for _, s := range m {
+		p.StopTime += min(duration(s.stops), 24*time.Hour)
+	}
+	return p, nil
 }

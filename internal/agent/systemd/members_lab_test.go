@@ -41,7 +41,7 @@ func TestMembers(t *testing.T) {
 			b := newBench(t)
 			b.write(c.worker, "[Unit]\nBefore="+c.unit+"\n"+c.tie+"\n"+deafUnit)
 			b.write(c.unit, c.text)
-			if err := Validate(t.Context(), c.unit, true); err != nil {
+			if err := Validate(t.Context(), c.unit, true, nil); err != nil {
 				t.Error(err)
 			}
 			a := b.agent(c.unit)
@@ -111,10 +111,10 @@ func TestUnfenceable(t *testing.T) {
 	b.write("outside.service", "[Service]\n"+sleeps+"\n")
 	b.write("half.target", "[Unit]\nWants=inside.service outside.service\n")
 	for unit, want := range map[string]string{"hollow.service": "has no processes", "half.target": "starts outside.service but"} {
-		if d, ok := errors.AsType[*agent.Warning](Validate(t.Context(), unit, true)); !ok || !strings.Contains(d.Why, want) {
+		if d, ok := errors.AsType[*agent.Warning](Validate(t.Context(), unit, true, nil)); !ok || !strings.Contains(d.Why, want) {
 			t.Errorf("%s: %v, want a warning with %q", unit, d, want)
 		}
-		if err := Validate(t.Context(), unit, false); err != nil {
+		if err := Validate(t.Context(), unit, false, nil); err != nil {
 			t.Errorf("%s, not strict: %v", unit, err)
 		}
 	}
@@ -126,11 +126,11 @@ func TestTriggered(t *testing.T) {
 	for name, tie := range map[string]string{"stays": "", "tied": "PartOf=tied.service"} {
 		b.write(name+".service", "[Service]\n"+sleeps+"\n")
 		b.write(name+".socket", "[Unit]\n"+tie+"\n[Socket]\nListenStream=/run/"+name+".sock\n")
-		if err := Validate(t.Context(), name+".service", true); err != nil {
+		if err := Validate(t.Context(), name+".service", true, nil); err != nil {
 			t.Errorf("%s, while its socket is unused: %v", name, err)
 		}
 		systemctl(t, "start", name+".socket")
-		err := Validate(t.Context(), name+".service", true)
+		err := Validate(t.Context(), name+".service", true, nil)
 		if _, warns := errors.AsType[*agent.Warning](err); warns != (tie == "") {
 			t.Errorf("%s: %v", name, err)
 		}

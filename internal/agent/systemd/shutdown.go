@@ -49,3 +49,26 @@ func BeforeShutdown(ctx context.Context, begin func()) error {
 		}
 	}
 }
+
+// shutdownTarget has a job from the beginning of every kind of shutdown (systemd.special(7)).
+const shutdownTarget = "shutdown.target"
+
+// ShuttingDown reports whether the host is known to be shutting down.
+func (b *Bus) ShuttingDown(ctx context.Context) bool {
+	s, err := b.state(ctx, shutdownTarget)
+	return err == nil && s.job != 0
+}
+
+// AwaitShutdown blocks until systemd begins to shut the host down. That may be long before it stops srrd.
+func (b *Bus) AwaitShutdown(ctx context.Context) error {
+	changed, cancel := b.subscribe(shutdownTarget)
+	defer cancel()
+	for !b.ShuttingDown(ctx) {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}

@@ -3,13 +3,16 @@ package systemd
 import (
 	"cmp"
 	"context"
+	"encoding/hex"
 	"fmt"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"srr/internal/base/cgroup"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
+	"golang.org/x/sys/unix"
 )
 
 // state is the state of a unit according to systemd (org.freedesktop.systemd1(5)).
@@ -26,6 +29,12 @@ type state struct {
 	// pulls are the units that its start activates; parts are those that systemd stops with it.
 	pulls, parts []string
 	triggers     []string // TriggeredBy: the sockets, timers and paths that start it
+	wholes       []string // its names, and the units with which it stops
+
+	invocation     string        // InvocationID, which changes with each start; empty: it has not run
+	restarts       uint32        // NRestarts: how often systemd has restarted it by itself since it was last asked to start it
+	activeSince    time.Duration // ActiveEnterTimestampMonotonic
+	failedCommands []failedCommand
 }
 
 func (b *Bus) state(ctx context.Context, unit string) (s state, err error) {
@@ -45,6 +54,13 @@ func (b *Bus) state(ctx context.Context, unit string) (s state, err error) {
 	s.id = cmp.Or(text("Id"), unit)
 	s.pulls, s.parts = dependencies(p)
 	s.triggers, _ = p["TriggeredBy"].([]string)
+	s.wholes = wholes(p)
+	invocation, _ := p["InvocationID"].([]byte)
+	s.invocation = hex.EncodeToString(invocation)
+	s.restarts, _ = p["NRestarts"].(uint32)
+	activeSince, _ := p["ActiveEnterTimestampMonotonic"].(uint64)
+	s.activeSince = duration(activeSince)
+	s.failedCommands = failedCommands(p)
 	s.remains, _ = p["RemainAfterExit"].(bool)
 	s.mainPID, _ = p["MainPID"].(uint32)
 	s.status, _ = p["ExecMainStatus"].(int32)
@@ -73,13 +89,36 @@ func (s state) down() bool { return s.active == "inactive" || s.active == "faile
 // autoRestarts reports whether systemd may be about to restart the unit by itself.
 func (s state) autoRestarts() bool { return s.restart != "" && s.restart != "no" && !s.down() }
 
+// working reports whether systemd is starting or stopping the unit for a job, within the unit's timeouts.
+func (s state) working() bool {
+	return s.job != 0 && !s.up() && !strings.HasPrefix(s.sub, "auto-restart")
+}
+
+// activeFor returns how long ago the unit has become active.
+func (s state) activeFor() time.Duration {
+	var now unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // cannot fail
+	return max(time.Duration(now.Nano())-s.activeSince, 0)
+}
+
 // why tells the operator how a unit came to its state.
 func (s state) why() string {
 	text := s.active + " (" + s.sub + ")"
-	if s.result != "" && s.result != "success" {
-		text += fmt.Sprintf(", result %s, status %d", s.result, s.status)
+	if cause := s.cause(); cause != "" {
+		text += ", " + cause
 	}
 	return text
+}
+
+// cause returns why the unit has failed; "": it has not.
+func (s state) cause() string {
+	switch {
+	case s.result == "" || s.result == "success":
+		return ""
+	case s.result == "exit-code" && s.status == 0 && len(s.failedCommands) > 0: // it was not the main process
+		return s.failedCommands[0].String()
+	}
+	return fmt.Sprintf("result %s, status %d", s.result, s.status)
 }
 
 func (s state) String() string {
@@ -96,6 +135,9 @@ func (s state) String() string {
 	}
 	return b.String()
 }
+
+// populated reports whether the unit has processes.
+func (b *Bus) populated(s state) bool { return !b.empty(s) }
 
 // empty reports whether no process is left in the unit's cgroup.
 func (b *Bus) empty(s state) bool {

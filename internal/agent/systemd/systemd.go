@@ -6,8 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"regexp"
 	"strings"
 	"sync"
@@ -25,17 +23,20 @@ type Agent struct {
 	// Register receives the real names of the units that make up the configured one, before a start and while it runs.
 	// It returns when the enforcer has them. nil: there is no enforcer.
 	Register RegisterFunc
-	// MembersFile keeps the members for the next srrd, until the host reboots. Empty: they are not kept.
-	MembersFile string
+	// Restarting is told of the starts that srrd has not asked for, during Watch. It may be nil.
+	Restarting func(agent.Start)
 
-	bus  *Bus
-	name string
-	unit string
+	bus         *Bus
+	name        string
+	unit        string
+	membersFile string // "": the members are not kept for the next srrd
+	history     history
 
 	mu          sync.Mutex
 	status      agent.Output
-	lastFailure agent.Output // see markFailure
-	known       []string     // see members
+	lastFailure agent.Output      // see markFailure
+	known       []string          // see members
+	invocations map[string]string // by unit; see noteInvocations
 }
 
 // RegisterFunc registers the members of a unit with the enforcer, see Agent.Register.
@@ -64,41 +65,6 @@ func New(bus *Bus, name, unit string) (*Agent, error) {
 	return &Agent{bus: bus, name: name, unit: unit}, nil
 }
 
-// Validate returns an error unless systemd runs here: an *agent.Absent if it cannot load the unit, an
-// *agent.Unvalidated if it does not respond, and an *agent.Warning if the service is strict and the enforcer could not
-// stop it reliably.
-func Validate(ctx context.Context, unit string, fenced bool) error {
-	if !unitName.MatchString(unit) {
-		return fmt.Errorf("%q is not a unit name", unit)
-	}
-	if _, err := os.Lstat(bootedMark); errors.Is(err, fs.ErrNotExist) {
-		return errors.New("systemd is not running on this host")
-	}
-	return validate(ctx, DialHost, unit, fenced)
-}
-
-func validate(ctx context.Context, dial Dial, unit string, fenced bool) error {
-	bus, err := ConnectTo(dial, "")
-	if err != nil {
-		return &agent.Unvalidated{Why: err.Error()}
-	}
-	defer bus.Close()
-	m, err := bus.members(ctx, unit)
-	if err != nil {
-		return &agent.Unvalidated{Why: err.Error()}
-	}
-	if err := m[0].loaded(unit); err != nil {
-		return &agent.Absent{Why: err.Error()}
-	}
-	if !fenced {
-		return nil
-	}
-	if err := bus.checkKillable(ctx, m); err != nil {
-		return err
-	}
-	return bus.triggered(ctx, m)
-}
-
 // Call carries out a primitive.
 func (a *Agent) Call(ctx context.Context, req agent.Request) service.Result {
 	res := a.call(ctx, req)
@@ -110,10 +76,12 @@ func (a *Agent) call(ctx context.Context, req agent.Request) service.Result {
 	if ctx.Err() != nil {
 		return cannotRun(errors.New("cancelled"))
 	}
+	var before members
 	if req.Primitive == service.Start || req.Primitive == service.Restart {
 		queryCtx, done := clock.WithTimeout(ctx, req.Timeout)
 		defer done()
-		if _, err := a.report(queryCtx); err != nil {
+		var err error
+		if before, err = a.report(queryCtx); err != nil {
 			return cannotRun(err)
 		}
 	}
@@ -129,6 +97,7 @@ func (a *Agent) call(ctx context.Context, req agent.Request) service.Result {
 		res = a.started(limit, a.job(limit, (*sd.Conn).StartUnitContext))
 	case service.Restart:
 		go a.follow(limit)
+		go a.reportStopped(limit, before.program(), req)
 		res = a.started(limit, a.job(limit, (*sd.Conn).RestartUnitContext))
 	case service.Reload:
 		res = a.job(limit, (*sd.Conn).ReloadUnitContext)
@@ -194,17 +163,21 @@ func (a *Agent) timeoutResult(ctx, limit context.Context, req agent.Request, res
 	return res
 }
 
-// started verifies that a unit is up after its job: an unmet condition skips the start, and the job succeeds.
+// started verifies that the program is up after its job. The job also succeeds if an unmet condition skips the start,
+// or if a unit fails that a wrapper only wants.
 func (a *Agent) started(ctx context.Context, res service.Result) service.Result {
 	if res.Outcome != service.OK {
 		return res
 	}
-	s, err := a.bus.state(ctx, a.unit)
-	switch {
-	case err != nil:
+	program, err := a.bus.program(ctx, a.unit)
+	if err != nil {
 		return cannotRun(err)
-	case !s.up():
-		return a.failed(ctx, "not up after its start")
+	}
+	a.noteInvocations(program)
+	s, alive := a.decisive(program)
+	partIsStarting := program[0].up() && !s.down()
+	if !alive && !partIsStarting {
+		return failedUnit(ctx, s, "not up after its start")
 	}
 	return res
 }
@@ -232,81 +205,18 @@ func (a *Agent) showStatus(ctx context.Context) service.Result {
 	return service.Result{Text: s.why()}
 }
 
-// Probe finds the service running if any member is not down, or has processes.
+// Probe finds the service running if any member is not down or has processes, or if its stop has failed.
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	m, err := a.members(ctx)
 	if err != nil {
 		return agent.Found{}, err
 	}
+	if cause := a.history.failedStop(m); cause != "" {
+		return agent.Found{Running: true, Text: cause}, nil
+	}
 	running := a.bus.running(m)
 	s := append(running, m[0])[0]
 	return agent.Found{Running: len(running) > 0, Text: "unit " + s.id + " is " + s.why()}, nil
-}
-
-// autoRestartWindow is how long systemd may try to restart a unit by itself (Restart=), and how long the unit must stay
-// up for the next failure to count as a new one.
-const autoRestartWindow = 5 * time.Second
-
-// Watch blocks until the unit has ended. A restart (by an operator, a package upgrade or systemd itself) is not an end.
-// While systemd is unresponsive the state is unknown, and no death is reported.
-func (a *Agent) Watch(ctx context.Context) agent.Exit {
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	go a.follow(ctx)
-	for { // signals carry the real name of an alias
-		queryCtx, done := clock.WithTimeout(ctx, dialTimeout)
-		s, err := a.bus.state(queryCtx, a.unit)
-		done()
-		if err == nil {
-			how := a.watch(ctx, s.id)
-			if how != "" { // it may have failed right after a start that succeeded
-				a.markFailure(service.Start)
-			}
-			return agent.Exit{Text: how}
-		}
-		if !pause(ctx, redialAfter) {
-			return agent.Exit{}
-		}
-	}
-}
-
-func (a *Agent) watch(ctx context.Context, unit string) string {
-	changed, cancel := a.bus.subscribe(unit)
-	defer cancel()
-	var fell, rose time.Time // when systemd began to restart the unit, and when it was up again
-	for {
-		var again <-chan time.Time
-		queryCtx, done := clock.WithTimeout(ctx, dialTimeout)
-		s, err := a.bus.state(queryCtx, unit)
-		done()
-		now := time.Now()
-		switch {
-		case err != nil:
-			again = time.After(redialAfter)
-		case s.up():
-			if rose.IsZero() {
-				rose = now
-			}
-		case s.job != 0 && s.sub != "auto-restart":
-			again = time.After(redialAfter) // the end of the job may cause no signal
-		case s.autoRestarts():
-			if fell.IsZero() || !rose.IsZero() && now.Sub(rose) > autoRestartWindow {
-				fell = now
-			}
-			if now.Sub(fell) > autoRestartWindow {
-				return "unit " + a.unit + " is " + s.why() + ", and systemd keeps restarting it"
-			}
-			rose, again = time.Time{}, time.After(redialAfter)
-		default:
-			return "unit " + a.unit + " is " + s.why()
-		}
-		select {
-		case <-changed:
-		case <-again:
-		case <-ctx.Done():
-			return ""
-		}
-	}
 }
 
 func failure(text string) service.Result {

@@ -7,6 +7,7 @@ import (
 	"math"
 	"net/netip"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -133,6 +134,61 @@ func TestStopIsVerified(t *testing.T) { // faults F54–F56
 		})
 		hasty := bench{t, b.bus, 2 * time.Second}
 		hasty.call(a, service.Stop, service.OK, true, "killed")
+	}
+}
+
+// TestFailedStopCommands: which of them leave the stop unverified.
+func TestFailedStopCommands(t *testing.T) {
+	const oneshot = "Type=oneshot\nRemainAfterExit=yes\n"
+	for name, c := range map[string]struct {
+		unit     string
+		verified bool
+	}{
+		"post":    {sleeps + "\nExecStopPost=false", false},
+		"ignored": {sleeps + "\nExecStopPost=-false", true},
+		"daemon":  {sleeps + "\nExecStop=false", true},
+		"exit143": {`ExecStart=sh -c 'trap "exit 143" TERM; sleep 1000 & wait'`, true},
+		"oneshot": {oneshot + "ExecStart=true\nExecStop=false", false},
+		"hung":    {oneshot + "ExecStart=true\nExecStop=sleep 1000", false},
+	} {
+		b := newBench(t)
+		a := b.unit(name+".service", c.unit)
+		b.call(a, service.Start, service.OK, false, "")
+		for range 2 {
+			res := a.Call(t.Context(), agent.Request{Primitive: service.Stop, Timeout: 2 * time.Second})
+			if res.Verified != c.verified {
+				t.Errorf("%s: %+v, want verified %v", name, res, c.verified)
+			}
+		}
+		b.probe(a, !c.verified)
+		_ = exec.Command("systemctl", "reset-failed", a.unit).Run() // an inactive one is not loaded
+		b.call(a, service.Stop, service.OK, true, "")
+	}
+}
+
+// TestCrashOfAProcessThatSystemdIgnores: an init script has left a daemon behind, and its stop fails without it.
+func TestCrashOfAProcessThatSystemdIgnores(t *testing.T) {
+	b := newBench(t)
+	a := b.unit("script.service", "Type=oneshot", "RemainAfterExit=yes", "ExecStart=sh -c 'sleep 4712 &'", "ExecStop=pkill -xf 'sleep 4712'")
+	b.call(a, service.Start, service.OK, false, "")
+	how := b.watch(a)
+	systemctl(t, "kill", "-s", "KILL", a.unit)
+	b.ended(how, "no process of unit script.service is left")
+	b.call(a, service.Stop, service.OK, true, "")
+}
+
+// TestClientOfAResourceMayEnd: a unit that is bound to a resource is not its program.
+func TestClientOfAResourceMayEnd(t *testing.T) {
+	b := newBench(t)
+	b.write("client.service", "[Unit]\nBindsTo=resource.service\n[Service]\n"+sleeps+"\n")
+	a := b.unit("resource.service", "Type=oneshot", "RemainAfterExit=yes", "ExecStart=true")
+	systemctl(t, "start", "client.service")
+	b.call(a, service.Start, service.OK, false, "")
+	systemctl(t, "kill", "-s", "KILL", "client.service")
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+	defer cancel()
+	if exit := a.Watch(ctx); exit.Text != "" {
+		t.Errorf("the watch reports %q, want no death", exit.Text)
 	}
 }
 
@@ -269,7 +325,7 @@ func TestTimeouts(t *testing.T) {
 func TestValidate(t *testing.T) {
 	systemctl(t, "mask", "--runtime", "masked.service")
 	for unit, why := range map[string]string{"none.service": "not-found", "masked.service": "masked"} {
-		if err := Validate(t.Context(), unit, false); err == nil || !strings.Contains(err.Error(), why) {
+		if err := Validate(t.Context(), unit, false, nil); err == nil || !strings.Contains(err.Error(), why) {
 			t.Errorf("%s: %v", unit, err)
 		}
 	}

@@ -38,8 +38,9 @@ type draft struct {
 	serviceFile      string // path of the service's file; empty: none
 
 	subnets           []subnet.Connected
-	Areas, Interfaces []string    // reported by ospfd, for a comment
-	found             routerid.ID // ospfd's router ID; zero: unknown
+	checkUnit         func(unit string) error // see Env
+	Areas, Interfaces []string                // reported by ospfd, for a comment
+	found             routerid.ID             // ospfd's router ID; zero: unknown
 
 	caCluster string          // of the CA whose certificates are on this host; empty: none
 	node      identity.Holder // this host's identity according to its certificates

@@ -95,7 +95,13 @@ func (d *draft) askCommand(q *prompter) error {
 	if k.Form.Propose {
 		proposal = strings.ReplaceAll(k.Form.Example, "NAME", d.Service)
 	}
-	return q.ask(&d.Command, k.Form.Question, proposal, func(s string) error { return d.valueProblem(k, s) })
+	return q.ask(&d.Command, k.Form.Question, proposal, func(s string) error {
+		err := d.valueProblem(k, s)
+		if err == nil && k.Key == "unit" && d.checkUnit != nil {
+			err = d.checkUnit(s)
+		}
+		return err
+	})
 }
 
 // valueProblem detects values that the loader would reject, while the prompt can still be repeated.

@@ -64,6 +64,8 @@ type Env struct {
 	ClusterAt func(ctx context.Context, address string) string
 	// CheckOSPF refuses a host whose FRR cannot be the medium. It is called before anything is written; nil: no check.
 	CheckOSPF func() error
+	// CheckUnit refuses a systemd unit that this host lacks; nil: no check.
+	CheckUnit func(unit string) error
 }
 
 // Router queries the routing daemon of this host.
@@ -131,6 +133,7 @@ func (d *draft) compose(ctx context.Context, o Options, env Env) (*config.Config
 		return nil, nil, errors.New("--address, --kind and --command describe an initial service: name it with --service")
 	}
 	d.subnets = env.Subnets
+	d.checkUnit = env.CheckUnit
 	if d.OSPF() {
 		d.inspectRouter(env)
 	}

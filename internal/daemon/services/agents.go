@@ -38,6 +38,9 @@ func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 		made, err := sv.host.OpenAgent(&s.Agent, &kinds.Host{
 			Processes: sv.opt.Processes, Systemd: sv.host.Systemd.Connect, RegisterMembers: sv.opt.Leases.EnforceMembers, Mirrors: sv.opt.Mirrors,
 			Cluster: cluster{sv.host, cmp.Or(c.Name, c.RouterID.String())}, StateDir: c.Paths.State, ServiceID: s.ID,
+			Restarting: func(start agent.Start) {
+				sv.host.Send(node.Starting{Service: s.Name, Ago: start.Ago, Invocation: start.Invocation})
+			},
 		})
 		if err != nil {
 			errs = append(errs, fmt.Errorf("create the agent of %s: %w", s.Name, err))
@@ -80,6 +83,9 @@ func (sv *Services) Call(wanted map[string]node.Call) {
 			continue
 		}
 		calls[name], same = sv.request(c), false
+		if c.Primitive == service.Stop || c.Kill {
+			sv.order.release(name)
+		}
 	}
 	if !same {
 		sv.applied.calls = calls
@@ -94,11 +100,17 @@ func (sv *Services) request(c node.Call) agent.Request {
 		Node: sv.host.Config().Name, RouterID: sv.host.Config().RouterID.String(), Reason: string(c.Reason), Peer: c.Peer,
 		Peers: sv.host.Core().Partners(c.Service), Epoch: sv.host.Core().Epoch(c.Service),
 	}
+	r.Stopped = func() { sv.host.Send(node.Starting{Service: c.Service, Call: c.ID}) }
 	if s := sv.host.Config().Service(c.Service); s != nil {
 		r.Env.Addresses, r.Env.Group = s.Addresses, s.Group
 		r.OwnTimeout = s.OwnTimeout[c.Primitive]
 		if r.Env.Epoch != 0 && (c.Primitive == service.Start || c.Primitive == service.Restart) {
-			r.Lease = func(ctx context.Context) error { return sv.opt.Leases.AwaitLease(ctx, s.Unit()) }
+			r.Lease = func(ctx context.Context) error {
+				if err := sv.conditions.lift(ctx, s.Name); err != nil {
+					return err
+				}
+				return sv.opt.Leases.AwaitLease(ctx, s.Unit())
+			}
 		}
 	}
 	return r

@@ -72,12 +72,7 @@ func (sv *Services) watchBoot(ctx context.Context) {
 	}
 }
 
-func (w *bootWatch) reread() {
-	select {
-	case w.changed <- struct{}{}:
-	default:
-	}
-}
+func (w *bootWatch) reread() { wake(w.changed) }
 
 func bootAlarms(faults []bootFault) (set subsystem.AlarmSet) {
 	for _, f := range faults {

@@ -29,6 +29,7 @@ func (sv *Services) Check(o *node.Output) {
 	if !maps.Equal(o.Watch, sv.applied.watch) {
 		sv.applied.watch = o.Watch
 		sv.runner.Watch(o.Watch)
+		sv.order.hold(o.Watch)
 	}
 	wanted := make(map[string]health.Config, len(o.Checks))
 	for name, w := range o.Checks {

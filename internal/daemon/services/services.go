@@ -60,14 +60,16 @@ type Services struct {
 	tolerance time.Duration
 
 	// These are safe in any goroutine.
-	agents    atomic.Pointer[agentSet]
-	runner    *agent.Runner
-	checks    *health.Scheduler
-	preflight *preflight.Runner
-	probes    *probes
-	results   results
-	history   checkHistory
-	dns       dnsupdate.Client
+	agents     atomic.Pointer[agentSet]
+	runner     *agent.Runner
+	checks     *health.Scheduler
+	preflight  *preflight.Runner
+	probes     *probes
+	results    results
+	history    checkHistory
+	dns        dnsupdate.Client
+	conditions *conditions
+	order      *stopOrder
 
 	// The loop owns these.
 	checkers   checkerSet
@@ -97,6 +99,8 @@ func New(host subsystem.Host, opt Options) *Services {
 	sv.probes = newProbes(func(name string) agent.Agent { return sv.agents.Load().byName[name] }, host.Send, sv.tolerance)
 	sv.checks = health.NewScheduler(host.Seed, sv.handleCheckReport)
 	sv.boot = bootWatch{root: "/", own: systemd.DaemonUnit(), changed: make(chan struct{}, 1)}
+	sv.conditions = newConditions(host, sv.boot.own)
+	sv.order = newStopOrder(host)
 	sv.weights.offsets = map[string]int{}
 	sv.weights.scheduler = health.NewScheduler(host.Seed, func(r health.Report) { host.Do(func() { sv.handleWeightReport(r) }) })
 	sv.hooks.verdicts = map[string]service.Health{}
@@ -124,6 +128,8 @@ func (sv *Services) Prepare(next *config.Config) (commit func(), err error) {
 	return func() {
 		sv.agents.Store(&agents)
 		sv.opt.Processes.Groups.Keep(withProcesses(next.Services))
+		sv.conditions.configure(next.Services, agents.byName)
+		sv.order.configure(next.Services, agents.byName)
 		sv.checkers = checkers
 		sv.planPreflight()
 	}, nil
@@ -142,6 +148,8 @@ func (sv *Services) Run(ctx context.Context) {
 	go preflight.Report(ctx, sv.host.Send)
 	go sv.probes.run(ctx)
 	go sv.watchBoot(ctx)
+	go sv.conditions.run(ctx)
+	go sv.order.run(ctx)
 	go sv.opt.Processes.TrimWhile(ctx)
 	for {
 		select {
@@ -161,6 +169,9 @@ func (sv *Services) Alarms() []subsystem.Alarm {
 	return append(sv.unverified.alarms.List(), sv.boot.alarms.List()...)
 }
 
+// Bar sets the strict services that nobody may start on this host. It is called in the loop, before Call.
+func (sv *Services) Bar(o *node.Output) { sv.conditions.bar(o.Barred, o.Shown) }
+
 // Observe takes the events of the core, after its output was applied. It is called in the loop.
 func (sv *Services) Observe(events []node.Event) {
 	for _, e := range events {
@@ -177,6 +188,7 @@ const detachWait = 3 * time.Second
 // Release ends actions and checks. With detach, actions in progress are not killed.
 func (sv *Services) Release(detach bool) {
 	sv.probes.close()
+	sv.conditions.apply(false)
 	if detach {
 		sv.cancelReconciliation()
 		sv.runner.Detach(detachWait)

@@ -33,7 +33,7 @@ func (sv *Services) Probe(ctx context.Context, saved map[string]node.Saved, inco
 			defer sv.probes.urgent.take(ctx)()
 			nf := sv.probeOne(ctx, s, node.WasStarted(saved, s.Name, sv.host.Boot), incomplete[s.Name])
 			nf.Announced = common(s.Addresses, present)
-			if nf.Running || len(nf.Announced) > 0 {
+			if nf.Running || nf.Pending || len(nf.Announced) > 0 {
 				mu.Lock()
 				defer mu.Unlock()
 				found[s.Name] = nf
@@ -52,6 +52,9 @@ func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, in
 	defer cancel()
 	a := sv.agents.Load().byName[s.Name]
 	f, err := sv.probes.probe(ctx, s.Name, a, limit)
+	if err != nil && ctx.Err() != nil && !started { // the regular probe has more time
+		return node.Found{Pending: true}
+	}
 	if err != nil {
 		sv.host.Log.Error("service could not be probed and is assumed to be running", "service", s.Name, "err", err)
 		return node.Found{Running: true, Assumed: true, Text: err.Error()}

@@ -24,7 +24,7 @@ func (g *guard) stop(units []*guarded) {
 		g.notify(u)
 	}
 	g.background(Stopped, units, withdraw)
-	g.background(Stopped, units, stopUnits)
+	g.background(Stopped, units, g.stopUnits)
 }
 
 // retryPause is the delay after a failed action.
@@ -73,14 +73,17 @@ func withdraw(units []*guarded) error {
 	return address.Remove(all)
 }
 
-func stopUnits(units []*guarded) error {
+// stopUnits also keeps systemd from starting the units again, as srrd does when a lease ends.
+func (g *guard) stopUnits(units []*guarded) error {
 	var all []string
 	for _, u := range units {
 		all = append(all, u.Systemd...)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	return systemd.Stop(ctx, all)
+	err := systemd.Stop(ctx, all)
+	_ = g.conditions.Bar(all...) // the units are killed in any case
+	return err
 }
 
 // kill kills the processes of all units past their kill deadline, and returns when to check again for processes that
@@ -112,7 +115,7 @@ func (g *guard) kill(now time.Duration) (again time.Duration) {
 		}
 	}
 	if len(back) > 0 {
-		g.background(Killed, back, stopUnits)
+		g.background(Killed, back, g.stopUnits)
 	}
 	took := bootTime() - now
 	for _, u := range due {

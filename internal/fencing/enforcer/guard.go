@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"srr/internal/agent/systemd"
 	"srr/internal/base/subprocess"
 	"srr/internal/fencing/watchdog"
 	"srr/internal/fencing/watchdog/device"
@@ -22,6 +23,8 @@ type guard struct {
 	software string
 	log      *slog.Logger
 	requests chan func()
+
+	conditions systemd.Conditions
 
 	units     list
 	sessions  map[*session]bool
@@ -46,6 +49,7 @@ func Run(dir, software string, log *slog.Logger) error {
 	}
 	path := filepath.Join(dir, socket)
 	g := &guard{software: software, log: log, requests: make(chan func()), sessions: map[*session]bool{}, idleSince: bootTime()}
+	g.conditions = systemd.ConditionsIn(dir)
 	g.feeder = watchdog.NewFeeder(&device.Linux{Log: g.log})
 	old, _ := dial(path, nil) // a hung enforcer yields a link and an error
 	if old != nil {

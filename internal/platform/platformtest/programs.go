@@ -163,6 +163,7 @@ func (a *programAgent) call(ctx context.Context, req *agent.Request) error {
 		if err := a.stop(ctx); err != nil {
 			return err
 		}
+		req.ReportStopped()
 		return a.start(ctx, req)
 	case service.Check, service.Status:
 		return a.process.check(ctx, a.service)

@@ -55,9 +55,9 @@ func (v *view) absenceProblems(svc *api.Service, w *Where) []finding {
 		}
 		between := svc.InTransition()
 		r := cmp.Or(leaseRemedy(v.Snapshot, svc), v.inspect("explain", svc))
-		f = outage(alarm.NotRunning, "not running: "+describeTransitions(between)).since(newest(between)).with(r)
+		f = outage(alarm.NotRunning, "not running: "+describeTransitions(between)).since(cmp.Or(svc.DownSince, newest(between))).with(r)
 	case api.WhyNowhere:
-		f = outage(alarm.NotRunning, why).with(v.inspect("explain", svc))
+		f = outage(alarm.NotRunning, why).since(svc.DownSince).with(v.inspect("explain", svc))
 	case api.WhyNoQuorum:
 		f = outage(alarm.NotSeen, "not known whether it runs: "+why+lastOn(w)).advise("srrctl quorum; on another node: srrctl status")
 	case api.WhyNotHeard:

@@ -1,0 +1,146 @@
+package systemd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"srr/internal/agent"
+)
+
+// Validate returns an error unless systemd runs here: an *agent.Absent if it cannot load the unit, an
+// *agent.Unvalidated if it does not respond, and an *agent.Warning if the service is strict and the enforcer could not
+// stop it reliably, or if the unit pulls in one for which foreign names a service. Foreign may be nil.
+func Validate(ctx context.Context, unit string, fenced bool, foreign func(unit string) string) error {
+	if !unitName.MatchString(unit) {
+		return fmt.Errorf("%q is not a unit name", unit)
+	}
+	if _, err := os.Lstat(bootedMark); errors.Is(err, fs.ErrNotExist) {
+		return errors.New("systemd is not running on this host")
+	}
+	return validate(ctx, DialHost, unit, fenced, foreign)
+}
+
+func validate(ctx context.Context, dial Dial, unit string, fenced bool, foreign func(unit string) string) error {
+	bus, err := ConnectTo(dial, "")
+	if err != nil {
+		return &agent.Unvalidated{Why: err.Error()}
+	}
+	defer bus.Close()
+	m, err := bus.members(ctx, unit)
+	if err != nil {
+		return &agent.Unvalidated{Why: err.Error()}
+	}
+	if err := m[0].loaded(unit); err != nil {
+		return &agent.Absent{Why: err.Error()}
+	}
+	if fenced {
+		err = bus.checkKillable(ctx, m)
+	}
+	if fenced && err == nil {
+		err = bus.triggered(ctx, m)
+	}
+	if foreign != nil && err == nil {
+		err = bus.pullsForeign(ctx, m, foreign)
+	}
+	return err
+}
+
+// checkKillable warns if a stop or the enforcer may miss processes of the service.
+func (b *Bus) checkKillable(ctx context.Context, m members) error {
+	const remedy = "name the unit that runs the processes (such as postgresql@15-main.service), or give that unit PartOf="
+	root := m[0]
+	if !root.wrapper() {
+		return nil
+	}
+	if !slices.ContainsFunc(m, state.daemon) {
+		return &agent.Warning{
+			Why:  fmt.Sprintf("unit %s has no processes that srrd can find, so its stop cannot be verified or forced, and the strict service may run twice", root.id),
+			Hint: remedy + root.id,
+		}
+	}
+	var outside []string
+	for _, unit := range root.pulls {
+		if path.Ext(unit) != ".service" || slices.Contains(m.names(), unit) {
+			continue
+		}
+		s, err := b.state(ctx, unit)
+		if err != nil {
+			return &agent.Unvalidated{Why: err.Error()}
+		}
+		if s.daemon() && s.file != "enabled" { // one that is enabled at boot belongs to the host
+			outside = append(outside, unit)
+		}
+	}
+	if len(outside) == 0 {
+		return nil
+	}
+	slices.Sort(outside)
+	return &agent.Warning{
+		Why:  fmt.Sprintf("unit %s starts %s but does not stop it, so that part of the strict service may run twice", root.id, strings.Join(outside, ", ")),
+		Hint: remedy + root.id,
+	}
+}
+
+// triggered warns of a socket, timer or path unit that outlasts a stop. It starts a member after a boot, before srrd
+// has set the conditions, and fails by its trigger limit afterwards.
+func (b *Bus) triggered(ctx context.Context, m members) error {
+	for _, member := range m {
+		for _, unit := range member.triggers {
+			if slices.Contains(m.names(), unit) {
+				continue
+			}
+			s, err := b.state(ctx, unit)
+			if err != nil {
+				return &agent.Unvalidated{Why: err.Error()}
+			}
+			if !s.down() || s.file == "enabled" || slices.ContainsFunc(m, func(o state) bool { return slices.Contains(o.pulls, unit) }) {
+				return &agent.Warning{
+					Why:  fmt.Sprintf("%s does not stop with unit %s and can start %s again, so the strict service may run twice", unit, m[0].id, member.id),
+					Hint: fmt.Sprintf("systemctl disable --now %s; if the service needs it, also give it PartOf=%s", unit, m[0].id),
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// maxPulled bounds the units that pullsForeign examines.
+const maxPulled = 50
+
+// pullsForeign warns if the start of the members makes systemd start the unit of another service.
+func (b *Bus) pullsForeign(ctx context.Context, m members, foreign func(unit string) string) error {
+	seen := map[string]bool{m[0].id: true}
+	queue := slices.Clone(m[0].pulls)
+	for ; len(queue) > 0 && len(seen) < maxPulled; queue = queue[1:] {
+		unit := queue[0]
+		if seen[unit] || slices.Contains(bootTargets, strings.TrimSuffix(unit, ".target")) {
+			continue
+		}
+		seen[unit] = true
+		names := []string{unit}
+		if kind := path.Ext(unit); kind == ".service" || kind == ".target" {
+			s, err := b.state(ctx, unit)
+			if err != nil {
+				return nil // only a hint is lost
+			}
+			names = append(names, s.wholes...)
+			queue = append(queue, s.pulls...)
+		}
+		for _, name := range names {
+			if other := foreign(name); other != "" {
+				return &agent.Warning{
+					Why:      fmt.Sprintf("unit %s pulls in %s, which belongs to the service %s: systemd would start it on the node of this service, or skip it if it is strict", m[0].id, unit, other),
+					Hint:     fmt.Sprintf("put both services into a group, and add depends-on: [%s]; or remove the Wants= or Requires=", other),
+					Advisory: true,
+				}
+			}
+		}
+	}
+	return nil
+}

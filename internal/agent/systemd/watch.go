@@ -1,0 +1,220 @@
+package systemd
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/base/clock"
+	"srr/internal/service"
+)
+
+// autoRestartWindow is how long systemd may try to restart a unit by itself (Restart=), and how long the unit must stay
+// up for the next failure to count as a new one.
+const autoRestartWindow = 5 * time.Second
+
+// Watch blocks until the service has died. A restart (by an operator, a package upgrade or systemd itself) is no death,
+// and is reported to Restarting. Neither is the shutdown of the host. While systemd is unresponsive the state is
+// unknown, and nothing is reported.
+func (a *Agent) Watch(ctx context.Context) agent.Exit {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	go a.follow(ctx)
+	w := watch{Agent: a}
+	defer w.unsubscribe()
+	for {
+		if cause := w.observe(ctx); cause != "" {
+			a.markFailure(service.Start) // it may have failed right after a start that succeeded
+			return agent.Exit{Text: cause}
+		}
+		if !w.wait(ctx) {
+			return agent.Exit{}
+		}
+	}
+}
+
+// watch is the state of one call of Watch.
+type watch struct {
+	*Agent
+	program members // as last observed
+	polls   bool    // the next change may cause no signal
+
+	subscribed []string
+	changed    chan struct{}
+	cancel     func()
+
+	fell, rose time.Time // when systemd began to restart the unit, and when it was up again
+}
+
+// observe queries the units of the program, and returns why it is dead; "": it is not known to be.
+func (w *watch) observe(ctx context.Context) (cause string) {
+	ctx, cancel := clock.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	program, err := w.bus.program(ctx, w.unit)
+	if err == nil && w.subscribe(program.names()) { // a change may have preceded the subscription
+		program, err = w.bus.program(ctx, w.unit)
+	}
+	w.program = program
+	w.polls = true
+	if err != nil {
+		return ""
+	}
+	w.reportStarts(program)
+	s, alive := w.decisive(program)
+	now := time.Now()
+	switch {
+	case alive:
+		w.polls = false
+		if w.rose.IsZero() {
+			w.rose = now
+		}
+		return ""
+	case s.working():
+		return ""
+	case s.autoRestarts():
+		if w.keepsFailing(now) {
+			cause = ", and systemd keeps restarting it"
+			break
+		}
+		return ""
+	}
+	if w.bus.ShuttingDown(ctx) {
+		return ""
+	}
+	return w.describeDeath(ctx, s, cause)
+}
+
+// keepsFailing notes that systemd restarts the unit by itself, and reports whether it has done so for too long.
+func (w *watch) keepsFailing(now time.Time) bool {
+	recovered := !w.rose.IsZero() && now.Sub(w.rose) > autoRestartWindow
+	if w.fell.IsZero() || recovered {
+		w.fell = now
+	}
+	w.rose = time.Time{}
+	return now.Sub(w.fell) > autoRestartWindow
+}
+
+func (w *watch) describeDeath(ctx context.Context, s state, remark string) string {
+	if s.up() {
+		return "no process of unit " + s.id + " is left"
+	}
+	text := "unit " + s.id + " is " + s.why() + remark
+	if s.result == "exit-code" { // a program that is killed explains nothing, and the recovery need not wait
+		text += lastLines(ctx, s)
+	}
+	return clip(text)
+}
+
+// subscribe follows the signals of these units, and reports whether they are others than before.
+func (w *watch) subscribe(units []string) bool {
+	if slices.Equal(units, w.subscribed) {
+		return false
+	}
+	w.unsubscribe()
+	w.subscribed = units
+	w.changed, w.cancel = w.bus.subscribe(units...)
+	return true
+}
+
+func (w *watch) unsubscribe() {
+	if w.cancel != nil {
+		w.cancel()
+	}
+}
+
+// wait returns when the state may have changed, or false when ctx has ended. systemd does not signal the exit of the
+// processes that a wrapper has left behind, so their control groups are polled.
+func (w *watch) wait(ctx context.Context) bool {
+	expectsProcesses := len(w.program) > 0 && w.program[0].wrapper() && w.history.hadProcesses(w.program[0])
+	for {
+		var poll <-chan time.Time
+		if w.polls || expectsProcesses {
+			poll = time.After(redialAfter)
+		}
+		select {
+		case <-w.changed:
+			return true
+		case <-poll:
+			if w.polls || !slices.ContainsFunc(w.program, w.bus.populated) {
+				return true
+			}
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// decisive returns the unit that decides whether the program lives, and whether it does. That is the configured unit,
+// unless it is a wrapper that had processes after its start and has none left.
+func (a *Agent) decisive(program members) (s state, alive bool) {
+	root := program[0]
+	if !root.up() || !root.wrapper() {
+		return root, root.up()
+	}
+	runs := func(s state) bool { return s.active == "active" && s.job == 0 && a.bus.populated(s) }
+	if slices.ContainsFunc(program, runs) {
+		a.history.noteProcesses(root)
+		return root, true
+	}
+	inTransition := func(s state) bool { return s.job != 0 || s.active != "active" && !s.down() }
+	if k := slices.IndexFunc(program, inTransition); k >= 0 {
+		return program[k], program[k].up() || program[k].kind == "oneshot"
+	}
+	if k := slices.IndexFunc(program, func(s state) bool { return s.daemon() && s.active == "failed" }); k >= 0 {
+		return program[k], false
+	}
+	return root, !a.history.hadProcesses(root)
+}
+
+// reportStarts tells Restarting of a unit that systemd is restarting, or has restarted since the last observation.
+func (a *Agent) reportStarts(program members) {
+	before := a.noteInvocations(program)
+	for _, s := range program {
+		restarted := s.up() && s.invocation != before[s.id]
+		if a.Restarting == nil || !restarted && !s.working() {
+			continue
+		}
+		var start agent.Start
+		if restarted {
+			start.Ago = s.activeFor()
+		}
+		if s.restarts > 0 {
+			start.Invocation = s.invocation
+		}
+		a.Restarting(start)
+	}
+}
+
+// noteInvocations remembers the invocations of the units that are up, and returns those that were remembered before.
+func (a *Agent) noteInvocations(program members) (before map[string]string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	before = a.invocations
+	a.invocations = map[string]string{}
+	maps.Copy(a.invocations, before)
+	for _, s := range program {
+		if s.up() {
+			a.invocations[s.id] = s.invocation
+		}
+	}
+	return before
+}
+
+// stoppedPoll is how often a restart is examined until it has stopped the former processes.
+const stoppedPoll = 250 * time.Millisecond
+
+// reportStopped tells the caller of a restart when no unit is left in the invocation that it had before.
+func (a *Agent) reportStopped(ctx context.Context, before members, req agent.Request) {
+	for _, old := range before {
+		for lingers := !old.down(); lingers; {
+			if !pause(ctx, stoppedPoll) {
+				return
+			}
+			s, err := a.bus.state(ctx, old.id)
+			lingers = err != nil || !s.down() && s.invocation == old.invocation
+		}
+	}
+	req.ReportStopped()
+}

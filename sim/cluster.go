@@ -112,7 +112,12 @@ func (c *cluster) strict(r *rand.Rand) {
 	}
 	voters := slices.Clone(c.hosts)
 	r.Shuffle(len(voters), func(i, j int) { voters[i], voters[j] = voters[j], voters[i] })
-	c.say("quorum %s lease=%ds", strings.Join(voters[:3], " "), 2+r.IntN(14))
+	seconds := 2 + r.IntN(14)
+	timing := fmt.Sprintf("lease=%ds", seconds)
+	if seconds%2 == 1 {
+		timing = fmt.Sprintf("stop-time=%ds", seconds/2)
+	}
+	c.say("quorum %s %s", strings.Join(voters[:3], " "), timing)
 	for i := range 1 + r.IntN(3) {
 		hosts, options := c.placement(r)
 		d := definition{name: fmt.Sprintf("db%d", i+1), hosts: hosts}

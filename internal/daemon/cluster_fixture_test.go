@@ -42,6 +42,8 @@ type cluster struct {
 	device    string                    // of the storage witness lun in quorum.voters; empty: there is none
 	witnesses map[string]netip.AddrPort // the witness hosts in quorum.voters
 	lease     time.Duration
+	stopTime  time.Duration // it replaces lease in the files of the members; 0: none
+	tolerance time.Duration
 	shared    bool // the members have opted in
 
 	mu         sync.Mutex
@@ -201,6 +203,13 @@ func (c *cluster) awaitHolder(a netip.Addr, among ...*member) (holder *member) {
 	return holder
 }
 
+func (c *cluster) timing() string {
+	if c.stopTime > 0 {
+		return "stop-time: " + c.stopTime.String()
+	}
+	return "lease: " + c.lease.String()
+}
+
 func (m *member) writeConfig() {
 	var peers, voters []string
 	for _, o := range m.cluster.members {
@@ -217,7 +226,10 @@ func (m *member) writeConfig() {
 	}
 	quorum := ""
 	if voters != nil {
-		quorum = "quorum: {lease: " + m.cluster.lease.String() + ", voters: {" + strings.Join(voters, ", ") + "}}"
+		quorum = "quorum: {" + m.cluster.timing() + ", voters: {" + strings.Join(voters, ", ") + "}}"
+	}
+	if m.cluster.tolerance > 0 {
+		quorum += "\ntolerance: " + m.cluster.tolerance.String()
 	}
 	text := fmt.Sprintf(`cluster: main
 node: {name: %[1]s}

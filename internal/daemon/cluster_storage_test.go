@@ -224,9 +224,14 @@ func TestDifferentStorageIsRefused(t *testing.T) {
 
 // TestSlowStorage: status says protected exactly as long as the holder would win a race in time.
 func TestSlowStorage(t *testing.T) {
-	const limit = 1500 * time.Millisecond // with the default lease
+	t.Run("default lease", func(t *testing.T) { testSlowStorage(t, 0, 1500*time.Millisecond) })
+	t.Run("stop time", func(t *testing.T) { testSlowStorage(t, 5*time.Second, 850*time.Millisecond) })
+}
+
+func testSlowStorage(t *testing.T, stopTime, limit time.Duration) {
 	slowPair := func(t *testing.T, delay time.Duration) (c *cluster, holder, standby *member) {
 		c = newStoragePair(t)
+		c.stopTime = stopTime
 		c.start()
 		c.awaitAllVoters()
 		c.awaitSettled("web")

@@ -41,6 +41,11 @@ func (t term) deadlines(sent time.Duration) Deadlines {
 	return d
 }
 
+// Deadlines returns those of a lease that is renewed at the given time.
+func (t Timing) Deadlines(sent time.Duration) Deadlines { return t.term().deadlines(sent) }
+
+func (t Timing) term() term { return term{length: t.Length, stopTime: t.StopTime} }
+
 // The age of the last renewal shortens the stall that a lease survives, so these limit the interval of the renewals.
 const (
 	slowestRenewal  = time.Second

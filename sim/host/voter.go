@@ -47,10 +47,8 @@ func (q *Quorum) Continue(held []lease.Entry) {
 
 // Holds gives the host the lease of a unit, which srrd adopts when it starts.
 func (h *Host) Holds(u service.Unit, epochs map[string]uint64) {
-	now, length := h.Now().Boot, h.env.Quorum.Length
-	h.enforce(u.String(), driver.Enforced{Epochs: epochs, At: lease.Deadlines{
-		Stop: now + length/2, Kill: now + length*85/100, Reset: now + length*95/100, End: now + length,
-	}})
+	timing := lease.Timing{Length: h.env.Quorum.Length, StopTime: h.env.Quorum.StopTime}
+	h.enforce(u.String(), driver.Enforced{Epochs: epochs, At: timing.Deadlines(h.Now().Boot)})
 }
 
 // storageID identifies the disk of the voter on this host.

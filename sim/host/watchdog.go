@@ -114,7 +114,7 @@ func (h *Host) stepWatchdog() {
 			end = e.At.End
 		}
 	}
-	settings := watchdog.Settings{Mode: watchdog.Required, Timeout: watchdog.Timeout(h.env.Quorum.Length)}
+	settings := watchdog.Settings{Mode: watchdog.Required, Timeout: watchdog.TimeoutFor(h.env.Quorum.Length, h.env.Quorum.StopTime)}
 	again := w.feeder.Step(w.device.Now(), settings, end)
 	h.scheduleReset()
 	w.steps++

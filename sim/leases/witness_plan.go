@@ -214,7 +214,7 @@ func (w *world) failForGood(fault int, u *unit, holder, standby *host) {
 		w.witness.delay = w.between(length/40, length/8)
 		w.ends += 3 * length
 		w.at(w.now()+3*length+w.between(0, length), func() {
-			if isUnusable := func(v lease.VoterStatus) bool { return v.Unknown }; !slices.ContainsFunc(holder.proposer.VoterStatuses(holder.clock()), isUnusable) {
+			if isUnusable := func(v lease.VoterStatus) bool { return v.Unknown || v.Fault != "" }; !slices.ContainsFunc(holder.proposer.VoterStatuses(holder.clock()), isUnusable) {
 				standby.powerOff()
 			}
 		})

@@ -1,12 +1,12 @@
 // Package enforcer stops strict services when srrd cannot, because it was killed, is masked, is frozen or hangs. Such a
-// service may run only under a lease, which srrd renews each second.
+// service may run only under a lease, which srrd keeps renewing.
 //
 // The enforcer is a separate process of the same program. It runs as root with real-time priority, outlives srrd, and
 // has a control group that is not frozen with srrd's. srrd sends it the list of units (Client.Set) and writes renewed
 // deadlines into shared memory (Client.Renew). When a deadline passes, the enforcer acts on its own:
 //
-//	50 % of the lease   it withdraws the addresses and asks systemd to stop the units
-//	85 % of the lease   it kills the processes in the control groups until none is left
+//	Deadlines.Stop   it withdraws the addresses and asks systemd to stop the units
+//	Deadlines.Kill   it kills the processes in the control groups until none is left
 //
 // The kill spares the calls with which srrd stops a service and verifies that (process.IsCleanup).
 //

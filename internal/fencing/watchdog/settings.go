@@ -6,7 +6,11 @@
 // process. So an open counts as a feed, and the last feed that a lease permits is a close.
 package watchdog
 
-import "time"
+import (
+	"time"
+
+	"srr/internal/base/tolerance"
+)
 
 // Mode is the value of the configuration key watchdog. The numbers are a wire format.
 type Mode uint8
@@ -41,6 +45,14 @@ const (
 // half of the lease, and lets feeding continue for a third of the lease after each renewal.
 func Timeout(lease time.Duration) time.Duration {
 	return max(min(lease/2, lease-lease/3-Lateness), 0).Truncate(time.Second)
+}
+
+// TimeoutFor is Timeout for a lease that may have a stop time. The timeout must then outlast a stall of the whole host.
+func TimeoutFor(lease, stopTime time.Duration) time.Duration {
+	if stopTime == 0 {
+		return Timeout(lease)
+	}
+	return max(Timeout(lease), tolerance.StopAfter(lease, stopTime).Truncate(time.Second))
 }
 
 // lastFeed is the latest time at which a feed still lets the device reset the node before a lease ends.

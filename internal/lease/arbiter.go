@@ -19,6 +19,7 @@ type arbiter struct {
 	own          ownVoter
 	peer         contact
 	rivalry      rivalry
+	merged       History
 	race         race
 	asked        Kind // of the own voter, since the last poll
 	storages     []*storage
@@ -51,7 +52,7 @@ type contact struct {
 	tested bool          // its node can use the storage witness
 }
 
-// raceClaim is the claim number of Bid, Concede and Win. Their round has the version of the set and the kind.
+// raceClaim is the claim number of Bid, Concede, Win and askForEpochs. Their round has the version of the set and the kind.
 // pollRound marks the heartbeats of the arbiter, which are more frequent than those that decide on liveness. Their round
 // also has the low bits of the set's version and, below those, the microsecond at which they were sent.
 const (
@@ -86,7 +87,7 @@ type Timing struct {
 // Configure gives the proposer the configured voters and its timing.
 func (p *Proposer) Configure(file []Member, t Timing) {
 	p.arbiter.configured = NewSet(file)
-	p.arbiter.timing = pairTiming{term: term{length: t.Length, stopTime: t.StopTime}, tolerance: t.Tolerance}
+	p.arbiter.timing = pairTiming{term: t.term(), tolerance: t.Tolerance}
 }
 
 // devices returns the storage witnesses that this node accesses.
@@ -137,6 +138,7 @@ func (a *arbiter) tick(now time.Duration) {
 	if now >= a.nextPoll {
 		a.poll(now)
 		a.mergeHistories(now)
+		a.askForEpochs()
 		a.restorePair(now)
 	}
 	a.advance(now)
@@ -214,6 +216,8 @@ func (a *arbiter) handleResponse(now time.Duration, from string, resp *Response)
 	case resp.Claim == raceClaim && from == p.node && resp.Round>>8 == a.race.version:
 		a.race.handleResponse(Kind(resp.Round), resp.Verdict)
 		a.advance(now)
+	case resp.Claim == raceClaim && from == a.peer.node && resp.Round>>8 == p.set.Version:
+		a.compareEpochs(resp)
 	case !isPoll(resp.Claim, resp.Round):
 	case from == p.node:
 		a.own = ownVoter{storageID: resp.StorageID, quiet: resp.Wait > 0, faulty: resp.WriteFault() != "", conceded: resp.Verdict == Preempted}
@@ -300,8 +304,8 @@ func (a *arbiter) ask(kind Kind) {
 
 // restorePair changes to a new pair of the same servers, once the peer has responded for a while. That
 //
-//   - readmits the peer of a server that votes alone, unless the storage is unusable: the pair would then depend on
-//     both servers;
+//   - readmits the peer of a server that votes alone, unless the storage is unusable or a copy: the pair would then
+//     depend on both servers;
 //   - leaves a slot behind whose remains of a race would block a server in the next one;
 //   - lets a server that has given up its race on a copy of the storage bid again, once that is repaired;
 //   - ends the quiet period of a restarted peer, during which no service could move.
@@ -316,9 +320,11 @@ func (a *arbiter) restorePair(now time.Duration) {
 	mayBeCopy := a.own.conceded && !a.recent(now, a.storage(p.set.Storage.Device).confirmed[a.peer.node])
 	servers := p.set.Hosts()
 	switch {
+	case mayBeCopy:
+		return
 	case p.set.Alone() == p.node && a.witnessFault(now) == "":
 		servers[1-a.race.row].StorageID = StorageID{}
-	case p.set.paired() && !mayBeCopy && (a.race.slot.used || a.own.conceded || a.peer.quiet && !a.own.quiet):
+	case p.set.paired() && (a.race.slot.used || a.own.conceded || a.peer.quiet && !a.own.quiet):
 	default:
 		return
 	}

@@ -9,7 +9,8 @@ func (m *Manager) HandOverVote(now time.Duration) bool { return m.proposer.HandO
 // servers take part, so that needs neither a race nor the storage.
 func (p *Proposer) HandOverVote(now time.Duration) (started bool) {
 	a := &p.arbiter
-	if !a.inPair() || !a.peerResponds(now) || a.peer.faulty {
+	peerCanContinue := a.peerResponds(now) && !a.peer.faulty && a.rivalry.seenAt == 0
+	if !a.inPair() || !peerCanContinue {
 		return false
 	}
 	servers := p.set.Hosts()

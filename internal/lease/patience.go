@@ -105,9 +105,6 @@ const pathTestedAfter = 2 * time.Second
 func (p *Proposer) SetFitness(f Fitness) { p.arbiter.fitness = f }
 
 func (a *arbiter) standing(now time.Duration, s *storage) standing {
-	if !a.proposer.set.paired() {
-		return standing{}
-	}
 	return standing{able: a.fitness.Able, holds: a.proposer.holdsAny(now), accessTime: s.accessTime()}
 }
 

@@ -130,7 +130,7 @@ func (p *Proposer) HandleResponse(now time.Duration, from string, resp *Response
 		return
 	case resp.StorageID != m.StorageID:
 		return // a voter that has lost its storage does not count
-	case resp.Verdict == Moved && resp.Set.Alone() == from && resp.Set.Version < p.set.Version:
+	case resp.Verdict == Moved && resp.Set.Alone() == from && resp.Set.precedes(&p.set):
 		return // either a late response, or another history; see rival.go
 	case resp.Verdict == Moved:
 		p.completeChange(now)
@@ -186,6 +186,7 @@ func (p *Proposer) Learn(now time.Duration, s Set) {
 	if s.Version <= p.set.Version || checkLeft(s.Listed()) != nil {
 		return
 	}
+	p.arbiter.noteMerge(&s)
 	p.abandonHistory(&s)
 	p.set, p.learned = s, p.heartbeat
 	if p.change != nil && (p.change.to.Version < s.Version || p.change.step <= choosing) {

@@ -73,6 +73,9 @@ func (s *Set) follows(o *Set) bool {
 	return s.Version == o.Version+1 || s.recovery() > o.recovery()
 }
 
+// precedes reports whether s is earlier than o, with no recovery between them.
+func (s *Set) precedes(o *Set) bool { return s.Version < o.Version && s.recovery() == o.recovery() }
+
 // has reports whether a voter with the storage ID is in the list.
 func has(voters []Member, s StorageID) bool {
 	return slices.ContainsFunc(voters, func(m Member) bool { return m.StorageID == s })

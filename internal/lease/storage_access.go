@@ -54,6 +54,9 @@ func (a *arbiter) mark(stamp uint64) mark {
 	m := mark{node: p.node, voter: a.own.storageID, stamp: stamp}
 	if m.voter != (StorageID{}) && has(p.set.Hosts(), m.voter) {
 		m.set = p.set.Version
+		if p.set.Alone() == p.node { // The race for the former set is over, but a handover has left no bid.
+			m.set++
+		}
 	}
 	return m
 }

@@ -11,7 +11,7 @@ import (
 type mark struct {
 	node  string
 	voter StorageID
-	set   uint64 // version of the set in which the server is a voter; 0: none
+	set   uint64 // version of the set in which the server is a voter, or of the next one if it votes alone; 0: none
 	stamp uint64
 	// seen has the server's standing in the position of its own block, which earlier versions do not read.
 	seen [markBlocks]uint64

@@ -18,7 +18,7 @@ type Head struct {
 	Accepted Ballot // the ballot of Next
 	Next     Set    // version 0: none
 	Sealed   bool   // Next is decided, and the voter grants no more leases
-	Conceded bool   // its node has given up the race for Set
+	Conceded bool   // its node has given up the race for Set or, if it votes alone, for the one before
 
 	// Longest is the length of the longest lease granted by this voter that may still run. After a restart its start is
 	// unknown.

@@ -38,6 +38,7 @@ func (v *Voter) win(self int, resp *Response) Save {
 }
 
 // relayTest tells the peer whether this voter's node can use the storage witness, and that node whether it has conceded.
+// It adds the set, since two histories can have different ones with the same version.
 func (v *Voter) relayTest(from string, req *Request, resp *Response) {
 	h := &v.head
 	if !isPoll(req.Claim, req.Round) {
@@ -50,6 +51,7 @@ func (v *Voter) relayTest(from string, req *Request, resp *Response) {
 		}
 	}
 	resp.Tested = v.tested
+	resp.Set = h.Set
 }
 
 // knowsHolders reports whether the voter knows who holds each lease that may still run, and takes no part in fencing.

@@ -128,7 +128,8 @@ func (v *Voter) join(now time.Duration, req *Request, resp *Response) Save {
 		return Save{}
 	}
 	forgotten := v.Entries()
-	*h = Head{StorageID: h.StorageID, Saves: h.Saves, Set: *next, Longest: min(lengthOf(max(req.Wait, req.Reserved)), MaxLength)}
+	mayBeCopy := h.Conceded && next.Alone() != "" // a shutdown hands the vote over although the storage is a copy
+	*h = Head{StorageID: h.StorageID, Saves: h.Saves, Set: *next, Conceded: mayBeCopy, Longest: min(lengthOf(max(req.Wait, req.Reserved)), MaxLength)}
 	v.begin(now, req.Entries)
 	if req.Wait == 0 && req.Reserved > 0 {
 		v.reserveForHolders(now, req.Reserved)

@@ -95,7 +95,7 @@ var mutants = []mutant{
 	witnessBug("win a tie without a concession", edit{"race.go", "r.row == 0 && slot.concession", "r.row == 0 && r.bid"}),
 	witnessBug("do not store the concession", edit{"voter.go", "v := &Voter{head: h,", "h.Conceded = false\nv := &Voter{head: h,"}),
 	witnessBug("do not store the win", edit{"voter_pair.go", "\tsave := v.save()\n", "save := Save{}\n"}),
-	witnessBug("drop the winner's reservations", edit{"voter_pair.go", "\tresp.Set = h.Set\n", "resp.Set = h.Set\nv.reserveForHolders(0, 0)\n"}),
+	witnessBug("drop the winner's reservations", edit{"voter_pair.go", "\tsave := v.save()\n", "save := v.save()\nv.reserveForHolders(0, 0)\n"}),
 	witnessBug("hand over without reservations", edit{"voter_pair.go", "s.until = now + reserved", "s.until = now"}),
 	witnessBug("hand over reservations in a quiet period", edit{"voter_pair.go", " && now >= v.quiet", ""},
 		edit{"voter.go", "end := v.quiet\n", "end := now\n"}),

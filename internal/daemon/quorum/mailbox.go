@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -131,5 +132,5 @@ func (l *leases) storeStatus(now time.Duration) {
 	s.awaits, s.changing = l.manager.Changing()
 	s.pair = newPairStatus(now, l.manager, s, l.status.Load())
 	l.status.Store(s)
-	l.logPair(&s.set, s.pair.history)
+	l.logPair(&s.set, cmp.Or(s.pair.history, s.pair.merged))
 }

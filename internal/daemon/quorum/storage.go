@@ -39,7 +39,7 @@ type storageAccess struct {
 	// As last logged.
 	faults   map[string]string // by device
 	alone    string
-	rival    string
+	history  lease.History
 	suspects bool // as last reported to testPath
 	testPath func()
 }
@@ -75,10 +75,10 @@ func (l *leases) logStorageFault(device, fault string) {
 
 // logPair reports when a server begins or ceases to vote alone, and a second history.
 func (l *leases) logPair(set *lease.Set, h lease.History) {
-	if h.Rival != "" && h.Rival != l.storage.rival {
+	if h.Rival != "" && h != l.storage.history {
 		l.host.Log.Error("both servers have continued alone", "other", h.Rival, "survives", h.Survives)
+		l.storage.history = h
 	}
-	l.storage.rival = h.Rival
 	switch alone := set.Alone(); {
 	case alone == l.storage.alone:
 	case alone != "":

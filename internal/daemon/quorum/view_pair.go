@@ -15,7 +15,7 @@ type pairStatus struct {
 	outbidBy       string
 	peerRuns       bool // the storage shows that
 	history        lease.History
-	merged         lease.History // the last one that has ended, at mergedAt
+	merged         lease.History // the last one that a merge has ended, at mergedAt
 	mergedAt       time.Duration
 	candidateFault string // of a configured storage witness that does not vote yet
 
@@ -38,10 +38,9 @@ func newPairStatus(now time.Duration, m *lease.Manager, s, previous *status) pai
 	p := pairStatus{outbidBy: m.OutbidBy(now), candidateFault: m.CandidateFault(now)}
 	p.peerRuns = m.PeerRuns(now)
 	p.history = m.History()
-	p.merged = before.merged
+	p.merged = m.Merged()
 	p.mergedAt = before.mergedAt
-	if before.history.Rival != "" && p.history.Rival == "" {
-		p.merged = before.history
+	if p.merged != before.merged {
 		p.mergedAt = now
 	}
 	storage := s.storage()

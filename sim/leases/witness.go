@@ -11,16 +11,17 @@ import (
 // witnessWorld is the ground truth of the schedules with a storage witness.
 type witnessWorld struct {
 	devices  map[string]*witnessDevice
-	clone    *witnessDevice   // the second host uses this copy instead; nil: it does not
-	faults   int              // per cent of the accesses that are slow, fail, or whose write lands again
-	down     [5]time.Duration // the host's accesses fail until then
-	hung     [5]time.Duration // they do not complete until then
-	bid      [5]uint64        // the newest set for which the host may have written a bid
-	delay    time.Duration    // of each way of an access; 0: it is drawn
-	lies     bool             // the hosts report any fitness
-	earlier  [5]bool          // the host has the rules of a version without standings
-	restored bool             // two servers may win
-	rivals   [5]lease.History // the last one that the host has found
+	clone    *witnessDevice          // the second host uses this copy instead; nil: it does not
+	faults   int                     // per cent of the accesses that are slow, fail, or whose write lands again
+	down     [5]time.Duration        // the host's accesses fail until then
+	hung     [5]time.Duration        // they do not complete until then
+	bid      [5]uint64               // the newest set for which the host may have written a bid
+	lastBid  [5]lease.StorageRequest // the host's last write of a race
+	delay    time.Duration           // of each way of an access; 0: it is drawn
+	lies     bool                    // the hosts report any fitness
+	earlier  [5]bool                 // the host has the rules of a version without standings
+	restored bool                    // two servers may win
+	rivals   [5]lease.History        // the last one that the host has found
 	winners  map[uint64]string
 	conceded map[seat]bool
 	sets     map[uint64][]lease.Member // the members of each decided set
@@ -79,6 +80,7 @@ func (h *host) accessWitness(req lease.StorageRequest) {
 	if req.Write != nil && len(req.Read) > 4 && req.WriteAt >= req.Read[4] {
 		w.logf("%s writes row %d for set %d", h.name, req.WriteAt-req.Read[4], h.proposer.Set().Version)
 		w.witness.bid[h.index] = h.proposer.Set().Version
+		w.repeatLastBid(h, d, req)
 	}
 	if w.witness.earlier[h.index] {
 		req.Write = withoutStanding(req.StorageID, req.WriteAt, req.Write)
@@ -101,6 +103,15 @@ func (h *host) accessWitness(req lease.StorageRequest) {
 		}
 		w.at(w.now()+w.storageDelay(), func() { respond(d.read(w, h, &req)) })
 	})
+}
+
+// repeatLastBid lets a duplicate of a host's previous bid land just after its next one.
+func (w *world) repeatLastBid(h *host, d *witnessDevice, next lease.StorageRequest) {
+	last := w.witness.lastBid[h.index]
+	w.witness.lastBid[h.index] = next
+	if last.StorageID == d.id && last.Write != nil && !w.calm {
+		w.at(w.now()+length/50, func() { d.blocks[last.WriteAt] = last.Write })
+	}
 }
 
 // write performs the first two steps of a request. Whatever it reports, a duplicate may land later, whole or torn.
@@ -178,6 +189,9 @@ func (w *world) checkOneSuccessor(h *host) {
 // checkRace checks a request that a voter has carried out.
 func (w *world) checkRace(h *host, q *lease.Request, a *lease.Response) {
 	w.checkOneSuccessor(h)
+	if stored := max(h.disk.head.Set.Version, h.disk.head.Next.Version); q.Kind == lease.Win && a.Set.Version > stored {
+		w.fail("win-not-stored", "the voter of %s reports set %d, and has stored %d", h.name, a.Set.Version, stored)
+	}
 	switch {
 	case q.Kind == lease.Concede && a.Verdict == lease.Yes:
 		w.witness.conceded[seat{voter: a.StorageID, set: q.Set}] = true

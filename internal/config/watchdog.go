@@ -2,7 +2,6 @@ package config
 
 import (
 	"errors"
-	"time"
 
 	"srr/internal/doctor"
 	"srr/internal/fencing/watchdog"
@@ -14,10 +13,7 @@ func (c *Config) WatchdogSettings() watchdog.Settings {
 	if c.Watchdog == watchdog.Off || len(c.Quorum.Voters) == 0 {
 		return watchdog.Settings{}
 	}
-	timeout := watchdog.Timeout(c.Quorum.Lease)
-	if c.Quorum.StopTime != 0 { // It must outlast a stall of the whole host.
-		timeout = max(timeout, c.Quorum.StopAfter().Truncate(time.Second))
-	}
+	timeout := watchdog.TimeoutFor(c.Quorum.Lease, c.Quorum.StopTime)
 	return watchdog.Settings{Mode: c.Watchdog, Device: c.WatchdogDevice, Timeout: timeout}
 }
 

@@ -129,13 +129,12 @@ var errNoVoter = errors.New("it is not in quorum.voters: if it is permanently go
 
 var errBarred = errors.New("this server continues alone, and waits until the srrd of that node shows that it has not done the same")
 
+var errUnleased = errors.New("srrd has not confirmed the lease of this primary")
+
 // runConnection connects, and carries ops and results until the connection ends.
 func (l *link) runConnection(ctx context.Context) error {
-	if !l.volume.address(l.node).IsValid() {
-		return errNoVoter
-	}
-	if l.volume.settings().Barred == l.node {
-		return errBarred
+	if err := l.volume.mayConnect(l.node); err != nil {
+		return err
 	}
 	conn, err := l.volume.dial(ctx, l.node)
 	if err != nil {

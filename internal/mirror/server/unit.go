@@ -82,6 +82,9 @@ func (u *unit) apply(node string, id Identity, w *DesiredMirror) {
 		volume.setPeers(w.Peers)
 		volume.configure(w.Settings)
 		volume.change(w.Change)
+		if w.Force && w.Lease.Epoch != volume.epoch() { // Without the lease, the voters would never record a clean stop.
+			volume.end()
+		}
 	}
 	u.wakeUp()
 }

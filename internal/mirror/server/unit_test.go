@@ -309,3 +309,18 @@ func TestDeviceReturns(t *testing.T) {
 		t.Error("the next flush would count for what was written before")
 	}
 }
+
+// TestKillWithoutLease: the release does not wait for a clean stop, which no voter would record.
+func TestKillWithoutLease(t *testing.T) {
+	t.Parallel()
+	x := newServed(t)
+	w := &x.want
+	w.Socket = filepath.Join(t.TempDir(), "disk.sock")
+	w.Settings.Tolerance = time.Hour // so that the clean stop does not time out
+	w.Serve = true
+	w.Attempt = 1
+	x.until("it can be used", func(s *State) bool { return s.Serving == 5 })
+	w.Lease = Lease{}
+	w.Force = true
+	x.stop()
+}

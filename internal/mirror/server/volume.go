@@ -53,6 +53,7 @@ type Volume struct {
 	last     uint64
 	notified string // the proposed record at the last call of changed
 	over     bool
+	unleased bool      // srrd does not report the lease of this primary any more
 	opened   bool      // applications can use the disk
 	good     []string  // nodes with up-to-date replicas, as last logged
 	acted    sync.Cond // signalled after each step of the primary
@@ -396,15 +397,32 @@ func (f *Volume) epoch() uint64 { return f.first.Epoch }
 
 // lease passes the current lease and the voters' record to the primary.
 func (f *Volume) lease(l *Lease, data string) {
-	if l.Epoch != f.first.Epoch {
-		return
-	}
 	f.with(func(h *mirror.Primary, now time.Duration) {
+		f.unleased = l.Epoch != f.first.Epoch
+		if f.unleased {
+			return
+		}
 		h.Renew(l.Until)
 		if r := h.Proposed(); r != nil && l.Recorded && r.String() == data {
 			h.Recorded(now)
 		}
 	})
+}
+
+// mayConnect returns why no new connection may be opened to the replica of a node, or nil. A primary whose history has been
+// abandoned loses its lease and the bar at once, and the other replica would admit its epoch.
+func (f *Volume) mayConnect(node string) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch {
+	case !f.peers[node].IsValid():
+		return errNoVoter
+	case f.primary.Settings().Barred == node:
+		return errBarred
+	case f.unleased:
+		return errUnleased
+	}
+	return nil
 }
 
 // change proposes an operator's change to the voters. It is idempotent.

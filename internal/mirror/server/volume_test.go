@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/clock"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
 )
@@ -118,4 +119,30 @@ func TestCatchUpAfterMount(t *testing.T) {
 	})
 	f.open()
 	c.eventually("all copies are good", func() bool { return c.good() == 3 })
+}
+
+// TestNoConnectionWithoutLease: a primary that is barred from a replica, and then loses its lease, never reaches that replica.
+func TestNoConnectionWithoutLease(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.record.Clean = false
+	f := c.nodes["n1"].take(1)
+	defer f.Close()
+	refusedAs := func(want error) func() bool {
+		return func() bool {
+			_, copies := f.state()
+			if copies[1].Connected || copies[1].Good {
+				t.Fatalf("n2 is connected, want %q", want)
+			}
+			return copies[1].Problem == want.Error()
+		}
+	}
+	f.configure(mirror.Settings{Absences: mirror.Absences{Barred: "n2"}})
+	f.open()
+	c.eventually("n2 is barred", refusedAs(errBarred))
+	f.lease(&Lease{}, "")
+	f.configure(mirror.Settings{})
+	c.eventually("the lease is missed", refusedAs(errUnleased))
+	f.lease(&Lease{Epoch: 1, Until: clock.SinceBoot() + time.Hour}, "")
+	c.eventually("all replicas are good with the lease", func() bool { return c.good() == 3 })
 }

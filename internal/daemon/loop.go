@@ -111,6 +111,7 @@ func (d *Daemon) loop(ctx context.Context) error {
 			events := d.drain(in)
 			d.host.Step(events...)
 			d.network.Observe(events)
+			d.storage.Observe(events)
 			d.view.observe(events, d.host.SinceBoot())
 		case f := <-d.requests:
 			afterStall()

@@ -149,7 +149,6 @@ func (d *Daemon) build() api.Snapshot {
 	d.services.ObserveHolders(&v.core)
 	d.quorum.Observe(&v.core)
 	d.fencing.Observe(&v.core)
-	d.storage.Observe(&v.core)
 	return d.complete(v.core)
 }
 

@@ -198,8 +198,8 @@ func (h *Primary) outpaced(c *peer, w wait) bool {
 		return false
 	}
 	s.since = cmp.Or(s.since, s.probe.first)
-	valid := w.timeout
-	if c == h.local { // A failover to a replica that has failed since would leave none to start from.
+	valid := max(w.timeout, stallThreshold) // it must last until the next tick
+	if c == h.local {                       // A failover to a replica that has failed since would leave none to start from.
 		valid = stallThreshold
 	}
 	switch {

@@ -162,3 +162,15 @@ func TestPauseIsNoTimeout(t *testing.T) {
 		d.expect(true, true)
 	}
 }
+
+// TestDepartedReplica: writes do not wait for the timeout of a replica whose node has shut down.
+func TestDepartedReplica(t *testing.T) {
+	d := newStallable(t, mirror.Settings{Tolerance: 3 * time.Second, Absences: mirror.Absences{Departed: []string{"n2"}}})
+	d.stalled["n2"] = true
+	d.beginWrite()
+	d.run(300 * time.Millisecond)
+	d.expect(true, false)
+	if !d.acked {
+		t.Error("the write still waits, want it acknowledged")
+	}
+}

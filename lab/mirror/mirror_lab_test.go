@@ -321,6 +321,19 @@ func TestFaults(t *testing.T) {
 	p.check()
 }
 
+// TestStandbyShutsDown: writes do not wait for the timeout of a replica whose srrd has stopped in order.
+func TestStandbyShutsDown(t *testing.T) {
+	b := newBed(t, 4*time.Second, ", timeout: 30s")
+	p := b.start()
+	b.Must(b.Lab.StopDaemon(second))
+	b.Must(b.Lab.PowerOff(second))
+	p.longest = 0
+	p.write(20)
+	if p.longest > 15*time.Second {
+		t.Errorf("a write took %v, want much less than the timeout of 30 s", p.longest)
+	}
+}
+
 // TestOrder: after a total power loss, a stale replica waits for the current one, whichever node boots first.
 func TestOrder(t *testing.T) {
 	b := newBed(t, 4*time.Second, "")

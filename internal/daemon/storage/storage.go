@@ -19,8 +19,10 @@ import (
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/identity"
+	"srr/internal/medium"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
+	"srr/internal/node"
 )
 
 // Options are the dependencies of a Storage.
@@ -78,6 +80,7 @@ func (st *Storage) Prepare(next *config.Config) (commit func(), err error) {
 	want := desired(next)
 	return func() {
 		st.client.Set(want)
+		st.client.SetDeparted(st.departed)
 		if want.Mirrors != nil && st.stop == nil { // before Run, because the probes of the services need the process
 			var ctx context.Context
 			ctx, st.stop = context.WithCancel(context.Background())
@@ -120,19 +123,22 @@ func (st *Storage) Tick(time.Duration) {
 	st.client.SetCRLs(st.identity.UnsavedCRLs()) // those that could not be written, as on a full disk
 }
 
-// Observe tells the primaries which nodes have shut down in order. It is called in the loop.
-func (st *Storage) Observe(s *api.Snapshot) {
-	for i := range s.Nodes {
-		n := &s.Nodes[i]
-		isListed := slices.Contains(st.departed, n.Name)
-		switch {
-		case n.Has(api.FlagLeaving) && !n.Self && !isListed:
-			st.departed = append(slices.Clip(st.departed), n.Name)
-		case !n.Has(api.FlagLeaving) && n.State == api.NodeUp && isListed:
-			st.departed = slices.DeleteFunc(slices.Clone(st.departed), func(name string) bool { return name == n.Name })
+// Observe tells the primaries which nodes have shut down in order. It is called in the loop, with the inputs of the core:
+// a node withdraws its record right after it has said so, and no snapshot need lie in between.
+func (st *Storage) Observe(inputs []node.Input) {
+	for _, in := range inputs {
+		m, _ := in.(node.Medium)
+		seen, _ := m.Event.(medium.Seen)
+		n := seen.Record.Node
+		if n == nil || n.Flags.Has(medium.NodeLeaving) == slices.Contains(st.departed, n.Name) {
+			continue
 		}
+		st.departed = slices.DeleteFunc(slices.Clone(st.departed), func(name string) bool { return name == n.Name })
+		if n.Flags.Has(medium.NodeLeaving) {
+			st.departed = append(st.departed, n.Name)
+		}
+		st.client.SetDeparted(st.departed)
 	}
-	st.client.SetDeparted(st.departed)
 }
 
 // hasStandby reports whether another node is eligible for the unit of a service.

@@ -131,6 +131,9 @@ func (r *Record) Loss(node string) string {
 	if good == nil {
 		return "the voters that knew which replica is the newest are lost. If another replica is newer than that of " + node + ", its additional writes are not used; the other replicas are set aside" + mixed
 	}
+	if own.Aside {
+		return fmt.Sprintf("the replica of %s was set aside, and lacks the writes that only %s has received, whose data will be set aside instead%s", node, strings.Join(good, " and "), mixed)
+	}
 	since := "from an unknown time"
 	if own.Since != 0 {
 		since = "from " + time.Unix(own.Since, 0).Format(time.DateTime)

@@ -79,6 +79,8 @@ func (s survey) lines(r *mirror.Record, chosen string) (lines []string) {
 		case h.Resyncing: // A resync takes current generations, which say nothing about its data.
 		case has && own.Resyncing:
 			line += "; no interrupted resync, unlike that of " + chosen
+		case haveDiverged(r.Of(chosen), r.Of(node)): // Their generations were counted separately.
+			line += "; up to date, but may lack writes that " + chosen + " has"
 		case has && h.Newer(&own):
 			line += "; NEWER than that of " + chosen
 		}
@@ -101,6 +103,10 @@ func (s survey) lines(r *mirror.Record, chosen string) (lines []string) {
 	}
 	slices.Sort(lines)
 	return lines
+}
+
+func haveDiverged(chosen, other *mirror.Replica) bool {
+	return chosen != nil && chosen.Aside && other != nil && other.Good
 }
 
 // accept returns the record with which the disk continues from the replica of one node.

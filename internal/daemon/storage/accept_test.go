@@ -21,6 +21,7 @@ func TestAccept(t *testing.T) {
 		r := mirror.Record{Mirror: id, Losses: 3, Copies: []mirror.Replica{{Node: "n1", ID: own, Good: true, Generation: generation}, {Node: "n2", ID: "b", Good: true}, {Node: "n3"}}}
 		return r.String()
 	}
+	diverged := mirror.Record{Mirror: id, Losses: 3, Copies: []mirror.Replica{{Node: "n1", ID: "a", Aside: true}, {Node: "n2", ID: "b", Good: true}}}
 	for name, c := range map[string]struct {
 		data, node string
 		others     map[string]string
@@ -31,6 +32,7 @@ func TestAccept(t *testing.T) {
 		"not listed": {record("other", 0), "n1", nil, []string{"does not list"}, true},
 		"stale":      {record("a", 9), "n1", nil, []string{"snapshot", "it had reached generation 9", "n3: down"}, true},
 		"up to date": {record("a", 7), "n1", nil, []string{"nothing has to be accepted"}, false},
+		"set aside":  {diverged.String(), "n1", nil, []string{"n1 was set aside", "epoch 40; up to date, but may lack writes that n1 has"}, true},
 		"no replica": {"", "n3", nil, []string{"no replica was found on n3", "n2: generation 9"}, false},
 		"old name":   {"", "n1", map[string]string{id: "former"}, []string{"n2 has this mirror as the service former"}, false},
 	} {

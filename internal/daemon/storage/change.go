@@ -307,7 +307,7 @@ func (st *Storage) refuseIfInUse(c *api.MirrorChange, inUse bool) error {
 	switch {
 	case inUse:
 		r.Advice = "give the command on " + on + ": nothing has to stop for it"
-	case c.Do == api.MirrorAccept:
+	case c.Do == api.MirrorAccept && !isSetAside(svc.Mirror, c.Node):
 		r.Text, r.Advice = r.Text+", and its replica is up to date: nothing has to be accepted", "srrctl show "+c.Service+" shows the state of the replicas"
 	case (c.Do == api.MirrorCreate || c.Do == api.MirrorAdopt) && !c.Overwrite:
 		r.Text, r.Advice = "it was created before, and "+r.Text, "srrctl show "+c.Service+" shows the state of the replicas"
@@ -315,6 +315,10 @@ func (st *Storage) refuseIfInUse(c *api.MirrorChange, inUse bool) error {
 		r.Text, r.Advice = r.Text+", and --overwrite would erase all data on the disk", "if that is meant: "+r.Advice
 	}
 	return r
+}
+
+func isSetAside(m *api.Mirror, node string) bool {
+	return m != nil && slices.ContainsFunc(m.Copies, func(c api.MirrorCopy) bool { return c.Node == node && c.State == api.CopySetAside })
 }
 
 func refusedMirror(service string, err error) error {

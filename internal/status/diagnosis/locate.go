@@ -170,6 +170,7 @@ func (v *view) locate(svc *api.Service) Where {
 	offers := svc.Select((*api.Instance).Offered)
 	here := slices.DeleteFunc(slices.Clone(offers), func(i *api.Instance) bool { return !v.reachable(i) })
 	u := v.units[svc.Unit()]
+	mayBeElsewhere := len(here) < len(offers) || slices.ContainsFunc(v.Nodes, isUnheard)
 	switch {
 	case len(svc.InTransition()) > 0:
 		return Where{Runs: api.NotRunning, Why: api.WhyChanging}
@@ -181,13 +182,16 @@ func (v *view) locate(svc *api.Service) Where {
 		return Where{api.NotKnown, lost, api.WhyNotHeard}
 	case !slices.ContainsFunc(here, func(i *api.Instance) bool { return !v.justStarted(i) }):
 		return Where{Runs: api.NotRunning, Why: api.WhyJoining}
-	case len(here) < len(offers) && here[0].Has(api.FlagStrict) && v.inMinority(): // the others may have a quorum
+	case mayBeElsewhere && here[0].Has(api.FlagStrict) && v.inMinority(): // the others may have a quorum
 		return Where{api.NotKnown, lost, api.WhyNoQuorum}
 	case u != nil && u.Eligible == 0 && v.local[u.Key()]:
 		return Where{Runs: api.NotRunning, Why: api.WhyIneligible}
 	}
 	return Where{Runs: api.NotRunning, Why: api.WhyNowhere}
 }
+
+// isUnheard reports whether a node has been unreachable since srrd started here, so that its services are unknown.
+func isUnheard(n api.Node) bool { return n.State == api.NodeDown && n.Source == api.SourceNotHeard }
 
 // stopped reports whether an operator has stopped the service, its group or a dependency.
 func (v *view) stopped(svc *api.Service) bool {

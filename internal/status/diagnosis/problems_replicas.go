@@ -114,5 +114,11 @@ func (v *view) staleReplicaProblems(svc *api.Service) []finding {
 	if m.Good() == 1 {
 		text = "only one replica is up to date; " + strings.Join(which, ", ")
 	}
-	return []finding{found(alarm.Copies, aboutService(svc.Name), text).since(since)}
+	f := found(alarm.Copies, aboutService(svc.Name), text).since(since)
+	aside := slices.IndexFunc(m.Copies, func(c api.MirrorCopy) bool { return c.State == api.CopySetAside })
+	if aside >= 0 && m.Good() > 0 { // Nothing resyncs it until an operator has chosen.
+		f = f.advise(fmt.Sprintf("to give up the data that only %s has, on the primary: srrctl mirror discard %s %[1]s; "+
+			"to continue from them instead, stop %[2]s, then: srrctl mirror accept %[2]s %[1]s", m.Copies[aside].Node, svc.Name))
+	}
+	return []finding{f}
 }

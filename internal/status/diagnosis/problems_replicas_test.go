@@ -113,3 +113,15 @@ func TestAllReplicasLost(t *testing.T) {
 		}
 	}
 }
+
+// TestSetAsideAdvice: only an operator ends that state, so the advice names both commands.
+func TestSetAsideAdvice(t *testing.T) {
+	s := diskSnapshot()
+	s.Services[1].Mirror.Copies[1].State = api.CopySetAside
+	problems := Problems(s)
+	for _, want := range []string{"srrctl mirror discard disk n2", "srrctl mirror accept disk n2"} {
+		if !slices.ContainsFunc(problems, func(p api.Problem) bool { return strings.Contains(p.Advice, want) }) {
+			t.Errorf("no problem advises %q: %+v", want, problems)
+		}
+	}
+}

@@ -11,7 +11,7 @@ import (
 // The tolerances of guests. An emulated CPU that shares its host with other work stalls for seconds, as during mkfs.
 const (
 	guestTolerance = 5 * time.Second
-	// restartTolerance is for journeys that restart srrd on the primary, which must take less than half of the lease.
+	// restartTolerance is for journeys that restart srrd on the primary, which must end before its strict services stop.
 	restartTolerance = 15 * time.Second
 )
 

@@ -343,9 +343,9 @@ var (
 	})
 	WatchdogObserved = declare(Kind{
 		Code: "watchdog-observed", Severity: Warning, Doctor: true,
-		Advice: "a faster stop or a longer quorum.lease; journalctl -t srrd shows when it happened",
+		Advice: "a faster stop, or a longer quorum.stop-time; journalctl -t srrd shows when it happened",
 		Means:  "With `watchdog: required`, this node would have been reset within the last 24 hours: a lease was running out, and its services were not verified to have stopped.",
-		Do:     "`journalctl -t srrd` shows when. Shorten the `stop` action or raise `quorum.lease` before you require the [watchdog](watchdog.md).",
+		Do:     "`journalctl -t srrd` shows when. Shorten the `stop` action or raise [`quorum.stop-time`](strict.md#deadlines) before you require the [watchdog](watchdog.md).",
 	})
 	NoWatchdog = declare(Kind{
 		Code: "no-watchdog", Severity: Warning, About: "SERVICE", Doctor: true,

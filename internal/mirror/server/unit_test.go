@@ -316,7 +316,7 @@ func TestKillWithoutLease(t *testing.T) {
 	x := newServed(t)
 	w := &x.want
 	w.Socket = filepath.Join(t.TempDir(), "disk.sock")
-	w.Settings.Tolerance = time.Hour // so that the clean stop does not time out
+	w.Settings.Tolerance = 40 * time.Second // so that the test gives up before a clean stop would
 	w.Serve = true
 	w.Attempt = 1
 	x.until("it can be used", func(s *State) bool { return s.Serving == 5 })

@@ -67,7 +67,7 @@ var (
 	ErrNoDevice      = errors.New("the node has no fence device")
 	ErrFenceSelf     = errors.New("a node cannot fence itself: run the command on another node")
 	ErrFenceBusy     = errors.New("the node is already being fenced")
-	ErrFenceRefused  = errors.New("no majority of the voters permits fencing: they are unreachable, have just restarted or run an older version, or this node is being fenced")
+	ErrFenceRefused  = errors.New("no majority of the voters permits fencing: they are unreachable, have just restarted or run an older version, or this node is being fenced or is no longer one of them")
 	ErrDeviceChanged = errors.New("the fence device was reconfigured during the operation")
 	ErrAgentFailed   = errors.New("the fence agent failed")
 	ErrAgentTimeout  = errors.New("the fence agent did not finish in time")

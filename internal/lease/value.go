@@ -146,6 +146,9 @@ func (a *Amendment) Poll(now time.Duration) (done bool, err error) {
 		}
 	case c.End() != NotOver:
 		a.done, a.err = true, ErrHeld
+	case c.proposal == nil && a.manager.holder(now, a.service) != nil: // its next attempt would overtake this node's own claim
+		a.done, a.err = true, ErrHeld
+		c.finish(Released)
 	case c.Held(now) && !a.edited:
 		data, err := a.edit(c.value(a.service))
 		if err == nil {

@@ -92,7 +92,7 @@ therefore lists the voters that it considers lost, and asks you to type that lis
 Scripts pass the same words with --confirm.
 
 No strict service starts until the longest lease that a lost voter could have granted
-has expired. That takes 5 min 15 s. To shorten the wait, pass the longest quorum.lease
+has expired. That takes 5 min 15 s. To shorten the wait, pass the longest lease
 of all nodes with --longest-lease.
 
 A lost voter that returns is told of the recovery and grants no leases. Afterward,
@@ -109,8 +109,8 @@ unless the cluster is shared, update quorum.voters in the configuration files, a
 			},
 			{
 				Name: "lease", Kind: Duration, Default: longestLease,
-				Flag: "longest-lease", Usage: "longest quorum.lease in the files of all nodes",
-				Label: "Longest quorum.lease of all nodes, including the lost ones", Hint: "such as 10s; empty: 5m. No strict service starts before it has expired",
+				Flag: "longest-lease", Usage: "longest lease of all nodes, as srrctl quorum shows it",
+				Label: "Longest lease of all nodes, including the lost ones", Hint: "such as 10s; empty: 5m. No strict service starts before it has expired",
 			},
 			{Name: Confirmed, Flag: "confirm", Usage: "the `WORDS` that name the lost voters, exactly as the prompt asks for them"},
 		},

@@ -90,7 +90,7 @@ func (d *device) slowness() string {
 	if window == 0 || needs <= window {
 		return ""
 	}
-	remedy := "raise quorum.lease, or make the device faster and verify it again"
+	remedy := "raise quorum.stop-time or quorum.lease, whichever is set, or make the device faster and verify it again"
 	if d.agents.Delay() > 0 {
 		remedy = "remove the option delay, and verify it again"
 	}

@@ -74,7 +74,7 @@ func TestSlowDevice(t *testing.T) {
 	}{
 		{took: 0},
 		{took: 5 * time.Second},
-		{took: 6 * time.Second, want: "it needs 6.0s to switch off, and a failover leaves it 5.0s; raise quorum.lease"},
+		{took: 6 * time.Second, want: "it needs 6.0s to switch off, and a failover leaves it 5.0s; raise quorum.stop-time or quorum.lease"},
 		{options: "delay=15", want: "remove the option delay"},
 	} {
 		d := dummies(t, "", c.options)

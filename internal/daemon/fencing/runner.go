@@ -35,6 +35,9 @@ func (s *status) explain(err error) string {
 	if errors.Is(err, lease.ErrAgentTimeout) && s.Last.Manual {
 		return err.Error() + "; if the device needs longer, raise timeout in its entry under fencing"
 	}
+	if errors.Is(err, lease.ErrDeviceChanged) {
+		return err.Error() + ", so the node may be off but the device is not verified; restore the power with srrctl fence " + s.Node + " --on, then try again"
+	}
 	if errors.Is(err, lease.ErrStillAlive) {
 		return err.Error() + "; restore the power with srrctl fence " + s.Node + " --on, then correct the options file, or add an entry for each power supply"
 	}

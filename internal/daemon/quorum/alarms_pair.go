@@ -58,7 +58,7 @@ func historiesAlarm(now time.Duration, p *pairStatus, self string) api.Alarm {
 		survivor, other = h.Rival, self
 	}
 	a.Text = fmt.Sprintf("both servers have continued alone, so strict services may have run twice: the records of %s count, "+
-		"and the replicas of %s are set aside", survivor, other)
+		"and the replicas of %s were set aside", survivor, other)
 	return a
 }
 

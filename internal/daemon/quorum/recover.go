@@ -30,7 +30,7 @@ func (l *leases) recover(now time.Duration, self string, c *api.VoterChange) (me
 	}
 	if longest < l.timing.Length {
 		return nil, &api.Refusal{
-			Rule: "voters", Text: fmt.Sprintf("the longest lease is not %s: quorum.lease of this node is %s", longest, l.timing.Length),
+			Rule: "voters", Text: fmt.Sprintf("the longest lease is not %s: the lease of this node is %s", longest, l.timing.Length),
 			Advice: fmt.Sprintf("--longest-lease %s, or more if any node, including the lost ones, is configured with a longer lease", l.timing.Length),
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // checkWatchdog rejects a reload that turns the watchdog on while a shorter lease than the file's is in force.
 func checkWatchdog(next *config.Config) error {
 	if s := next.WatchdogSettings(); s.Mode != watchdog.Off && s.Timeout == 0 {
-		return fmt.Errorf("watchdog: %s needs a lease of at least %s, and %s is in force: restart srrd to apply quorum.lease", s.Mode, watchdog.MinLease, next.Quorum.Lease)
+		return fmt.Errorf("watchdog: %s needs a lease of at least %s, and %s is in force: restart srrd to apply the new lease", s.Mode, watchdog.MinLease, next.Quorum.Lease)
 	}
 	return nil
 }

@@ -77,10 +77,10 @@ func (in inspector) check(path string, timeout time.Duration) error {
 	}
 	seconds := int64(timeout / time.Second)
 	if least, _ := attribute(dir, "min_timeout"); seconds < least {
-		return unusable(fmt.Sprintf("%s cannot use a timeout of %s, only %ds or more", path, timeout, least), "raise quorum.lease, or "+otherDevice)
+		return unusable(fmt.Sprintf("%s cannot use a timeout of %s, only %ds or more", path, timeout, least), "raise quorum.stop-time or quorum.lease, whichever is set, or "+otherDevice)
 	}
 	if most, _ := attribute(dir, "max_timeout"); most != 0 && seconds > most {
-		return unusable(fmt.Sprintf("%s cannot use a timeout of %s, only %ds or less", path, timeout, most), "lower quorum.lease, or "+otherDevice)
+		return unusable(fmt.Sprintf("%s cannot use a timeout of %s, only %ds or less", path, timeout, most), "lower quorum.stop-time or quorum.lease, whichever is set, or "+otherDevice)
 	}
 	return nil
 }

@@ -38,7 +38,8 @@ type checked struct {
 type Starting struct {
 	Service string
 	Call    uint64 // the ID of the `restart`; 0: srrd has not asked for it
-	// Ago is how long ago the start has ended, if srrd has noticed it only now.
+	// Ago is how much of the start timeout has passed: since the end of a start that srrd has noticed only now, or
+	// since the beginning of a step that may hang, such as the stop of a restart.
 	Ago time.Duration
 	// Invocation identifies a start that systemd makes after a failure (Restart=); empty for any other.
 	Invocation string
@@ -54,7 +55,10 @@ func (n *Node) stepStarting(in Starting) {
 	}
 	n.mark(i.unit)
 	if in.Call != 0 || i.restart.due {
-		i.restart.stopped = i.restart.stopped || in.Call != 0 && in.Call == i.call.id
+		if in.Call != 0 && in.Call == i.call.id && !i.restart.stopped {
+			i.restart.stopped = true
+			i.restart.began = n.now.Boot
+		}
 		return
 	}
 	deadline := n.startupDeadline(i) - in.Ago
@@ -62,11 +66,16 @@ func (n *Node) stepStarting(in Starting) {
 	switch {
 	case !i.spec.HasCheck || i.spec.Ranked || deadline <= n.now.Boot:
 	case i.check.every == 0:
+		n.forgetRestarts(i) // it cannot during the wait
 		n.awaitCheck(i)
 		i.check.startupDeadline = deadline
 		i.check.invocation = in.Invocation
-	case !crashLoop:
+	case crashLoop:
+	case i.spec.OwnTimeout[service.Start]:
 		i.check.startupDeadline = max(i.check.startupDeadline, deadline)
+	default: // the configured timeout also applies to a unit that has none: once for the start, and once for the check
+		latest := i.check.since + i.spec.Timeout[service.Stop] + 2*i.spec.Timeout[service.Start] + n.opt.Tolerance
+		i.check.startupDeadline = max(i.check.startupDeadline, min(deadline, latest))
 	}
 }
 

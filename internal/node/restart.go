@@ -16,7 +16,7 @@ import (
 type restart struct {
 	due      bool              // a restart is pending or running
 	at       time.Duration     // not before
-	began    time.Duration     // since when neither the backoff nor maintenance delays it
+	began    time.Duration     // since when neither the backoff nor maintenance delays it; with stopped, since then
 	recovers bool              // it follows a failure
 	stopped  bool              // it has ended the former processes, and starts the program
 	needed   bool              // the service has failed since it was last started, whoever asks for the restart
@@ -92,6 +92,16 @@ func (n *Node) scheduleRestart(i *instance, at time.Duration, why string) {
 	n.cancel(i)
 	n.emitCall(i, service.Restarting, why)
 	n.mark(i.unit)
+}
+
+// restartFailed handles a `restart` that has failed. systemd reports the end of a unit's own timeout as a failure.
+func (n *Node) restartFailed(i *instance, r service.Result) {
+	tookLong := r.Outcome == service.TimedOut || n.now.Boot >= i.restart.began+i.spec.Timeout[service.Start]
+	if i.restart.stopped && tookLong && n.givesUpStart(i) {
+		n.fail(i, service.FailRestart, service.Result{Text: r.Text}, service.PrimitiveFailed)
+		return
+	}
+	n.handleFailure(i, service.FailRestart, service.PrimitiveFailed, r.Text)
 }
 
 // restartMayBegin reports whether a restart is pending or running, and maintenance does not defer it.

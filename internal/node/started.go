@@ -179,9 +179,9 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 	if code != service.FailRestart {
 		n.forgetRestarts(i)
 	}
-	failedToStart := reason == service.CheckDown && i.check.startupDeadline != 0 // another attempt would take as long again
+	failedToStart := reason == service.CheckDown && i.check.startupDeadline != 0
 	switch {
-	case failedToStart && i.failureMovesUnit() && n.hasReadyStandby(i):
+	case failedToStart && n.givesUpStart(i):
 		n.fail(i, code, service.Result{Text: text}, reason)
 	case n.restartInPlace(i, reason, text):
 	case checkFailed && n.lastHolder(i):
@@ -189,6 +189,12 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 	default:
 		n.fail(i, code, service.Result{Text: text}, reason)
 	}
+}
+
+// givesUpStart reports whether a program that has used up its start timeout fails over. Another attempt on this node
+// would take as long again.
+func (n *Node) givesUpStart(i *instance) bool {
+	return !i.unit.Anycast && !n.maintenance() && i.failureMovesUnit() && n.hasReadyStandby(i)
 }
 
 // lastHolder reports whether no other node could run the service now. Nodes that lack this member, would have to
@@ -222,6 +228,8 @@ func (n *Node) advanceRestart(i *instance) {
 	switch {
 	case n.restartHangs(i):
 		n.fail(i, service.FailRestart, service.Result{Text: "the stop for a restart did not finish in time, and a standby is ready"}, service.DeadlinePassed)
+	case n.unitStartHangs(i):
+		n.fail(i, service.FailRestart, service.Result{Text: "the restart did not finish within timeouts.start, and a standby is ready"}, service.DeadlinePassed)
 	case i.call.id != 0:
 	case i.call.again != 0:
 		if r, over := n.recallUntil(i, service.Restart); over {
@@ -259,6 +267,17 @@ func (n *Node) restartHangs(i *instance) bool {
 	return n.now.Boot >= end && u.releasedByAddress() && i.failureMovesUnit() && n.hasReadyStandby(i)
 }
 
+// unitStartHangs applies a configured start timeout to the restart of a systemd unit, which may have no limit itself.
+func (n *Node) unitStartHangs(i *instance) bool {
+	onlyStartIsLimited := i.spec.OwnTimeout[service.Restart] && !i.spec.OwnTimeout[service.Start]
+	if !i.restart.stopped || i.call.id == 0 || !onlyStartIsLimited {
+		return false
+	}
+	end := i.restart.began + i.spec.Timeout[service.Start] + n.allowance(service.Start)
+	n.wakeAt(i.unit, end)
+	return n.now.Boot >= end && n.givesUpStart(i)
+}
+
 func (n *Node) hasReadyStandby(i *instance) bool {
 	ready := func(c selection.Candidate) bool { return c.Node != n.opt.RouterID && i.readyOn(&c) }
 	return !n.lastHolder(i) && slices.ContainsFunc(i.unit.view.order, ready)
@@ -274,7 +293,7 @@ func (n *Node) restarted(i *instance, r service.Result) {
 		return
 	}
 	if r.Outcome != service.OK {
-		n.handleFailure(i, service.FailRestart, service.PrimitiveFailed, r.Text)
+		n.restartFailed(i, r)
 		return
 	}
 	i.restart.died, i.restart.fault = false, ""

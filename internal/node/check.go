@@ -47,38 +47,6 @@ type Starting struct {
 
 func (Starting) isInput() {}
 
-// stepStarting gives the program its start timeout. Of the restarts in a crash loop, only the first gets it.
-func (n *Node) stepStarting(in Starting) {
-	i := n.instances[in.Service]
-	if i == nil || i.state != service.Started {
-		return
-	}
-	n.mark(i.unit)
-	if in.Call != 0 || i.restart.due {
-		if in.Call != 0 && in.Call == i.call.id && !i.restart.stopped {
-			i.restart.stopped = true
-			i.restart.began = n.now.Boot
-		}
-		return
-	}
-	deadline := n.startupDeadline(i) - in.Ago
-	crashLoop := in.Invocation != "" && in.Invocation != i.check.invocation
-	switch {
-	case !i.spec.HasCheck || i.spec.Ranked || deadline <= n.now.Boot:
-	case i.check.every == 0:
-		n.forgetRestarts(i) // it cannot during the wait
-		n.awaitCheck(i)
-		i.check.startupDeadline = deadline
-		i.check.invocation = in.Invocation
-	case crashLoop:
-	case i.spec.OwnTimeout[service.Start]:
-		i.check.startupDeadline = max(i.check.startupDeadline, deadline)
-	default: // the configured timeout also applies to a unit that has none: once for the start, and once for the check
-		latest := i.check.since + i.spec.Timeout[service.Stop] + 2*i.spec.Timeout[service.Start] + n.opt.Tolerance
-		i.check.startupDeadline = max(i.check.startupDeadline, min(deadline, latest))
-	}
-}
-
 // awaitCheck requests the first check after a start or a restart. The service may be down until its start timeout has
 // passed (docs/decisions/placement.md).
 func (n *Node) awaitCheck(i *instance) {

@@ -94,16 +94,6 @@ func (n *Node) scheduleRestart(i *instance, at time.Duration, why string) {
 	n.mark(i.unit)
 }
 
-// restartFailed handles a `restart` that has failed. systemd reports the end of a unit's own timeout as a failure.
-func (n *Node) restartFailed(i *instance, r service.Result) {
-	tookLong := r.Outcome == service.TimedOut || n.now.Boot >= i.restart.began+i.spec.Timeout[service.Start]
-	if i.restart.stopped && tookLong && n.givesUpStart(i) {
-		n.fail(i, service.FailRestart, service.Result{Text: r.Text}, service.PrimitiveFailed)
-		return
-	}
-	n.handleFailure(i, service.FailRestart, service.PrimitiveFailed, r.Text)
-}
-
 // restartMayBegin reports whether a restart is pending or running, and maintenance does not defer it.
 func (n *Node) restartMayBegin(i *instance) bool {
 	deferred := n.maintenance() && i.restart.asked != service.Restart && i.call.id == 0 && i.call.again == 0

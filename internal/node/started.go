@@ -53,6 +53,38 @@ func (n *Node) stepDied(in Died) {
 	n.mark(i.unit)
 }
 
+// stepStarting gives the program its start timeout. Of the restarts in a crash loop, only the first gets it.
+func (n *Node) stepStarting(in Starting) {
+	i := n.instances[in.Service]
+	if i == nil || i.state != service.Started {
+		return
+	}
+	n.mark(i.unit)
+	if in.Call != 0 || i.restart.due {
+		if in.Call != 0 && in.Call == i.call.id && !i.restart.stopped {
+			i.restart.stopped = true
+			i.restart.began = n.now.Boot
+		}
+		return
+	}
+	deadline := n.startupDeadline(i) - in.Ago
+	crashLoop := in.Invocation != "" && in.Invocation != i.check.invocation
+	switch {
+	case !i.spec.HasCheck || i.spec.Ranked || deadline <= n.now.Boot:
+	case i.check.every == 0:
+		n.forgetRestarts(i) // it cannot during the wait
+		n.awaitCheck(i)
+		i.check.startupDeadline = deadline
+		i.check.invocation = in.Invocation
+	case crashLoop:
+	case i.spec.OwnTimeout[service.Start]:
+		i.check.startupDeadline = max(i.check.startupDeadline, deadline)
+	default: // the configured timeout also applies to a unit that has none: once for the start, and once for the check
+		latest := i.check.since + i.spec.Timeout[service.Stop] + 2*i.spec.Timeout[service.Start] + n.opt.Tolerance
+		i.check.startupDeadline = max(i.check.startupDeadline, min(deadline, latest))
+	}
+}
+
 // stepChecked handles the result of a check.
 func (n *Node) stepChecked(in Checked) {
 	i := n.instances[in.Service]
@@ -306,4 +338,14 @@ func (n *Node) restarted(i *instance, r service.Result) {
 	if wasRecovering {
 		n.emitCall(i, service.Restarted, "")
 	}
+}
+
+// restartFailed handles a `restart` that has failed. systemd reports the end of a unit's own timeout as a failure.
+func (n *Node) restartFailed(i *instance, r service.Result) {
+	tookLong := r.Outcome == service.TimedOut || n.now.Boot >= i.restart.began+i.spec.Timeout[service.Start]
+	if i.restart.stopped && tookLong && n.givesUpStart(i) {
+		n.fail(i, service.FailRestart, service.Result{Text: r.Text}, service.PrimitiveFailed)
+		return
+	}
+	n.handleFailure(i, service.FailRestart, service.PrimitiveFailed, r.Text)
 }

@@ -53,38 +53,43 @@ func failedCommands(properties map[string]any) (failed []failedCommand) {
 }
 
 // failedStop returns why the stop is not verified although no process is left; "": it is. A stop job ends with "done"
-// whatever the commands return, and systemd does not run them again.
-//
-// ExecStop= counts only for a unit without a main process, since the absence of processes proves nothing there. It does
-// not count if the program had crashed before, which makes most such commands fail. A forced stop kills ExecStopPost=
-// together with the main process, and is verified by the empty control group.
-func (a *Agent) failedStop(ctx context.Context, before, after members, crashed bool) string {
-	if cause := a.history.failedStop(after); cause != "" {
-		return cause
-	}
-	for _, s := range after {
-		hadMain := s.daemon() || slices.ContainsFunc(before, func(b state) bool { return b.id == s.id && b.mainPID != 0 })
-		counts := func(c failedCommand) bool {
-			if c.setting == "ExecStopPost" {
-				return !hadMain || !c.forced()
-			}
-			return c.setting == "ExecStop" && !hadMain && !crashed
-		}
-		k := slices.IndexFunc(s.failedCommands, counts)
-		if s.active != "failed" || k < 0 {
+// whatever the commands return, and systemd does not run them again. A task that merely stops with the service, such
+// as a backup, holds nothing of it.
+func (a *Agent) failedStop(ctx context.Context, m members) string {
+	for _, s := range m {
+		foreignTask := s.task() && s.id != m[0].id && !slices.ContainsFunc(m, func(o state) bool { return slices.Contains(o.pulls, s.id) })
+		seen := a.history.of(s)
+		if s.active != "failed" || foreignTask || seen.Unclean != "" {
 			continue
 		}
-		cause := clip(fmt.Sprintf("%s; clean up, then: systemctl reset-failed %s%s", s.failedCommands[k], s.id, lastLines(ctx, s)))
-		a.history.noteFailedStop(s, cause)
-		return cause
+		if c, found := s.failedCleanup(seen); found {
+			a.history.noteFailedStop(s, clip(fmt.Sprintf("%s; clean up, then: systemctl reset-failed %s%s", c, s.id, lastLines(ctx, s))))
+		}
 	}
-	return ""
+	return a.history.failedStop(m)
 }
 
-// crashed reports whether the program had processes after its start, and has none now.
-func (a *Agent) crashed(m members) bool {
-	if len(m) == 0 {
-		return false
+// failedCleanup returns the first failed command that may have left something behind.
+//
+// ExecStop= counts only for a unit without a main process, since the absence of processes proves nothing there. It does
+// not count if the unit's own processes had crashed before, which makes most such commands fail. A forced stop kills
+// ExecStopPost= together with the main process, and is verified by the empty control group.
+func (s state) failedCleanup(seen observations) (c failedCommand, found bool) {
+	hadMain := s.daemon() || seen.Main
+	for _, c := range s.failedCommands {
+		forcedStop := hadMain && c.forced()
+		if c.setting == "ExecStopPost" && !forcedStop || c.setting == "ExecStop" && !hadMain && !seen.Crashed {
+			return c, true
+		}
 	}
-	return a.history.hadProcesses(m[0]) && !slices.ContainsFunc(m.program(), a.bus.populated)
+	return c, false
+}
+
+// noteProcesses records what failedCleanup needs to know, and what the stop of a unit erases.
+func (a *Agent) noteProcesses(m members) {
+	for _, s := range m {
+		if s.settled() && !s.daemon() {
+			a.history.noteProcesses(s, a.bus.populated(s))
+		}
+	}
 }

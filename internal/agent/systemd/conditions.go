@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
 )
@@ -137,9 +138,12 @@ func (c Conditions) Reload(ctx context.Context, connect func() (*Bus, error)) er
 	return os.Remove(mark)
 }
 
+// programPath is read once, since the kernel's answer follows a file that an upgrade by hand has moved aside.
+var programPath = sync.OnceValues(os.Executable)
+
 // linkProgram points the bars to the program of this process, and returns its path.
 func (c Conditions) linkProgram() (string, error) {
-	program, err := os.Executable()
+	program, err := programPath()
 	if err != nil {
 		return "", err
 	}

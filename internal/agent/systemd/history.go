@@ -4,75 +4,94 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 )
 
 // history is what srrd has observed of the invocations of a service's units, and what systemd does not keep. An
 // invocation is one run of a unit, from its start to its next start.
 type history struct {
-	mu     sync.Mutex
-	file   string // for the next srrd; "": there is none
-	stored storedHistory
+	mu    sync.Mutex
+	file  string                  // for the next srrd; "": there is none
+	units map[string]observations // the JSON in the file
 }
 
-// storedHistory is the JSON in the file.
-type storedHistory struct {
-	// Populated is the invocation of the configured unit that had processes after its start.
-	Populated string
-	// Unclean is the invocation in which a command of the stop has failed, and Cause says how. systemd forgets the
-	// results of commands at a daemon-reload.
-	Unclean, Cause string
+// observations are those of the last invocation of a unit that is not a daemon, or whose stop has failed.
+type observations struct {
+	Invocation string
+	// Program is set for the configured unit if it, or a part that it starts, had processes after the start.
+	Program bool
+	// Main and Processes are set if the unit itself had a main process, or any. Crashed is set if they were gone while
+	// it was still active.
+	Main, Processes, Crashed bool
+	// Unclean says how a command of the stop has failed. systemd forgets the results of commands at a daemon-reload.
+	Unclean string
 }
 
 // open reads what an earlier srrd has observed. A damaged file is as good as none.
 func (h *history) open(file string) {
 	h.file = file
 	if text, err := os.ReadFile(file); err == nil {
-		_ = json.Unmarshal(text, &h.stored)
+		_ = json.Unmarshal(text, &h.units)
 	}
 }
 
-func (h *history) change(edit func(*storedHistory)) {
+// of returns the observations of the unit's current invocation.
+func (h *history) of(s state) observations {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	before := h.stored
-	edit(&h.stored)
-	if h.stored != before {
-		text, _ := json.Marshal(h.stored) // cannot fail
-		save(h.file, text)
+	return h.current(s)
+}
+
+func (h *history) current(s state) observations {
+	if o := h.units[s.id]; o.Invocation == s.invocation {
+		return o
 	}
+	return observations{Invocation: s.invocation}
 }
 
-func (h *history) current() storedHistory {
+func (h *history) change(s state, edit func(*observations)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.stored
+	before := h.current(s)
+	after := before
+	edit(&after)
+	if after == before {
+		return
+	}
+	if h.units == nil {
+		h.units = map[string]observations{}
+	}
+	h.units[s.id] = after
+	text, _ := json.Marshal(h.units) // cannot fail
+	save(h.file, text)
 }
 
-func (h *history) noteProcesses(root state) {
-	h.change(func(s *storedHistory) { s.Populated = root.invocation })
+// noteProgram notes that the program of the configured unit has processes.
+func (h *history) noteProgram(root state) {
+	h.change(root, func(o *observations) { o.Program = true })
 }
 
-func (h *history) hadProcesses(root state) bool {
-	return root.invocation != "" && h.current().Populated == root.invocation
-}
-
-func (h *history) noteFailedStop(unit state, cause string) {
-	h.change(func(s *storedHistory) {
-		s.Unclean = unit.invocation
-		s.Cause = cause
+// noteProcesses notes the processes of an active unit that systemd would not stop when they end.
+func (h *history) noteProcesses(s state, populated bool) {
+	h.change(s, func(o *observations) {
+		o.Main = o.Main || s.mainPID != 0
+		o.Processes = o.Processes || populated
+		o.Crashed = o.Processes && !populated
 	})
+}
+
+func (h *history) noteFailedStop(s state, cause string) {
+	h.change(s, func(o *observations) { o.Unclean = cause })
 }
 
 // failedStop returns the cause of a stop that has failed, until its unit is reset or started again; "": there is none.
 func (h *history) failedStop(m members) string {
-	stored := h.current()
-	unclean := func(s state) bool { return s.active == "failed" && s.invocation == stored.Unclean }
-	if !slices.ContainsFunc(m, unclean) {
-		return ""
+	for _, s := range m {
+		if cause := h.of(s).Unclean; cause != "" && s.active == "failed" {
+			return cause
+		}
 	}
-	return stored.Cause
+	return ""
 }
 
 // save replaces a file in the run directory. An error does not keep the service from running.

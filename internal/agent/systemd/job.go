@@ -110,7 +110,7 @@ func failedUnit(ctx context.Context, s state, what string) service.Result {
 // stop stops the unit, waits for its members, kills the remaining processes after the timeout, and verifies.
 func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Result {
 	before, _ := a.members(limit) // a wrapper that is down may be unloaded; an error shows again below
-	crashed := a.crashed(before)
+	a.noteProcesses(before)
 	res := a.job(limit, (*sd.Conn).StopUnitContext)
 	a.awaitMembers(limit)
 	if ctx.Err() != nil {
@@ -131,7 +131,7 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 			res = service.Result{Text: "killed: it did not exit by itself"}
 		}
 	}
-	if cause := a.failedStop(ctx, before, m, crashed); cause != "" {
+	if cause := a.failedStop(ctx, m); cause != "" {
 		return failure(cause)
 	}
 	switch {

@@ -100,6 +100,9 @@ func (s state) daemon() bool {
 	return kind == ".service" && s.load == "loaded" && s.kind != "oneshot" && !s.remains || kind == ".scope" || kind == ".slice"
 }
 
+// task reports whether the unit is one that does its work and ends.
+func (s state) task() bool { return s.kind == "oneshot" && !s.remains }
+
 // wrapper reports whether the unit leaves the work to other units, or to processes that systemd does not track.
 func (s state) wrapper() bool {
 	return !s.daemon() && slices.Contains([]string{".service", ".target", ".socket", ".timer", ".path"}, path.Ext(s.id))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"time"
 
 	"github.com/coreos/go-systemd/v22/login1"
 )
@@ -63,12 +64,19 @@ func (b *Bus) ShuttingDown(ctx context.Context) bool {
 func (b *Bus) AwaitShutdown(ctx context.Context) error {
 	changed, cancel := b.subscribe(shutdownTarget)
 	defer cancel()
-	for !b.ShuttingDown(ctx) {
+	for {
+		var retry <-chan time.Time
+		switch s, err := b.state(ctx, shutdownTarget); {
+		case err != nil: // without a connection, no signal arrives
+			retry = time.After(redialAfter)
+		case s.job != 0:
+			return nil
+		}
 		select {
 		case <-changed:
+		case <-retry:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-	return nil
 }

@@ -34,6 +34,7 @@ type state struct {
 	invocation     string        // InvocationID, which changes with each start; empty: it has not run
 	restarts       uint32        // NRestarts: how often systemd has restarted it by itself since it was last asked to start it
 	activeSince    time.Duration // ActiveEnterTimestampMonotonic
+	changedAt      time.Duration // StateChangeTimestampMonotonic
 	failedCommands []failedCommand
 }
 
@@ -60,6 +61,8 @@ func (b *Bus) state(ctx context.Context, unit string) (s state, err error) {
 	s.restarts, _ = p["NRestarts"].(uint32)
 	activeSince, _ := p["ActiveEnterTimestampMonotonic"].(uint64)
 	s.activeSince = duration(activeSince)
+	changedAt, _ := p["StateChangeTimestampMonotonic"].(uint64)
+	s.changedAt = duration(changedAt)
 	s.failedCommands = failedCommands(p)
 	s.remains, _ = p["RemainAfterExit"].(bool)
 	s.mainPID, _ = p["MainPID"].(uint32)
@@ -86,19 +89,34 @@ func (s state) up() bool {
 // down reports whether the unit is inactive or has failed.
 func (s state) down() bool { return s.active == "inactive" || s.active == "failed" }
 
+// settled reports whether the unit is active, and systemd runs no command for it.
+func (s state) settled() bool { return s.active == "active" && s.job == 0 }
+
 // autoRestarts reports whether systemd may be about to restart the unit by itself.
 func (s state) autoRestarts() bool { return s.restart != "" && s.restart != "no" && !s.down() }
 
-// working reports whether systemd is starting or stopping the unit for a job, within the unit's timeouts.
+// working reports whether a job starts or stops the unit, or waits for other jobs.
 func (s state) working() bool {
 	return s.job != 0 && !s.up() && !strings.HasPrefix(s.sub, "auto-restart")
 }
 
-// activeFor returns how long ago the unit has become active.
-func (s state) activeFor() time.Duration {
+// startedAgo returns how much of the start timeout has passed. Nothing has while systemd applies the unit's own. Each
+// other step of a job gets it once, since a stop may hang for an hour, and a oneshot or a wait for other jobs forever.
+func (s state) startedAgo() time.Duration {
+	switch {
+	case s.up():
+		return max(monotonic()-s.activeSince, 0)
+	case s.active == "activating" && !s.unbounded():
+		return 0
+	}
+	return max(monotonic()-s.changedAt, 0)
+}
+
+// monotonic reads the clock of systemd's timestamps.
+func monotonic() time.Duration {
 	var now unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) // cannot fail
-	return max(time.Duration(now.Nano())-s.activeSince, 0)
+	return time.Duration(now.Nano())
 }
 
 // why tells the operator how a unit came to its state.

@@ -127,7 +127,7 @@ func (w *watch) unsubscribe() {
 // wait returns when the state may have changed, or false when ctx has ended. systemd does not signal the exit of the
 // processes that a wrapper has left behind, so their control groups are polled.
 func (w *watch) wait(ctx context.Context) bool {
-	expectsProcesses := len(w.program) > 0 && w.program[0].wrapper() && w.history.hadProcesses(w.program[0])
+	expectsProcesses := len(w.program) > 0 && w.program[0].wrapper() && w.history.of(w.program[0]).Program
 	for {
 		var poll <-chan time.Time
 		if w.polls || expectsProcesses {
@@ -153,9 +153,11 @@ func (a *Agent) decisive(program members) (s state, alive bool) {
 	if !root.up() || !root.wrapper() {
 		return root, root.up()
 	}
-	runs := func(s state) bool { return s.active == "active" && s.job == 0 && a.bus.populated(s) }
+	a.noteProcesses(program)
+	// The control group is read later than the state, and a restart may have emptied it since.
+	runs := func(s state) bool { return s.settled() && (s.mainPID != 0 || a.bus.populated(s)) }
 	if slices.ContainsFunc(program, runs) {
-		a.history.noteProcesses(root)
+		a.history.noteProgram(root)
 		return root, true
 	}
 	inTransition := func(s state) bool { return s.job != 0 || s.active != "active" && !s.down() }
@@ -165,7 +167,7 @@ func (a *Agent) decisive(program members) (s state, alive bool) {
 	if k := slices.IndexFunc(program, func(s state) bool { return s.daemon() && s.active == "failed" }); k >= 0 {
 		return program[k], false
 	}
-	return root, !a.history.hadProcesses(root)
+	return root, !a.history.of(root).Program
 }
 
 // reportStarts tells Restarting of a unit that systemd is restarting, or has restarted since the last observation.
@@ -173,13 +175,11 @@ func (a *Agent) reportStarts(program members) {
 	before := a.noteInvocations(program)
 	for _, s := range program {
 		restarted := s.up() && s.invocation != before[s.id]
-		if a.Restarting == nil || !restarted && !s.working() {
+		periodic := s.task() && len(s.triggers) > 0
+		if a.Restarting == nil || periodic || !restarted && !s.working() {
 			continue
 		}
-		var start agent.Start
-		if restarted {
-			start.Ago = s.activeFor()
-		}
+		start := agent.Start{Ago: s.startedAgo()}
 		if s.restarts > 0 {
 			start.Invocation = s.invocation
 		}

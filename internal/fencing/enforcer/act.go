@@ -73,7 +73,8 @@ func withdraw(units []*guarded) error {
 	return address.Remove(all)
 }
 
-// stopUnits also keeps systemd from starting the units again, as srrd does when a lease ends.
+// stopUnits also keeps systemd from starting the units again, as srrd does when a lease ends. The bars come first: by
+// the time that a slow systemd has answered, srrd may have lifted them for a new lease.
 func (g *guard) stopUnits(units []*guarded) error {
 	var all []string
 	for _, u := range units {
@@ -81,9 +82,8 @@ func (g *guard) stopUnits(units []*guarded) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	err := systemd.Stop(ctx, all)
 	_ = g.conditions.Bar(all...) // the units are killed in any case
-	return err
+	return systemd.Stop(ctx, all)
 }
 
 // kill kills the processes of all units past their kill deadline, and returns when to check again for processes that

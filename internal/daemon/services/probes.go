@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -23,6 +24,9 @@ const (
 	urgentProbes   = 32
 	periodicProbes = 4
 )
+
+// errNoResponse is the error of a probe that has timed out.
+var errNoResponse = errors.New("no response")
 
 // probes runs the probes of node.Output.Probes, and reports their findings.
 type probes struct {
@@ -130,7 +134,7 @@ func (p *probes) screen(ctx context.Context, screened map[*probeSeries]agent.Scr
 	for s, screener := range screened {
 		switch suspect, err := screener.Screen(ctx, round); {
 		case err != nil && ctx.Err() != nil:
-			p.report(s, agent.Found{}, fmt.Errorf("no response within %v", p.timeout+p.tolerance))
+			p.report(s, agent.Found{}, fmt.Errorf("%w within %v", errNoResponse, p.timeout+p.tolerance))
 		case err != nil:
 			p.report(s, agent.Found{}, err)
 		case suspect:
@@ -170,7 +174,7 @@ func (p *probes) probe(ctx context.Context, service string, a agent.Agent, limit
 	select {
 	case turn <- struct{}{}:
 	case <-ctx.Done():
-		return agent.Found{}, fmt.Errorf("no response within %v: an earlier probe is still blocked", limit)
+		return agent.Found{}, fmt.Errorf("%w within %v: an earlier probe is still blocked", errNoResponse, limit)
 	}
 	var found agent.Found
 	var err error
@@ -187,7 +191,7 @@ func (p *probes) probe(ctx context.Context, service string, a agent.Agent, limit
 		}
 	case <-ctx.Done():
 	}
-	return agent.Found{}, fmt.Errorf("no response within %v", limit)
+	return agent.Found{}, fmt.Errorf("%w within %v", errNoResponse, limit)
 }
 
 // report ends the probe of a busy series, and passes its finding to the core if that is news.

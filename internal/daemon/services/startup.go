@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"sync"
@@ -52,7 +53,7 @@ func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, in
 	defer cancel()
 	a := sv.agents.Load().byName[s.Name]
 	f, err := sv.probes.probe(ctx, s.Name, a, limit)
-	if err != nil && ctx.Err() != nil && !started { // the regular probe has more time
+	if errors.Is(err, errNoResponse) && !started { // the regular probe has more time
 		return node.Found{Pending: true}
 	}
 	if err != nil {

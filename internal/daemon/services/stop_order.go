@@ -30,6 +30,7 @@ type stopOrder struct {
 
 	mu           sync.Mutex
 	dependencies map[string]dependency // by service; immutable
+	started      map[string]bool       // all services that are started; immutable
 	running      map[string]bool       // the dependencies that were started, and whose stop has not been called
 }
 
@@ -65,6 +66,7 @@ func (o *stopOrder) configure(services []config.Service, agents map[string]agent
 	defer o.mu.Unlock()
 	o.dependencies = dependencies
 	maps.DeleteFunc(o.running, func(name string, _ bool) bool { return dependencies[name].unit == "" })
+	o.addStarted()
 	wake(o.changed)
 }
 
@@ -80,8 +82,13 @@ func unitOf(s *config.Service, a agent.Agent) string {
 func (o *stopOrder) hold(started map[string]bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.started = started
+	o.addStarted()
+}
+
+func (o *stopOrder) addStarted() {
 	for name := range o.dependencies {
-		if started[name] && !o.running[name] {
+		if o.started[name] && !o.running[name] {
 			o.running[name] = true
 			wake(o.changed)
 		}

@@ -101,8 +101,7 @@ func execute(p *Plan, w *script.World, watch *property.Watch, stop func() bool) 
 // acts runs the scenarios that must work in a cluster at rest: stalls below the tolerance, failing checks of addresses,
 // anti-affinity, planned moves, failover from a dead node and its return, failover from a permanently silent srrd, the
 // expiry of a failure's penalty, a move beside a hung service, an overload, and failover from a hung service.
-// An operator resolves the nodes' warnings before each further failure, because only
-// an operator can confirm that a rebooted host holds nothing.
+// Before each further failure, an operator confirms the stops that have failed, or that a silent srrd cannot report.
 func acts(w *script.World, watch *property.Watch, core []string, stop func() bool) error {
 	for _, act := range []struct {
 		begin func() (check func())

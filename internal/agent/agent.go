@@ -22,6 +22,8 @@ type Request struct {
 	// OwnTimeout means that the operator configured no Timeout. An agent that knows the service's own timeout uses
 	// that.
 	OwnTimeout bool
+	// ByAddress means that the withdrawal of its addresses releases the service, so no node waits for its cleanup.
+	ByAddress bool
 	// Interval is the period of a check.
 	Interval time.Duration
 	// Lease is called right before a strict service is started. It blocks until the service may run here, or returns

@@ -22,6 +22,17 @@ type Shared struct {
 	Rotating bool `json:"rotating,omitempty"`
 	// Exposed are former servers that have had the key of a CA that is still accepted.
 	Exposed []string `json:"exposed,omitempty"`
+	// Withheld are the services that the responding server does not activate yet, because it may lack their latest definition.
+	Withheld []string `json:"withheld,omitempty"`
+}
+
+// Withholds reports whether a service is among Withheld. s may be nil.
+func (s *Shared) Withholds(service string) bool {
+	if s == nil {
+		return false
+	}
+	_, found := slices.BinarySearch(s.Withheld, service)
+	return found
 }
 
 // Member returns the member with a name; nil if there is none, or if s is nil.

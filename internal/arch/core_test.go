@@ -26,12 +26,12 @@ var layers = map[string]string{
 	"node": `
 		adopt snapshot fitness explain command output node input confirm
 		last_resort probation stop_failure move
-		activate starting started stopping configure restore stray
-		rules pause restart slow anycast avoid peer_link rollout failback lan overlap handover ranking position takeover config_mismatch former_holders view
+		activate starting started stopping configure restore stray change
+		rules pause restart slow anycast avoid peer_link rollout failback lan overlap handover ranking position takeover claim config_mismatch former_holders view
 		stall duplicate medium peer_events notify publish
 		records evidence intent gate watchdog lease alias orphan superseded replica announce
-		instance standby alarms probe rank_check weight unit anycast_state calls check
-		saved flood members rejection schedule journal medium_texts`,
+		instance standby alarms without_ospf probe comeback rank_check weight unit anycast_state calls check
+		saved flood members rejection objection schedule journal medium_texts`,
 }
 
 // foundation are the packages that the core builds on. Their files are not layered.

@@ -32,7 +32,7 @@ func (l *loader) build(f *File, files []string, host string) *Config {
 		Routing:        Routing{BGP: f.Routing.FRR.Protocol == "bgp", VTY: f.Routing.FRR.VTY, MinArrival: f.Routing.FRR.MinArrival},
 		Paths:          Paths(f.Paths),
 		Access:         l.access(&f.Access),
-		Join:           Join{AloneAfter: f.Join.AloneAfter, StartWhenCutOff: f.Join.WhenCutOff == "start"},
+		Join:           Join{AloneAfter: f.Join.AloneAfter, AloneAfterIsSet: l.has(&f.Join.AloneAfter), StartWhenCutOff: f.Join.WhenCutOff == "start"},
 		Heartbeat:      f.Node.Heartbeat,
 		Tolerance:      f.Tolerance,
 		ParallelStarts: f.Node.ParallelStarts,
@@ -186,7 +186,7 @@ func (v *validator) service(name string) Service {
 			Recovery: service.Recovery{
 				Restarts: s.Restarts.Max, RestartWindow: s.Restarts.Within,
 				FailureTimeout: s.FailureTimeout, FailureMax: v.failureMax(s),
-				OnMediumLoss: s.OnMediumLoss.Keep, FenceOnStopFailure: s.OnStopFailure == "fence",
+				OnMediumLoss: s.OnMediumLoss.Keep, NeedsMedium: v.has(&s.OnMediumLoss), FenceOnStopFailure: s.OnStopFailure == "fence",
 			},
 			Distribution: s.distribution(),
 			Strict:       s.isStrict(),

@@ -82,7 +82,7 @@ services:
 		Name: "web", Addresses: s.Addresses, Group: "g", Preference: 7, Priority: 8,
 		Scope: service.Scope{Kind: service.ScopeArea, Area: 1}, Activation: service.ActivateManual,
 		Checking:  service.Checking{HasCheck: true, CheckInterval: time.Second, Rise: 4, UnknownTimeout: 5 * time.Second},
-		Recovery:  service.Recovery{Restarts: 1, RestartWindow: 2 * time.Minute, FailureTimeout: 3 * time.Minute, FailureMax: 4 * time.Minute, OnMediumLoss: 5 * time.Second},
+		Recovery:  service.Recovery{Restarts: 1, RestartWindow: 2 * time.Minute, FailureTimeout: 3 * time.Minute, FailureMax: 4 * time.Minute, OnMediumLoss: 5 * time.Second, NeedsMedium: true},
 		DeadAfter: 8 * time.Second, Digest: s.Digest,
 	}
 	for _, p := range []service.Primitive{service.Start, service.Stop, service.Check, service.Publish} {
@@ -102,7 +102,7 @@ services:
 	if list(s.Addresses) != "10.1.0.1, 10.1.0.2" || s.Check.Fall != 3 || s.Check.Rise != 4 || s.Agent.PIDFile != "/p" || list(s.Publish) != "/q, web" {
 		t.Errorf("%+v", s)
 	}
-	want := "shop n1 10.0.0.1 {127.0.0.2:2608 223 false 2} {false false [] /run/frr/x 0s} {/a /b /c lab/n1} [{email a@b viewer} {dns d operator} {subject CN=e administrator}] {30s true} 3 6s 2m0s"
+	want := "shop n1 10.0.0.1 {127.0.0.2:2608 223 false 2} {false false [] /run/frr/x 0s} {/a /b /c lab/n1} [{email a@b viewer} {dns d operator} {subject CN=e administrator}] {30s true true} 3 6s 2m0s"
 	if got := nodeText(c); got != want {
 		t.Errorf("node: %s, want %s", got, want)
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"srr/internal/service"
 )
@@ -99,7 +98,7 @@ func live(s *Service) []property {
 		{"restarts.within", DurationText(s.RestartWindow)},
 		{"failure-timeout-max", DurationText(s.FailureMax)},
 		{"dead-after", DurationText(s.DeadAfter)},
-		{"on-medium-loss", mediumLossText(s.OnMediumLoss)},
+		{"on-medium-loss", mediumLossText(&s.Recovery)},
 		{"overlap", fmt.Sprint(s.Overlap)},
 		{"drain-for", DurationText(max(s.DrainFor, s.StayFor))},
 		{"publish-every", DurationText(s.PublishEvery)},
@@ -161,11 +160,14 @@ func joinItems[T any](items []T, separator string) string {
 	return strings.Join(texts, separator)
 }
 
-func mediumLossText(keep time.Duration) string {
-	if keep == 0 {
+func mediumLossText(r *service.Recovery) string {
+	switch {
+	case !r.NeedsMedium:
+		return ""
+	case r.OnMediumLoss == 0:
 		return "stop"
 	}
-	return "keep " + DurationText(keep)
+	return "keep " + DurationText(r.OnMediumLoss)
 }
 
 // quoted quotes each argument, to preserve their boundaries.

@@ -114,6 +114,7 @@ type Console struct {
 // Join is the join gate (docs/placement.md, Joining).
 type Join struct {
 	AloneAfter      time.Duration
+	AloneAfterIsSet bool // a shared server then waits that long for a later revision
 	StartWhenCutOff bool
 }
 

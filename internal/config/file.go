@@ -159,7 +159,7 @@ type QuorumSection struct {
 
 // JoinSection is the section join.
 type JoinSection struct {
-	// Time after which a joining node starts services even if only one OSPF neighbor is Full or, with `peers`, only its gateway responds.
+	// Time after which a joining node starts services even if only one OSPF neighbor is Full or, with `peers`, only its gateway responds. If the key is set, a server of a shared cluster that reaches no member always waits that long.
 	AloneAfter time.Duration `yaml:"alone-after" min:"1s" max:"1h"`
 	// What an isolated node does, that is, one with no Full OSPF neighbor, or with neither a peer nor a gateway that responds: `stop` starts no services, and `start` starts them anyway (for a LAN without a router).
 	WhenCutOff string `yaml:"when-cut-off" oneof:"stop|start"`
@@ -227,7 +227,7 @@ type ServiceSection struct {
 	FailureTimeout time.Duration `yaml:"failure-timeout" min:"1s" max:"168h" pernode:"yes"`
 	// Upper limit for the doubling of `failure-timeout`.
 	FailureTimeoutMax time.Duration `yaml:"failure-timeout-max" min:"1s" max:"168h" pernode:"yes"`
-	// What to do when this node loses the medium that connects it to the cluster: stop the service immediately, or keep it running for a time (`keep: 10s`) at the risk of a split brain.
+	// What to do when this node loses the medium that connects it to the cluster: stop the service immediately, or keep it running for a time (`keep: 10s`) at the risk of a split brain. If the key is not set, the loss of ospfd stops nothing while [peer links stand in](frr.md#peer-links-beside-ospf).
 	OnMediumLoss MediumLoss `yaml:"on-medium-loss" pernode:"yes"`
 	// For a strict service that cannot be stopped: `block` starts it nowhere until an operator confirms the stop. With `fence`, the node is [fenced](fencing.md) or reset by its watchdog if a standby is ready; without either device, it blocks.
 	OnStopFailure string `yaml:"on-stop-failure" oneof:"block|fence" pernode:"yes"`

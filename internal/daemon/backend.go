@@ -19,6 +19,7 @@ import (
 	"srr/internal/node"
 	"srr/internal/service"
 	"srr/internal/status"
+	"srr/internal/status/diagnosis"
 )
 
 // apiBackend implements the API. Its methods run on the API's goroutines and reach the core only through the loop.
@@ -53,7 +54,29 @@ func (b *apiBackend) Do(ctx context.Context, c api.Command) (api.Reply, error) {
 	if c.Verb == api.Forget {
 		return b.d.forget(ctx, c)
 	}
+	if c.Verb == api.Shutdown || c.Verb == api.Drain {
+		return b.d.withdraw(ctx, c)
+	}
 	return b.d.execute(ctx, c)
+}
+
+// withdraw drains this node or shuts it down, and says if the quorum needs its vote.
+func (d *Daemon) withdraw(ctx context.Context, c api.Command) (api.Reply, error) {
+	s := d.freshSnapshot()
+	stopping := api.Truncate(strings.Join(diagnosis.StopWithoutOwnVote(s), ", "), api.MaxAuditText)
+	if stopping == "" {
+		return d.execute(ctx, c)
+	}
+	text := "the quorum needs the vote of " + s.Node + "; without its srrd, these strict services stop on every node: " + stopping
+	if c.Verb == api.Shutdown && !c.StopRest {
+		return api.Reply{}, &api.Refusal{Rule: "quorum", Text: text, Advice: "bring the missing voter back (srrctl quorum), or accept that with --stop"}
+	}
+	reply, err := d.execute(ctx, c)
+	if c.Verb == api.Drain {
+		text += "; do not stop or reboot it before `srrctl quorum` shows another voter"
+	}
+	reply.Warnings = append(reply.Warnings, text)
+	return reply, err
 }
 
 // confirmStopped records an operator's confirmation that a service does not run on a node. For a strict service the

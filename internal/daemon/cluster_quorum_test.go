@@ -78,6 +78,17 @@ func TestQuorumShowsVotersAndLeases(t *testing.T) {
 	})
 }
 
+func TestShutdownKnowsTheQuorum(t *testing.T) {
+	daemontest.Run(t, func(t *testing.T) {
+		_, _, n2, pi := startWitnessedPair(t)
+		pi.Host.PowerOff()
+		n2.awaitOutput("2 of 3 voters", "quorum")
+		n2.expectSrrctl(0, "do not stop or reboot it", "drain")
+		n2.expectSrrctl(exitRefused, "these strict services stop on every node: web", "shutdown")
+		n2.expectSrrctl(0, "the quorum needs the vote of n2", "shutdown", "--stop")
+	})
+}
+
 func TestQuorumRefusesInvalidVoters(t *testing.T) {
 	daemontest.Run(t, func(t *testing.T) {
 		_, _, n2, _ := startWitnessedPair(t)

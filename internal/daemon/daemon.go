@@ -104,7 +104,7 @@ func (d *Daemon) options() node.Options {
 		Seed: d.host.Seed, Software: d.opt.Software, Console: c.Console.Advertised, Services: subsystem.Specs(c.Config),
 		AloneAfter: c.Join.AloneAfter, StartCutOff: c.Join.StartWhenCutOff,
 		ParallelStarts: c.ParallelStarts, LeaveGrace: c.LeaveGrace, DetachFor: c.DetachFor,
-		Awaited: d.awaited(), Direct: c.Direct, Tolerance: c.Tolerance, Lease: c.Quorum.Lease,
+		Awaited: d.awaited(), Changes: d.shared.Changes(), Direct: c.Direct, Tolerance: c.Tolerance, Lease: c.Quorum.Lease,
 	}
 }
 

@@ -64,15 +64,16 @@ type FenceResult struct {
 
 // Errors of a fencing operation, besides ErrNoQuorum.
 var (
-	ErrNoDevice      = errors.New("the node has no fence device")
-	ErrFenceSelf     = errors.New("a node cannot fence itself: run the command on another node")
-	ErrFenceBusy     = errors.New("the node is already being fenced")
-	ErrFenceRefused  = errors.New("no majority of the voters permits fencing: they are unreachable, have just restarted or run an older version, or this node is being fenced or is no longer one of them")
-	ErrDeviceChanged = errors.New("the fence device was reconfigured during the operation")
-	ErrAgentFailed   = errors.New("the fence agent failed")
-	ErrAgentTimeout  = errors.New("the fence agent did not finish in time")
-	ErrStillOn       = errors.New("the fence agent reported success, but the device does not report the power as off")
-	ErrStillAlive    = errors.New("the device reports the power as off, but the node still responds: the device may control another host, or only one of several power supplies")
+	ErrFenceAbandoned = errors.New("the node was powered on again before the voters had ended its leases")
+	ErrNoDevice       = errors.New("the node has no fence device")
+	ErrFenceSelf      = errors.New("a node cannot fence itself: run the command on another node")
+	ErrFenceBusy      = errors.New("the node is already being fenced")
+	ErrFenceRefused   = errors.New("no majority of the voters permits fencing: they are unreachable, have just restarted or run an older version, or this node is being fenced or is no longer one of them")
+	ErrDeviceChanged  = errors.New("the fence device was reconfigured during the operation")
+	ErrAgentFailed    = errors.New("the fence agent failed")
+	ErrAgentTimeout   = errors.New("the fence agent did not finish in time")
+	ErrStillOn        = errors.New("the fence agent reported success, but the device does not report the power as off")
+	ErrStillAlive     = errors.New("the device reports the power as off, but the node still responds: the device may control another host, or only one of several power supplies")
 )
 
 // fencing is the Manager's state for fencing.
@@ -168,6 +169,19 @@ func (m *Manager) Fence(now time.Duration, node string, timeout time.Duration) (
 	o.result.Manual, o.timeout = true, timeout
 	o.enter(now, checkingQuorum, now+confirmTimeout)
 	return o, nil
+}
+
+// AbandonFence ends an operator's operation that has switched a node off and waits for the voters, which may need that
+// node. It reports whether no operation is left.
+func (m *Manager) AbandonFence(now time.Duration, node string) bool {
+	d := m.fencing.device(node)
+	if d == nil || !d.operation.active() {
+		return true
+	}
+	if o := d.operation; o.result.Manual && o.result.Off {
+		o.finish(now, ErrFenceAbandoned)
+	}
+	return d.operation == nil
 }
 
 // stepFencing starts, advances and abandons operations.

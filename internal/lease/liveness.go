@@ -20,6 +20,8 @@ type VoterStatus struct {
 	// WriteFault is the last write error that the voter has reported. Such a voter renews leases, but grants no new
 	// one.
 	WriteFault string
+	// QuietUntil is when the voter grants new leases again, after its start or its admission.
+	QuietUntil time.Duration
 	// Absent means that the voter is left out while its peer votes alone.
 	Absent bool
 	// Fault says why a storage witness cannot be relied on, with the remedy.
@@ -37,6 +39,7 @@ type voterLiveness struct {
 	roundTrip           time.Duration
 	votingAs            StorageID // the identity under which it last responded as a voter; zero: it is not voting
 	writeFault          string
+	quietUntil          time.Duration
 }
 
 // excludeClaim is the claim number of Exclude requests, whose responses are ignored.
@@ -87,6 +90,7 @@ func (p *Proposer) recordResponse(now time.Duration, m *Member, resp *Response) 
 	}
 	if resp.Claim == 0 {
 		live.writeFault = resp.WriteFault()
+		live.quietUntil = now + resp.Wait
 	}
 }
 
@@ -101,6 +105,7 @@ func (p *Proposer) VoterStatuses(now time.Duration) []VoterStatus {
 		}
 		live := p.livenessOf(m.Node)
 		all[i] = VoterStatus{Member: m, Responding: live.lastResponse > 0 && live.missed <= maxMissed && !live.absent, Since: live.since, StorageLost: live.storageLost, RoundTrip: live.roundTrip, WriteFault: live.writeFault}
+		all[i].QuietUntil = live.quietUntil
 		if m == p.set.Absent {
 			all[i].Absent = true
 			all[i].StorageLost = false // its peer readmits it with any state

@@ -47,6 +47,9 @@ func (w *writer) node(n *Node) {
 	if n.Tolerance != 0 {
 		w.put(tagTolerance, binary.BigEndian.AppendUint32(nil, milliseconds(n.Tolerance)))
 	}
+	if n.Level != 0 {
+		w.put(tagLevel, []byte{n.Level})
+	}
 }
 
 // confirmation: node u32, boot ID 16 bytes, incarnation u64, the service's name.
@@ -80,6 +83,10 @@ func (d *decoder) nodeField(t tag, v []byte) (known bool, err error) {
 	case tagTolerance:
 		if err = size(v, 4); err == nil {
 			n.Tolerance = fromMilliseconds(v)
+		}
+	case tagLevel:
+		if err = size(v, 1); err == nil {
+			n.Level = v[0]
 		}
 	case tagNodeName:
 		n.Name = string(v)

@@ -77,6 +77,8 @@ type Links struct {
 	LANOnly bool
 	// Estranged: no peer is connected, and TLS errors, which may be this node's fault, are a cause.
 	Estranged bool
+	// WithoutOSPF is why ospfd was lost, while the peer links stand in for it. Full then lists the linked members.
+	WithoutOSPF string
 }
 
 // Rejected: the medium holds an unusable record that claims to belong to this cluster. The event only informs the

@@ -89,9 +89,15 @@ type Node struct {
 	// Intents of units whose own instance is not active here. At most MaxIntents.
 	Intents  []UnitIntent
 	Evidence NodeEvidence
+	// Level says which rules the author follows beyond those of all versions; see CurrentLevel.
+	Level uint8
 	// Tolerance is the author's setting, in whole milliseconds.
 	Tolerance time.Duration
 }
+
+// CurrentLevel is the Level of this version. From level 1 on, a node counts a member that is WithoutOSPF as reachable by its
+// peer link, and waits for a rival that clients do not reach to yield.
+const CurrentLevel = 1
 
 // AddToSet adds a service to the fingerprint of a set of services: the sum of the
 // FNV-1a hashes of their names, so that the order does not matter. A count alone
@@ -122,8 +128,9 @@ const (
 	Duplicate                           // another node uses the author's router ID
 	NoQuorum                            // reaches no majority of the voters: starts nothing strict
 	NoWatchdog                          // with NoQuorum, which earlier versions rank by: the cause is a required watchdog, not the voters
-	Probing                             // has not yet made sure that the services new to it do not run here
+	Probing                             // has not yet probed or offered the services that are new to it, or whose definition it replaces
 	AwaitsFencing                       // cannot stop a strict service, and asks to be powered off
+	WithoutOSPF                         // has lost ospfd, and its peer links stand in
 )
 
 // Has reports whether all flags of g are set.

@@ -4,7 +4,7 @@ import "slices"
 
 // Same reports whether two bodies are equal.
 func (n *Node) Same(o *Node) bool {
-	return n.Name == o.Name && n.Console == o.Console && n.Software == o.Software && n.Flags == o.Flags && n.Tolerance == o.Tolerance &&
+	return n.Name == o.Name && n.Console == o.Console && n.Software == o.Software && n.Flags == o.Flags && n.Tolerance == o.Tolerance && n.Level == o.Level &&
 		n.Instances == o.Instances && n.InstanceSet == o.InstanceSet && n.Evidence.same(&o.Evidence) &&
 		slices.Equal(n.Suspects, o.Suspects) && slices.Equal(n.Confirmed, o.Confirmed) && slices.Equal(n.Intents, o.Intents)
 }

@@ -28,6 +28,7 @@ const (
 	tagNodeEvidence tag = 24
 	tagFencing      tag = 25
 	tagTolerance    tag = 26
+	tagLevel        tag = 27
 
 	tagInstance     tag = 32 // everything of fixed size
 	tagService      tag = 33
@@ -65,6 +66,7 @@ var tagNames = map[tag]string{
 	tagLAN:          "LAN report",
 	tagProbeResults: "probe results",
 	tagTolerance:    "tolerance",
+	tagLevel:        "level",
 	tagCertificate:  "certificate",
 	tagSignature:    "signature",
 }

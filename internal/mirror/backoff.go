@@ -35,7 +35,7 @@ func (b *backoff) timedOut(now, timeout time.Duration) {
 
 // explain extends the cause of an eviction. wall is the wall-clock time of 0.
 func (b *backoff) explain(cause error, wall time.Time) string {
-	return fmt.Sprintf("%v; after %d timeouts in a row, its resync waits until %s", cause, b.timeouts, wall.Add(b.until).Format(time.TimeOnly))
+	return fmt.Sprintf("%v; after %d timeouts in a row, its resync waits until %s, or until the mirror is deactivated and activated on that node", cause, b.timeouts, wall.Add(b.until).Format(time.TimeOnly))
 }
 
 // Readmit ends the back-off of all replicas. Call it when no application uses the disk any more: the service may be

@@ -20,6 +20,7 @@ func (n *Node) advanceInactive(i *instance) {
 		n.set(i, service.EvDisable, service.ByOperator, "")
 		return
 	}
+	n.wakeAt(i.unit, i.switching.offerBy)
 	if !i.want.active || i.call.id != 0 || n.admin.leaving || n.opt.Awaited[i.spec.Name] {
 		return
 	}
@@ -36,6 +37,7 @@ func (n *Node) advanceInactive(i *instance) {
 			}
 			return
 		}
+		n.expectOffer(i)
 		i.call.deadline = n.now.Boot + i.spec.Timeout[service.Activate]
 		if n.request(i, service.Activate, i.reason) {
 			n.activated(i, done)
@@ -60,19 +62,21 @@ func (n *Node) activated(i *instance, r service.Result) {
 }
 
 // advanceDeactivated floods the instance as stopped and leaving for a while, flushes its record, and calls
-// `deactivate` once the peers have had time to notice.
+// `deactivate` once the peers have had time to notice. Clients wait for a holder that comes back, so it skips the delays
+// that it can.
 func (n *Node) advanceDeactivated(i *instance) {
+	hurries := i.switching.holder && i.switching.returns
 	if i.leaving.flushAt == 0 {
 		i.leaving.flushAt = n.now.Boot + flushAfter
 		i.changed = true
 	}
-	if n.now.Boot < i.leaving.flushAt && n.medium.up {
+	if n.now.Boot < i.leaving.flushAt && n.medium.up && !(hurries && n.opt.Direct) {
 		n.wakeAt(i.unit, i.leaving.flushAt)
 		return
 	}
 	if i.leaving.deactivateAt == 0 {
 		i.leaving.deactivateAt = n.now.Boot + n.opt.LeaveGrace
-		if !n.medium.up || n.admin.leaving || !i.spec.Primitives[service.Deactivate] {
+		if !n.medium.up || n.admin.leaving || hurries || !i.spec.Primitives[service.Deactivate] {
 			i.leaving.deactivateAt = n.now.Boot
 		}
 	}
@@ -95,6 +99,11 @@ func (n *Node) deactivated(i *instance) {
 		return
 	}
 	i.leaving.flushAt, i.leaving.deactivateAt = 0, 0
+	returns := i.switching.returns
+	i.switching = switching{}
+	if returns {
+		n.expectOffer(i)
+	}
 	i.want.inactive, i.want.active, i.want.again = false, i.want.again, false
 	n.set(i, service.EvDeactivated, i.reason, "")
 }

@@ -129,7 +129,7 @@ func (n *Node) ownAlarms() []Alarm {
 			as = append(as, Alarm{Code: c, Text: text})
 		}
 	}
-	add(alarm.Medium, cmp.Or(n.medium.refusal, n.medium.fault))
+	add(alarm.Medium, cmp.Or(n.medium.refusal, n.medium.fault, n.ospfFault()))
 	add(alarm.Notices, n.medium.polling)
 	add(alarm.Routing, n.announcer.fault)
 	add(alarm.NotDurable, n.condition.notDurable)

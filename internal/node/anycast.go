@@ -44,10 +44,6 @@ func (n *Node) yield(i *instance) medium.Yield {
 // stepAnycast applies the rule to an instance.
 func (n *Node) stepAnycast(i *instance) {
 	a := &i.anycast
-	if n.rollingRestartDue(i) {
-		i.want.keep = 0
-		i.deactivate(service.ByOperator)
-	}
 	if !i.unit.Anycast {
 		*a = anycast{} // a reload may have changed the mode
 		return
@@ -78,7 +74,7 @@ func (n *Node) stepAnycast(i *instance) {
 	}
 }
 
-// rollingRestartDue reports whether a deactivation with Command.Keep may proceed. The change that needs it may be the repair
+// rollingRestartDue reports whether a deactivation with Change.Keep may proceed. The change that needs it may be the repair
 // of a failing instance, so failing peers may stand in for that one.
 func (n *Node) rollingRestartDue(i *instance) bool {
 	switch a := &i.anycast; {

@@ -31,6 +31,7 @@ func cloneSchedule(seed int64) (why, out string) {
 		c.run(time.Duration(c.r.IntN(6000)) * time.Millisecond)
 		line := c.cloneFault(of)
 		fmt.Fprintf(&b, "%s > %s\n", c.clock(), line)
+		c.noteSilentTwin(of, line)
 		c.command(line)
 	}
 	c.run(time.Duration(c.r.IntN(20)) * time.Second)
@@ -52,6 +53,23 @@ func cloneSchedule(seed int64) (why, out string) {
 		return c.bad[0], b.String()
 	}
 	return c.unsettled(), b.String()
+}
+
+// noteSilentTwin finds the machine that cannot object to the srrd that a command starts under its router ID.
+func (c *chaos) noteSilentTwin(of, command string) {
+	for twin, other := range map[string]string{of: "x", "x": of} {
+		h := c.hosts[twin]
+		switch command {
+		case "boot " + other, "start-srrd " + other:
+			if h.on && h.core == nil {
+				c.silentTwin = h
+			}
+		case "boot " + twin, "start-srrd " + twin:
+			if c.silentTwin == h {
+				c.silentTwin = nil
+			}
+		}
+	}
 }
 
 func (c *chaos) cloneFault(of string) string {

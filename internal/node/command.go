@@ -51,10 +51,8 @@ type Command struct {
 	Until   time.Time // of a move; zero: in eight hours
 	Author  string
 	Reason  string
-	// Keep makes deactivate wait until this many other instances of an anycast service serve.
-	Keep  int
-	Stop  bool // for drain and shutdown: stop the services that cannot move
-	Trial bool // for a move: the unit returns if clients do not reach it on the target
+	Stop    bool // for drain and shutdown: stop the services that cannot move
+	Trial   bool // for a move: the unit returns if clients do not reach it on the target
 }
 
 // ErrRefused is wrapped by every Refusal.
@@ -99,10 +97,6 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 	case Activate:
 		return n.activateVerb(i)
 	case Deactivate, Disable:
-		if c.Keep > 0 && i.unit.Anycast && i.state == service.Started {
-			i.want.keep = c.Keep
-			return name + " is deactivated here as soon as enough other nodes serve it", nil
-		}
 		return n.deactivateVerb(i, c.Verb == Disable)
 	case Enable:
 		if i.state != service.Disabled {
@@ -149,7 +143,6 @@ func (n *Node) instanceVerb(i *instance, c Command) (string, error) {
 
 func (n *Node) activateVerb(i *instance) (string, error) {
 	defer n.saveInstance(i) // persists that a pending disable is cancelled
-	i.want.keep = 0
 	switch i.state {
 	case service.Disabled:
 		return "", refuse("%s is disabled; enable it first", i.spec.Name)
@@ -158,6 +151,9 @@ func (n *Node) activateVerb(i *instance) (string, error) {
 			i.requireProbe()
 		}
 		i.want.active, i.want.inactive, i.reason = true, false, service.ByOperator
+		if n.opt.Awaited[i.spec.Name] {
+			return i.spec.Name + " is activated when its definition is known to be current and complete; see `srrctl explain " + i.spec.Name + "`", nil
+		}
 		return i.spec.Name + " is being activated", nil
 	}
 	if i.state == service.Deactivated || i.state == service.Stopping && i.want.inactive {
@@ -175,7 +171,7 @@ func (n *Node) deactivateVerb(i *instance, disable bool) (string, error) {
 	if i.state == service.FailedHeld {
 		return "", n.notStopped(i)
 	}
-	i.want.active, i.want.again, i.want.keep = false, false, 0
+	i.want.active, i.want.again = false, false
 	i.want.disabled = i.want.disabled || disable // until it is activated
 	defer n.saveInstance(i)
 	switch i.state {

@@ -27,6 +27,8 @@ type Preflight struct {
 type Voters struct {
 	Total  int
 	Usable []string
+	// Wait is set while no majority grants a new lease, because voters have just started or were admitted.
+	Wait bool
 }
 
 // Fencing reports the ID of this host, and the nodes whose fence device this node cannot use.
@@ -96,6 +98,10 @@ func (n *Node) stepProbedOutside(in ProbedOutside) {
 }
 
 func (n *Node) stepVoters(in Voters) {
+	if n.condition.votersWait != in.Wait {
+		n.condition.votersWait = in.Wait
+		n.markAll()
+	}
 	var usable []uint32
 	for _, name := range in.Usable {
 		usable = append(usable, medium.NameHash(name))

@@ -197,14 +197,6 @@ func (n *Node) Deactivating(name string) bool {
 	return i != nil && i.want.inactive && !i.want.again && !idle(i) && i.state != service.FailedHeld
 }
 
-// PendingKeep returns the Command.Keep of a deactivation that still waits for other instances, or 0.
-func (n *Node) PendingKeep(name string) int {
-	if i := n.instances[name]; i != nil {
-		return i.want.keep
-	}
-	return 0
-}
-
 // Health returns the health check result of a local instance.
 func (n *Node) Health(name string) service.Health {
 	if i := n.instances[name]; i != nil && i.spec.Ranked {

@@ -10,13 +10,6 @@ import (
 
 // The rules under which a node that ranks first still leaves a unit to its holder; see rank_check.go.
 
-func objectIf(so bool, detail string) objection {
-	if so {
-		return objection{detail: detail}
-	}
-	return objection{}
-}
-
 // memberUnfit considers only members that have not started, since a holder keeps serving regardless of its check.
 func memberUnfit(_ *Node, u *unit) objection {
 	for _, i := range u.members {
@@ -130,20 +123,6 @@ func holderReturned(n *Node, i *instance) objection {
 		o.reason = service.Outranked
 	}
 	return o
-}
-
-// returnsEarly: a node that was cut off has kept its services started, and would displace their holder as
-// soon as it has joined. With a failback delay it stops them, and waits like any standby. Where a stop has to
-// be verified, the holder is stopping for this node already.
-func returnsEarly(n *Node, i *instance) objection {
-	u := i.unit
-	v := &u.view
-	if n.gate.open || v.holder == 0 || i.state != service.Started || u.failbackDelay() == 0 || !n.byPreference(u) ||
-		!anyHasFlag(v.of(v.holder), medium.Announced) ||
-		slices.ContainsFunc(u.members, func(m *instance) bool { return m.address.Announced || m.spec.Release != service.ReleaseAddress }) {
-		return objection{}
-	}
-	return objection{reason: service.Outranked, detail: v.holder.String() + " has taken over, and keeps it for failback-delay"}
 }
 
 func notTried(n *Node, u *unit) objection {

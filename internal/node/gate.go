@@ -51,6 +51,7 @@ func (n *Node) linksChanged(l medium.Links) {
 	was := n.peers.Alone()
 	before, _ := n.peers.Links()
 	n.peers.SetLinks(l)
+	n.noteOSPF(l)
 	n.markAll()
 	g, alone := &n.gate, n.peers.Alone()
 	serves := g.open || g.first && len(before.Full) > 0
@@ -204,3 +205,6 @@ func (n *Node) returnedAt(holder routerid.ID) time.Duration {
 	}
 	return at
 }
+
+// Joining reports whether the join gate is closed.
+func (n *Node) Joining() bool { return !n.gate.open }

@@ -73,7 +73,7 @@ type Route struct {
 	// Unconfirmed is set if the holder does not respond on one of those LANs, or has only just begun to respond again,
 	// or if the path of this node flaps.
 	Unconfirmed bool
-	// Doubted is set while the latest tests do not confirm the path. Only Fitness reads it.
+	// Doubted is set while the latest tests do not confirm the path.
 	Doubted bool
 	// Contended is set if another host is waiting to take one of the announced addresses, or has one that is to be announced.
 	Contended bool

@@ -26,7 +26,8 @@ type instance struct {
 	entry
 	phase
 
-	want activationRequests
+	want      activationRequests
+	switching switching
 	history
 	failure       failure
 	restarts      []time.Duration // times of recent restarts in place

@@ -13,6 +13,7 @@ type mediumState struct {
 	up           bool
 	since        time.Duration // when it came up
 	lostAt       time.Duration // when it was last lost
+	ospfLostAt   time.Duration // since when the peer links stand in for ospfd; 0: they do not
 	ever         bool          // it has been up since srrd started
 	awaitedUntil time.Duration // deadline for the first connection
 	fault        string        // why it is not up
@@ -83,6 +84,7 @@ func (n *Node) mediumDown(e medium.Down) {
 		n.event(Event{Kind: EventNode, Subject: n.opt.Name, Detail: m.fault})
 	}
 	m.up, m.refusal, m.polling = false, "", ""
+	m.ospfLostAt = 0
 	n.peers.LoseMedium()
 	n.handlePeerEvents()
 	for _, i := range n.instances {

@@ -14,7 +14,7 @@ import (
 
 // finishMove ends a move. Only the target decides this: when it runs the unit and all preferences are equal, when the
 // move expires, or when the unit has failed there. It does not know the peers' preferences until its view has
-// converged. The peers persist its decision, so that it outlasts the target.
+// converged. The peers persist and flood its decision, so that it outlasts the target.
 func (n *Node) finishMove(u *unit) {
 	in := &u.intent
 	if in.Kind != medium.IntentPrefer || u.spent == in.Version {
@@ -32,6 +32,7 @@ func (n *Node) finishMove(u *unit) {
 		n.saveUnit(u)
 	}
 	switch {
+	case selection.Spent(*in, u.view.members): // the host has been replaced since
 	case !in.Until.IsZero() && !n.now.Wall.Before(in.Until):
 	case n.stoppingCritical(u) != "" && anyFailing(u), allFailed(u):
 	case holdsStarted(u) && !u.onTwo() && n.gate.open && u.uneven != in.Version:

@@ -52,6 +52,8 @@ type Options struct {
 	// Awaited are the services whose new configuration needs them to be inactive, or that lack a file on this host.
 	// Once inactive, they stay so until Reconfigure.
 	Awaited map[string]bool
+	// Changes are the pending replacements of definitions, by service.
+	Changes map[string]Change
 	// DetachFor is for how long a detached daemon's addresses live on. Default 60 s.
 	DetachFor time.Duration
 	// Tolerance is the longest stall that must have no consequence. Reconfigure does not change it.
@@ -123,6 +125,7 @@ type condition struct {
 	selfDoubtUntil   time.Duration // end of the SelfDoubt flag after a pause
 	notDurable       string        // why the state file cannot be written, or ""
 	noQuorum         bool          // it reaches no majority of the voters
+	votersWait       bool          // no majority of them grants a new lease yet
 	watchdogFault    string        // why its required watchdog does not work, or ""
 	watchdogRequired bool
 	fencingUnits     int         // for how many units this node asks to be fenced
@@ -245,12 +248,14 @@ func (n *Node) evaluate(u *unit) {
 	n.noteColocation(u)
 	n.rankNodes(u)
 	u.noteServer()
+	u.noteHolder()
 	n.noteLANs(u)
 	n.stepOverlap(u)
 	n.noteAhead(u)
 	n.notePeerLinkFailure(u)
 	n.finishMove(u)
 	n.answerRival(u)
+	n.giveUpClaim(u)
 	n.claimLate(u)
 	n.drawLot(u)
 	n.confirmExpiredHolds(u)
@@ -259,6 +264,7 @@ func (n *Node) evaluate(u *unit) {
 	n.stepStopFailure(u)
 	for _, i := range u.members {
 		n.notePlaced(i)
+		n.stepChange(i)
 		n.stepAnycast(i)
 		n.stepProbation(i)
 		n.advance(i)
@@ -303,21 +309,31 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 	opt.defaults()
 	n.opt.AloneAfter, n.opt.StartCutOff = opt.AloneAfter, opt.StartCutOff
 	n.opt.Awaited = opt.Awaited
+	n.opt.Changes = opt.Changes
 	n.opt.Lease = opt.Lease
 	n.opt.ParallelStarts, n.opt.LeaveGrace, n.opt.DetachFor = opt.ParallelStarts, opt.LeaveGrace, opt.DetachFor
 	n.peers.Options = opt.membershipOptions()
+	var offerBy time.Duration // of a service that comes back under another name
+	for _, i := range n.order {
+		if i.state == service.Inactive {
+			offerBy = max(offerBy, i.switching.offerBy)
+		}
+	}
 	want := map[string]bool{}
 	for _, s := range opt.Services {
 		want[s.Name] = true
 		i := n.instances[s.Name]
 		switch {
 		case i == nil:
-			n.adoptOrphan(n.add(s))
+			added := n.add(s)
+			added.switching.offerBy = offerBy
+			n.adoptOrphan(added)
 			n.peers.ExpectAgain(s.Name)
 		case idle(i):
 			n.remove(i)
 			fresh := n.add(s)
 			fresh.state, fresh.want.active = i.state, i.want.active
+			fresh.switching = i.switching
 			fresh.failure, fresh.staleReplica, fresh.attributes = i.failure, i.staleReplica, i.attributes
 			fresh.address.Route, fresh.weight = i.address.linkState(), i.weight
 			fresh.evidence.preflight, fresh.evidence.fault = i.evidence.preflight, i.evidence.fault

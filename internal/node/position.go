@@ -49,14 +49,7 @@ func (v *view) partlyKnown(id routerid.ID) bool {
 // serves reports whether clients reach the unit here, and whether it may run on another
 // node meanwhile: see service.Spec.MayRunTwice.
 func (n *Node) serves(u *unit) bool {
-	announced := false
-	for _, i := range u.members {
-		if i.state.Held() && !i.spec.MayRunTwice() {
-			return false
-		}
-		announced = announced || i.attractsClients()
-	}
-	return announced
+	return u.mayRunTwice() && slices.ContainsFunc(u.members, (*instance).attractsClients)
 }
 
 // joins reports whether a node has started the unit, and announces none of it until its

@@ -126,12 +126,12 @@ func (i *instance) probeFault() string {
 	return ""
 }
 
-// probing reports whether a service may run here that the records do not show yet.
+// probing reports whether a service may run here, or is about to be offered, that the records do not show yet.
 func (n *Node) probing() bool {
 	return slices.ContainsFunc(n.order, func(i *instance) bool {
 		stopping := i.state == service.Stopping && i.unstoppableDependent() == nil // that wait has no end
 		unflooded := stopping || i.state == service.Inactive && i.call.id != 0
-		return n.awaitsProbe(i) || unflooded && i.exclusive() && (i.faults.stray != "" || i.probe.finding != NotRunning)
+		return n.awaitsProbe(i) || n.comesBack(i) || unflooded && i.exclusive() && (i.faults.stray != "" || i.probe.finding != NotRunning)
 	})
 }
 

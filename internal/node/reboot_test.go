@@ -47,8 +47,8 @@ func TestRebootedBeforeItsRecords(t *testing.T) {
 	}
 }
 
-// TestConfirmFormerBoot: the rebooted host runs the service again, and the hold of its former boot never expires.
-func TestConfirmFormerBoot(t *testing.T) {
+// TestFormerBootHoldsNothing: the rebooted host runs a service again whose hold never expires, and then stops it.
+func TestFormerBootHoldsNothing(t *testing.T) {
 	const other = routerid.ID(0x0a000002)
 	n, at := joined(t)
 	n.Step(at, node.Medium{Event: medium.Reachable{Routers: reach(other)}}, seen(nodeOf(other, 1)))
@@ -61,14 +61,17 @@ func TestConfirmFormerBoot(t *testing.T) {
 	again.Boot, restarted.Boot = medium.BootID{3}, medium.BootID{3}
 	restarted.Instance.DeadAfter = 0
 	n.Step(at, seen(again), seen(restarted))
-	at.Boot += time.Minute
-	n.Step(at, node.Tick{})
-
-	confirm := node.Command{Verb: node.ConfirmedStopped, Subject: "web", Node: other}
-	if _, err := n.Command(at, confirm); err != nil {
-		t.Fatal(err)
+	if e, _ := n.Explain(at, service.Unit{Name: "web"}); strings.Contains(e.Blocked, "confirm-stopped") {
+		t.Errorf("blocked by %q, want no advice to confirm a running service", e.Blocked)
 	}
-	if _, err := n.Command(at, confirm); err == nil {
-		t.Error("the running instance is confirmed as stopped")
+	at.Boot += 7 * time.Second
+	n.Step(at, node.Tick{})
+	stopped := stranger(other, 2, "web")
+	stopped.Boot = again.Boot
+	stopped.Version.Counter = restarted.Version.Counter + 1
+	stopped.Instance.State = service.Stopped
+	n.Step(at, seen(stopped))
+	if e, _ := n.Explain(at, service.Unit{Name: "web"}); e.Blocked != "" {
+		t.Errorf("blocked by %q, want the service free", e.Blocked)
 	}
 }

@@ -162,6 +162,7 @@ func (n *Node) instanceFlags(i *instance) (f medium.InstanceFlags) {
 	set(i.unit.Strict, medium.Strict)
 	set(i.staleReplica != "", medium.OutOfDate)
 	set(i.standby.why != "" || !i.state.Held() && i.unfit() != "", medium.Standby)
+	set(!i.state.Held() && n.needsOSPF(i), medium.Standby)
 	set(i.address.Unreached || i.unhealthy(), medium.Unreached) // so versions without standby checks rank alike
 	set(i.unit.Anycast && n.gate.refused, medium.Unreached)     // so no peer relies on it
 	set(i.spec.OnLAN, medium.OnLAN)
@@ -170,7 +171,7 @@ func (n *Node) instanceFlags(i *instance) (f medium.InstanceFlags) {
 	set(i.state == service.Started && i.unit.overlap.to != 0, medium.HandsOver)
 	set(i.state == service.Started && i.unit.overlap.draining, medium.Draining)
 	set(i.state == service.Started && i.unit.overlap.prepared, medium.Prepared)
-	set(i.unit.moveOver() && i.unit.intent.Target == n.opt.RouterID, medium.IntentSpent)
+	set(i.unit.moveOver(), medium.IntentSpent) // the ranking reads only the target's flag
 	return f
 }
 
@@ -204,6 +205,7 @@ func (n *Node) baseFlags() medium.NodeFlags {
 	set(n.admin.leaving || n.gate.refused, medium.Drained)
 	set(n.duplicate.here, medium.Duplicate)
 	set(n.condition.fencingUnits > 0, medium.AwaitsFencing)
+	set(n.medium.ospfLostAt != 0, medium.WithoutOSPF)
 	set(n.condition.noQuorum, medium.NoQuorum)
 	set(!n.condition.noQuorum && n.condition.watchdogFault != "", medium.NoQuorum|medium.NoWatchdog)
 	return f
@@ -229,6 +231,7 @@ func (n *Node) nodeBody(stay membership.Set) medium.Node {
 	b.Instances, b.InstanceSet = stay.Count, stay.Sum
 	b.Suspects, b.Evidence = n.peers.Suspects, n.nodeEvidence()
 	b.Intents = n.uncarriedIntents()
+	b.Level = medium.CurrentLevel
 	b.Tolerance = n.opt.Tolerance.Truncate(time.Millisecond)
 	return b
 }

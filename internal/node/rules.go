@@ -14,64 +14,12 @@ import (
 // The first objection decides. Explain also evaluates the later rules, so each must be correct independently of the
 // earlier ones.
 
-// objection is a reason against running something here. It is empty if it has neither reason nor detail.
-type objection struct {
-	reason service.Reason // of a stop
-	detail string         // for display
-	until  time.Duration  // when to reevaluate, even if the objection is empty; 0: on the next input
-	trial  bool           // a trial of the health check would lift it; see advanceTrial
-}
-
-func (o *objection) applies() bool { return o.reason != "" || o.detail != "" }
-
-func (o *objection) String() string {
-	if o.reason != "" && o.detail != "" {
-		return string(o.reason) + ": " + o.detail
-	}
-	return string(o.reason) + o.detail
-}
-
-// rule must have no side effects, since Explain evaluates the same rules as the core.
-type rule[T any] func(*Node, T) objection
-
-// firstObjection returns the first objection of a list.
-func firstObjection[T any](n *Node, rules []rule[T], to T) objection {
-	for _, r := range rules {
-		if o := r(n, to); o.applies() {
-			return o
-		}
-	}
-	return objection{}
-}
-
-// allObjections returns every objection of a list, in its order.
-func allObjections[T any](n *Node, rules []rule[T], to T) (all []objection) {
-	for _, r := range rules {
-		if o := r(n, to); o.applies() {
-			all = append(all, o)
-		}
-	}
-	return all
-}
-
-// decide returns the first objection, and schedules a reevaluation for when the result may change.
-func decide[T any](n *Node, rules []rule[T], to T, u *unit) objection {
-	for _, r := range rules {
-		o := r(n, to)
-		n.wakeAt(u, o.until)
-		if o.applies() {
-			return o
-		}
-	}
-	return objection{}
-}
-
 // claimRules say why this node does not claim a unit.
 var claimRules = []rule[*unit]{
 	nodeLeaves, stoppedByOperator, routerIDShared, joinGateClosed, notAnnounced, isCutOff, peerLinksFailed, memberFailed, memberMissing,
-	replicaOutOfDate, onStandby, memberUnfit, ifNew(withoutWatchdog), ineligible, alsoDrained, alsoWithoutMajority, notFirst, notNeeded,
+	withoutOSPF, replicaOutOfDate, onStandby, memberUnfit, ifNew(withoutWatchdog), ineligible, alsoDrained, alsoWithoutMajority, notFirst, notNeeded,
 	strayHere, notProbed,
-	ifNew(exclusionDiffers), aliasHere,
+	ifNew(holderComesBack), ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
 	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(rollingOut), ifNew(noHealthier), ifNew(noBetterPath), ifNew(failbackDelayed),
 	ifNew(preflightNotPassed), ifNew(lanUnconfirmed), ifNew(notTried), ifNew(leaseNotReturned),
@@ -88,8 +36,8 @@ var startRules = []rule[*instance]{
 
 // stopRules say why a service does not go on starting or running here.
 var stopRules = []rule[*instance]{
-	leaseEnds, deactivated, mediumGone, addressRanOut, handedOver, mustStop, ofUnit(becameStandby), outranked, yieldsAfterStall,
-	holderReturned, returnsEarly, otherMemberFailed, ineligibleToStart, unfitToStart, drainedAnycast, mustDrain, outrankedBeforeStart, memberGone,
+	leaseEnds, deactivated, mediumGone, ospfGone, addressRanOut, handedOver, mustStop, ofUnit(becameStandby), outranked, yieldsToRival,
+	holderReturned, otherMemberFailed, ineligibleToStart, unfitToStart, drainedAnycast, mustDrain, outrankedBeforeStart, memberGone,
 	memberStopped, dependencyRestarts, dependencyLost,
 }
 
@@ -467,11 +415,6 @@ func (n *Node) exemptByMaintenance(i *instance) bool {
 		return !n.yieldsInMaintenance(i.unit)
 	}
 	return false
-}
-
-// mayOutliveMedium reports whether it may run on for a while without the medium.
-func (i *instance) mayOutliveMedium() bool {
-	return i.state == service.Started && i.spec.OnMediumLoss != 0 && !i.spec.Resource()
 }
 
 func (n *Node) whyOutranked(u *unit) string {

@@ -92,6 +92,24 @@ func (w *world) command(line string) {
 		}
 	case "run": // run DURATION
 		w.run(duration(f[1]))
+	case "change": // change HOST SERVICE redefined|transferred [strict] [keep=N]: a new definition is pending, until the next reload
+		h := w.hosts[f[1]]
+		c := node.Change{Kind: map[string]node.ChangeKind{"redefined": node.Redefined, "transferred": node.Transferred}[f[3]], Strict: slices.Contains(f, "strict")}
+		c.Keep, _ = strconv.Atoi(strings.TrimPrefix(f[len(f)-1], "keep="))
+		o := h.options()
+		o.Awaited = map[string]bool{f[2]: true}
+		o.Changes = map[string]node.Change{f[2]: c}
+		h.core.Reconfigure(w.time(), o)
+		h.step(node.Tick{})
+	case "voters-wait": // voters-wait HOST yes|no: no majority grants a new lease yet
+		w.hosts[f[1]].step(node.Voters{Wait: f[2] == "yes"})
+	case "wipe": // wipe HOST: it loses its saved state
+		clear(w.hosts[f[1]].saved)
+	case "stand-in": // stand-in HOST: its peer links stand in for ospfd
+		h := w.hosts[f[1]]
+		links, _ := h.core.Others().Links()
+		links.WithoutOSPF = "EOF"
+		h.step(node.Medium{Event: links})
 	case "reload": // reload HOST…: with what the lines before have configured
 		for _, n := range w.which(f[1:]) {
 			w.hosts[n].core.Reconfigure(w.time(), w.hosts[n].options())
@@ -414,6 +432,7 @@ func (w *world) service(name string, opts []string) {
 			s.Activation = service.ActivateManual
 		case "keep":
 			s.OnMediumLoss = duration(v)
+			s.NeedsMedium = true
 		case "restarts":
 			s.Restarts, _ = strconv.Atoi(v)
 		case "window": // of restarts
@@ -509,8 +528,6 @@ func (w *world) do(on string, f []string) {
 			c.Stop = true
 		case a == "--member":
 			c.Verb = node.StopMember
-		case strings.HasPrefix(a, "keep="):
-			c.Keep, _ = strconv.Atoi(a[5:])
 		case a == "on" || a == "off":
 			c.Verb += node.Verb(" " + a)
 		case w.hosts[a] != nil:

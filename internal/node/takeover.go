@@ -11,8 +11,8 @@ import (
 )
 
 // Two nodes run a unit when one has taken it over from another that was only stalled or cut off. The ranking decides
-// which one stays, with one exception: a node that has stalled yields even if it is preferred, and fails back like any
-// standby. Only the stalled node knows of that exception, so the other one waits for its decision. The wait also
+// which one stays, but a node that ranks first only by preference or claim may yield, and then fails back like any
+// standby; see whyYield. Only that node knows all the reasons, so the other one waits for its decision. The wait also
 // keeps it from yielding to the last records of a node that has rebooted since.
 
 const (
@@ -27,7 +27,7 @@ const (
 type contest struct {
 	since    time.Duration
 	stalled  bool                   // the rival took it over while this node was stalled
-	yields   bool                   // see takenOver
+	yields   objection              // see whyYield
 	answered map[routerid.ID]uint64 // rival → incarnation whose claim was answered
 }
 
@@ -50,34 +50,77 @@ func (n *Node) noteContest(u *unit) {
 	}
 }
 
-// takenOver reports whether the holder started the unit while this node was stalled, serves it, and ranks lower only by
-// preference or claim.
-func (n *Node) takenOver(u *unit) bool {
+// whyYield returns why this node leaves the unit to the holder, which serves it and ranks lower only by preference or claim:
+//
+//   - the holder has started it while this node was stalled;
+//   - clients reach the holder and not this node, and no failback would follow at once;
+//   - the holder has taken it over, and the failback is delayed.
+func (n *Node) whyYield(u *unit) objection {
 	v := &u.view
-	if !u.contest.stalled || v.holder == 0 || v.outranks != 0 || v.awaited != 0 || selection.IsLot(u.claim) || !n.byPreference(u) {
-		return false
-	}
-	return slices.ContainsFunc(v.of(v.holder).Members, func(m *medium.Instance) bool {
-		later := m.Claim > u.claim || selection.IsLot(m.Claim) // a node that may be isolated defers its claim
-		serves := m.State == service.Started && (len(m.Addresses) == 0 || m.Flags.Has(medium.Announced))
-		return later && serves && !m.Flags.Has(medium.HandsOver)
-	})
-}
-
-// yieldsAfterStall is the stop rule for takenOver.
-func yieldsAfterStall(n *Node, i *instance) objection {
-	if !i.unit.contest.yields {
+	if u.contest.since == 0 || v.holder == 0 || v.outranks != 0 || v.awaited != 0 || !n.byPreference(u) {
 		return objection{}
 	}
-	return objection{reason: service.TakenOver, detail: i.unit.view.holder.String() + " runs it"}
+	theirs := v.of(v.holder).Members
+	k := slices.IndexFunc(theirs, func(m *medium.Instance) bool {
+		serves := m.State == service.Started && (len(m.Addresses) == 0 || m.Flags.Has(medium.Announced))
+		return serves && !m.Flags.Has(medium.HandsOver)
+	})
+	if k < 0 {
+		return objection{}
+	}
+	deferred := selection.IsLot(theirs[k].Claim) // a node that may be isolated defers its claim
+	later := !selection.IsLot(u.claim) && (theirs[k].Claim > u.claim || deferred)
+	delayed := u.failbackDelay() != 0
+	holder := v.holder.String()
+	switch {
+	case u.contest.stalled && later:
+		return objection{reason: service.TakenOver, detail: holder + " runs it"}
+	case n.onlyHolderIsReached(u) && u.yieldsIfUnreached(&v.order[v.self], v.candidate(v.holder)):
+		return objection{reason: service.Outranked, detail: "clients reach it on " + holder}
+	case delayed && later && !deferred && !isUnannounced(theirs):
+		return objection{reason: service.Outranked, detail: holder + " has taken over, and keeps it for failback-delay"}
+	}
+	return objection{}
 }
 
-// awaitsAnswer reports whether a better node still has the claim that this node took over. It has then not seen the
-// takeover, and may yield.
+// onlyHolderIsReached reports whether the holder announces the unit, this node does not, and the holder waits for it to yield.
+func (n *Node) onlyHolderIsReached(u *unit) bool {
+	v := &u.view
+	record := n.peers.Node(v.holder).Record
+	waits := record != nil && record.Node.Level > 0 || !n.gate.open && u.mayRunTwice()
+	return waits && isUnannounced(v.facts[0].Members) && anyHasFlag(v.of(v.holder), medium.Announced)
+}
+
+// isUnannounced reports whether instances have addresses, and announce none of them.
+func isUnannounced(members []*medium.Instance) bool {
+	hasAddresses := func(m *medium.Instance) bool { return len(m.Addresses) > 0 }
+	isAnnounced := func(m *medium.Instance) bool { return m.Flags.Has(medium.Announced) }
+	return slices.ContainsFunc(members, hasAddresses) && !slices.ContainsFunc(members, isAnnounced)
+}
+
+// yieldsIfUnreached reports whether the better of two holders would stay a standby for a while, had it not started the unit.
+func (u *unit) yieldsIfUnreached(better, worse *selection.Candidate) bool {
+	_, rule := selection.Compare(better, worse)
+	return rule >= selection.RuleHolds || rule >= selection.RuleConfig && u.failbackDelay() != 0
+}
+
+// candidate returns a node that is known to be in the ranking.
+func (v *view) candidate(id routerid.ID) *selection.Candidate {
+	return &v.order[slices.IndexFunc(v.order, func(c selection.Candidate) bool { return c.Node == id })]
+}
+
+// yieldsToRival is the stop rule for whyYield.
+func yieldsToRival(_ *Node, i *instance) objection { return i.unit.contest.yields }
+
+// awaitsAnswer reports whether a better node may yield: it still has the claim that this node took over, and so has not
+// seen the takeover; or clients reach only this node.
 func (n *Node) awaitsAnswer(u *unit, better *selection.Candidate) bool {
 	end := u.contest.since + answerWithin
 	renewed := better.Claim > u.superseded && better.Claim >= u.claim // superseded does not outlast a restart of srrd
-	if u.contest.since == 0 || n.now.Boot >= end || renewed || !startedIn(u.view.of(better.Node).Members) {
+	theirs := u.view.of(better.Node).Members
+	onlyReachedHere := isUnannounced(theirs) && slices.ContainsFunc(u.members, (*instance).attractsClients) && u.overlap.to == 0
+	mayYield := !renewed || onlyReachedHere && u.view.self >= 0 && u.yieldsIfUnreached(better, &u.view.order[u.view.self])
+	if u.contest.since == 0 || n.now.Boot >= end || !mayYield || !startedIn(theirs) {
 		return false
 	}
 	n.wakeAt(u, end)
@@ -103,11 +146,11 @@ func (n *Node) awaitsWithdrawal(u *unit, better *selection.Candidate) bool {
 // which one stays.
 func (n *Node) answerRival(u *unit) {
 	v, c := &u.view, &u.contest
-	c.yields = n.takenOver(u)
-	if c.yields {
+	c.yields = n.whyYield(u)
+	if c.yields.applies() {
 		u.yieldedAt = n.now.Boot
 	}
-	if c.since == 0 || c.yields || v.self < 0 || v.outranks != 0 || v.awaited != 0 {
+	if c.since == 0 || c.yields.applies() || v.self < 0 || v.outranks != 0 || v.awaited != 0 {
 		return
 	}
 	for k := range v.facts {

@@ -7,7 +7,6 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/node/membership"
-	"srr/internal/node/selection"
 )
 
 // unit is a group, or a service without one, that is configured here.
@@ -62,9 +61,12 @@ type waiting struct {
 	superseded   uint64         // the newest claim of any node when this node last claimed the unit
 	relieved     formerHolder   // the healthy holder from which this node last took the unit; zero: there was none
 	servers      []formerHolder // other nodes that have been healthy holders, the latest last
-	commanded    moveKind       // the operator's move as whose target this node last took the unit
-	yieldedAt    time.Duration  // when this node last yielded after a stall
-	aheadSince   time.Duration  // since when this node has ranked above the holder; 0: it does not
+	lastHolder   routerid.ID    // the other node that has held it last; 0: none since this one
+	doubt        doubt
+	wasHeld      bool          // this node has run it
+	commanded    moveKind      // the operator's move as whose target this node last took the unit
+	yieldedAt    time.Duration // when this node last yielded after a stall
+	aheadSince   time.Duration // since when this node has ranked above the holder; 0: it does not
 
 	heldSinceLinkFailure bool // see peer_link.go
 	contest              contest
@@ -112,72 +114,13 @@ func (n *Node) carrierOnly() bool {
 	return links.LANOnly && !n.opt.StartCutOff
 }
 
-// drawLot replaces this node's claim with a lot once another node has started the unit, so that it has no advantage
-// in the next failover. Claims of versions without lots are lower than all lots; in that case this node's rank rises,
-// and the peers must learn that first.
-func (n *Node) drawLot(u *unit) {
-	if ran := u.claim > 0 && !selection.IsLot(u.claim); ran && u.view.rival > u.claim && !mayRunAny(u) {
-		if u.claim < selection.FirstClaim {
-			u.rankMoved = n.now.Boot
-		}
-		n.setClaim(u, selection.Lot(u.Key, n.opt.RouterID, u.claim))
-	}
-}
-
-// claim takes the newest claim of the unit, unless this node holds it already. A node that may only be
-// isolated puts that off, so a holder that has served all the time keeps the unit when they meet again.
-func (n *Node) claim(u *unit, relieved formerHolder) {
-	if holdsAny(u) {
-		return
-	}
-	u.superseded, u.relieved = u.view.maxClaim, relieved
-	u.commanded = u.moveHere()
-	if u.Strict || !n.carrierOnly() {
-		n.setClaim(u, u.newestClaim())
-	}
-}
-
-// moveKind tells what an operator's move asks of its target.
-type moveKind int
-
-const (
-	noMove moveKind = iota
-	plainMove
-	trialMove
-)
-
-// moveHere returns the kind of the move to this node that is in force.
-func (u *unit) moveHere() moveKind {
-	switch {
-	case u.view.self < 0 || !u.view.order[u.view.self].MoveTarget:
-		return noMove
-	case u.intent.Trial:
-		return trialMove
-	}
-	return plainMove
-}
-
-func (u *unit) newestClaim() uint64 { return max(u.view.maxClaim+1, u.claim+1, selection.FirstClaim) }
-
-// claimLate takes the claim that was put off, once the node can tell that no other one runs the unit.
-func (n *Node) claimLate(u *unit) {
-	if selection.IsLot(u.claim) && u.view.rival == 0 && n.gate.open && !n.carrierOnly() && holdsStarted(u) {
-		u.view.maxClaim = u.newestClaim()
-		n.setClaim(u, u.view.maxClaim)
-	}
-}
-
-func (n *Node) setClaim(u *unit, claim uint64) {
-	u.claim = min(claim, medium.MaxNumber)
-	n.saveUnit(u)
-	for _, i := range u.members {
-		i.changed = true
-	}
-}
-
 func (u *unit) failbackDelay() (d time.Duration) {
 	for _, i := range u.members {
 		d = max(d, i.spec.FailbackDelay)
 	}
 	return d
+}
+
+func (u *unit) mayRunTwice() bool {
+	return !slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() && !i.spec.MayRunTwice() })
 }

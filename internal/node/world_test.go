@@ -22,16 +22,17 @@ import (
 // world runs several cores on one virtual clock. Flooding takes a millisecond,
 // the loss of a node is noticed after detect, primitives take as long as told.
 type world struct {
-	queue  event.Queue
-	hosts  map[string]*host
-	names  []string
-	part   map[string]int // partition of each host
-	out    *strings.Builder
-	detect time.Duration
-	specs  map[string]map[string]service.Spec // host → service
-	parted map[string]bool                    // hosts whose second router is no neighbor any more
-	bad    []string                           // invariant violations
-	noise  bool                               // print also calls
+	silentTwin *host // see guard
+	queue      event.Queue
+	hosts      map[string]*host
+	names      []string
+	part       map[string]int // partition of each host
+	out        *strings.Builder
+	detect     time.Duration
+	specs      map[string]map[string]service.Spec // host → service
+	parted     map[string]bool                    // hosts whose second router is no neighbor any more
+	bad        []string                           // invariant violations
+	noise      bool                               // print also calls
 	// fullHints: suggested commands have their arguments, as in srrd.
 	fullHints bool
 	// checked: checks run by themselves.
@@ -692,6 +693,9 @@ func (h *host) guard(name string) {
 		}
 		if spec.Overlap && h.w.specs[other][name].Overlap {
 			continue // the simulator knows when that is right
+		}
+		if h.w.silentTwin == o {
+			continue // its clone has booted while its srrd was dead, which looks like a reboot
 		}
 		if h.w.exact && !h.heard[medium.Key{Author: o.id, Service: name}] {
 			continue

@@ -80,6 +80,7 @@ const (
 	BelowMinimum       Reason = "too few other nodes serve it, so it is tried again"
 	StrayFound         Reason = "it ran although srrd had not started it"
 	ProbeUnclear       Reason = "a probe could not tell whether it runs"
+	Reconfigured       Reason = "its definition changes"
 	LeftOver           Reason = "left over from before srrd was restarted"
 	AddressRanOut      Reason = "its address expired before others heard of the restarted srrd"
 	Adopted            Reason = "taken over from the last srrd"

@@ -83,6 +83,7 @@ type Recovery struct {
 	// PublishEvery is the period at which `publish` repairs the external entry; 0: it is called only on events.
 	PublishEvery time.Duration
 	OnMediumLoss time.Duration // 0: stop at once; else keep running for so long
+	NeedsMedium  bool          // OnMediumLoss is explicit, and so also applies while peer links stand in for ospfd
 	// FenceOnStopFailure lets a strict service that cannot be stopped cost its node a reset.
 	FenceOnStopFailure bool
 }

@@ -13,13 +13,13 @@ func TestDownSince(t *testing.T) {
 		t.Errorf("down since %v while it runs, want no time", at)
 	}
 	began := c.see("n3").At
-	c.do("behave n2 web start fail", "behave n3 web start hang", "do n1 deactivate web")
-	c.after(50 * time.Second)
+	c.do("behave n2 web start hang", "behave n3 web start fail", "do n1 deactivate web")
+	c.after(5 * time.Minute)
 	if after := downSince().Sub(began); after < 0 || after > 5*time.Second {
 		t.Errorf("down since %v after the outage began, want its first seconds", after)
 	}
 	c.do("do n3 stop web")
-	c.after(20 * time.Second)
+	c.after(5 * time.Second)
 	if at := downSince(); !at.IsZero() {
 		t.Errorf("down since %v after an operator's stop, want no time", at)
 	}

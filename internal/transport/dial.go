@@ -67,6 +67,7 @@ func connectLink(ctx context.Context, network sockets.Dialer, at netip.AddrPort,
 	raw, err := network.Dial(ctx, &dialer, "tcp", at.String())
 	if err == nil {
 		sockets.SetUserTimeout(raw, timeout)
+		sockets.EndWithSource(raw)
 	}
 	return raw, err
 }

@@ -41,7 +41,11 @@ type smallFrames struct{ network sockets.Dialer }
 func (s smallFrames) Dial(ctx context.Context, d *net.Dialer, network, address string) (net.Conn, error) {
 	limited := *d
 	sockets.LimitSegments(&limited, smallSegment)
-	return s.network.Dial(ctx, &limited, network, address)
+	c, err := s.network.Dial(ctx, &limited, network, address)
+	if err == nil {
+		sockets.EndWithSource(c)
+	}
+	return c, err
 }
 
 // DialBulk is Dial with frames of full size. Of several addresses, it takes the first whose link carries them. If none

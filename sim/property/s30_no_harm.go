@@ -3,6 +3,7 @@ package property
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"srr/internal/node"
@@ -13,12 +14,12 @@ import (
 )
 
 // noHarm is S30: srrd gives up a service that works only for a node that is better off, on an operator's command, or
-// because a lease ends. Every stop of a started service must have a reason that is listed here, and that reason must be
-// true in the simulated world.
+// because a lease ends. Every stop or restart of a started service must have a reason that is listed here, and that reason
+// must be true in the simulated world.
 //
 // The exceptions are the cases in which the other nodes may take the service over, and this node cannot tell:
 //
-//   - its ospfd has failed, so that it neither hears them nor is heard;
+//   - its ospfd has failed, and it has no peer links, so that it neither hears them nor is heard;
 //   - stale LSAs give the routers a path to a dead node, whose last records say that it runs the service;
 //   - srrd was not running for so long that the address expired, or it did not finish a start or a stop;
 //   - the service was running without a record of its start.
@@ -28,6 +29,7 @@ type noHarm struct {
 	claimed   map[process]time.Duration    // when the host last claimed it, or ceased to start or run it
 	restarted map[process]time.Duration    // when a restart in place was last scheduled
 	stray     map[process]time.Duration    // when it was last a stray, or its probe failed
+	upset     time.Duration                // when a step last concerned a host or the network, rather than a service
 	ospfd     map[*host.Host]time.Duration // when ospfd was last killed, stopped or resumed
 }
 
@@ -45,6 +47,9 @@ const causeWithin = 6 * time.Minute
 func (p *noHarm) step(s script.Step) {
 	now := p.world.Queue.Now()
 	words := script.Parse(s.Text).Words
+	if len(words) > 0 && !slices.Contains([]string{"behave", "check", "die", "attend"}, words[0]) {
+		p.upset = now
+	}
 	if len(words) < 2 || p.world.Host(words[1]) == nil {
 		return
 	}
@@ -73,6 +78,9 @@ func (p *noHarm) see(e *host.Effect) string {
 	}
 	if e.Kind == host.Said && e.Event.Reason == service.Restarting {
 		p.restarted[process{e.Host, e.Event.Subject}] = e.At
+		if cause, _, recovers := strings.Cut(e.Event.Detail, ": "); recovers && !p.fails(e.Host, e.Event.Subject) {
+			return fmt.Sprintf("%s restarts %s, which works: %s", e.Host.Name, e.Event.Subject, cause)
+		}
 	}
 	if e.Kind != host.Said || e.Event.Kind != node.EventState {
 		return ""
@@ -93,7 +101,7 @@ func (p *noHarm) justified(h *host.Host, s *service.Spec, reason service.Reason)
 	case service.ByOperator, service.IntentIsStop, service.MemberStopped, service.DaemonStops, service.NotEligible, service.Drained:
 		return true // NotEligible is a drain with --stop, or the end of an anycast instance's drain
 	case service.LeaseEnds:
-		return p.world.Strict(s.Unit())
+		return p.world.Strict(s.Unit()) && (p.recently(p.upset) || !p.quiet())
 	case service.Outranked, service.TakenOver:
 		return p.runsElsewhere(h, s) || p.seemsToRunElsewhere(h, s)
 	case service.ProcessDied, service.CheckDown, service.CheckUnknownLong, service.PrimitiveFailed, service.DeadlinePassed, service.NotItsTurn:

@@ -79,8 +79,8 @@ func (w *World) mend(n node) {
 	}
 }
 
-// attend models an operator who unblocks a node, by confirming that a service does not run on a host whose state is
-// unknown or whose stop failed.
+// attend models an operator who unblocks a node, by confirming that a service does not run on a host whose srrd is
+// silent, or whose stop failed.
 func (w *World) attend(h *host.Host, _ Line) error {
 	if !h.Awake() {
 		return nil
@@ -106,7 +106,7 @@ func (w *World) stuck(h *host.Host) (list []string) {
 			continue
 		}
 		for _, name := range slices.Sorted(maps.Keys(p.Unknown)) {
-			if runsWell(other, name) {
+			if other.Awake() || runsWell(other, name) { // a srrd that runs needs no help, also after a reboot
 				continue
 			}
 			list = append(list, name+" "+other.Name)

@@ -54,15 +54,15 @@ func failedCommands(properties map[string]any) (failed []failedCommand) {
 
 // failedStop returns why the stop is not verified although no process is left; "": it is. A stop job ends with "done"
 // whatever the commands return, and systemd does not run them again. A task that merely stops with the service, such
-// as a backup, holds nothing of it.
-func (a *Agent) failedStop(ctx context.Context, m members) string {
+// as a backup, holds nothing of it. Where no node waits for the cleanup, a failed ExecStopPost= would only bar this one.
+func (a *Agent) failedStop(ctx context.Context, m members, byAddress bool) string {
 	for _, s := range m {
 		foreignTask := s.task() && s.id != m[0].id && !slices.ContainsFunc(m, func(o state) bool { return slices.Contains(o.pulls, s.id) })
 		seen := a.history.of(s)
 		if s.active != "failed" || foreignTask || seen.Unclean != "" {
 			continue
 		}
-		if c, found := s.failedCleanup(seen); found {
+		if c, found := s.failedCleanup(seen); found && !(byAddress && c.setting == "ExecStopPost") {
 			a.history.noteFailedStop(s, clip(fmt.Sprintf("%s; clean up, then: systemctl reset-failed %s%s", c, s.id, lastLines(ctx, s))))
 		}
 	}

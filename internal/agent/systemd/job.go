@@ -131,7 +131,7 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 			res = service.Result{Text: "killed: it did not exit by itself"}
 		}
 	}
-	if cause := a.failedStop(ctx, m); cause != "" {
+	if cause := a.failedStop(ctx, m, req.ByAddress); cause != "" {
 		return failure(cause)
 	}
 	switch {

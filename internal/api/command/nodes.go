@@ -21,6 +21,7 @@ var nodeCommands = []*Spec{
 another node can run. If some services cannot run elsewhere, the command is refused and
 lists them, unless --stop is given. The same applies if an anycast service would fall
 below its minimum. The node stays drained until undrain, even across restarts.
+A warning says if the quorum needs this node's vote, so that it must not be rebooted yet.
 
 The command waits until all services have left, and reports where each one went or why
 it cannot move; with -o json, only the response to the request is printed. When
@@ -122,7 +123,8 @@ them.`,
 			Usage: "[--stop]",
 			Short: "Move all services away and stop the daemon",
 			Long: `Drains the node, leaves the cluster cleanly, and stops the daemon. If some services
-cannot run elsewhere, the command is refused and lists them, unless --stop is given.`,
+cannot run elsewhere, or strict services would lose their quorum without this node's vote,
+the command is refused and lists them, unless --stop is given.`,
 			Example: "  srrctl shutdown --stop",
 		},
 		Params: []Param{stopRest, unusedYes, reason},

@@ -33,6 +33,7 @@ func (Host) ListenUDP(at netip.AddrPort) (net.PacketConn, error) {
 // Options are the socket options of a connection that has no file descriptor, because its Network is not Host.
 type Options interface {
 	SetUserTimeout(time.Duration)
+	EndWithSource()
 	PeerUID() uint32
 }
 

@@ -3,6 +3,7 @@ package daemontest_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"srr/internal/daemon/daemontest"
 )
@@ -56,6 +57,33 @@ func TestFixedFaults(t *testing.T) {
 		"a service that is renamed and made strict waits for its former name to stop": {
 			Features: daemontest.Features{Voters: daemontest.WitnessHost, Shared: true},
 			Steps:    []string{"maintenance @web", "rename !web web", "edit-exclusion !web web", "wait 10s"},
+		},
+		"a survivor starts from its last revision": {
+			Features: daemontest.Features{Shared: true},
+			Steps:    []string{"power-off n2", "wait 5s", "reboot n1", "wait 40s"},
+		},
+		"after a split brain, the instance that clients reach stays": {
+			Steps: []string{"block-peers n1", "wait 25s", "repair block-peers", "wait 10s"},
+		},
+		"a standby in maintenance mode takes a change of exclusion": {
+			Features: daemontest.Features{Voters: daemontest.ThreeServers, Shared: true},
+			Steps:    []string{"maintenance !web", "wait 5s", "edit-exclusion @web web", "wait 70s"},
+		},
+		"a change leaves a service on the preferred server": {
+			Features: daemontest.Features{Shared: true, Preferred: true},
+			Steps:    []string{"edit @web web", "wait 26s", "rename !web web", "wait 26s"},
+		},
+		"renumbering a server keeps a short lease": {
+			Features: daemontest.Features{Voters: daemontest.ThreeServers, Shared: true, ShortLease: true},
+			Steps:    []string{"renumber @db", "wait 10s"},
+		},
+		"a group returns after its server has rebooted within the tolerance": {
+			Features: daemontest.Features{Groups: true, Tolerance: 5 * time.Second},
+			Steps:    []string{"reboot @web", "wait 60s"},
+		},
+		"a reboot within the tolerance leaves nothing unknown": {
+			Features: daemontest.Features{Voters: daemontest.ThreeServers, Preferred: true, Tolerance: 5 * time.Second},
+			Steps:    []string{"reboot @db", "wait 60s"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

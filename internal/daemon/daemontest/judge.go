@@ -297,7 +297,7 @@ func (j *judge) interrupt(o *observed, cause string) {
 	switch {
 	case o.allowed > 0:
 		o.allowed--
-	case leaseEnds, o.outdated, j.isStopped(o.service):
+	case leaseEnds, o.outdated, j.isStopped(o.service), j.isUndecidableSplit(o):
 	case mayYield:
 		o.yielded = true
 	default:
@@ -318,6 +318,9 @@ func (j *judge) checkService(o *observed) {
 	server := j.server(o.service)
 	if server == nil && o.servedBy != nil {
 		j.interrupt(o, o.servedBy.name+" no longer responds")
+	}
+	if server != nil && server != o.servedBy {
+		j.site.logf("the client reaches %s on %s", o.id, server.name)
 	}
 	o.servedBy = server
 	if server != nil {

@@ -23,9 +23,6 @@ func singleFaults(f Features) (steps []string) {
 	return steps
 }
 
-// isSplitBrain excuses the service that is not strict, which no witness concerns.
-func isSplitBrain(v *Violation) bool { return !v.Strict && v.RanTwice }
-
 // TestSingleFaultsOfAPair: two servers with a storage witness satisfy the rules under which a witness host is judged.
 func TestSingleFaultsOfAPair(t *testing.T) {
 	var all []Schedule
@@ -43,7 +40,7 @@ func TestSingleFaultsOfAPair(t *testing.T) {
 			f.ShortLease = timing == 1
 			f.StopTime = timing >= 2
 			f.Tolerance = time.Duration(timing/3) * 3 * time.Second
-			all = append(all, Schedule{Features: f, IsKnown: isSplitBrain, Steps: []string{step, "wait " + (f.Bound() + time.Second).String()}})
+			all = append(all, Schedule{Features: f, Steps: []string{step, "wait " + (f.Bound() + time.Second).String()}})
 		}
 	}
 	stride := len(all) / int(seedtest.Count(uint64(len(all))))

@@ -87,7 +87,7 @@ func (j *judge) couldServe(m *member, svc *service) bool {
 	if svc.strict {
 		mayStart = j.hasQuorum(m) && !j.isLeasedOutOfSight(m, svc)
 	}
-	return j.canWrite(m) && j.pathWorks(m) && !isBroken && !isExcluded && mayStart
+	return j.canWrite(m) && j.pathWorks(m) && !isBroken && !isExcluded && mayStart && !j.hasUsedUpRestarts(m, svc)
 }
 
 // isUnmanaged reports whether the operator has stopped a service, or has put its server into maintenance mode.
@@ -104,9 +104,39 @@ func (j *judge) isStopped(svc *service) bool {
 // isLeasedOutOfSight reports whether another server runs a strict service with a quorum, and has no peer link to this one. It
 // knows of no better node, and so keeps its lease.
 func (j *judge) isLeasedOutOfSight(m *member, svc *service) bool {
-	return j.site.Voters != StorageWitness && slices.ContainsFunc(j.site.servers, func(holder *member) bool {
-		return holder != m && svc.runsOn(holder.Host) && j.hasQuorum(holder) && j.contact(holder, m).since.IsZero()
+	return slices.ContainsFunc(j.site.servers, func(holder *member) bool {
+		races := j.site.Voters == StorageWitness && !j.reaches(holder, m) // the storage then shows which one can serve
+		return holder != m && svc.runsOn(holder.Host) && j.hasQuorum(holder) && j.contact(holder, m).since.IsZero() && !races
 	})
+}
+
+// separating are the verbs that can separate servers from each other or from the client.
+var separating = []string{
+	"block-peers", "partial-partition", "link-down", "dead-port", "no-default-route", "gateway-down", "rack-uplink-down", "management-down",
+}
+
+// isUndecidableSplit reports whether a service runs twice, and either instance may have had clients: routers choose between
+// two host routes, and overlapping faults can give each side its turn.
+func (j *judge) isUndecidableSplit(o *observed) bool {
+	faults := 0
+	for _, s := range j.steps {
+		if isRecent := s.repairedAt.IsZero() || !j.isOverdue(s.repairedAt); isRecent && slices.Contains(separating, s.name) {
+			faults++
+		}
+	}
+	ranTwice := time.Since(o.twiceAt) < time.Second
+	return ranTwice && (faults > 1 || faults == 1 && j.site.Routed)
+}
+
+// hasUsedUpRestarts reports whether a service hangs after so many failures that srrd may no longer restart it.
+func (j *judge) hasUsedUpRestarts(m *member, svc *service) bool {
+	failures := 0
+	for _, s := range j.steps {
+		if s.service == svc && slices.Contains([]string{"hang", "die", "break"}, s.name) {
+			failures++
+		}
+	}
+	return failures > 2 && svc.runsOn(m.Host) && !m.Host.Serves(svc.nameOn(m.Host))
 }
 
 // isUnobservable reports whether the server of a service has lost a routing session that nothing tests. Only a service that

@@ -36,7 +36,7 @@ func (f *Fencing) Fence(ctx context.Context, r api.FenceRequest) (api.Reply, err
 		return api.Reply{}, refusal("a node cannot switch its own power", "run the command on another server")
 	case d == nil:
 		return api.Reply{}, refusal(r.Node+" has no fence device", "srrctl fence lists the devices; add one under fencing in srr.yaml")
-	case active:
+	case active && !(r.On && f.abandon(ctx, r.Node)):
 		return api.Reply{}, refusal(r.Node+" is being fenced", "wait, then see srrctl fence")
 	}
 	agents, err := f.load(d)
@@ -52,6 +52,15 @@ func (f *Fencing) Fence(ctx context.Context, r api.FenceRequest) (api.Reply, err
 		}
 	}
 	return f.powerOff(ctx, d)
+}
+
+// abandon ends the fencing of a node that is off, and reports whether it has.
+func (f *Fencing) abandon(ctx context.Context, node string) (ended bool) {
+	_, err := f.quorum.Begin(ctx, func(now time.Duration, m *lease.Manager) (quorum.Poll, error) {
+		ended = m.AbandonFence(now, node)
+		return func(time.Duration) bool { return true }, nil
+	})
+	return err == nil && ended
 }
 
 func refusal(text, advice string) error {

@@ -50,6 +50,7 @@ func (b *bothMedia) Run(ctx context.Context, sink func(medium.Event)) error {
 	others.Go(func() { b.tick(ctx, sink) })
 	err := b.ospf.Run(ctx, func(e medium.Event) {
 		b.deliver(sink, func() []medium.Event { return b.merger.FromOSPF(b.n.host.SinceBoot(), e) })
+		b.n.followOSPFd(e)
 	})
 	if err != nil { // the peer port still serves certificates and the shared history
 		b.deliver(sink, func() []medium.Event { return []medium.Event{medium.Refused{Err: err}} })

@@ -67,6 +67,8 @@ type Network struct {
 
 	pathDoubted chan struct{} // capacity 1; see TestPath
 	outages     outages
+	isolated    atomic.Bool                 // see medium.Links.LANOnly
+	withoutOSPF atomic.Bool                 // the peer links stand in for ospfd
 	gateway     atomic.Pointer[lan.Gateway] // nil unless the peers are the medium
 	heldAt      atomic.Int64                // when this node has last held a service that may set a route, on the boot clock; 0: never
 
@@ -209,27 +211,46 @@ func (n *Network) Flood(records []medium.Record) { n.medium.Set(records) }
 // handleMediumEvent passes an event to the core and the announcers.
 func (n *Network) handleMediumEvent(ctx context.Context, e medium.Event) {
 	n.sendMediumEvent(ctx, e)
+	if _, merged := n.medium.(*bothMedia); !merged {
+		n.followOSPFd(e)
+	}
 	switch e := e.(type) {
 	case medium.Polled:
 		n.lsdb.polling.Store(e.Err != nil)
-	case medium.Up: // A restarted ospfd must be told again to announce our addresses.
-		n.ospf.OSPFdStarted()
-		n.host.Do(n.opt.RouteAgain)
+	case medium.Links:
+		n.noteOSPFd(e.WithoutOSPF != "")
+		if wasIsolated := n.isolated.Swap(e.LANOnly); wasIsolated && !e.LANOnly {
+			n.lan.Repeat()
+		}
 	case medium.Down:
-		n.ospf.OSPFdStopped()
+		n.noteOSPFd(false)
 	case medium.Reachable:
-		n.lan.Repeat()
+		if !n.isolated.Load() { // otherwise it cannot know yet whether another node has taken over
+			n.lan.Repeat()
+		}
 		if frrcheck.Closed(n.ospf.Areas()) { // see followAreas
 			n.host.Do(n.opt.RouteAgain)
 		}
 	case medium.Seen:
 		switch i := e.Record.Instance; {
-		case i == nil || !i.Flags.Has(medium.OnLAN) || i.Flags.Has(medium.Announced):
-		case i.LAN.CoAnnounces && e.Record.Author != n.host.Config().RouterID:
+		case i == nil || !i.Flags.Has(medium.OnLAN):
+		case (i.LAN.CoAnnounces || i.Flags.Has(medium.Announced)) && e.Record.Author != n.host.Config().RouterID:
 			n.lan.CoAnnounced(i.Addresses)
+		case i.Flags.Has(medium.Announced):
 		default:
 			n.lan.Reclaim(i.Addresses)
 		}
+	}
+}
+
+// followOSPFd passes the start and the end of ospfd to its announcer.
+func (n *Network) followOSPFd(e medium.Event) {
+	switch e.(type) {
+	case medium.Up: // A restarted ospfd must be told again to announce our addresses.
+		n.ospf.OSPFdStarted()
+		n.host.Do(n.opt.RouteAgain)
+	case medium.Down:
+		n.ospf.OSPFdStopped()
 	}
 }
 
@@ -238,6 +259,7 @@ func (n *Network) Tick(now time.Duration) {
 	n.Renew()
 	n.noteHeld()
 	n.noteIsolation(now)
+	n.judgeOSPFd(now)
 	n.lsdb.poll()
 	n.checkRemoteRoutes(now)
 	n.stepProbes(now)

@@ -20,8 +20,10 @@ import (
 
 // paths is the evidence that no announcer has.
 type paths struct {
-	uplinks [len(families)]uplinkState
-	session uplink.Verdict // of routing.check
+	uplinks     [len(families)]uplinkState
+	session     uplink.Verdict // of routing.check
+	ospfd       uplink.Verdict // No while the peer links stand in for it
+	ospfdFilter uplink.Filter
 	// isolatedUntil is a moment after this node has last reached neither a peer nor its gateway.
 	isolatedUntil time.Duration
 }
@@ -32,6 +34,29 @@ func (n *Network) noteIsolation(now time.Duration) {
 	const retestWithin = 3 * time.Second
 	if links, _ := n.host.Core().Others().Links(); links.LANOnly {
 		n.paths.isolatedUntil = now + retestWithin
+	}
+}
+
+// noteOSPFd is called outside the loop, when the medium says whether the peer links stand in for ospfd.
+func (n *Network) noteOSPFd(lost bool) {
+	if n.withoutOSPF.Swap(lost) != lost {
+		n.host.Do(func() {
+			n.judgeOSPFd(n.host.SinceBoot())
+			n.opt.RouteAgain()
+		})
+	}
+}
+
+// judgeOSPFd treats the loss of ospfd like that of a routing session.
+func (n *Network) judgeOSPFd(now time.Duration) {
+	v := uplink.Verdict{Answer: uplink.Yes}
+	if n.withoutOSPF.Load() {
+		v = uplink.Verdict{Answer: uplink.No, Reason: "ospfd is not running, or OSPF has not converged since its start"}
+	}
+	v = n.paths.ospfdFilter.Step(now, n.host.Config().Tolerance, v)
+	if v != n.paths.ospfd {
+		n.paths.ospfd = v
+		n.opt.RouteAgain()
 	}
 }
 
@@ -57,6 +82,8 @@ func (n *Network) pathTo(a netip.Addr) uplink.Verdict {
 		return up.Verdict
 	case state.By == routing.Connected:
 		session = n.session()
+	case state.By == routing.OSPF && n.paths.ospfd.Answer >= uplink.Pending:
+		return n.paths.ospfd
 	case state.By == routing.OSPF, state.Carried:
 		session.Answer = uplink.Yes
 	}
@@ -152,7 +179,7 @@ func (n *Network) pathFindings() (all []doctor.Finding) {
 			f.Level = doctor.Fail
 			f.Gain = "clients reach the services on this node"
 			f.Want = "a working default route; if the host is to have none, delete " + filepath.Join(c.Paths.State, uplinksFile) + " and restart srrd"
-			if v == n.paths.session {
+			if v == n.paths.session || v == n.paths.ospfd {
 				f.Want = "an established routing session"
 			}
 		}

@@ -243,6 +243,9 @@ func (n *Network) reportReady(states map[netip.Addr]routing.State, ofServices ma
 		n.host.AlarmsChanged()
 	}
 	err := errors.Join(append(ospfd, fault)...)
+	if n.withoutOSPF.Load() { // only the services with OSPF routes are affected; see pathTo
+		pending, err = false, nil
+	}
 	now := readiness{pending: pending}
 	if !pending && err != nil {
 		now.fault, now.lost = err.Error(), lost

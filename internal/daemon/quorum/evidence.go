@@ -18,7 +18,7 @@ func (q *Quorum) reportVoters(s *status, now time.Duration) {
 	if q.reported.Total == 0 && awaitsVoters(s) && now < q.leases().started+silentFor {
 		return // the first responses may be on their way: the verdict stays pending
 	}
-	if next.Total != q.reported.Total || !slices.Equal(next.Usable, q.reported.Usable) {
+	if next.Total != q.reported.Total || next.Wait != q.reported.Wait || !slices.Equal(next.Usable, q.reported.Usable) {
 		q.reported = next
 		q.host.Step(next)
 	}
@@ -42,11 +42,16 @@ func usableVoters(s *status, now time.Duration) node.Voters {
 	if !s.hasQuorum || s.yields || s.unenforced != "" {
 		return v
 	}
+	granting := 0
 	for i := range voters {
 		if usable(&voters[i], now) {
 			v.Usable = append(v.Usable, voters[i].Node)
 		}
+		if usable(&voters[i], now) && !voters[i].IsStorage() && now >= voters[i].QuietUntil {
+			granting++
+		}
 	}
+	v.Wait = granting <= len(voters)/2
 	return v
 }
 

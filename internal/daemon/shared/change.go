@@ -68,8 +68,10 @@ func refuse(rule, advice, format string, args ...any) error {
 // commit commits a change, waits until it is in force, and describes it.
 func (s *Shared) commit(ctx context.Context, q sharedconfig.Request, build builder) (result api.SharedResult, err error) {
 	var before *api.Snapshot
+	var documents map[string]string // of this server's branch
 	r, err := s.replica.Commit(ctx, q, func(v *sharedconfig.View) (*sharedconfig.Change, error) {
 		result, before = api.SharedResult{Base: v.Head().ID.String()}, s.host.Snapshot()
+		documents = v.Documents
 		return s.build(ctx, v, q.Down, &result, build)
 	})
 	if err != nil {
@@ -84,7 +86,7 @@ func (s *Shared) commit(ctx context.Context, q sharedconfig.Request, build build
 		result.Revision = refOf(r.Revision)
 		result.Text = fmt.Sprintf("revision %d: %s", result.Revision.Number, result.Text)
 		s.awaitApplied(ctx, r, &result)
-		s.awaitOutcome(ctx, before, r, &result)
+		s.awaitOutcome(ctx, before, documents, r, &result)
 	}
 	return result, nil
 }

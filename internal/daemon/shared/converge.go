@@ -15,6 +15,7 @@ import (
 	"srr/internal/config/document"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/journal"
+	"srr/internal/node"
 	"srr/internal/sharedconfig"
 	"srr/internal/sharedconfig/history"
 )
@@ -25,17 +26,16 @@ const (
 	idlePoll = 5 * time.Second
 	// retryInterval is how often a definition that has failed is tried again.
 	retryInterval = 10 * time.Second
-	// standbyWait is how long a holder waits for the other servers to switch to a new definition.
-	standbyWait = 30 * time.Second
 )
 
-// converger brings the head into force on this node. A change that needs an inactive service takes three steps:
-// deactivate, switch, activate. The old definition stays on disk until the service is inactive, so that a restarted srrd
-// can still stop it. Each pass derives the next step from the current state.
+// converger brings the head into force on this node. It passes the changes that need an inactive service to the core,
+// which decides when to stop it (node.Change). The old definition stays on disk until the service is inactive, so that a
+// restarted srrd can still stop it. Each pass derives the next step from the current state.
 type converger struct {
 	*Shared
 	started  time.Duration
 	caughtUp bool
+	survives bool // it has not caught up, and uses its last revision for what is not strict
 
 	// The last load, which is repeated only if one of its inputs has changed.
 	head     history.ID
@@ -43,18 +43,16 @@ type converger struct {
 	inactive map[string]bool // of the blocked services
 	loaded   time.Duration
 	blocked  []config.Change
-	keep     map[string]int // of the blocked anycast services: how many other nodes must serve during the change
+	planned  map[string]node.Change // of the blocked services that must be inactive
 	failed   map[string]string
 	fault    string
 
-	deactivated  map[string]bool          // by the converger, which activates them again
-	waitingSince map[string]time.Duration // holders that wait for the standbys
-	renames      renames
-	shown        *api.Shared // as last published
+	renames renames
+	shown   *api.Shared // as last published
 }
 
 func newConverger(s *Shared) *converger {
-	return &converger{Shared: s, started: s.host.SinceBoot(), deactivated: map[string]bool{}, waitingSince: map[string]time.Duration{}}
+	return &converger{Shared: s, started: s.host.SinceBoot()}
 }
 
 func (c *converger) run(ctx context.Context) {
@@ -79,6 +77,7 @@ func (c *converger) pass(ctx context.Context) (busy bool) {
 		behind := isBehind(c.replica.Latest(), statuses)
 		alone := c.host.SinceBoot()-c.started >= cfg.Join.AloneAfter && (!behind || len(c.replica.Faults()) == 0)
 		c.caughtUp = !cfg.OptedIn || alone || v != nil && !behind && hasAskedAll(statuses)
+		c.survives = v != nil && !behind && (c.survives || c.isSurvivor(ctx, statuses))
 	}
 	if v == nil || v.Removed {
 		c.setAwaited(ctx, v, nil)
@@ -93,30 +92,9 @@ func (c *converger) pass(ctx context.Context) (busy bool) {
 		c.load(ctx, v)
 	}
 	outdated := outdatedServices(c.host.Config().Config, latest)
-	detail := c.deactivate(ctx, latest, statuses, outdated)
-	c.reactivate(ctx, outdated)
 	renamed := c.setAwaited(ctx, v, outdated)
-	c.report(ctx, v, outdated, detail)
+	c.report(ctx, v, outdated, c.waitsFor(ctx, outdated))
 	return c.endRollout() || !c.caughtUp || len(c.blocked) > 0 || renamed
-}
-
-// isBehind reports whether a reachable member has a revision that this node lacks.
-func isBehind(v *sharedconfig.View, others []sharedconfig.Status) bool {
-	return slices.ContainsFunc(others, func(s sharedconfig.Status) bool {
-		return s.Reachable && s.Head != history.ID{} && v.Entry(s.Head) == nil
-	})
-}
-
-// hasAskedAll reports whether a node that has just started has tried every member, and has reached one.
-func hasAskedAll(others []sharedconfig.Status) bool {
-	reached := len(others) == 0
-	for _, s := range others {
-		if !s.Tried {
-			return false
-		}
-		reached = reached || s.Reachable
-	}
-	return reached
 }
 
 // appliedDocuments returns the documents that are on disk.
@@ -142,14 +120,21 @@ func outdatedServices(c *config.Config, v *sharedconfig.View) (names []string) {
 	return names
 }
 
-// setAwaited keeps services from being activated. It reports whether one waits for its former name to stop.
+// setAwaited keeps services from being activated, and passes on their changes. It reports whether one waits for its former name to stop.
 func (c *converger) setAwaited(ctx context.Context, v *sharedconfig.View, outdated []string) (renamed bool) {
 	cfg, awaited := c.host.Config().Config, map[string]bool{}
 	if !c.caughtUp {
 		awaited = sharedServices(cfg)
 	}
+	if !c.caughtUp && c.survives {
+		awaited = strictOf(cfg, awaited)
+	}
 	for _, name := range outdated {
 		awaited[name] = true
+	}
+	var changes map[string]node.Change
+	if len(outdated) > 0 {
+		changes = c.pendingChanges(c.replica.Latest(), outdated)
 	}
 	if v != nil {
 		for _, name := range c.renames.stillRunning(v, c.host.Snapshot()) {
@@ -157,8 +142,10 @@ func (c *converger) setAwaited(ctx context.Context, v *sharedconfig.View, outdat
 		}
 	}
 	_ = c.host.InLoop(ctx, func() { // It fails only when srrd exits.
-		if !maps.Equal(awaited, c.awaited) {
+		c.catchingUp = !c.caughtUp
+		if !maps.Equal(awaited, c.awaited) || !maps.Equal(changes, c.changes) {
 			c.awaited = awaited
+			c.changes = changes
 			c.opt.Daemon.AwaitedChanged()
 		}
 	})
@@ -168,7 +155,7 @@ func (c *converger) setAwaited(ctx context.Context, v *sharedconfig.View, outdat
 func (c *converger) needsLoad(ctx context.Context, v *sharedconfig.View) bool {
 	cfg := c.host.Config()
 	if applied := cfg.Shared; applied != nil && reflect.DeepEqual(applied, configOf(v.Head().ID.String(), v.Trust, v.Documents)) {
-		c.blocked, c.failed, c.fault = nil, nil, ""
+		c.blocked, c.planned, c.failed, c.fault = nil, nil, nil, ""
 		return false
 	}
 	due := c.host.SinceBoot()-c.loaded >= retryInterval || slices.ContainsFunc(c.blocked, func(b config.Change) bool {
@@ -190,17 +177,18 @@ func (c *converger) inactiveOf(ctx context.Context, blocked []config.Change) map
 // load applies as much of the head as is possible now.
 func (c *converger) load(ctx context.Context, v *sharedconfig.View) {
 	c.head, c.loaded, c.blocked, c.failed, c.fault = v.Head().ID, c.host.SinceBoot(), nil, map[string]string{}, ""
-	c.keep = map[string]int{}
+	c.planned = map[string]node.Change{}
 	if v.Documents == nil {
 		c.head = history.ID{} // so that their arrival is noticed
 	}
 	before, snapshot := c.host.Config().Config, c.host.Snapshot()
+	var wasActive map[string]bool
 	err := c.opt.Daemon.Reconfigure(ctx, func(current *config.Config) (*config.Config, error) {
 		next, err := c.feasible(ctx, v, current)
 		if err != nil || reflect.DeepEqual(next.Shared, current.Shared) {
 			return nil, err
 		}
-		c.holdSuccessors(ctx, before, next)
+		wasActive = c.holdSuccessors(ctx, before, next)
 		return next, config.WriteShared(current.Paths.PKI, next.Shared)
 	})
 	if err != nil && ctx.Err() == nil {
@@ -214,7 +202,7 @@ func (c *converger) load(ctx context.Context, v *sharedconfig.View) {
 			c.inactive[b.Service] = false
 		}
 	}
-	c.carryOver(ctx, before, c.config.Config, snapshot)
+	c.carryOver(ctx, before, c.config.Config, snapshot, wasActive)
 }
 
 // restrictAccess brings the section access of a revision into force that this server cannot store or apply. It writes
@@ -292,7 +280,9 @@ func (c *converger) feasible(ctx context.Context, v *sharedconfig.View, current 
 			reverted = true
 			if !planned {
 				c.blocked = append(c.blocked, plan.Of(b.Service)...)
-				c.keep[b.Service] = rollingMinimum(v, current, next, b.Service)
+			}
+			if !planned && slices.ContainsFunc(plan.Of(b.Service), config.Change.NeedsInactive) {
+				c.planned[b.Service] = changeOf(v, current, next, b.Service)
 			}
 			for _, s := range []*config.Service{current.Service(b.Service), next.Service(b.Service)} {
 				if s != nil && s.Group != "" {
@@ -342,87 +332,8 @@ func withoutExcerpt(err error) string {
 	return subsystem.ErrorText(err)
 }
 
-// deactivate withdraws the services that must be inactive to change, holders last. It returns what it waits for.
-func (c *converger) deactivate(ctx context.Context, v *sharedconfig.View, others []sharedconfig.Status, outdated []string) (waitsFor string) {
-	maps.DeleteFunc(c.waitingSince, func(name string, _ time.Duration) bool { return !slices.Contains(outdated, name) })
-	stuck := c.fault != "" || v != c.replica.View() && c.replica.Unwritable() != "" // It cannot apply any definition.
-	for _, name := range outdated {
-		_, fails := c.failed[document.ServicePrefix+name]
-		fails = fails || stuck
-		removed := stuck && v.Documents != nil && v.Documents[document.ServicePrefix+name] == ""
-		i := slices.IndexFunc(c.blocked, func(b config.Change) bool { return b.Service == name && b.NeedsInactive() })
-		if i < 0 {
-			c.cancelRollingRestart(ctx, name)
-		}
-		if i < 0 && !fails {
-			continue
-		}
-		var holds, leaving, maintenance bool
-		if c.host.InLoop(ctx, func() {
-			state, _ := c.host.Core().State(name)
-			holds, leaving, maintenance = state.Held(), c.host.Inactive(name) || c.host.Core().Deactivating(name), c.host.Core().Self().Maintenance()
-		}) != nil {
-			return ""
-		}
-		if holds && c.keep[name] > 0 {
-			waitsFor = cmp.Or(waitsFor, fmt.Sprintf("%s serves here, and changes when %d other nodes serve it, or after `srrctl deactivate %[1]s` here", name, c.keep[name]))
-		}
-		waitsFor = cmp.Or(waitsFor, name+" is being deactivated")
-		switch slow := c.slowStandby(v, others, name); {
-		case leaving, fails && holds && !removed: // A failing definition leaves a running instance alone.
-		case maintenance:
-			waitsFor = "the change of " + name + " waits for the end of maintenance mode"
-		case holds && c.keep[name] > 0:
-			c.requestRollingRestart(ctx, name)
-		case holds && slow != "":
-			waitsFor = name + " runs here, and changes after " + slow
-		default:
-			if _, err := c.opt.Daemon.Do(ctx, api.Command{Verb: api.Deactivate, Service: name, Author: author}); err != nil {
-				waitsFor = err.Error()
-			} else {
-				c.deactivated[name] = true
-			}
-		}
-	}
-	if waitsFor == "" && len(c.blocked) > 0 {
-		return c.blocked[0].String()
-	}
-	return waitsFor
-}
-
 // author is that of the converger's commands.
 const author = "shared configuration"
-
-// slowStandby names a reachable server that still has the old definition of a service, for standbyWait at most.
-func (c *converger) slowStandby(v *sharedconfig.View, others []sharedconfig.Status, name string) string {
-	now := c.host.SinceBoot()
-	if c.waitingSince[name] == 0 {
-		c.waitingSince[name] = now
-	}
-	for _, s := range others {
-		server := slices.Contains(v.Trust.Servers(), s.Name)
-		isCurrent := s.Head == v.Head().ID
-		isApplying := isCurrent && (s.Seen != s.Head || slices.Contains(s.Outdated, name))
-		isReceiving := !isCurrent && v.Entry(s.Head) != nil && s.Rejected == "" && s.Unwritable == "" // or its last status predates the revision
-		isSlow := isApplying || isReceiving
-		if server && s.Reachable && s.Fault == "" && isSlow && now < c.waitingSince[name]+standbyWait {
-			return s.Name
-		}
-	}
-	return ""
-}
-
-func (c *converger) reactivate(ctx context.Context, outdated []string) {
-	for name := range c.deactivated {
-		if slices.Contains(outdated, name) {
-			continue
-		}
-		delete(c.deactivated, name)
-		if c.host.Config().Service(name) != nil {
-			c.do(ctx, api.Command{Verb: api.Activate, Service: name})
-		}
-	}
-}
 
 func (c *converger) do(ctx context.Context, command api.Command) {
 	command.Author = author

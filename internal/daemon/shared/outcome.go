@@ -2,6 +2,7 @@ package shared
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"srr/internal/api"
@@ -14,17 +15,27 @@ import (
 // outcomeWait is how long a command waits for the services that its change has restarted. The client may wait on.
 const outcomeWait = 20 * time.Second
 
-// awaitOutcome reports the services that ran before a commit, and no longer do.
-func (s *Shared) awaitOutcome(ctx context.Context, before *api.Snapshot, r *sharedconfig.Result, result *api.SharedResult) {
+// awaitOutcome reports the services that ran before a commit, and no longer do. Documents are those from before it.
+func (s *Shared) awaitOutcome(ctx context.Context, before *api.Snapshot, documents map[string]string, r *sharedconfig.Result, result *api.SharedResult) {
 	if before == nil || len(r.Change.Documents) == 0 && r.Change.Keep == nil || s.replica.View().Removed {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, outcomeWait)
 	defer cancel()
-	nameNow := nextNames(result.Diff)
+	diff := result.Diff
+	if after := s.replica.View().Documents; r.Change.Keep != nil && after != nil { // The result compares with the kept branch.
+		diff = nil
+		for name, text := range differences(documents, after) {
+			diff = append(diff, api.DocumentDiff{Name: name, Old: documents[name], New: text})
+		}
+	}
+	nameNow := nextNames(diff)
+	deferred := s.deferredByMaintenance(result)
 	var ran, restarted []string
 	for i := range before.Services {
-		if svc := &before.Services[i]; len(svc.Running()) > 0 && nameNow(svc.Name) != "" {
+		svc := &before.Services[i]
+		stays := slices.ContainsFunc(svc.Running(), func(i *api.Instance) bool { return deferred[i.Node] })
+		if len(svc.Running()) > 0 && nameNow(svc.Name) != "" && !stays {
 			ran = append(ran, nameNow(svc.Name))
 		}
 	}
@@ -40,6 +51,18 @@ func (s *Shared) awaitOutcome(ctx context.Context, before *api.Snapshot, r *shar
 		}
 	}
 	result.Outages, result.Starting = o.Outages, o.Open()
+}
+
+// deferredByMaintenance returns the servers that keep their former definitions because of maintenance mode, and warns of them.
+func (s *Shared) deferredByMaintenance(result *api.SharedResult) map[string]bool {
+	deferred := map[string]bool{}
+	for _, n := range s.host.Snapshot().Nodes {
+		if n.Has(api.FlagMaintenance) && slices.Contains(result.Applying, n.Name) {
+			deferred[n.Name] = true
+			result.Warnings = append(result.Warnings, n.Name+" is in maintenance mode: the services that run there change when it ends")
+		}
+	}
+	return deferred
 }
 
 // nextNames returns a function from the name of a service before a change to that after it. That is empty if the change

@@ -92,18 +92,22 @@ func successors(before, after *config.Config) (pairs [][2]*config.Service) {
 	return pairs
 }
 
-// holdSuccessors keeps renamed services inactive until carryOver is done.
-func (c *converger) holdSuccessors(ctx context.Context, before, after *config.Config) {
+// holdSuccessors keeps renamed services inactive until carryOver is done. It returns, by their former names, those that
+// were active before the change.
+func (c *converger) holdSuccessors(ctx context.Context, before, after *config.Config) (wasActive map[string]bool) {
+	wasActive = map[string]bool{}
 	_ = c.host.InLoop(ctx, func() {
 		c.awaited = maps.Clone(c.awaited)
 		for _, pair := range successors(before, after) {
 			c.awaited[pair[1].Name] = true
+			wasActive[pair[0].Name] = c.host.Core().WantsActive(pair[0].Name)
 		}
 	})
+	return wasActive
 }
 
-// carryOver repeats an operator's stop and disable under the new names. The snapshot is from before the change.
-func (c *converger) carryOver(ctx context.Context, before, after *config.Config, s *api.Snapshot) {
+// carryOver repeats an operator's stop, activation and disable under the new names. The snapshot is from before the change.
+func (c *converger) carryOver(ctx context.Context, before, after *config.Config, s *api.Snapshot, wasActive map[string]bool) {
 	for _, pair := range successors(before, after) {
 		old, next := pair[0], pair[1]
 		if u := s.Unit(old.Unit()); u != nil && u.Stopped() && s.Unit(next.Unit()) == nil {
@@ -115,8 +119,8 @@ func (c *converger) carryOver(ctx context.Context, before, after *config.Config,
 		if svc, err := s.FindService(old.Name); err == nil && svc.StoppedMember == old.Name {
 			c.do(ctx, api.Command{Verb: api.Stop, Unit: next.Unit(), Named: next.Name, Member: true})
 		}
-		if c.deactivated[old.Name] {
-			c.deactivated[next.Name] = true
+		if wasActive[old.Name] {
+			c.do(ctx, api.Command{Verb: api.Activate, Service: next.Name})
 		} else if svc, err := s.FindService(old.Name); err == nil && slices.ContainsFunc(svc.Instances, func(i api.Instance) bool {
 			return i.RouterID == s.RouterID && i.State == service.Disabled.String()
 		}) {

@@ -15,6 +15,7 @@ import (
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/identity"
+	"srr/internal/node"
 	"srr/internal/sharedconfig"
 	"srr/internal/sharedconfig/authority"
 	"srr/internal/sharedconfig/history"
@@ -30,7 +31,7 @@ type Daemon interface {
 	Plan(ctx context.Context, next *config.Config) (config.Plan, error)
 	// Do carries out an operator's command.
 	Do(ctx context.Context, c api.Command) (api.Reply, error)
-	// AwaitedChanged makes the core read Awaited again. It is called in the loop.
+	// AwaitedChanged makes the core read Awaited and Changes again. It is called in the loop.
 	AwaitedChanged()
 }
 
@@ -57,8 +58,10 @@ type Shared struct {
 	// exchanging is set while a quorum command on this server needs its stepVoters.
 	exchanging atomic.Bool
 	// The loop owns these.
-	awaited map[string]bool
-	alarms  subsystem.AlarmSet // raised by other goroutines
+	awaited    map[string]bool
+	changes    map[string]node.Change
+	catchingUp bool               // services are awaited because a later revision may exist
+	alarms     subsystem.AlarmSet // raised by other goroutines
 }
 
 // progress is how far the converger is. It is immutable.
@@ -123,6 +126,9 @@ func (s *Shared) wakeConverger() {
 // Awaited returns the services that must not be activated, because their definition may be outdated. It is called in
 // the loop, and the map is immutable.
 func (s *Shared) Awaited() map[string]bool { return s.awaited }
+
+// Changes returns those of Awaited that must be inactive for their new definition, in the same way.
+func (s *Shared) Changes() map[string]node.Change { return s.changes }
 
 func sharedServices(c *config.Config) map[string]bool {
 	names := map[string]bool{}

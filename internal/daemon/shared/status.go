@@ -27,7 +27,7 @@ func (s *Shared) statuses() []sharedconfig.Status {
 	return all
 }
 
-// View returns the shared state for a snapshot; nil if the node has none.
+// View returns the shared state for a snapshot; nil if the node has none. It is called in the loop.
 func (s *Shared) View() *api.Shared {
 	v := s.view()
 	if v == nil {
@@ -35,6 +35,7 @@ func (s *Shared) View() *api.Shared {
 	}
 	out, statuses := &api.Shared{Revision: refOf(v.Head()), Rotating: len(v.Trust.Authority.Accepted) > 1}, s.statuses()
 	out.Exposed = exposed(v)
+	out.Withheld = s.withheld()
 	for _, step := range v.Trust.Steps {
 		out.Steps = append(out.Steps, describeStep(step))
 		for _, name := range []string{step.Node, step.Other} {

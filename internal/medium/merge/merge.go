@@ -2,7 +2,7 @@
 // daemon/network runs the two media.
 //
 // OSPF decides whether the medium is up, and whether a member is reachable. The peer links add a second path for
-// records, and decide the reachability of members that OSPF cannot see at all.
+// records, decide the reachability of members that OSPF cannot see at all, and stand in while ospfd is lost.
 package merge
 
 import (
@@ -21,10 +21,13 @@ type Merger struct {
 	areas  []uint32 // that are the scope of a local service
 	closed bool     // all areas of this node are stub areas or NSSAs
 
-	up          bool   // OSPF is
-	incarnation uint64 // of this node's current records
-	floor       uint64 // incarnations up to this one are not sent to the peers
-	highest     uint64 // incarnation of this node that a peer knows
+	up          bool // OSPF is, or the peer links stand in
+	standIn     standIn
+	linkScoped  bool                         // a record of this node does not travel over the peer links
+	echoes      map[medium.Key]medium.Record // this node's records, as the peer links have them
+	incarnation uint64                       // of this node's current records
+	floor       uint64                       // incarnations up to this one are not sent to the peers
+	highest     uint64                       // incarnation of this node that a peer knows
 
 	records    map[medium.Key]*entry
 	outOfScope map[medium.Key]medium.Record // from the peer links; a reload may add their area
@@ -39,6 +42,7 @@ type Merger struct {
 func New(self routerid.ID) *Merger {
 	return &Merger{
 		self: self, records: map[medium.Key]*entry{}, outOfScope: map[medium.Key]medium.Record{}, members: map[routerid.ID]*member{},
+		echoes: map[medium.Key]medium.Record{},
 	}
 }
 
@@ -54,47 +58,73 @@ func (m *Merger) Configure(others []routerid.ID, areas []uint32) {
 // SetClosed tells whether all areas of this node are stub areas or NSSAs.
 func (m *Merger) SetClosed(closed bool) { m.closed = closed }
 
-// Set takes this node's records, and returns those for the peer links. While OSPF is down there are none: the node stops
+// Set takes this node's records, and returns those for the peer links. While the medium is down there are none: the node stops
 // its services, and must not look alive.
 func (m *Merger) Set(records []medium.Record) (forPeers []medium.Record) {
 	if !m.up || len(records) == 0 || records[0].Version.Incarnation <= m.floor {
 		return nil
 	}
 	m.incarnation = records[0].Version.Incarnation
+	if len(m.echoes) > len(records) {
+		m.forgetEchoes(records)
+	}
+	m.linkScoped = slices.ContainsFunc(records, func(r medium.Record) bool { return r.Instance != nil && r.Instance.Scope.Kind == service.ScopeLink })
 	return records
 }
 
-// Up reports whether OSPF is up. Otherwise the records on the peer links must be withdrawn.
+// forgetEchoes drops the echoes of records that this node no longer has.
+func (m *Merger) forgetEchoes(records []medium.Record) {
+	kept := make(map[medium.Key]medium.Record, len(records))
+	for i := range records {
+		if r, echoed := m.echoes[records[i].Key()]; echoed {
+			kept[r.Key()] = r
+		}
+	}
+	m.echoes = kept
+}
+
+// Up reports whether the medium is up. Otherwise the records on the peer links must be withdrawn.
 func (m *Merger) Up() bool { return m.up }
 
 // FromOSPF handles an event of the OSPF medium.
 func (m *Merger) FromOSPF(now time.Duration, event medium.Event) []medium.Event {
 	switch e := event.(type) {
 	case medium.Up:
+		if m.standIn.active {
+			m.standIn.attached = true
+			m.highest = max(m.highest, e.OwnHighest)
+			break
+		}
 		m.up = true
 		m.reportRecords()
 		m.reportReach(now)
 		m.emit(medium.Up{OwnHighest: max(e.OwnHighest, m.highest)})
 		m.highest = 0
 	case medium.Down:
+		if m.standIn.active || m.up && m.mayStandIn() {
+			m.beginStandIn(e.Err)
+			break
+		}
 		m.ospfDown()
 		m.emit(e)
 	case medium.Seen:
 		m.seenByOSPF(e)
 	case medium.Gone:
-		m.goneFromOSPF(e)
+		m.goneFromOSPF(now, e)
 	case medium.Reachable:
 		m.ospf.setRoutes(e.Routers)
 	case medium.Links:
-		m.ospf.neighbors = e.Full
-		m.emit(e)
+		m.ospf.links = e
+		if !m.standIn.active {
+			m.emit(e)
+		}
 	default:
 		m.emit(e)
 	}
 	return m.finish(now, event)
 }
 
-// FromPeers handles an event of the peer medium. Its echoes, links and faults do not concern the core.
+// FromPeers handles an event of the peer medium. Its links and faults do not concern the core.
 func (m *Merger) FromPeers(now time.Duration, event medium.Event) []medium.Event {
 	switch e := event.(type) {
 	case medium.Up:
@@ -106,6 +136,11 @@ func (m *Merger) FromPeers(now time.Duration, event medium.Event) []medium.Event
 	case medium.Seen:
 		if e.Record.Author != m.self {
 			m.seenByPeers(e.Record)
+			break
+		}
+		m.echoes[e.Record.Key()] = e.Record
+		if m.standIn.active {
+			m.emit(e)
 		}
 	case medium.Gone:
 		m.goneFromPeers(e)
@@ -154,6 +189,9 @@ func (m *Merger) emit(e medium.Event) { m.events = append(m.events, e) }
 func (m *Merger) finish(now time.Duration, cause medium.Event) []medium.Event {
 	if seen, is := cause.(medium.Seen); m.up && (!is || seen.Record.Node != nil) { // instance records change no level
 		m.reportReach(now)
+	}
+	if m.standIn.active {
+		m.stepStandIn(now)
 	}
 	if m.up && m.incarnation > m.floor && m.highest > m.incarnation { // the state was lost, and the clock set back
 		m.emit(medium.Up{OwnHighest: m.highest})

@@ -26,6 +26,7 @@ type bench struct {
 	now     time.Duration
 	records map[string]uint64 // counters by service
 	reach   map[routerid.ID]medium.Reach
+	links   medium.Links
 	seen    int
 	ups     []uint64
 }
@@ -46,6 +47,8 @@ func (b *bench) apply(events []medium.Event) {
 			delete(b.records, e.Key.Service)
 		case medium.Reachable:
 			b.reach = e.Routers
+		case medium.Links:
+			b.links = e
 		case medium.Up:
 			b.ups = append(b.ups, e.OwnHighest)
 		case medium.Down:

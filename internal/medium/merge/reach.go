@@ -18,6 +18,8 @@ const (
 	// convergeWithin is how long after the first adjacency ospfd lists routers, and the peer links work over its routes.
 	// With FRR's default timers that takes 10 s.
 	convergeWithin = 15 * time.Second
+	// explainedWithin is how long after the flush of its LSAs a member reports the loss of its ospfd.
+	explainedWithin = 2 * time.Second
 	// missingAfter is how long one medium may lack a member that the other one has, before that is a fault.
 	missingAfter = 15 * time.Second
 )
@@ -25,7 +27,7 @@ const (
 // routing is the state of the current OSPF session.
 type routing struct {
 	routes     map[routerid.ID]medium.Reach
-	neighbors  []routerid.ID
+	links      medium.Links
 	blindSince time.Duration // since when a neighbor has been Full while ospfd lists no router; 0: that is not so
 	listed     bool          // ospfd has listed a router
 	floods     bool          // it has delivered a record of another node
@@ -42,6 +44,9 @@ func (r *routing) setRoutes(routes map[routerid.ID]medium.Reach) {
 type member struct {
 	linked bool // its host responds on a peer link
 	cutOff bool // its node record says that it has no OSPF neighbor
+	// withoutOSPF: its node record says that it has lost ospfd, or OSPF has flushed that record, as ospfd does when it exits.
+	withoutOSPF bool
+	level       uint8 // of its node record
 	// untrusted: its srrd runs, and refuses the stream.
 	untrusted bool
 	streamed  bool          // the peer link has delivered its node record, so it is no older version
@@ -61,6 +66,11 @@ func (m *Merger) member(id routerid.ID) *member {
 }
 
 func (e *entry) floodedByOSPF() bool { return e != nil && e.ospf != medium.Version{} }
+
+// justFlushed reports whether OSPF has flushed a record that the peer link still has. Its author's next one says why.
+func (e *entry) justFlushed(now time.Duration) bool {
+	return !e.floodedByOSPF() && e.flushedAt != 0 && now < e.flushedAt+explainedWithin
+}
 
 func (e *entry) streamed() bool { return e != nil && e.peer != nil }
 
@@ -84,7 +94,7 @@ func (m *Merger) reportReach(now time.Duration) {
 	maps.Copy(reach, m.ospf.routes)
 	m.noteOpaqueless(now)
 	if m.ospf.opaqueless {
-		for _, id := range m.ospf.neighbors {
+		for _, id := range m.ospf.links.Full {
 			reach[id] = medium.Reach{State: medium.ReachUp, Source: SourceAdjacency}
 		}
 	}
@@ -94,7 +104,12 @@ func (m *Merger) reportReach(now time.Duration) {
 		if p.inOSPFAt == 0 && (routed || node.floodedByOSPF()) {
 			p.inOSPFAt = now
 		}
-		p.byPeerLink = p.linked && !p.cutOff && !routed && m.ospfCannotTell(now, p, node.streamed())
+		p.withoutOSPF = node.streamed() && p.level > 0 && (node.peer.Node.Flags.Has(medium.WithoutOSPF) || node.justFlushed(now))
+		if p.withoutOSPF && p.linked {
+			p.inOSPFAt = now // its route may return later than its ospfd
+		}
+		standsIn := m.standIn.active || p.withoutOSPF
+		p.byPeerLink = p.linked && !routed && (standsIn || !p.cutOff && m.ospfCannotTell(now, p, node.streamed()))
 		if p.byPeerLink {
 			// An older version refuses every stream. That proves nothing where its LSAs would arrive.
 			untrusted := p.untrusted && (p.streamed || m.ospf.opaqueless || m.closed)
@@ -126,7 +141,7 @@ func (m *Merger) ospfCannotTell(now time.Duration, p *member, streams bool) bool
 // have had the time to find the members.
 func (m *Merger) noteOpaqueless(now time.Duration) {
 	r := &m.ospf
-	if len(r.neighbors) == 0 || len(r.routes) > 0 {
+	if len(r.links.Full) == 0 || len(r.routes) > 0 {
 		r.blindSince, r.opaqueless = 0, false
 		return
 	}
@@ -161,8 +176,8 @@ const (
 func (m *Merger) missingFor(p *member, node *entry, routed bool) Missing {
 	streams := p.linked && node.streamed()
 	switch {
-	case len(m.ospf.neighbors) == 0:
-		return Nothing // this node is cut off
+	case len(m.ospf.links.Full) == 0, m.standIn.active, p.withoutOSPF:
+		return Nothing // this node is cut off, or one of the two reports the loss of its ospfd
 	case streams && p.cutOff, streams && !routed && !p.byPeerLink:
 		return Route
 	case streams && (m.ospf.opaqueless || node.ospf.Less(node.peer.Version)):

@@ -11,9 +11,10 @@ import (
 
 // entry is what the two media hold of one record of another node.
 type entry struct {
-	ospf    medium.Version // zero: OSPF has no copy
-	flushed medium.Version // the newest that OSPF has flushed
-	peer    *medium.Record // nil: the peer links have no copy
+	ospf      medium.Version // zero: OSPF has no copy
+	flushed   medium.Version // the newest that OSPF has flushed
+	flushedAt time.Duration
+	peer      *medium.Record // nil: the peer links have no copy
 
 	newest  medium.Version // that the core has seen
 	nonce   uint64         // of that version
@@ -30,7 +31,9 @@ func (m *Merger) entry(key medium.Key) *entry {
 func (m *Merger) seenByOSPF(s medium.Seen) {
 	r := &s.Record
 	if r.Author == m.self {
-		m.emit(s)
+		if !m.standIn.active || m.standIn.attached { // before that, ospfd lists what is left from before its loss
+			m.emit(s)
+		}
 		return
 	}
 	m.ospf.floods = true
@@ -52,6 +55,7 @@ func (m *Merger) seenByPeers(r medium.Record) {
 	e.peer = &r
 	if p := m.member(r.Author); r.Node != nil {
 		p.streamed, p.cutOff = true, r.Node.Flags.Has(medium.CutOff)
+		p.level = r.Node.Level
 	}
 	if m.up {
 		m.report(e, &r)
@@ -85,13 +89,14 @@ func sortedKeys[V any](m map[medium.Key]V) []medium.Key {
 	})
 }
 
-func (m *Merger) goneFromOSPF(g medium.Gone) {
+func (m *Merger) goneFromOSPF(now time.Duration, g medium.Gone) {
 	e := m.records[g.Key]
 	switch {
 	case e == nil:
 		m.emit(g)
 	case !g.Version.Less(e.ospf):
 		e.ospf, e.flushed = medium.Version{}, g.Version
+		e.flushedAt = now
 		if p := m.members[g.Key.Author]; p != nil && !p.linked { // OSPF has the last word
 			e.flushed = e.newest
 		}

@@ -74,8 +74,10 @@ func (h Hold) Transient() bool {
 // SuggestsConfirmation reports whether an operator should be told to confirm that the service has stopped.
 func (h Hold) SuggestsConfirmation() bool {
 	switch h.why {
-	case sharedID, rebootedNow, silentForever, confirmationTooOld:
+	case sharedID, silentForever, confirmationTooOld:
 		return true
+	case rebootedNow:
+		return h.Until == Never
 	}
 	return false
 }
@@ -113,8 +115,8 @@ func (h Hold) cause() string {
 //	it is anycast on both nodes                            free
 //	its group is strict on both nodes, and no record       free: a start needs a lease, and the voters
 //	reports it held or a stray                             know the leaseholder
-//	duplicate router ID or recent reboot, and no           the identity is resolved; holds of the other
-//	confirmation of the stop                               boot: its dead-after, or if 0, a confirmation
+//	duplicate router ID or recent reboot, and no           the identity is resolved; holds of another
+//	confirmation of the stop                               machine: its dead-after, or if 0, a confirmation
 //	a record reports it held, but the node record is       the node record or a confirmation arrives
 //	missing
 //	its record reports it running and handing over         the record changes; a node that may overlap
@@ -300,6 +302,9 @@ func (v *View) holdUnclear(p *Node, s *Instance) Hold {
 	why := rebootedNow
 	if w.shared {
 		why = sharedID
+	}
+	if r := s.Record; !w.shared && r != nil && r.Instance.State == service.Started && !r.Instance.Flags.Has(medium.HandsOver) {
+		return Hold{} // it runs there, whatever an earlier boot did
 	}
 	if end := p.silencedUntil(s); w.shared && end > 0 {
 		return Hold{Node: p.ID, why: why, Until: w.until}

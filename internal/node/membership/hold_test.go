@@ -93,7 +93,7 @@ func TestHold(t *testing.T) {
 		{"it was rebooted", func(w *watched) {
 			w.said.Boot, w.said.Version.Incarnation = medium.BootID{2}, 2
 			w.saysOfItself(0)
-		}, rebootedNow, deadAfter},
+		}, rebootedNow, lateBy},
 		{"the node record is late", func(w *watched) {
 			w.said.Version.Incarnation = 2
 			w.says(service.Started, deadAfter, 0)

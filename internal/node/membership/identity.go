@@ -52,7 +52,7 @@ func (v *View) markDuplicate(p *Node, until time.Duration) {
 	v.markAmbiguous(p, until)
 	for _, s := range p.instances {
 		for boot, h := range s.silenced {
-			s.silenced[boot] = silenced{until: h.until} // a hidden machine's silence proves nothing
+			s.silenced[boot] = silenced{until: h.until, contested: true} // a hidden machine's silence proves nothing
 		}
 	}
 	if !w.shared {
@@ -77,33 +77,32 @@ func (v *View) keepHeld(p *Node, until uint64) {
 			v.keepIfHeld(p, s.early)
 		}
 		if a := s.gone; a != nil && v.holdGone(p, a).Blocked() && v.counts(p, name) {
-			p.keep(name, a.boot, a.deadAfter, v.now, false)
+			p.keep(name, a.boot, a.deadAfter, v.now)
 		}
 	}
 }
 
 func (v *View) keepIfHeld(p *Node, r *medium.Record) {
 	if b := r.Instance; b != nil && b.Holds() && v.concerns(b) {
-		p.keep(b.Service, r.Boot, b.DeadAfter, v.now, true)
+		p.keep(b.Service, r.Boot, b.DeadAfter, v.now)
 	}
 }
 
 // keep preserves the hold of a superseded boot for its dead_after, as if its daemon had died just now.
-func (p *Node) keep(name string, boot medium.BootID, deadAfter, now time.Duration, talked bool) {
+func (p *Node) keep(name string, boot medium.BootID, deadAfter, now time.Duration) {
 	end := now + max(deadAfter, lateBy)
 	if deadAfter == 0 {
 		end = Never
 	}
-	if was, kept := p.Of(name).silenced[boot]; kept {
-		end, talked = max(was.until, end), was.talked
-	} else if p.tally.silenced >= maxInstances {
+	was, kept := p.Of(name).silenced[boot]
+	if !kept && p.tally.silenced >= maxInstances {
 		return
 	}
 	p.change(name, func(s *Instance) {
 		if s.silenced == nil {
 			s.silenced = map[medium.BootID]silenced{}
 		}
-		s.silenced[boot] = silenced{end, talked}
+		s.silenced[boot] = silenced{until: max(was.until, end), contested: was.contested}
 	})
 }
 
@@ -120,19 +119,28 @@ func (v *View) checkIdentities() {
 	}
 }
 
+// probePoll is how often a rebooted node is examined until it has probed its services.
+const probePoll = 250 * time.Millisecond
+
 // resolveIdentity resolves an identity after one boot alone has used the ID for long enough. Its own holds follow from its
-// records, and a boot that was alive until it was superseded holds nothing. The holds of other boots remain.
+// records, once it has probed. An earlier boot holds nothing, unless that was another machine; and not even then if the
+// present one has the lease.
 func (v *View) resolveIdentity(p *Node) {
 	w := &p.identity
 	v.touchNode(p)
 	w.shared, w.until = false, 0
 	for name := range p.instances {
 		p.change(name, func(s *Instance) {
+			leased := s.Record != nil && s.Record.Instance.Epoch != 0 && s.Record.Instance.Holds()
+			probes := s.Record == nil && p.Record != nil && p.Flags.Has(medium.Probing)
 			for boot, h := range s.silenced {
-				if boot == w.boot || h.until <= v.now || h.until == Never && h.talked {
+				switch {
+				case boot == w.boot || h.until <= v.now || leased || !h.contested && !probes:
 					delete(s.silenced, boot)
-				} else {
+				case h.contested:
 					w.until = max(w.until, h.until)
+				default:
+					w.until = max(w.until, v.now+probePoll)
 				}
 			}
 		})

@@ -293,9 +293,9 @@ type identity struct {
 // silenced is the hold of a superseded boot on a service.
 type silenced struct {
 	until time.Duration // earliest expiry; Never: it does not expire
-	// talked is set if the boot was alive until it was superseded. If it were another, living machine, it would
-	// respond.
-	talked bool
+	// contested is set once two machines have used the router ID. Otherwise the hold ends with the ambiguity: the host has
+	// rebooted.
+	contested bool
 }
 
 // Shared reports whether two nodes use the router ID. Then neither counts.
@@ -304,7 +304,7 @@ func (p *Node) Shared() bool { return p.identity.shared }
 // silencedUntil returns until when a superseded boot may hold a service, or 0.
 func (p *Node) silencedUntil(s *Instance) (until time.Duration) {
 	for _, h := range s.silenced {
-		if h.until == Never && h.talked {
+		if !h.contested {
 			until = max(until, p.identity.until)
 		} else {
 			until = max(until, h.until)

@@ -22,11 +22,12 @@ const (
 // conn is one end of a TCP or unix connection. Its buffers have no limit.
 type conn struct {
 	readable
-	local, remote net.Addr
-	peer          *conn
-	userTimeout   time.Duration
-	keepAlive     net.KeepAliveConfig
-	smallSegments bool
+	local, remote  net.Addr
+	peer           *conn
+	userTimeout    time.Duration
+	keepAlive      net.KeepAliveConfig
+	smallSegments  bool
+	endsWithSource bool
 
 	received []byte
 	eof      bool
@@ -187,6 +188,26 @@ func (c *conn) close() {
 	delete(c.process.sockets, c)
 	c.changed.broadcast()
 	c.sendSoon()
+}
+
+// EndWithSource implements sockets.Options.
+func (c *conn) EndWithSource() {
+	defer c.process.lock()()
+	c.endsWithSource = true
+}
+
+// endConnectionsFrom does what sockets.EndWithSource asks for, when an address is removed.
+func (h *Host) endConnectionsFrom(a netip.Addr) {
+	if h.kernel == nil {
+		return
+	}
+	for p := range h.kernel.processes {
+		for s := range p.sockets {
+			if c, isConn := s.(*conn); isConn && c.endsWithSource && addrPort(c.local).Addr() == a {
+				c.fail(syscall.EPIPE)
+			}
+		}
+	}
 }
 
 func (c *conn) LocalAddr() net.Addr  { return c.local }

@@ -80,6 +80,7 @@ func (l *Link) AddAddress(address netip.Prefix) {
 func (l *Link) RemoveAddress(a netip.Addr) {
 	defer l.host.world.lock()()
 	l.addresses = slices.DeleteFunc(l.addresses, func(p netip.Prefix) bool { return p.Addr() == a })
+	l.host.endConnectionsFrom(a)
 }
 
 // Works reports whether frames pass the link.

@@ -139,12 +139,12 @@ func (a *Announcer) handleAssertion(w assertion) {
 }
 
 // Repeat announces everything again. It is called when a partition heals: neighbors on the other side may have cached
-// another host's MAC address.
+// another host's MAC address. It waits a moment, in which the loser of a split brain withdraws without attracting clients.
 func (a *Announcer) Repeat() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, c := range a.claims {
-		c.again(a.now())
+		c.again(a.now() + defendAfter)
 	}
 	a.wakeUp()
 }

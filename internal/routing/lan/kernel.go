@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"slices"
 	"sync"
 
@@ -73,4 +74,16 @@ func findInterface(k Kernel, is func(net.Interface) bool) (net.Interface, error)
 
 func interfaceByIndex(k Kernel, index int) (net.Interface, error) {
 	return findInterface(k, func(i net.Interface) bool { return i.Index == index })
+}
+
+// HaveCarrier reports whether each of the addresses is on an interface that has its carrier.
+func HaveCarrier(k Kernel, addrs []netip.Addr) bool {
+	subnets, _ := k.Subnets() // unreadable: no carrier is known
+	interfaces, _ := k.Interfaces()
+	lacksCarrier := func(a netip.Addr) bool {
+		at := slices.IndexFunc(subnets, func(c subnet.Connected) bool { return c.Addr == a })
+		hasCarrier := func(i net.Interface) bool { return i.Name == subnets[at].Interface && i.Flags&net.FlagRunning != 0 }
+		return at < 0 || !slices.ContainsFunc(interfaces, hasCarrier)
+	}
+	return !slices.ContainsFunc(addrs, lacksCarrier)
 }

@@ -17,7 +17,7 @@ func (a *Announcer) Reclaim(addrs []netip.Addr) {
 	}
 }
 
-// CoAnnounced is called with addresses that a standby announces on another part of a split LAN. This node sees no conflict,
+// CoAnnounced is called with addresses that another node announces, as on another part of a split LAN. This node may see no conflict,
 // but has to reclaim them from the clients there afterwards.
 func (a *Announcer) CoAnnounced(addrs []netip.Addr) {
 	a.mu.Lock()

@@ -5,7 +5,7 @@ var (
 	Medium = declare(Kind{
 		Code: "medium", Severity: Critical,
 		Advice: "srrctl doctor; with OSPF, check that ospfd is running with -a; with peers, check this node's port and certificate",
-		Means:  "The medium, over which nodes exchange their state, is down. With OSPF, srrd has no connection to ospfd, or ospfd rejects this node's records. With `peers`, srrd cannot listen on its port or has no certificate. Services on this node stop, unless `on-medium-loss: {keep: …}` is set.",
+		Means:  "The medium, over which nodes exchange their state, is down. With OSPF, srrd has no connection to ospfd, or ospfd rejects this node's records. With `peers`, srrd cannot listen on its port or has no certificate. Services on this node stop, unless `on-medium-loss: {keep: …}` is set, or [peer links stand in](frr.md#peer-links-beside-ospf) for ospfd.",
 		Do:     "With OSPF, check `systemctl status frr`: ospfd must run with `-a` and have a `router ospf` section. If the alarm says that FRR is built without the OSPF API, do not add `-a`: [install another build](frr.md#builds-of-frr). If the alarm names a router ID, set the same ID in srr.yaml and in ospfd. If the opaque type is in use, a second srrd or another program is using this ospfd. With `peers`, free the port that the alarm names (`ss -ltnp`), or enroll the node with `srrctl join`. The node rejoins automatically when the medium works again.",
 	})
 	Notices = declare(Kind{

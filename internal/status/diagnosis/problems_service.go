@@ -42,10 +42,10 @@ func (v *view) absenceProblems(svc *api.Service, w *Where) []finding {
 	switch w.Why {
 	case api.WhyNotOffered:
 		f = found(alarm.NotActivated, about, why).with(v.actionOnNodeFor(svc.Unit(), activateAction(0, svc.Name)))
-		if self := v.Shared.Member(v.Node); self != nil && self.State != api.MemberCurrent { // it may wait for its definition
+		if v.Shared.Withholds(svc.Name) {
+			f = outage(alarm.NotRunning, "not running: "+withheldText).since(v.Gate.Since).advise(withheldAdvice)
+		} else if self := v.Shared.Member(v.Node); self != nil && self.State != api.MemberCurrent { // it may wait for its definition
 			f = f.advise("srrctl explain " + svc.Name)
-		} else if reachesNoMember(v.Shared) {
-			f = f.with(actionRemedy(activateAction(0, svc.Name), startsAloneAdvice))
 		}
 	case api.WhyJoining:
 		f = found(alarm.NotStarted, about, "not started yet: "+why)

@@ -70,14 +70,7 @@ func isVacant(s *api.Snapshot, n *api.Node) bool {
 	return m != nil && m.State == api.MemberVacant
 }
 
-const startsAloneAdvice = "a server that reaches no other member waits for join.alone-after (1m by default) after srrd starts; if that has passed: "
-
-// reachesNoMember reports whether a shared cluster has other members, and this server reaches none. s may be nil.
-func reachesNoMember(s *api.Shared) bool {
-	if s == nil || len(s.Members) < 2 {
-		return false
-	}
-	return !slices.ContainsFunc(s.Members, func(m api.SharedMember) bool {
-		return !m.Self && m.State != api.MemberUnreachable && m.State != api.MemberVacant
-	})
-}
+const (
+	withheldText   = "this server has not learned whether its definition is the latest"
+	withheldAdvice = "bring another member up; otherwise it uses its last revision after join.alone-after (1m by default)"
+)

@@ -69,8 +69,13 @@ func TestServerThatStartsAlone(t *testing.T) {
 			Services: []api.Service{{Name: "db"}},
 			Shared:   &api.Shared{Members: []api.SharedMember{{Name: "n1", Self: true, State: api.MemberCurrent}, {Name: "n2", State: peer}}},
 		}
+		severity := api.Notice
+		if peer == api.MemberUnreachable {
+			s.Shared.Withheld = []string{"db"}
+			severity = api.Critical
+		}
 		problems := diagnosis.Problems(s)
-		if !slices.ContainsFunc(problems, func(p api.Problem) bool { return strings.Contains(p.Advice, want) }) {
+		if !slices.ContainsFunc(problems, func(p api.Problem) bool { return strings.Contains(p.Advice, want) && p.Severity == severity }) {
 			t.Errorf("n2 is %s: got %+v", peer, problems)
 		}
 	}

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"srr/internal/api"
@@ -16,6 +17,26 @@ func leaseRemedy(s *api.Snapshot, svc *api.Service) remedy {
 		return remedy{}
 	}
 	return actionRemedy(confirmStoppedAction(l.Holder, svc.Name), "wait, or if "+l.Holder+" is powered off: ")
+}
+
+// StopWithoutOwnVote returns the running strict services that stop if the srrd of the responding node exits. A server
+// of a storage witness hands its vote over.
+func StopWithoutOwnVote(s *api.Snapshot) (names []string) {
+	q := s.Quorum
+	if q == nil {
+		return nil
+	}
+	isNeeded := slices.ContainsFunc(q.Voters, func(v api.Voter) bool { return v.Self && q.Needs(&v) })
+	peerResponds := slices.ContainsFunc(q.Voters, func(v api.Voter) bool { return !v.Self && !v.IsStorage() && v.Fault == "" })
+	if handsOver := q.Storage() != nil && q.Alone == "" && peerResponds; !isNeeded || handsOver {
+		return nil
+	}
+	for i := range s.Services {
+		if svc := &s.Services[i]; svc.Strict() && len(svc.Running()) > 0 {
+			names = append(names, svc.Name)
+		}
+	}
+	return names
 }
 
 // AssessLoss sets q.Loss and each voter's Stops.

@@ -1,0 +1,172 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+
+	"srr/internal/base/routerid"
+	"srr/internal/medium"
+	"srr/internal/service"
+)
+
+// A definition that cannot change while its service is active takes three steps on each node: the core deactivates the
+// instance, the caller replaces the definition, and the core activates it again. Standbys do so at once. The holder follows
+// when the new definition can start, and the others wait for its return, so that the service stops and starts once
+// (docs/decisions/placement.md).
+
+// Change is the pending replacement of a definition. The service must also be in Options.Awaited.
+type Change struct {
+	Kind   ChangeKind
+	Strict bool // the unit is under the new definition
+	// Keep is how many other instances of an anycast service must serve meanwhile; 0: they cannot stand in for this one.
+	Keep int
+}
+
+// ChangeKind is what becomes of a service on this node.
+type ChangeKind uint8
+
+// The kinds.
+const (
+	Redefined   ChangeKind = iota + 1
+	Renamed                // it continues here under another name
+	Transferred            // it continues on other nodes only
+	Removed                // it continues nowhere
+	Unusable               // this node cannot apply the new definition, so a running instance is left alone
+)
+
+// stepChange deactivates an instance for its Change, once nothing objects.
+func (n *Node) stepChange(i *instance) {
+	c := n.opt.Changes[i.spec.Name]
+	i.want.keep = 0
+	if c.Kind == 0 || idle(i) || i.want.inactive {
+		return
+	}
+	if n.changeRolls(i, c) {
+		i.want.keep = c.Keep
+		if n.rollingRestartDue(i) {
+			i.want.keep = 0
+			n.deactivateForChange(i, c)
+		}
+		return
+	}
+	o := n.keepsDefinition(i, c)
+	n.wakeAt(i.unit, o.until)
+	if !o.applies() {
+		n.deactivateForChange(i, c)
+	}
+}
+
+// changeRolls reports whether the instance takes its turn among those of an anycast service; see rollingRestartDue.
+func (n *Node) changeRolls(i *instance, c Change) bool {
+	return c.Keep > 0 && i.unit.Anycast && i.state == service.Started
+}
+
+func (n *Node) deactivateForChange(i *instance, c Change) {
+	holder := slices.ContainsFunc(i.unit.members, stillRuns)
+	returns := c.Kind == Redefined || c.Kind == Renamed && holder
+	mayStart := !holder || n.whyNotRestarted(i.unit, c) == ""
+	i.switching = switching{holder: holder, returns: returns && mayStart && !i.unit.Anycast}
+	i.deactivate(service.Reconfigured)
+	i.want.again = true
+	n.mark(i.unit)
+}
+
+// keepsDefinition says why the instance is not deactivated for its Change yet.
+func (n *Node) keepsDefinition(i *instance, c Change) objection {
+	u := i.unit
+	switch {
+	case !slices.ContainsFunc(u.members, stillRuns):
+		return objection{}
+	case c.Kind == Unusable:
+		return objection{detail: "this node cannot apply the new definition"}
+	case n.maintenance():
+		return objection{detail: "this node is in maintenance mode"}
+	case i.state == service.FailedHeld:
+		return objection{detail: "it could not be stopped"}
+	case n.now.Boot < n.admin.rollout.until:
+		return objection{detail: "other servers are still receiving the change", until: n.admin.rollout.until}
+	case c.Kind == Removed:
+		return objection{}
+	}
+	if id := n.switchingPeer(u); id != 0 {
+		return objection{detail: n.peers.NameOf(id) + " switches first"}
+	}
+	return objection{detail: n.whyNoSuccessor(i, c)}
+}
+
+// switchingPeer returns a node that may be between two definitions of the unit, or 0.
+func (n *Node) switchingPeer(u *unit) routerid.ID {
+	for _, f := range u.view.facts[1:] {
+		isLeaving := func(m *medium.Instance) bool { return m.Flags.Has(medium.Leaving) }
+		if f.Reachable && slices.ContainsFunc(f.Members, isLeaving) {
+			return f.Node
+		}
+	}
+	return n.condition.probingPeer
+}
+
+// whyNoSuccessor returns why no node could start the new definition now; "": one could.
+func (n *Node) whyNoSuccessor(i *instance, c Change) string {
+	u := i.unit
+	for _, f := range u.view.facts[1:] {
+		differs := func(m *medium.Instance) bool {
+			return m.Service == i.spec.Name && m.Flags.Has(medium.Strict) != c.Strict
+		}
+		if c.Kind == Redefined && f.Reachable && slices.ContainsFunc(f.Members, differs) {
+			return n.peers.NameOf(f.Node) + " still has the former exclusion, so no node could start the new definition"
+		}
+	}
+	if blocked := u.view.blocked(); blocked != "" {
+		return "no node could start the new definition: " + blocked
+	}
+	here := "this node no longer has it"
+	if c.Kind != Transferred {
+		here = n.whyNotRestarted(u, c)
+	}
+	othersMayStart := c.Kind != Renamed && n.couldLeave(u) && !(c.Strict && n.condition.votersWait)
+	if here == "" || othersMayStart {
+		return ""
+	}
+	return "no node could start the new definition: " + here
+}
+
+// restartRules are the claimRules that depend on the node alone.
+var restartRules = []rule[*unit]{nodeLeaves, routerIDShared, joinGateClosed, notAnnounced}
+
+// whyNotRestarted returns why this node could not start the unit again after a stop; "": it could.
+func (n *Node) whyNotRestarted(u *unit, c Change) string {
+	switch o := firstObjection(n, restartRules, u); {
+	case o.applies():
+		return o.detail
+	case n.peers.Alone() || n.needsWitness(u):
+		return "this node is cut off"
+	case c.Strict && n.condition.noQuorum:
+		return "this node reaches no majority of the voters"
+	case c.Strict && n.condition.votersWait:
+		return "the voters grant no new lease yet"
+	case c.Strict && n.condition.watchdogFault != "":
+		return "this node has no working watchdog"
+	}
+	return ""
+}
+
+// WhyUnchanged says what the Change of a service waits for; "": it has none, or the instance is inactive.
+func (n *Node) WhyUnchanged(name string) string {
+	i, c := n.instances[name], n.opt.Changes[name]
+	switch {
+	case i == nil || c.Kind == 0 || idle(i):
+		return ""
+	case n.changeRolls(i, c) && !n.maintenance():
+		return fmt.Sprintf("%s serves here, and changes when %d other nodes serve it, or after `srrctl deactivate %[1]s` here", name, c.Keep)
+	}
+	if o := n.keepsDefinition(i, c); o.applies() && !i.want.inactive {
+		return name + " runs here, and its change waits: " + o.detail
+	}
+	return name + " is being deactivated"
+}
+
+// WantsActive reports whether an inactive service is activated as soon as it is no longer awaited.
+func (n *Node) WantsActive(name string) bool {
+	i := n.instances[name]
+	return i != nil && i.want.active
+}

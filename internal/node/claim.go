@@ -1,0 +1,105 @@
+package node
+
+import (
+	"slices"
+	"time"
+
+	"srr/internal/medium"
+	"srr/internal/node/selection"
+)
+
+// drawLot replaces this node's claim with a lot once another node has started the unit, so that it has no advantage
+// in the next failover. Claims of versions without lots are lower than all lots; in that case this node's rank rises,
+// and the peers must learn that first.
+func (n *Node) drawLot(u *unit) {
+	if ran := u.claim > 0 && !selection.IsLot(u.claim); ran && u.view.rival > u.claim && !mayRunAny(u) {
+		if u.claim < selection.FirstClaim {
+			u.rankMoved = n.now.Boot
+		}
+		n.setClaim(u, selection.Lot(u.Key, n.opt.RouterID, u.claim))
+	}
+}
+
+// claim takes the newest claim of the unit, unless this node holds it already. A node that may only be
+// isolated puts that off, so a holder that has served all the time keeps the unit when they meet again.
+func (n *Node) claim(u *unit, relieved formerHolder) {
+	if holdsAny(u) {
+		return
+	}
+	u.superseded, u.relieved = u.view.maxClaim, relieved
+	u.commanded = u.moveHere()
+	u.doubt = doubt{tookOver: n.peers.LostHolder(u.Unit)}
+	if u.Strict || !n.carrierOnly() {
+		n.setClaim(u, u.newestClaim())
+	}
+}
+
+// moveKind tells what an operator's move asks of its target.
+type moveKind int
+
+const (
+	noMove moveKind = iota
+	plainMove
+	trialMove
+)
+
+// moveHere returns the kind of the move to this node that is in force.
+func (u *unit) moveHere() moveKind {
+	switch {
+	case u.view.self < 0 || !u.view.order[u.view.self].MoveTarget:
+		return noMove
+	case u.intent.Trial:
+		return trialMove
+	}
+	return plainMove
+}
+
+func (u *unit) newestClaim() uint64 { return max(u.view.maxClaim+1, u.claim+1, selection.FirstClaim) }
+
+// claimLate takes the claim that was put off or given up, once the node can tell that no other one runs the unit.
+func (n *Node) claimLate(u *unit) {
+	if selection.IsLot(u.claim) && u.view.rival == 0 && n.gate.open && !n.carrierOnly() && holdsStarted(u) && !u.doubt.lasts {
+		u.view.maxClaim = u.newestClaim()
+		n.setClaim(u, u.view.maxClaim)
+	}
+}
+
+// doubt is whether a holder has reason to think that it is on the side of a partition without clients.
+type doubt struct {
+	tookOver  bool // from a node that it has not reached since
+	now       bool
+	changedAt time.Duration
+	lasts     bool // now, a moment later: the peers may reappear after the clients
+}
+
+// giveUpClaim lets a node that has taken over, and does not reach the clients either, lose to the former holder when they
+// meet again.
+func (n *Node) giveUpClaim(u *unit) {
+	d := &u.doubt
+	d.tookOver = d.tookOver && slices.ContainsFunc(u.view.facts, func(f selection.Facts) bool { return !f.Reachable })
+	if now := d.tookOver && !u.Strict && !u.Anycast && holdsStarted(u) && u.doubtsPath(); now != d.now {
+		d.now = now
+		d.changedAt = n.now.Boot
+	}
+	if at := d.changedAt + answerWithin + n.opt.Tolerance; d.lasts != d.now && n.now.Boot < at {
+		n.wakeAt(u, at)
+		return
+	}
+	d.lasts = d.now
+	if d.lasts && !selection.IsLot(u.claim) {
+		n.setClaim(u, selection.Lot(u.Key, n.opt.RouterID, u.claim))
+	}
+}
+
+// doubtsPath reports whether the latest tests do not confirm that clients reach the unit's addresses here.
+func (u *unit) doubtsPath() bool {
+	return slices.ContainsFunc(u.members, func(i *instance) bool { return !i.spec.Resource() && (i.address.Doubted || i.address.Unreached) })
+}
+
+func (n *Node) setClaim(u *unit, claim uint64) {
+	u.claim = min(claim, medium.MaxNumber)
+	n.saveUnit(u)
+	for _, i := range u.members {
+		i.changed = true
+	}
+}

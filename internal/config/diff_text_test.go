@@ -57,7 +57,7 @@ services:
 		`hooks "" → "/bin/true on master, backup; /bin/hook with arguments `,
 		`, weight -5, interval 1m, timeout 3s, fall 1, rise 1; file /w, weight 2, reverse, interval 1s,`,
 		`routes "" → "0.0.0.0/0 via 192.0.2.9; 10.0.0.0/8 dev eth0"`,
-		`on-medium-loss "stop" → "keep 1m"`,
+		`on-medium-loss "" → "keep 1m"`,
 		`expect 192.0.2.1 expect 192.0.2.2`,
 	} {
 		if !strings.Contains(all, want) {

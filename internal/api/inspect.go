@@ -21,8 +21,14 @@ type Event struct {
 	Reason      string    `json:"reason,omitempty"`
 	Detail      string    `json:"detail,omitempty"`
 	TookSeconds float64   `json:"took_seconds,omitempty"`
-	Kind        string    `json:"kind,omitempty"` // "alarm", "alarm-over", "command" or "takeover"; absent in other entries, and in those of 1.0.0
+	Kind        string    `json:"kind,omitempty"` // "alarm", "alarm-over", "command", "takeover", "failover", "move", "outage" or "outage-over"; absent in other entries, and in those of 1.0.0
 	Peer        string    `json:"peer,omitempty"` // the other node that the entry is about; absent in entries of 1.0.0
+
+	// These describe a failover, a move or an outage. Detail is its cause, and TookSeconds how long the service was not served.
+
+	Origin      string  `json:"origin,omitempty"`       // the node that served it before
+	Target      string  `json:"target,omitempty"`       // the other node that serves it now
+	StopSeconds float64 `json:"stop_seconds,omitempty"` // how long the stop on Origin took
 }
 
 // The values of Event.Kind. They are stored in the journal.
@@ -30,8 +36,24 @@ const (
 	EventAlarm     = "alarm"
 	EventAlarmOver = "alarm-over"
 	EventCommand   = "command"
-	EventTakeover  = "takeover"
+	EventTakeover  = "takeover" // a start on this node has completed
+
+	// Every node records these for all services.
+
+	EventFailover   = "failover"
+	EventMove       = "move"
+	EventOutage     = "outage"      // it has lasted for some seconds; a failover or a move may end it
+	EventOutageOver = "outage-over" // on the same node
 )
+
+// IsSummary reports whether the event is one of those from which the timeline of the cluster is made.
+func (e *Event) IsSummary() bool {
+	switch e.Kind {
+	case EventFailover, EventMove, EventOutage, EventOutageOver:
+		return true
+	}
+	return e.Is(EventTakeover) || e.Is(EventCommand)
+}
 
 // Is reports whether the event is of a kind. It also recognizes the alarms, commands and takeovers of older versions.
 func (e *Event) Is(kind string) bool {
@@ -65,6 +87,7 @@ type EventQuery struct {
 	Service string    // "": all
 	Limit   int       // maximum number of past events, keeping the newest; 0: all
 	Follow  bool      // keep streaming new events
+	Summary bool      // only those with IsSummary
 	// Commands selects only user commands, which are retained for a year. By selects those of one user.
 	Commands bool
 	By       string
@@ -190,6 +213,9 @@ func (q EventQuery) Values() url.Values {
 	}
 	if q.Follow {
 		v.Set("follow", "true")
+	}
+	if q.Summary {
+		v.Set("summary", "true")
 	}
 	if q.Commands {
 		v.Set("commands", "true")

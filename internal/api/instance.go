@@ -29,6 +29,9 @@ type Service struct {
 	// Served and Protected are missing in the responses of older versions.
 	Served    *Verdict `json:"served,omitempty"`
 	Protected *Verdict `json:"protected,omitempty"`
+	// Responds says whether all addresses of a served service have responded to a standby or a witness. It is missing unless
+	// the service is served, and not applicable without addresses or with probe-from-standbys: false.
+	Responds *Verdict `json:"responds,omitempty"`
 	// Outside is the result of the probes from standbys: answers, silent or pending. It is missing unless probes count
 	// for the service, and a standby can probe it.
 	Outside Outside `json:"outside,omitempty"`

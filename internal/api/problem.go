@@ -20,6 +20,8 @@ type Problem struct {
 	Action   *Action    `json:"action,omitempty"` // the remedy in structured form, if it is a command
 	// Alternatives are further commands that Advice names. Which one is right is for an operator to decide.
 	Alternatives []*Action `json:"alternatives,omitempty"`
+	// ReportedBy is set if the problem is the alarm of another member than the responding node.
+	ReportedBy string `json:"reported_by,omitempty"`
 	// Absent is the node or witness whose absence the problem reports. It is the responding node if that is cut off.
 	Absent string `json:"absent,omitempty"`
 	// CausedBy is set if the problem is only a consequence. It lists the values of Absent of its causes.

@@ -82,14 +82,15 @@ func (m *Mirror) Good() (n int) {
 	return n
 }
 
-// Marks returns one character per replica, such as [U?_]: up to date, unconfirmed, neither.
+// Marks returns one character per replica, such as [U?_]: up to date, unconfirmed, neither. Replicas that differ are all
+// unconfirmed, since it is not known which is right.
 func (m *Mirror) Marks() string {
 	var b strings.Builder
 	for i := range m.Copies {
 		switch c := &m.Copies[i]; {
-		case c.UpToDate():
+		case c.UpToDate() && m.Differences() == "":
 			b.WriteByte('U')
-		case c.Unconfirmed:
+		case c.Unconfirmed, c.UpToDate():
 			b.WriteByte('?')
 		default:
 			b.WriteByte('_')

@@ -3,6 +3,7 @@ package api
 import (
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Served is the availability of a service as observed by the responding node.
@@ -29,6 +30,15 @@ type ServedShare struct {
 // SeenSeconds is the total observed time.
 func (s *ServedShare) SeenSeconds() float64 {
 	return s.UpSeconds + s.DownSeconds + s.PlannedSeconds + s.UnknownSeconds
+}
+
+// FormatClass formats Class, or returns "" until nine tenths of the period have been observed.
+func (s *ServedShare) FormatClass() string {
+	period := time.Duration(s.Days) * 24 * time.Hour
+	if s.Class == nil || s.SeenSeconds() < 0.9*period.Seconds() {
+		return ""
+	}
+	return strconv.Itoa(*s.Class)
 }
 
 // FormatPercent formats Percent with as many digits as its nines need, or returns "" if it is missing. It rounds down,

@@ -66,6 +66,8 @@ type SharedMember struct {
 	Witness bool     `json:"witness,omitempty"`
 	Voter   bool     `json:"voter,omitempty"`
 	Self    bool     `json:"self,omitempty"`
+	// Relays: it takes commands from the control sockets of the other servers.
+	Relays bool `json:"relays,omitempty"`
 	// State is current, applying, behind, failing, diverged, unreachable, or vacant (no host has joined yet).
 	State string `json:"state"`
 	// Revision is the latest one that the member is known to have in force.

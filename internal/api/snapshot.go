@@ -26,6 +26,8 @@ type Snapshot struct {
 	Nodes    []Node    `json:"nodes"`    // by router ID, this one included
 	Units    []Unit    `json:"units"`    // by name
 	Services []Service `json:"services"` // by name
+	// MemberAlarms are the alarms of the other nodes that are heard, and of the witnesses.
+	MemberAlarms []MemberAlarm `json:"member_alarms,omitempty"`
 	// Quorum describes the voters for strict services; missing if the node's configuration has none.
 	Quorum *Quorum `json:"quorum,omitempty"`
 	// Shared describes the shared configuration; missing if the node has none.
@@ -110,6 +112,15 @@ type Alarm struct {
 	Text     string      `json:"text"`
 	Advice   string      `json:"advice,omitempty"` // the remedy
 	Action   *Action     `json:"action,omitempty"` // the remedy in structured form, if it is a command
+}
+
+// MemberAlarm is an alarm of another node or of a witness. A node publishes one alarm for each code, with an abridged
+// text, and Since is when the responding node learned of it.
+type MemberAlarm struct {
+	Member   string      `json:"member"`
+	MemberID routerid.ID `json:"member_id,omitzero"` // missing for a witness
+	Alarm
+	More int `json:"more,omitempty"` // further alarms of the member with the same code
 }
 
 // Node is one node as the responding node knows it.

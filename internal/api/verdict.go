@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Verdict answers one of two questions about a service.
+// Verdict answers a question about a service. Besides Service.Responds, there are two.
 //
 // Is it served? It runs, its health check passes, and its addresses are announced.
 //
@@ -38,30 +38,33 @@ type Cause string
 
 // The causes of AnswerNo.
 const (
-	CauseNotRunning   Cause = "not-running"
-	CauseNotAnnounced Cause = "not-announced" // an address is, or would be, missing
-	CauseNoAnswer     Cause = "no-answer"     // an address does not respond to the standbys
-	CauseForeignRoute Cause = "foreign-route" // a router outside the cluster attracts the clients
-	CauseUnhealthy    Cause = "unhealthy"     // the health check does not pass
-	CauseNoStandby    Cause = "no-standby"    // no other node is eligible
-	CauseRestarting   Cause = "restarting"    // no other node is eligible because srrd is detached there for a restart
-	CauseDiffers      Cause = "differs"       // the standby has another definition
-	CausePreflight    Cause = "preflight"
-	CauseStray        Cause = "stray"     // it runs on another node although srrd has not started it
-	CauseQuorum       Cause = "quorum"    // the standby would have no majority of voters that can write
-	CauseFencing      Cause = "fencing"   // the standby cannot use the fence device of the active node
-	CauseIsolation    Cause = "isolation" // the standby would be cut off
+	CauseNotRunning     Cause = "not-running"
+	CauseNotAnnounced   Cause = "not-announced"   // an address is, or would be, missing
+	CauseNoAnswer       Cause = "no-answer"       // an address does not respond to the standbys
+	CauseNeverResponded Cause = "never-responded" // no probe of an address or its port has succeeded
+	CauseForeignRoute   Cause = "foreign-route"   // a router outside the cluster attracts the clients
+	CauseUnhealthy      Cause = "unhealthy"       // the health check does not pass
+	CauseNoStandby      Cause = "no-standby"      // no other node is eligible
+	CauseRestarting     Cause = "restarting"      // no other node is eligible because srrd is detached there for a restart
+	CauseDiffers        Cause = "differs"         // the standby has another definition
+	CausePreflight      Cause = "preflight"
+	CauseStray          Cause = "stray"     // it runs on another node although srrd has not started it
+	CauseQuorum         Cause = "quorum"    // the standby would have no majority of voters that can write
+	CauseFencing        Cause = "fencing"   // the standby cannot use the fence device of the active node
+	CauseIsolation      Cause = "isolation" // the standby would be cut off
 )
 
 // The causes of AnswerUnknown.
 const (
-	CauseNotSeen     Cause = "not-seen"     // the responding node cannot tell where the service runs
-	CausePending     Cause = "pending"      // the first check or preflight, or a stop on the standby, has not finished
-	CauseCheckError  Cause = "check-error"  // the health check cannot run
-	CauseProbeFailed Cause = "probe-failed" // the standby cannot tell whether the service runs there
-	CauseStale       Cause = "stale"
-	CauseNotHeard    Cause = "not-heard"   // an expected node is not heard, and may be a standby
-	CauseOldVersion  Cause = "old-version" // srrd on that node reports no evidence
+	CauseNotSeen        Cause = "not-seen"        // the responding node cannot tell where the service runs
+	CausePending        Cause = "pending"         // the first check or preflight, or a stop on the standby, has not finished
+	CauseCheckError     Cause = "check-error"     // the health check cannot run
+	CauseProbeFailed    Cause = "probe-failed"    // the standby cannot tell whether the service runs there
+	CauseReplicasDiffer Cause = "replicas-differ" // the standby may not have the same data
+	CauseStale          Cause = "stale"
+	CauseNoProber       Cause = "no-prober"   // no standby or witness can probe an address
+	CauseNotHeard       Cause = "not-heard"   // an expected node is not heard, and may be a standby
+	CauseOldVersion     Cause = "old-version" // srrd on that node reports no evidence
 )
 
 // The causes of AnswerNotApplicable.

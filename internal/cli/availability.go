@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -42,7 +41,7 @@ observed.`,
 func shareCells(s *api.ServedShare) []cell {
 	percent, class := "not known", ""
 	if s.Percent != nil && s.Class != nil {
-		percent, class = s.FormatPercent(), strconv.Itoa(*s.Class)
+		percent, class = s.FormatPercent(), s.FormatClass()
 	}
 	return []cell{text(percent), text(class), text(spanOf(s.DownSeconds)), text(spanOf(s.PlannedSeconds)), text(spanOf(s.SeenSeconds()))}
 }

@@ -14,14 +14,19 @@ import (
 )
 
 // extensions add to a command of the table what only srrctl does, such as a wait for the outcome.
-var extensions = map[string]func(*app, *command.Spec, *cobra.Command){
-	"move":           (*app).moveWaits,
-	"drain":          (*app).drainWaits,
-	"fence":          (*app).fenceLists,
-	"mirror create":  (*app).resyncWaits,
-	"mirror add":     (*app).resyncWaits,
-	"mirror discard": (*app).resyncWaits,
-	"mirror verify":  (*app).verifyWaits,
+var extensions = map[string][]func(*app, *command.Spec, *cobra.Command){
+	"move":           {(*app).moveWaits},
+	"restart":        {(*app).followsService},
+	"reload":         {(*app).followsService},
+	"clear":          {(*app).clearsEverywhere},
+	"drain":          {(*app).drainWaits, (*app).takesNode},
+	"undrain":        {(*app).takesNode},
+	"maintenance":    {(*app).takesNode},
+	"fence":          {(*app).fenceLists},
+	"mirror create":  {(*app).resyncWaits},
+	"mirror add":     {(*app).resyncWaits},
+	"mirror discard": {(*app).resyncWaits},
+	"mirror verify":  {(*app).verifyWaits},
 }
 
 // declared returns the commands of the table that are below a parent. The parent of the top level is "".
@@ -58,7 +63,7 @@ func (a *app) command(name string, spec *command.Spec) *cobra.Command {
 	} else {
 		a.sends(spec, cmd)
 	}
-	if extend := extensions[spec.Words]; extend != nil {
+	for _, extend := range extensions[spec.Words] {
 		extend(a, spec, cmd)
 	}
 	return cmd

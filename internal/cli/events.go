@@ -18,11 +18,16 @@ const defaultEventLimit = 50
 func (a *app) events() *cobra.Command {
 	var q api.EventQuery
 	var since string
+	var all bool
 	cmd := &cobra.Command{
-		Use: "events [--since TIME] [--follow] [flags]", Short: "Show the event log",
-		Long: `Prints this node's events from its journal on disk, oldest first: the latest 50, or all
-since the time given with --since. Each node has its own journal; with --server, --node
-selects the node to query. With -o json, each event is one line.
+		Use: "events [--since TIME] [--follow] [flags]", Short: "Show what happened to the cluster",
+		Long: `Prints one entry for each failover, move, outage, start and command, oldest first: the
+latest 50, or all since the time given with --since. An entry has the cause, the nodes, and
+the duration of each phase. It is merged from the journals of all nodes that can be asked.
+
+--all prints every event in the journal of this node instead, including each change of
+state and each alarm. --node does so for another node. With -o json, the command always
+prints those events, one per line.
 
 User commands are kept for a year, even after they have left the journal. --commands
 prints them, and --by prints those of one user.
@@ -30,12 +35,13 @@ prints them, and --by prints those of one user.
 TIME is a duration (90m, 8h, 3d), a time of day, a date with or without a time, or an
 RFC 3339 timestamp.`,
 		Example: `  srrctl events --since 1h
-  srrctl events --since "2026-11-23 03:00" --service web
+  srrctl events --all --since "2026-11-23 03:00" --service web
   srrctl events --by anna --since 90d
   srrctl events --follow -o json | jq -r 'select(.to == "active/failed") | .service'`,
 		Args: args(),
 	}
 	f := cmd.Flags()
+	f.BoolVar(&all, "all", false, "print every event of this node")
 	f.StringVar(&since, "since", "", "only events at or after `TIME`")
 	f.BoolVarP(&q.Follow, "follow", "f", false, "keep printing new events")
 	f.StringVar(&q.Service, "service", "", "only events of this `SERVICE`")
@@ -57,6 +63,9 @@ RFC 3339 timestamp.`,
 			q.Since = t
 		} else if q.Limit == 0 {
 			q.Limit = defaultEventLimit
+		}
+		if wantsJournal := all || q.Commands || q.Node != "" || a.format == formatJSON; !wantsJournal {
+			return a.printTimeline(cmd.Context(), q)
 		}
 		if err := a.redirectToNode(cmd.Context(), &q); err != nil {
 			return err
@@ -81,13 +90,11 @@ func (a *app) redirectToNode(ctx context.Context, q *api.EventQuery) error {
 		return err
 	case n.Self:
 		return nil
-	case a.server() == "":
+	case a.isLocal() && snap.Shared == nil:
 		return fmt.Errorf("the journal of %s holds what happened there: srrctl events on %s tells what happened on that node, or from here --server HOST:PORT --on %s", snap.Node, n.Title(), n.Title())
 	}
-	q.Node, a.remote.on = "", n.RouterID.String()
-	a.client.Close()
-	a.client, err = a.connect()
-	return err
+	q.Node = ""
+	return a.switchTo(n.RouterID.String())
 }
 
 // usage marks an error as a usage error, although it was found after the arguments were parsed.
@@ -121,6 +128,9 @@ func (p *printer) printEvent(e *api.Event, now time.Time) {
 	cells := []cell{in(faint, p.clock(e.Time, now)+e.Time.Format(".000")+"  "), in(bold, subject)}
 	if e.To != "" {
 		cells = append(cells, transition(e.From, e.To)...)
+	}
+	if e.Target != "" {
+		cells = append(cells, text("  "+e.Origin+" -> "+e.Target))
 	}
 	if why := joinFact(e.Reason, e.Detail); why != "" {
 		cells = append(cells, text("  "+why))

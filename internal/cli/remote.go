@@ -23,7 +23,7 @@ type remote struct {
 	server, ca, crl, cert, key string
 	context                    string // name of a cluster in the clusters file, which supplies the above
 	anyConsole                 bool   // the command means the same on every node
-	on                         string // node to which the console forwards requests
+	on                         string // node to which the console or the daemon forwards requests
 	as                         string // expected server identity, a certificate name or a router ID; "": the host in server
 }
 
@@ -34,7 +34,7 @@ func (r *remote) add(f *pflag.FlagSet) {
 	f.StringVar(&r.crl, "crl", "", "`FILE` of the CA's revocation list (default $SRR_CRL, or crl.pem beside the file of the CA)")
 	f.StringVar(&r.cert, "cert", "", "`FILE` of your certificate (default $SRR_CERT or ~/.config/srr/user.crt)")
 	f.StringVar(&r.key, "key", "", "`FILE` of its key (default $SRR_KEY, ~/.config/srr/user.key, or the file of the certificate)")
-	f.StringVar(&r.on, "on", "", "have the web console forward the command to this `NODE`")
+	f.StringVar(&r.on, "on", "", "send the command to this `NODE`, through a web console or, in a shared cluster, through the local daemon")
 }
 
 // The annotations of commands; see the functions that set them.
@@ -111,6 +111,9 @@ func (a *app) connect() (*client.Client, error) {
 	if a.socket != "" && r.server != "" {
 		return nil, a.usage(errors.New("give either --socket or --server, not both"))
 	}
+	if err := a.checkNode(r.on); err != nil {
+		return nil, err
+	}
 	if name := a.contextName(); name != "" {
 		return a.connectContext(name)
 	}
@@ -119,10 +122,7 @@ func (a *app) connect() (*client.Client, error) {
 		if !hasDaemon {
 			return nil, a.usage(errors.New("srrd runs only on Linux: select a cluster with --context NAME or --server HOST:PORT"))
 		}
-		if r.on != "" {
-			return nil, a.usage(errors.New("--on needs --server: only a web console forwards commands to other nodes"))
-		}
-		return client.On(a.network(), a.socketPath()), nil
+		return client.On(a.network(), a.socketPath()).Via(r.on), nil
 	}
 	return a.connectRemote(r)
 }
@@ -138,13 +138,17 @@ func (a *app) server() string {
 // nodePattern matches the node names that are safe in a request path.
 var nodePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
+func (a *app) checkNode(word string) error {
+	if word != "" && !nodePattern.MatchString(word) {
+		return a.usage(fmt.Errorf("--on %.80q: want the name or the router ID of a node", word))
+	}
+	return nil
+}
+
 func (a *app) connectRemote(r remote) (*client.Client, error) {
 	address := strings.TrimSuffix(strings.TrimPrefix(r.server, "https://"), "/")
 	if err := identity.CheckServer(address); err != nil {
 		return nil, a.usage(fmt.Errorf("%w: want https://HOST:PORT, such as https://n1.example.org:8443", err))
-	}
-	if r.on != "" && !nodePattern.MatchString(r.on) {
-		return nil, a.usage(fmt.Errorf("--on %.80q: want the name or the router ID of a node", r.on))
 	}
 	if err := a.findFiles(&r); err != nil {
 		return nil, err

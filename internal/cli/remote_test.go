@@ -85,7 +85,7 @@ func TestRemoteSaysTheSame(t *testing.T) {
 		"status-json":  {"status -o json", exitOK},
 		"show-dns":     {"show dns", exitOK},
 		"explain-web":  {"explain web", exitOK},
-		"events-since": {"events --since 8m --service dns", exitOK},
+		"events-since": {"events --all --since 8m --service dns", exitOK},
 		"lsdb-raw":     {"lsdb --raw", exitOK},
 		"doctor":       {"doctor", exitDegraded},
 		"output-start": {"output dns start", exitOK},

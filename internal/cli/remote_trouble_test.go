@@ -146,7 +146,7 @@ func TestRemoteFindsItsFiles(t *testing.T) {
 	if code, _, errOut := a.run(t.Context(), "status"); code != exitUnreachable || !strings.Contains(errOut, "/nonexistent") {
 		t.Errorf("without a server: %d %s", code, errOut)
 	}
-	if code, _, errOut := a.run(t.Context(), "status", "--on", "n2"); code != exitUsage || !strings.Contains(errOut, "--on needs --server") {
+	if code, _, errOut := a.run(t.Context(), "status", "--on", "n2"); code != exitUnreachable || !strings.Contains(errOut, "/nonexistent") {
 		t.Errorf("--on alone: %d %s", code, errOut)
 	}
 }

@@ -81,6 +81,8 @@ type app struct {
 	format format
 	print  printer
 	client *client.Client
+	// replyFrom is the node to name before a reply, because the operator has not chosen it.
+	replyFrom string
 	// began: the arguments were parsed, so later errors are not usage errors.
 	began bool
 }

@@ -79,6 +79,9 @@ func (a *app) printReply(reply api.Reply) error {
 	if a.format == formatJSON {
 		return writeJSON(a.Out, reply, "  ")
 	}
+	if a.replyFrom != "" {
+		reply.Text = a.replyFrom + ": " + reply.Text
+	}
 	a.print.line(text(reply.Text))
 	for _, w := range reply.Warnings {
 		if slices.Contains(reply.Changes, w) {

@@ -102,6 +102,7 @@ var pendingEvery = time.Second
 // commitShared repeats a request until its command has finished.
 func (a *app) commitShared(ctx context.Context, c api.SharedChange, report *changeReport) error {
 	var total api.SharedResult
+	before := a.addressesBefore(ctx, &c)
 	for {
 		r, err := a.client.ChangeShared(ctx, c)
 		refusal, refused := errors.AsType[*api.Refusal](err)
@@ -120,7 +121,11 @@ func (a *app) commitShared(ctx context.Context, c api.SharedChange, report *chan
 		total = combine(&total, r)
 		if !r.Pending {
 			a.awaitStarts(ctx, &total)
-			return a.printResult(&total, report)
+			err := a.printResult(&total, report)
+			if err == nil && len(total.Diff) > 0 {
+				a.awaitFirstResponses(ctx, before)
+			}
+			return err
 		}
 		report.details(&r)
 		if r.Text != waitedFor {

@@ -94,6 +94,9 @@ func (p *printer) printService(s *api.Snapshot, svc *api.Service) {
 		served, protected = a.Summary(), "it survives the loss of any one node"
 	}
 	p.printVerdict("served", served, svc.Served, diagnosis.ServedLevel(svc.Served), s.At)
+	if r := svc.Responds; r != nil && !r.Green() {
+		p.printVerdict("responds", "", r, diagnosis.LevelUnconfirmed, s.At)
+	}
 	p.printVerdict("protected", protected, svc.Protected, diagnosis.ProtectedLevel(svc.Protected), s.At)
 	interval := ""
 	if svc.CheckIntervalSeconds > 0 {

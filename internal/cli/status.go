@@ -24,7 +24,8 @@ A service is served if it runs, passes its health check and has its addresses an
 It is protected if a standby has shown that it would take over. An anycast service is
 served if one instance is, and protected if it survives the loss of any one node.
 Without recent evidence the answer is unknown. "Nothing is wrong" needs a positive answer
-for every service.
+for every service, and a response from each address to a standby or a witness. "Not
+verified" names the addresses without one; it does not change the exit code.
 
 With --exit-code, the exit code is 5 if a problem is critical or degraded. A deliberate
 stop, drain or maintenance does not count as a problem, nor does evidence that is
@@ -56,6 +57,7 @@ missing during a start or a rolling upgrade.`,
 type statusJSON struct {
 	Degraded bool          `json:"degraded"`
 	Verified bool          `json:"verified"`        // every service is served and protected, as far as that applies
+	Responds bool          `json:"responds"`        // every probed address has responded to a standby or a witness
 	Alone    string        `json:"alone,omitempty"` // why the node sees none of the others
 	Problems []api.Problem `json:"problems"`
 	Snapshot *api.Snapshot `json:"snapshot"`
@@ -66,7 +68,7 @@ func (a *app) printStatus(s *api.Snapshot, problems []api.Problem) error {
 		if problems == nil {
 			problems = []api.Problem{}
 		}
-		return writeJSON(a.Out, statusJSON{diagnosis.Degraded(problems), diagnosis.Assurance(s) != "", diagnosis.Isolation(s), problems, s}, "  ")
+		return writeJSON(a.Out, statusJSON{diagnosis.Degraded(problems), diagnosis.Assurance(s) != "", diagnosis.FindUnverified(s, nil) == nil, diagnosis.Isolation(s), problems, s}, "  ")
 	}
 	a.print.printStatus(s, problems)
 	return nil
@@ -122,7 +124,21 @@ func plural(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
+func (p *printer) printUnverified(u *diagnosis.Unverified) {
+	p.line(in(yellow, "Not verified: "), text(u.String()+"."))
+	if u.Advice != "" {
+		p.line(in(faint, "-> "+u.Advice))
+	}
+}
+
 func (p *printer) printProblems(s *api.Snapshot, problems []api.Problem) {
+	if u := diagnosis.FindUnverified(s, nil); u != nil {
+		p.printUnverified(u)
+		if len(problems) == 0 {
+			return
+		}
+		fmt.Fprintln(p.w)
+	}
 	if len(problems) == 0 {
 		if evidence := diagnosis.Assurance(s); evidence != "" {
 			p.line(in(green, "Nothing is wrong."), text(" Verified: "+evidence+"."))
@@ -135,13 +151,13 @@ func (p *printer) printProblems(s *api.Snapshot, problems []api.Problem) {
 	note := func(c cell) { rows = append(rows, []cell{text(" "), text(" "), text(" "), c}) }
 	add := func(indent string, pr *api.Problem, impact string) {
 		rows = append(rows, []cell{
-			in(severityStyle[pr.Severity], indent+string(pr.Severity)), text(indent + pr.Subject), text(age(pr.Since, s.At)), text(pr.Text),
+			in(severityStyle[pr.Severity], indent+string(pr.Severity)), text(indent + pr.Subject), text(age(pr.Since, s.At)), textf("%s [%s]", pr.Text, pr.Code),
 		})
 		if impact != "" {
 			note(in(bold, impact))
 		}
 		if pr.Advice != "" {
-			note(in(faint, "-> "+pr.Advice))
+			note(in(faint, "-> "+adviceFromHere(s, pr)))
 		}
 	}
 	for _, incident := range diagnosis.Fold(problems) {
@@ -151,4 +167,5 @@ func (p *printer) printProblems(s *api.Snapshot, problems []api.Problem) {
 		}
 	}
 	p.table(rows...)
+	p.line(in(faint, "The codes in brackets are explained in /usr/share/doc/srr/docs/alarms.md."))
 }

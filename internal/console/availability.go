@@ -2,7 +2,6 @@ package console
 
 import (
 	"fmt"
-	"strconv"
 	"time"
 
 	"srr/internal/api"
@@ -52,7 +51,9 @@ func shareOf(s *api.ServedShare) shareView {
 		Whole: seen > time.Duration(s.Days-1)*24*time.Hour, Seen: spanWord(s.SeenSeconds()), Severity: "off",
 	}
 	if s.Percent != nil && s.Class != nil {
-		w.Percent, w.Class, w.Severity = s.FormatPercent(), strconv.Itoa(*s.Class), "ok"
+		w.Percent = s.FormatPercent()
+		w.Class = s.FormatClass()
+		w.Severity = "ok"
 		if s.DownSeconds > 0 {
 			w.Severity = "warn"
 		}

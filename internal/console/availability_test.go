@@ -17,11 +17,14 @@ func TestAvailabilityPage(t *testing.T) {
 	s.fake.Sums = []api.Served{{Service: "<b>x", Year: api.ServedShare{Days: 365, UpSeconds: 5, Percent: &all, Class: &seven}}, {Service: "web", Month: web(30), Year: web(365)}}
 	body := s.get(s.as("viewer"), "/availability").body
 	for _, want := range []string{
-		">99.988 %<", `data-l="class">3<`, ">20s<", "planned 1 h 0 min", "of 3 d 1 h observed", "&lt;b&gt;x", "not known", ">none<",
+		">99.988 %<", `data-l="class"><`, ">20s<", "planned 1 h 0 min", "of 3 d 1 h observed", "&lt;b&gt;x", "not known", ">none<",
 	} {
 		if !strings.Contains(body, want) {
 			t.Errorf("no %q in %s", want, body)
 		}
+	}
+	if strings.Contains(body, `data-l="class">7<`) {
+		t.Error("five seconds of a year have class 7, want no class")
 	}
 	if n := strings.Count(body, "of 3 d 1 h observed"); n != 2 {
 		t.Errorf("%d of 2 figures say of how long they are", n)

@@ -19,6 +19,7 @@ type latestEvents struct {
 	transitions map[transition]uint64
 	commands    uint64
 	events      uint64
+	summary     uint64 // events with IsSummary
 }
 
 type transition struct{ service, to string }
@@ -80,6 +81,9 @@ func (c *latestEvents) add(e api.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.events++
+	if e.IsSummary() {
+		c.summary++
+	}
 	if e.Is(api.EventCommand) {
 		c.commands++
 	}
@@ -88,6 +92,12 @@ func (c *latestEvents) add(e api.Event) {
 		return
 	}
 	c.transitions[t]++
+}
+
+func (c *latestEvents) summaries() uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.summary
 }
 
 // newest returns up to limit matching events, newest first.

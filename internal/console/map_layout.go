@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -19,8 +20,8 @@ type mapLayout struct {
 // maxPlaces bounds the memory of a layout.
 const maxPlaces = 4096
 
-// places returns a position for every point. Isolated points, such as a partitioned node, go in rows below, and later
-// return to their old positions.
+// places returns a position for every point. An isolated point, such as a dead node, keeps its position. One that has
+// none, or whose position is taken, goes in rows below.
 func (a *mapLayout) places(keys []string, lines []api.Line) []spot {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -42,16 +43,26 @@ func (a *mapLayout) places(keys []string, lines []api.Line) []spot {
 		a.drawn = drawing
 	}
 	out := make([]spot, len(keys))
-	var network, alone []spot
+	var taken []spot
 	for _, i := range joined {
 		out[i] = a.at[keys[i]]
-		network = append(network, out[i])
+		taken = append(taken, out[i])
 	}
-	alone = rowsBelow(network, len(keys)-len(joined))
-	for i := range out {
-		if !slices.Contains(joined, i) {
-			out[i], alone = alone[0], alone[1:]
+	var homeless []int
+	for i, key := range keys {
+		p, isKnown := a.at[key]
+		overlaps := func(o spot) bool { return math.Abs(o.X-p.X) < cellWidth/2 && math.Abs(o.Y-p.Y) < cellHeight/2 }
+		switch {
+		case slices.Contains(joined, i):
+		case isKnown && !slices.ContainsFunc(taken, overlaps):
+			out[i] = p
+			taken = append(taken, p)
+		default:
+			homeless = append(homeless, i)
 		}
+	}
+	for k, p := range rowsBelow(taken, len(homeless)) {
+		out[homeless[k]] = p
 	}
 	return out
 }

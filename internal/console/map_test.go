@@ -100,8 +100,7 @@ func TestMapShowsWhatRunsWhere(t *testing.T) {
 	}
 }
 
-// TestMapLayoutRemembers: an isolated point goes below the others, within their width, and returns to its position when
-// it is reconnected. No other point moves.
+// TestMapLayoutRemembers: no point moves when one is isolated. One that has never had a line goes below the others.
 func TestMapLayoutRemembers(t *testing.T) {
 	var a mapLayout
 	keys := []string{"r1", "r2", "lan1", "lan2", "n1", "n2", "n3"}
@@ -112,8 +111,12 @@ func TestMapLayoutRemembers(t *testing.T) {
 		t.Error("a cost moved things")
 	}
 	cut := a.places(keys, lines[:6])
-	low, high := bounds(cut[:6])
-	if p := cut[6]; p.Y < high.Y+cellHeight || p.X < low.X || p.X > high.X {
+	if cut[6] != first[6] {
+		t.Errorf("n3 is cut off and at %v, want it still at %v", cut[6], first[6])
+	}
+	unknown := new(mapLayout).places(keys, lines[:6])
+	low, high := bounds(unknown[:6])
+	if p := unknown[6]; p.Y < high.Y+cellHeight || p.X < low.X || p.X > high.X {
 		t.Errorf("n3 is cut off and at %v, the others from %v to %v", p, low, high)
 	}
 	for i := range 6 {

@@ -200,7 +200,7 @@ var verificationMetrics = []struct {
 }
 
 func problemMetrics(e *exposition, s *api.Snapshot) {
-	b := countUp(s, diagnosis.Condense(diagnosis.Problems(s))) // consequences count, too
+	b := countUp(s, diagnosis.Problems(s)) // as in the JSON of status: unmerged, and with consequences
 	e.family("srr_problems", "gauge", "Problems in the cluster, as seen from this node.")
 	e.sample("srr_problems", float64(b.Critical), "severity", "critical")
 	e.sample("srr_problems", float64(b.Warning), "severity", "warning")

@@ -15,6 +15,7 @@ type banner struct {
 	Critical, Warning, Notice int
 	Class                     string
 	Alone                     string // why this node sees none of the others
+	Unverified                *diagnosis.Unverified
 }
 
 func bannerOf(s *api.Snapshot) banner {
@@ -26,7 +27,7 @@ func (b banner) Verdicts() string { return b.Tally.Verdicts() }
 
 // countUp gives the class "note" to a cluster without a warning that lacks the evidence for "ok".
 func countUp(s *api.Snapshot, problems []api.Problem) banner {
-	b := banner{Tally: diagnosis.Count(s), Alone: diagnosis.Alone(s), Class: "ok"}
+	b := banner{Tally: diagnosis.Count(s), Alone: diagnosis.Alone(s), Class: "ok", Unverified: diagnosis.FindUnverified(s, nil)}
 	for i := range problems {
 		switch problems[i].Severity {
 		case api.Critical:
@@ -42,7 +43,7 @@ func countUp(s *api.Snapshot, problems []api.Problem) banner {
 		b.Class = "bad"
 	case b.Warning > 0:
 		b.Class = "warn"
-	case diagnosis.Assurance(s) == "":
+	case diagnosis.Assurance(s) == "", b.Unverified != nil:
 		b.Class = "note"
 	}
 	return b

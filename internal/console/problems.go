@@ -21,6 +21,11 @@ type problemRow struct {
 	Causes, Consequences []problemRow
 }
 
+// Explanation returns the section of the manual about the problem's code.
+func (r problemRow) Explanation() string {
+	return "/docs/alarms.md#" + url.PathEscape(strings.ReplaceAll(string(r.Code), " ", "-"))
+}
+
 // step is one clause of a problem's advice.
 type step struct {
 	Text, Command string

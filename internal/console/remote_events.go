@@ -17,6 +17,9 @@ func (s *Server) remoteEvents(v *visit, n *api.Node, q api.EventQuery) ([]api.Ev
 		return nil, errors.New("it cannot be reached now")
 	}
 	return fetchBy(s, v, n, "events", q.Values(), func(resp *http.Response) (out []api.Event, err error) {
+		if resp.StatusCode == http.StatusBadRequest && q.Summary {
+			return nil, errors.New("its version records no failovers")
+		}
 		if resp.StatusCode != http.StatusOK {
 			return nil, readReply(resp, n, nil)
 		}

@@ -18,7 +18,7 @@ func TestTimeLineOfAnotherNode(t *testing.T) {
 	n2.fake.Append(api.Event{Time: now.Add(-time.Minute), Node: "who knows", Service: "web", To: "active/started", Reason: "then on n2", Detail: "operator"})
 	n2.fake.Append(api.Event{Time: now.Add(-time.Minute), Node: "n2", Service: "dns", Reason: "also on n2"})
 	for query, want := range map[string]struct{ has, hasNot []string }{
-		"":                               {[]string{"latest events of this node"}, []string{"on n2"}},
+		"?all":                           {[]string{"latest events of this node"}, []string{"on n2"}},
 		"?node=n2":                       {[]string{"latest events of n2", "then on n2", "also on n2", `<small class="faint">n2</small>`}, []string{"first on n1", "who knows"}},
 		"?node=10.0.0.2":                 {[]string{"then on n2"}, []string{"first on n1"}},
 		"?node=n2&service=web":           {[]string{"then on n2"}, []string{"also on n2"}},

@@ -61,6 +61,7 @@ type Server struct {
 	names        names
 	fleet        *fleet
 	statuses     statuses
+	journals     journalCache
 	refusals     clock.Quota   // rate-limits log lines about refused requests
 	slots        chan struct{} // semaphore for page renders
 	watchers     *apiserver.Limiter

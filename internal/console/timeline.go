@@ -11,7 +11,7 @@ import (
 	"srr/internal/status/diagnosis"
 )
 
-// timeLineData is the timeline page, newest event first.
+// timeLineData is the timeline page with all events, newest first.
 type timeLineData struct {
 	Node, Service, Cause string   // Node "": this one; everyNode: all
 	Elsewhere            bool     // events may be of other nodes
@@ -35,6 +35,8 @@ type eventView struct {
 	After time.Duration
 }
 
+const dayLayout = "Monday, 2 January 2006"
+
 // everyNode is the filter value for all nodes.
 const everyNode = "*"
 
@@ -49,6 +51,9 @@ const (
 )
 
 func (s *Server) timeLine(v *visit) (page, error) {
+	if isClusterTimeline(v.r.URL) {
+		return s.clusterTimeline(v)
+	}
 	q := v.r.URL.Query()
 	d := timeLineData{Node: q.Get("node"), Service: q.Get("service"), Cause: q.Get("cause"), Hours: q.Get("hours")}
 	events, err := s.eventsOf(v, &d)
@@ -76,13 +81,9 @@ func (s *Server) timeLine(v *visit) (page, error) {
 // eventsOf returns the events that match the filter, newest first, with one extra if there are more than are shown.
 // Other nodes are queried for their own journals.
 func (s *Server) eventsOf(v *visit, d *timeLineData) ([]api.Event, error) {
-	var since time.Time
-	if d.Hours != "" {
-		h, err := strconv.ParseFloat(d.Hours, 64)
-		if err != nil || h <= 0 || h > 1e5 {
-			return nil, invalid("the hours must be a number above 0")
-		}
-		since = time.Now().Add(-time.Duration(h * float64(time.Hour)))
+	since, err := sinceHours(d.Hours)
+	if err != nil {
+		return nil, err
 	}
 	nodes, err := d.nodes(&v.snap)
 	if err != nil {
@@ -108,6 +109,18 @@ func (s *Server) eventsOf(v *visit, d *timeLineData) ([]api.Event, error) {
 	events := slices.Concat(answers...)
 	slices.SortStableFunc(events, func(a, b api.Event) int { return b.Time.Compare(a.Time) })
 	return events, nil
+}
+
+// sinceHours returns the start of the last so many hours; zero for "".
+func sinceHours(hours string) (time.Time, error) {
+	if hours == "" {
+		return time.Time{}, nil
+	}
+	h, err := strconv.ParseFloat(hours, 64)
+	if err != nil || !(h > 0 && h <= 1e5) {
+		return time.Time{}, invalid("the hours must be a number above 0")
+	}
+	return time.Now().Add(-time.Duration(h * float64(time.Hour))), nil
 }
 
 // nodes returns the nodes that the filter selects.
@@ -149,7 +162,7 @@ func (s *Server) eventsOn(v *visit, d *timeLineData, n *api.Node, since time.Tim
 }
 
 func (d *timeLineData) add(e api.Event) {
-	day := e.Time.UTC().Format("Monday, 2 January 2006")
+	day := e.Time.UTC().Format(dayLayout)
 	if k := len(d.Days); k == 0 || d.Days[k-1].Day != day {
 		d.Days = append(d.Days, eventDay{Day: day})
 	}

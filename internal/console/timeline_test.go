@@ -14,8 +14,9 @@ func TestTimeLineIsFiltered(t *testing.T) {
 	c := s.as("viewer")
 	s.fake.Append(api.Event{Time: time.Now().Add(-time.Minute), Node: "n1", Reason: "command", Detail: "anna asked"})
 	for query, want := range map[string]struct{ has, hasNot string }{
-		"":                   {"an operator stopped the unit", "nothing-of-it"},
-		"?service=dns":       {"active/starting", "an operator stopped"},
+		"":                   {"anna asked", "an operator stopped"},
+		"?all=true":          {"an operator stopped the unit", "nothing-of-it"},
+		"?all&service=dns":   {"active/starting", "an operator stopped"},
 		"?cause=OPERATOR":    {"an operator stopped", "ranks first"},
 		"?node=n1":           {"an operator stopped", "No event matches"},
 		"?node=n2":           {"n2: it has no console", "active/"},

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -65,6 +66,10 @@ func (s *Server) serveLive(w http.ResponseWriter, r *http.Request) {
 	k := liveKey{role: visitOf(r).user.Role, view: view}
 	if _, n := s.instanceOf(view); n != nil && !n.Self {
 		k.bearer = bearerOf(r)
+	}
+	if u, err := url.Parse(view); err == nil && isClusterTimeline(u) {
+		k.bearer = bearerOf(r)
+		go s.keepJournals(r, u)
 	}
 	// Joining a page that has watchers costs no render: after a restart of srrd all clients reconnect at once.
 	if !s.live.watched(k) {

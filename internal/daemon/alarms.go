@@ -5,8 +5,17 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/journal"
+	"srr/internal/node"
 	"srr/internal/status/alarm/tracking"
 )
+
+// publishAlarms has the node record list the alarms of a snapshot.
+func (d *Daemon) publishAlarms(s *api.Snapshot) {
+	if alarms, changed := d.view.alarms.Update(s.Alarms, s.At); changed {
+		d.host.Step(node.Alarms(alarms))
+		world{d}.Wake(0) // The output has been applied already.
+	}
+}
 
 // syncAlarms returns all alarms from outside the core, and logs those that have begun, changed or ended.
 func (d *Daemon) syncAlarms() []api.Alarm {

@@ -183,6 +183,9 @@ func (b *apiBackend) Explain(ctx context.Context, u service.Unit) (api.Explain, 
 func (b *apiBackend) Events(ctx context.Context, q api.EventQuery) iter.Seq2[api.Event, error] {
 	return func(yield func(api.Event, error) bool) {
 		query := journal.Query{After: q.After, Since: q.Since, Node: q.Node, Service: q.Service, Limit: q.Limit, Follow: q.Follow}
+		if q.Summary {
+			query.Keep = func(e *journal.Event) bool { return (*api.Event)(e).IsSummary() }
+		}
 		events := b.d.events.Events(ctx, query)
 		if q.Commands {
 			events = b.d.auditor.trail.Events(ctx, query, q.By)

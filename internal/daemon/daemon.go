@@ -21,6 +21,7 @@ import (
 	"srr/internal/daemon/shared"
 	"srr/internal/daemon/storage"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/daemon/witnesses"
 	"srr/internal/doctor/hostcheck"
 	"srr/internal/journal"
 	"srr/internal/node"
@@ -78,6 +79,7 @@ type parts struct {
 	quorum     *quorum.Quorum
 	fencing    *fencing.Fencing
 	notices    *notices.Notices
+	witnesses  *witnesses.Witnesses
 	shared     *shared.Shared
 
 	store    *journal.Store

@@ -23,6 +23,7 @@ import (
 	"srr/internal/daemon/storage"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/daemon/webconsole"
+	"srr/internal/daemon/witnesses"
 	"srr/internal/doctor/hostcheck"
 	"srr/internal/journal"
 	"srr/internal/lease"
@@ -156,7 +157,9 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&apiBackend{d}}, Admin: admin{d.quorum, d.storage, d.fencing}, Identity: store, Prober: d.prober()})
 	d.shared.Register(peerPort)
 	d.pki.SetAdmit(d.shared.Admit)
+	d.witnesses = witnesses.New(d.host, witnesses.Options{Identity: store, Directory: d.pki.Directory, Probes: d.network})
 	d.openAPI()
+	peerPort.Handle(apiserver.RelayPrefix+"/", d.server.Relayed())
 
 	d.subsystems = []runner{
 		{d.network, 300 * time.Millisecond}, // The peers learn that srrd has detached, or released its services.
@@ -165,6 +168,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 		{d.fencing, 0},
 		{d.storage, 0},
 		{d.pki, 0},
+		{d.witnesses, 0},
 		{d.shared, time.Second},
 		{d.newConsole(c, peerPort), time.Second}, // A user who has stopped srrd in the console gets a response.
 		{d.notices, 4 * time.Second},             // It takes two seconds, unless a sink reads from a hung disk.
@@ -183,6 +187,7 @@ func (d *Daemon) openAPI() {
 	d.server.SetQuorumAdmin(sharedQuorumAdmin{admin{d.quorum, d.storage, d.fencing}, d.shared})
 	d.server.SetMeter(d.meter)
 	d.server.SetShared(d.shared)
+	d.server.SetRelay(d.shared)
 	d.server.Audit = d.audit
 }
 

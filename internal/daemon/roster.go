@@ -4,13 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 
 	"srr/internal/api"
 	"srr/internal/base/atomicfile"
@@ -33,17 +31,16 @@ type savedRoster struct {
 
 // rosterFile writes the roster without making the loop wait for the disk.
 type rosterFile struct {
-	dir, cluster string
-	log          *slog.Logger
+	atomicfile.Background
+	cluster string
+}
 
-	writing sync.Mutex // held during a write
-	mu      sync.Mutex
-	next    []status.Member // nil: nothing is left to write
-	flusher bool            // a goroutine is about to take next
+func newRosterFile(dir, cluster string, log *slog.Logger) *rosterFile {
+	return &rosterFile{atomicfile.Background{Path: filepath.Join(dir, rosterName), Log: log}, cluster}
 }
 
 func (f *rosterFile) read() ([]status.Member, error) {
-	b, err := os.ReadFile(filepath.Join(f.dir, rosterName))
+	b, err := os.ReadFile(f.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -59,77 +56,22 @@ func (f *rosterFile) read() ([]status.Member, error) {
 
 // put schedules a write of the members.
 func (f *rosterFile) put(members []status.Member) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.next = members
-	if f.flusher {
-		return
-	}
-	f.flusher = true
-	go func() {
-		if err := f.flush(); err != nil {
-			f.log.Warn("the list of known nodes was not saved", "err", err)
-		}
-	}()
-}
-
-// flush returns when the latest put is durable. After an error the write stays pending.
-func (f *rosterFile) flush() error {
-	f.writing.Lock()
-	defer f.writing.Unlock()
-	f.mu.Lock()
-	members := f.next
-	f.next, f.flusher = nil, false
-	f.mu.Unlock()
-	if members == nil {
-		return nil
-	}
-	err := f.write(members)
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if err != nil && f.next == nil {
-		f.next = members
-	}
-	return err
-}
-
-func (f *rosterFile) write(members []status.Member) error {
-	b, err := json.Marshal(savedRoster{f.cluster, members})
-	if err != nil {
-		return err
-	}
-	dir, err := os.OpenRoot(f.dir)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	return atomicfile.WriteFile(dir, rosterName, append(b, '\n'), 0o600)
-}
-
-// wait is flush, but returns when ctx ends, even if the disk hangs.
-func (f *rosterFile) wait(ctx context.Context) error {
-	done := make(chan error, 1)
-	go func() { done <- f.flush() }()
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return fmt.Errorf("write %s: %w", filepath.Join(f.dir, rosterName), ctx.Err())
-	}
+	b, _ := json.Marshal(savedRoster{f.cluster, members}) // plain values always encode
+	f.Put(append(b, '\n'))
 }
 
 func (d *Daemon) openRoster() {
-	d.roster = &rosterFile{dir: d.config.Load().Paths.State, cluster: d.config.Load().Cluster, log: d.log}
+	d.roster = newRosterFile(d.config.Load().Paths.State, d.config.Load().Cluster, d.log)
 	saved, err := d.roster.read()
 	if err != nil {
-		d.log.Error("the list of known nodes cannot be read; it is rebuilt as they are heard", "path", filepath.Join(d.roster.dir, rosterName), "err", err)
+		d.log.Error("the list of known nodes cannot be read; it is rebuilt as they are heard", "path", d.roster.Path, "err", err)
 	}
 	d.view.builder.Restore(saved)
 	d.closers.addContext("known nodes", func(ctx context.Context) error {
 		if members := d.view.builder.Members(); len(members) > 0 && !d.exit.detach { // leases run out while a restart waits for the disk
 			d.roster.put(members)
 		}
-		return d.roster.wait(ctx)
+		return d.roster.Wait(ctx)
 	})
 }
 
@@ -213,7 +155,7 @@ func (d *Daemon) forget(ctx context.Context, c api.Command) (api.Reply, error) {
 		return api.Reply{}, errors.Join(err, refused)
 	}
 	reply := api.Reply{Text: name + " is forgotten on this node; repeat the command on each other node that lists it"}
-	if err := d.roster.wait(ctx); err != nil {
+	if err := d.roster.Wait(ctx); err != nil {
 		reply.Warnings = []string{"it may be listed again after a restart of srrd: " + err.Error()}
 	}
 	return reply, nil

@@ -14,26 +14,27 @@ import (
 )
 
 func TestRosterFile(t *testing.T) {
-	f := &rosterFile{dir: filepath.Join(t.TempDir(), "state"), cluster: "shop", log: slog.New(slog.DiscardHandler)}
+	dir := filepath.Join(t.TempDir(), "state")
+	f := newRosterFile(dir, "shop", slog.New(slog.DiscardHandler))
 	if got, err := f.read(); got != nil || err != nil {
 		t.Errorf("the state of an older version: %v, %v", got, err)
 	}
 	want := []status.Member{{RouterID: 2, Name: "n2", LastSeen: time.Unix(1e9, 0).UTC()}, {RouterID: 3, Forgotten: true}}
 	f.put(want[:1])
 	f.put(want)
-	if f.wait(t.Context()) == nil {
+	if f.Wait(t.Context()) == nil {
 		t.Error("written without a directory")
 	}
-	if err := os.Mkdir(f.dir, 0o700); err != nil {
+	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.wait(t.Context()); err != nil {
+	if err := f.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := f.read(); err != nil || !slices.Equal(got, want) {
 		t.Errorf("%v, %v, want %v", got, err, want)
 	}
-	if got, err := (&rosterFile{dir: f.dir, cluster: "other"}).read(); got != nil || err != nil {
+	if got, err := newRosterFile(dir, "other", f.Log).read(); got != nil || err != nil {
 		t.Errorf("in another cluster: %v, %v", got, err)
 	}
 }

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/journal"
 	"srr/internal/status"
+	"srr/internal/status/timeline"
 )
 
 // publisher schedules snapshots, at most one per publishEvery and for about a tenth of the loop's time, so that they do
@@ -18,6 +20,8 @@ type publisher struct {
 	last     time.Duration
 	took     time.Duration // to make the last snapshot
 	builder  status.View
+	alarms   status.AlarmPublisher
+	timeline timeline.Recorder
 	// core is the core's part of the last full snapshot, built at coreAt from the output version coreVersion.
 	core        api.Snapshot
 	coreAt      time.Duration
@@ -128,6 +132,7 @@ func (d *Daemon) publishWith(build func() api.Snapshot) {
 	s := build()
 	v.due = 0
 	d.snapshot.Store(&s)
+	d.publishAlarms(&s)
 	d.server.Changed()
 	d.notices.Changed()
 	d.meter.Changed()
@@ -143,10 +148,14 @@ func (d *Daemon) build() api.Snapshot {
 		Core: d.core.Snapshot(), Cluster: d.config.Load().Cluster, RouterID: d.config.Load().RouterID, Name: d.config.Load().Name,
 		Software: d.opt.Software, Console: d.config.Load().Console.Advertised, Now: time.Now(), Boot: v.coreAt,
 		Addresses: d.network.States(), Describe: d.describe, Disk: d.storage.Disk, Expected: d.expectedNodes(),
-		Pair: status.Pair{Storage: storage, Alone: alone},
+		Probing: d.network.Probing,
+		Pair:    status.Pair{Storage: storage, Alone: alone},
 	})
 	d.saveRoster()
 	d.services.ObserveHolders(&v.core)
+	for _, e := range v.timeline.Observe(&v.core) {
+		d.record(journal.Event(e))
+	}
 	d.quorum.Observe(&v.core)
 	d.fencing.Observe(&v.core)
 	return d.complete(v.core)
@@ -179,6 +188,7 @@ func (d *Daemon) complete(s api.Snapshot) api.Snapshot {
 		s.Quorum.Fencing = d.fencing.View()
 	}
 	s.Shared = d.shared.View()
+	s.MemberAlarms = slices.Concat(s.MemberAlarms, d.witnesses.View())
 	s.LongestStallSeconds = d.longestStall.Round(time.Millisecond).Seconds()
 	s.ToleranceSeconds = d.config.Load().Tolerance.Seconds()
 	s.Alarms = slices.Concat(s.Alarms, d.syncAlarms())

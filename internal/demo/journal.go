@@ -38,6 +38,7 @@ func (j *journal) find(q *api.EventQuery) (found []api.Event, more <-chan struct
 		case e.Sequence <= q.After, e.Time.Before(q.Since):
 		case q.Service != "" && e.Service != q.Service:
 		case q.Node != "" && e.Node != q.Node && e.Peer != q.Node:
+		case q.Summary && !e.IsSummary():
 		case q.Commands && e.Kind != api.EventCommand:
 		default:
 			found = append(found, e)

@@ -18,8 +18,10 @@ import (
 	"srr/internal/node/membership"
 	"srr/internal/service"
 	"srr/internal/status"
+	"srr/internal/status/alarm"
 	"srr/internal/status/availability"
 	"srr/internal/status/diagnosis"
+	"srr/internal/status/timeline"
 	"srr/sim/host"
 )
 
@@ -36,10 +38,11 @@ type member struct {
 	changed  func() // tells the console of a new snapshot
 
 	// The state of the running srrd.
-	core   *node.Node
-	view   status.View
-	lacks  string // what its core was last told of the replica
-	voters map[string]api.Voter
+	core     *node.Node
+	view     status.View
+	recorder timeline.Recorder
+	lacks    string // what its core was last told of the replica
+	voters   map[string]api.Voter
 }
 
 func newMember(c *cluster, h *host.Host) *member {
@@ -74,6 +77,7 @@ func (m *member) publish() {
 	}
 	if m.core != h.Core() {
 		m.core, m.view, m.lacks, m.voters = h.Core(), status.View{}, "", map[string]api.Voter{}
+		m.recorder = timeline.Recorder{}
 	}
 	now := h.Now()
 	var facts []node.Input
@@ -97,9 +101,23 @@ func (m *member) publish() {
 		s.Nodes[i].Software, s.Nodes[i].Console = s.Software, s.Nodes[i].RouterID.String()+":8443"
 	}
 	s.Sequence, s.Quorum = m.snapshot.Load().Sequence+1, m.quorum(&s)
+	s.Alarms = append(s.Alarms, silentVoters(s.Quorum)...)
 	m.snapshot.Store(&s)
+	for _, e := range m.recorder.Observe(&s) {
+		m.add(e)
+	}
 	m.meter.Observe(c.world.Queue.Now(), &s)
 	m.changed()
+}
+
+// silentVoters returns the alarms that srrd raises for voters that do not respond.
+func silentVoters(q *api.Quorum) (alarms []api.Alarm) {
+	for _, v := range q.Voters {
+		if v.Fault != "" && !v.Since.IsZero() {
+			alarms = append(alarms, api.NewAlarm(alarm.Voter, api.Alarm{Text: "voter " + v.Name + " does not answer this node", Absent: v.Name, Since: v.Since}))
+		}
+	}
+	return alarms
 }
 
 // voterPort is only shown.

@@ -24,13 +24,16 @@ type Event struct {
 	TookSeconds float64   `json:"took_seconds,omitempty"`
 	Kind        string    `json:"kind,omitempty"` // as in api.Event
 	Peer        string    `json:"peer,omitempty"`
+	Origin      string    `json:"origin,omitempty"`
+	Target      string    `json:"target,omitempty"`
+	StopSeconds float64   `json:"stop_seconds,omitempty"`
 }
 
 // maxText bounds each text of an event, in bytes, and so the length of a line.
 const maxText = 1024
 
 func (e *Event) bound() {
-	for _, s := range []*string{&e.Node, &e.Service, &e.From, &e.To, &e.Reason, &e.Detail, &e.Peer} {
+	for _, s := range []*string{&e.Node, &e.Service, &e.From, &e.To, &e.Reason, &e.Detail, &e.Peer, &e.Origin, &e.Target} {
 		if len(*s) > maxText {
 			n := maxText
 			for n > 0 && !utf8.RuneStart((*s)[n]) {
@@ -92,6 +95,8 @@ type Query struct {
 	Service string    // "": all
 	Limit   int       // only this many of the newest past events, at most MaxLimit; 0: all
 	Follow  bool      // continue with new events
+	// Keep, unless nil, is a further filter.
+	Keep func(*Event) bool
 }
 
 // MaxLimit bounds Query.Limit, because so many events may be held in memory.
@@ -101,5 +106,6 @@ func (q *Query) matches(e *Event) bool {
 	return e.Sequence > q.After &&
 		(q.Since.IsZero() || !e.Time.Before(q.Since)) &&
 		(q.Node == "" || e.Node == q.Node) &&
-		(q.Service == "" || e.Service == q.Service)
+		(q.Service == "" || e.Service == q.Service) &&
+		(q.Keep == nil || q.Keep(e))
 }

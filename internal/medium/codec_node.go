@@ -50,6 +50,7 @@ func (w *writer) node(n *Node) {
 	if n.Level != 0 {
 		w.put(tagLevel, []byte{n.Level})
 	}
+	w.alarms(n.Evidence.Alarms)
 }
 
 // confirmation: node u32, boot ID 16 bytes, incarnation u64, the service's name.
@@ -75,9 +76,12 @@ func (d *decoder) nodeField(t tag, v []byte) (known bool, err error) {
 			n.InstanceSet = binary.BigEndian.Uint32(v)
 		}
 	case tagNodeEvidence:
-		before := n.Evidence // tagFencing may come first
+		before := n.Evidence // tagFencing and tagAlarms may come first
 		n.Evidence, err = parseNodeEvidence(v)
 		n.Evidence.HostID, n.Evidence.Unfenceable = before.HostID, before.Unfenceable
+		n.Evidence.Alarms = before.Alarms
+	case tagAlarms:
+		n.Evidence.Alarms, err = parseAlarms(v)
 	case tagFencing:
 		err = n.Evidence.parseFencing(v)
 	case tagTolerance:
@@ -152,6 +156,7 @@ func parseConfirmation(v []byte) (Confirmation, error) {
 func (n Node) tidy() Node {
 	n.Name = tidyText(n.Name, maxNodeName)
 	n.Software = tidyText(n.Software, maxSoftware)
+	n.Evidence.Alarms = tidyAlarms(n.Evidence.Alarms)
 	if n.Intents != nil {
 		in := n.Intents
 		n.Intents = make([]UnitIntent, len(in))

@@ -37,6 +37,8 @@ type NodeEvidence struct {
 	Unfenceable []uint32
 	// HostID identifies the author's machine, for the verification of its fence device; 0: fencing is not configured.
 	HostID uint64
+	// Alarms are those of the author, the worst first. At most MaxAlarms.
+	Alarms []Alarm
 }
 
 // MaxUnfenceable is how many unusable fence devices a node record lists.
@@ -69,7 +71,8 @@ func (e *NodeEvidence) QuorumWithout(name string) bool {
 
 func (e *NodeEvidence) same(o *NodeEvidence) bool {
 	return e.Report == o.Report && e.SoleNeighbor == o.SoleNeighbor && e.Voters == o.Voters && e.ActivationFailed == o.ActivationFailed &&
-		slices.Equal(e.Inactive, o.Inactive) && slices.Equal(e.Usable, o.Usable) && e.HostID == o.HostID && slices.Equal(e.Unfenceable, o.Unfenceable)
+		slices.Equal(e.Inactive, o.Inactive) && slices.Equal(e.Usable, o.Usable) && e.HostID == o.HostID && slices.Equal(e.Unfenceable, o.Unfenceable) &&
+		slices.Equal(e.Alarms, o.Alarms)
 }
 
 // InstanceEvidence is the evidence in an instance record. The zero value: the author reports none.
@@ -199,7 +202,7 @@ func (e *NodeEvidence) check() error {
 	if len(e.Inactive) > MaxInactive {
 		return fmt.Errorf("evidence: %d inactive services, want at most %d", len(e.Inactive), MaxInactive)
 	}
-	return nil
+	return checkAlarms(e.Alarms)
 }
 
 func (w *writer) instanceEvidence(e *InstanceEvidence) {

@@ -18,6 +18,11 @@ func (m maker) nodeEvidence() (e NodeEvidence) {
 	for range m.IntN(e.Voters + 1) {
 		e.Usable = append(e.Usable, m.Uint32())
 	}
+	for range m.IntN(3) {
+		e.Alarms = append(e.Alarms, Alarm{
+			Code: m.name(), Severity: AlarmSeverity(m.IntN(256)), Count: 1 + m.IntN(1000), Node: m.id(), OwnAdvice: m.IntN(2) == 0, Text: m.text(20),
+		})
+	}
 	if e.Voters%2 == 1 {
 		e.HostID, e.Unfenceable = uint64(e.Report)<<8, slices.Clone(e.Inactive)
 	}

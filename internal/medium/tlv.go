@@ -29,6 +29,7 @@ const (
 	tagFencing      tag = 25
 	tagTolerance    tag = 26
 	tagLevel        tag = 27
+	tagAlarms       tag = 28
 
 	tagInstance     tag = 32 // everything of fixed size
 	tagService      tag = 33

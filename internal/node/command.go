@@ -202,6 +202,10 @@ func (n *Node) clearVerb(i *instance) (string, error) {
 		i.requireProbe()
 		i.want.active, i.reason = true, service.ByOperator
 	}
+	reply := "the failure of " + i.spec.Name + " is cleared"
+	if i.failure.Code == 0 && len(i.restarts) == 0 {
+		reply = i.spec.Name + " has no failure on this node"
+	}
 	i.failure, i.changed = failure{}, true
 	i.restarts = nil
 	i.unit.tries = 0
@@ -213,7 +217,6 @@ func (n *Node) clearVerb(i *instance) (string, error) {
 	if i.state == service.FailedReleased {
 		n.set(i, service.EvClear, service.Cleared, "")
 	}
-	reply := "the failure of " + i.spec.Name + " is cleared"
 	if wasFenced {
 		reply += "; a node that cannot stop a service may now be fenced, also one that is waiting"
 	}

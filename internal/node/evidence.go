@@ -43,6 +43,10 @@ type ProbedOutside struct {
 	ProbeResults medium.ProbeResults
 }
 
+// Alarms reports what the node record is to say about this node's alarms, including those from outside the core.
+type Alarms []medium.Alarm
+
+func (Alarms) isInput()        {}
 func (ProbedOutside) isInput() {}
 func (Fencing) isInput()       {}
 func (Report) isInput()        {}
@@ -119,6 +123,11 @@ func (n *Node) stepFencing(in Fencing) {
 	if e := &n.condition.evidence; in.HostID != e.HostID || !slices.Equal(hashes, e.Unfenceable) {
 		e.HostID, e.Unfenceable, n.stale = in.HostID, hashes, true
 	}
+}
+
+func (n *Node) stepAlarms(in Alarms) {
+	n.condition.evidence.Alarms = in
+	n.stale = true
 }
 
 // noteCheck notes that the health check has returned a result.

@@ -161,6 +161,8 @@ func (n *Node) handleInput(in Input) {
 		n.stepPreflight(in)
 	case ProbedOutside:
 		n.stepProbedOutside(in)
+	case Alarms:
+		n.stepAlarms(in)
 	case Fencing:
 		n.stepFencing(in)
 	case Voters:

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -24,11 +25,17 @@ type Webhook struct {
 	CAFile    string // PEM; "": the system's CAs
 }
 
+// chatEscaper keeps chat services, which show the field text, from taking a part of it for a link or a mention.
+var chatEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+
 // Send posts the message. Any status but 2xx is an error.
 func (h *Webhook) Send(ctx context.Context, m Message) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	text, err := json.Marshal(m)
+	text, err := json.Marshal(struct {
+		Message
+		Text string `json:"text"`
+	}{m, chatEscaper.Replace(m.Cluster + ": " + m.Summary())})
 	if err != nil {
 		return "", permanent(fmt.Errorf("encode the message: %w", err))
 	}

@@ -57,6 +57,7 @@ type State struct {
 	Local    []string `json:"local,omitempty"`    // documents that its own files override
 	Editable bool     `json:"editable,omitempty"` // its console has edit: true
 	HasCA    bool     `json:"has_ca,omitempty"`   // it has the key of the issuing CA
+	Relays   bool     `json:"relays,omitempty"`   // it takes relayed commands
 	Strict   bool     `json:"strict,omitempty"`   // it has a strict service, shared or local
 }
 

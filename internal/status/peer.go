@@ -3,6 +3,7 @@ package status
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"srr/internal/api"
 	"srr/internal/base/routerid"
@@ -28,6 +29,8 @@ type peer struct {
 	expected string // see api.Node
 	awaited  bool
 	wasAlive bool // it was alive in the previous snapshot
+
+	alarmsSince map[string]time.Time // by code
 }
 
 // alive reports whether the node is reachable and has a node record.

@@ -8,10 +8,16 @@ import (
 	"srr/internal/medium"
 )
 
-// withProbeResults adds to the holder's verdict what the other nodes observe, and sets svc.Outside.
-func withProbeResults(v api.Verdict, svc *api.Service, holder *api.Instance) api.Verdict {
-	sum, standbys := medium.ProbeResults{Claim: holder.Claim}, 0
-	witness, separated := "", ""
+// probeSum is what the other nodes observe of one holder.
+type probeSum struct {
+	medium.ProbeResults
+	standbys  int
+	witness   string // a standby whose probes fail
+	separated string // a standby on another part of a split LAN
+}
+
+func sumProbes(svc *api.Service, holder *api.Instance) (sum probeSum) {
+	sum.Claim = holder.Claim
 	for k := range svc.Instances {
 		i := &svc.Instances[k]
 		if i.Digest != holder.Digest || i.Evidence.CheckDigest != holder.Evidence.CheckDigest {
@@ -23,17 +29,22 @@ func withProbeResults(v api.Verdict, svc *api.Service, holder *api.Instance) api
 		}
 		sum.Add(i.ProbeResults)
 		if i != holder && i.Offered() {
-			standbys++
+			sum.standbys++
 		}
 		if i.Split && !i.Has(api.FlagUnreached) {
-			separated = i.Title()
+			sum.separated = i.Title()
 		}
 		if i.ProbeResults.Claim == holder.Claim && i.ProbeResults.Silent != (medium.Probes{}) {
-			witness = i.Title()
+			sum.witness = i.Title()
 		}
 	}
+	return sum
+}
+
+// amend adds the observations to the holder's verdict, and sets svc.Outside.
+func (sum *probeSum) amend(v api.Verdict, svc *api.Service, holder *api.Instance) api.Verdict {
 	switch {
-	case sum.Proven == medium.Probes{} || standbys == 0:
+	case sum.Proven == medium.Probes{} || sum.standbys == 0:
 	case sum.Lost() != 0:
 		svc.Outside = api.OutsideSilent
 	case sum.Confirmed():
@@ -48,10 +59,10 @@ func withProbeResults(v api.Verdict, svc *api.Service, holder *api.Instance) api
 		v.Reason = fmt.Sprintf("router %s announces its address, and attracts its clients", sum.Rival)
 	case svc.Outside == api.OutsideSilent:
 		v.Answer, v.Cause, v.ConfirmedAt = api.AnswerNo, api.CauseNoAnswer, time.Time{}
-		v.Reason = fmt.Sprintf("it runs on %s, but its address does not respond to probes from %s", holder.Title(), witness)
-	case separated != "":
+		v.Reason = fmt.Sprintf("it runs on %s, but its address does not respond to probes from %s", holder.Title(), sum.witness)
+	case sum.separated != "":
 		v.Answer, v.Cause = api.AnswerUnknown, api.CauseNoAnswer
-		v.Reason = fmt.Sprintf("its LAN is split between %s and %s", holder.Title(), separated)
+		v.Reason = fmt.Sprintf("its LAN is split between %s and %s", holder.Title(), sum.separated)
 	}
 	return v
 }

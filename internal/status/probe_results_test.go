@@ -34,7 +34,7 @@ func TestWithProbeResults(t *testing.T) {
 		"a split LAN":      {standbys: []api.Instance{split}, answer: api.AnswerUnknown},
 	} {
 		svc := &api.Service{Instances: append([]api.Instance{{State: service.Started.String(), Claim: 2, ProbeResults: c.own}}, c.standbys...)}
-		if v := withProbeResults(api.Verdict{Answer: api.AnswerYes}, svc, &svc.Instances[0]); v.Answer != c.answer || svc.Outside != c.outside {
+		if v := new(sumProbes(svc, &svc.Instances[0])).amend(api.Verdict{Answer: api.AnswerYes}, svc, &svc.Instances[0]); v.Answer != c.answer || svc.Outside != c.outside {
 			t.Errorf("%s: %+v, outside %q", name, v, svc.Outside)
 		}
 	}

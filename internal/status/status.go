@@ -6,7 +6,9 @@
 package status
 
 import (
+	"maps"
 	"net/netip"
+	"slices"
 	"time"
 
 	"srr/internal/api"
@@ -30,6 +32,8 @@ type Source struct {
 	Describe func(service string) api.Definition
 	// Disk returns the state of a mirrored disk, or nil if the service is not one.
 	Disk func(service string) *Disk
+	// Probing describes the probes of a service of this node; nil: none is probed.
+	Probing func(service string) Probing
 	// Expected are the nodes that the configuration names, whether they are heard or not.
 	Expected []Expected
 	Pair     Pair
@@ -76,6 +80,9 @@ func (v *View) Snapshot(src *Source) api.Snapshot {
 	v.report.update(src.Core.Self.Evidence, src.Core.Self.Incarnation, src)
 	v.updatePeers(src)
 	s.Nodes = v.nodeViews(src)
+	for _, id := range slices.Sorted(maps.Keys(v.peers)) {
+		s.MemberAlarms = append(s.MemberAlarms, v.peers[id].alarmViews(src.Now)...)
+	}
 	c := newCatalog(src, v.peers)
 	s.Services = c.services()
 	s.Units = c.units(s.Services)

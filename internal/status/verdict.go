@@ -48,10 +48,13 @@ func (a *assessor) assess() {
 		svc.Anycast = a.anycast(svc)
 		if svc.Anycast != nil && w.Runs == api.Running {
 			*svc.Served, *svc.Protected = a.assessAnycast(svc, w.On)
+			a.assessResponse(svc, w.On, outside{anycast: true})
 			continue
 		}
 		if w.Runs == api.Running {
-			*svc.Served = withProbeResults(a.served(w.On[0]), svc, w.On[0])
+			probes := sumProbes(svc, w.On[0])
+			*svc.Served = probes.amend(a.served(w.On[0]), svc, w.On[0])
+			a.assessResponse(svc, w.On, outside{standbys: probes.ProbeResults, hasStandbys: probes.standbys > 0})
 			*svc.Protected = a.protected(svc, w.On[0])
 			continue
 		}
@@ -133,6 +136,9 @@ func (a *assessor) protected(svc *api.Service, holder *api.Instance) api.Verdict
 	}
 	f := a.failover(svc, holder)
 	v := a.takeover(svc, holder, f)
+	if v.Yes() && svc.Mirror != nil && svc.Mirror.Differences() != "" {
+		v = api.Verdict{Answer: api.AnswerUnknown, Cause: api.CauseReplicasDiffer, Reason: "a verification has found differences between the replicas"}
+	}
 	if f.found {
 		v.Node, v.ConfirmedAt = f.name, a.report(f.next.Node).at
 	}

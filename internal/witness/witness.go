@@ -31,6 +31,7 @@ type witness struct {
 	log      *slog.Logger
 	identity *identity.Store
 	voter    *Voter
+	prober   *prober
 	history  *sharedconfig.Replica // nil unless it has opted in
 	revised  chan struct{}         // the history has changed
 
@@ -46,7 +47,7 @@ func Run(ctx context.Context, c *config.Config, p *platform.Platform, log *slog.
 		return err
 	}
 	defer socket.Close()
-	w := &witness{config: c, platform: p, log: log}
+	w := &witness{config: c, platform: p, log: log, prober: newProber(p)}
 	w.openIdentity()
 	if c.OptedIn {
 		w.openHistory()
@@ -69,7 +70,9 @@ func Run(ctx context.Context, c *config.Config, p *platform.Platform, log *slog.
 		running.Go(func() { w.history.Run(ctx) })
 		running.Go(func() { w.followHistory(ctx) })
 	}
+	w.voter.routes.HandleFunc("POST "+ReportPath, w.report)
 	running.Go(func() { w.voter.Run(ctx) })
+	running.Go(func() { w.prober.run(ctx) })
 	running.Go(func() { w.identity.Run(ctx) })
 	running.Go(func() { w.syncCertificates(ctx) })
 	running.Go(func() { w.trackAlarms(ctx) })

@@ -42,7 +42,7 @@ func newVMACBed(t *testing.T, parent, client string, addresses ...string) *vmacB
 	b.Fixture = labtest.Up(t, labtest.Options{Topology: "uplink", Timers: "hello", Poll: poll.Policy{Timeout: time.Minute, Interval: 50 * time.Millisecond}})
 	b.Diagnose = func(f *labtest.Fixture) (text string) {
 		for _, h := range vmacHosts {
-			text += f.NodeSrrctl(h, "status") + f.NodeSrrctl(h, "events")
+			text += f.NodeSrrctl(h, "status") + f.NodeSrrctl(h, "events --all")
 		}
 		return text
 	}

@@ -72,7 +72,9 @@ func newBed(t *testing.T, engine string, more ...func(*bed) cluster.Service) *be
 	b := &bed{engine: engine, Fixture: labtest.Up(t, labtest.Options{
 		Topology: "lan", Timers: "hello", CheckClose: true, Poll: poll.Policy{Timeout: 45 * time.Second, Interval: 250 * time.Millisecond},
 	})}
-	b.Diagnose = func(f *labtest.Fixture) string { return f.NodeSrrctl("n1", "events") + f.NodeSrrctl("n2", "events") }
+	b.Diagnose = func(f *labtest.Fixture) string {
+		return f.NodeSrrctl("n1", "events --all") + f.NodeSrrctl("n2", "events --all")
+	}
 	b.logs = filepath.Join(filepath.Dir(b.Lab.LedgerProgram()), "written")
 	b.Must(os.Mkdir(b.logs, 0o755))
 	for _, host := range []string{"n1", "n2"} {
@@ -164,7 +166,7 @@ func (b *bed) settled() {
 	ctx, cancel := context.WithTimeout(b.Ctx, 45*time.Second)
 	defer cancel()
 	if err := b.Settled(ctx); err != nil {
-		b.Fatalf("%v\n%s", err, b.NodeOutput("n1", "srrctl", "events"))
+		b.Fatalf("%v\n%s", err, b.NodeOutput("n1", "srrctl", "events", "--all"))
 	}
 }
 

@@ -33,7 +33,7 @@ func (b *bed) steps(all ...func(*bed)) {
 		begin := time.Now()
 		step(b)
 		b.Logf("step %d: %v, %d containers so far", i+1, time.Since(begin).Round(time.Second), b.containers("web"))
-		if shown := b.NodeOutput("n1", "srrctl", "events") + b.NodeOutput("n2", "srrctl", "events") + b.NodeOutput("n2", "srrctl", "show", "web"); strings.Contains(shown, secret) {
+		if shown := b.NodeOutput("n1", "srrctl", "events", "--all") + b.NodeOutput("n2", "srrctl", "events", "--all") + b.NodeOutput("n2", "srrctl", "show", "web"); strings.Contains(shown, secret) {
 			b.Errorf("the password is shown:\n%s", shown)
 		}
 	}
@@ -46,7 +46,7 @@ func life(b *bed) {
 	b.AwaitNodeSrrctl("n1", "output web", "last words on n1")
 
 	b.replaced(func() { b.run("n1", b.engine, "exec", "srr-lab-web", "/bin/sh", "-c", ": >/tmp/sick") })
-	b.AwaitNodeSrrctl("n1", "events", "the health check of the container fails")
+	b.AwaitNodeSrrctl("n1", "events --all", "the health check of the container fails")
 
 	before := b.containers("web")
 	srrd, _ := b.Lab.DaemonProcess("n1")
@@ -96,7 +96,7 @@ func dockerKilled(b *bed) {
 	b.runsOn("web", "n2")
 
 	b.Must(b.Move(b.Ctx, "web", "n1"))
-	b.AwaitNodeSrrctl("n2", "events", "it is not known whether the container runs")
+	b.AwaitNodeSrrctl("n2", "events --all", "it is not known whether the container runs")
 	srrd, _ := b.Lab.DaemonProcess("n2")
 	b.Must(srrd.Signal(syscall.SIGKILL)) // its successor cannot learn more either
 	lines := len(b.written("web"))
@@ -126,7 +126,7 @@ func ignoresTERM(b *bed) {
 func foreign(b *bed) {
 	id := b.run("n1", b.engine, "create", "--name", "srr-lab-web", image, "/bin/sh")
 	b.Must(b.Move(b.Ctx, "web", "n1"))
-	b.AwaitNodeSrrctl("n1", "events", "the stop is verified: the container srr-lab-web was not created by srrd")
+	b.AwaitNodeSrrctl("n1", "events --all", "the stop is verified: the container srr-lab-web was not created by srrd")
 	b.run("n1", b.engine, "container", "inspect", id)
 }
 

@@ -56,7 +56,7 @@ await '[ ! -d /proc/$old ]'; await '! ls /sys/block/nbd*/pid >/dev/null 2>&1'; w
 grep precious /srv/web/b; [ $(stat -c %s /srv/web/big) = 20971520 ]; rm /srv/web/big`},
 		{"unmounted by hand", `
 echo precious >/srv/web/c; umount /srv/web
-await 'srrctl events | grep "was unmounted"'
+await 'srrctl events --all | grep "was unmounted"'
 await 'grep -q /srv/web /proc/mounts || { srrctl clear disk; false; }'
 grep precious /srv/web/c`},
 	} {

@@ -81,7 +81,7 @@ func (d *sharedDisk) failUnmount(name, standby string) task {
 		if err := d.on(name, "srrctl move store "+standby)(ctx); err != nil {
 			return err
 		}
-		return errors.Join(d.await(ctx, name, "srrctl events", "is to be fenced"), d.shared.findings().err())
+		return errors.Join(d.await(ctx, name, "srrctl events --all", "is to be fenced"), d.shared.findings().err())
 	}
 }
 

@@ -33,7 +33,7 @@ func (p *postgres) crash(ctx context.Context) error {
 	if _, err := p.shell(ctx, "db1", "systemctl kill -s KILL postgresql@15-main"); err != nil {
 		return err
 	}
-	if err := p.await(ctx, "db1", "srrctl events", "restarted in place"); err != nil {
+	if err := p.await(ctx, "db1", "srrctl events --all", "restarted in place"); err != nil {
 		return err
 	}
 	if err := p.servedBy("db1")(ctx); err != nil {

@@ -440,7 +440,7 @@ func (n *node) detachInside() {
 	if now := n.pids(); now == before {
 		n.Errorf("nothing was restarted: %s", now)
 	}
-	if events := n.run("/opt/srr/bin/srrctl", "events"); strings.Contains(events, "the process died") {
+	if events := n.run("/opt/srr/bin/srrctl", "events", "--all"); strings.Contains(events, "the process died") {
 		n.Errorf("it counts as dead:\n%s", events)
 	}
 }

@@ -197,7 +197,7 @@ func TestDeadInstanceOfAWrapper(t *testing.T) {
 	first := n1.property(instance, "MainPID")
 	n1.run("systemctl", "restart", instance)
 	n1.run("systemctl", "kill", "-s", "KILL", instance)
-	n1.awaitOutput("restarted in place", srrctlPath, "events")
+	n1.awaitOutput("restarted in place", srrctlPath, "events", "--all")
 	n1.awaitState(instance, "active")
 	if now := n1.property(instance, "MainPID"); now == first {
 		t.Errorf("the main process is still %s, want a new one", now)

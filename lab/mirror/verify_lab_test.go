@@ -100,7 +100,7 @@ func (b *bed) repairFromMajority() {
 	b.corrupt(first, 1000)
 	b.corrupt(third, 2000)
 	b.ExpectSrrctl(first, 0, "complete, 64 MiB compared: 8 KiB repaired\n", "mirror", "verify", service, "--wait")
-	b.AwaitSrrctl(first, "8 KiB repaired", "events")
+	b.AwaitSrrctl(first, "8 KiB repaired", "events", "--all")
 }
 
 func (b *bed) keepOneOfTwo() {

@@ -41,14 +41,14 @@ func TestRouterWithoutOpaqueLSAs(t *testing.T) {
 	b.served("n1")
 	b.AwaitNodeSrrctl("n2", "status", "the state of n1 arrives only over the peer link: a router does not flood opaque LSAs")
 	if b.starts("n2")+b.starts("n3") > 0 {
-		t.Errorf("web has run twice:\n%s", b.NodeSrrctl("n2", "events"))
+		t.Errorf("web has run twice:\n%s", b.NodeSrrctl("n2", "events --all"))
 	}
 	b.Must(b.Lab.PowerOff("n1"))
 	b.served("n2")
 	b.Must(b.Lab.PowerOn("n1"))
 	b.served("n1")
 	if b.starts("n3") > 0 {
-		t.Errorf("n3 has started web:\n%s", b.NodeSrrctl("n3", "events"))
+		t.Errorf("n3 has started web:\n%s", b.NodeSrrctl("n3", "events --all"))
 	}
 }
 

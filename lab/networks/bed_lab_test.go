@@ -163,5 +163,5 @@ func (b *bed) play(faults []fault) {
 // starts is how often a host has started web.
 func (b *bed) starts(host string) int {
 	b.Helper()
-	return strings.Count(b.NodeSrrctl(host, "events"), "web on "+host+"  starting -> started")
+	return strings.Count(b.NodeSrrctl(host, "events --all"), "web on "+host+"  starting -> started")
 }

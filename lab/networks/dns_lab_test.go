@@ -105,7 +105,7 @@ func TestDNSFailover(t *testing.T) {
 	b.AwaitNodeSrrctl("n1", "status", "(BADKEY); add the key to the server")
 	b.AwaitNodeSrrctl("n1", "output web publish", "BADKEY")
 	b.Must(b.WaitOn(b.Ctx, web, "n1"))
-	if shown := b.NodeSrrctl("n1", "status --json") + b.NodeSrrctl("n1", "events") + b.NodeSrrctl("n1", "output web"); strings.Contains(shown, secret) {
+	if shown := b.NodeSrrctl("n1", "status --json") + b.NodeSrrctl("n1", "events --all") + b.NodeSrrctl("n1", "output web"); strings.Contains(shown, secret) {
 		t.Errorf("the key is shown:\n%s", shown)
 	}
 

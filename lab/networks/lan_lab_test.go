@@ -23,7 +23,7 @@ var faults = []fault{
 		b.AwaitNodeSrrctl("n2", "survives", "survives 3 of 3")
 		before := b.starts("n2")
 		b.Must(b.Lab.Signal("n1", "srrd", syscall.SIGKILL))
-		b.AwaitNodeSrrctl("n1", "events", "taken over from the last srrd")
+		b.AwaitNodeSrrctl("n1", "events --all", "taken over from the last srrd")
 		b.awaitHealthy()
 		if now := b.starts("n2"); now != before || before == 0 {
 			b.Errorf("n2 had started web %d times, and now %d", before, now)
@@ -135,7 +135,7 @@ func TestBusy(t *testing.T) {
 	b.awaitHealthy()
 	lost := func() (n int) {
 		for _, h := range hosts {
-			n += strings.Count(b.NodeSrrctl(h, "events"), "cannot be reached")
+			n += strings.Count(b.NodeSrrctl(h, "events --all"), "cannot be reached")
 		}
 		return n
 	}
@@ -146,10 +146,10 @@ func TestBusy(t *testing.T) {
 	}
 	<-time.After(*busyFor)
 	if lost() != before || b.starts("n2") != started {
-		t.Errorf("a node was lost:\n%s", b.NodeSrrctl("n2", "events"))
+		t.Errorf("a node was lost:\n%s", b.NodeSrrctl("n2", "events --all"))
 	}
 	b.Must(b.Lab.PowerOff("n3"))
-	b.AwaitNodeSrrctl("n2", "events", "cannot be reached") // proves that the counted text is the right one
+	b.AwaitNodeSrrctl("n2", "events --all", "cannot be reached") // proves that the counted text is the right one
 }
 
 // TestStrangerFirst: an address that is in use elsewhere is not taken, but the service's other address is.

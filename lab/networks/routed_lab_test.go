@@ -121,7 +121,7 @@ func (b *bed) withoutLoss(a netip.Addr, happen func()) {
 var restart = fault{"srrd is killed, and no probe is lost", func(b *bed) {
 	b.withoutLoss(routed6, func() {
 		b.Must(b.Lab.Signal("n1", "srrd", syscall.SIGKILL))
-		b.AwaitNodeSrrctl("n1", "events", "taken over from the last srrd")
+		b.AwaitNodeSrrctl("n1", "events --all", "taken over from the last srrd")
 	})
 }}
 

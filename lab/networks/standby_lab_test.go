@@ -38,7 +38,7 @@ func TestCheckOfTheVirtualIP(t *testing.T) {
 		before := b.starts(host)
 		during()
 		if b.starts(host) != before {
-			t.Errorf("%s took the address:\n%s", host, b.NodeSrrctl(host, "events"))
+			t.Errorf("%s took the address:\n%s", host, b.NodeSrrctl(host, "events --all"))
 		}
 	}
 	keepsOff("n1", func() { b.withoutLoss(v4.Addr(), func() {}) }) // while n1 repeats its check

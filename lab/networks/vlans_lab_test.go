@@ -92,7 +92,7 @@ func TestSplitLAN(t *testing.T) {
 	b.reaches("10.71.2.80", "n1")
 	b.AwaitNodeSrrctl("n2", "status", "1 served, 1 protected")
 	if b.starts("n2") != before {
-		t.Errorf("the service has moved:\n%s", b.NodeSrrctl("n2", "events"))
+		t.Errorf("the service has moved:\n%s", b.NodeSrrctl("n2", "events --all"))
 	}
 }
 

@@ -29,7 +29,7 @@ func TestRedundantLinks(t *testing.T) {
 	}
 	b.awaitCurrent(servers...)
 	b.Must(poll.Sleep(b.Ctx, 2*time.Second)) // each process binds its new addresses within a second
-	losses := func() int { return strings.Count(b.run(n2, "events"), "cannot be reached") }
+	losses := func() int { return strings.Count(b.run(n2, "events", "--all"), "cannot be reached") }
 	before := losses()
 
 	for network := range 3 {
@@ -51,7 +51,7 @@ func TestRedundantLinks(t *testing.T) {
 		b.Eventually("the end of the warning", func() bool { return !strings.Contains(b.run(n2, "status"), "links left") })
 	}
 	if losses() != before {
-		t.Errorf("a node was lost:\n%s", b.run(n2, "events"))
+		t.Errorf("a node was lost:\n%s", b.run(n2, "events", "--all"))
 	}
 	w.stop()
 	w.requireAllWrites()

@@ -98,7 +98,7 @@ func (f *fixture) verifyDevice(*bmc) {
 	f.awaitProtection("")
 	f.ExpectSrrctl(second, 0, "ready", "fence")
 	f.AwaitSrrctl(second, "fence_ipmilan is ready", "doctor")
-	f.AwaitSrrctl(second, "fence n1 --yes", "events")
+	f.AwaitSrrctl(second, "fence n1 --yes", "events", "--all")
 }
 
 func (f *fixture) startsAfterProof(b *bmc) {
@@ -114,7 +114,7 @@ func (f *fixture) startsAfterProof(b *bmc) {
 	if started < proof || started > proof+time.Second || started-cut >= earliestExpiry || !f.Lab.Off(first) {
 		f.Errorf("the proof came after %v, the start after %v, and the holder is off: %t", proof-cut, started-cut, f.Lab.Off(first))
 	}
-	f.AwaitSrrctl(second, "n1 is off, and its leases have ended", "events")
+	f.AwaitSrrctl(second, "n1 is off, and its leases have ended", "events", "--all")
 }
 
 func (f *fixture) hidesPassword(b *bmc) {

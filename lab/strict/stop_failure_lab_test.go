@@ -55,5 +55,5 @@ func TestStopFailureIsFenced(t *testing.T) {
 	})
 	f.Eventually("the standby takes over", func() bool { return active(second) })
 	f.AwaitSrrctl(second, "is powered on", "fence", first, "--on") // it is refused until the operation has ended
-	f.AwaitSrrctl(first, "is to be fenced", "events")
+	f.AwaitSrrctl(first, "is to be fenced", "events", "--all")
 }

@@ -16,10 +16,12 @@ type Caller struct {
 	Via      string // authentication method: "certificate 4f2a", "socket", …
 	Priority Priority
 	Node     string // node that vouches for the name; "": authenticated here
+
+	// isRelayed: the caller has opened the control socket of the server Node.
+	isRelayed bool
 }
 
-// fromSocket is the only origin from which a caller may act on behalf of another user, because only the daemon's owner
-// can open the socket.
+// fromSocket is the origin of the callers on the control socket.
 const fromSocket = "socket"
 
 type callerKey struct{}
@@ -36,13 +38,16 @@ func callerOf(ctx context.Context) Caller {
 	return c
 }
 
+// mayActOnBehalf holds for those who can open a control socket, which only the owner of a daemon can.
+func (c Caller) mayActOnBehalf() bool { return c.From == fromSocket || c.isRelayed }
+
 // maxAuthor is the longest author that fits in a record (medium.Intent), in bytes.
 const maxAuthor = 32
 
 // author returns the name to store in a record, including onBehalf if that is permitted; at most maxAuthor bytes.
 func (c Caller) author(onBehalf string) string {
 	name := c.Name
-	if c.From == fromSocket && onBehalf != "" && onBehalf != name && api.Printable(onBehalf) {
+	if c.mayActOnBehalf() && onBehalf != "" && onBehalf != name && api.Printable(onBehalf) {
 		name = onBehalf + " as " + name
 	}
 	return api.Truncate(name, maxAuthor)

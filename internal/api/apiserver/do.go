@@ -73,7 +73,7 @@ func (s *Server) auditChange(ctx context.Context, what, onBehalf, text string, e
 
 func newAuditEntry(ctx context.Context, what, onBehalf, text string, err error) AuditEntry {
 	d := AuditEntry{Caller: callerOf(ctx), What: what, Result: accepted + text}
-	if onBehalf != "" && d.Caller.From == fromSocket {
+	if onBehalf != "" && d.Caller.mayActOnBehalf() {
 		d.Caller.Name = d.Caller.author(onBehalf)
 	}
 	if err != nil {

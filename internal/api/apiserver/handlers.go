@@ -213,11 +213,12 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 }
 
 func eventQuery(r *http.Request) (api.EventQuery, error) {
-	v, err := query(r, "after", "since", "node", "service", "limit", "follow", "commands", "by")
+	v, err := query(r, "after", "since", "node", "service", "limit", "follow", "commands", "by", "summary")
 	if err != nil {
 		return api.EventQuery{}, err
 	}
 	q := api.EventQuery{Node: v.Get("node"), Service: v.Get("service"), Follow: v.Get("follow") == "true", By: v.Get("by")}
+	q.Summary = v.Get("summary") == "true"
 	q.Commands = v.Get("commands") == "true" || q.By != ""
 	if q.Commands && q.Follow {
 		return q, invalidf("commands and by cannot be combined with follow")

@@ -43,10 +43,10 @@ func (p *Packer) end() []byte {
 // gzipHeader begins a compressed stream (RFC 1952). The stream never gets a trailer.
 var gzipHeader = []byte{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff}
 
-// packedHeartbeat is a comment that keeps a packed stream alive.
+// packedHeartbeat keeps a packed stream alive. It is an event, since a script does not see comments.
 var packedHeartbeat = func() []byte {
 	var p Packer
 	p.begin()
-	_, _ = p.w.Write([]byte(":\n\n"))
+	_, _ = p.w.Write([]byte("event: alive\ndata:\n\n"))
 	return p.end()
 }()

@@ -151,7 +151,7 @@ func notHere(s *api.Snapshot, v api.Verb, svc *api.Service) error {
 		Text: fmt.Sprintf("%s acts on this node, and %s is not configured on %s", v, svc.Name, s.Node),
 	}
 	if len(nodes) > 0 {
-		r.Advice = fmt.Sprintf("run the command on %s, or remotely with --server and --on", strings.Join(nodes, " or "))
+		r.Advice = fmt.Sprintf("run the command on %s, or select that node with --on", strings.Join(nodes, " or "))
 	}
 	return r
 }

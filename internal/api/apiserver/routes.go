@@ -42,6 +42,7 @@ var (
 		{"service", "Name of a service.", false},
 		{"limit", "Maximum number of past events; the newest are returned.", false},
 		{"follow", "true: keep streaming new events.", false},
+		{"summary", "true: only failovers, moves, outages, completed starts and commands.", false},
 	}
 	diffBy = []Parameter{
 		{"from", aRevision + " Default: the latest.", false},

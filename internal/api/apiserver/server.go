@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log"
 	"log/slog"
 	"net"
 	"net/http"
@@ -51,6 +52,7 @@ type Server struct {
 	host         Host  // may be nil
 	quorumAdmin  QuorumAdmin
 	shared       SharedAdmin // may be nil
+	relay        Relay       // may be nil
 }
 
 // New returns a server. Watch streams receive changes only while Serve or Run is running.
@@ -84,10 +86,12 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
 		ConnContext:       withPeer,
-		ErrorLog:          slog.NewLogLogger(s.log.Handler(), slog.LevelWarn),
+		ErrorLog:          s.errorLog(),
 	}
 	return ServeUntil(ctx, srv, "the API", func() error { return srv.Serve(newGuard(l, s.log)) })
 }
+
+func (s *Server) errorLog() *log.Logger { return slog.NewLogLogger(s.log.Handler(), slog.LevelWarn) }
 
 // ServeUntil serves until ctx ends or serve fails. The contexts of GET requests, which may be streams, are canceled at
 // that point. Other requests get two seconds, because one of them may be the command that stopped the server. It
@@ -133,6 +137,12 @@ func readsEndWith(ctx context.Context, next http.Handler) http.Handler {
 
 // Handler serves all routes without authorization.
 func (s *Server) Handler() http.Handler {
+	mux := s.localHandler()
+	mux.HandleFunc(onPattern, s.forward(s.localHandler()))
+	return mux
+}
+
+func (s *Server) localHandler() *http.ServeMux {
 	mux := http.NewServeMux()
 	for _, r := range s.Routes() {
 		mux.HandleFunc(r.Pattern, r.Handle)

@@ -17,6 +17,8 @@ const (
 	writeTimeout = 10 * time.Second
 	// keepAliveInterval is how often a stream sends a heartbeat.
 	keepAliveInterval = 15 * time.Second
+	// pageKeepAliveInterval is that of a packed stream. A page says that it has lost its server after two are missing.
+	pageKeepAliveInterval = 5 * time.Second
 )
 
 // Stream writes a sequence of messages: as server-sent events (WHATWG HTML, section 9.2) if the client accepts
@@ -127,7 +129,11 @@ func (s *Stream) Close() {
 
 // KeepAlive sends heartbeats until ctx ends, so that a dead client is detected.
 func (s *Stream) KeepAlive(ctx context.Context) {
-	for range clock.Every(ctx, keepAliveInterval) {
+	interval := keepAliveInterval
+	if s.packed {
+		interval = pageKeepAliveInterval
+	}
+	for range clock.Every(ctx, interval) {
 		if !s.heartbeat() {
 			return
 		}

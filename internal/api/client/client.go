@@ -46,6 +46,16 @@ func On(host sockets.Dialer, path string) *Client {
 	}}}
 }
 
+// Via returns a client whose requests the daemon or console passes to a node; "": to none. It shares the connections of c.
+func (c *Client) Via(node string) *Client {
+	via := *c
+	via.base.Path = "/" + api.Version
+	if node != "" {
+		via.base.Path += "/on/" + node
+	}
+	return &via
+}
+
 // Over returns a client that uses the given transport.
 func Over(t http.RoundTripper) *Client {
 	base := url.URL{Scheme: "http", Host: "srrd", Path: "/" + api.Version}

@@ -14,9 +14,10 @@ var instanceCommands = []*Spec{
 		Words: "restart", Request: &api.Request{Verb: api.Restart}, Runs: OnTarget, Simulated: true,
 		Help: Help{
 			Usage: "SERVICE",
-			Short: "Restart a service in place on this node",
-			Long: `Runs the restart action of a service that runs on this node. Its addresses stay
-announced meanwhile, except those of an anycast service, which are withdrawn first.
+			Short: "Restart a service in place",
+			Long: `Runs the restart action of a service that runs on this node or, in a shared cluster, on
+another one. Its addresses stay announced meanwhile, except those of an anycast service,
+which are withdrawn first.
 The command is refused if the agent has no restart action.`,
 			Example: "  srrctl restart web",
 		},
@@ -32,9 +33,9 @@ The command is refused if the agent has no restart action.`,
 		Help: Help{
 			Usage: "SERVICE",
 			Short: "Make the service reload its own configuration",
-			Long: `Runs the reload action of a service that runs on this node. The command is refused if
-the agent has no reload action, as with run. To reload the daemon's own configuration,
-see reload-config.`,
+			Long: `Runs the reload action of a service that runs on this node or, in a shared cluster, on
+another one. The command is refused if the agent has no reload action, as with run. To
+reload the daemon's own configuration, see reload-config.`,
 			Example: "  srrctl reload web",
 		},
 		Params: []Param{localService, reason},
@@ -63,9 +64,12 @@ see reload-config.`,
 		Words: "clear", Request: &api.Request{Verb: api.Clear}, Runs: OnTarget, Simulated: true,
 		Help: Help{
 			Usage: "SERVICE",
-			Short: "Clear a service's failure on this node",
-			Long: `Clears the failure and the hold-off of a service on this node, so that the node is fully
-eligible again. Fix the cause first; see srrctl output SERVICE.`,
+			Short: "Clear a service's failures",
+			Long: `Clears the failure and the hold-off of a service, so that its node is fully eligible
+again. Fix the cause first; see srrctl output SERVICE.
+
+In a shared cluster the command acts on every server where the service has failed, unless
+--on selects one. Otherwise, and through a web console, it acts on one node.`,
 			Example: "  srrctl clear web",
 		},
 		Params: []Param{localService, reason},

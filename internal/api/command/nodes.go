@@ -15,10 +15,11 @@ var nodeCommands = []*Spec{
 	{
 		Words: "drain", Request: &api.Request{Verb: api.Drain}, Runs: OnTarget, Simulated: true,
 		Help: Help{
-			Usage: "[--stop] [--no-wait] [--timeout DURATION]",
-			Short: "Move all services away from this node",
-			Long: `Moves this node's services to other nodes. A drained node takes over no service that
-another node can run. If some services cannot run elsewhere, the command is refused and
+			Usage: "[NODE] [--stop] [--no-wait] [--timeout DURATION]",
+			Short: "Move all services away from a node",
+			Long: `Moves the services of this node, or of NODE, to other nodes. A drained node takes over no
+service that another node can run.
+If some services cannot run elsewhere, the command is refused and
 lists them, unless --stop is given. The same applies if an anycast service would fall
 below its minimum. The node stays drained until undrain, even across restarts.
 A warning says if the quorum needs this node's vote, so that it must not be rebooted yet.
@@ -28,7 +29,7 @@ it cannot move; with -o json, only the response to the request is printed. When
 --timeout expires, it lists the remaining services and exits with 5. After a timeout,
 Ctrl-C or a lost connection to srrd, the command fails but the drain continues.`,
 			Example: `  srrctl drain && apt full-upgrade && reboot
-  srrctl drain --timeout 5m || srrctl undrain
+  srrctl drain n2 --timeout 5m || srrctl undrain n2
   srrctl drain --stop --reason "new mainboard"`,
 		},
 		Params: []Param{stopRest, unusedYes, reason},
@@ -41,8 +42,9 @@ Ctrl-C or a lost connection to srrd, the command fails but the drain continues.`
 	{
 		Words: "undrain", Request: &api.Request{Verb: api.Undrain}, Runs: OnTarget, Simulated: true,
 		Help: Help{
+			Usage: "[NODE]",
 			Short: "Undo drain",
-			Long: `Makes this node eligible for services again. Services fail back only if this node has
+			Long: `Makes this node, or NODE, eligible for services again. Services fail back only if it has
 the higher preference.`,
 			Example: "  srrctl undrain",
 		},
@@ -56,9 +58,9 @@ the higher preference.`,
 	{
 		Words: "maintenance", Request: &api.Request{Verb: api.Maintenance}, Runs: OnTarget, Simulated: true,
 		Help: Help{
-			Usage: "on|off",
-			Short: "Turn maintenance mode on or off for this node",
-			Long: `In maintenance mode the daemon does not start, stop or restart services on this node, so
+			Usage: "on|off [NODE]",
+			Short: "Turn maintenance mode on or off for this node, or for NODE",
+			Long: `In maintenance mode the daemon does not start, stop or restart services on its node, so
 you can manage them by hand. If the node becomes unreachable, other nodes still take
 over.`,
 			Example: `  srrctl maintenance on --reason "debugging nginx"`,

@@ -270,6 +270,10 @@ func (d *draft) next(out io.Writer) {
 		fmt.Fprintln(out, "  "+strings.ReplaceAll(k.Form.Next, "VALUE", d.Command))
 	}
 	fmt.Fprintf(out, "  %s\n  systemctl enable --now srrd\n", config.HowToCheck(d.file))
+	if d.Address != "" {
+		fmt.Fprintf(out, "  srrctl status, once a second node runs: it says \"Not verified\" until another host has reached %s.\n", d.Address)
+		fmt.Fprintln(out, "    A public cloud, or a switch with port security, does not deliver such an address by itself: see cloud.md in the manual.")
+	}
 	if d.Console {
 		fmt.Fprintf(out, "  srrctl login new NAME --role administrator, and enter the token at https://%s/\n", d.ConsoleAddress())
 	}

@@ -86,6 +86,11 @@ function children(from, to) {
   }
 }
 
+// The classes that give a part and its badges their colors.
+function colors(part) {
+  return [part, ...part.querySelectorAll(".word, .chip")].map((e) => e.getAttribute("class")?.replace(/ ?\bchanged\b/, "")).join();
+}
+
 function flash(element) {
   element.classList.remove("changed");
   void element.offsetWidth;
@@ -106,33 +111,124 @@ function apply(message) {
     const old = document.getElementById(id);
     const next = parse(html).getElementById(id);
     if (!old || !next) continue;
+    const changesState = colors(old) !== colors(next);
     morph(old, next);
     tellAll(old);
-    flash(old);
+    if (changesState) flash(old);
   }
   main.dataset.hash = message.hash;
   at.textContent = new Date(Date.now() + skew).toISOString().slice(0, 19).replace("T", " ") + "Z";
 }
 
+// The server sends something at least every 5 s. A host that dies closes no connection, so only silence reveals it.
+const silentAfter = 12000;
+// A restart of srrd or a new connection may take this long without notice.
+const reconnectWithin = 4000;
+
+const title = document.title;
+let lost; // the notice, while it is shown
 let source;
+let doubt;
+let heard = Date.now();
+
+function element(name, properties, ...content) {
+  const e = Object.assign(document.createElement(name), properties);
+  e.append(...content);
+  return e;
+}
+
+function nodeOf(page) {
+  return page.querySelector("header .menu summary b")?.textContent;
+}
+
+// The notice takes the place of the headline, and the page loses its colors.
+function showLost() {
+  if (lost) return;
+  const node = nodeOf(document);
+  const age = element("time", { dateTime: new Date(heard + skew).toISOString() });
+  const others = [...document.querySelectorAll("header .menu li a")].flatMap((a) => [" ", a.cloneNode(true)]);
+  lost = element("aside", { id: "lost", className: "lost", role: "alert" },
+    element("h1", {}, "State unknown: " + node + " does not respond"),
+    element("p", {}, "This page shows the state of ", age, ". It recovers when " + node + " responds; if your session has ended, reload it."));
+  if (others.length > 0) lost.append(element("p", {}, "Other consoles:", ...others));
+  tell(age);
+  main.before(lost);
+  document.body.classList.add("stale");
+  document.title = "Unknown · " + title;
+}
+
+// expect shows the page as lost unless the server is heard in time.
+function expect(within) {
+  clearTimeout(doubt);
+  doubt = setTimeout(() => {
+    doubt = null;
+    showLost();
+    if (source) reconnect();
+  }, within);
+}
+
+function hear() {
+  heard = Date.now();
+  expect(silentAfter);
+  lost?.remove();
+  lost = null;
+  document.body.classList.remove("stale");
+  document.title = title;
+}
 
 function watch() {
   if (source || document.hidden) return;
   const query = new URLSearchParams({ view: main.dataset.view, hash: main.dataset.hash });
   source = new EventSource("/live?" + query);
-  source.onopen = () => state("on", "live");
-  source.addEventListener("page", (e) => apply(JSON.parse(e.data)));
-  source.onerror = () => {
-    state("lost", "not live: " + document.querySelector("header .menu summary b").textContent + " does not answer; this is how it was");
-    // A new stream, because its URL must have the page's current hash.
-    leave();
-    setTimeout(watch, 1000 + Math.random() * 1000);
+  source.onopen = () => {
+    state("on", "live");
+    hear();
   };
+  source.addEventListener("alive", hear);
+  source.addEventListener("page", (e) => {
+    apply(JSON.parse(e.data));
+    hear();
+  });
+  source.onerror = () => {
+    if (mark.dataset.state === "on") expect(reconnectWithin);
+    reconnect();
+  };
+  if (!doubt) expect(lost ? silentAfter : reconnectWithin);
+}
+
+// A new stream is needed, because its URL must have the page's current hash.
+function reconnect() {
+  state("lost", "not live");
+  source?.close();
+  source = null;
+  setTimeout(watch, 1000 + Math.random() * 1000);
 }
 
 function leave() {
   source?.close();
   source = null;
+  clearTimeout(doubt);
+  doubt = null;
+}
+
+// A page that is not live only asks whether its server is still there.
+async function ping() {
+  if (document.hidden) return;
+  if (!doubt) expect(silentAfter);
+  const icon = document.querySelector("link[rel=icon]").href;
+  const answer = await fetch(icon, { method: "HEAD", cache: "no-store", signal: AbortSignal.timeout(reconnectWithin) }).catch(() => null);
+  if (answer?.ok) hear();
+}
+
+// All tabs of a simulation share its switches, and the node whose console they show.
+async function followSimulation() {
+  if (document.hidden) return;
+  const answer = await fetch(location.href).catch(() => null);
+  if (!answer) return;
+  const next = parse(await answer.text());
+  if (!next.querySelector(".simulation")) return;
+  if (nodeOf(next) !== nodeOf(document)) location.reload();
+  else morph(document.querySelector(".simulation"), next.querySelector(".simulation"));
 }
 
 // A hidden page is not watched, so the node neither renders nor polls for it.
@@ -172,5 +268,7 @@ const repeat = document.getElementById("repeat");
 if (repeat) setTimeout(() => repeat.requestSubmit(), 3000);
 
 tellAll(document);
-setInterval(() => tellAll(main), 1000);
+setInterval(() => [main, lost ?? main].forEach(tellAll), 1000);
 if (main.dataset.view) watch();
+else if (main.querySelector(".banner")) setInterval(ping, 5000);
+if (main.dataset.view && document.querySelector(".simulation")) setInterval(followSimulation, 2000);

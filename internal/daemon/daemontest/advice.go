@@ -26,14 +26,23 @@ func (p *player) followAdvice() {
 			return
 		}
 		m := p.servers[max(at, 0)]
+		desk := p.desk(m)
 		if time.Since(began) > adviceTime {
 			output, _ := m.status()
 			p.judge.report(AdviceFails, "", fmt.Sprintf("status on %s after %s, want green:\n%s", m.name, adviceTime, output))
 			return
 		}
 		p.wait(adviceInterval)
-		p.obey(m)
+		p.obey(desk)
 	}
+}
+
+// desk returns the server at which the operator works. In a shared cluster that is always the first, whichever has the problem.
+func (p *player) desk(troubled *member) *member {
+	if p.Shared {
+		return p.servers[0]
+	}
+	return troubled
 }
 
 // obey runs the remedy of the worst problem that has a command.
@@ -48,14 +57,18 @@ func (p *player) obey(m *member) {
 		return
 	}
 	action := problems[at].Action
+	args := strings.Fields(action.Change().CommandLine())
 	for _, n := range s.Nodes {
-		if n.RouterID == action.On {
+		switch {
+		case n.RouterID != action.On:
+		case p.Shared:
+			args = append([]string{"--on", n.Name}, args...)
+		default:
 			m = p.resolve(n.Name)
 		}
 	}
-	p.logf("on %s, as advised: %s", m.name, action.Command())
+	p.logf("on %s, as advised: srrctl %s", m.name, strings.Join(args, " "))
 	p.judge.beginAdvice(action.Command())
-	args := strings.Fields(action.Change().CommandLine())
 	output, code := m.Srrctl(args...)
 	if code != 0 && strings.Contains(output, "--yes") {
 		output, code = m.Srrctl(append(args, "--yes")...)

@@ -66,7 +66,7 @@ func TestPublishAloneFailsOver(t *testing.T) {
 		s.repeat("status", s.servers[1].status)
 		s.servers[0].Host.PowerOff()
 		time.Sleep(s.Bound())
-		if events, _ := s.servers[1].Srrctl("events"); !strings.Contains(events, "web on n2  starting -> started") {
+		if events, _ := s.servers[1].Srrctl("events", "--all"); !strings.Contains(events, "web on n2  starting -> started") {
 			t.Errorf("want a start on n2 among the events:\n%s", events)
 		}
 	})

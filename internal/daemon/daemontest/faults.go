@@ -1,12 +1,17 @@
 package daemontest
 
 import (
+	"fmt"
 	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
 	"srr/internal/base/tolerance"
 	"srr/internal/config"
+	"srr/internal/identity"
 	"srr/internal/platform/platformtest"
 )
 
@@ -99,6 +104,12 @@ var networkFaults = []*verb{
 }
 
 var storageFaults = []*verb{
+	{
+		name:      "damaged-certificate",
+		onWitness: true,
+		needsCalm: true,
+		do:        damageCertificate,
+	},
 	{name: "disk-slow", onWitness: true, do: updateDisk, repair: repairDisk},
 	{name: "disk-hang", harms: always, onWitness: true, do: updateDisk, repair: repairDisk},
 	{name: "disk-full", harms: always, onWitness: true, do: updateDisk, repair: repairDisk},
@@ -128,7 +139,7 @@ var programFaults = []*verb{
 	{name: "hang", harms: always, ofService: true, do: func(s *step) { s.node.Host.Hang(s.service.nameOn(s.node.Host)) }},
 	{name: "slow", harms: never, ofService: true, do: setBehavior(slowBehavior), repair: setBehavior(usualBehavior)},
 	{name: "break", harms: always, ofService: true, repair: setBehavior(usualBehavior), do: func(s *step) {
-		s.service.setBehavior(s.node.Host, platformtest.Behavior{Broken: true})
+		s.service.setBehavior(s.node.Host, brokenBehavior)
 		crash(s)
 	}},
 }
@@ -148,6 +159,21 @@ func stallAll(s *step) {
 		}
 	}
 	stalls.Wait()
+}
+
+// damageCertificate empties the file for a while. Only that member can notice it, and every server must report it.
+func damageCertificate(s *step) {
+	path := filepath.Join(s.node.pki, identity.FileNode)
+	intact, err := os.ReadFile(path)
+	s.site.must(err)
+	s.site.must(os.WriteFile(path, nil, 0o644))
+	time.Sleep(agreeWithin)
+	for _, m := range s.site.servers {
+		if output, code := m.status(); code == 0 || !strings.Contains(output, "[certificate]") {
+			s.judge.report(Disagree, "", fmt.Sprintf("status on %s, want the certificate alarm of %s:\n%s", m.name, s.node.name, output))
+		}
+	}
+	s.site.must(os.WriteFile(path, intact, 0o644))
 }
 
 func powerOff(s *step) { s.node.Host.PowerOff() }

@@ -98,8 +98,12 @@ func (j *judge) begin() (end func()) {
 		}
 	})
 	running.Go(func() {
+		var severities agreement
 		for clock.Pause(ctx, statusInterval) {
 			j.checkStatus()
+			if differences := severities.check(j.site); differences != "" {
+				j.report(Disagree, "", "want one worst severity on all servers:"+differences)
+			}
 		}
 	})
 	return func() {

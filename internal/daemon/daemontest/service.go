@@ -40,7 +40,8 @@ var programs = [2]string{"/bin/true", "/bin/echo"}
 
 var (
 	// usualBehavior is that of a healthy program.
-	usualBehavior = platformtest.Behavior{StartTime: 300 * time.Millisecond, StopTime: 200 * time.Millisecond}
+	usualBehavior  = platformtest.Behavior{StartTime: 300 * time.Millisecond, StopTime: 200 * time.Millisecond}
+	brokenBehavior = platformtest.Behavior{Broken: true}
 	// slowBehavior is that on an overloaded host, well within the default timeouts.
 	slowBehavior = platformtest.Behavior{StartTime: 3 * time.Second, StopTime: time.Second}
 )

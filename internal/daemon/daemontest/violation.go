@@ -19,6 +19,8 @@ const (
 	Interrupted Rule = "interrupted"
 	// Green: the client has not been served for the bound, and status on a server exits with 0.
 	Green Rule = "green"
+	// Disagree: servers that hear each other report different worst severities for longer than a moment.
+	Disagree Rule = "servers disagree"
 	// AdviceFails: all is repaired, and the advice of status does not lead to green.
 	AdviceFails Rule = "advice fails"
 	// Floods: a request is repeated without a pause.

@@ -77,6 +77,9 @@ type Network struct {
 	paths       paths
 	remote      remoteRoutes
 	prober      *prober
+	targets     map[string]*targets // by service
+	responses   *responses
+	witnessed   witnessed
 	foreign     foreignRoutes
 	areaFaults  areaFaults
 	drains      drains
@@ -91,6 +94,7 @@ type Network struct {
 func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err error) {
 	c := host.Config().Config
 	n = &Network{host: host, opt: opt, prober: newProber(), linkIDs: linkIDs{}, vty: vty.New(vty.Options{RunDir: c.Routing.VTY})}
+	n.responses = openResponses(c.Paths.State, c.Cluster, host.Log)
 	n.pathDoubted = make(chan struct{}, 1)
 	if err := n.installFilter(ctx); err != nil {
 		return n, err
@@ -183,6 +187,7 @@ func (n *Network) Reconfigured() {
 	case *bothMedia:
 		m.configure()
 	}
+	n.configureProbes()
 	n.remote.outdate()
 	n.ospf.Configure(ospfConfig(n.host.Config().Config))
 	n.opt.RouteAgain()
@@ -284,6 +289,10 @@ func (n *Network) Release(leave time.Duration) error { return n.announcer.Close(
 // Close removes the firewall rule, unless the daemon detaches.
 func (n *Network) Close(ctx context.Context, detach bool) error {
 	n.drains.stop()
+	n.responses.save()
+	if !detach { // Leases run out while a restart waits for the disk.
+		_ = n.responses.file.Wait(ctx) // a failure is logged
+	}
 	if n.filtering && !detach {
 		return filter.Remove(ctx)
 	}

@@ -42,6 +42,7 @@ type subject struct {
 	definition definition
 	holder     routerid.ID // 0: this node does not probe it now
 	claim      uint64      // of the holder
+	starting   bool        // the holder's own check has not passed, so a failed probe says nothing about its path
 	every      time.Duration
 	rival      routerid.ID
 	proven     medium.Probes // by other nodes; adopted, so that it outlasts a restart of any one srrd
@@ -50,7 +51,7 @@ type subject struct {
 // definition identifies the probes of a service. What was proven for another one does not count.
 type definition struct {
 	digest [8]byte
-	check  string
+	check  uint32 // a hash
 	probed bool
 }
 
@@ -134,6 +135,9 @@ func (t *prober) record(r roundResult) {
 	o.inFlight = false
 	if !r.subject.sameTarget(o.subject) {
 		return
+	}
+	if r.subject.starting || o.starting {
+		r.failed = medium.Probes{}
 	}
 	c := &o.current
 	c.Proven = c.Proven.Or(r.up)

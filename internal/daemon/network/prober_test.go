@@ -107,3 +107,12 @@ func TestProberOfManyServices(t *testing.T) {
 		t.Errorf("a failover has flooded %d records", w.records-1000)
 	}
 }
+
+func TestFailuresDuringAStartDoNotCount(t *testing.T) {
+	w, check := newWitness(), medium.Probes{Check: 1}
+	w.setSubjects(map[string]subject{"web": {holder: 2, claim: 1, every: probeEvery, proven: check, starting: true}})
+	w.run(20, medium.Probes{}, check)
+	if w.lost(1) {
+		t.Errorf("%+v, want no loss before the holder's check has passed", w.published["web"])
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"srr/internal/daemon/subsystem"
 	"srr/internal/health"
 	"srr/internal/medium"
+	"srr/internal/node"
 	"srr/internal/service"
 	"srr/internal/status/alarm"
 )
@@ -32,6 +33,7 @@ const (
 type placement struct {
 	holders  int           // that are starting, running or stopping it
 	holder   routerid.ID   // one that announces it
+	starting bool          // its check has not passed yet
 	claim    uint64        // the newest of the holders
 	standbys int           // that come before this node as witnesses
 	proven   medium.Probes // by the nodes with the same definition
@@ -54,6 +56,7 @@ func (n *Network) placements() map[string]placement {
 			p.holders, p.claim = p.holders+1, max(p.claim, i.Claim)
 			if i.State == service.Started && i.Flags.Has(medium.Announced) {
 				p.holder = r.Author
+				p.starting = i.Evidence.CheckDigest != 0 && i.Health != service.Up
 			}
 		case i.Flags&(medium.Unreached|medium.Leaving) != 0, i.LAN.Split != 0: // it does not probe
 		case witnessOrder(i.Service, r.Author) < witnessOrder(i.Service, self):
@@ -79,8 +82,9 @@ func (n *Network) subjects() map[string]subject {
 			continue
 		}
 		p, here := where[s.Name], n.applied.routes[s.Name]
-		one := subject{definition: definitionOf(s), claim: p.claim, every: probeEvery, rival: n.foreign.rivals[s.Name]}
-		if len(outsideTargets(s)) > 0 {
+		t := n.targets[s.Name]
+		one := subject{definition: t.definition, claim: p.claim, every: probeEvery, rival: n.foreign.rivals[s.Name], starting: p.starting}
+		if len(t.checks) > 0 {
 			one.every = max(probeEvery, s.Check.Interval)
 		}
 		state, _ := n.host.Core().State(s.Name)
@@ -89,32 +93,10 @@ func (n *Network) subjects() map[string]subject {
 			one.holder = p.holder
 		}
 		if s.OutsideProbes && (one.holder != 0 || state.Held()) {
-			one.proven = p.proven
+			remembered, _ := n.responses.proven(t)
+			one.proven = remembered.Or(p.proven)
 		}
 		all[s.Name] = one
-	}
-	return all
-}
-
-// definitionOf omits the timing of the check, which an operator may change during an outage.
-func definitionOf(s *config.Service) definition {
-	c := &s.Check
-	return definition{s.Digest, fmt.Sprint(c.Kind, c.Targets, c.HTTP, c.DNS), s.OutsideProbes}
-}
-
-// outsideTargets returns where the service's check finds it from another node, by the position of the address. A check of
-// the loopback address is tried at the service's addresses.
-func outsideTargets(s *config.Service) map[int]netip.AddrPort {
-	if kind := s.Check.Kind; kind != config.CheckTCP && kind != config.CheckHTTP && kind != config.CheckDNS || s.Check.Leader {
-		return nil
-	}
-	all := map[int]netip.AddrPort{}
-	for _, t := range s.Check.Targets {
-		for k, a := range s.Addresses {
-			if a == t.Addr() || t.Addr().IsLoopback() {
-				all[k] = netip.AddrPortFrom(a, t.Port())
-			}
-		}
 	}
 	return all
 }
@@ -136,21 +118,33 @@ func (n *Network) stepProbes(now time.Duration) {
 	}
 	for _, name := range t.due(now, outside) {
 		s, r := n.host.Config().Service(name), roundResult{service: name, subject: t.services[name].subject}
+		checks := n.targets[name].checks
 		doubtful := t.services[name].doubtfulRoutes(s.Addresses)
 		go func() {
 			n.forgetRedirects(doubtful)
-			t.results <- n.probeRound(s, r)
+			t.results <- n.probeRound(s, checks, r)
 		}()
 	}
 	if inputs := t.changes(); len(inputs) > 0 {
+		n.remember(inputs)
 		n.host.Step(inputs...)
 		n.host.Changed()
 	}
 	n.checkSilent()
+	n.responses.saveIfDue(now)
+}
+
+// remember keeps the successes among the results that are published.
+func (n *Network) remember(changes []node.Input) {
+	for _, in := range changes {
+		if probed := in.(node.ProbedOutside); n.targets[probed.Service].definition.probed {
+			n.responses.note(n.targets[probed.Service], &probed.ProbeResults)
+		}
+	}
 }
 
 // probeRound runs all probes of a service, and adds their results to r.
-func (n *Network) probeRound(s *config.Service, r roundResult) roundResult {
+func (n *Network) probeRound(s *config.Service, targets map[int]netip.AddrPort, r roundResult) roundResult {
 	var mu sync.Mutex
 	var running sync.WaitGroup
 	run := func(k int, c health.Check, timeout time.Duration, up, failed *medium.AddressSet) {
@@ -164,7 +158,7 @@ func (n *Network) probeRound(s *config.Service, r roundResult) roundResult {
 			failed.Include(k, result.Health == service.Down || result.NoRoute)
 		})
 	}
-	targets, began := outsideTargets(s), time.Now()
+	began := time.Now()
 	for k, a := range s.Addresses {
 		if a.IsLinkLocalUnicast() {
 			continue

@@ -172,6 +172,8 @@ func TestRenewalIsTold(t *testing.T) {
 // TestRemoteRoutesAreCached until one of their inputs changes.
 func TestRemoteRoutesAreCached(t *testing.T) {
 	r := newRouted(t)
+	r.responses = openResponses(t.TempDir(), "shop", r.host.Log)
+	r.configureProbes()
 	now := clock.SinceBoot()
 	for what, c := range map[string]struct {
 		change func()

@@ -160,7 +160,7 @@ func (s *Shared) state() sharedconfig.State {
 	c, p := s.host.Config(), s.progress.Load()
 	return sharedconfig.State{
 		OptedIn: c.OptedIn, Applied: p.applied, Seen: p.seen, Outdated: p.outdated, Fault: p.firstFault(),
-		Local: slices.Sorted(maps.Keys(c.Shadowed)), Editable: c.Console.Edit,
+		Local: slices.Sorted(maps.Keys(c.Shadowed)), Editable: c.Console.Edit, Relays: true,
 		Strict: slices.ContainsFunc(c.Services, func(s config.Service) bool { return s.Strict }),
 	}
 }

@@ -62,6 +62,7 @@ func (s *Shared) View() *api.Shared {
 				status.Applied = status.Head
 			}
 			member.Revision, member.Local = refOf(latest.Entry(status.Applied)), status.Local
+			member.Relays = status.Relays && status.Reachable
 			member.State, member.Detail = memberState(latest, status)
 			if member.Self && member.State == api.MemberApplying {
 				member.Detail = cmp.Or(s.progress.Load().detail, member.Detail)

@@ -41,6 +41,8 @@ type Kind struct {
 	LogName string // replaces the code in log and journal
 	// AnyNode: the alarm concerns its service on all nodes, not the local instance.
 	AnyNode bool
+	// Common: several servers raise the alarm for one condition, so status shows it only once.
+	Common bool
 	// PreferAlarm: the alarm is shown instead of a derived problem with its code. By default it is the other way round.
 	PreferAlarm bool
 	// Doctor: srrctl doctor repeats the alarm, since a correctly configured node may be unable to take over.

@@ -45,7 +45,7 @@ var (
 		Do:     "The usual cause is `systemctl reload frr`; [drain the node first](frr.md#what-srrd-configures). The alarm clears after 10 minutes.",
 	})
 	Announcement = declare(Kind{
-		Code: "announcement", Severity: Critical,
+		Code: "announcement", Severity: Critical, Common: true,
 		Advice: "check that zebra responds (vtysh -d zebra -c 'show version'); look for a distribute-list, a summary-address or an OSPF interface with that subnet; srrctl doctor",
 		Means:  "No router has a route to an address that a node announces, or routers still have a route to an address that was withdrawn. During a planned move, the active node keeps serving until the route appears. The alarm names the node.",
 		Do:     "Run `srrctl doctor` on that node. Check that zebra responds (`vtysh -d zebra -c 'show version'`), and that no `distribute-list`, `summary-address` or OSPF interface with that subnet suppresses the address. Use `srrctl drain` until the fault is fixed. If ospfd still announces a withdrawn address, restart FRR.",
@@ -63,13 +63,13 @@ var (
 		Do:     "Repair that network before another one fails. A member that is not yet upgraded listens only at its first address.",
 	})
 	NoAnswer = declare(Kind{
-		Code: "no-answer", Severity: Warning, About: "ROUTER-ID",
+		Code: "no-answer", Severity: Warning, About: "ROUTER-ID", Common: true,
 		Advice: "look for a packet filter: run traceroute on this node and nft list ruleset on the other",
 		Means:  "A service address on the named node used to respond to [probes](protection.md#probes-from-standbys) from this node, and has now missed three in a row. The service may then [try another node](paths.md#trial-moves).",
 		Do:     "Look for a packet filter: run `traceroute ADDRESS` on this node, and `nft list ruleset` on the named node and on the routers.",
 	})
 	ForeignRoute = declare(Kind{
-		Code: "foreign-route", Severity: Critical,
+		Code: "foreign-route", Severity: Critical, Common: true,
 		Advice: "remove the address or the static route from that router",
 		Means:  "An OSPF router that is not a member of this cluster announces the address of a service. Unless the active node's route is better, clients go there, and the service counts as not served. This alarm does not start or stop any service.",
 		Do:     "Remove the address or the static route from that router. If it is a node of this cluster, its state does not arrive: see [`medium-missing`](#medium-missing).",
@@ -81,7 +81,7 @@ var (
 		Do:     "Enable opaque LSAs on all routers between the nodes, repair the node's OSPF adjacency, or open its peer port. If the routers cannot flood opaque LSAs, use [connected routes](connected.md) without the section `medium`.",
 	})
 	DuplicateID = declare(Kind{
-		Code: "duplicate-router-id", Severity: Critical, LogName: "duplicate",
+		Code: "duplicate-router-id", Severity: Critical, LogName: "duplicate", Common: true,
 		Advice: "give every node a unique router ID, then restart srrd",
 		Means:  "Two hosts use the same router ID, often because one is a clone of the other. Both keep their running services and start no others. No other node starts a service that may be running on either of them.",
 		Do:     "Give each host a unique router ID, in ospfd and in srr.yaml, and restart srrd on both. If the state of a resource then remains unknown, verify that it is not running on that host and run `srrctl confirm-stopped ROUTER-ID SERVICE`.",
@@ -139,7 +139,7 @@ var (
 		Do:     "Check with `ip addr` whether the address is on another interface. If the alarm names a MAC address, find the host that has it. Check whether [another program](addresses.md#other-programs-that-set-addresses) configures `lo`.",
 	})
 	LANSplit = declare(Kind{
-		Code: "lan-split", Severity: Warning, About: "SERVICE",
+		Code: "lan-split", Severity: Warning, About: "SERVICE", Common: true,
 		Advice: "check the switch ports and VLANs of both nodes, and the links between their switches",
 		Means:  "The active node no longer responds to a standby on the LAN of a virtual IP, although the two are connected by another network. No third host shows whose port is dead, so some or all clients may be unserved. Both nodes announce a [bare address](networks.md#a-lan-that-is-split); any other service stays where it is.",
 		Do:     "Repair the LAN. If the clients are on the side of the standby, run `srrctl move SERVICE NODE`.",
@@ -151,13 +151,13 @@ var (
 		Do:     "Read `srrctl output SERVICE publish` and fix the cause.",
 	})
 	Clash = declare(Kind{
-		Code: "clash", Severity: Warning, About: "SERVICE",
+		Code: "clash", Severity: Warning, About: "SERVICE", Common: true,
 		Advice: "srrctl show SERVICE",
 		Means:  "Another service already announces one of this service's addresses. This service runs without that address.",
 		Do:     "Assign a different address to one of the two services.",
 	})
 	Unsettled = declare(Kind{
-		Code: "unsettled", Severity: Warning,
+		Code: "unsettled", Severity: Warning, Common: true,
 		Advice: "report this bug, with the output of: srrctl status; srrctl events",
 		Means:  "srrd could not reach a placement decision for a service or group. This is a bug in srrd. The service or group is left unchanged for a minute.",
 		Do:     "Report the bug, with the output of `srrctl explain SERVICE` and `srrctl events`.",
@@ -188,19 +188,19 @@ var (
 		Do:     "Check `df -h /var/lib/srr` and the health of the disk. srrd resumes writing as soon as it can.",
 	})
 	Tolerance = declare(Kind{
-		Code: "tolerance", Severity: Warning, About: "ROUTER-ID",
+		Code: "tolerance", Severity: Warning, About: "ROUTER-ID", Common: true,
 		Advice: "set the same tolerance on every node, and restart srrd there",
 		Means:  "Another node has a different `tolerance`, or a version without that setting. A [stall](stalls.md) that is longer than the shorter value can cause a failover.",
 		Do:     "Write the same `tolerance` into srr.yaml on every node, and run `systemctl restart srrd` on those that changed. The services keep running.",
 	})
 	Record = declare(Kind{
-		Code: "record", Severity: Warning, About: "ROUTER-ID",
+		Code: "record", Severity: Warning, About: "ROUTER-ID", Common: true,
 		Advice: "srrctl lsdb --raw --advertiser ROUTER-ID",
 		Means:  "A record from another node cannot be decoded: it is corrupt, or comes from a newer version of srrd. The alarm clears 5 minutes after the last such record.",
 		Do:     "Upgrade this node, or inspect the record with `srrctl lsdb --advertiser ROUTER-ID --raw`.",
 	})
 	Signature = declare(Kind{
-		Code: "signature", Severity: Critical, About: "ROUTER-ID",
+		Code: "signature", Severity: Critical, About: "ROUTER-ID", Common: true,
 		Advice: "check that the node has its certificate; srrctl lsdb --advertiser ROUTER-ID; docs/security.md, signed records",
 		Means:  "A record that claims to come from the named node is unsigned, forged or replayed. With `signatures: require` the record is ignored; with `warn` it is used.",
 		Do:     "Check that the node has its certificate. If it does, another host is impersonating it; see [signed records](security.md#signed-records).",
@@ -235,7 +235,7 @@ var (
 		Do:     "Start the CA host, correct the clocks, [restore the CA](unshared.md#restoring-the-ca), or continue to [replace it](unshared.md#replacing-the-ca).",
 	})
 	ConfigConflict = declare(Kind{
-		Code: "config-conflict", Severity: Warning,
+		Code: "config-conflict", Severity: Warning, Common: true,
 		Advice: "compare the revisions with srrctl config history and srrctl config diff; srrctl config resolve --keep NODE ends a conflict",
 		Means:  "The history of the shared configuration has diverged, usually because `--down` named a server that was running. Each server keeps its branch and failover continues, but definitions cannot be changed. The alarm is also raised when revisions were quarantined, because a server signed them without knowing of its removal.",
 		Do:     "Choose a branch with `srrctl config resolve --keep NODE`, and apply the changes of the other one again. A quarantined revision is not in force; apply its changes again if you want them, which also ends the alarm.",
@@ -259,7 +259,7 @@ var (
 		Do:     "Bring another server back, or [back the cluster up](backup.md).",
 	})
 	Membership = declare(Kind{
-		Code: "membership", Severity: Warning,
+		Code: "membership", Severity: Warning, Common: true,
 		Advice: "remove the stated cause; the membership change then continues by itself",
 		Means:  "A step of adding, replacing or removing a member cannot proceed, a voter was removed and no member could take its vote, or a member is not at its address. SRR never runs `quorum recover`, `mirror accept` or `mirror add --overwrite` by itself.",
 		Do:     "Run the command that the alarm names, or remove or replace the node that the step waits for. The next member that joins takes a vacant vote.",
@@ -288,43 +288,43 @@ var (
 		Do:     "Find the source of the records with `srrctl lsdb`. See [security](security.md).",
 	})
 	Quorum = declare(Kind{
-		Code: "quorum", Severity: Critical,
+		Code: "quorum", Severity: Critical, Common: true,
 		Advice: "srrctl quorum",
 		Means:  "This node has lost quorum: it cannot reach a majority of the voters or, with a storage witness, the server that has continued alone. Strict services on this node stop before their leases expire and are not started. If no other node has quorum either, they run nowhere. Other services continue.",
 		Do:     "`srrctl quorum` shows which voters do not respond, and why. Repair the connection. While a majority remains, replace a permanently lost voter with `srrctl quorum replace OLD NEW=ADDRESS`. If the majority is permanently lost, follow the [runbook](runbook.md#most-voters-are-permanently-lost), and read about the risk first.",
 	})
 	Voter = declare(Kind{
-		Code: "voter", Severity: Warning, About: "NODE", Doctor: true,
+		Code: "voter", Severity: Warning, About: "NODE", Doctor: true, Common: true,
 		Advice: "srrctl quorum",
 		Means:  "A voter has not responded to this node for 15 s, has lost its voting state, or cannot write to its disk. A voter that cannot write renews leases, but does not count for a failover. Strict services continue as long as a majority remains.",
 		Do:     "If it cannot write, free space in its `paths.state` or repair the disk; the alarm ends within a minute. Otherwise repair the voter, or replace it with `srrctl quorum replace OLD NEW=ADDRESS`. Readmit a voter that has lost its state with `srrctl quorum replace NODE NODE`.",
 	})
 	StorageWitness = declare(Kind{
-		Code: "storage-witness", Severity: Warning, About: "NAME", Doctor: true,
+		Code: "storage-witness", Severity: Warning, About: "NAME", Doctor: true, Common: true,
 		Advice: "repair the storage, or this node's access to it; srrctl quorum shows its state",
 		Means:  "For 15 s this node has been unable to use the storage witness, the path has led to other storage than the one that was admitted, or the two servers have not seen each other's writes. Strict services continue, but the loss of a server can stop them. For storage that is configured and does not vote yet, it is a notice.",
 		Do:     "Repair the cause that the alarm names; the alarm then ends by itself. Admit storage that was replaced or erased with `srrctl quorum replace NAME NAME`. Change to other storage with `srrctl quorum replace NAME NEW=/PATH`, or to a witness host with `srrctl quorum replace NAME NEW=ADDRESS`.",
 	})
 	Alone = declare(Kind{
-		Code: "alone", Severity: Warning, Doctor: true,
+		Code: "alone", Severity: Warning, Doctor: true, Common: true,
 		Advice: "srrctl quorum",
 		Means:  "One of the two servers of a storage witness has continued without the other for 15 s, and is the only voter. If it fails or is shut down, strict services stop until it returns. The other server cannot replace it until it has rejoined, even if the storage works.",
 		Do:     "Start the other server, or repair the link between them. It rejoins by itself, provided that it can write to its `paths.state` and that the server that is alone can use the storage witness. Until then, do not shut down the server that is alone.",
 	})
 	TwoHistories = declare(Kind{
-		Code: "two-histories", Severity: Critical, Doctor: true,
+		Code: "two-histories", Severity: Critical, Doctor: true, Common: true,
 		Advice: "check the data of the strict services, and find out what was restored; srrctl show MIRROR lists the replicas",
 		Means:  "Both servers of a storage witness have continued alone, because the storage or a server was restored from a snapshot, or the storage has lost a write. One history survives, and the replicas of the other server are set aside. When that is done, the alarm remains as a notice for a day, or until srrd restarts.",
 		Do:     "See [two histories](storage-witness.md#two-histories).",
 	})
 	Voters = declare(Kind{
-		Code: "voters", Severity: Notice,
+		Code: "voters", Severity: Notice, Common: true,
 		Advice: "copy the voters that srrctl quorum shows into quorum.voters; if the file is correct: srrctl quorum set",
 		Means:  "`quorum.voters` in this node's configuration file differs from the current set of voters. The file defines only the initial voters; editing it later does not change the set.",
 		Do:     "Copy the voters that `srrctl quorum` shows into `quorum.voters`. If the file is correct, run `srrctl quorum set NODE=ADDRESS …` instead.",
 	})
 	Lease = declare(Kind{
-		Code: "lease", Severity: Critical, About: "SERVICE",
+		Code: "lease", Severity: Critical, About: "SERVICE", Common: true,
 		Advice: "srrctl quorum",
 		Means:  "This node could not renew the service's lease with a majority of the voters [in time](strict.md#deadlines), so it stops the service (self-fencing). Another node may start the service after the lease has expired.",
 		Do:     "`srrctl quorum` shows which voters do not respond, and why.",
@@ -354,13 +354,13 @@ var (
 		Do:     "Set `watchdog: required` on every node that can run the service. See [watchdog](watchdog.md).",
 	})
 	FenceDevice = declare(Kind{
-		Code: "fence-device", Severity: Warning, About: "NODE",
+		Code: "fence-device", Severity: Warning, About: "NODE", Common: true,
 		Advice: "srrctl fence",
 		Means:  "This node cannot use the [fence device](fencing.md) of another node: its periodic test fails, it reports \"off\" for a node that is up, it is not verified, or it is [too slow](fencing.md#slow-devices) for the lease. If that node fails, its strict services start elsewhere only after their leases have expired.",
 		Do:     "Repair the device, the agent or the options file; the test is repeated every 10 s. To verify a device, drain its node, run `srrctl fence NODE`, and then `srrctl fence NODE --on`.",
 	})
 	FencingFailed = declare(Kind{
-		Code: "fencing-failed", Severity: Warning, About: "NODE",
+		Code: "fencing-failed", Severity: Warning, About: "NODE", Common: true,
 		Advice: "srrctl fence",
 		Means:  "This node tried to [fence](fencing.md) an unreachable node, and did not get a proof that it is off. Strict services waited for their leases to expire. The node may still have power.",
 		Do:     "Repair the device; a BMC that has lost power together with its server cannot respond. The alarm ends when the node is up again, or when `srrctl fence NODE` succeeds.",
@@ -384,7 +384,7 @@ var (
 		Do:     "Overwrite the block through the mirrored disk, or restore the file that contains it; then replace the device. See [failing devices](disk.md#failing-devices).",
 	})
 	ReplicasDiffer = declare(Kind{
-		Code: "replicas-differ", Severity: Critical, About: "SERVICE",
+		Code: "replicas-differ", Severity: Critical, About: "SERVICE", Common: true,
 		Advice: "srrctl show SERVICE",
 		Means:  "A verification has found blocks that differ between the replicas of a mirrored disk, and could not repair them, usually because two replicas have no majority. After a failover the application would read other data there.",
 		Do:     "Find out which replica is right, and run `srrctl mirror verify SERVICE --keep` with its node. See [the replicas differ](runbook.md#the-replicas-of-a-disk-differ).",
@@ -408,7 +408,7 @@ var (
 		Do:     "Enlarge the device, or install the program that the alarm names. See [growing a disk](disk.md#growing-a-disk).",
 	})
 	MirrorFormat = declare(Kind{
-		Code: "mirror-format", Severity: Notice, About: "SERVICE",
+		Code: "mirror-format", Severity: Notice, About: "SERVICE", Common: true,
 		Advice: "once no node with a replica will be downgraded: srrctl mirror upgrade SERVICE",
 		Means:  "The mirror has the on-disk format that older versions can use. A replica that is restored to a header without a generation is not detected.",
 		Do:     "When all nodes with a replica run this version, and will not be downgraded: `srrctl mirror upgrade SERVICE` on the node that runs the disk. See [the on-disk format](upgrading.md#the-on-disk-format-of-a-mirror).",

@@ -125,6 +125,8 @@ type view struct {
 	local    map[service.Unit]bool // configured on the responding node, which ranks only these units
 	services map[string]*api.Service
 	members  map[service.Unit][]*api.Service
+	// memberAlarms are those of the snapshot, if the problems are to include them.
+	memberAlarms []api.MemberAlarm
 }
 
 func newView(s *api.Snapshot) *view {

@@ -10,9 +10,11 @@ import (
 
 var severityOrder = map[api.Severity]int{api.Critical: 0, api.Warning: 1, api.Notice: 2}
 
-// Problems returns all problems, the most severe first.
+// Problems returns all problems, including the alarms of the other members, the most severe first.
 func Problems(s *api.Snapshot) []api.Problem {
-	own, cluster := ProblemsByOrigin(s)
+	v := newView(s)
+	v.memberAlarms = s.MemberAlarms
+	own, cluster := v.byOrigin(v.withMemberAlarms(reduce(v.findings())))
 	p := slices.Concat(own, cluster)
 	slices.SortStableFunc(p, worstFirst)
 	return p
@@ -23,10 +25,14 @@ func worstFirst(a, b api.Problem) int {
 }
 
 // ProblemsByOrigin returns separately the problems that only the responding node knows (its medium, gate and alarms),
-// and those of units, services and nodes, which every node sees.
+// and those of units, services and nodes, which every node sees. It omits the alarms of the other members, of which these
+// notify themselves.
 func ProblemsByOrigin(s *api.Snapshot) (own, cluster []api.Problem) {
 	v := newView(s)
-	kept := reduce(v.findings())
+	return v.byOrigin(reduce(v.findings()))
+}
+
+func (v *view) byOrigin(kept []*finding) (own, cluster []api.Problem) {
 	v.attribute(kept)
 	for _, f := range kept {
 		if f.own {

@@ -29,17 +29,14 @@ func (i instance) found(code alarm.Code, text string) finding {
 
 func (i instance) anycast() bool { return i.svc.Anycast != nil && i.Has(api.FlagAnycast) }
 
-// localAlarm returns the instance's alarm with a code. It is zero unless the instance is on the responding node.
-func (i instance) localAlarm(code alarm.Code) api.Alarm {
-	if i.RouterID != i.view.RouterID {
-		return api.Alarm{}
-	}
-	return i.view.alarm(code, i.svc.Name)
+// alarm returns the instance's alarm with a code, or the zero value.
+func (i instance) alarm(code alarm.Code) api.Alarm {
+	return i.view.alarmOn(i.RouterID, code, i.svc.Name)
 }
 
 // dated corrects the age of a finding that begins without a state change of the instance.
 func (i instance) dated(f finding) finding {
-	if raised := i.localAlarm(f.Code).Since; raised.After(f.Since) {
+	if raised := i.alarm(f.Code).Since; raised.After(f.Since) {
 		return f.since(raised)
 	}
 	return f

@@ -25,6 +25,10 @@ func (v *view) nodeProblems(n *api.Node) (all []finding) {
 		return all // its flags may be long outdated
 	}
 	all = slices.Concat(all, v.flagProblems(n), v.announceProblems(n))
+	isRefused := func(m api.MemberAlarm) bool { return m.MemberID == n.RouterID && m.Code == string(alarm.Refused) }
+	if n.ActivationFailed && slices.ContainsFunc(v.memberAlarms, isRefused) {
+		return all
+	}
 	if n.ActivationFailed && !n.Self { // that node lists them itself
 		return append(all, found(alarm.ActivationFailed, about, "has failed to activate one or more services"))
 	}
@@ -84,7 +88,7 @@ func (v *view) neighborsCommand() string {
 	return "vtysh -c 'show ip ospf neighbor'"
 }
 
-// flagProblems reports the conditions that a node advertises. The responding node adds the reason from its alarm.
+// flagProblems reports the conditions that a node advertises. Its alarm gives the reason.
 func (v *view) flagProblems(n *api.Node) (all []finding) {
 	about := aboutNode(n)
 	there := func(title string, verb api.Verb) remedy {
@@ -131,22 +135,19 @@ func (v *view) noWatchdog(n *api.Node) finding {
 	f := found(alarm.Watchdog, aboutNode(n), "has no working watchdog, and starts no strict service")
 	a := v.alarm(alarm.Watchdog, "")
 	if !n.Self || a.Text == "" {
+		f.Text = v.withReason(n, alarm.Watchdog, f.Text)
 		return f.rated(api.Warning).advise("there: srrctl doctor")
 	}
 	f.Text = join(f.Text, a.Text)
 	return f.since(a.Since).local()
 }
 
-// withReason appends the text of an alarm, if n is the responding node.
+// withReason appends the text of a node's alarm, if that is known.
 func (v *view) withReason(n *api.Node, code alarm.Code, text string) string {
-	if !n.Self {
-		return text
-	}
-	return join(text, v.alarm(code, "").Text)
+	return join(text, v.alarmOn(n.RouterID, code, "").Text)
 }
 
-// announceProblems returns one problem for all services whose addresses a node cannot announce. Only that node knows
-// the reason.
+// announceProblems returns one problem for all services whose addresses a node cannot announce.
 func (v *view) announceProblems(n *api.Node) []finding {
 	const shown = 5
 	severity := api.Warning

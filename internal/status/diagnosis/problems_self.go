@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/status/alarm"
 )
 
@@ -50,6 +51,19 @@ func (v *view) alarmFinding(a *api.Alarm) finding {
 		return f.advise("fix its device, or move the files away").or("if the device is a new one", addReplicaAction(a.Service, v.Node))
 	}
 	return f.absence(a.Absent)
+}
+
+// alarmOn returns a node's alarm with a code and service, or the zero value if there is none or it is not known.
+func (v *view) alarmOn(node routerid.ID, code alarm.Code, service string) api.Alarm {
+	if node == v.RouterID {
+		return v.alarm(code, service)
+	}
+	for i := range v.memberAlarms {
+		if m := &v.memberAlarms[i]; m.MemberID == node && m.Code == string(code) && m.Service == service {
+			return m.Alarm
+		}
+	}
+	return api.Alarm{}
 }
 
 // alarm returns the responding node's alarm with a code and service, or the zero value.

@@ -27,9 +27,9 @@ func (i instance) probe() []finding {
 	return []finding{f}
 }
 
-// detailed returns a finding with the text and the age of its alarm. Other nodes know only the summary.
+// detailed returns a finding with the text and the age of its alarm. The summary stands in for one that is not known.
 func (i instance) detailed(code alarm.Code, summary string) finding {
-	a := i.localAlarm(code)
+	a := i.alarm(code)
 	return i.found(code, cmp.Or(a.Text, summary)).since(a.Since)
 }
 

@@ -24,9 +24,9 @@ func (v *view) verdictProblems(svc *api.Service) (all []finding) {
 	return all
 }
 
-// needsFinding reports whether a verdict is not green, for a reason that absenceProblems does not cover.
+// needsFinding reports whether a verdict is not green, for a reason that absenceProblems and replicaProblems do not cover.
 func needsFinding(v *api.Verdict) bool {
-	return !v.Green() && v.Cause != api.CauseNotRunning && v.Cause != api.CauseNotSeen
+	return !v.Green() && v.Cause != api.CauseNotRunning && v.Cause != api.CauseNotSeen && v.Cause != api.CauseReplicasDiffer
 }
 
 func servedProblems(svc *api.Service) []finding {

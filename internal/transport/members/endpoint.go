@@ -58,11 +58,32 @@ func (e Endpoint) Request(ctx context.Context, network sockets.Dialer, config *t
 	if len(body) > 0 {
 		r.Header.Set("Content-Type", "application/json")
 	}
+	return e.Transport(network, config).RoundTrip(r)
+}
+
+// connectTimeout bounds the TCP connection, and again the handshake.
+const connectTimeout = 10 * time.Second
+
+// Transport sends each request to this endpoint as Request does. Of its URL only the path and the query count.
+func (e Endpoint) Transport(network sockets.Dialer, config *tls.Config) http.RoundTripper {
+	return endpointTransport{e, network, config}
+}
+
+type endpointTransport struct {
+	to      Endpoint
+	network sockets.Dialer
+	config  *tls.Config
+}
+
+func (t endpointTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.URL.Scheme = "https"
+	r.URL.Host = t.to.Addresses[0].String()
 	// The context that net/http passes would outlast the request.
 	connect := func(context.Context, string, string) (net.Conn, error) {
-		return transport.Race(ctx, e.Addresses, headStart, func(ctx context.Context, at netip.AddrPort) (net.Conn, error) {
-			return transport.SmallFrames(network).Dial(ctx, &net.Dialer{}, "tcp", at.String())
+		return transport.Race(r.Context(), t.to.Addresses, headStart, func(ctx context.Context, at netip.AddrPort) (net.Conn, error) {
+			return transport.SmallFrames(t.network).Dial(ctx, &net.Dialer{Timeout: connectTimeout}, "tcp", at.String())
 		})
 	}
-	return tlsalert.On(&http.Transport{TLSClientConfig: config, DialContext: connect, DisableKeepAlives: true}).RoundTrip(r)
+	return tlsalert.On(&http.Transport{TLSClientConfig: t.config, TLSHandshakeTimeout: connectTimeout, DialContext: connect, DisableKeepAlives: true}).RoundTrip(r)
 }

@@ -1,0 +1,209 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"srr/internal/api"
+	"srr/internal/api/command"
+	"srr/internal/service"
+)
+
+// This file sends commands to other nodes than the one that srrctl is connected to.
+
+// switchTo makes the client send its requests to a node.
+func (a *app) switchTo(node string) error {
+	if err := a.checkNode(node); err != nil {
+		return err
+	}
+	a.remote.on = node
+	a.client = a.client.Via(node)
+	return nil
+}
+
+// isLocal reports whether srrctl uses the control socket.
+func (a *app) isLocal() bool { return a.server() == "" && a.contextName() == "" }
+
+// takesNode adds an optional last argument, which stands for --on.
+func (a *app) takesNode(spec *command.Spec, cmd *cobra.Command) {
+	own := placeholders(spec)
+	cmd.Args = args(append(own, "[NODE]")...)
+	completeOwn := cmd.ValidArgsFunction
+	cmd.ValidArgsFunction = func(cmd *cobra.Command, given []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(given) == len(own) {
+			return a.completeNodes(cmd, given, prefix)
+		}
+		return completeOwn(cmd, given, prefix)
+	}
+	send := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, given []string) error {
+		if len(given) == len(own) {
+			return send(cmd, given)
+		}
+		node := given[len(own)]
+		if node == "" {
+			return a.usage(errors.New("NODE is empty"))
+		}
+		if a.remote.on != "" && a.remote.on != node {
+			return a.usage(errors.New("give either NODE or --on, not both"))
+		}
+		if err := a.switchTo(node); err != nil {
+			return err
+		}
+		return send(cmd, given[:len(own)])
+	}
+}
+
+// serviceElsewhere returns the service of a command that may have to act on other nodes, and whether it can. It returns
+// nil if the command names its node, or if the daemon is to report what is wrong.
+func (a *app) serviceElsewhere(ctx context.Context, name string) (_ *api.Snapshot, _ *api.Service, relays bool) {
+	if a.remote.on != "" {
+		return nil, nil, false
+	}
+	s, err := a.client.Snapshot(ctx)
+	if err != nil {
+		return nil, nil, false
+	}
+	svc, err := s.FindService(name)
+	if err != nil {
+		return nil, nil, false
+	}
+	return &s, svc, a.isLocal() && s.Shared != nil
+}
+
+// followsService sends a command to the node that runs the service, unless this one does.
+func (a *app) followsService(spec *command.Spec, cmd *cobra.Command) {
+	send := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, given []string) error {
+		s, svc, relays := a.serviceElsewhere(cmd.Context(), given[0])
+		if svc == nil {
+			return send(cmd, given)
+		}
+		holders := svc.Select(func(i *api.Instance) bool { return i.Runs() && i.LastKnown.IsZero() })
+		runsHere := slices.ContainsFunc(holders, func(i *api.Instance) bool { return i.RouterID == s.RouterID })
+		switch {
+		case runsHere || len(holders) == 0:
+		case len(holders) > 1 || !relays:
+			return &api.Refusal{
+				Rule: "not-here", Text: fmt.Sprintf("%s does not run on %s, but on %s", svc.Name, s.Node, nodeTitles(holders)),
+				Advice: a.commandOn(s, holders[0].Title(), spec.Words+" "+svc.Name),
+			}
+		default:
+			if err := a.switchTo(holders[0].Title()); err != nil {
+				return err
+			}
+			a.replyFrom = holders[0].Title()
+		}
+		return send(cmd, given)
+	}
+}
+
+// clearsEverywhere also clears the failures of a service on the other nodes, or else says where they are.
+func (a *app) clearsEverywhere(_ *command.Spec, cmd *cobra.Command) {
+	send := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, given []string) error {
+		s, svc, relays := a.serviceElsewhere(cmd.Context(), given[0])
+		if svc == nil {
+			return send(cmd, given)
+		}
+		failed := svc.Select(func(i *api.Instance) bool { return i.RouterID != s.RouterID && hasFailed(i) })
+		if len(failed) == 0 {
+			return send(cmd, given)
+		}
+		if relays {
+			if here := svc.On(s.RouterID); here != nil { // without a failure, it may still have a count of restarts or fencings
+				failed = append(failed, here)
+			}
+			return a.sendToEach(failed, func() error { return send(cmd, given) })
+		}
+		a.replyFrom = s.Node
+		err := send(cmd, given)
+		a.printError("warning: %s has failed on %s, where this command has no effect", svc.Name, nodeTitles(failed))
+		a.printAdvice(a.commandOn(s, failed[0].Title(), "clear "+svc.Name))
+		return err
+	}
+}
+
+// hasFailed omits an instance that could not be stopped, which needs confirm-stopped.
+func hasFailed(i *api.Instance) bool {
+	isMarked := i.Failure != nil || i.Has(api.FlagHeldOff)
+	return isMarked && i.LastKnown.IsZero() && i.State != service.FailedHeld.String()
+}
+
+// sendToEach tries all nodes, reports the errors of all but the last failing one, and returns that.
+func (a *app) sendToEach(instances []*api.Instance, send func() error) (last error) {
+	var lastNode string
+	out := a.Out
+	for k, i := range instances {
+		if a.format == formatJSON && k < len(instances)-1 { // The output is one value.
+			a.Out = io.Discard
+		}
+		if err := a.switchTo(i.Title()); err != nil {
+			return err
+		}
+		a.replyFrom = i.Title()
+		err := send()
+		a.Out = out
+		if err != nil && last != nil {
+			a.printError("%s: %v", lastNode, last)
+		}
+		if err != nil {
+			last = err
+			lastNode = i.Title()
+		}
+	}
+	a.remote.on = lastNode // which prefixes a refusal
+	return last
+}
+
+func nodeTitles(instances []*api.Instance) string {
+	var titles []string
+	for _, i := range instances {
+		titles = append(titles, i.Title())
+	}
+	return strings.Join(titles, " and ")
+}
+
+// commandOn advises a command for another node.
+func (a *app) commandOn(s *api.Snapshot, node, arguments string) string {
+	if a.isLocal() && s.Shared == nil {
+		return "on " + node + ": srrctl " + arguments
+	}
+	return "srrctl --on " + node + " " + arguments
+}
+
+// relayedQueries are the commands in advice that work with --on, besides those of command.All.
+var relayedQueries = []string{"status", "doctor", "show", "output", "explain", "quorum", "events"}
+
+// adviceFromHere rewrites the commands that a problem advises "there", so that they can be run on this server.
+func adviceFromHere(s *api.Snapshot, p *api.Problem) string {
+	const there = "there: "
+	before, rest, found := strings.Cut(p.Advice, there)
+	member := s.Shared.Member(p.About.Node)
+	n := s.NodeNamed(p.About.Node)
+	isRelayed := member != nil && member.Relays && !member.Self && n != nil && n.State == api.NodeUp
+	if !found || !isRelayed {
+		return p.Advice
+	}
+	clauses := strings.Split(rest, "srrctl ")
+	for i, clause := range clauses[1:] {
+		verb := clause[:strings.IndexAny(clause+" ", " ,;")]
+		isVerb := func(spec *command.Spec) bool {
+			return strings.HasPrefix(clause, spec.Words) && spec.Runs == command.OnTarget
+		}
+		if slices.Contains(relayedQueries, verb) || slices.ContainsFunc(command.All, isVerb) {
+			clauses[i+1] = "--on " + member.Name + " " + clause
+		}
+	}
+	rest = strings.Join(clauses, "srrctl ")
+	if strings.HasPrefix(rest, "srrctl --on ") {
+		return before + rest
+	}
+	return before + there + rest
+}

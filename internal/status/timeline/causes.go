@@ -1,0 +1,156 @@
+package timeline
+
+import (
+	"srr/internal/api"
+	"srr/internal/base/routerid"
+	"srr/internal/service"
+	"srr/internal/status/diagnosis"
+)
+
+// cause is why a service has left its holder. Of two, the one with the higher rank is the better explanation.
+type cause struct {
+	rank int
+	text string
+}
+
+const (
+	rankSymptom = iota + 1 // the verdict, which says only what is missing
+	rankPlanned
+	rankFault
+	rankFailure // reported by the holder
+)
+
+// causes finds causes in one snapshot.
+type causes struct {
+	snapshot *api.Snapshot
+	nodes    map[routerid.ID]*api.Node
+	// These are built on demand.
+	units   map[service.Unit]*api.Unit
+	members map[service.Unit][]*api.Service
+}
+
+func newCauses(s *api.Snapshot) *causes {
+	c := &causes{snapshot: s, nodes: map[routerid.ID]*api.Node{}}
+	for i := range s.Nodes {
+		c.nodes[s.Nodes[i].RouterID] = &s.Nodes[i]
+	}
+	return c
+}
+
+// holderOf takes a service that is served.
+func (c *causes) holderOf(svc *api.Service) (h holder) {
+	if svc.Anycast != nil {
+		return h
+	}
+	for k := range svc.Instances {
+		i := &svc.Instances[k]
+		if i.Title() != svc.Served.Node {
+			continue
+		}
+		h = holder{id: i.RouterID, name: i.Title()}
+		if n := c.nodes[i.RouterID]; n != nil {
+			h.incarnation = n.Incarnation
+		}
+		if i.Failure != nil {
+			h.failure = *i.Failure
+		}
+	}
+	return h
+}
+
+func (c *causes) index() {
+	if c.units != nil {
+		return
+	}
+	c.units = map[service.Unit]*api.Unit{}
+	c.members = map[service.Unit][]*api.Service{}
+	for i := range c.snapshot.Units {
+		c.units[c.snapshot.Units[i].Key()] = &c.snapshot.Units[i]
+	}
+	for i := range c.snapshot.Services {
+		svc := &c.snapshot.Services[i]
+		c.members[svc.Unit()] = append(c.members[svc.Unit()], svc)
+	}
+}
+
+// of returns the best explanation that the snapshot has.
+func (c *causes) of(svc *api.Service, h *holder) cause {
+	c.index()
+	symptom := cause{rankSymptom, svc.Served.Reason}
+	n := c.nodes[h.id]
+	if n == nil {
+		return symptom
+	}
+	if text := c.failure(svc, h); text != "" {
+		return cause{rankFailure, text}
+	}
+	if text := c.command(svc, n); text != "" && (n.State == api.NodeUp || n.Has(api.FlagLeaving)) {
+		if fault := faultOfInstance(svc, n); fault == "" || n.Has(api.FlagLeaving) {
+			return cause{rankPlanned, text}
+		}
+	}
+	if text := faultOfNode(n, h); text != "" {
+		return cause{rankFault, text}
+	}
+	if text := faultOfInstance(svc, n); text != "" {
+		return cause{rankFault, text}
+	}
+	return symptom
+}
+
+// failure describes a new failure of the service on its holder, or one that has stopped another member of its group.
+func (c *causes) failure(svc *api.Service, h *holder) string {
+	for _, m := range c.members[svc.Unit()] {
+		i := m.On(h.id)
+		if i == nil || i.Failure == nil || !i.LastKnown.IsZero() {
+			continue
+		}
+		isNew := m == svc && (i.Failure.Code != h.failure.Code || i.Failure.Count != h.failure.Count)
+		stopsGroup := m != svc && m.Critical && !i.Runs()
+		if isNew || stopsGroup {
+			return m.Name + " failed on " + h.name + ": " + diagnosis.FailureText(i.Failure)
+		}
+	}
+	return ""
+}
+
+// command describes what an operator has done to make a service leave a node.
+func (c *causes) command(svc *api.Service, n *api.Node) string {
+	u := c.units[svc.Unit()]
+	switch {
+	case n.Has(api.FlagLeaving):
+		return n.Title() + " shuts down"
+	case n.Has(api.FlagDrained):
+		return n.Title() + " is drained"
+	case u != nil && u.Moved() != nil && u.Moved().Node != n.RouterID:
+		return "moved by " + u.Moved().Author
+	}
+	return ""
+}
+
+func faultOfNode(n *api.Node, h *holder) string {
+	switch {
+	case n.State == api.NodeDown:
+		return h.name + " cannot be reached"
+	case n.State == api.NodeSilent:
+		return "srrd on " + h.name + " is silent"
+	case n.Has(api.FlagCutOff):
+		return h.name + " is cut off"
+	case n.Incarnation != h.incarnation:
+		return h.name + " has restarted or rejoined"
+	}
+	return ""
+}
+
+func faultOfInstance(svc *api.Service, n *api.Node) string {
+	switch i := svc.On(n.RouterID); {
+	case svc.Strict() && n.Has(api.FlagNoQuorum):
+		return n.Title() + " has lost the quorum"
+	case i == nil:
+	case i.Has(api.FlagUnreached):
+		return "clients cannot reach " + n.Title()
+	case i.Has(api.FlagUnhealthy), i.Runs() && i.Health == service.Down.String():
+		return "its health check fails on " + n.Title()
+	}
+	return ""
+}

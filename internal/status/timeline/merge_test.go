@@ -1,0 +1,87 @@
+package timeline
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"srr/internal/api"
+)
+
+var epoch = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+
+func at(seconds float64) time.Time { return epoch.Add(time.Duration(seconds * float64(time.Second))) }
+
+func summaries(entries []Entry) (lines []string) {
+	for _, e := range entries {
+		lines = append(lines, fmt.Sprintf("%s %s %s (%s)", e.Kind, e.Subject(), e.Summary(), e.Phases))
+	}
+	return lines
+}
+
+// TestAccountsAreMerged lets a service fail back and forth, as seen by three nodes with different clocks, of which some
+// have lost their journals.
+func TestAccountsAreMerged(t *testing.T) {
+	nodes := []string{"n1", "n2", "n3"}
+	for seed := range uint64(200) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		observers := nodes[r.IntN(len(nodes)):]
+		skew := map[string]float64{"n1": 4*r.Float64() - 2, "n2": 4*r.Float64() - 2}
+		var events []api.Event
+		var want []string
+		now := 0.0
+		for i := range 6 {
+			from, to := nodes[i%2], nodes[(i+1)%2]
+			down := 20 * r.Float64()
+			now += 5 + 30*r.Float64()
+			for _, n := range observers {
+				e := api.Event{Node: n, Service: "web", Origin: from, Detail: "cause"}
+				if down > outageAfter.Seconds() {
+					outage := e
+					outage.Kind, outage.Time, outage.TookSeconds = api.EventOutage, at(now+skew[n]+outageAfter.Seconds()), outageAfter.Seconds()
+					events = append(events, outage)
+				}
+				e.Kind, e.Time, e.TookSeconds, e.Target = api.EventFailover, at(now+skew[n]+down), down, to
+				events = append(events, e)
+				if n == to {
+					events = append(events, api.Event{Node: n, Service: "web", Kind: api.EventTakeover, Time: e.Time, Detail: "phases"})
+				}
+			}
+			now += down
+			want = append(want, api.EventFailover+" "+from+" "+to)
+		}
+		var got []string
+		for _, e := range Merge(events) {
+			got = append(got, e.Kind+" "+e.From+" "+e.To)
+		}
+		if !slices.Equal(got, want) {
+			t.Fatalf("seed %d: entries %q, want %q", seed, got, want)
+		}
+	}
+}
+
+func TestEntries(t *testing.T) {
+	events := []api.Event{
+		{Node: "n1", Time: at(0), Service: "old", Reason: "took over", Detail: "phases of 1.0.0"},
+		{Node: "n1", Time: at(1), Service: "old", To: "active/started"},
+		{Node: "n1", Time: at(105), Service: "db", Kind: api.EventOutage, Origin: "n1", Detail: "no quorum", TookSeconds: 5},
+		{Node: "n1", Time: at(160), Service: "db", Kind: api.EventOutageOver, Origin: "n1", Detail: "no quorum", TookSeconds: 60},
+		{Node: "n1", Time: at(305), Service: "db", Kind: api.EventOutage, Origin: "n1", Detail: "no quorum", TookSeconds: 5},
+	}
+	for i := range 5 {
+		events = append(events, api.Event{
+			Node: "n1", Time: at(200 + float64(i)), Service: fmt.Sprint("s", i), Kind: api.EventMove, Origin: "n1", Target: "n2", Detail: "n1 is drained", StopSeconds: 2,
+		})
+	}
+	want := []string{
+		"start old on n1 (phases of 1.0.0)",
+		"outage db no quorum; not served for 1m0s ()",
+		"move s0, s1, s2 and 2 more from n1 to n2: n1 is drained (2s to stop on n1)",
+		"outage db no quorum; no end is recorded ()",
+	}
+	if got := summaries(Merge(events)); !slices.Equal(got, want) {
+		t.Errorf("entries\n%q, want\n%q", got, want)
+	}
+}

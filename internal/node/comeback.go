@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
@@ -30,24 +31,49 @@ func (n *Node) expectOffer(i *instance) {
 	i.switching = switching{offerBy: n.now.Boot + MaxRollout}
 }
 
-// holderComesBack leaves a unit to the node that has stopped it for a Change. After a rename that node is not known.
+// comebackWithin is how long a unit is left to a node that has stopped it. Its flag may be meant for another service, and a
+// srrd that hangs never clears it.
+const comebackWithin = flushAfter + MaxRollout
+
+// holderComesBack leaves a unit to the node that has stopped it for a Change.
 func holderComesBack(n *Node, u *unit) objection {
+	end := never
+	if since := u.comeback.since; since != 0 {
+		end = since + comebackWithin + n.opt.Tolerance
+	}
+	if u.comeback.of == 0 || n.now.Boot >= end {
+		return objection{}
+	}
+	return objection{detail: n.peers.NameOf(u.comeback.of) + " is switching to a new definition", until: end}
+}
+
+// comeback is the wait for a former holder.
+type comeback struct {
+	of    routerid.ID   // 0: there is none
+	since time.Duration // from when on this node could have taken its place; 0: it could not
+}
+
+// switchingHolder returns the former holder if it is about to offer the unit again, or 0. After a rename that node is not known.
+func (n *Node) switchingHolder(u *unit) routerid.ID {
 	id := u.lastHolder
 	if isNew := n.admin.rollout.since != 0 && u.addedAt >= n.admin.rollout.since; id == 0 && isNew && !u.wasHeld {
 		id = n.condition.probingPeer
 	}
 	p := n.peers.Node(id)
 	if p == nil || !n.peers.Up(id) || p.Record == nil || !p.Flags.Has(medium.Probing) || p.Flags.Has(medium.JoinGate) {
-		return objection{}
+		return 0
 	}
 	hasAnswered := func(c selection.Candidate) bool {
 		return c.Node == id && c.Bar != selection.BarNoRecord && c.Bar != selection.BarInactive
 	}
-	return objectIf(!slices.ContainsFunc(u.view.order, hasAnswered), n.peers.NameOf(id)+" is switching to a new definition")
+	if slices.ContainsFunc(u.view.order, hasAnswered) {
+		return 0
+	}
+	return id
 }
 
-// noteHolder remembers the holder, for holderComesBack.
-func (u *unit) noteHolder() {
+// noteHolder remembers the holder, and notes the wait for its return.
+func (n *Node) noteHolder(u *unit) {
 	switch {
 	case holdsStarted(u):
 		u.lastHolder = 0
@@ -55,4 +81,6 @@ func (u *unit) noteHolder() {
 	case u.view.holder != 0:
 		u.lastHolder = u.view.holder
 	}
+	u.comeback.of = n.switchingHolder(u)
+	n.noteSince(&u.comeback.since, u.comeback.of != 0 && u.view.first() && u.view.blocked() == "")
 }

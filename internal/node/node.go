@@ -248,7 +248,7 @@ func (n *Node) evaluate(u *unit) {
 	n.noteColocation(u)
 	n.rankNodes(u)
 	u.noteServer()
-	u.noteHolder()
+	n.noteHolder(u)
 	n.noteLANs(u)
 	n.stepOverlap(u)
 	n.noteAhead(u)

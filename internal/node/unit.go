@@ -62,6 +62,7 @@ type waiting struct {
 	relieved     formerHolder   // the healthy holder from which this node last took the unit; zero: there was none
 	servers      []formerHolder // other nodes that have been healthy holders, the latest last
 	lastHolder   routerid.ID    // the other node that has held it last; 0: none since this one
+	comeback     comeback
 	doubt        doubt
 	wasHeld      bool          // this node has run it
 	commanded    moveKind      // the operator's move as whose target this node last took the unit

@@ -75,8 +75,11 @@ func (n *Node) othersFailingBehind(i *instance) (count int) {
 }
 
 // servedBy reports whether a peer's instance serves all addresses that this one could announce.
-func (i *instance) servedBy(m *medium.Instance) bool {
-	return m.Serving() && !slices.ContainsFunc(i.spec.Addresses, func(a netip.Addr) bool {
+func (i *instance) servedBy(m *medium.Instance) bool { return m.Serving() && i.hasAddressesIn(m) }
+
+// hasAddressesIn reports whether another instance has all addresses that this one offers.
+func (i *instance) hasAddressesIn(m *medium.Instance) bool {
+	return !slices.ContainsFunc(i.spec.Addresses, func(a netip.Addr) bool {
 		return !slices.Contains(m.Addresses, a) && !slices.Contains(i.address.withheld, a)
 	})
 }

@@ -6,6 +6,7 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 
@@ -41,8 +42,8 @@ func (n *Node) stepChange(i *instance) {
 	if c.Kind == 0 || idle(i) || i.want.inactive {
 		return
 	}
-	if n.changeRolls(i, c) {
-		i.want.keep = c.Keep
+	if keep := n.rollingMinimum(i, c); keep > 0 {
+		i.want.keep = keep
 		if n.rollingRestartDue(i) {
 			i.want.keep = 0
 			n.deactivateForChange(i, c)
@@ -56,9 +57,26 @@ func (n *Node) stepChange(i *instance) {
 	}
 }
 
-// changeRolls reports whether the instance takes its turn among those of an anycast service; see rollingRestartDue.
-func (n *Node) changeRolls(i *instance, c Change) bool {
-	return c.Keep > 0 && i.unit.Anycast && i.state == service.Started
+// rollingMinimum returns how many other instances of an anycast service must serve while this one takes its turn (see
+// rollingRestartDue); 0: it takes none. A node that gives the service up needs only one, since the minimum may change, too.
+func (n *Node) rollingMinimum(i *instance, c Change) int {
+	switch {
+	case !i.unit.Anycast || i.state != service.Started:
+		return 0
+	case c.Kind == Transferred && !n.hasReplacement(i):
+		return 1
+	}
+	return c.Keep
+}
+
+// hasReplacement reports whether another node offers a definition of an anycast service that cannot stand in for this instance.
+func (n *Node) hasReplacement(i *instance) bool {
+	u := i.unit
+	return slices.ContainsFunc(u.view.order, func(c selection.Candidate) bool {
+		theirs := i.recordOn(c.Node)
+		standsIn := theirs.Anycast.Min > 0 && i.hasAddressesIn(theirs)
+		return c.Node != n.opt.RouterID && !standsIn && n.cannotTake(u, &c) == ""
+	})
 }
 
 func (n *Node) deactivateForChange(i *instance, c Change) {
@@ -112,7 +130,8 @@ func (n *Node) whyNoSuccessor(i *instance, c Change) string {
 		differs := func(m *medium.Instance) bool {
 			return m.Service == i.spec.Name && m.Flags.Has(medium.Strict) != c.Strict
 		}
-		if c.Kind == Redefined && f.Reachable && slices.ContainsFunc(f.Members, differs) {
+		follows := u.sibling(f.Members) // it is a holder, too, and serves until it switches
+		if c.Kind == Redefined && f.Reachable && !follows && slices.ContainsFunc(f.Members, differs) {
 			return n.peers.NameOf(f.Node) + " still has the former exclusion, so no node could start the new definition"
 		}
 	}
@@ -123,7 +142,8 @@ func (n *Node) whyNoSuccessor(i *instance, c Change) string {
 	if c.Kind != Transferred {
 		here = n.whyNotRestarted(u, c)
 	}
-	othersMayStart := c.Kind != Renamed && n.couldLeave(u) && !(c.Strict && n.condition.votersWait)
+	hasSuccessor := n.couldLeave(u) || u.Anycast && n.hasReplacement(i)
+	othersMayStart := c.Kind != Renamed && hasSuccessor && !(c.Strict && n.condition.votersWait)
 	if here == "" || othersMayStart {
 		return ""
 	}
@@ -153,11 +173,11 @@ func (n *Node) whyNotRestarted(u *unit, c Change) string {
 // WhyUnchanged says what the Change of a service waits for; "": it has none, or the instance is inactive.
 func (n *Node) WhyUnchanged(name string) string {
 	i, c := n.instances[name], n.opt.Changes[name]
-	switch {
-	case i == nil || c.Kind == 0 || idle(i):
+	if i == nil || c.Kind == 0 || idle(i) {
 		return ""
-	case n.changeRolls(i, c) && !n.maintenance():
-		return fmt.Sprintf("%s serves here, and changes when %d other nodes serve it, or after `srrctl deactivate %[1]s` here", name, c.Keep)
+	}
+	if keep := n.rollingMinimum(i, c); keep > 0 && !n.maintenance() {
+		return fmt.Sprintf("%s serves here, and changes when %d other nodes serve it, or after `srrctl deactivate %[1]s` here", name, keep)
 	}
 	if o := n.keepsDefinition(i, c); o.applies() && !i.want.inactive {
 		return name + " runs here, and its change waits: " + o.detail

@@ -56,9 +56,11 @@ func (u *unit) moveHere() moveKind {
 
 func (u *unit) newestClaim() uint64 { return max(u.view.maxClaim+1, u.claim+1, selection.FirstClaim) }
 
-// claimLate takes the claim that was put off or given up, once the node can tell that no other one runs the unit.
+// claimLate takes the claim that was put off, once the node can tell that no other one runs the unit. One that it has
+// given up returns with the clients, although the last record of the unreachable former holder says that it runs the unit.
 func (n *Node) claimLate(u *unit) {
-	if selection.IsLot(u.claim) && u.view.rival == 0 && n.gate.open && !n.carrierOnly() && holdsStarted(u) && !u.doubt.lasts {
+	isUnopposed := u.view.rival == 0 || u.doubt.gaveUp && u.contest.since == 0
+	if selection.IsLot(u.claim) && isUnopposed && n.gate.open && !n.carrierOnly() && holdsStarted(u) && !u.doubt.lasts {
 		u.view.maxClaim = u.newestClaim()
 		n.setClaim(u, u.view.maxClaim)
 	}
@@ -70,6 +72,7 @@ type doubt struct {
 	now       bool
 	changedAt time.Duration
 	lasts     bool // now, a moment later: the peers may reappear after the clients
+	gaveUp    bool // the claim of the takeover
 }
 
 // giveUpClaim lets a node that has taken over, and does not reach the clients either, lose to the former holder when they
@@ -87,6 +90,7 @@ func (n *Node) giveUpClaim(u *unit) {
 	}
 	d.lasts = d.now
 	if d.lasts && !selection.IsLot(u.claim) {
+		d.gaveUp = true
 		n.setClaim(u, selection.Lot(u.Key, n.opt.RouterID, u.claim))
 	}
 }

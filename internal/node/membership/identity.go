@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"srr/internal/medium"
+	"srr/internal/service"
 )
 
 // maxPast bounds the boots that are remembered of one router ID.
@@ -113,9 +114,7 @@ func (v *View) checkIdentities() {
 		if w.until != 0 && w.until <= v.now {
 			v.resolveIdentity(p)
 		}
-		if w.until != 0 {
-			v.schedule(identities, w.until)
-		}
+		v.schedule(identities, w.until)
 	}
 }
 
@@ -124,18 +123,17 @@ const probePoll = 250 * time.Millisecond
 
 // resolveIdentity resolves an identity after one boot alone has used the ID for long enough. Its own holds follow from its
 // records, once it has probed. An earlier boot holds nothing, unless that was another machine; and not even then if the
-// present one has the lease.
+// present one has taken its place.
 func (v *View) resolveIdentity(p *Node) {
 	w := &p.identity
 	v.touchNode(p)
 	w.shared, w.until = false, 0
 	for name := range p.instances {
 		p.change(name, func(s *Instance) {
-			leased := s.Record != nil && s.Record.Instance.Epoch != 0 && s.Record.Instance.Holds()
 			probes := s.Record == nil && p.Record != nil && p.Flags.Has(medium.Probing)
 			for boot, h := range s.silenced {
 				switch {
-				case boot == w.boot || h.until <= v.now || leased || !h.contested && !probes:
+				case boot == w.boot || h.until <= v.now || s.replacesSilenced() || !h.contested && !probes:
 					delete(s.silenced, boot)
 				case h.contested:
 					w.until = max(w.until, h.until)
@@ -145,9 +143,20 @@ func (v *View) resolveIdentity(p *Node) {
 			}
 		})
 	}
+	v.schedule(identities, w.until)
 	if p.Record != nil {
 		v.applySettled(p)
 	}
+}
+
+// replacesSilenced reports whether the present boot runs the service or has its lease. The hold of another machine would
+// then prevent nothing but the next move or failover.
+func (s *Instance) replacesSilenced() bool {
+	if s.Record == nil || len(s.silenced) == 0 {
+		return false
+	}
+	b := s.Record.Instance
+	return b.State == service.Started || b.Epoch != 0 && b.Holds()
 }
 
 // clearIdentity clears the ambiguity of a node that has become unreachable, and thus holds nothing (convergent mode).

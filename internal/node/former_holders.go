@@ -3,6 +3,7 @@ package node
 import (
 	"slices"
 
+	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
@@ -18,15 +19,27 @@ func (u *unit) noteServer() {
 	}
 	claim := u.view.of(id).Members[0].Claim
 	isSilent := func(i *instance) bool {
-		results := i.outsideResults(claim)
+		results := i.outsideResults(claim, nil)
 		return results.Lost() != 0
 	}
 	u.servers = slices.DeleteFunc(u.servers, func(was formerHolder) bool { return was.node == id })
 	u.servers = append(u.servers, formerHolder{node: id, silent: slices.ContainsFunc(u.members, isSilent)})
 }
 
+// relayedPeers returns the nodes of a unit that this one reaches only through another peer. Their probes of its addresses fail
+// for the same reason, and say nothing about the clients.
+func (n *Node) relayedPeers(u *unit) (ids []routerid.ID) {
+	links, _ := n.peers.Links()
+	for _, f := range u.view.facts[1:] {
+		if n.opt.Direct && !slices.Contains(links.Full, f.Node) {
+			ids = append(ids, f.Node)
+		}
+	}
+	return ids
+}
+
 // outsideResults sums up the probes of the holder with a claim, by the nodes that have the same definition and a path.
-func (i *instance) outsideResults(claim uint64) medium.ProbeResults {
+func (i *instance) outsideResults(claim uint64, except []routerid.ID) medium.ProbeResults {
 	sum := medium.ProbeResults{Claim: claim}
 	if i.spec.Resource() {
 		return sum
@@ -34,7 +47,8 @@ func (i *instance) outsideResults(claim uint64) medium.ProbeResults {
 	for _, f := range i.unit.view.facts {
 		for _, m := range f.Members {
 			isSame := m.Service == i.spec.Name && m.Digest == i.spec.Digest && m.Evidence.CheckDigest == i.spec.CheckDigest
-			if isSame && f.Reachable && !m.Flags.Has(medium.Unreached) {
+			hasPath := f.Reachable && !m.Flags.Has(medium.Unreached) && !slices.Contains(except, f.Node)
+			if isSame && hasPath {
 				sum.Add(m.ProbeResults)
 			}
 		}

@@ -49,7 +49,7 @@ func (n *Node) watchResponses(i *instance) {
 	if i.spec.Resource() {
 		return
 	}
-	results := i.outsideResults(u.claim)
+	results := i.outsideResults(u.claim, n.relayedPeers(u))
 	move := cmp.Or(u.moveHere(), u.commanded) // the second does not outlast a restart of srrd
 	if results.Answered != (medium.Probes{}) && results.Confirmed() {
 		i.serving.responded = true

@@ -10,6 +10,7 @@ import (
 	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
+	"srr/internal/routing/uplink"
 	"srr/internal/service"
 )
 
@@ -46,7 +47,7 @@ type WantLease struct {
 	Orphans []string
 	// Free is set if no other node reports holding the services.
 	Free bool
-	// Unreached is set if clients would not reach the unit here. No node is fenced for it.
+	// Unreached is set if clients would not reach the unit here, or its path is being tested after a fault. No node is fenced for it.
 	Unreached bool
 	// Kept is set if the unit cannot be started here. An expired lease is then not reacquired, which would only block
 	// the other nodes.
@@ -129,7 +130,7 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 		}
 		w := WantLease{Services: n.leasedAliases(u), Free: len(u.view.blockers) == 0, Abandoned: u.fencing.abandons}
 		for _, i := range u.members {
-			w.Unreached = w.Unreached || i.address.Unreached
+			w.Unreached = w.Unreached || i.address.Unreached || i.address.Path == uplink.Pending
 			w.Services = append(w.Services, i.spec.Name)
 		}
 		if next == nil {

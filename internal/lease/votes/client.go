@@ -3,12 +3,14 @@ package votes
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
 	"net"
 	"net/netip"
 	"sync"
+	"syscall"
 	"time"
 
 	"srr/internal/base/clock"
@@ -146,6 +148,10 @@ func (c *Client) serveLocal(q *queue) {
 	}
 }
 
+// resendWithin is the age up to which the last requests on a failed link are sent again, perhaps over another one. The next
+// renewal may come too late for a short lease.
+const resendWithin = time.Second
+
 // exchange connects, and sends requests until the connection ends.
 func (c *Client) exchange(w endpoint, q *queue, answered func()) error {
 	conn, err := transport.Dial(c.ctx, c.network, c.addresses(w), c.identity.ClientTLSByName(w.node), Protocol)
@@ -158,6 +164,7 @@ func (c *Client) exchange(w endpoint, q *queue, answered func()) error {
 	out := bufio.NewWriterSize(conn, bufferSize)
 	for {
 		requests := q.take()
+		sentAt := time.Now()
 		for i := range requests {
 			_ = write(out, requests[i].Encode) // the writer keeps its first error
 		}
@@ -168,6 +175,9 @@ func (c *Client) exchange(w endpoint, q *queue, answered func()) error {
 		select {
 		case <-q.ready:
 		case err := <-ended:
+			if errors.Is(err, syscall.ETIMEDOUT) && time.Since(sentAt) < resendWithin {
+				q.putBack()
+			}
 			return err
 		}
 	}

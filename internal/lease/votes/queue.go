@@ -42,6 +42,16 @@ func (q *queue) flush() {
 	}
 }
 
+// putBack queues the requests of the last take again, unless there are newer ones.
+func (q *queue) putBack() {
+	q.mu.Lock()
+	if len(q.waiting) == 0 {
+		q.waiting = append(q.waiting, q.taken...)
+	}
+	q.mu.Unlock()
+	q.flush()
+}
+
 // take drains the queue. The slice is valid until the next call.
 func (q *queue) take() []lease.Request {
 	q.mu.Lock()

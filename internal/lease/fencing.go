@@ -172,13 +172,13 @@ func (m *Manager) Fence(now time.Duration, node string, timeout time.Duration) (
 }
 
 // AbandonFence ends an operator's operation that has switched a node off and waits for the voters, which may need that
-// node. It reports whether no operation is left.
+// node. One that has exposed a wrong device still revokes its verification. It reports whether no operation is left.
 func (m *Manager) AbandonFence(now time.Duration, node string) bool {
 	d := m.fencing.device(node)
 	if d == nil || !d.operation.active() {
 		return true
 	}
-	if o := d.operation; o.result.Manual && o.result.Off {
+	if o := d.operation; o.result.Manual && o.result.Off && o.result.Err == nil {
 		o.finish(now, ErrFenceAbandoned)
 	}
 	return d.operation == nil

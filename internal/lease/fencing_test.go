@@ -141,6 +141,67 @@ func TestManualFencingNeedsQuorum(t *testing.T) {
 }
 
 // TestAutomaticFencing: it needs a lost peer and a majority of voters that know Lockout.
+// beginFence starts a manual operation on n2, and runs it until a condition holds.
+func (b *fenceCluster) beginFence(until func(*FenceOperation) bool) *FenceOperation {
+	b.t.Helper()
+	o, err := b.nodes["n2"].Fence(b.now, "n1", time.Minute)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	for !until(o) {
+		if r, done := o.Result(); done {
+			b.t.Fatalf("the operation has ended with %+v, want it in progress", r)
+		}
+		b.run(10 * time.Millisecond)
+	}
+	return o
+}
+
+func isOff(o *FenceOperation) bool { return o.result.Off }
+
+// TestAbandonFence: an operator can power a node on again that the quorum needs.
+func TestAbandonFence(t *testing.T) {
+	b := newFenceCluster(t)
+	o := b.beginFence(isOff)
+	b.cut["pi"] = true
+	b.run(time.Second)
+	if !b.nodes["n2"].AbandonFence(b.now, "n1") {
+		t.Fatal("the operation continues, want it abandoned")
+	}
+	r, _ := o.Result()
+	if !errors.Is(r.Err, ErrFenceAbandoned) {
+		t.Errorf("the error is %v, want %v", r.Err, ErrFenceAbandoned)
+	}
+	b.cut["pi"] = false
+	b.run(watchInterval + time.Second)
+	b.expectVerification("n2", Unverified)
+}
+
+func TestAbandonFenceRefuses(t *testing.T) {
+	refuses := func(t *testing.T, b *fenceCluster) {
+		t.Helper()
+		if b.nodes["n2"].AbandonFence(b.now, "n1") {
+			t.Error("the operation is abandoned, want it to continue")
+		}
+	}
+	t.Run("before the power is off", func(t *testing.T) {
+		b := newFenceCluster(t)
+		b.beginFence(func(o *FenceOperation) bool { return o.step == poweringOff })
+		refuses(t, b)
+	})
+	t.Run("while a verification is revoked", func(t *testing.T) {
+		b := newFenceCluster(t)
+		b.verify()
+		b.controls = false
+		o := b.beginFence(isOff)
+		o.heard = b.now + time.Minute
+		o.checkSilence(b.now, b.now) // the test cluster would store the record within the same step
+		refuses(t, b)
+		b.run(watchInterval + time.Second)
+		b.expectVerification("pi", Unverified)
+	})
+}
+
 func TestAutomaticFencing(t *testing.T) {
 	for name, c := range map[string]struct {
 		peer    PeerState

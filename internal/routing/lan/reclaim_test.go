@@ -1,6 +1,7 @@
 package lan
 
 import (
+	"net/netip"
 	"testing"
 	"time"
 )
@@ -20,5 +21,33 @@ func TestReclaimDoesNotWaitForTheNextDefence(t *testing.T) {
 	}
 	if !c.reclaim(now) || c.step(now) != announce {
 		t.Error("the rival has withdrawn, and nothing is announced")
+	}
+}
+
+// TestRepeatWaitsForTheLoser: when a partition heals, the loser of a split brain withdraws before it attracts the clients, and
+// the winner announces as soon as that has happened.
+func TestRepeatWaitsForTheLoser(t *testing.T) {
+	now := time.Hour
+	healed := func() (*Announcer, *claim) {
+		a := New(nil, nil, func() time.Duration { return now })
+		c := &claim{}
+		a.claims[vip] = c
+		c.taken(now, 24*time.Hour)
+		run(c, &now, now+time.Minute, announce)
+		a.Repeat()
+		return a, c
+	}
+	_, c := healed()
+	if early := run(c, &now, now+defendAfter-time.Millisecond, announce); early != nil {
+		t.Errorf("it announces at %v, want nothing for %s", early, defendAfter)
+	}
+	if all := run(c, &now, now+time.Minute, announce); len(all) != len(repeats)+1 {
+		t.Errorf("it then announces at %v, want a whole series", all)
+	}
+	a, c := healed()
+	a.CoAnnounced([]netip.Addr{vip})
+	a.Reclaim([]netip.Addr{vip})
+	if c.step(now) != announce {
+		t.Error("the rival has withdrawn and nothing is sent, want an announcement at once")
 	}
 }

@@ -54,17 +54,11 @@ func (p *player) obey(m *member) {
 		}
 	}
 	p.logf("on %s, as advised: %s", m.name, action.Command())
-	p.judge.beginAdvice(action.Command())
+	p.judge.beginRepair()
 	args := strings.Fields(action.Change().CommandLine())
 	output, code := m.Srrctl(args...)
 	if code != 0 && strings.Contains(output, "--yes") {
 		output, code = m.Srrctl(append(args, "--yes")...)
 	}
 	p.logf("exit code %d: %s", code, strings.TrimSpace(output))
-}
-
-func (j *judge) beginAdvice(command string) {
-	j.beginRepair()
-	defer j.lock()()
-	j.advice = command
 }

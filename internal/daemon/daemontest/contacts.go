@@ -12,8 +12,6 @@ const (
 	acquaintance = 8 * time.Second
 	// detachFor is the default time for which services outlive a detached srrd.
 	detachFor = time.Minute
-	// aloneAfter is the default of join.alone-after.
-	aloneAfter = time.Minute
 )
 
 type contactKey struct {
@@ -25,7 +23,6 @@ type contactKey struct {
 type contact struct {
 	since   time.Time // from when on it has reached the host without a gap; zero: it does not reach it
 	heardAt time.Time // when srrd last ran there, and was reached
-	heard   time.Duration
 }
 
 func (j *judge) contact(from, to *member) *contact {
@@ -56,15 +53,7 @@ func (c *contact) note(reached, running bool) {
 	}
 	if running {
 		c.heardAt = time.Now()
-		c.heard += requestInterval
 	}
-}
-
-// hasStartedAlone reports whether srrd has had no time to ask another member since its start.
-func (j *judge) hasStartedAlone(m *member) bool {
-	wasAsked := func(other *member) bool { return j.contact(m, other).heard > acquaintance }
-	isWaiting := time.Since(m.latest().began) < aloneAfter+acquaintance
-	return m.Running() && isWaiting && !slices.ContainsFunc(j.site.members(), wasAsked)
 }
 
 // mustAssumeHeld reports whether a server reaches the host of another one, and has not seen srrd exit there. That srrd may have

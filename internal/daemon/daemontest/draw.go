@@ -24,10 +24,13 @@ var themes = [][]*verb{
 	slices.Concat(hostFaults, procedures),
 }
 
-// Draw returns the schedule of a seed.
+// Draw returns the schedule of a seed. That of an odd one consists of pairs.
 func Draw(seed uint64) Schedule {
 	r := rand.New(rand.NewPCG(seed, 0))
 	s := Schedule{Features: drawFeatures(r)}
+	if seed%2 == 1 {
+		return drawPairs(r, s.Features)
+	}
 	theme := pick(r, themes...)
 	var outstanding []*verb
 	for range stepsPerSchedule {

@@ -24,6 +24,7 @@ var hostFaults = []*verb{
 	{name: "reboot", harms: always, onWitness: true, do: func(s *step) {
 		powerOff(s)
 		time.Sleep(bootTime)
+		s.judge.allowMoves()
 		powerOn(s)
 	}},
 	{name: "kill", restartsDaemon: true, onWitness: true, do: kill},

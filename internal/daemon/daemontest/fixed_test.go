@@ -81,6 +81,18 @@ func TestFixedFaults(t *testing.T) {
 			Features: daemontest.Features{Groups: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"reboot @web", "wait 60s"},
 		},
+		"a standby that a filter separates from the server moves nothing": {
+			Features: daemontest.Features{Voters: daemontest.ThreeServers, Routed: true, Redundant: true},
+			Steps:    []string{"move n2 web", "wait 26s", "repair move", "dead-port n1", "wait 26s", "partial-partition n2", "wait 26s"},
+		},
+		"a short lease outlasts a link that fails between a renewal and its response": {
+			Features: daemontest.Features{Voters: daemontest.WitnessHost, Redundant: true, ShortLease: true, Shared: true, Hooks: true},
+			Steps:    []string{"stop-srrd @web", "wait 25.9999s", "dead-port w", "wait 5s"},
+		},
+		"a server whose gateway has just fallen silent fences nobody": {
+			Features: daemontest.Features{Voters: daemontest.WitnessHost, Preferred: true, StopTime: true, Fencing: true, Tolerance: 5 * time.Second},
+			Steps:    []string{"move n2 web", "wait 46s", "rack-uplink-down n2", "wait 20s"},
+		},
 		"a reboot within the tolerance leaves nothing unknown": {
 			Features: daemontest.Features{Voters: daemontest.ThreeServers, Preferred: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"reboot @db", "wait 60s"},

@@ -1,7 +1,6 @@
 package daemontest
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -30,7 +29,6 @@ type judge struct {
 	mu         sync.Mutex
 	violation  *Violation
 	steps      []*step
-	advice     string // as in Violation
 	steppedAt  time.Time
 	stepsApart int // see notePair
 	apartAt    time.Time
@@ -45,8 +43,8 @@ type observed struct {
 	running, dependencyOn []*platformtest.Host
 	// exclusive means that it has been strict from the start.
 	exclusive bool
-	twiceAt   time.Time // when it has last run on several hosts
-	servedBy  *member   // nil: the client is not served
+	split     split
+	servedBy  *member // nil: the client is not served
 	servedAt  time.Time
 	// excusedAt is when it was last served, or no server could have served it.
 	excusedAt time.Time
@@ -185,16 +183,24 @@ func (j *judge) isUndisturbed() bool {
 			return false
 		}
 	}
-	isRecent := func(s *step) bool { return s.repairedAt.IsZero() || !j.isOverdue(s.repairedAt) }
 	isDown := func(m *member) bool { return !m.Running() }
-	return !slices.ContainsFunc(j.steps, isRecent) && !slices.ContainsFunc(j.site.members(), isDown)
+	return !slices.ContainsFunc(j.steps, j.isRecent) && !slices.ContainsFunc(j.site.members(), isDown)
 }
+
+// isRecent reports whether a step is outstanding, or has ended within the bound.
+func (j *judge) isRecent(s *step) bool { return s.repairedAt.IsZero() || !j.isOverdue(s.repairedAt) }
 
 // beginRepair allows an interruption only for an operator's move that is outstanding.
 func (j *judge) beginRepair() {
+	j.allowMoves()
 	defer j.lock()()
 	j.noteStep()
 	j.stepsApart++
+}
+
+// allowMoves lets services return to the targets of their moves.
+func (j *judge) allowMoves() {
+	defer j.lock()()
 	for _, s := range j.steps {
 		if s.name == "move" && s.repairedAt.IsZero() {
 			j.services[s.service.id].allowed++
@@ -307,15 +313,13 @@ func (j *judge) interrupt(o *observed, cause string) {
 
 func (j *judge) checkService(o *observed) {
 	now := time.Now()
-	if len(o.running) > 1 {
-		o.twiceAt = now
-	}
 	for _, m := range j.site.servers {
 		if o.strict && slices.Contains(o.running, m.Host) && !j.hasQuorum(m) {
 			o.leaseAtRisk = now
 		}
 	}
 	server := j.server(o.service)
+	o.noteSplit(server)
 	if server == nil && o.servedBy != nil {
 		j.interrupt(o, o.servedBy.name+" no longer responds")
 	}
@@ -376,30 +380,14 @@ func (j *judge) violate(rule Rule, service, text string) {
 	if j.violation != nil {
 		return
 	}
-	v := &Violation{Rule: rule, Service: service, Text: text, Features: j.site.Features, Advice: j.advice}
-	v.StartedAlone = slices.ContainsFunc(j.site.servers, j.hasStartedAlone)
-	o := j.services[service]
-	if o != nil {
-		v.Strict = o.strict
-		v.RanTwice = !j.isOverdue(o.twiceAt)
-	}
+	v := &Violation{Rule: rule, Service: service, Text: text, Features: j.site.Features}
 	for _, s := range j.steps {
-		outstanding := s.repairedAt.IsZero()
-		runsNow := o != nil && o.runsOn(s.node.Host)
-		ranAny := service == "" && len(s.active) > 0
-		wasActive := ranAny || slices.Contains(s.active, service)
-		v.Steps = append(v.Steps, Step{
-			Verb:        s.name,
-			Outstanding: outstanding,
-			Recent:      outstanding || time.Since(s.repairedAt) < 2*j.site.Bound(),
-			Lasted:      cmp.Or(s.repairedAt, time.Now()).Sub(s.beganAt),
-			OnActive:    wasActive || runsNow,
-			WasActive:   wasActive,
-			OfService:   o != nil && s.service == o.service,
-		})
+		if j.isRecent(s) {
+			v.Recent = append(v.Recent, s.name)
+		}
 	}
 	if j.isKnown != nil && j.isKnown(v) {
-		if o != nil {
+		if o := j.services[service]; o != nil {
 			o.excusedAt = time.Now()
 			o.servedAt = time.Now()
 		}

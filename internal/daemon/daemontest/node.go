@@ -43,7 +43,6 @@ type Node struct {
 type srrd struct {
 	process *platformtest.Process
 	boot    [16]byte
-	began   time.Time
 	daemon  *daemon.Daemon // nil on a witness
 	loop    subsystem.Loop
 	signal  context.CancelFunc
@@ -86,7 +85,7 @@ func (n *Node) latest() *srrd {
 // Start starts srrd, after the previous one has exited.
 func (n *Node) Start() error {
 	n.awaitExit()
-	s := &srrd{process: n.Host.Spawn(), began: time.Now(), exited: make(chan struct{})}
+	s := &srrd{process: n.Host.Spawn(), exited: make(chan struct{})}
 	host := s.process.Platform(filepath.Join(n.runDir(), "cgroup"))
 	s.boot, _ = host.BootID() // it never fails here
 	if previous := n.latest(); previous != nil && previous.boot != s.boot {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -13,6 +14,7 @@ import (
 //	VERB NODE [SERVICE]  a fault, a command or a procedure; see verbs
 //	repair VERB          its repair, or the opposite command
 //	wait DURATION
+//	after DURATION STEP  a fault or a command that begins so long after the next step, while that may still be in progress
 //
 // NODE is a name, "@SERVICE" for a server that runs the service, or "!SERVICE" for one that does not. A step is skipped
 // if its node does not run srrd or has a hung disk, and most steps if it is in maintenance mode.
@@ -88,6 +90,7 @@ type player struct {
 	judge       *judge
 	verbs       []*verb
 	outstanding []*step
+	delayed     []string // the step "after" that accompanies the next one
 }
 
 // Play sets a cluster up, plays the steps, repairs everything, and follows the advice of status. It returns the first
@@ -122,15 +125,46 @@ func (p *player) explain(svc *service) {
 func (p *player) play(words []string) {
 	switch words[0] {
 	case "wait":
-		d, err := time.ParseDuration(words[1])
-		p.must(err)
-		p.wait(d)
+		p.wait(p.duration(words[1]))
+	case "after":
+		p.delayed = words[1:]
 	case "repair":
 		if at := slices.IndexFunc(p.outstanding, func(s *step) bool { return s.name == words[1] }); at >= 0 {
 			p.repair(p.outstanding[at])
 		}
 	default:
+		join := p.injectDelayed()
 		p.inject(words)
+		join()
+	}
+}
+
+func (p *player) duration(word string) time.Duration {
+	d, err := time.ParseDuration(word)
+	p.must(err)
+	return d
+}
+
+// injectDelayed begins the pending step "after", on the node that has its role now. The result waits for its end.
+func (p *player) injectDelayed() (join func()) {
+	words := p.delayed
+	p.delayed = nil
+	if words == nil {
+		return func() {}
+	}
+	delay := p.duration(words[0])
+	if m := p.resolve(words[2]); m != nil {
+		words[2] = m.name
+	}
+	second := &player{site: p.site, judge: p.judge, verbs: p.verbs}
+	var running sync.WaitGroup
+	running.Go(func() {
+		second.wait(delay)
+		second.inject(words[1:])
+	})
+	return func() {
+		running.Wait()
+		p.outstanding = append(p.outstanding, second.outstanding...)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"srr/internal/platform/platformtest"
 )
 
 // This file tells what the cluster could do. It asks the virtual hosts and the injected faults, and never srrd. The
@@ -110,33 +112,55 @@ func (j *judge) isLeasedOutOfSight(m *member, svc *service) bool {
 	})
 }
 
-// separating are the verbs that can separate servers from each other or from the client.
-var separating = []string{
-	"block-peers", "partial-partition", "link-down", "dead-port", "no-default-route", "gateway-down", "rack-uplink-down", "management-down",
+// split is a period in which several hosts announce the address of a service.
+type split struct {
+	seenAt   time.Time
+	server   *member // that the client has reached last
+	switches int     // of the client between them
 }
 
-// isUndecidableSplit reports whether a service runs twice, and either instance may have had clients: routers choose between
-// two host routes, and overlapping faults can give each side its turn.
-func (j *judge) isUndecidableSplit(o *observed) bool {
-	faults := 0
-	for _, s := range j.steps {
-		if isRecent := s.repairedAt.IsZero() || !j.isOverdue(s.repairedAt); isRecent && slices.Contains(separating, s.name) {
-			faults++
-		}
+// splitEndsWithin is how long after its end a split explains a loss. The client sends a request only so often.
+const splitEndsWithin = 3 * requestInterval
+
+func (o *observed) noteSplit(server *member) {
+	silent := func(h *platformtest.Host) bool { return !h.Announces(o.address) }
+	if len(slices.DeleteFunc(slices.Clone(o.running), silent)) < 2 {
+		return
 	}
-	ranTwice := time.Since(o.twiceAt) < time.Second
-	return ranTwice && (faults > 1 || faults == 1 && j.site.Routed)
+	s := &o.split
+	if time.Since(s.seenAt) > splitEndsWithin {
+		*s = split{server: server}
+	}
+	s.seenAt = time.Now()
+	if server != nil && server != s.server {
+		s.server = server
+		s.switches++
+	}
 }
 
-// hasUsedUpRestarts reports whether a service hangs after so many failures that srrd may no longer restart it.
+// isUndecidableSplit reports whether two hosts announce an address, and neither can know that the client uses the other
+// one: a router has chosen between their host routes, or the client has gone back and forth on a LAN.
+func (j *judge) isUndecidableSplit(o *observed) bool {
+	return time.Since(o.split.seenAt) <= splitEndsWithin && (j.site.Routed || o.split.switches > 1)
+}
+
+// maxRestarts and restartWindow are the defaults of the key restarts.
+const (
+	maxRestarts   = 3
+	restartWindow = 10 * time.Minute
+)
+
+// hasUsedUpRestarts reports whether a service hangs on a server that has restarted it as often as it may. If no other node can
+// take it, it then keeps running, since only its check says that it has failed.
 func (j *judge) hasUsedUpRestarts(m *member, svc *service) bool {
 	failures := 0
 	for _, s := range j.steps {
-		if s.service == svc && slices.Contains([]string{"hang", "die", "break"}, s.name) {
+		isFailure := s.service == svc && s.node == m && slices.Contains(s.active, svc.id) && (s.name == "hang" || s.name == "die")
+		if isFailure && time.Since(s.beganAt) < restartWindow {
 			failures++
 		}
 	}
-	return failures > 2 && svc.runsOn(m.Host) && !m.Host.Serves(svc.nameOn(m.Host))
+	return failures > maxRestarts && svc.runsOn(m.Host) && !m.Host.Serves(svc.nameOn(m.Host))
 }
 
 // isUnobservable reports whether the server of a service has lost a routing session that nothing tests. Only a service that

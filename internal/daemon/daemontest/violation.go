@@ -1,10 +1,6 @@
 package daemontest
 
-import (
-	"fmt"
-	"slices"
-	"time"
-)
+import "fmt"
 
 // Rule is a promise that the judge checks in every schedule.
 type Rule string
@@ -37,34 +33,8 @@ type Violation struct {
 	Service  string // empty: it concerns none
 	Text     string
 	Features Features
-	// Strict means that the service needs a lease.
-	Strict bool
-	// RanTwice means that the service has had processes on several hosts within the bound.
-	RanTwice bool
-	// StartedAlone means that srrd on a server has started within join.alone-after, and has reached no other member since.
-	StartedAlone bool
-	// Advice is the last command that the operator has run as status advised; empty: none.
-	Advice string
-	// Steps are all so far.
-	Steps []Step
-}
-
-// Step is a fault or a command that preceded a violation.
-type Step struct {
-	Verb string
-	// Outstanding means that it has not been repaired. Recent means that, or that it has ended within twice the bound.
-	Outstanding, Recent bool
-	// Lasted is the time until its end, or until the violation.
-	Lasted time.Duration
-	// OnActive means that its node ran the service of the violation at that time, or runs it now. Without a service, any counts.
-	OnActive bool
-	// WasActive is the first of these. OfService means that the step names that service.
-	WasActive, OfService bool
+	// Recent lists the verbs of the steps that are outstanding, or have ended within the bound.
+	Recent []string
 }
 
 func (v *Violation) String() string { return fmt.Sprintf("%s: %s: %s", v.Rule, v.Service, v.Text) }
-
-// Has reports whether one of the verbs has a step that satisfies a condition.
-func (v *Violation) Has(is func(Step) bool, verbs ...string) bool {
-	return slices.ContainsFunc(v.Steps, func(s Step) bool { return slices.Contains(verbs, s.Verb) && is(s) })
-}

@@ -140,6 +140,19 @@ func (v *View) applySettled(p *Node) {
 	}
 }
 
+// clearDisproved clears the absences that a node's complete records have disproved, before those records change. Its
+// silence would otherwise revive them.
+func (v *View) clearDisproved(p *Node) {
+	if p.tally.gone == 0 || !p.complete() || !v.Up(p.ID) {
+		return
+	}
+	for name, s := range p.instances {
+		if a := s.gone; a != nil && !a.released && !a.uncounted && !v.holdGone(p, a).Blocked() {
+			v.clearAbsence(p, name)
+		}
+	}
+}
+
 // fallSilent restarts the dead_after timers when a node's last record is gone, because its srrd was alive until
 // silentFor ago and may have renewed its addresses.
 func (v *View) fallSilent(p *Node, silentFor time.Duration) {

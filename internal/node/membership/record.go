@@ -65,6 +65,7 @@ func (v *View) seenNode(p *Node, r medium.Record) {
 	if r.Version.Less(p.newest) || p.Record != nil && !p.newest.Less(r.Version) {
 		return
 	}
+	v.clearDisproved(p)
 	fresh := p.Record == nil || p.Record.Version.Incarnation != r.Version.Incarnation
 	if p.Record == nil {
 		v.ChangedAt = v.now // only a new author counts; updates from known ones must not keep the join gate closed
@@ -163,6 +164,7 @@ func (v *View) Gone(e medium.Gone) {
 		return
 	}
 	defer v.expire(p)
+	v.clearDisproved(p)
 	if e.Key.Service != "" {
 		v.goneInstance(p, e)
 		return

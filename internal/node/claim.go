@@ -28,6 +28,7 @@ func (n *Node) claim(u *unit, relieved formerHolder) {
 	}
 	u.superseded, u.relieved = u.view.maxClaim, relieved
 	u.commanded = u.moveHere()
+	u.unservedInMaintenance = n.maintenance()
 	u.doubt = doubt{tookOver: n.peers.LostHolder(u.Unit)}
 	if u.Strict || !n.carrierOnly() {
 		n.setClaim(u, u.newestClaim())

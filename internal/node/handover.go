@@ -93,9 +93,12 @@ func (n *Node) cannotTake(u *unit, c *selection.Candidate) string {
 const unreachedThere = "its addresses cannot be announced there"
 
 // yieldsInMaintenance reports whether a unit yields despite maintenance. Maintenance protects only working services: a dead one
-// yields to a node that has run it since a network partition (docs/decisions/placement.md).
+// yields to a node that has run it since a network partition, as does one that has never had its addresses (docs/decisions/placement.md).
 func (n *Node) yieldsInMaintenance(u *unit) bool {
 	v := &u.view
+	if u.unservedInMaintenance && u.contest.yields.applies() {
+		return true
+	}
 	return v.outranks != 0 && v.self >= 0 && holdsStarted(u) && v.order[v.self].Maintained
 }
 

@@ -55,9 +55,17 @@ func (n *Node) noteContest(u *unit) {
 //   - the holder has started it while this node was stalled;
 //   - clients reach the holder and not this node, and no failback would follow at once;
 //   - the holder has taken it over, and the failback is delayed.
+//
+// The second also applies if this node ranks first by its maintenance mode, took the unit in that mode, and has never announced it.
 func (n *Node) whyYield(u *unit) objection {
 	v := &u.view
-	if u.contest.since == 0 || v.holder == 0 || v.outranks != 0 || v.awaited != 0 || !n.byPreference(u) {
+	if u.contest.since == 0 || v.holder == 0 || v.outranks != 0 || v.awaited != 0 {
+		return objection{}
+	}
+	if u.unservedInMaintenance && n.maintenance() && n.onlyHolderIsReached(u) {
+		return objection{reason: service.Outranked, detail: "clients reach it on " + v.holder.String()}
+	}
+	if !n.byPreference(u) {
 		return objection{}
 	}
 	theirs := v.of(v.holder).Members
@@ -119,7 +127,7 @@ func (n *Node) awaitsAnswer(u *unit, better *selection.Candidate) bool {
 	renewed := better.Claim > u.superseded && better.Claim >= u.claim // superseded does not outlast a restart of srrd
 	theirs := u.view.of(better.Node).Members
 	onlyReachedHere := isUnannounced(theirs) && slices.ContainsFunc(u.members, (*instance).attractsClients) && u.overlap.to == 0
-	mayYield := !renewed || onlyReachedHere && u.view.self >= 0 && u.yieldsIfUnreached(better, &u.view.order[u.view.self])
+	mayYield := !renewed || onlyReachedHere && u.view.self >= 0 && (better.Pinned || u.yieldsIfUnreached(better, &u.view.order[u.view.self]))
 	if u.contest.since == 0 || n.now.Boot >= end || !mayYield || !startedIn(theirs) {
 		return false
 	}
@@ -146,6 +154,7 @@ func (n *Node) awaitsWithdrawal(u *unit, better *selection.Candidate) bool {
 // which one stays.
 func (n *Node) answerRival(u *unit) {
 	v, c := &u.view, &u.contest
+	u.unservedInMaintenance = u.unservedInMaintenance && !slices.ContainsFunc(u.members, (*instance).attractsClients)
 	c.yields = n.whyYield(u)
 	if c.yields.applies() {
 		u.yieldedAt = n.now.Boot

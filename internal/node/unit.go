@@ -69,14 +69,15 @@ type waiting struct {
 	yieldedAt    time.Duration // when this node last yielded after a stall
 	aheadSince   time.Duration // since when this node has ranked above the holder; 0: it does not
 
-	heldSinceLinkFailure bool // see peer_link.go
-	contest              contest
-	drain                drain
-	fencing              stopFencing
-	lastTry              time.Duration // last resort
-	tries                int
-	othersStranded       bool // see noteOthersStranded
-	recalled             bool // anycast: this node was already drained when it started the instance
+	unservedInMaintenance bool // it was claimed in maintenance, and has not been announced since
+	heldSinceLinkFailure  bool // see peer_link.go
+	contest               contest
+	drain                 drain
+	fencing               stopFencing
+	lastTry               time.Duration // last resort
+	tries                 int
+	othersStranded        bool // see noteOthersStranded
+	recalled              bool // anycast: this node was already drained when it started the instance
 }
 
 // formerHolder is another node that has run the unit, and passed its checks.

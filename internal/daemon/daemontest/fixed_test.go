@@ -93,6 +93,9 @@ func TestFixedFaults(t *testing.T) {
 			Features: daemontest.Features{Voters: daemontest.WitnessHost, Preferred: true, StopTime: true, Fencing: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"move n2 web", "wait 46s", "rack-uplink-down n2", "wait 20s"},
 		},
+		"a standby in maintenance mode that has never had the address yields after a split brain": {
+			Steps: []string{"maintenance !web", "wait 5s", "block-peers @web", "wait 20s", "repair block-peers", "wait 10s"},
+		},
 		"a reboot within the tolerance leaves nothing unknown": {
 			Features: daemontest.Features{Voters: daemontest.ThreeServers, Preferred: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"reboot @db", "wait 60s"},

@@ -21,13 +21,17 @@ type anycastAtRest struct {
 
 const (
 	anycastAtRestName = "L15 anycast at rest"
-	startSettles      = 75 * time.Second // a check may be down for a minute after a start
+	startSettles      = 75 * time.Second // a check may be down for a minute, plus the tolerance, after a start or restart
 	callSettles       = 12 * time.Second // until the next check
 )
 
 func (p *anycastAtRest) see(e *host.Effect) string {
-	if name := startBegins(e); name != "" && p.world.Anycast(name) {
-		p.settles[name] = e.At + startSettles
+	name := startBegins(e)
+	if e.Kind == host.CallBegan && e.Call.Primitive == service.Restart {
+		name = e.Service
+	}
+	if name != "" && p.world.Anycast(name) {
+		p.settles[name] = e.At + startSettles + p.world.Tolerance()
 	} else if e.Service != "" && p.world.Anycast(e.Service) {
 		p.settles[e.Service] = max(p.settles[e.Service], e.At+callSettles)
 	}

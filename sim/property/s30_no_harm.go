@@ -3,10 +3,12 @@ package property
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"srr/internal/node"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/network"
@@ -27,6 +29,8 @@ type noHarm struct {
 	*truth
 	faulty    map[process]time.Duration    // when a fault of the service was last in effect
 	claimed   map[process]time.Duration    // when the host last claimed it, or ceased to start or run it
+	ran       map[process]time.Duration    // when the host last ran or announced it
+	relieved  map[*host.Host]bool          // an operator has drained it, stopped its srrd, or begun maintenance
 	restarted map[process]time.Duration    // when a restart in place was last scheduled
 	stray     map[process]time.Duration    // when it was last a stray, or its probe failed
 	upset     time.Duration                // when a step last concerned a host or the network, rather than a service
@@ -36,7 +40,8 @@ type noHarm struct {
 func newNoHarm(t *truth) *noHarm {
 	return &noHarm{
 		truth: t, faulty: map[process]time.Duration{}, claimed: map[process]time.Duration{}, restarted: map[process]time.Duration{},
-		stray: map[process]time.Duration{}, ospfd: map[*host.Host]time.Duration{},
+		stray: map[process]time.Duration{}, ospfd: map[*host.Host]time.Duration{}, ran: map[process]time.Duration{},
+		relieved: map[*host.Host]bool{},
 	}
 }
 
@@ -54,6 +59,9 @@ func (p *noHarm) step(s script.Step) {
 		return
 	}
 	h := p.world.Host(words[1])
+	if len(words) > 2 && slices.Contains([]string{"drain", "shutdown", "maintenance"}, words[2]) {
+		p.relieved[h] = true
+	}
 	for _, spec := range h.Services() {
 		if h.Sick(spec.Name) {
 			p.faulty[process{h, spec.Name}] = now
@@ -68,13 +76,12 @@ func (p *noHarm) step(s script.Step) {
 }
 
 func (p *noHarm) see(e *host.Effect) string {
-	if e.Kind == host.ProcessEnded && e.Host.Core() != nil {
-		if state, _ := e.Host.Core().State(e.Service); state == service.Started {
-			p.faulty[process{e.Host, e.Service}] = e.At // it died
-		}
+	if e.Kind == host.ProcessEnded && isStarted(e.Host, e.Service) {
+		p.faulty[process{e.Host, e.Service}] = e.At // it died
 	}
 	if e.Kind == host.ProcessEnded || e.Kind == host.AddressWithdrawn || e.Kind == host.AddressDisowned {
 		p.claimed[process{e.Host, e.Service}] = e.At
+		p.ran[process{e.Host, e.Service}] = e.At
 	}
 	if e.Kind == host.Said && e.Event.Reason == service.Restarting {
 		p.restarted[process{e.Host, e.Event.Subject}] = e.At
@@ -89,21 +96,24 @@ func (p *noHarm) see(e *host.Effect) string {
 	if from := e.Event.From; from == service.Starting || from == service.Started || e.Event.To == service.Starting {
 		p.claimed[process{e.Host, e.Event.Subject}] = e.At
 	}
+	if e.Event.From == service.Started {
+		p.ran[process{e.Host, e.Event.Subject}] = e.At
+	}
 	s := e.Host.Spec(e.Event.Subject)
-	if s == nil || e.Event.To != service.Stopping || e.Event.From == service.Starting || p.justified(e.Host, s, e.Event.Reason) {
+	if s == nil || e.Event.To != service.Stopping || e.Event.From == service.Starting || p.justified(e.Host, s, e.Event) {
 		return ""
 	}
 	return fmt.Sprintf("%s gives up %s without cause: %s (%s)", e.Host.Name, s.Name, e.Event.Reason, e.Event.Detail)
 }
 
-func (p *noHarm) justified(h *host.Host, s *service.Spec, reason service.Reason) bool {
-	switch reason {
+func (p *noHarm) justified(h *host.Host, s *service.Spec, stop *node.Event) bool {
+	switch stop.Reason {
 	case service.ByOperator, service.IntentIsStop, service.MemberStopped, service.DaemonStops, service.NotEligible, service.Drained:
 		return true // NotEligible is a drain with --stop, or the end of an anycast instance's drain
 	case service.LeaseEnds:
-		return p.world.Strict(s.Unit()) && (p.recently(p.upset) || !p.quiet())
+		return p.world.Strict(s.Unit()) && (p.recently(max(p.upset, p.daemonChanged)) || !p.quiet())
 	case service.Outranked, service.TakenOver:
-		return p.runsElsewhere(h, s) || p.seemsToRunElsewhere(h, s)
+		return p.runsElsewhere(h, s) && p.isWorseOff(h, s, stop.Detail) || p.seemsToRunElsewhere(h, s)
 	case service.ProcessDied, service.CheckDown, service.CheckUnknownLong, service.PrimitiveFailed, service.DeadlinePassed, service.NotItsTurn:
 		return p.fails(h, s.Name)
 	case service.DependencyRestarts:
@@ -133,6 +143,33 @@ func (p *noHarm) within(span, at time.Duration) bool { return at > 0 && p.world.
 func (p *noHarm) fails(h *host.Host, name string) bool {
 	died := h.Spec(name).Primitives[service.Start] && !h.Runs(name)
 	return died || h.Sick(name) || p.recently(p.faulty[process{h, name}])
+}
+
+// isWorseOff reports whether the rule of the ranking by which a host has lost a unit is true of it. A rule that only breaks
+// a tie displaces no holder, so the other node must have started the unit, too.
+func (p *noHarm) isWorseOff(h *host.Host, s *service.Spec, detail string) bool {
+	names := func(rules ...selection.Rule) bool {
+		return slices.ContainsFunc(rules, func(r selection.Rule) bool { return strings.HasSuffix(detail, strconv.Quote(r.String())) })
+	}
+	members := p.world.Members(s.Unit())
+	switch {
+	case names(selection.RuleReached, selection.RuleHealthy):
+		return slices.ContainsFunc(members, func(m *service.Spec) bool {
+			return h.Spec(m.Name) != nil && (p.fails(h, m.Name) || h.FailsCheck(m.Name))
+		})
+	case names(selection.RuleHolds, selection.RuleClaim, selection.RuleLot, selection.RuleRouterID):
+		return slices.ContainsFunc(members, func(m *service.Spec) bool { return p.ranElsewhere(h, m.Name) })
+	case names(selection.RuleNotDrained):
+		return p.relieved[h]
+	}
+	return true
+}
+
+// ranElsewhere reports whether another host runs a service, or has done so recently.
+func (p *noHarm) ranElsewhere(h *host.Host, name string) bool {
+	return slices.ContainsFunc(p.world.Hosts, func(o *host.Host) bool {
+		return o != h && (o.Runs(name) || o.Announces(name) || isStarted(o, name) || p.recently(p.ran[process{o, name}]))
+	})
 }
 
 // runsElsewhere reports whether another host starts or runs a member of the unit, or did so recently that this one
@@ -167,6 +204,14 @@ func (p *noHarm) seemsToRunElsewhere(h *host.Host, s *service.Spec) bool {
 		}
 	}
 	return false
+}
+
+func isStarted(h *host.Host, name string) bool {
+	if h.Core() == nil {
+		return false
+	}
+	state, _ := h.Core().State(name)
+	return state == service.Started
 }
 
 // claims reports whether a host starts or runs a service, with or without its srrd.

@@ -62,20 +62,22 @@ type waiting struct {
 	relieved     formerHolder   // the healthy holder from which this node last took the unit; zero: there was none
 	servers      []formerHolder // other nodes that have been healthy holders, the latest last
 	lastHolder   routerid.ID    // the other node that has held it last; 0: none since this one
+	comeback     comeback
 	doubt        doubt
 	wasHeld      bool          // this node has run it
 	commanded    moveKind      // the operator's move as whose target this node last took the unit
 	yieldedAt    time.Duration // when this node last yielded after a stall
 	aheadSince   time.Duration // since when this node has ranked above the holder; 0: it does not
 
-	heldSinceLinkFailure bool // see peer_link.go
-	contest              contest
-	drain                drain
-	fencing              stopFencing
-	lastTry              time.Duration // last resort
-	tries                int
-	othersStranded       bool // see noteOthersStranded
-	recalled             bool // anycast: this node was already drained when it started the instance
+	unservedInMaintenance bool // it was claimed in maintenance, and has not been announced since
+	heldSinceLinkFailure  bool // see peer_link.go
+	contest               contest
+	drain                 drain
+	fencing               stopFencing
+	lastTry               time.Duration // last resort
+	tries                 int
+	othersStranded        bool // see noteOthersStranded
+	recalled              bool // anycast: this node was already drained when it started the instance
 }
 
 // formerHolder is another node that has run the unit, and passed its checks.

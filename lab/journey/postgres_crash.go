@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// slowRecovery makes each start of PostgreSQL after a crash take ten times as long as its last clean start on db1,
+// slowRecovery makes each start of PostgreSQL after a crash take ten times as long as its last clean start,
 // whose duration in microseconds replaces CLEAN. It logs these starts.
 const slowRecovery = `cat >/usr/local/sbin/slow-recovery <<'END'
 #!/bin/sh
@@ -19,15 +19,14 @@ mkdir -p /etc/systemd/system/postgresql@15-main.service.d
 printf '[Service]\nExecStartPre=/usr/local/sbin/slow-recovery\n' >/etc/systemd/system/postgresql@15-main.service.d/slow.conf
 systemctl daemon-reload`
 
-// crash kills PostgreSQL on db1, and requires that srrd lets the slow recovery finish there. The recovery after the
-// power failure is as slow.
+// crash kills PostgreSQL on db1, and requires that srrd lets the slow recovery finish there.
 func (p *postgres) crash(ctx context.Context) error {
 	const show = "$(systemctl show --value postgresql@15-main -p "
 	clean, err := p.shell(ctx, "db1", "echo $(("+show+"ActiveEnterTimestampMonotonic) - "+show+"InactiveExitTimestampMonotonic)))")
 	if err != nil {
 		return err
 	}
-	if err := p.onServers(strings.ReplaceAll(slowRecovery, "CLEAN", strings.TrimSpace(clean)))(ctx); err != nil {
+	if _, err := p.shell(ctx, "db1", strings.ReplaceAll(slowRecovery, "CLEAN", strings.TrimSpace(clean))); err != nil {
 		return err
 	}
 	if _, err := p.shell(ctx, "db1", "systemctl kill -s KILL postgresql@15-main"); err != nil {

@@ -260,7 +260,7 @@ type TimeoutsSection struct {
 	Activate time.Duration `yaml:"activate" min:"100ms" max:"24h"`
 	// Timeout for the deactivate action, including retries.
 	Deactivate time.Duration `yaml:"deactivate" min:"100ms" max:"24h"`
-	// Timeout for the start action, including retries. After a start or a restart, the health check has the same time again to succeed. Default for a systemd unit: its TimeoutStartSec.
+	// Timeout for the start action, including retries. After a start or a restart, the health check has the same time again to succeed. If it is not set, the start of a systemd unit gets its TimeoutStartSec, and the check the default.
 	Start time.Duration `yaml:"start" min:"100ms" max:"24h"`
 	// Timeout for the stop action, including retries. Default for a systemd unit: its TimeoutStopSec.
 	Stop time.Duration `yaml:"stop" min:"100ms" max:"24h"`

@@ -105,6 +105,7 @@ func TestProbeResults(t *testing.T) {
 				b.Errorf("move says:\n%s", out)
 			}
 			b.run("n2", "nft delete table inet fw")
+			b.NodeSrrctl("n2", "clear web")
 			b.NodeSrrctl("n2", "unmove web")
 		}},
 		{"a foreign router", func(b *bed) {

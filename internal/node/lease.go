@@ -173,7 +173,7 @@ func (n *Node) Epoch(name string) uint64 {
 // was adopted or has just become strict. In maintenance mode an operator may start it while no other node can have it.
 func (n *Node) barred(i *instance) bool {
 	u := i.unit
-	if !i.spec.Strict || u.lease.Held && !u.lease.Ending || i.state == service.Started && !u.leaseKnown {
+	if !u.Strict || u.lease.Held && !u.lease.Ending || i.state == service.Started && !u.leaseKnown {
 		return false
 	}
 	observes := n.gate.open && !n.condition.noQuorum && !n.admin.leaving && !n.admin.flags.Has(medium.Detached)

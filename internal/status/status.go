@@ -101,7 +101,7 @@ func (v *View) dateOutages(s *api.Snapshot) {
 	v.down = map[string]time.Time{}
 	for i := range s.Services {
 		svc := &s.Services[i]
-		if svc.Why != api.WhyChanging && svc.Why != api.WhyNowhere {
+		if svc.Why != api.WhyChanging && svc.Why != api.WhyNowhere && svc.Why != api.WhyIneligible {
 			continue
 		}
 		svc.DownSince = before[svc.Name]

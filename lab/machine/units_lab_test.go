@@ -74,10 +74,13 @@ func (n *node) awaitBar(unit string) {
 	})
 }
 
-// TestStrictUnitNeedsTheLease: nginx wants the strict PostgreSQL, whose wrapper is the configured unit.
+// TestStrictUnitNeedsTheLease: nginx wants PostgreSQL, whose wrapper is the configured unit. As on a mirrored disk, only
+// its group makes it strict.
 func TestStrictUnitNeedsTheLease(t *testing.T) {
-	all := bootVoters(t, 2, twoServers+`services:
-  db: {unit: postgresql.service, addresses: [10.71.1.81/24], exclusion: strict, per-node: {n1: {preference: 200}}}
+	all := bootVoters(t, 2, twoServers+`groups: {pg: {per-node: {n1: {preference: 200}}}}
+services:
+  disk: {group: pg, run: [/bin/sleep, "1000"], exclusion: strict}
+  db: {group: pg, unit: postgresql.service, addresses: [10.71.1.81/24], depends-on: [disk]}
   web: {unit: nginx.service, addresses: [10.71.1.80/24], per-node: {n1: {preference: 200}}}
 `)
 	n1, n2 := all[0], all[1]

@@ -68,7 +68,7 @@ func (c *conditions) configure(services []config.Service, agents map[string]agen
 	for i := range services {
 		s := &services[i]
 		if _, isUnit := agents[s.Name].(*systemd.Agent); isUnit {
-			units = append(units, unitService{name: s.Name, unit: s.Agent.Unit, strict: s.Strict})
+			units = append(units, unitService{name: s.Name, unit: s.Agent.Unit, strict: s.Agent.Fenced})
 		}
 	}
 	if !slices.ContainsFunc(units, func(s unitService) bool { return s.strict }) {

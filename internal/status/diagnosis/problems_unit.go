@@ -21,7 +21,7 @@ func (v *view) unitProblems(u *api.Unit) []finding {
 		return []finding{found(alarm.Colocated, about, u.Colocated).advise(v.adviceOnNodeFor(u.Key(), explain))}
 	case v.local[u.Key()] && u.Eligible == 0 && v.ineligible(u):
 		why := cmp.Or(v.Lacks(u.Key()), v.noLeader(u), join("no node may run it", v.failedMember(u)))
-		return []finding{found(alarm.Ineligible, about, "runs nowhere: "+why).advise(explain)}
+		return []finding{found(alarm.Ineligible, about, "runs nowhere: "+why).since(v.members[u.Key()][0].DownSince).advise(explain)}
 	}
 	return nil
 }

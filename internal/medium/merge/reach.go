@@ -46,7 +46,10 @@ type member struct {
 	cutOff bool // its node record says that it has no OSPF neighbor
 	// withoutOSPF: its node record says that it has lost ospfd, or OSPF has flushed that record, as ospfd does when it exits.
 	withoutOSPF bool
-	level       uint8 // of its node record
+	// excusedUntil is how long it needs no route after that, or after its srrd has exited for a restart. Its route may return
+	// later than its ospfd, and an srrd that starts without ospfd sends no records, but runs its services for a while.
+	excusedUntil time.Duration
+	level        uint8 // of its node record
 	// untrusted: its srrd runs, and refuses the stream.
 	untrusted bool
 	streamed  bool          // the peer link has delivered its node record, so it is no older version
@@ -104,11 +107,8 @@ func (m *Merger) reportReach(now time.Duration) {
 		if p.inOSPFAt == 0 && (routed || node.floodedByOSPF()) {
 			p.inOSPFAt = now
 		}
-		p.withoutOSPF = node.streamed() && p.level > 0 && (node.peer.Node.Flags.Has(medium.WithoutOSPF) || node.justFlushed(now))
-		if p.withoutOSPF && p.linked {
-			p.inOSPFAt = now // its route may return later than its ospfd
-		}
-		standsIn := m.standIn.active || p.withoutOSPF
+		p.noteOSPFd(now, node, routed)
+		standsIn := m.standIn.active || now < p.excusedUntil
 		p.byPeerLink = p.linked && !routed && (standsIn || !p.cutOff && m.ospfCannotTell(now, p, node.streamed()))
 		if p.byPeerLink {
 			// An older version refuses every stream. That proves nothing where its LSAs would arrive.

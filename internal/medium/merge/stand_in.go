@@ -36,6 +36,19 @@ func (m *Merger) mayStandIn() bool {
 	return !m.linkScoped && slices.ContainsFunc(m.linked(), knowsStandIn)
 }
 
+// noteOSPFd follows a member's loss of its ospfd. node is its node record.
+func (p *member) noteOSPFd(now time.Duration, node *entry, routed bool) {
+	p.withoutOSPF = node.streamed() && p.level > 0 && (node.peer.Node.Flags.Has(medium.WithoutOSPF) || node.justFlushed(now))
+	restarts := node.streamed() && node.peer.Node.Flags.Has(medium.Detached) // and could not report that loss
+	isBack := routed && node.streamed() && node.ospf == node.peer.Version
+	switch {
+	case p.linked && (p.withoutOSPF || restarts):
+		p.excusedUntil = now + convergeWithin + node.peer.Node.Tolerance
+	case !p.linked || isBack:
+		p.excusedUntil = 0
+	}
+}
+
 // linked returns the members whose hosts respond on a peer link, sorted.
 func (m *Merger) linked() []routerid.ID {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(m.members)), func(id routerid.ID) bool { return !m.members[id].linked })

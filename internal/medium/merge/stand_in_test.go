@@ -64,6 +64,37 @@ func TestNoStandInWithoutALinkToEveryNode(t *testing.T) {
 	b.want(" map[]")
 }
 
+func TestMemberThatIsBackInOSPFNeedsItsRoute(t *testing.T) {
+	b := healthyAndCurrent(t)
+	b.peers(current(2, medium.WithoutOSPF), current(3, 0))
+	b.ospf(current(3, 0), reaches(router))
+	b.want("9 by spf map[:3]")
+}
+
+// As in systemctl restart frr srrd: srrd exits first, and cannot report the loss of ospfd.
+func TestMemberThatRestartsBothDaemonsStaysReachable(t *testing.T) {
+	b := healthyAndCurrent(t)
+	b.peers(current(2, medium.Detached), gone("", 2))
+	b.ospf(gone("", 1), reaches(router))
+	b.want("2 by peer link, 9 by spf map[]")
+}
+
+// Its services run on while its srrd restarts, and the next srrd stops them if ospfd stays away.
+func TestMemberWithoutOSPFStaysReachableWhileItsSRRDRestarts(t *testing.T) {
+	const tolerance = 20 * time.Second
+	b := healthyAndCurrent(t)
+	b.ospf(gone("", 1), reaches(router))
+	last := current(2, medium.WithoutOSPF)
+	last.Record.Node.Tolerance = tolerance
+	b.peers(last)
+	b.wait(time.Minute)
+	b.peers(gone("", 2))
+	b.wait(tolerance)
+	b.want("2 by peer link, 9 by spf map[]")
+	b.wait(convergeWithin)
+	b.want("9 by spf map[]")
+}
+
 func TestMemberWithoutOSPFStaysReachable(t *testing.T) {
 	b := healthyAndCurrent(t)
 	b.ospf(gone("", 1), reaches(router)) // its ospfd exits

@@ -63,13 +63,15 @@ func strictOf(c *config.Config, services map[string]bool) map[string]bool {
 	return strict
 }
 
-// withheld returns api.Shared.Withheld. The wait is no outage while the node is still joining. It is called in the loop.
+// withheld returns api.Shared.Withheld. The wait is no outage while the node is still joining, and does not end for a
+// definition that is known to be outdated. It is called in the loop.
 func (s *Shared) withheld() (names []string) {
 	if !s.catchingUp || s.host.Core().Joining() {
 		return nil
 	}
+	outdated := s.progress.Load().outdated
 	for name := range s.awaited {
-		if s.host.Core().WantsActive(name) {
+		if s.host.Core().WantsActive(name) && !slices.Contains(outdated, name) {
 			names = append(names, name)
 		}
 	}

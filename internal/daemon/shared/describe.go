@@ -13,9 +13,6 @@ import (
 	"srr/internal/sharedconfig/history"
 )
 
-// restartByFailover is what follows the stop of an ordinary service whose definition has changed.
-const restartByFailover = ", and starts again with the new definition, on another node if one is ready"
-
 // describe fills in the diff of a change, and its effects on running services.
 func (s *Shared) describe(result *api.SharedResult, r *sharedconfig.Result, q sharedconfig.Request) {
 	result.Changed, result.Text = true, r.Change.Summary
@@ -55,9 +52,13 @@ func (s *Shared) describe(result *api.SharedResult, r *sharedconfig.Result, q sh
 		if diff.New == "" {
 			afterStop[service] = ", and is removed"
 			if next := renamedTo(diff.Old, r.Change.Documents); next != "" {
-				afterStop[service] = ", and starts again as " + next + ", on another node if one is ready"
+				afterStop[service] = ", and starts again as " + next + ", possibly on another node"
 			}
 			continue
+		}
+		afterStop[service] = ", and starts again with the new definition"
+		if hasNoNode(diff.New) {
+			afterStop[service] = ", and has no node left"
 		}
 		switch was, is := isAnycast(diff.Old), isAnycast(diff.New); {
 		case was && is:
@@ -75,7 +76,7 @@ func (s *Shared) describe(result *api.SharedResult, r *sharedconfig.Result, q sh
 			}
 		}
 		for _, service := range r.Verdicts[node].Restarts {
-			result.Effects = append(result.Effects, fmt.Sprintf("%s is stopped on %s%s", service, node, cmp.Or(afterStop[service], restartByFailover)))
+			result.Effects = append(result.Effects, fmt.Sprintf("%s is stopped on %s%s", service, node, cmp.Or(afterStop[service], ", and starts again with its group")))
 		}
 	}
 }
@@ -83,4 +84,9 @@ func (s *Shared) describe(result *api.SharedResult, r *sharedconfig.Result, q sh
 func isAnycast(definition string) bool {
 	info, _ := document.Inspect(definition) // it was validated
 	return info.Anycast
+}
+
+func hasNoNode(definition string) bool {
+	info, _ := document.Inspect(definition) // it was validated
+	return info.Nodes != nil && len(info.Nodes) == 0
 }

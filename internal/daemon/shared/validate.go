@@ -130,14 +130,38 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *sharedcon
 		return verdict, err
 	}
 	err = s.host.InLoop(ctx, func() {
+		isHeld := func(name string) bool {
+			state, _ := s.host.Core().State(name)
+			return state.Held()
+		}
 		for _, b := range plan.Blocked {
-			_, changed := p.Documents[document.ServicePrefix+b.Service]
-			if state, _ := s.host.Core().State(b.Service); changed && b.NeedsInactive() && state.Held() && !slices.Contains(verdict.Restarts, b.Service) {
-				verdict.Restarts = append(verdict.Restarts, b.Service)
+			if _, changed := p.Documents[document.ServicePrefix+b.Service]; !changed || !b.NeedsInactive() || !isHeld(b.Service) {
+				continue
+			}
+			for _, name := range stoppedWith(s.host.Config().Config, b.Service) {
+				if isHeld(name) && !slices.Contains(verdict.Restarts, name) {
+					verdict.Restarts = append(verdict.Restarts, name)
+				}
 			}
 		}
 	})
 	return verdict, err
+}
+
+// stoppedWith returns a service and those that stop with it: its dependents, or its group if one of them is critical.
+func stoppedWith(c *config.Config, name string) []string {
+	names := []string{name}
+	for k := 0; k < len(names); k++ {
+		stops := c.Service(names[k])
+		for i := range c.Services {
+			other := &c.Services[i]
+			follows := stops != nil && other.Unit() == stops.Unit() && (stops.Critical || slices.Contains(other.DependsOn, stops.Name))
+			if follows && !slices.Contains(names, other.Name) {
+				names = append(names, other.Name)
+			}
+		}
+	}
+	return names
 }
 
 // checkOwnAddress refuses to move this server to an address that its host lacks: the others would lose it at once.

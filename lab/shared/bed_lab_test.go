@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -37,6 +38,9 @@ const (
 	refused = 4
 	failing = 5 // committed, but not in force on a server
 )
+
+// ospfLAN is a topology with OSPF whose peer links need no route. In the others, they use the router IDs.
+const ospfLAN = "ecmp"
 
 var servers = []string{n1, n2, n3}
 
@@ -95,7 +99,13 @@ func (b *bed) configure(host, more string) {
 	var members []string
 	node := "node: {name: " + host + ", heartbeat: 1s}\n" // a busy machine must cause no failover
 	for _, n := range b.Lab.Topology().Hosts() {
-		members = append(members, fmt.Sprintf("%s: %s", n.Name, n.RouterID))
+		address := n.RouterID
+		if b.Lab.Topology().Name == ospfLAN {
+			address = n.Links[0].Addr.Addr()
+		}
+		if slices.Contains(servers, n.Name) {
+			members = append(members, fmt.Sprintf("%s: %s", n.Name, address))
+		}
 		if n.Name == host && !b.Lab.Topology().Plain {
 			node = fmt.Sprintf("node: {name: %s, router-id: %s}\n", host, n.RouterID) +
 				"medium: {ospf-api: \"127.0.0.1:2607\", opaque-type: 222, signatures: require}\nrouting: {frr: {vty: /run/frr, min-arrival: 0s}}\n"

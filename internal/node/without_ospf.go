@@ -15,6 +15,9 @@ func (n *Node) noteOSPF(l medium.Links) {
 		return
 	}
 	n.stale = true
+	if was { // OSPF floods no incarnation again that it has flooded before the loss; see medium.Down.
+		n.renumber(0)
+	}
 	for _, i := range n.order {
 		i.changed = i.changed || i.spec.NeedsMedium
 	}

@@ -90,6 +90,8 @@ func (p *Proposer) recordResponse(now time.Duration, m *Member, resp *Response) 
 	}
 	if resp.Claim == 0 {
 		live.writeFault = resp.WriteFault()
+	}
+	if resp.Claim == 0 && resp.Verdict == Yes && resp.Round > p.learned {
 		live.quietUntil = now + resp.Wait
 	}
 }
@@ -106,6 +108,9 @@ func (p *Proposer) VoterStatuses(now time.Duration) []VoterStatus {
 		live := p.livenessOf(m.Node)
 		all[i] = VoterStatus{Member: m, Responding: live.lastResponse > 0 && live.missed <= maxMissed && !live.absent, Since: live.since, StorageLost: live.storageLost, RoundTrip: live.roundTrip, WriteFault: live.writeFault}
 		all[i].QuietUntil = live.quietUntil
+		if p.change != nil {
+			all[i].QuietUntil = never
+		}
 		if m == p.set.Absent {
 			all[i].Absent = true
 			all[i].StorageLost = false // its peer readmits it with any state

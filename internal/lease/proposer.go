@@ -189,6 +189,9 @@ func (p *Proposer) Learn(now time.Duration, s Set) {
 	p.arbiter.noteMerge(&s)
 	p.abandonHistory(&s)
 	p.set, p.learned = s, p.heartbeat
+	for _, live := range p.liveness { // the new set may begin with a quiet period; the next heartbeat tells
+		live.quietUntil = never
+	}
 	if p.change != nil && (p.change.to.Version < s.Version || p.change.step <= choosing) {
 		p.change = nil // it was based on an outdated set
 	}

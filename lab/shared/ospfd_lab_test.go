@@ -3,6 +3,7 @@
 package shared
 
 import (
+	"strings"
 	"syscall"
 	"testing"
 )
@@ -30,5 +31,18 @@ func TestSharedWithoutOSPFd(t *testing.T) {
 		b.awaitSettled("routed")
 		b.runs("routed")
 		b.requireOneRun("after the return of ospfd", staying...)
+	}
+}
+
+// TestSharedLinksNeedOSPFd: peer links that fail with ospfd do not stand in, so the node stops its services before the others
+// take them over.
+func TestSharedLinksNeedOSPFd(t *testing.T) {
+	b := newSharedBed(t, "two")
+	b.change(n1, "config", "apply", b.file(b.ledgerService("resource", preferN1)))
+	b.settle(n1, "resource")
+	b.Must(b.Lab.Signal(n1, "ospfd", syscall.SIGKILL))
+	b.AwaitSrrctl(n1, "ospfd", "status")
+	if status := b.run(n1, "status"); strings.Contains(status, "stand in") {
+		t.Errorf("got a stand-in, want the medium to be lost:\n%s", status)
 	}
 }

@@ -3,6 +3,7 @@ package network
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"sync"
 
 	"srr/internal/base/clock"
@@ -13,6 +14,7 @@ import (
 	"srr/internal/medium"
 	"srr/internal/medium/merge"
 	"srr/internal/medium/peers"
+	"srr/internal/routing/lan"
 	"srr/internal/service"
 	"srr/internal/status/alarm"
 )
@@ -49,6 +51,9 @@ func (b *bothMedia) Run(ctx context.Context, sink func(medium.Event)) error {
 	})
 	others.Go(func() { b.tick(ctx, sink) })
 	err := b.ospf.Run(ctx, func(e medium.Event) {
+		if _, down := e.(medium.Down); down {
+			b.noteRoutes()
+		}
 		b.deliver(sink, func() []medium.Event { return b.merger.FromOSPF(b.n.host.SinceBoot(), e) })
 		b.n.followOSPFd(e)
 	})
@@ -56,6 +61,20 @@ func (b *bothMedia) Run(ctx context.Context, sink func(medium.Event)) error {
 		b.deliver(sink, func() []medium.Event { return []medium.Event{medium.Refused{Err: err}} })
 	}
 	return nil
+}
+
+// noteRoutes tells the merger which members this host does not reach without ospfd.
+func (b *bothMedia) noteRoutes() {
+	var behind []routerid.ID
+	_, others := b.n.members()
+	for _, p := range others {
+		if !lan.IsRoutedWithoutOSPF(b.n.host.Interfaces, append([]netip.Addr{p.Address.Addr()}, b.n.host.Links(p.Name)...)) {
+			behind = append(behind, p.ID)
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.merger.SetBehindOSPF(behind)
 }
 
 func (b *bothMedia) deliver(sink func(medium.Event), step func() []medium.Event) {

@@ -23,6 +23,7 @@ type Merger struct {
 
 	up          bool // OSPF is, or the peer links stand in
 	standIn     standIn
+	behindOSPF  []routerid.ID                // see SetBehindOSPF
 	linkScoped  bool                         // a record of this node does not travel over the peer links
 	echoes      map[medium.Key]medium.Record // this node's records, as the peer links have them
 	incarnation uint64                       // of this node's current records
@@ -57,6 +58,10 @@ func (m *Merger) Configure(others []routerid.ID, areas []uint32) {
 
 // SetClosed tells whether all areas of this node are stub areas or NSSAs.
 func (m *Merger) SetClosed(closed bool) { m.closed = closed }
+
+// SetBehindOSPF names the members to which only ospfd has installed a route. Their peer links fail with it, but are found
+// to have failed only when those members take the services over, so they cannot stand in.
+func (m *Merger) SetBehindOSPF(members []routerid.ID) { m.behindOSPF = members }
 
 // Set takes this node's records, and returns those for the peer links. While the medium is down there are none: the node stops
 // its services, and must not look alive.

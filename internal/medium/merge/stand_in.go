@@ -26,7 +26,7 @@ type standIn struct {
 // mayStandIn reports whether all nodes that could take a service over would still count this one as reachable.
 func (m *Merger) mayStandIn() bool {
 	knowsStandIn := func(id routerid.ID) bool {
-		return m.members[id] != nil && m.members[id].linked && m.members[id].level > 0
+		return m.members[id] != nil && m.members[id].linked && m.members[id].level > 0 && !slices.Contains(m.behindOSPF, id)
 	}
 	for key := range m.records {
 		if key.Service == "" && m.reach[key.Author].State != medium.ReachDown && !knowsStandIn(key.Author) {

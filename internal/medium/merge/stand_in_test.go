@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/routerid"
 	"srr/internal/medium"
 )
 
@@ -61,6 +62,13 @@ func TestNoStandInWithoutALinkToEveryNode(t *testing.T) {
 	stranger := current(1, 0)
 	stranger.Record.Author = router
 	b.ospf(stranger, lost)
+	b.want(" map[]")
+}
+
+func TestNoStandInOverRoutesOfOSPF(t *testing.T) {
+	b := healthyAndCurrent(t)
+	b.SetBehindOSPF([]routerid.ID{other})
+	b.ospf(lost)
 	b.want(" map[]")
 }
 

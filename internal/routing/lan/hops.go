@@ -53,6 +53,21 @@ func HasLearnedRoutes(k Tables, family int) bool {
 	return err != nil || slices.ContainsFunc(routes, isLearned)
 }
 
+// IsRoutedWithoutOSPF reports whether one of the addresses has a route that OSPF has not installed. It reads the whole table.
+func IsRoutedWithoutOSPF(k Tables, addrs []netip.Addr) bool {
+	return slices.ContainsFunc(addrs, func(a netip.Addr) bool {
+		family := netlink.FAMILY_V6
+		if a.Is4() {
+			family = netlink.FAMILY_V4
+		}
+		routes, _ := k.Routes(family) // unreadable: no route is known
+		return a.IsLoopback() || slices.ContainsFunc(routes, func(r netlink.Route) bool {
+			covers := r.Dst == nil || r.Dst.Contains(a.AsSlice())
+			return covers && r.Type == unix.RTN_UNICAST && r.Protocol != unix.RTPROT_OSPF
+		})
+	})
+}
+
 func isLearned(r netlink.Route) bool {
 	others := []netlink.RouteProtocol{unix.RTPROT_RA, unix.RTPROT_DHCP, routing.KernelProtocol}
 	if r.Dst == nil || r.Protocol <= unix.RTPROT_STATIC || slices.Contains(others, r.Protocol) {

@@ -102,6 +102,12 @@ func TestDemoInBrowser(t *testing.T) {
 	tab.Goto("/")
 	pictures("failover")
 
+	tab.Goto("/events?service=web")
+	shows(".events li", "failover")
+	shows(".events li", "n1 → n2")
+	shows(".events li", "n1 cannot be reached")
+	pictures("timeline")
+
 	press("restore", "n1")
 	tab.Goto("/map")
 	shows("#way", "client → r3 → r1 → n1")

@@ -132,8 +132,8 @@ var (
 	verbs = regexp.MustCompile(`%(\[\d\])?[-.\d]*[sdvq]`)
 	hint  = regexp.MustCompile("(?:^|[^-\\w/.])(srrctl|srrd) ((?: \"[^\"]*\"|[^;:,()`'\"|<>&\\n#\\[]|:\\S)*)")
 	// sentence matches prose that mentions srrd or srrctl without naming a command. It also matches a bare
-	// confirm-stopped, whose arguments status.Named appends.
-	sentence = regexp.MustCompile(`^(srrctl (x|and|shows|)|srrctl confirm-stopped\\?$|srrd *[a-z]*\.?)( |$)`)
+	// confirm-stopped, whose arguments status.Named appends, and an --on whose command is a variable.
+	sentence = regexp.MustCompile(`^(srrctl (x|and|shows|--on( x x| *$)|)|srrctl confirm-stopped\\?$|srrd *[a-z]*\.?)( |$)`)
 )
 
 func hints(text string) (all []string) {

@@ -184,7 +184,7 @@ type ServiceSection struct {
 	Addresses []ServiceAddress `yaml:"addresses" pernode:"yes"`
 	// Interval at which the active node repeats the gratuitous ARP or neighbor advertisement of each virtual IP, from 1s to 24h, for switches and routers that forget it. Default, and with 0: none after the first 35 s, or 20s on an interface that a service creates.
 	AnnounceEvery time.Duration `yaml:"announce-every" min:"0s" max:"24h" pernode:"yes"`
-	// Whether standbys [probe the addresses](protection.md#probes-from-standbys) with a ping and with the service's TCP, HTTP or DNS check. The results start and stop nothing.
+	// Whether standbys and witnesses [probe the addresses](protection.md#probes-from-standbys), with a ping and with the service's TCP, HTTP or DNS check. With `false`, the addresses need not respond to be [verified](protection.md#verified), and no move is undone because they are silent.
 	ProbeFromStandbys bool `yaml:"probe-from-standbys"`
 	// Kernel routes to install on the node that has the addresses, such as `{to: default, via: 203.0.113.1}`.
 	Routes []*RouteSection `yaml:"routes" pernode:"yes"`

@@ -117,6 +117,7 @@ var views = []struct{ name, path string }{
 	{"map", "/map?from=10.0.0.252&to=192.0.2.80"},
 	{"lsdb", "/lsdb?raw=true"},
 	{"timeline", "/events"},
+	{"events", "/events?all=true"},
 	{"past", "/past"},
 	{"availability", "/availability"},
 	{"configuration", "/configuration"},
@@ -370,7 +371,7 @@ func TestFormWritesTheText(t *testing.T) {
 // and on to the next one, by links alone.
 func TestStepsThroughThePast(t *testing.T) {
 	s := newStage(t, shopNow())
-	s.Goto("/events?service=dns")
+	s.Goto("/events?all=true&service=dns")
 	s.Run(
 		chromedp.Click(`.events a.moment`), chromedp.WaitVisible(`h1 time[datetime="2026-11-23T11:53:00Z"]`),
 		chromedp.Click(`a[rel=prev]`), chromedp.WaitVisible(`h1 time[datetime="2026-11-23T11:52:00Z"]`),
@@ -379,7 +380,7 @@ func TestStepsThroughThePast(t *testing.T) {
 	s.quiet("the past")
 }
 
-// TestPageFollowsTheCluster, keeps what the user has opened and typed, says so when the node is gone, and goes on when it is back.
+// TestPageFollowsTheCluster, and keeps what the user has opened and typed.
 func TestPageFollowsTheCluster(t *testing.T) {
 	s := newStage(t, shopNow())
 	s.Goto("/")

@@ -142,7 +142,7 @@ func (n *Node) ownAlarms() []Alarm {
 	}
 	if n.schedule.unsettledUntil > n.now.Boot {
 		add(alarm.Unsettled, n.schedule.unsettled+": srrd cannot decide on its placement and leaves it unchanged for a minute (a bug in srrd: "+
-			"please report it with the output of srrctl events)")
+			"please report it with the output of srrctl events --all)")
 	}
 	for name, a := range n.orphans {
 		if !a.confirmed {

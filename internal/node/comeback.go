@@ -71,16 +71,3 @@ func (n *Node) switchingHolder(u *unit) routerid.ID {
 	}
 	return id
 }
-
-// noteHolder remembers the holder, and notes the wait for its return.
-func (n *Node) noteHolder(u *unit) {
-	switch {
-	case holdsStarted(u):
-		u.lastHolder = 0
-		u.wasHeld = true
-	case u.view.holder != 0:
-		u.lastHolder = u.view.holder
-	}
-	u.comeback.of = n.switchingHolder(u)
-	n.noteSince(&u.comeback.since, u.comeback.of != 0 && u.view.first() && u.view.blocked() == "")
-}

@@ -51,7 +51,6 @@ func (n *Node) linksChanged(l medium.Links) {
 	was := n.peers.Alone()
 	before, _ := n.peers.Links()
 	n.peers.SetLinks(l)
-	n.noteOSPF(l)
 	n.markAll()
 	g, alone := &n.gate, n.peers.Alone()
 	serves := g.open || g.first && len(before.Full) > 0

@@ -194,6 +194,9 @@ func (n *Node) stepMedium(e medium.Event) {
 		n.peers.Reach(e.Routers)
 		n.markAll()
 	case medium.Links:
+		if isBack := n.noteOSPF(e); isBack { // OSPF floods no incarnation again that it has flooded before the loss; see medium.Down.
+			n.renumber(0)
+		}
 		n.linksChanged(e)
 	case medium.Rejected:
 		n.journal.rejections.record(e, n.now)

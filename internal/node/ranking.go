@@ -209,3 +209,16 @@ func (u *unit) noteFaults() {
 		i.changed = true
 	}
 }
+
+// noteHolder remembers the holder, and notes the wait for its return.
+func (n *Node) noteHolder(u *unit) {
+	switch {
+	case holdsStarted(u):
+		u.lastHolder = 0
+		u.wasHeld = true
+	case u.view.holder != 0:
+		u.lastHolder = u.view.holder
+	}
+	u.comeback.of = n.switchingHolder(u)
+	n.noteSince(&u.comeback.since, u.comeback.of != 0 && u.view.first() && u.view.blocked() == "")
+}

@@ -7,20 +7,18 @@ import (
 	"srr/internal/service"
 )
 
-// noteOSPF notes whether the peer links stand in for ospfd.
-func (n *Node) noteOSPF(l medium.Links) {
+// noteOSPF notes whether the peer links stand in for ospfd, and reports whether that has just ended.
+func (n *Node) noteOSPF(l medium.Links) (isBack bool) {
 	was := n.medium.ospfLostAt != 0
 	n.noteSince(&n.medium.ospfLostAt, l.WithoutOSPF != "")
 	if was == (l.WithoutOSPF != "") {
-		return
+		return false
 	}
 	n.stale = true
-	if was { // OSPF floods no incarnation again that it has flooded before the loss; see medium.Down.
-		n.renumber(0)
-	}
 	for _, i := range n.order {
 		i.changed = i.changed || i.spec.NeedsMedium
 	}
+	return was
 }
 
 // ospfFault is the text of the alarm while the peer links stand in.

@@ -114,7 +114,7 @@ func (f *Fencing) powerOff(ctx context.Context, d *device) (api.Reply, error) {
 	select {
 	case <-done:
 	case <-ctx.Done():
-		return api.Reply{}, fmt.Errorf("the fencing of %s has not finished yet; srrctl events will show the result", node)
+		return api.Reply{}, fmt.Errorf("the fencing of %s has not finished yet; srrctl events --all will show the result", node)
 	}
 	var slowness string
 	f.host.Do(func() {
@@ -159,7 +159,7 @@ func (f *Fencing) powerOn(ctx context.Context, d *device, agents fenceagent.Set)
 	}()
 	select {
 	case <-ctx.Done():
-		return api.Reply{}, fmt.Errorf("%s is still being powered on; srrctl events will show the result", d.Node)
+		return api.Reply{}, fmt.Errorf("%s is still being powered on; srrctl events --all will show the result", d.Node)
 	case err := <-result:
 		if err != nil {
 			return api.Reply{}, err

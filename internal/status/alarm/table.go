@@ -158,9 +158,9 @@ var (
 	})
 	Unsettled = declare(Kind{
 		Code: "unsettled", Severity: Warning, Common: true,
-		Advice: "report this bug, with the output of: srrctl status; srrctl events",
+		Advice: "report this bug, with the output of: srrctl status; srrctl events --all",
 		Means:  "srrd could not reach a placement decision for a service or group. This is a bug in srrd. The service or group is left unchanged for a minute.",
-		Do:     "Report the bug, with the output of `srrctl explain SERVICE` and `srrctl events`.",
+		Do:     "Report the bug, with the output of `srrctl explain SERVICE` and `srrctl events --all`.",
 	})
 	Differs = declare(Kind{
 		Code: "differs", Severity: Warning, About: "SERVICE", AnyNode: true,

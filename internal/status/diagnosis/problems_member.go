@@ -17,7 +17,7 @@ func (v *view) withMemberAlarms(all []*finding) []*finding {
 		switch {
 		case k < 0:
 			all = append(all, &f)
-		case worstFirst(f.Problem, all[k].Problem) < 0:
+		case f.isShownDespite(all[k]) && worstFirst(f.Problem, all[k].Problem) < 0:
 			all[k].Severity = f.Severity
 		}
 	}
@@ -31,6 +31,12 @@ func (f *finding) restates(other *finding) bool {
 	sameService := other.About.Service == f.About.Service || other.About.Service == ""
 	sameNode := kind.Common || kind.AnyNode || other.About.Node == f.About.Node
 	return sameCondition && sameService && sameNode
+}
+
+// isShownDespite reports whether the member lists its alarm, rather than a finding that it derives as all nodes do.
+// Only the other nodes derive that a node is cut off.
+func (f *finding) isShownDespite(other *finding) bool {
+	return other.raised || other.ReportedBy != "" || alarm.Of(f.Code).PreferAlarm || f.Code == alarm.CutOff
 }
 
 // memberFinding converts an alarm of another member.

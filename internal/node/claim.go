@@ -73,7 +73,7 @@ type doubt struct {
 	now       bool
 	changedAt time.Duration
 	lasts     bool // now, a moment later: the peers may reappear after the clients
-	gaveUp    bool // the claim of the takeover
+	gaveUp    bool // the claim of the takeover, whether it had taken that or put it off
 }
 
 // giveUpClaim lets a node that has taken over, and does not reach the clients either, lose to the former holder when they
@@ -90,8 +90,8 @@ func (n *Node) giveUpClaim(u *unit) {
 		return
 	}
 	d.lasts = d.now
+	d.gaveUp = d.gaveUp || d.lasts
 	if d.lasts && !selection.IsLot(u.claim) {
-		d.gaveUp = true
 		n.setClaim(u, selection.Lot(u.Key, n.opt.RouterID, u.claim))
 	}
 }

@@ -104,8 +104,7 @@ func TestDemoInBrowser(t *testing.T) {
 
 	tab.Goto("/events?service=web")
 	shows(".events li", "failover")
-	shows(".events li", "n1 → n2")
-	shows(".events li", "n1 cannot be reached")
+	shows(".events li", "from n1 to n2: n1 cannot be reached")
 	pictures("timeline")
 
 	press("restore", "n1")

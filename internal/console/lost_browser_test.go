@@ -51,7 +51,9 @@ func pausableProxy(t *testing.T, url string, pause *sync.RWMutex) string {
 
 // TestPageThatHasLostItsServer says so in its headline, links to the other consoles, and recovers.
 func TestPageThatHasLostItsServer(t *testing.T) {
-	s := newStage(t, healthy(shopNow()))
+	snap := healthy(shopNow())
+	snap.NodeNamed("n2").Console = "10.0.0.2:8443"
+	s := newStage(t, snap)
 	var pause sync.RWMutex
 	s.URL = pausableProxy(t, s.url, &pause)
 	s.Goto("/")

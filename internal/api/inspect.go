@@ -21,7 +21,7 @@ type Event struct {
 	Reason      string    `json:"reason,omitempty"`
 	Detail      string    `json:"detail,omitempty"`
 	TookSeconds float64   `json:"took_seconds,omitempty"`
-	Kind        string    `json:"kind,omitempty"` // "alarm", "alarm-over", "command", "takeover", "failover", "move", "outage" or "outage-over"; absent in other entries, and in those of 1.0.0
+	Kind        string    `json:"kind,omitempty"` // "alarm", "alarm-over", "command", "takeover", "failover", "move", "outage", "outage-over" or "outage-withdrawn"; absent in other entries, and in those of 1.0.0
 	Peer        string    `json:"peer,omitempty"` // the other node that the entry is about; absent in entries of 1.0.0
 
 	// These describe a failover, a move or an outage. Detail is its cause, and TookSeconds how long the service was not served.
@@ -29,6 +29,7 @@ type Event struct {
 	Origin      string  `json:"origin,omitempty"`       // the node that served it before
 	Target      string  `json:"target,omitempty"`       // the other node that serves it now
 	StopSeconds float64 `json:"stop_seconds,omitempty"` // how long the stop on Origin took
+	Claim       uint64  `json:"claim,omitempty"`        // of Target; the same in the journals of all nodes
 }
 
 // The values of Event.Kind. They are stored in the journal.
@@ -44,12 +45,14 @@ const (
 	EventMove       = "move"
 	EventOutage     = "outage"      // it has lasted for some seconds; a failover or a move may end it
 	EventOutageOver = "outage-over" // on the same node
+	// EventOutageWithdrawn retracts an outage: the node has only lost sight of the service, and found it served afterwards.
+	EventOutageWithdrawn = "outage-withdrawn"
 )
 
 // IsSummary reports whether the event is one of those from which the timeline of the cluster is made.
 func (e *Event) IsSummary() bool {
 	switch e.Kind {
-	case EventFailover, EventMove, EventOutage, EventOutageOver:
+	case EventFailover, EventMove, EventOutage, EventOutageOver, EventOutageWithdrawn:
 		return true
 	}
 	return e.Is(EventTakeover) || e.Is(EventCommand)

@@ -27,6 +27,7 @@ type Event struct {
 	Origin      string    `json:"origin,omitempty"`
 	Target      string    `json:"target,omitempty"`
 	StopSeconds float64   `json:"stop_seconds,omitempty"`
+	Claim       uint64    `json:"claim,omitempty"`
 }
 
 // maxText bounds each text of an event, in bytes, and so the length of a line.

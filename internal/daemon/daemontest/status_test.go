@@ -2,6 +2,7 @@ package daemontest
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -9,15 +10,16 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"srr/internal/identity"
-
 	"srr/internal/api/apiserver"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
+	"srr/internal/identity"
+	"srr/internal/platform/platformtest"
 	"srr/internal/transport/members"
 )
 
@@ -153,6 +155,7 @@ func TestCommandsFromAnyServer(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		s.expectOutput(n1, "status --exit-code", 0)
 
+		s.expectOutput(n2, "--on n1 events --all --follow", 1, "deadline exceeded") // Only commandTimeout ends it.
 		s.expectOutput(s.witness, "--on n1 drain", 1, "is a witness")
 		n2.Host.PowerOff()
 		s.expectOutput(n1, "drain n2", exitUnreachable, "n2 does not respond")
@@ -169,14 +172,18 @@ func TestUnsharedServersTakeNoCommands(t *testing.T) {
 }
 
 // relayed sends a request to the peer port of n1 with the certificate of a member, as srrd there could.
-func (s *site) relayed(from *member, pki string) (status int) {
+func (s *site) relayed(from *member, pki string, adjust ...func(*tls.Config)) (status int) {
 	own := identity.New(identity.StoreOptions{Dir: pki, Cluster: "main", Node: from.name, RouterID: s.routerID(from), Log: slog.New(slog.DiscardHandler)})
 	s.must(own.Reload())
 	n1 := members.Endpoint{Member: "n1", Addresses: []netip.AddrPort{netip.AddrPortFrom(s.servers[0].addresses[0], config.PeersPort)}}
 	ctx, cancel := context.WithTimeout(s.T.Context(), 10*time.Second)
 	defer cancel()
 	network := from.Host.Spawn().Platform(s.T.TempDir()).Sockets
-	resp, err := n1.Request(ctx, network, n1.TLS(own), http.MethodGet, apiserver.RelayPrefix+"/v1/snapshot", nil)
+	client := n1.TLS(own)
+	for _, f := range adjust {
+		f(client)
+	}
+	resp, err := n1.Request(ctx, network, client, http.MethodGet, apiserver.RelayPrefix+"/v1/snapshot", nil)
 	if err != nil {
 		return 0
 	}
@@ -197,6 +204,25 @@ func TestOnlyServersMayRelay(t *testing.T) {
 		s.setUp()
 		if status := s.relayed(s.witness, s.witness.pki); status == http.StatusOK {
 			t.Error("the request of a witness is served, want it rejected")
+		}
+	})
+	runCase(t, "a guest", func(t *testing.T) { // The peer port of a shared cluster admits anyone.
+		s := newSite(t, Features{Shared: true})
+		s.setUp()
+		n2, user := s.servers[1], filepath.Join(t.TempDir(), "ada.pem")
+		s.expectOutput(n2, "ca issue user ada --role administrator --dir "+n2.pki+" --pem "+user, 0)
+		administrator, err := tls.LoadX509KeyPair(user, user)
+		s.must(err)
+		show := func(c tls.Certificate) func(*tls.Config) {
+			return func(config *tls.Config) {
+				config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &c, nil }
+			}
+		}
+		if status := s.relayed(n2, n2.pki, show(tls.Certificate{})); status != http.StatusForbidden {
+			t.Errorf("a request without a certificate has status %d, want 403", status)
+		}
+		if status := s.relayed(n2, n2.pki, show(administrator)); status == http.StatusOK {
+			t.Error("the request of a console's administrator is served, want it rejected")
 		}
 	})
 	runCase(t, "an unshared server", func(t *testing.T) {
@@ -251,4 +277,51 @@ func TestTimeline(t *testing.T) {
 			t.Errorf("want the outage of db as a part of its failover:\n%s", output)
 		}
 	})
+}
+
+// A node that cannot see a service must not report that it was down.
+func TestTimelineHasOnlyRealOutages(t *testing.T) {
+	isolate := func(m *member) {
+		m.Uplink.SetState(platformtest.DeadPort)
+		time.Sleep(30 * time.Second)
+		m.Uplink.SetState(platformtest.LinkUp)
+	}
+	for _, c := range []struct {
+		name  string
+		fault func(*site)
+		want  string // a pattern for the kinds of the entries of the strict service, after its start
+	}{
+		{"upgrade", func(s *site) {
+			s.must(s.servers[0].Daemon().Detach(s.T.Context()))
+			s.must(s.servers[0].Wait())
+			time.Sleep(2 * time.Second)
+			s.must(s.servers[0].Start())
+		}, ""},
+		{"srrd killed for longer than the lease", func(s *site) {
+			s.servers[0].Kill()
+			time.Sleep(30 * time.Second)
+			s.must(s.servers[0].Start())
+		}, "failover move"},
+		{"isolated standby", func(s *site) { isolate(s.servers[1]) }, ""},
+		{"isolated active node", func(s *site) { isolate(s.servers[0]) }, "failover move"},
+		{"no quorum anywhere", func(s *site) {
+			s.servers[2].Uplink.SetState(platformtest.DeadPort)
+			isolate(s.servers[1])
+		}, "outage|failover move"},
+	} {
+		runCase(t, c.name, func(t *testing.T) {
+			s := newSite(t, Features{Shared: true, Preferred: true, Voters: ThreeServers})
+			s.setUp()
+			c.fault(s)
+			time.Sleep(time.Minute)
+			output := s.expectOutput(s.servers[1], "events --service db", 0)
+			if all := s.expectOutput(s.servers[1], "events", 0); c.want == "" && strings.Contains(all, "outage") {
+				t.Errorf("want no outage of any service:\n%s", all)
+			}
+			got := regexp.MustCompile(`\b(failover|move|outage)\b`).FindAllString(output, -1)
+			if !regexp.MustCompile("^(" + c.want + ")$").MatchString(strings.Join(got, " ")) {
+				t.Errorf("entries %q, want %q:\n%s", got, c.want, output)
+			}
+		})
+	}
 }

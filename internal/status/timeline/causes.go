@@ -47,7 +47,7 @@ func (c *causes) holderOf(svc *api.Service) (h holder) {
 		if i.Title() != svc.Served.Node {
 			continue
 		}
-		h = holder{id: i.RouterID, name: i.Title()}
+		h = holder{id: i.RouterID, name: i.Title(), claim: i.Claim}
 		if n := c.nodes[i.RouterID]; n != nil {
 			h.incarnation = n.Incarnation
 		}

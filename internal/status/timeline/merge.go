@@ -24,6 +24,7 @@ type Entry struct {
 	Down time.Duration
 
 	observer string
+	claim    uint64 // of To
 	stop     time.Duration
 	accounts []string // the nodes that have reported it
 }
@@ -34,6 +35,9 @@ const Start = "start"
 // sameIncident is how far apart the accounts of two nodes may be, by their clocks and their delays. It is also how far
 // apart the services of one entry may have begun.
 const sameIncident = 10 * time.Second
+
+// sameClaim is how far apart the accounts with one claim may be. Claims repeat after all nodes have restarted.
+const sameClaim = 24 * time.Hour
 
 // Merge returns the entries for the events of any number of journals, oldest first.
 func Merge(events []api.Event) []Entry {
@@ -59,7 +63,7 @@ func Merge(events []api.Event) []Entry {
 // entriesOf merges the events of one service.
 func entriesOf(name string, events []api.Event) (all []Entry) {
 	var takeovers []api.Event
-	for _, e := range events {
+	for _, e := range withoutSuperseded(events) {
 		if e.Is(api.EventTakeover) {
 			takeovers = append(takeovers, e)
 			continue
@@ -86,11 +90,37 @@ func entriesOf(name string, events []api.Event) (all []Entry) {
 	return all
 }
 
+// withoutSuperseded omits each outage that its own node has ended or withdrawn later, and the withdrawals.
+func withoutSuperseded(events []api.Event) (kept []api.Event) {
+	following := map[string]*api.Event{} // by node
+	for i := range slices.Backward(events) {
+		e := &events[i]
+		isSuperseded := e.Kind == api.EventOutage && supersedes(following[e.Node], e)
+		if !isSuperseded && e.Kind != api.EventOutageWithdrawn {
+			kept = append(kept, *e)
+		}
+		if !e.Is(api.EventTakeover) {
+			following[e.Node] = e
+		}
+	}
+	slices.Reverse(kept)
+	return kept
+}
+
+// supersedes takes an outage and the next event of its node, or nil. After a restart of srrd, that is of another incident.
+func supersedes(next, outage *api.Event) bool {
+	if next == nil {
+		return false
+	}
+	return next.Kind == api.EventOutageWithdrawn || began(next).Sub(began(outage)).Abs() < time.Second
+}
+
+func began(e *api.Event) time.Time { return e.Time.Add(-seconds(e.TookSeconds)) }
+
 func entryOf(name string, e *api.Event) Entry {
-	down := seconds(e.TookSeconds)
 	entry := Entry{
-		Kind: e.Kind, Began: e.Time.Add(-down), Ended: e.Time, Services: []string{name}, From: e.Origin, To: e.Target, Cause: e.Detail,
-		Down: down, observer: e.Node, stop: seconds(e.StopSeconds), accounts: []string{e.Node},
+		Kind: e.Kind, Began: began(e), Ended: e.Time, Services: []string{name}, From: e.Origin, To: e.Target, Cause: e.Detail,
+		Down: seconds(e.TookSeconds), observer: e.Node, claim: e.Claim, stop: seconds(e.StopSeconds), accounts: []string{e.Node},
 	}
 	switch e.Kind {
 	case api.EventOutage:
@@ -112,13 +142,21 @@ func accountOf(all []Entry, next *Entry) *Entry {
 		e := &all[i]
 		beganTogether := e.Began.Sub(next.Began).Abs() <= sameIncident
 		isOpen := e.Ended.IsZero() || next.Ended.IsZero()
-		endedTogether := !isOpen && e.To == next.To && e.Ended.Sub(next.Ended).Abs() <= sameIncident
+		endedTogether := !isOpen && e.To == next.To && e.Ended.Sub(next.Ended).Abs() <= e.tolerance(next)
 		isRepeated := !e.Ended.IsZero() && slices.Contains(e.accounts, next.observer)
 		if e.From == next.From && !isRepeated && (isOpen && beganTogether || endedTogether) {
 			return e
 		}
 	}
 	return nil
+}
+
+// tolerance returns how far apart two accounts of one incident may end. With claims, the clocks need not agree.
+func (e *Entry) tolerance(other *Entry) time.Duration {
+	if e.claim != 0 && e.claim == other.claim {
+		return sameClaim
+	}
+	return sameIncident
 }
 
 // complete adds another account. That of the node that has taken over is preferred.

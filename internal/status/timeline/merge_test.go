@@ -62,6 +62,26 @@ func TestAccountsAreMerged(t *testing.T) {
 	}
 }
 
+// The claim identifies a failover, however wrong the clocks are.
+func TestAccountsWithWrongClocks(t *testing.T) {
+	var events []api.Event
+	for node, skew := range map[string]float64{"n1": -3600, "n2": 0, "n3": 45} {
+		for i, now := range []float64{0, 60} {
+			e := api.Event{Node: node, Service: "web", Origin: "n1", Detail: "cause"}
+			e.Kind, e.Time, e.TookSeconds = api.EventOutage, at(now+skew+5), 5
+			events = append(events, e)
+			e.Kind, e.Time, e.TookSeconds = api.EventFailover, at(now+skew+8), 8
+			e.Target = "n2"
+			e.Claim = uint64(7 + 2*i)
+			events = append(events, e)
+		}
+	}
+	const failover = "failover web from n1 to n2: cause; not served for 8s ()"
+	if got := summaries(Merge(events)); !slices.Equal(got, []string{failover, failover}) {
+		t.Errorf("entries %q, want two failovers", got)
+	}
+}
+
 func TestEntries(t *testing.T) {
 	events := []api.Event{
 		{Node: "n1", Time: at(0), Service: "old", Reason: "took over", Detail: "phases of 1.0.0"},

@@ -31,12 +31,16 @@ type tracked struct {
 	cause          cause
 	stopping, gone time.Time // when the holder was first seen stopping, and stopped
 	recorded       bool      // as an outage
+	// In these cases the service may have been served all along.
+	withoutQuorum bool // this node has had no quorum, and has seen no start since
+	holderSilent  bool // srrd on the holder has been silent, and has reported no stop since
 }
 
 // holder is the node that serves a service. It is zero for an anycast service.
 type holder struct {
 	id          routerid.ID
 	name        string
+	claim       uint64
 	incarnation uint64
 	failure     api.Failure // an earlier one, which is no cause
 }
@@ -83,7 +87,9 @@ func (t *tracked) follow(c *causes, svc *api.Service) (*tracked, api.Event) {
 		return t.served(c, svc)
 	}
 	t.noteLeaving(c, svc)
-	isDown := svc.Served.Answer == api.AnswerNo || svc.Runs != api.Running
+	t.noteSight(c, svc)
+	// A service whose srrd is detached or silent is not presumed to be down.
+	isDown := svc.Served.Answer == api.AnswerNo || svc.Why == api.WhyNotHeard || svc.Why == api.WhyNoQuorum
 	if isDown && t.downSince.IsZero() {
 		t.downSince = now
 	}
@@ -100,6 +106,10 @@ func (t *tracked) served(c *causes, svc *api.Service) (*tracked, api.Event) {
 	next := c.holderOf(svc)
 	var e api.Event
 	switch old := svc.On(t.holder.id); {
+	case t.wasOutOfSight(&next, c.snapshot.RouterID):
+		if t.recorded {
+			e = api.Event{Kind: api.EventOutageWithdrawn, Reason: api.EventOutageWithdrawn, Origin: t.holder.name, Detail: "it is served on " + next.name}
+		}
 	case next.id == t.holder.id:
 		if !t.downSince.IsZero() && now.Sub(t.downSince) >= shortestOutage {
 			e = t.event(api.EventOutageOver, now)
@@ -117,9 +127,29 @@ func (t *tracked) served(c *causes, svc *api.Service) (*tracked, api.Event) {
 			e.Kind = api.EventFailover
 		}
 		e.Target = next.name
+		e.Claim = next.claim
 	}
 	*t = tracked{holder: next}
 	return t, e
+}
+
+// noteSight follows whether this node can tell that the service is down.
+func (t *tracked) noteSight(c *causes, svc *api.Service) {
+	t.withoutQuorum = svc.Why == api.WhyNoQuorum || t.withoutQuorum && svc.Why != api.WhyChanging
+	n, old := c.nodes[t.holder.id], svc.On(t.holder.id)
+	switch {
+	case n == nil:
+	case n.State == api.NodeSilent:
+		t.holderSilent = true
+	case n.State == api.NodeDown, old != nil && old.LastKnown.IsZero() && !old.Runs():
+		t.holderSilent = false
+	}
+}
+
+// wasOutOfSight reports whether this node knows of no interruption, now that next serves.
+func (t *tracked) wasOutOfSight(next *holder, self routerid.ID) bool {
+	hasContinued := next.id == t.holder.id && next.claim == t.holder.claim
+	return t.holderSilent && hasContinued || t.withoutQuorum && next.id != self
 }
 
 // noteLeaving keeps the best explanation so far, and the progress of the holder's stop.

@@ -3,7 +3,6 @@ package medium
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 
 	"srr/internal/base/routerid"
 )
@@ -52,10 +51,9 @@ func (w *writer) alarms(all []Alarm) {
 		room -= all[fitting].sizeWithoutText()
 		fitting++
 	}
-	room = min(room, maxAlarmTexts)
 	var b []byte
 	for _, a := range all[:fitting] {
-		text := tidyText(a.Text, min(room, MaxAlarmText))
+		text := tidyText(a.Text, room)
 		room -= len(text)
 		var bits byte
 		if a.OwnAdvice {
@@ -96,26 +94,22 @@ func parseAlarms(v []byte) (all []Alarm, err error) {
 		})
 		v = v[end:]
 	}
-	return all, nil
+	return tidyAlarms(all), nil
 }
 
-// tidyAlarms makes the names and texts printable, so that no alarm can make a node record invalid.
+// tidyAlarms applies the limits, and makes the texts printable. Readers do so, too, so that no alarm can make a node
+// record invalid.
 func tidyAlarms(in []Alarm) (out []Alarm) {
-	for _, a := range in {
+	room := maxAlarmTexts
+	for _, a := range in[:min(len(in), MaxAlarms)] {
 		a.Code = tidyText(a.Code, maxName)
-		a.Service = tidyText(a.Service, maxName)
-		a.Text = tidyText(a.Text, MaxAlarmText)
+		a.Text = tidyText(a.Text, min(room, MaxAlarmText))
+		room -= len(a.Text)
+		if a.Service != "" && checkName("service", a.Service) != nil { // It would become a part of an advised command.
+			a.Service = ""
+			a.OwnAdvice = true
+		}
 		out = append(out, a)
 	}
 	return out
-}
-
-func checkAlarms(all []Alarm) error {
-	for _, a := range all {
-		err := errors.Join(checkText("code", a.Code, maxName), checkText("service", a.Service, maxName), checkText("text", a.Text, MaxAlarmText))
-		if err != nil {
-			return fmt.Errorf("alarm: %w", err)
-		}
-	}
-	return nil
 }

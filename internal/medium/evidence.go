@@ -202,7 +202,7 @@ func (e *NodeEvidence) check() error {
 	if len(e.Inactive) > MaxInactive {
 		return fmt.Errorf("evidence: %d inactive services, want at most %d", len(e.Inactive), MaxInactive)
 	}
-	return checkAlarms(e.Alarms)
+	return nil
 }
 
 func (w *writer) instanceEvidence(e *InstanceEvidence) {

@@ -54,6 +54,22 @@ func TestEvidenceOfWrongLength(t *testing.T) {
 	}
 }
 
+// A later version may allow longer texts, or know more characters. Its node record must stay valid.
+func TestAlarmsAreTidiedWhenRead(t *testing.T) {
+	text := "\x1b" + strings.Repeat("x", 254)
+	one := append([]byte{0, 0, 0, 1, 0, 0, 0, 0, 1, 4, byte(len(text))}, "c$(x)"+text...)
+	all, err := parseAlarms(slices.Repeat(one, MaxAlarms+1))
+	if err != nil || len(all) != MaxAlarms {
+		t.Fatalf("%d alarms and the error %v, want %d alarms", len(all), err, MaxAlarms)
+	}
+	if want := "?" + strings.Repeat("x", MaxAlarmText-1); all[0].Text != want {
+		t.Errorf("the text is %q, want %q", all[0].Text, want)
+	}
+	if all[0].Service != "" {
+		t.Errorf("the service is %q, want none, since it becomes a part of an advised command", all[0].Service)
+	}
+}
+
 func TestEvidenceIgnoresUnknownBits(t *testing.T) {
 	e, err := parseInstanceEvidence([]byte{2, 0, 0xe0, 0xff, 0, 0, 0, 7})
 	if want := (InstanceEvidence{Preflight: PreflightPassed, CheckDigest: 7}); e != want || err != nil {

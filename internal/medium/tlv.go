@@ -68,6 +68,7 @@ var tagNames = map[tag]string{
 	tagProbeResults: "probe results",
 	tagTolerance:    "tolerance",
 	tagLevel:        "level",
+	tagAlarms:       "alarms",
 	tagCertificate:  "certificate",
 	tagSignature:    "signature",
 }

@@ -13,8 +13,8 @@ import (
 // severities are in the order of medium.AlarmSeverity.
 var severities = []api.Severity{api.Critical, api.Warning, api.Notice}
 
-// publishAfter is how long an alarm must have lasted to be published. It limits the rate of node records, and keeps them
-// out of the way of the failover that has the same cause.
+// publishAfter is how long an alarm must have lasted to be published, which keeps its record out of the way of the
+// failover that has the same cause. It is also the least time between two such records, since each stays in OSPF for 45 s.
 const publishAfter = 2 * time.Second
 
 // AlarmPublisher selects what this node's record says about its alarms. The zero value is ready to use.
@@ -23,14 +23,18 @@ type AlarmPublisher struct {
 	at        time.Time
 }
 
-// Update returns the alarms to publish, if they have to change. An alarm that has ended is removed at once. Texts and
-// counts may change all the time, and are refreshed only every medium.ReportEvery.
+// Update returns the alarms to publish, if they have to change. Texts and counts may change all the time, and are
+// refreshed only every medium.ReportEvery.
 func (p *AlarmPublisher) Update(alarms []api.Alarm, now time.Time) (next []medium.Alarm, changed bool) {
+	age := now.Sub(p.at).Abs()
+	if age < publishAfter {
+		return nil, false
+	}
 	next = summarize(alarms, now)
 	sameAlarm := func(a, b medium.Alarm) bool {
 		return a.Code == b.Code && a.Severity == b.Severity && a.Service == b.Service && a.Node == b.Node
 	}
-	isRecent := now.Sub(p.at).Abs() < medium.ReportEvery
+	isRecent := age < medium.ReportEvery
 	if slices.Equal(next, p.published) || isRecent && slices.EqualFunc(next, p.published, sameAlarm) {
 		return nil, false
 	}
@@ -49,9 +53,10 @@ func summarize(alarms []api.Alarm, now time.Time) (all []medium.Alarm) {
 			all[i].Count++
 			continue
 		}
+		kind := alarm.Of(alarm.Code(a.Code))
 		all = append(all, medium.Alarm{
-			Code: a.Code, Severity: medium.AlarmSeverity(rank(a)), Count: 1, Service: a.Service, Node: a.RouterID, Text: abridge(a.Text),
-			OwnAdvice: a.Advice != alarm.Of(alarm.Code(a.Code)).AdviceFor(a.Service, a.RouterID.String()),
+			Code: a.Code, Severity: medium.AlarmSeverity(rank(a)), Count: 1, Service: a.Service, Node: a.RouterID,
+			Text: cmp.Or(kind.PublicText, abridge(a.Text)), OwnAdvice: a.Advice != kind.AdviceFor(a.Service, a.RouterID.String()),
 		})
 	}
 	return all[:min(len(all), medium.MaxAlarms)]

@@ -48,3 +48,34 @@ func TestAlarmsArePublishedRarely(t *testing.T) {
 		t.Errorf("records at the seconds %s, want one when the alarm has lasted, one a minute later, and one at its end", got)
 	}
 }
+
+// While the alarms of many services end one by one, each snapshot has another one that represents them.
+func TestChangingAlarmsFloodFewRecords(t *testing.T) {
+	began := time.Unix(1e9, 0)
+	var alarms []api.Alarm
+	for i := range 100 {
+		alarms = append(alarms, api.NewAlarm(alarm.Address, api.Alarm{Since: began, Service: fmt.Sprint("s", i)}))
+	}
+	var p AlarmPublisher
+	records := 0
+	for i := range alarms {
+		if _, changed := p.Update(alarms[i:], began.Add(time.Minute+time.Duration(i)*100*time.Millisecond)); changed {
+			records++
+		}
+	}
+	if records != 5 {
+		t.Errorf("%d records in 10 s, want 5", records)
+	}
+}
+
+// Every OSPF router can read the records.
+func TestPublishedAlarmsQuoteNoConfiguration(t *testing.T) {
+	began := time.Unix(1e9, 0)
+	for _, code := range []alarm.Code{alarm.NotInForce, alarm.Doubtful, alarm.Unexamined, alarm.ConfigApply, alarm.Check, alarm.FenceDevice, alarm.FencingFailed} {
+		a := api.NewAlarm(code, api.Alarm{Since: began, Text: `run "db --password secret"`})
+		published, _ := new(AlarmPublisher).Update([]api.Alarm{a}, began.Add(time.Minute))
+		if text := published[0].Text; text == "" || strings.Contains(text, "secret") {
+			t.Errorf("%s is published as %q, want a text that quotes nothing", code, text)
+		}
+	}
+}

@@ -43,6 +43,9 @@ type Kind struct {
 	AnyNode bool
 	// Common: several servers raise the alarm for one condition, so status shows it only once.
 	Common bool
+	// PublicText replaces a text that may quote the configuration, or the output of a check or a fence agent, in the node
+	// record, which every OSPF router can read.
+	PublicText string
 	// PreferAlarm: the alarm is shown instead of a derived problem with its code. By default it is the other way round.
 	PreferAlarm bool
 	// Doctor: srrctl doctor repeats the alarm, since a correctly configured node may be unable to take over.

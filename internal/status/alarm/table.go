@@ -101,10 +101,11 @@ var (
 	})
 	Check = declare(Kind{
 		Code: "check", Severity: Warning, About: "SERVICE",
-		Advice:   "srrctl show SERVICE",
-		Means:    "The last health check returned *down* or *unknown*, or a newly added address has never responded.",
-		Do:       "Read `srrctl output SERVICE check`. *Unknown* means that the health check itself could not run.",
-		Explains: []Code{"last", "not-confirmed", "not-protected"},
+		PublicText: "its health check does not pass",
+		Advice:     "srrctl show SERVICE",
+		Means:      "The last health check returned *down* or *unknown*, or a newly added address has never responded.",
+		Do:         "Read `srrctl output SERVICE check`. *Unknown* means that the health check itself could not run.",
+		Explains:   []Code{"last", "not-confirmed", "not-protected"},
 	})
 	Last = declare(Kind{
 		Code: "last", Severity: Warning, About: "SERVICE",
@@ -242,9 +243,10 @@ var (
 	})
 	ConfigApply = declare(Kind{
 		Code: "config-apply", Severity: Warning, PreferAlarm: true,
-		Advice: "repair the cause on this node, which retries by itself; or srrctl config rollback REV",
-		Means:  "This node cannot store or apply a revision of the shared configuration, for example because a program is missing on a server that was down during the change. A running instance keeps its old definition. The node does not start the service, and retries every 10 s. A server whose disk is full or read-only counts as absent in commits.",
-		Do:     "Install what is missing, or leave the node out of the service's `nodes`. Repair the disk, or stop srrd and replace the server.",
+		PublicText: "cannot store or apply a revision of the shared configuration",
+		Advice:     "repair the cause on this node, which retries by itself; or srrctl config rollback REV",
+		Means:      "This node cannot store or apply a revision of the shared configuration, for example because a program is missing on a server that was down during the change. A running instance keeps its old definition. The node does not start the service, and retries every 10 s. A server whose disk is full or read-only counts as absent in commits.",
+		Do:         "Install what is missing, or leave the node out of the service's `nodes`. Repair the disk, or stop srrd and replace the server.",
 	})
 	ConfigLost = declare(Kind{
 		Code: "config-lost", Severity: Critical,
@@ -266,20 +268,23 @@ var (
 	})
 	NotInForce = declare(Kind{
 		Code: "not-in-force", Severity: Notice,
-		Means: "srr.yaml has changes that have not been applied. They were not reloaded yet, or they require the service to be inactive, a restart of srrd, or an address that another node is still using. If a file is invalid, the alarm is a warning, because a restart would fail. It is also a warning after a reload was refused for something that the host lacks. srrd notices an edit within 10 s.",
-		Do:    "Follow the advice in the alarm, or revert the changes and run `srrctl reload-config`.",
+		PublicText: "its configuration files have changes that are not in force",
+		Means:      "srr.yaml has changes that have not been applied. They were not reloaded yet, or they require the service to be inactive, a restart of srrd, or an address that another node is still using. If a file is invalid, the alarm is a warning, because a restart would fail. It is also a warning after a reload was refused for something that the host lacks. srrd notices an edit within 10 s.",
+		Do:         "Follow the advice in the alarm, or revert the changes and run `srrctl reload-config`.",
 	})
 	Doubtful = declare(Kind{
 		Code: "doubtful", Severity: Notice,
-		Advice: "srrd check-config",
-		Means:  "The configuration is valid but contains a probable mistake, such as a service address inside a subnet of this host. The alarm names the file and line.",
-		Do:     "`srrd check-config` lists all warnings.",
+		PublicText: "its configuration has a probable mistake",
+		Advice:     "srrd check-config",
+		Means:      "The configuration is valid but contains a probable mistake, such as a service address inside a subnet of this host. The alarm names the file and line.",
+		Do:         "`srrd check-config` lists all warnings.",
 	})
 	Unexamined = declare(Kind{
 		Code: "unexamined", Severity: Warning,
-		Advice: "srrctl reload-config repeats the validation",
-		Means:  "At startup, srrd could not validate a program, Makefile or systemd unit within a second. The definition is used anyway; if it cannot run, only that service fails. Or a program, Makefile, unit, container image or secret was [missing](agents.md#missing-files-and-units), and srrd does not activate the service that needs it.",
-		Do:     "Restore what is missing, or wait until the host is less busy: srrd repeats the validation every 3 s.",
+		PublicText: "something that its configuration names is missing, or could not be validated",
+		Advice:     "srrctl reload-config repeats the validation",
+		Means:      "At startup, srrd could not validate a program, Makefile or systemd unit within a second. The definition is used anyway; if it cannot run, only that service fails. Or a program, Makefile, unit, container image or secret was [missing](agents.md#missing-files-and-units), and srrd does not activate the service that needs it.",
+		Do:         "Restore what is missing, or wait until the host is less busy: srrd repeats the validation every 3 s.",
 	})
 	TooMany = declare(Kind{
 		Code: "peers", Severity: Warning,
@@ -355,15 +360,17 @@ var (
 	})
 	FenceDevice = declare(Kind{
 		Code: "fence-device", Severity: Warning, About: "NODE", Common: true,
-		Advice: "srrctl fence",
-		Means:  "This node cannot use the [fence device](fencing.md) of another node: its periodic test fails, it reports \"off\" for a node that is up, it is not verified, or it is [too slow](fencing.md#slow-devices) for the lease. If that node fails, its strict services start elsewhere only after their leases have expired.",
-		Do:     "Repair the device, the agent or the options file; the test is repeated every 10 s. To verify a device, drain its node, run `srrctl fence NODE`, and then `srrctl fence NODE --on`.",
+		PublicText: "cannot use a fence device",
+		Advice:     "srrctl fence",
+		Means:      "This node cannot use the [fence device](fencing.md) of another node: its periodic test fails, it reports \"off\" for a node that is up, it is not verified, or it is [too slow](fencing.md#slow-devices) for the lease. If that node fails, its strict services start elsewhere only after their leases have expired.",
+		Do:         "Repair the device, the agent or the options file; the test is repeated every 10 s. To verify a device, drain its node, run `srrctl fence NODE`, and then `srrctl fence NODE --on`.",
 	})
 	FencingFailed = declare(Kind{
 		Code: "fencing-failed", Severity: Warning, About: "NODE", Common: true,
-		Advice: "srrctl fence",
-		Means:  "This node tried to [fence](fencing.md) an unreachable node, and did not get a proof that it is off. Strict services waited for their leases to expire. The node may still have power.",
-		Do:     "Repair the device; a BMC that has lost power together with its server cannot respond. The alarm ends when the node is up again, or when `srrctl fence NODE` succeeds.",
+		PublicText: "has failed to fence a node",
+		Advice:     "srrctl fence",
+		Means:      "This node tried to [fence](fencing.md) an unreachable node, and did not get a proof that it is off. Strict services waited for their leases to expire. The node may still have power.",
+		Do:         "Repair the device; a BMC that has lost power together with its server cannot respond. The alarm ends when the node is up again, or when `srrctl fence NODE` succeeds.",
 	})
 	Copies = declare(Kind{
 		Code: "copies", Severity: Warning, About: "SERVICE", AnyNode: true,

@@ -109,7 +109,7 @@ func (w *Witnesses) exchange(ctx context.Context, e members.Endpoint) error {
 	if err != nil {
 		return err
 	}
-	return w.host.InLoop(ctx, func() { w.store(e.Member, r) })
+	return w.host.InLoop(ctx, func() { w.store(e.Member, r, time.Now()) })
 }
 
 func (w *Witnesses) ask(ctx context.Context, e members.Endpoint, q witness.ReportRequest) (r witness.Report, err error) {
@@ -126,9 +126,10 @@ func (w *Witnesses) ask(ctx context.Context, e members.Endpoint, q witness.Repor
 	return r, err
 }
 
-func (w *Witnesses) store(name string, r *report) {
+func (w *Witnesses) store(name string, r *report, now time.Time) {
 	before := w.reports[name]
 	r.at = w.host.SinceBoot()
+	r.Alarms = tidyAlarms(r.Alarms, before, now)
 	w.reports[name] = r
 	if before == nil || before.list.digest != r.list.digest || !reflect.DeepEqual(before.Report, r.Report) {
 		w.publish()
@@ -166,20 +167,32 @@ func (w *Witnesses) publish() {
 	w.host.Changed()
 }
 
-// View returns the alarms of the witnesses for a snapshot. It is called in the loop. A witness is not trusted to name a
-// service, a node or a command to run.
+// View returns the alarms of the witnesses for a snapshot. It is called in the loop.
 func (w *Witnesses) View() (all []api.MemberAlarm) {
 	for _, name := range slices.Sorted(maps.Keys(w.reports)) {
-		alarms := w.reports[name].Alarms
-		for _, a := range alarms[:min(len(alarms), maxAlarms)] {
-			severity := api.Warning
-			if a.Severity == api.Critical || a.Severity == api.Notice {
-				severity = a.Severity
-			}
-			all = append(all, api.MemberAlarm{Member: name, Alarm: api.Alarm{
-				Code: cmp.Or(api.Truncate(tidy(a.Code), 32), "unknown"), Severity: severity, Since: a.Since, Text: tidy(a.Text), Advice: "srrctl quorum",
-			}})
+		for _, a := range w.reports[name].Alarms {
+			all = append(all, api.MemberAlarm{Member: name, Alarm: a})
 		}
+	}
+	return all
+}
+
+// tidyAlarms keeps what is shown of the alarms of a witness. It is not trusted to name a service, a node, a command to run
+// or a time: each alarm dates from the first report with its code. Before may be nil.
+func tidyAlarms(alarms []api.Alarm, before *report, now time.Time) (all []api.Alarm) {
+	since := map[string]time.Time{}
+	if before != nil {
+		for _, a := range before.Alarms {
+			since[a.Code] = a.Since
+		}
+	}
+	for _, a := range alarms[:min(len(alarms), maxAlarms)] {
+		code := cmp.Or(api.Truncate(tidy(a.Code), 32), "unknown")
+		severity := api.Warning
+		if a.Severity == api.Critical || a.Severity == api.Notice {
+			severity = a.Severity
+		}
+		all = append(all, api.Alarm{Code: code, Severity: severity, Since: cmp.Or(since[code], now), Text: tidy(a.Text), Advice: "srrctl quorum"})
 	}
 	return all
 }

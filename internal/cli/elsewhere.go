@@ -60,36 +60,43 @@ func (a *app) takesNode(spec *command.Spec, cmd *cobra.Command) {
 	}
 }
 
-// serviceElsewhere returns the service of a command that may have to act on other nodes, and whether it can. It returns
-// nil if the command names its node, or if the daemon is to report what is wrong.
-func (a *app) serviceElsewhere(ctx context.Context, name string) (_ *api.Snapshot, _ *api.Service, relays bool) {
+// serviceElsewhere returns the service of a command that may have to act on other nodes. It returns nil if the command
+// names its node, or if the daemon is to report what is wrong.
+func (a *app) serviceElsewhere(ctx context.Context, name string) (*api.Snapshot, *api.Service) {
 	if a.remote.on != "" {
-		return nil, nil, false
+		return nil, nil
 	}
 	s, err := a.client.Snapshot(ctx)
 	if err != nil {
-		return nil, nil, false
+		return nil, nil
 	}
 	svc, err := s.FindService(name)
 	if err != nil {
-		return nil, nil, false
+		return nil, nil
 	}
-	return &s, svc, a.isLocal() && s.Shared != nil
+	return &s, svc
 }
 
-// followsService sends a command to the node that runs the service, unless this one does.
+// relaysTo reports whether the local daemon can pass a command to a node. Neither may be of an older version.
+func (a *app) relaysTo(s *api.Snapshot, node string) bool {
+	member := s.Shared.Member(node)
+	return a.isLocal() && member != nil && member.Relays
+}
+
+// followsService sends a command to the node that runs the service, unless this one has it. An anycast service has no
+// such node: the only other instance is the last that serves.
 func (a *app) followsService(spec *command.Spec, cmd *cobra.Command) {
 	send := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, given []string) error {
-		s, svc, relays := a.serviceElsewhere(cmd.Context(), given[0])
+		s, svc := a.serviceElsewhere(cmd.Context(), given[0])
 		if svc == nil {
 			return send(cmd, given)
 		}
-		holders := svc.Select(func(i *api.Instance) bool { return i.Runs() && i.LastKnown.IsZero() })
-		runsHere := slices.ContainsFunc(holders, func(i *api.Instance) bool { return i.RouterID == s.RouterID })
-		switch {
-		case runsHere || len(holders) == 0:
-		case len(holders) > 1 || !relays:
+		holders := svc.Running()
+		here := svc.On(s.RouterID)
+		switch isHere := here != nil && here.Occupies(); {
+		case isHere || len(holders) == 0:
+		case len(holders) > 1 || svc.Anycast != nil || !a.relaysTo(s, holders[0].Title()):
 			return &api.Refusal{
 				Rule: "not-here", Text: fmt.Sprintf("%s does not run on %s, but on %s", svc.Name, s.Node, nodeTitles(holders)),
 				Advice: a.commandOn(s, holders[0].Title(), spec.Words+" "+svc.Name),
@@ -107,25 +114,29 @@ func (a *app) followsService(spec *command.Spec, cmd *cobra.Command) {
 // clearsEverywhere also clears the failures of a service on the other nodes, or else says where they are.
 func (a *app) clearsEverywhere(_ *command.Spec, cmd *cobra.Command) {
 	send := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, given []string) error {
-		s, svc, relays := a.serviceElsewhere(cmd.Context(), given[0])
+	cmd.RunE = func(cmd *cobra.Command, given []string) (err error) {
+		s, svc := a.serviceElsewhere(cmd.Context(), given[0])
 		if svc == nil {
 			return send(cmd, given)
 		}
-		failed := svc.Select(func(i *api.Instance) bool { return i.RouterID != s.RouterID && hasFailed(i) })
-		if len(failed) == 0 {
-			return send(cmd, given)
+		failedElsewhere := func(i *api.Instance) bool { return i.RouterID != s.RouterID && hasFailed(i) }
+		reached := svc.Select(func(i *api.Instance) bool { return failedElsewhere(i) && a.relaysTo(s, i.Title()) })
+		left := svc.Select(func(i *api.Instance) bool { return failedElsewhere(i) && !a.relaysTo(s, i.Title()) })
+		if len(left) > 0 {
+			a.replyFrom = s.Node
 		}
-		if relays {
+		if len(reached) == 0 {
+			err = send(cmd, given)
+		} else {
 			if here := svc.On(s.RouterID); here != nil { // without a failure, it may still have a count of restarts or fencings
-				failed = append(failed, here)
+				reached = append(reached, here)
 			}
-			return a.sendToEach(failed, func() error { return send(cmd, given) })
+			err = a.sendToEach(reached, func() error { return send(cmd, given) })
 		}
-		a.replyFrom = s.Node
-		err := send(cmd, given)
-		a.printError("warning: %s has failed on %s, where this command has no effect", svc.Name, nodeTitles(failed))
-		a.printAdvice(a.commandOn(s, failed[0].Title(), "clear "+svc.Name))
+		if len(left) > 0 {
+			a.printError("warning: %s has failed on %s, where this command has no effect", svc.Name, nodeTitles(left))
+			a.printAdvice(a.commandOn(s, left[0].Title(), "clear "+svc.Name))
+		}
 		return err
 	}
 }
@@ -172,7 +183,7 @@ func nodeTitles(instances []*api.Instance) string {
 
 // commandOn advises a command for another node.
 func (a *app) commandOn(s *api.Snapshot, node, arguments string) string {
-	if a.isLocal() && s.Shared == nil {
+	if a.isLocal() && !a.relaysTo(s, node) {
 		return "on " + node + ": srrctl " + arguments
 	}
 	return "srrctl --on " + node + " " + arguments

@@ -90,7 +90,7 @@ func (a *app) redirectToNode(ctx context.Context, q *api.EventQuery) error {
 		return err
 	case n.Self:
 		return nil
-	case a.isLocal() && snap.Shared == nil:
+	case a.isLocal() && !a.relaysTo(&snap, n.Name):
 		return fmt.Errorf("the journal of %s holds what happened there: srrctl events on %s tells what happened on that node, or from here --server HOST:PORT --on %s", snap.Node, n.Title(), n.Title())
 	}
 	q.Node = ""

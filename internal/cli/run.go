@@ -149,7 +149,11 @@ func (a *app) report(cmd *cobra.Command, err error) int {
 		return exitRefused
 	}
 	if ok && e.Kind == api.KindUnreachable {
-		a.printAdvice("srrctl nodes, without --on; if the node is up, check there that srrd is running and its web console is listening")
+		port := "web console"
+		if a.isLocal() {
+			port = "peer port"
+		}
+		a.printAdvice("srrctl nodes, without --on; if the node is up, check there that srrd is running and its " + port + " is listening")
 		return exitUnreachable
 	}
 	if !a.began || ok && e.Kind == api.KindInvalid {

@@ -79,8 +79,12 @@ func (s *Server) proxy(w http.ResponseWriter, r *http.Request, node string, tran
 		Rewrite: func(p *httputil.ProxyRequest) { p.Out.Header.Set(userHeader, callerOf(ctx).Name) },
 		ModifyResponse: func(resp *http.Response) error {
 			isOfAPI := resp.Header.Get("Content-Type") == typeJSON
-			if resp.StatusCode == http.StatusNotFound && !isOfAPI {
-				return &api.Refusal{Rule: "old-version", Text: "its srrd takes no commands from other servers", Advice: "run the command on " + node}
+			there := "run the command on " + node
+			switch {
+			case resp.StatusCode == http.StatusNotFound && !isOfAPI:
+				return &api.Refusal{Rule: "old-version", Text: "its srrd takes no commands from other servers", Advice: there}
+			case resp.StatusCode == http.StatusForbidden:
+				return &api.Refusal{Rule: "not-accepted", Text: "its srrd does not count this node as a server of a shared cluster", Advice: there}
 			}
 			return nil
 		},

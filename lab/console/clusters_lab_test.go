@@ -56,9 +56,9 @@ func TestBrowserShowsTwoClusters(t *testing.T) {
 			b.Picture(fmt.Sprintf("lab-clusters-%s-%d", picture, width))
 		}
 	}
-	shows("healthy", `row.className === "ok" && row.textContent.includes("2 of 2") && document.getElementById("this-cluster").textContent.includes("1 of 1")`)
+	shows("healthy", `row.classList.contains("ok") && row.textContent.includes("2 of 2") && document.getElementById("this-cluster").textContent.includes("1 of 1")`)
 	f.Must(f.Lab.PowerOff("n2"))
-	shows("degraded", `row.className !== "ok" && row.textContent.includes("1 of 2") && row.querySelector("a").href === "`+f.console("n3")+`/"`)
+	shows("degraded", `!row.classList.contains("ok") && row.textContent.includes("1 of 2") && row.querySelector("a").href === "`+f.console("n3")+`/"`)
 	f.Must(f.Lab.PowerOff("n3"))
 	shows("unknown", `row.querySelector(".word").textContent === "unknown" && row.textContent.includes("last answer")`)
 }

@@ -78,7 +78,7 @@ fi
 
 %postun
 # After a downgrade or a removal, nothing would lift the conditions on the units of strict services.
-/usr/sbin/srrd lease-conditions 2>/dev/null || rm -rf /run/srr/no-lease-on-this-node /run/systemd/system/*.d/50-srr-lease.conf
+/usr/sbin/srrd lease-conditions 2>/dev/null || rm -rf /run/srr/no-lease-on-this-node /run/systemd/system/*.d/zz-srr-lease.conf
 systemctl daemon-reload >/dev/null 2>&1 || :
 
 %files

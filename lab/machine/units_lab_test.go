@@ -66,7 +66,7 @@ func (n *node) wantStartable(unit, when string) {
 // awaitBar waits until systemd has the condition of a unit, and the unit is barred.
 func (n *node) awaitBar(unit string) {
 	n.Helper()
-	n.awaitOutput("50-srr-lease.conf", "systemctl", "show", "-P", "DropInPaths", unit)
+	n.awaitOutput("zz-srr-lease.conf", "systemctl", "show", "-P", "DropInPaths", unit)
 	n.awaitOutput(unit, "ls", "/run/srr/no-lease-on-this-node")
 	n.Eventually("systemd is not reloaded", func() bool {
 		_, err := os.Lstat(n.m.Path("/run/srr/no-lease-on-this-node/.reload"))

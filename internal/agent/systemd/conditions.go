@@ -28,7 +28,8 @@ const (
 	reloadMark = ".reload"
 
 	runtimeUnits = "/run/systemd/system"
-	dropInName   = "50-srr-lease.conf"
+	// dropInName sorts last, since an empty Condition…= in a later drop-in would remove the condition.
+	dropInName = "zz-srr-lease.conf"
 )
 
 // Conditions keep systemd from starting the units of strict services on a node without the lease, whoever asks.

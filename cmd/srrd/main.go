@@ -40,14 +40,6 @@ import (
 	"srr/internal/witness"
 )
 
-// The garbage collector runs when the heap has grown by gcPercent, so that a srrd with 1,000 services, which needs 30
-// MB, stays below 100 MB. A small heap would then be collected constantly, even during a failover. The ballast prevents
-// that: it counts as heap, but uses no physical memory because it is never touched.
-const (
-	gcPercent   = 75
-	ballastSize = 8 << 20
-)
-
 func main() { os.Exit(execute()) }
 
 // exitConfig is the exit code for an unusable configuration or host, which a restart cannot fix (EX_CONFIG in
@@ -215,7 +207,7 @@ func run(ctx context.Context, o daemon.Options) error {
 	if err := cgroup.PrioritizeSession(); err != nil {
 		o.Log.Warn("srrd has no CPU priority over other sessions", "err", err)
 	}
-	ballast := make([]byte, ballastSize)
+	ballast := newBallast()
 	hup, restart := sighup.Signals(), make(chan os.Signal, 1) // before New, which may take a second
 	signal.Notify(restart, syscall.SIGQUIT)
 	ctx, end := context.WithCancel(ctx)

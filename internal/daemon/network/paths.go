@@ -35,6 +35,12 @@ func (n *Network) noteIsolation(now time.Duration) {
 	if links, _ := n.host.Core().Others().Links(); links.LANOnly {
 		n.paths.isolatedUntil = now + retestWithin
 	}
+	if n.paths.isolatedUntil != 0 { // pathTo depends on the time
+		n.opt.RouteAgain()
+	}
+	if now >= n.paths.isolatedUntil {
+		n.paths.isolatedUntil = 0
+	}
 }
 
 // noteOSPFd is called outside the loop, when the medium says whether the peer links stand in for ospfd.

@@ -299,3 +299,16 @@ func TestRelease(t *testing.T) {
 		}
 	}
 }
+
+// TestEndOfIsolationIsRouted: the verdict on a path changes then, without any event.
+func TestEndOfIsolationIsRouted(t *testing.T) {
+	r := newRouted(t)
+	r.paths.isolatedUntil = time.Minute
+	for k, want := range []bool{true, false} {
+		r.again = false
+		r.noteIsolation(time.Minute + time.Duration(k)*time.Second)
+		if r.again != want {
+			t.Errorf("%d s after the isolation: routed again: %t, want %t", k, r.again, want)
+		}
+	}
+}

@@ -184,10 +184,15 @@ func (a *Announcer) prepare(w routing.Want, l link) error {
 	if w.Addr.Is6() {
 		return nil
 	}
-	err, done := a.ready[l.name]
+	return a.prepareLink(l.name)
+}
+
+// prepareLink makes an interface ready for IPv4 addresses.
+func (a *Announcer) prepareLink(name string) error {
+	err, done := a.ready[name]
 	if !done {
-		err = answerForAddressesOnly(a.kernel, l.name)
-		a.ready[l.name] = err
+		err = answerForAddressesOnly(a.kernel, name)
+		a.ready[name] = err
 	}
 	return err
 }

@@ -31,6 +31,7 @@ type Announcer struct {
 	want      []routing.Want           // of the last Set
 	begun     bool                     // Set was called before
 	stale     bool                     // host is to be read again
+	idle      bool                     // the last Set has only prepared for the addresses of LANs, and found no fault
 	ready     map[string]error         // interfaces prepared since then, with the result
 	down      map[string]time.Duration // since when an interface has no carrier
 	promoting map[string]bool          // interfaces on which promote_secondaries was checked since host was read
@@ -88,7 +89,12 @@ func (a *Announcer) step() (wait time.Duration, news bool) {
 	}
 	next := a.stepWatches()
 	asked := map[*proxy]bool{}
+	began := a.now()
 	for addr, c := range a.claims {
+		if began < c.next { // reading the clock is a system call
+			next = min(next, c.next)
+			continue
+		}
 		was := c.phase
 		what := c.step(a.now()) // read the clock for each: a thousand probes take longer than probeWait
 		proxyMayReply := what != nothing && c.proxy != nil
@@ -170,6 +176,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 	states := a.Announcer.Set(passed)
 	now := a.now()
 	a.begun = true
+	a.idle = len(faults) > 0
 	for _, w := range want {
 		f, onLAN := faults[w.Addr]
 		if !onLAN {
@@ -187,6 +194,7 @@ func (a *Announcer) Set(want []routing.Want) map[netip.Addr]routing.State {
 		}
 		a.judge(w, &s)
 		states[addr] = s
+		a.idle = a.idle && w.Prepare && s.Err == nil && s.Unable == nil
 	}
 	if len(a.claims) > 0 {
 		a.wakeUp()
@@ -223,11 +231,12 @@ func (a *Announcer) refreshHost() (err error) {
 	return nil
 }
 
-// Renew implements routing.Announcer. It has the next Set reread the interfaces, which nothing else does.
+// Renew implements routing.Announcer. It has the interfaces reread, which nothing else does.
 func (a *Announcer) Renew() (news bool, err error) {
 	a.stale = true
 	news, err = a.Announcer.Renew()
-	return news || slices.ContainsFunc(a.want, func(w routing.Want) bool { return w.LAN.Is() }), err
+	onLAN := slices.ContainsFunc(a.want, func(w routing.Want) bool { return w.LAN.Is() })
+	return news || onLAN && !a.staysIdle(), err
 }
 
 // Close implements routing.Announcer.

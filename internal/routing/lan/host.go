@@ -31,6 +31,8 @@ type host struct {
 	serves  map[netip.Addr]string // the service addresses that are configured, with their interfaces
 	wanted  map[netip.Addr]bool   // the addresses of all services, configured or not
 	found   map[placement]finding
+	// lacksIPv6 has the answers of withoutIPv6.
+	lacksIPv6 map[string]bool
 }
 
 // placement is an address as the configuration has it.
@@ -72,6 +74,7 @@ func (h *host) connect(all []subnet.Connected, want []routing.Want) {
 		h.wanted[w.Addr] = true
 	}
 	h.serves = map[netip.Addr]string{}
+	h.lacksIPv6 = map[string]bool{}
 	for _, c := range all {
 		if c.HasLifetime && (h.wanted[c.Addr] || c.Protocol == routing.KernelProtocol) {
 			h.serves[c.Addr] = c.Interface
@@ -175,7 +178,12 @@ func (h *host) withoutIPv6(name string) bool {
 	if _, there := h.links[name]; !there {
 		name = "all"
 	}
-	return WithoutIPv6(h.sysctls, name)
+	lacks, known := h.lacksIPv6[name]
+	if !known {
+		lacks = WithoutIPv6(h.sysctls, name)
+		h.lacksIPv6[name] = lacks
+	}
+	return lacks
 }
 
 // WithoutIPv6 reports whether IPv6 is disabled on an interface or in the kernel.

@@ -110,9 +110,9 @@ func (d *Daemon) loop(ctx context.Context) error {
 			afterStall()
 			events := d.drain(in)
 			d.host.Step(events...)
-			d.network.Observe(events)
+			news := d.network.Observe(events)
 			d.storage.Observe(events)
-			d.view.observe(events, d.host.SinceBoot())
+			d.view.observe(news, d.host.SinceBoot())
 		case f := <-d.requests:
 			afterStall()
 			f()

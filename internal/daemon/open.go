@@ -127,6 +127,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 
 	d.network, err = network.New(ctx, d.host, network.Options{
 		Identity: store, PeerHandler: peerPort, RouteAgain: func() { d.applier.RouteAgain() }, Inspect: d.opt.Inspect,
+		Confirmed:    func() { d.view.confirm(d.host.SinceBoot()) },
 		NetworkCheck: services.NetworkCheck,
 	})
 	d.closers.addContext("network", func(ctx context.Context) error { return d.network.Close(ctx, d.exit.detach) })

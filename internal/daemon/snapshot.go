@@ -26,7 +26,9 @@ type publisher struct {
 	core        api.Snapshot
 	coreAt      time.Duration
 	coreVersion uint64
-	// stale is set when the check times in core are too old to show. The next reader triggers a rebuild.
+	// confirmed is set when core lacks probes that have succeeded. See confirm.
+	confirmed bool
+	// stale is set then, and when the check times in core are too old to show. The next reader triggers a rebuild.
 	stale atomic.Bool
 	// Until batchUntil, no snapshot is made merely because time has passed. See observe.
 	batchUntil time.Duration
@@ -37,6 +39,7 @@ const (
 	publishEvery = 100 * time.Millisecond
 	publishMax   = 500 * time.Millisecond // however long a snapshot takes
 	publishLag   = 10 * time.Millisecond  // after a claim, whose echo must not wait for the snapshot
+	idleEvery    = 2 * time.Second        // while nothing changes
 	// While nothing changes, the core's part is reused for reusePerService times the number of services, and for
 	// reuseMax at most: with 1,000 services, rebuilding it would be a fifth of srrd's work. Without readers it is
 	// reused unreadFactor times as long.
@@ -59,9 +62,26 @@ func (p *publisher) schedule(now time.Duration) {
 	}
 }
 
+// confirm is schedule for probes that have merely succeeded. With many services, those arrive for minutes, so the core's
+// part is reused for freshFor unless a reader asks for it.
+func (p *publisher) confirm(now time.Duration) {
+	if p.freshFor() <= idleEvery {
+		p.schedule(now + publishLag)
+		return
+	}
+	p.confirmed = true
+	p.stale.Store(true)
+}
+
+// owesReader reports whether a reader must get a new snapshot. Confirmations cause no more of them than other changes.
+func (p *publisher) owesReader(now time.Duration) bool {
+	isTooSoon := p.confirmed && now < p.coreAt+p.pause()
+	return p.stale.Load() && !isTooSoon
+}
+
 // idle reports whether a periodic snapshot is due, which keeps the times current although nothing has changed.
 func (p *publisher) idle(now time.Duration) bool {
-	return p.due == 0 && now-p.last > 2*time.Second && now >= p.batchUntil
+	return p.due == 0 && now-p.last > idleEvery && now >= p.batchUntil
 }
 
 // freshFor returns how long readers may be served an unchanged core's part.
@@ -73,7 +93,11 @@ func (p *publisher) freshFor() time.Duration {
 // that does not run, a mirrored disk or a closed gate: their status changes independently of the core's output.
 func (p *publisher) reusable(now time.Duration, output uint64) bool {
 	s := &p.core
-	if output != p.coreVersion || now-p.coreAt >= unreadFactor*p.freshFor() || s.Gate.State != api.GateOpen {
+	isCurrent := output == p.coreVersion && now-p.coreAt < unreadFactor*p.freshFor()
+	if p.confirmed { // each confirmation changes the output
+		isCurrent = now-p.coreAt < p.freshFor()
+	}
+	if !isCurrent || s.Gate.State != api.GateOpen {
 		return false
 	}
 	for i := range s.Services {
@@ -95,7 +119,7 @@ func (d *Daemon) publishSoon(changed bool) {
 	}
 	switch idle := v.idle(now); {
 	case idle && v.reusable(now, d.core.Output().Version):
-		v.stale.Store(now-v.coreAt >= v.freshFor())
+		v.stale.Store(v.confirmed || now-v.coreAt >= v.freshFor())
 		d.publishWith(d.reuse)
 	case idle, v.due != 0 && v.due <= now:
 		v.coreVersion = d.core.Output().Version
@@ -109,7 +133,7 @@ func (d *Daemon) freshSnapshot() *api.Snapshot {
 		ctx, cancel := context.WithTimeout(context.Background(), refreshTimeout)
 		defer cancel()
 		_ = d.inLoop(ctx, func() { // after a timeout the stale snapshot is returned
-			if d.view.stale.Load() {
+			if d.view.owesReader(d.host.SinceBoot()) {
 				d.publish()
 			}
 		})
@@ -143,6 +167,7 @@ func (d *Daemon) publishWith(build func() api.Snapshot) {
 func (d *Daemon) build() api.Snapshot {
 	v := &d.view
 	v.coreAt = d.host.SinceBoot()
+	v.confirmed = false
 	storage, alone := d.quorum.Pair()
 	v.core = v.builder.Snapshot(&status.Source{
 		Core: d.core.Snapshot(), Cluster: d.config.Load().Cluster, RouterID: d.config.Load().RouterID, Name: d.config.Load().Name,

@@ -81,3 +81,35 @@ func TestSnapshotSaysWhatCanBeChanged(t *testing.T) {
 		}
 	}
 }
+
+// TestConfirmationsShareASnapshot: during the first round of probes of many services, only a reader causes more than one
+// snapshot in freshFor.
+func TestConfirmationsShareASnapshot(t *testing.T) {
+	confirmed := func(services int) *publisher {
+		p := &publisher{coreAt: time.Hour}
+		p.core.Gate.State = api.GateOpen
+		p.core.Services = slices.Repeat([]api.Service{{Runs: api.Running}}, services)
+		p.confirm(time.Hour)
+		return p
+	}
+	if confirmed(10).due == 0 {
+		t.Error("with few services no snapshot is due, want one")
+	}
+	p := confirmed(1000)
+	if p.due != 0 {
+		t.Error("with many services a snapshot is due, want none")
+	}
+	const newOutput = 1
+	if !p.reusable(time.Hour+p.freshFor()-1, newOutput) {
+		t.Error("the core's part is rebuilt within freshFor, want it reused")
+	}
+	if p.reusable(time.Hour+p.freshFor(), newOutput) {
+		t.Error("the core's part is reused after freshFor, want it rebuilt")
+	}
+	if p.owesReader(time.Hour + p.pause() - 1) {
+		t.Error("a reader causes a snapshot within the pause, want none")
+	}
+	if !p.owesReader(time.Hour + p.pause()) {
+		t.Error("a reader gets a snapshot without the confirmation, want a new one")
+	}
+}

@@ -42,6 +42,8 @@ type Options struct {
 	PeerHandler http.Handler
 	// RouteAgain makes the loop call Route again, even if the core wants the same. It is called in the loop.
 	RouteAgain func()
+	// Confirmed is like Loop.Changed, for probes that have merely succeeded. It is called in the loop.
+	Confirmed func()
 	// NetworkCheck builds a TCP, HTTP or DNS check for one target.
 	NetworkCheck func(sockets.Dialer, *config.CheckSpec, netip.AddrPort) (health.Check, error)
 	// Inspect finds out why ospfd is unreachable.
@@ -76,6 +78,7 @@ type Network struct {
 	applied     applied
 	paths       paths
 	remote      remoteRoutes
+	records     instanceRecords
 	prober      *prober
 	targets     map[string]*targets // by service
 	responses   *responses

@@ -101,24 +101,40 @@ func (s subject) sameTarget(o subject) bool {
 	return s.definition == o.definition && s.holder == o.holder && s.claim == o.claim
 }
 
+// turn is the place of a service in the order of the probes.
+type turn struct {
+	after   time.Duration
+	service string
+}
+
+func (a turn) compare(b turn) int {
+	if a.after != b.after {
+		return cmp.Compare(a.after, b.after)
+	}
+	return cmp.Compare(a.service, b.service)
+}
+
 // due returns the services to probe now: the suspect ones first, then the least recently probed. may filters them.
 func (t *prober) due(now time.Duration, may func(service string) bool) (names []string) {
-	turn := func(o *observed) time.Duration {
-		if o.suspect {
-			return -1
-		}
-		return o.begunAt
-	}
+	limit := min(roundsAtOnce, maxInFlight-t.inFlight)
+	first := make([]turn, 0, limit+1) // sorted; sorting all services would be a tenth of a standby's work
 	for name, o := range t.services {
 		waits := o.begunAt != 0 && !o.suspect && now+subsystem.TickInterval/2 < o.begunAt+o.every
-		if o.holder != 0 && !o.inFlight && !waits && may(name) {
-			names = append(names, name)
+		if o.holder == 0 || o.inFlight || waits {
+			continue
+		}
+		next := turn{o.begunAt, name}
+		if o.suspect {
+			next.after = -1
+		}
+		if at, _ := slices.BinarySearchFunc(first, next, turn.compare); at < limit && may(name) {
+			first = slices.Insert(first, at, next)
+			first = first[:min(len(first), limit)]
 		}
 	}
-	slices.SortFunc(names, func(a, b string) int {
-		return cmp.Or(cmp.Compare(turn(t.services[a]), turn(t.services[b])), cmp.Compare(a, b))
-	})
-	names = names[:min(len(names), roundsAtOnce, maxInFlight-t.inFlight)]
+	for _, next := range first {
+		names = append(names, next.service)
+	}
 	for _, name := range names {
 		t.services[name].begunAt, t.services[name].inFlight = now, true
 	}
@@ -173,8 +189,8 @@ func (o *observed) outdated() bool {
 	return c != p
 }
 
-// changes returns the results to publish now, outages first.
-func (t *prober) changes() (inputs []node.Input) {
+// changes returns the results to publish now, outages first, and whether all of them are confirmations.
+func (t *prober) changes() (inputs []node.Input, onlyConfirm bool) {
 	var names []string
 	for name, o := range t.services {
 		if o.outdated() {
@@ -188,10 +204,12 @@ func (t *prober) changes() (inputs []node.Input) {
 		return 1
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(calm(a), calm(b)), cmp.Compare(a, b)) })
+	onlyConfirm = true
 	for _, name := range names[:min(len(names), changesAtOnce)] {
 		o := t.services[name]
+		onlyConfirm = onlyConfirm && addsSuccesses(o.current, o.published)
 		o.published = o.current
 		inputs = append(inputs, node.ProbedOutside{Service: name, ProbeResults: o.current})
 	}
-	return inputs
+	return inputs, onlyConfirm
 }

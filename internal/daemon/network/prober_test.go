@@ -2,6 +2,7 @@ package network
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -28,7 +29,8 @@ func (w *witness) run(seconds int, up, failed medium.Probes) {
 			w.record(roundResult{service: name, subject: w.services[name].subject, up: up, failed: failed})
 			w.rounds++
 		}
-		for _, in := range w.changes() {
+		inputs, _ := w.changes()
+		for _, in := range inputs {
 			w.published[in.(node.ProbedOutside).Service] = in.(node.ProbedOutside).ProbeResults
 			w.records++
 		}
@@ -114,5 +116,21 @@ func TestFailuresDuringAStartDoNotCount(t *testing.T) {
 	w.run(20, medium.Probes{}, check)
 	if w.lost(1) {
 		t.Errorf("%+v, want no loss before the holder's check has passed", w.published["web"])
+	}
+}
+
+func TestOrderOfProbes(t *testing.T) {
+	p := newProber()
+	for k := range 1000 {
+		p.services[fmt.Sprintf("s%03d", k)] = &observed{subject: subject{holder: 2}, begunAt: time.Duration(1000-k/2) * time.Second}
+	}
+	p.services["s500"].suspect = true
+	p.inFlight = maxInFlight - 4
+	got := p.due(time.Hour, func(name string) bool { return name != "s999" })
+	if want := []string{"s500", "s998", "s996", "s997"}; !slices.Equal(got, want) {
+		t.Errorf("%v are probed, want %v", got, want)
+	}
+	if got := p.due(time.Hour, func(string) bool { return true }); got != nil {
+		t.Errorf("%v are probed, want none beyond maxInFlight", got)
 	}
 }

@@ -125,10 +125,14 @@ func (n *Network) stepProbes(now time.Duration) {
 			t.results <- n.probeRound(s, checks, r)
 		}()
 	}
-	if inputs := t.changes(); len(inputs) > 0 {
+	if inputs, onlyConfirm := t.changes(); len(inputs) > 0 {
 		n.remember(inputs)
 		n.host.Step(inputs...)
-		n.host.Changed()
+		if onlyConfirm {
+			n.noteConfirmation()
+		} else {
+			n.host.Changed()
+		}
 	}
 	n.checkSilent()
 	n.responses.saveIfDue(now)

@@ -2,13 +2,11 @@ package network
 
 import (
 	"net/netip"
-	"slices"
 	"time"
 
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/medium/merge"
-	"srr/internal/node"
 	"srr/internal/routing"
 	"srr/internal/routing/frr"
 	"srr/internal/service"
@@ -18,7 +16,8 @@ import (
 // remoteRoutes caches the addresses that other nodes serve, and the host routes to them. It is recomputed only after a
 // change: with 1,000 services that costs as much as all other work of an idle srrd.
 type remoteRoutes struct {
-	mediumEvents uint64 // counts the reloads, and the batches with events of the medium
+	mediumEvents uint64 // counts the reloads, and the events of the medium except confirmations
+	confirmed    bool   // a confirmation has been received or published since at
 	inputs       inputVersions
 	at           time.Duration
 	state        *frr.RemoteState
@@ -27,22 +26,41 @@ type remoteRoutes struct {
 
 // inputVersions identifies the inputs from which remoteRoutes was computed.
 type inputVersions struct {
-	output, medium, lsdb uint64
-	noZebra              bool
+	output, shown, medium, lsdb uint64
+	noZebra                     bool
 }
 
 // outdate makes the next tick recompute the cache.
 func (r *remoteRoutes) outdate() { r.mediumEvents++ }
 
-// remoteRefresh is the maximum age of the cache: LSAs age out without an event.
-const remoteRefresh = time.Minute
+const (
+	// remoteRefresh is the maximum age of the cache: LSAs age out without an event.
+	remoteRefresh = time.Minute
+	// Confirmations are collected for confirmPerService times the number of services, and for confirmMax at most.
+	confirmPerService = 10 * time.Millisecond
+	confirmMax        = 10 * time.Second
+)
+
+// isDue reports whether the cache must be recomputed. Each confirmation changes the version of the output, which
+// therefore says nothing while they arrive. A change of a service's state still counts at once, by its record.
+func (r *remoteRoutes) isDue(now time.Duration, is inputVersions, services int) bool {
+	maxAge := remoteRefresh
+	if r.confirmed {
+		is.output = r.inputs.output
+		maxAge = min(time.Duration(services)*confirmPerService, confirmMax)
+	}
+	return is != r.inputs || now-r.at >= maxAge
+}
 
 // checkRemoteRoutes is called each second.
 func (n *Network) checkRemoteRoutes(now time.Duration) {
 	a := &n.remote
 	noZebra := n.alarms.Has(string(alarm.Zebra))
-	if is := (inputVersions{n.host.Core().Output().Version, a.mediumEvents, n.lsdb.Version(), noZebra}); is != a.inputs || now-a.at >= remoteRefresh || n.foreign.pending {
+	o := n.host.Core().Output()
+	is := inputVersions{o.Version, o.Shown, a.mediumEvents, n.lsdb.Version(), noZebra}
+	if a.isDue(now, is, len(n.targets)) || n.foreign.pending {
 		a.inputs, a.at = is, now
+		a.confirmed = false
 		there, served := n.lsdb.HostRoutes(), n.remoteAddrs()
 		a.state = n.remoteState(there, served)
 		n.checkForeignRoutes(now, there, served)
@@ -119,11 +137,4 @@ func (n *Network) protocolOf(i *medium.Instance, a netip.Addr) routing.Protocol 
 		return n.host.Config().Address(s, a).By()
 	}
 	return ""
-}
-
-// Observe notes events that the core has just processed. It is called in the loop.
-func (n *Network) Observe(events []node.Input) {
-	if slices.ContainsFunc(events, func(in node.Input) bool { _, is := in.(node.Medium); return is }) {
-		n.remote.outdate()
-	}
 }

@@ -85,11 +85,19 @@ func (j *judge) couldServe(m *member, svc *service) bool {
 		return isInEffect && breaksHere && s.service == svc
 	})
 	isExcluded := j.hasFault(m, "drain", "maintenance")
-	mayStart := !j.mustAssumeHeld(m)
+	mayStart := !j.mustAssumeHeld(m) && !j.mustAssumeIsolated(m)
 	if svc.strict {
 		mayStart = j.hasQuorum(m) && !j.isLeasedOutOfSight(m, svc)
 	}
 	return j.canWrite(m) && j.pathWorks(m) && !isBroken && !isExcluded && mayStart && !j.hasUsedUpRestarts(m, svc)
+}
+
+// mustAssumeIsolated reports whether a server reaches neither its gateway nor another server. It then starts no group
+// with a resource, which may still run elsewhere.
+func (j *judge) mustAssumeIsolated(m *member) bool {
+	isHeard := func(other *member) bool { return other != m && other.Running() && j.reaches(m, other) }
+	lacksGateway := j.site.ManagementGateway && j.hasFault(m, "management-down", "no-default-route")
+	return j.site.Groups && lacksGateway && !slices.ContainsFunc(j.site.servers, isHeard)
 }
 
 // isUnmanaged reports whether the operator has stopped a service, or has put its server into maintenance mode.

@@ -116,6 +116,7 @@ func TestBIRD(t *testing.T) {
 				c.RoutingCheck = fmt.Sprintf("[/bin/sh, -c, %q]", b.sessionCheck("BIRD, "+protocol))
 				c.Services = append(c.Services, cluster.Service{Name: "dns", On: cluster.Equal(hosts...), Settings: []string{
 					fmt.Sprintf("addresses: [%s]", only4), "anycast: true", `check: {command: [/usr/bin/test, "!", -e, /run/sick], interval: 200ms}`,
+					"probe-from-standbys: false", // only a witness could verify it
 				}})
 				b.startBIRD("r1", birdConfig(t, "Router, "+protocol))
 				for _, host := range hosts {

@@ -77,6 +77,7 @@ func TestDNSFailover(t *testing.T) {
 	// A standby without the key file runs, and is reported before it is needed.
 	b.AwaitNodeSrrctl("n1", "status", "cannot read the key file")
 	write(b, "n3", "tsig.key", key)
+	b.NodeSrrctl("n3", "reload-config")
 	b.AwaitNodeSrrctl("n1", "status", "Nothing is wrong")
 
 	// A foreign write.

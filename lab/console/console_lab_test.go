@@ -199,12 +199,12 @@ func (f *fixture) testPages() {
 		"/nodes/n3/about":             {"srr://lab/node/n3", "hello "},
 		"/map":                        {">n1<", "10.0.0.251", "10.71.1.0/24", `class="service"`},
 		"/map?from=10.0.0.251&to=" + lab.ServiceAddr(0).String(): {"delivered", "→ n1"},
-		"/lsdb":          {"<h2>router</h2>", "<h2>network</h2>", "service web is active/started"},
-		"/events":        {"active/started"},
-		"/past":          {"journals of 3 of 3 nodes", `>n1 <small>runs`, `>n3 <small>ready`, `rel="prev"`},
-		"/availability":  {">web</a>", ">vip</a>", " %</span>", " observed"},
-		"/configuration": {"shop", "only a service with a file of its own can be edited here"},
-		"/metrics":       {`srr_service_running{service="web",group="shop"} 1`},
+		"/lsdb":            {"<h2>router</h2>", "<h2>network</h2>", "service web is active/started"},
+		"/events?all=true": {"active/started"},
+		"/past":            {"journals of 3 of 3 nodes", `>n1 <small>runs`, `>n3 <small>ready`, `rel="prev"`},
+		"/availability":    {">web</a>", ">vip</a>", " %</span>", " observed"},
+		"/configuration":   {"shop", "only a service with a file of its own can be edited here"},
+		"/metrics":         {`srr_service_running{service="web",group="shop"} 1`},
 	} {
 		code, text := f.get(c, f.console("n1")+path)
 		for _, want := range wants {

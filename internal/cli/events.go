@@ -24,6 +24,8 @@ func (a *app) events() *cobra.Command {
 		Long: `Prints one entry for each failover, move, outage, start and command, oldest first: the
 latest 50, or all since the time given with --since. An entry has the cause, the nodes, and
 the duration of each phase. It is merged from the journals of all nodes that can be asked.
+The time for which a service was not served counts from the detection of the fault, so
+clients have waited longer.
 
 --all prints every event in the journal of this node instead, including each change of
 state and each alarm. --node does so for another node. With -o json, the command always

@@ -1,6 +1,8 @@
 package timeline
 
 import (
+	"slices"
+
 	"srr/internal/api"
 	"srr/internal/base/routerid"
 	"srr/internal/service"
@@ -51,11 +53,42 @@ func (c *causes) holderOf(svc *api.Service) (h holder) {
 		if n := c.nodes[i.RouterID]; n != nil {
 			h.incarnation = n.Incarnation
 		}
-		if i.Failure != nil {
-			h.failure = *i.Failure
+	}
+	h.failures = failuresOf(svc)
+	return h
+}
+
+// failure identifies one failure of a service.
+type failure struct {
+	node  routerid.ID
+	code  string
+	count int
+}
+
+func failureOf(i *api.Instance) failure { return failure{i.RouterID, i.Failure.Code, i.Failure.Count} }
+
+func failuresOf(svc *api.Service) (all []failure) {
+	for k := range svc.Instances {
+		if i := &svc.Instances[k]; i.Failure != nil {
+			all = append(all, failureOf(i))
 		}
 	}
-	return h
+	return all
+}
+
+// hasNewFailure reports whether an instance has failed since h last served.
+func hasNewFailure(i *api.Instance, h *holder) bool {
+	return i.Failure != nil && i.LastKnown.IsZero() && !slices.Contains(h.failures, failureOf(i))
+}
+
+// setback describes a failure on a node that has tried to take over from h.
+func setback(svc *api.Service, h *holder) string {
+	for k := range svc.Instances {
+		if i := &svc.Instances[k]; i.RouterID != h.id && hasNewFailure(i, h) {
+			return "then it failed on " + i.Title() + ": " + diagnosis.FailureText(i.Failure)
+		}
+	}
+	return ""
 }
 
 func (c *causes) index() {
@@ -84,15 +117,15 @@ func (c *causes) of(svc *api.Service, h *holder) cause {
 	if text := c.failure(svc, h); text != "" {
 		return cause{rankFailure, text}
 	}
-	if text := c.command(svc, n); text != "" && (n.State == api.NodeUp || n.Has(api.FlagLeaving)) {
-		if fault := faultOfInstance(svc, n); fault == "" || n.Has(api.FlagLeaving) {
+	if text := c.command(svc, n, h); text != "" && (n.State == api.NodeUp || n.Has(api.FlagLeaving)) {
+		if fault := faultOfInstance(svc, n, h); fault == "" || n.Has(api.FlagLeaving) {
 			return cause{rankPlanned, text}
 		}
 	}
 	if text := faultOfNode(n, h); text != "" {
 		return cause{rankFault, text}
 	}
-	if text := faultOfInstance(svc, n); text != "" {
+	if text := faultOfInstance(svc, n, h); text != "" {
 		return cause{rankFault, text}
 	}
 	return symptom
@@ -105,7 +138,7 @@ func (c *causes) failure(svc *api.Service, h *holder) string {
 		if i == nil || i.Failure == nil || !i.LastKnown.IsZero() {
 			continue
 		}
-		isNew := m == svc && (i.Failure.Code != h.failure.Code || i.Failure.Count != h.failure.Count)
+		isNew := m == svc && hasNewFailure(i, h)
 		stopsGroup := m != svc && m.Critical && !i.Runs()
 		if isNew || stopsGroup {
 			return m.Name + " failed on " + h.name + ": " + diagnosis.FailureText(i.Failure)
@@ -115,15 +148,19 @@ func (c *causes) failure(svc *api.Service, h *holder) string {
 }
 
 // command describes what an operator has done to make a service leave a node.
-func (c *causes) command(svc *api.Service, n *api.Node) string {
+func (c *causes) command(svc *api.Service, n *api.Node, h *holder) string {
 	u := c.units[svc.Unit()]
 	switch {
 	case n.Has(api.FlagLeaving):
 		return n.Title() + " shuts down"
 	case n.Has(api.FlagDrained):
 		return n.Title() + " is drained"
-	case u != nil && u.Moved() != nil && u.Moved().Node != n.RouterID:
-		return "moved by " + u.Moved().Author
+	case u == nil || u.Intent == nil || u.Intent.Kind != api.IntentPrefer || u.Intent.Node == n.RouterID:
+		return ""
+	}
+	// A failure on the target ends the move, possibly before the service has stopped on n.
+	if target := svc.On(u.Intent.Node); !u.Intent.Spent || target != nil && hasNewFailure(target, h) {
+		return "moved by " + u.Intent.Author
 	}
 	return ""
 }
@@ -142,11 +179,12 @@ func faultOfNode(n *api.Node, h *holder) string {
 	return ""
 }
 
-func faultOfInstance(svc *api.Service, n *api.Node) string {
+func faultOfInstance(svc *api.Service, n *api.Node, h *holder) string {
 	switch i := svc.On(n.RouterID); {
 	case svc.Strict() && n.Has(api.FlagNoQuorum):
 		return n.Title() + " has lost the quorum"
 	case i == nil:
+	case i.Runs() && i.Claim != h.claim: // It has returned, and its state says nothing about why it had left.
 	case i.Has(api.FlagUnreached):
 		return "clients cannot reach " + n.Title()
 	case i.Has(api.FlagUnhealthy), i.Runs() && i.Health == service.Down.String():

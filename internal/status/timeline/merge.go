@@ -243,6 +243,8 @@ func (e *Entry) Summary() string {
 	switch {
 	case e.Ended.IsZero():
 		return text + "; no end is recorded"
+	case e.Down > 0 && e.Kind == api.EventFailover:
+		return fmt.Sprintf("%s; not served for %v after detection", text, e.Down.Round(10*time.Millisecond))
 	case e.Down > 0:
 		return fmt.Sprintf("%s; not served for %v", text, e.Down.Round(10*time.Millisecond))
 	}

@@ -76,7 +76,7 @@ func TestAccountsWithWrongClocks(t *testing.T) {
 			events = append(events, e)
 		}
 	}
-	const failover = "failover web from n1 to n2: cause; not served for 8s ()"
+	const failover = "failover web from n1 to n2: cause; not served for 8s after detection ()"
 	if got := summaries(Merge(events)); !slices.Equal(got, []string{failover, failover}) {
 		t.Errorf("entries %q, want two failovers", got)
 	}

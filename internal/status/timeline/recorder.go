@@ -14,7 +14,7 @@ import (
 const (
 	// outageAfter is how long a service must be down for that to be recorded before it ends.
 	outageAfter = 5 * time.Second
-	// shortestOutage is the shortest interruption that is recorded if the service stays on its node.
+	// shortestOutage is the shortest interruption that is recorded if the service stays on its node, and fails on no other.
 	shortestOutage = time.Second
 )
 
@@ -29,6 +29,7 @@ type tracked struct {
 	// The rest describes the present interruption.
 	downSince      time.Time
 	cause          cause
+	setback        string    // the first failure on another node
 	stopping, gone time.Time // when the holder was first seen stopping, and stopped
 	recorded       bool      // as an outage
 	// In these cases the service may have been served all along.
@@ -42,7 +43,7 @@ type holder struct {
 	name        string
 	claim       uint64
 	incarnation uint64
-	failure     api.Failure // an earlier one, which is no cause
+	failures    []failure // the earlier ones on all nodes, which are no cause
 }
 
 // Observe returns the events that a snapshot completes.
@@ -111,7 +112,8 @@ func (t *tracked) served(c *causes, svc *api.Service) (*tracked, api.Event) {
 			e = api.Event{Kind: api.EventOutageWithdrawn, Reason: api.EventOutageWithdrawn, Origin: t.holder.name, Detail: "it is served on " + next.name}
 		}
 	case next.id == t.holder.id:
-		if !t.downSince.IsZero() && now.Sub(t.downSince) >= shortestOutage {
+		isWorthTelling := now.Sub(t.downSince) >= shortestOutage || t.setback != ""
+		if !t.downSince.IsZero() && isWorthTelling {
 			e = t.event(api.EventOutageOver, now)
 		}
 	case old != nil && old.Runs() && old.LastKnown.IsZero(): // It runs twice, and the move is open.
@@ -157,6 +159,9 @@ func (t *tracked) noteLeaving(c *causes, svc *api.Service) {
 	if found := c.of(svc, &t.holder); found.rank > t.cause.rank {
 		t.cause = found
 	}
+	if t.setback == "" && t.holder.id != 0 {
+		t.setback = setback(svc, &t.holder)
+	}
 	switch old := svc.On(t.holder.id); {
 	case old == nil || !old.LastKnown.IsZero():
 	case old.Word() == "stopping" && t.stopping.IsZero():
@@ -168,6 +173,9 @@ func (t *tracked) noteLeaving(c *causes, svc *api.Service) {
 
 func (t *tracked) event(kind string, now time.Time) api.Event {
 	e := api.Event{Kind: kind, Reason: kind, Origin: t.holder.name, Detail: t.cause.text}
+	if t.setback != "" {
+		e.Detail += "; " + t.setback
+	}
 	if !t.downSince.IsZero() {
 		e.TookSeconds = now.Sub(t.downSince).Round(time.Millisecond).Seconds()
 	}

@@ -80,6 +80,9 @@ func (s *Snapshot) FindNode(word string) (*Node, error) {
 	case 1:
 		return found[0], nil
 	case 0:
+		if m := s.Shared.Member(word); m != nil && m.Witness {
+			return nil, fmt.Errorf("no server %q; it is a witness, which runs no services and takes no commands: %w", word, ErrNotFound)
+		}
 		return nil, notFound("node", word, names)
 	}
 	return nil, fmt.Errorf("find node %q: several nodes have this name; use the router ID: %w", word, ErrNotFound)

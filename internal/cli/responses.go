@@ -51,8 +51,9 @@ func toleranceOf(s *api.Snapshot) time.Duration {
 }
 
 const (
-	// firstResponseWait is how long a change waits for new addresses to respond. A probe is given up after three seconds.
-	firstResponseWait = 15 * time.Second
+	// firstResponseWait is how long a change waits for new addresses to respond. A standby gives up after three seconds,
+	// but the silence that a witness reports counts only 15 s after the start.
+	firstResponseWait = 20 * time.Second
 	// startsWithin is how long a new service may take to begin its start, before that wait is given up.
 	startsWithin = 3 * time.Second
 )
@@ -100,7 +101,11 @@ func (a *app) awaitFirstResponses(ctx context.Context, before map[string]bool) {
 
 // mayRespondSoon reports whether a service is about to get its first result from another host.
 func mayRespondSoon(svc *api.Service, waited time.Duration) bool {
+	// A node without the service cannot tell whether it is probed until a standby has a result.
+	awaitsStandby := !svc.Local && svc.Anycast == nil && svc.Protected != nil && svc.Protected.Answer != api.AnswerNotApplicable
 	switch {
+	case svc.Responds != nil && svc.Responds.Answer == api.AnswerNotApplicable:
+		return awaitsStandby
 	case svc.Responds != nil:
 		return svc.Responds.Cause == api.CausePending
 	case svc.Runs == api.Running:

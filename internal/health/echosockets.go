@@ -1,6 +1,7 @@
 package health
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -91,6 +92,9 @@ func openEchoSocket(ipv6 bool) (*echoSocket, error) {
 	s.raw = err != nil
 	if s.raw {
 		fd, err = unix.Socket(family, unix.SOCK_RAW|unix.SOCK_CLOEXEC, protocol)
+	}
+	if errors.Is(err, unix.EPERM) {
+		return nil, fmt.Errorf("open socket for ICMP: %w; on that host, add group %d to the sysctl net.ipv4.ping_group_range", err, os.Getegid())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open socket for ICMP: %w", err)

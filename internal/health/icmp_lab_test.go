@@ -25,6 +25,19 @@ func TestEchoBehindStatefulFilter(t *testing.T) {
 	}
 }
 
+// TestEchoWithoutPrivilege: a witness has no capability for raw sockets, and some systems allow no group to ping.
+func TestEchoWithoutPrivilege(t *testing.T) {
+	runtime.LockOSThread() // never unlocked: the namespace and the capabilities end with the thread
+	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
+		t.Fatal(err)
+	}
+	var none [2]unix.CapUserData
+	if err := unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0]); err != nil {
+		t.Fatal(err)
+	}
+	expectCheck(t, &ICMP{Target: netip.MustParseAddr("127.0.0.1")}, service.Unknown, "add group 0 to the sysctl net.ipv4.ping_group_range")
+}
+
 func behindFilter(t *testing.T, pingGroups string, target netip.Addr) {
 	runtime.LockOSThread() // never unlocked: the namespace ends with the thread
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {

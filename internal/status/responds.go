@@ -52,7 +52,11 @@ func (a *assessor) assessResponse(svc *api.Service, holders []*api.Instance, o o
 	if a.src.Probing == nil || !svc.Served.Yes() {
 		return
 	}
-	o.Probing = a.src.Probing(svc.Name)
+	if svc.Local {
+		o.Probing = a.src.Probing(svc.Name)
+	} else {
+		o.Probing = probingOfOthers(svc, &o.standbys)
+	}
 	o.isNew = !slices.ContainsFunc(holders, func(i *api.Instance) bool { return a.src.Now.Sub(i.Since) >= witnessLag })
 	switch v := o.responds(); v.Answer {
 	case api.AnswerYes:
@@ -62,6 +66,25 @@ func (a *assessor) assessResponse(svc *api.Service, holders []*api.Instance, o o
 	default:
 		svc.Responds = new(v)
 	}
+}
+
+// probingOfOthers infers the probes of a service that this node does not have from the results of its standbys. The
+// ports of the checks are not known.
+func probingOfOthers(svc *api.Service, results *medium.ProbeResults) (p Probing) {
+	tried := results.Proven.Or(results.Answered).Or(results.Silent)
+	p.Pinged = tried.Ping | tried.Check
+	if p.Pinged == 0 {
+		return p
+	}
+	p.Checks = map[int]netip.AddrPort{}
+	for k, text := range svc.Addresses {
+		a, _ := netip.ParseAddr(text) // it was formatted from one
+		p.Addresses = append(p.Addresses, a)
+		if tried.Check.Has(k) {
+			p.Checks[k] = netip.AddrPortFrom(a, 0)
+		}
+	}
+	return p
 }
 
 // responds gives the verdict api.Service.Responds, which is that of the address with the worst evidence.
@@ -101,7 +124,11 @@ func (o *outside) address(k int) api.Verdict {
 	case w.Earlier.Has(k), hasResponded && (!failsNow || o.standbys.Answered.Check.Has(k)):
 		return api.Verdict{Answer: api.AnswerYes}
 	case failsNow && isChecked && earlier.Or(o.standbys.Answered).Ping.Has(k):
-		return verdict(api.AnswerNo, api.CauseNeverResponded, "%s responds to pings, but the service's check of port %d fails from other hosts", a, check.Port())
+		port := ""
+		if check.Port() != 0 {
+			port = fmt.Sprint(" of port ", check.Port())
+		}
+		return verdict(api.AnswerNo, api.CauseNeverResponded, "%s responds to pings, but the service's check%s fails from other hosts", a, port)
 	case failsNow:
 		return verdict(api.AnswerNo, api.CauseNeverResponded, "%s has never responded to another host", a)
 	case o.hasStandbys, witnessMaySucceed, w.Active && o.isNew:
@@ -111,5 +138,5 @@ func (o *outside) address(k int) api.Verdict {
 	case o.anycast:
 		return verdict(api.AnswerUnknown, api.CauseNoProber, "the anycast address %s is not probed: %s", a, cmp.Or(w.Fault, "only a witness can"))
 	}
-	return verdict(api.AnswerUnknown, api.CauseNoProber, "%s is not probed: %s", a, cmp.Or(w.Fault, "there is no standby or witness"))
+	return verdict(api.AnswerUnknown, api.CauseNoProber, "%s is not probed: %s", a, cmp.Or(w.Fault, "it has no standby, and no witness probes it"))
 }

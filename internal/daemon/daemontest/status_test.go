@@ -88,6 +88,25 @@ func TestAddressThatNeverResponds(t *testing.T) {
 	})
 }
 
+func TestServerWithoutTheServiceDoesNotVerifyIt(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		s := newSite(t, Features{Routed: true, Shared: true, Voters: ThreeServers})
+		s.setUp()
+		n3 := s.servers[2]
+		for _, m := range s.servers {
+			m.Host.SetSession(nil)
+		}
+		file := filepath.Join(t.TempDir(), "new.yaml")
+		s.write(file, "services: {new: {addresses: [203.0.113.9], nodes: [n1, n2]}}")
+		s.expectOutput(n3, "config apply --yes "+file, 0, "Not verified: new (203.0.113.9 has never responded")
+		for _, m := range s.servers {
+			m.Host.SetSession(m.Uplink)
+		}
+		time.Sleep(2 * time.Minute)
+		s.expectOutput(n3, "status", 0, "Nothing is wrong")
+	})
+}
+
 func TestEarlierResponseIsRemembered(t *testing.T) {
 	Run(t, func(t *testing.T) {
 		s := newSite(t, Features{Routed: true, Shared: true})
@@ -129,6 +148,10 @@ func TestWitnessProbesAnycast(t *testing.T) {
 		}
 		time.Sleep(s.Bound())
 		s.expectOutput(s.servers[0], "show dns", 0, "203.0.113.53 no longer responds to the witness")
+		s.expectOutput(s.servers[0], "status", 0, "look at the witness's route")
+		file := filepath.Join(t.TempDir(), "ntp.yaml")
+		s.write(file, "services: {ntp: {addresses: [203.0.113.123], nodes: [n1]}}")
+		s.expectOutput(s.servers[0], "config apply --yes "+file, 0, "203.0.113.123 has never responded to the witness", "likely causes")
 	})
 }
 
@@ -151,12 +174,14 @@ func TestCommandsFromAnyServer(t *testing.T) {
 		time.Sleep(s.Bound())
 		web.setBehavior(n2.Host, usualBehavior)
 		s.expectOutput(n1, "status --exit-code", exitDegraded, "srrctl --on n2 clear web")
+		s.expectOutput(n1, "events", 0, "moved by root; then it failed on n2: ")
 		s.expectOutput(n1, "clear web", 0, "n2: the failure of web is cleared", "n1: web has no failure")
 		time.Sleep(2 * time.Second)
 		s.expectOutput(n1, "status --exit-code", 0)
 
 		s.expectOutput(n2, "--on n1 events --all --follow", 1, "deadline exceeded") // Only commandTimeout ends it.
 		s.expectOutput(s.witness, "--on n1 drain", 1, "is a witness")
+		s.expectOutput(n1, "drain "+s.witness.name, 1, "is a witness")
 		n2.Host.PowerOff()
 		s.expectOutput(n1, "drain n2", exitUnreachable, "n2 does not respond")
 	})
@@ -268,7 +293,7 @@ func TestTimeline(t *testing.T) {
 			"move      web  from n1 to n2: moved by root", "to stop on n1", "to start",
 			"move      web  from n2 to n1: n1 ranks higher",
 			"failover  web  from n1 to ", ": web failed on n1: ",
-			"failover  db  from n1 to ", ": n1 cannot be reached; not served for ", "to decide after the loss of n1")
+			"failover  db  from n1 to ", ": n1 cannot be reached; not served for ", " after detection", "to decide after the loss of n1")
 		t.Log(output)
 		if n := strings.Count(output, "failover "); n != 2 {
 			t.Errorf("%d failovers, want 2:\n%s", n, output)

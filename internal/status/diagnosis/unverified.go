@@ -43,10 +43,12 @@ func FindUnverified(s *api.Snapshot, selected func(*api.Service) bool) *Unverifi
 func unverifiedAdvice(v *api.Verdict) string {
 	const key = "set probe-from-standbys: false for the service"
 	switch {
+	case v.Cause == api.CauseNoAnswer:
+		return "test it from a client, and look at the witness's route to it; if you filter the probes on purpose, " + key
 	case v.Answer == api.AnswerNo:
 		return "likely causes are a cloud or switch that delivers only assigned addresses, a packet filter, or a missing route; if you filter the probes on purpose, " + key
 	case v.Cause == api.CauseNoProber:
-		return "test it from a client, and " + key + "; or add a witness that stands among the clients"
+		return "let a witness that stands among the clients probe it; or test it from a client, and " + key
 	}
 	return ""
 }

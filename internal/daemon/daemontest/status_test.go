@@ -304,6 +304,22 @@ func TestTimeline(t *testing.T) {
 	})
 }
 
+func TestTimelineNamesPlannedCauses(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		s := newSite(t, Features{Shared: true, Preferred: true})
+		s.setUp()
+		n1, n2 := s.servers[0], s.servers[1]
+		s.expectOutput(n1, "deactivate web", 0)
+		time.Sleep(s.Bound())
+		s.expectOutput(n1, "activate web", 0)
+		time.Sleep(2 * time.Minute)
+		n1.Signal()
+		s.must(n1.Wait())
+		time.Sleep(s.Bound())
+		s.expectOutput(n2, "events", 0, "from n1 to n2: it is deactivated on n1", "from n1 to n2: srrd on n1 stops")
+	})
+}
+
 // A node that cannot see a service must not report that it was down.
 func TestTimelineHasOnlyRealOutages(t *testing.T) {
 	isolate := func(m *member) {

@@ -22,6 +22,22 @@ const (
 	rankFailure // reported by the holder
 )
 
+// afterMove adds what is known only when another node serves. Old is the instance of the former holder, or nil.
+func (c cause) afterMove(old *api.Instance, from, to *holder) cause {
+	isWithdrawn := old == nil || !old.Offered() || old.Has(api.FlagLeaving)
+	switch {
+	case c == drained(from.name) && isWithdrawn: // A node whose srrd stops reports itself as drained.
+		return cause{rankPlanned, "srrd on " + from.name + " stops"}
+	case c.rank > rankSymptom:
+		return c
+	case isWithdrawn:
+		return cause{rankPlanned, "it is deactivated on " + from.name}
+	}
+	return cause{rankPlanned, to.name + " ranks higher"}
+}
+
+func drained(node string) cause { return cause{rankPlanned, node + " is drained"} }
+
 // causes finds causes in one snapshot.
 type causes struct {
 	snapshot *api.Snapshot
@@ -154,7 +170,7 @@ func (c *causes) command(svc *api.Service, n *api.Node, h *holder) string {
 	case n.Has(api.FlagLeaving):
 		return n.Title() + " shuts down"
 	case n.Has(api.FlagDrained):
-		return n.Title() + " is drained"
+		return drained(n.Title()).text
 	case u == nil || u.Intent == nil || u.Intent.Kind != api.IntentPrefer || u.Intent.Node == n.RouterID:
 		return ""
 	}

@@ -121,9 +121,7 @@ func (t *tracked) served(c *causes, svc *api.Service) (*tracked, api.Event) {
 		return t, e
 	default:
 		t.noteLeaving(c, svc)
-		if t.cause.rank <= rankSymptom {
-			t.cause = cause{rankPlanned, next.name + " ranks higher"}
-		}
+		t.cause = t.cause.afterMove(old, &t.holder, &next)
 		e = t.event(api.EventMove, now)
 		if t.cause.rank > rankPlanned {
 			e.Kind = api.EventFailover

@@ -60,7 +60,7 @@ func (u *unit) newestClaim() uint64 { return max(u.view.maxClaim+1, u.claim+1, s
 // claimLate takes the claim that was put off, once the node can tell that no other one runs the unit. One that it has
 // given up returns with the clients, although the last record of the unreachable former holder says that it runs the unit.
 func (n *Node) claimLate(u *unit) {
-	isUnopposed := u.view.rival == 0 || u.doubt.gaveUp && u.contest.since == 0
+	isUnopposed := u.view.rival == 0 || u.doubt.gaveUp && u.doubt.tookOver && u.contest.since == 0
 	if selection.IsLot(u.claim) && isUnopposed && n.gate.open && !n.carrierOnly() && holdsStarted(u) && !u.doubt.lasts {
 		u.view.maxClaim = u.newestClaim()
 		n.setClaim(u, u.view.maxClaim)

@@ -5,7 +5,7 @@ var commands = []*verb{
 	{name: "drain", harms: always, do: command("drain"), repair: command("undrain")},
 	{name: "maintenance", do: command("maintenance", "on"), repair: command("maintenance", "off")},
 	{name: "reload", do: command("reload-config")},
-	{name: "restart", harms: always, ofService: true, do: serviceCommand("restart")},
+	{name: "restart", harms: always, followsService: true, ofService: true, do: serviceCommand("restart")},
 	{name: "stop", ofService: true, do: serviceCommand("stop"), repair: runEverywhere},
 	{
 		name:      "move",

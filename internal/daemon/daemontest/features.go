@@ -17,6 +17,8 @@ type Features struct {
 	Redundant bool
 	// ManagementGateway puts the default route on that network. Responses to the client still take the LAN.
 	ManagementGateway bool
+	// NoGateway leaves the hosts on a LAN without a default route. It is not drawn.
+	NoGateway bool
 	// Preferred gives n1 the highest preference, so that services fail back to it.
 	Preferred bool
 	// ShortLease sets quorum.lease to shortLease. A tolerance overrides that.
@@ -57,6 +59,7 @@ func (f Features) String() string {
 		{name: "routing check", set: f.RoutingCheck},
 		{name: "redundant", set: f.Redundant},
 		{name: "management gateway", set: f.ManagementGateway},
+		{name: "no gateway", set: f.NoGateway},
 		{name: "preferred", set: f.Preferred},
 		{name: "short lease", set: f.ShortLease},
 		{name: "stop time", set: f.StopTime},

@@ -38,6 +38,10 @@ func TestFixedFaults(t *testing.T) {
 			Features: daemontest.Features{Voters: daemontest.WitnessHost, Routed: true, Redundant: true},
 			Steps:    []string{"link-down @db", "wait 26s", "repair link-down", "wait 10s", "dead-port @db", "wait 26s"},
 		},
+		"without a gateway, a standby that was isolated takes nothing when it returns": {
+			Features: daemontest.Features{Voters: daemontest.WitnessHost, NoGateway: true, Tolerance: 3 * time.Second},
+			Steps:    []string{"dead-port !web", "wait 18s", "repair dead-port", "wait 20s"},
+		},
 		"a lost routing session fails over": {
 			Features: daemontest.Features{Voters: daemontest.WitnessHost, Routed: true, RoutingCheck: true},
 			Steps:    []string{"session-down @db", "wait 26s"},

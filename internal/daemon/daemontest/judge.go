@@ -158,7 +158,8 @@ func (j *judge) beginStep(s *step) {
 			s.active = append(s.active, name)
 		}
 		mayStartThere := o.servedBy == nil || o.allowed > 0
-		isHarmed := s.harms != nil && s.harms(j.site.Features) && (runsThere || mayStartThere || s.onAllServers)
+		actsElsewhere := s.onAllServers || s.followsService && j.site.Shared
+		isHarmed := s.harms != nil && s.harms(j.site.Features) && (runsThere || mayStartThere || actsElsewhere)
 		// The next srrd stops what has no record of its start, since another node may have that.
 		isUnrecorded := runsThere && s.restartsDaemon && j.hasFault(s.node, "disk-full")
 		isConcerned := isHarmed || isUnrecorded

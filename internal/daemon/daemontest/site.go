@@ -82,6 +82,11 @@ func (s *site) addMember(name string, number byte, management Network) *member {
 	}
 	if s.ManagementGateway {
 		m.gateway = management.Router()
+	}
+	if s.NoGateway {
+		m.gateway = netip.Addr{}
+	}
+	if s.ManagementGateway || s.NoGateway {
 		m.Host.SetGateway(m.gateway)
 		m.Host.AddPolicyRoute(s.clientAddress, on.Router())
 	}

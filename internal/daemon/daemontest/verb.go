@@ -9,6 +9,8 @@ type verb struct {
 	applies func(Features) bool
 	// harms reports whether the verb may interrupt the services that its node runs; nil: it must interrupt nothing.
 	harms func(Features) bool
+	// followsService means that in a shared cluster it acts on the node of its service.
+	followsService bool
 	// ofService means that it concerns one service: with harms on its node, and otherwise wherever that runs.
 	ofService bool
 	// restartsDaemon means that the next srrd adopts the services. Only such a verb is done in maintenance mode.

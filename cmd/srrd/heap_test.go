@@ -12,6 +12,9 @@ import (
 var garbage []byte
 
 func TestBallastUsesNoMemory(t *testing.T) {
+	if err := unix.Munlockall(); err != nil { // another test may have run the daemon in this process
+		t.Fatal("munlockall:", err)
+	}
 	garbage = make([]byte, 4*ballastSize) // leaves used pages to the allocator
 	garbage = nil
 	runtime.GC()

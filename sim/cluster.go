@@ -57,6 +57,7 @@ func newCluster(seed uint64) *cluster {
 	c.reconcile(script.Stream(seed, "reconcile"))
 	c.anycast(script.Stream(seed, "anycast"))
 	c.avoid(script.Stream(seed, "avoid"))
+	c.guard(script.Stream(seed, "guard"))
 	c.say("boot")
 	return c
 }
@@ -81,6 +82,18 @@ func (c *cluster) floating(r *rand.Rand) {
 			c.lines[d.line] += " failback-delay=5s"
 		}
 	}
+}
+
+// guard gives half of the strict groups an address that follows a program which runs on every node.
+func (c *cluster) guard(r *rand.Rand) {
+	k := slices.IndexFunc(c.services, func(d definition) bool { return d.unit == "vault" })
+	if k < 0 || r.IntN(2) == 0 {
+		return
+	}
+	disk := c.services[k]
+	_, placement, _ := strings.Cut(c.lines[disk.line], "group=vault")
+	d := definition{name: "clone", unit: "vault", hosts: disk.hosts, check: true}
+	c.add(d, " strict critical "+pick(r, []string{"standby-check", "required-check"})+" group=vault", placement)
 }
 
 // overlap enables overlapping moves for most eligible units, in a quarter of the clusters. Connections outlast the

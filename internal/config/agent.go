@@ -28,7 +28,8 @@ func (v *validator) agents(s *ServiceSection) (given []*kinds.Kind, last any) {
 // checkAgentKeys validates the agent keys. The Prober checks whether the files and units that they name exist.
 func (v *validator) checkAgentKeys(s *ServiceSection) {
 	given, last := v.agents(s)
-	hasEffect := len(s.Addresses) > 0 || v.has(&s.Hooks) || v.has(&s.DNSUpdate) || v.has(&s.Publish)
+	placesGroup := s.Group != "" && (s.Check.Standby || s.Check.Required)
+	hasEffect := len(s.Addresses) > 0 || v.has(&s.Hooks) || v.has(&s.DNSUpdate) || v.has(&s.Publish) || placesGroup
 	switch {
 	case len(given) > 1:
 		v.failAt(v.where(last), "keep one", "a service has one agent, not both %s and %s", given[0].Key, given[1].Key)

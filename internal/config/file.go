@@ -306,7 +306,7 @@ type CheckSection struct {
 	Primitive bool `yaml:"primitive"`
 	// The check tests whether external software, such as Patroni, has elected this node. It runs on every node, and the service runs where it succeeds; a result of down is not a failure. It cannot use {address}.
 	Leader bool `yaml:"leader"`
-	// Whether the check also runs on standbys. A result of down is then not a failure: the node ranks below the healthy ones until it recovers. Default: true if neither the service nor its group has an agent or is strict.
+	// Whether the check also runs on standbys. A result of down is then not a failure: the node ranks below the healthy ones until it recovers. Default: true if neither the service nor its group has an agent or is strict. With this key, a member of a group needs nothing but the check.
 	Standby bool `yaml:"standby"`
 	// Implies `standby`. This node never takes the service while its check is down, even if no other node can.
 	Required bool `yaml:"required"`

@@ -43,6 +43,7 @@ var keyContexts = map[string]string{
 	"services.*.weights[].file":    withWeb("weights: [{weight: 1}]"),
 	"services.*.container":         withWeb("container: {image: i}"),
 	"services.*.parameters":        withWeb(`ocf: "ocf:test:A"`),
+	"services.*.instance":          withWeb(`ocf: "ocf:test:A"`),
 	"services.*.promotable":        withWeb(`ocf: "ocf:test:A", exclusion: convergent`),
 	"services.*.mirror":            withVoters + withWeb("mirror: {device: /d, mount: /m}"),
 	"services.*.mirror.socket":     withVoters + withWeb("mirror: {device: /d}"),

@@ -73,6 +73,13 @@ func (v *validator) ocf(s *ServiceSection, kind *kinds.Kind) {
 	if v.has(&s.Parameters) && !kind.Parameters {
 		v.failAt(v.where(&s.Parameters), "remove the key", "only %s has parameters", kinds.List("and", func(k *kinds.Kind) bool { return k.Parameters }))
 	}
+	switch at := v.where(&s.Instance); {
+	case !v.has(&s.Instance):
+	case s.OCF == "":
+		v.failAt(at, "remove the key", "only ocf agents have an instance name")
+	case !ocf.ValidInstance.MatchString(s.Instance):
+		v.failAt(at, "use letters, digits, _, ., : and -, and begin with a letter", "%q is not the name of an instance", Clip(s.Instance))
+	}
 	if s.Promotable {
 		v.promotable(s)
 	}

@@ -71,6 +71,8 @@ func TestOCFMistakes(t *testing.T) {
 		{webWith(thing + " password=hidden"), "write parameters: {name: value}"},
 		{webWith("ocf: ocf:heartbeat:Filesystem", "parameters: {device: x}"), "add exclusion: strict, or exclusion: convergent"},
 		{webWith("exec: /bin/true", "parameters: {password: hidden}"), "only ocf has parameters; remove the key"},
+		{webWith("exec: /bin/true", "instance: Web"), "only ocf agents have an instance name"},
+		{webWith(thing, "instance: ../web"), "is not the name of an instance"},
 		{webWith(thing, "parameters: password=hidden"), "want a mapping"},
 		{webWith(thing, "parameters: {password=hidden}"), "not a parameter name"},
 		{webWith(thing, "parameters: {password: [hidden]}"), "put quotes around it"},
@@ -90,6 +92,16 @@ func mustLoadOCF(t *testing.T, services string) *Config {
 		t.Fatal(err)
 	}
 	return c
+}
+
+// TestOCFInstance: nodes whose agents get different names do not run the same service.
+func TestOCFInstance(t *testing.T) {
+	installOCF(t)
+	plain := mustLoadOCF(t, webWith(thing, "parameters: {device: x}")).Service("web")
+	named := mustLoadOCF(t, webWith(thing, "parameters: {device: x}", "instance: Web.1")).Service("web")
+	if plain.Digest == named.Digest {
+		t.Error("the digests are equal, want the instance's name in them")
+	}
 }
 
 func TestOCFTimes(t *testing.T) {

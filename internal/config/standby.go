@@ -47,8 +47,12 @@ func (v *validator) standbyConflict(s *ServiceSection, out *Service, explicit bo
 		if agents, _ := v.agents(o); len(agents) > 0 && !explicit {
 			return "it may need " + name
 		}
-		if o.isStrict() {
+		switch {
+		case !o.isStrict():
+		case !explicit:
 			return name + " is strict"
+		case namesAddress(&out.Check, v.unitAddresses(s, out)):
+			return name + " is strict, so a standby must not have the address that the check names"
 		}
 	}
 	return ""

@@ -7,6 +7,27 @@ import (
 	"srr/internal/service"
 )
 
+// TestStandbyCheckOfStrictGroup: it runs on standbys only on request, and never gives them an address without a lease.
+func TestStandbyCheckOfStrictGroup(t *testing.T) {
+	const group = "quorum: {voters: {n1: 10.0.0.1, n2: 10.0.0.2, n3: 10.0.0.3}}\ngroups: {g: {}}\nservices:\n" +
+		"  db: {group: g, exclusion: strict, addresses: [10.1.0.1]}\n"
+	for keys, want := range map[string]service.StandbyCheck{
+		"check: {command: [/bin/true], required: true}":        {Ranked: true, OnStandby: true, Required: true},
+		"check: {tcp: 127.0.0.1:80, standby: true}":            {Ranked: true, OnStandby: true},
+		"check: {command: [/bin/true]}, addresses: [10.1.0.2]": {},
+	} {
+		inDir(t, head+group+"  a: {group: g, "+keys+"}\n")
+		if got := mustLoad(t).Service("a").StandbyCheck; got != want {
+			t.Errorf("with %s: %+v, want %+v", keys, got, want)
+		}
+	}
+	inDir(t, head+group+"  a: {group: g, check: {tcp: 10.1.0.1:80, standby: true}}\n")
+	const want = "a standby must not have the address"
+	if _, err := Load(t.Context(), "srr.yaml", Source{}); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("a check of the group's address: %v, want %q", err, want)
+	}
+}
+
 // TestStandbyCheck: which checks rank the node, and where they run then.
 func TestStandbyCheck(t *testing.T) {
 	type check = service.StandbyCheck

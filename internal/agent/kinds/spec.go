@@ -116,6 +116,9 @@ func (s *Spec) String() string {
 	} else if implemented := s.implemented(); len(implemented) < len(k.Implemented) {
 		text += " answers " + strings.Trim(strings.ReplaceAll(fmt.Sprint(implemented), " ", ", "), "[]")
 	}
+	if s.Instance != "" {
+		text += " instance " + s.Instance
+	}
 	if s.PIDFile != "" {
 		text += " pid-file " + s.PIDFile
 	}

@@ -35,6 +35,8 @@ type Keys struct {
 	OCF string `yaml:"ocf" reload:"inactive"`
 	// For ocf: the agent's parameters, such as `{configfile: /etc/nginx/nginx.conf, port: 80}`. Must be the same on all nodes; set those that differ in `per-node`.
 	Parameters ocf.Parameters `yaml:"parameters" reload:"inactive" pernode:"yes"`
+	// For ocf: the name that the agent gets as `OCF_RESOURCE_INSTANCE`, and from which some agents derive serial numbers or file names. Default: the name of the service.
+	Instance string `yaml:"instance" reload:"inactive"`
 	// For ocf: the agent runs on every node, and the service is active on the node where it is promoted. See [roles](leader.md#promotable-agents).
 	Promotable bool `yaml:"promotable" reload:"inactive"`
 	// Mirrored disk that moves with the service. Each node that configures it has a replica. It makes the service strict.
@@ -141,7 +143,7 @@ var All = []*Kind{
 		},
 		Advice: func(s *Spec) agent.Advice { return ocf.Advice(ocf.Name(s.OCF), s.Promotable) },
 		Open: func(h *Host, s *Spec) (agent.Agent, error) {
-			a, err := ocf.New(h.Processes, s.Service, ocf.Options{Name: ocf.Name(s.OCF), Parameters: s.parameters(), PidFile: s.PIDFile})
+			a, err := ocf.New(h.Processes, s.Service, ocf.Options{Name: ocf.Name(s.OCF), Instance: s.Instance, Parameters: s.parameters(), PidFile: s.PIDFile})
 			if err != nil || !s.Promotable {
 				return a, err
 			}

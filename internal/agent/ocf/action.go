@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"srr/internal/agent"
 	"srr/internal/agent/process"
@@ -102,8 +103,9 @@ func (a *Agent) runAction(ctx context.Context, action string, req agent.Request,
 		res.Raw = process.CannotRun(err)
 		return res
 	}
+	env := a.name.actionEnvironment(a.instance, a.parameters, action, req)
 	res.Raw = a.Service.Call(ctx, process.Command{
-		Argv: []string{a.path, action}, Dir: "/", Env: slices.Concat(a.environment(action, req), a.roles, more), RewriteStderr: a.reason,
+		Argv: []string{a.path, action}, Dir: "/", Env: slices.Concat(env, a.roles, more), RewriteStderr: a.reason,
 		NoGrace: action == "monitor" && req.Interval == 0,
 	}, req)
 	if o := res.Raw.Outcome; o == service.OK || o == service.Failure {
@@ -134,11 +136,17 @@ func (n Name) environment(instance string) []string {
 	}
 }
 
-// environment adds the parameters, and the Pacemaker variables that agents rely on: a monitor with interval 0 is a
+// MonitorCommand returns the command of a health check for an instance that srrd does not run.
+func (n Name) MonitorCommand(instance string, p Parameters, interval, timeout time.Duration) []string {
+	env := n.actionEnvironment(instance, p, "monitor", agent.Request{Interval: interval, Timeout: timeout})
+	return slices.Concat([]string{"/usr/bin/env"}, env, []string{n.Path(), "monitor"})
+}
+
+// actionEnvironment adds the parameters, and the Pacemaker variables that agents rely on: a monitor with interval 0 is a
 // probe, and a stop escalates shortly before its timeout.
-func (a *Agent) environment(action string, req agent.Request) []string {
-	env := a.name.environment(a.Name())
-	for _, pair := range a.parameters.Pairs() {
+func (n Name) actionEnvironment(instance string, p Parameters, action string, req agent.Request) []string {
+	env := n.environment(instance)
+	for _, pair := range p.Pairs() {
 		if strings.HasPrefix(pair, checkLevel+"=") {
 			env = append(env, pair)
 		}

@@ -42,14 +42,14 @@ var described = struct {
 // Describe returns the metadata of an agent that only root can change. If ctx ends, the agent keeps running, and the
 // next caller gets its result.
 func Describe(ctx context.Context, n Name) (*Metadata, error) {
-	err := safepath.Program(n.path())
+	err := safepath.Program(n.Path())
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, notInstalled(n)
 	}
 	if err != nil {
 		return nil, err
 	}
-	file, err := os.Stat(n.path())
+	file, err := os.Stat(n.Path())
 	if err != nil {
 		return nil, err
 	}
@@ -66,13 +66,13 @@ func Describe(ctx context.Context, n Name) (*Metadata, error) {
 func Known(n Name) *Metadata {
 	described.Lock()
 	defer described.Unlock()
-	return described.known[n.path()]
+	return described.known[n.Path()]
 }
 
 func describing(n Name, file fs.FileInfo) *description {
 	described.Lock()
 	defer described.Unlock()
-	path := n.path()
+	path := n.Path()
 	if d := described.last[path]; d != nil && os.SameFile(d.file, file) && d.file.ModTime().Equal(file.ModTime()) && d.file.Size() == file.Size() {
 		return d
 	}
@@ -144,11 +144,11 @@ func (b *bounded) Write(p []byte) (int, error) {
 
 func notInstalled(n Name) error {
 	provider, kind := n.parts()
-	m := &ConfigError{What: fmt.Sprintf("%s is not installed: there is no %s", n, n.path()), Hint: "install the package that has it", Written: kind}
+	m := &ConfigError{What: fmt.Sprintf("%s is not installed: there is no %s", n, n.Path()), Hint: "install the package that has it", Written: kind}
 	if p := packages[provider]; p != "" {
 		m.Hint = distro.Local().Install(p)
 	}
-	others, _ := os.ReadDir(filepath.Dir(n.path()))
+	others, _ := os.ReadDir(filepath.Dir(n.Path()))
 	for _, e := range others {
 		m.Known = append(m.Known, e.Name())
 	}

@@ -91,7 +91,7 @@ func TestMetadataIsReadOnceAndNotByRoot(t *testing.T) {
 	if users := describe(); len(users) != 1 || users[0] == "0" {
 		t.Errorf("read by %v", users)
 	}
-	must(t, os.Chtimes(testName.path(), time.Time{}, time.Now().Add(time.Hour)))
+	must(t, os.Chtimes(testName.Path(), time.Time{}, time.Now().Add(time.Hour)))
 	if users := describe(); len(users) != 2 {
 		t.Errorf("after an upgrade of the agent: read by %v", users)
 	}
@@ -106,7 +106,7 @@ func TestBadMetadata(t *testing.T) {
 		}
 	}
 	install(t, printMetadata)
-	must(t, os.Chmod(testName.path(), 0o777))
+	must(t, os.Chmod(testName.Path(), 0o777))
 	if _, err := Describe(t.Context(), testName); !strings.Contains(fmt.Sprint(err), "writable by users other than root") {
 		t.Errorf("an agent that everybody may change: %v", err)
 	}

@@ -43,7 +43,11 @@ func (n Name) parts() (provider, kind string) {
 	return provider, kind
 }
 
-func (n Name) path() string {
+// ValidInstance matches the names of instances: the IDs that Pacemaker accepts. Agents use them in file names.
+var ValidInstance = regexp.MustCompile(`^[\pL\pN_][\pL\pN_.:-]{0,254}$`)
+
+// Path is the agent's program.
+func (n Name) Path() string {
 	provider, kind := n.parts()
 	return filepath.Join(Root, "resource.d", provider, kind)
 }

@@ -98,7 +98,7 @@ func (s *session) catchUp(ctx context.Context, req agent.Request, takeover bool)
 // behind reports whether a notification is pending for a replica. It accesses no file.
 func (s *session) behind() bool {
 	self, peers, heard := s.cluster.Peers(s.agent.Name())
-	_, due := crm.Join(s.agent.Name(), crm.Attributes{Term: s.now.Load().Attributes.Term}, crm.Node{Name: self}, peers).Next(s.known, false)
+	_, due := crm.Join(s.agent.instance, crm.Attributes{Term: s.now.Load().Attributes.Term}, crm.Node{Name: self}, peers).Next(s.known, false)
 	return heard && due
 }
 

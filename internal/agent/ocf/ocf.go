@@ -5,6 +5,7 @@
 package ocf
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -22,6 +23,7 @@ import (
 type Agent struct {
 	*process.Service
 	name       Name
+	instance   string // OCF_RESOURCE_INSTANCE
 	path       string
 	parameters Parameters
 	redactor   *strings.Replacer
@@ -37,6 +39,7 @@ type Agent struct {
 // Options of New.
 type Options struct {
 	Name       Name
+	Instance   string // default: the name of the service
 	Parameters Parameters
 	PidFile    string // may be empty, see process.New
 }
@@ -48,8 +51,8 @@ func New(host *process.Host, name string, o Options) (*Agent, error) {
 		return nil, err
 	}
 	return &Agent{
-		Service: s, name: o.Name, path: o.Name.path(), parameters: o.Parameters, redactor: o.Parameters.newRedactor(),
-		checker: safepath.NewChecker(safepath.Program, o.Name.path()), sem: make(chan struct{}, 1),
+		Service: s, name: o.Name, instance: cmp.Or(o.Instance, name), path: o.Name.Path(), parameters: o.Parameters, redactor: o.Parameters.newRedactor(),
+		checker: safepath.NewChecker(safepath.Program, o.Name.Path()), sem: make(chan struct{}, 1),
 	}, nil
 }
 

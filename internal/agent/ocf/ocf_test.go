@@ -25,8 +25,8 @@ func install(t *testing.T, script string) {
 	t.Cleanup(func() { Root, StateDir = root, state })
 	Root, StateDir = dir, filepath.Join(dir, "state")
 	must(t, os.Chmod(filepath.Dir(dir), 0o755)) // for user nobody
-	must(t, os.MkdirAll(filepath.Dir(testName.path()), 0o755))
-	must(t, os.WriteFile(testName.path(), []byte("#!/bin/sh\n"+script+"\n"), 0o755))
+	must(t, os.MkdirAll(filepath.Dir(testName.Path()), 0o755))
+	must(t, os.WriteFile(testName.Path(), []byte("#!/bin/sh\n"+script+"\n"), 0o755))
 }
 
 func must(t *testing.T, err error) {
@@ -93,6 +93,15 @@ func TestEnvironment(t *testing.T) {
 		if !strings.Contains("\n"+string(env), "\n"+want+"\n") {
 			t.Errorf("no %s in:\n%s", want, env)
 		}
+	}
+}
+
+func TestInstance(t *testing.T) {
+	install(t, `[ "$OCF_RESOURCE_INSTANCE" = Web.1 ]`)
+	a, err := New(&process.Host{RunDir: t.TempDir()}, "web", Options{Name: testName, Instance: "Web.1"})
+	must(t, err)
+	if res := call(t, a, service.Check); res.Outcome != service.OK {
+		t.Errorf("%+v, want the agent to get the name Web.1", res)
 	}
 }
 

@@ -75,7 +75,7 @@ func newPair(t *testing.T) (n1, n2 *member) {
 	all := map[string]*member{}
 	for _, name := range []string{"n1", "n2"} {
 		m := &member{t: t, all: all, is: agent.Peer{Node: name, Online: true, Ready: true}, state: filepath.Join(StateDir, name)}
-		a, err := New(&process.Host{RunDir: t.TempDir()}, "db", Options{Name: testName})
+		a, err := New(&process.Host{RunDir: t.TempDir()}, "service", Options{Name: testName, Instance: "db"}) // the score is master-db
 		must(t, err)
 		m.Promotable, all[name] = NewPromotable(a, m, t.TempDir()), m
 		m.says(service.Activate, service.OK, "")

@@ -48,7 +48,7 @@ func (s *session) begin(promoted bool) error {
 	}
 	self, peers, heard := s.cluster.Peers(s.agent.Name())
 	s.peersKnown = heard
-	return s.use(crm.Join(s.agent.Name(), own, crm.Node{Name: self, Online: true, Promoted: promoted, Ready: !promoted}, peers))
+	return s.use(crm.Join(s.agent.instance, own, crm.Node{Name: self, Online: true, Promoted: promoted, Ready: !promoted}, peers))
 }
 
 func (s *session) use(c *crm.Cluster) error {

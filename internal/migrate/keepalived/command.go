@@ -67,7 +67,7 @@ func (n *node) warnCommand(s *Statement, w []string) {
 }
 
 // passwords matches the usual ways to put a password on a command line. It cannot be complete.
-var passwords = regexp.MustCompile(`(?i:(pass(word|wd)?|pwd|secret|token|api[_-]?key)=\S` +
+var passwords = regexp.MustCompile(`(?i:(pass(word|wd)?|pwd|secret|token|api[_-]?key)=\S|_key=[^/\s]` +
 	`|\s--?[a-z-]*(pass(word|wd)?|secret|token)\s+\S` +
 	`|://[^/\s:]*:[^/\s]+@` +
 	`|authorization:|-(token|key):)` +

@@ -37,6 +37,12 @@ func TestMeaning(t *testing.T) {
 		want         []string
 	}{
 		"an unweighted track is required": {a: plain + vip(track), want: []string{"standby: true\n      required: true", "!weights", "!restarts"}},
+		"the delay of a process": {
+			a: "vrrp_track_process p {\nprocess haproxy\nquorum 1\ndelay 5\n}\n" + vip("track_process { p }"), want: []string{"interval: 500ms", "fall: 11", "rise: 11", "!quorum:", "!delay:"},
+		},
+		"a long delay, and several processes": {
+			a: "vrrp_track_process p {\nprocess haproxy\nquorum 2\nterminate_delay 60\n}\n" + vip("track_process { p }"), want: []string{"interval: 1s", "fall: 61", "rise: 1\n", "at least one such process"},
+		},
 		"a weight is no check": {
 			a:    weighted + vip(track, "notify /bin/true"),
 			want: []string{"weight: -20, interval: 2s, timeout: 2s, fall: 4, rise: 1}", `INSTANCE, web, "{state}", "{preference}"]`, "!check:"},

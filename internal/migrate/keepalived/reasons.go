@@ -32,7 +32,7 @@ var losses = []explanation{
 	{whole(`enable_(snmp.*|traps|dbus)|snmp_.*|dbus_.*`), "monitoring by SNMP or D-Bus ends: srrd has an API and metrics"},
 	{whole(`net_namespace.*|namespace_with_ipsets|vrf`), "srrd works in the network namespace in which it is started, and looks for the interfaces there"},
 	{whole(`no_accept|vrrp_strict|strict_mode|vrrp_iptables|vrrp_ipsets|nftables.*`), "srrd does not filter packets to its addresses: the active node always accepts them"},
-	{whole(`quorum|quorum_max|delay|terminate_delay|fork_delay`), "the check tests only whether at least one such process exists now, so a restart of the process can cause a failover"},
+	{whole(`quorum|quorum_max`), "the check tests only whether at least one such process exists"},
 	{whole(`vrrp_startup_delay`), "a node is eligible as soon as it reaches its peers: failback-delay prevents an early failback"},
 	{whole(`dont_track_primary|interface_up_down_delays`), "a service moves 2 s after the interface of one of its addresses has lost its carrier"},
 }

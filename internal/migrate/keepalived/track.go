@@ -167,6 +167,7 @@ func (n *node) script(p *probe, block []*Statement) {
 // process translates a vrrp_track_process into a pgrep command.
 func (n *node) process(p *probe, block []*Statement) {
 	var name []string
+	var down, up time.Duration
 	full, match := false, ""
 	for _, s := range block {
 		switch s.keyword() {
@@ -176,10 +177,22 @@ func (n *node) process(p *probe, block []*Statement) {
 			full = true
 		case "param_match":
 			full, match = true, cmp.Or(n.value(s), "exact")
+		case "delay":
+			down = n.seconds(s, 0)
+			up = down
+		case "terminate_delay":
+			down = n.seconds(s, 0)
+		case "fork_delay":
+			up = n.seconds(s, 0)
+		case "quorum":
+			if s.word(1) != "1" {
+				n.leaveOut(s)
+			}
 		default:
 			n.leaveOut(s)
 		}
 	}
+	p.schedule = delayed(down, up)
 	if len(name) == 0 {
 		return
 	}

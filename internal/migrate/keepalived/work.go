@@ -3,6 +3,7 @@ package keepalived
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -134,6 +135,16 @@ type schedule struct {
 
 // polled is the schedule for state that keepalived got from kernel events.
 var polled = schedule{500 * time.Millisecond, 3 * time.Second, 1, 1}
+
+// delayed is polled for a state that counts only once it has been down, or up, for some time.
+func delayed(down, up time.Duration) schedule {
+	s := polled
+	s.interval += (max(down, up) / (maxResults - 1)).Truncate(s.interval)
+	results := func(d time.Duration) int { return 1 + int(math.Ceil(d.Seconds()/s.interval.Seconds())) }
+	s.fall = results(down)
+	s.rise = results(up)
+	return s
+}
 
 func (s schedule) within(n *notes, at Place) schedule {
 	return schedule{

@@ -45,8 +45,12 @@ const (
 	LeftOut              // It had an effect, and is not in the new files.
 	Ignored              // It is not in the new files, and had no effect before either.
 	Changed              // It is in the new files, and works differently there.
+	Minor                // It is lost or works differently, but services run, fail over and recover as before.
 	Needless             // It is not in the new files, and srrd does without it.
 )
+
+// ChangesBehaviour reports whether the user must read a note of this kind.
+func (k Kind) ChangesBehaviour() bool { return k == Refused || k == LeftOut || k == Changed }
 
 // Note is a message for the user about one statement.
 type Note struct {
@@ -115,6 +119,7 @@ func PrintNotes(w io.Writer, notes []Note, product string) {
 		LeftOut:  "Not imported:",
 		Ignored:  "Not imported, and ignored by " + product + " too:",
 		Changed:  "Imported, with a difference:",
+		Minor:    "Minor differences:",
 		Needless: "Not needed with srrd:",
 	}
 	for i, note := range notes {

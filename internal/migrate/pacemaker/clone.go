@@ -46,9 +46,10 @@ func (c *cluster) leaveClone(u *unit) {
 		case r.isPing():
 			u.leftOut(r.Place, "%s: location rules that read its attribute become weights, which run ping with their own timing", r)
 		case r.isUnit():
-			u.leftOut(r.Place, "%s is a clone, which srrd neither starts nor restarts: run systemctl enable --now %s on %s", r, clip(r.unitName()), where)
+			u.leftOut(r.Place, "%s is a clone, which srrd neither starts nor restarts: enable the unit %s on %s", r, clip(r.unitName()), where)
 		default:
-			u.leftOut(r.Place, "%s is a clone, which srrd neither starts nor restarts: run the program of %s from a systemd unit on %s", r, clip(r.agent()), where)
+			u.leftOut(r.Place, "%s is a clone, which srrd neither starts nor restarts: run the program of %s from a systemd unit on %s, such that the agent's monitor finds it",
+				r, clip(r.agent()), where)
 		}
 	}
 }
@@ -79,13 +80,13 @@ func (c *cluster) checkPromotable(r *resource) {
 	}
 }
 
-// refuseUsersOfClones refuses the units that must run with a refused clone.
+// refuseUsersOfClones refuses the units that follow a refused clone.
 func (c *cluster) refuseUsersOfClones() {
 	for again := true; again; {
 		again = false
 		for _, u := range c.units {
-			if clone := find(u.clones, func(r *resource) bool { return r.unit.refused() }); clone != nil && !u.refused() {
-				u.refuse(clone.Place, "it must run with %s, which is refused", clone)
+			if clone := find(slices.Concat(u.clones, u.liked), func(r *resource) bool { return r.unit.refused() }); clone != nil && !u.refused() {
+				u.refuse(clone.Place, "it runs with %s, which is refused", clone)
 				again = true
 			}
 		}
@@ -94,7 +95,7 @@ func (c *cluster) refuseUsersOfClones() {
 
 // followClones keeps a unit off the nodes that its clones do not run on.
 func (u *unit) followClones() {
-	for _, clone := range u.clones {
+	for _, clone := range neededClones(u.clones) {
 		u.nodes = slices.DeleteFunc(u.nodes, func(n *node) bool { return !slices.Contains(clone.unit.nodes, n) })
 		if len(u.nodes) == 0 && !clone.unit.refused() {
 			u.refuse(clone.Place, "it must run with %s, and has no node in common with it", clone)

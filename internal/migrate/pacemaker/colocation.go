@@ -76,12 +76,20 @@ func (c *cluster) colocate(co colocation) {
 		c.apart = append(c.apart, co)
 	case co.score > 0 && together:
 		u.notes.Add(migrate.Needless, co.Place, "%s: %s and %s are in one group", co.label(), co.dependent, co.with)
+	case co.score > 0 && co.with.cloned() && !co.dependent.cloned():
+		u.liked = appendNew(u.liked, co.with.top())
+	case co.score > 0 && !co.dependent.cloned():
+		c.attracted = append(c.attracted, co)
 	case co.score < 0 && !together && byNode && co.plainRoles() && !co.with.cloned():
 		u.shunned = appendNew(u.shunned, co.with)
 		u.changed(co.Place, "%s becomes avoid, whatever its score: %s moves away from %s whenever another node can run it", co.label(), co.dependent, co.with)
 	default:
-		u.leftOut(co.Place, "%s: the optional colocation of %s with %s has no effect on placement", co.label(), co.dependent, co.with)
+		co.noteLoss()
 	}
+}
+
+func (co colocation) noteLoss() {
+	co.dependent.unit.leftOut(co.Place, "%s: the optional colocation of %s with %s has no effect on placement", co.label(), co.dependent, co.with)
 }
 
 // plainRoles reports whether the colocation is about the instances that srrd places.
@@ -103,7 +111,6 @@ func (co colocation) require() {
 	switch {
 	case co.with.cloned():
 		u.clones = appendNew(u.clones, co.with.top())
-		u.changed(co.Place, "%s: srrd does not manage the clone %s, and starts %s without waiting for it", co.label(), co.with, co.dependent)
 	case co.dependent.cloned():
 		u.refuse(co.Place, "%s: the clone runs only where %s does", co.label(), co.with)
 	case co.with.promotable() && co.withRole == anyRole:

@@ -56,11 +56,11 @@ func (c *cluster) noteCorosync() {
 		}
 		switch section.name {
 		case "totem":
-			c.Add(migrate.LeftOut, section.Place, "totem (%s): srrd uses TLS, and its own timers node.heartbeat and tolerance", list(keys))
+			c.Add(migrate.Minor, section.Place, "totem (%s): srrd uses TLS, and its own timers node.heartbeat and tolerance", list(keys))
 		case "quorum":
-			c.Add(migrate.LeftOut, section.Place, "quorum (%s): strict services need a majority of the voters, which have one vote each", list(keys))
+			c.Add(migrate.Minor, section.Place, "quorum (%s): strict services need a majority of the voters, which have one vote each", list(keys))
 		default:
-			c.Add(migrate.LeftOut, section.Place, "%s (%s): srrd has no such settings", clip(section.name), list(keys))
+			c.Add(migrate.Minor, section.Place, "%s (%s): srrd has no such settings", clip(section.name), list(keys))
 		}
 	}
 }

@@ -97,7 +97,7 @@ func placementIn(c *cluster, status string) map[string]*node {
 
 // explanations are the notes that state a difference of placement.
 var explanations = regexp.MustCompile(`no order between groups|optional colocation|becomes avoid|does not avoid|left by a move|` +
-	`does not manage the clone|runs no part of the group|becomes a ban|is not a server|outweighs only some|activate: manual from the group|resource-stickiness|multiple-active`)
+	`checks the clone|runs no part of the group|becomes a ban|is not a server|outweighs only some|activate: manual from the group|resource-stickiness|multiple-active`)
 
 func comparePlacement(t *testing.T, name string, c *cluster, summary string, counts map[string]int) {
 	current, revised, _ := strings.Cut(summary, "Revised Cluster Status")

@@ -25,7 +25,7 @@ func (c *cluster) adoptDRBD(r *resource) {
 	u, name := r.unit, r.parameters.text("drbd_resource")
 	e := find(c.drbd.all("resource"), func(e *element) bool { return e.attr("name") == name })
 	switch {
-	case r.provider != "linbit" || !r.promotable():
+	case r.provider != "linbit" || !r.promotable() && r.element != e:
 		u.refuse(r.Place, "%s is not a promotable ocf:linbit:drbd resource", r)
 		return
 	case c.drbd == nil:
@@ -63,6 +63,73 @@ func (c *cluster) adoptDRBD(r *resource) {
 	}
 }
 
+// adoptAutoPromoted adopts the DRBD resources that a unit opens and no agent controls, so that DRBD 9 promotes them by
+// itself. It returns a stand-in for the agent of each.
+func (c *cluster) adoptAutoPromoted(u *unit) (standIns []*resource) {
+	for _, e := range c.drbd.all("resource") {
+		users := c.usersOf(e, u.members())
+		if len(users) == 0 || c.hasAgent(e) || !c.autoPromotes(e) {
+			continue
+		}
+		name := e.attr("name")
+		r := &resource{
+			element: e, id: name, unit: u, class: "ocf", provider: "linbit", kind: "drbd",
+			parameters: values{"drbd_resource": {e.Place, "drbd_resource", name}},
+			stopped:    !slices.ContainsFunc(users, func(r *resource) bool { return !r.stopped }),
+		}
+		c.adoptDRBD(r)
+		standIns = append(standIns, r)
+	}
+	return standIns
+}
+
+// hasAgent reports whether a resource of the CIB controls a DRBD resource.
+func (c *cluster) hasAgent(e *element) bool {
+	return slices.ContainsFunc(c.primitives, func(r *resource) bool { return r.isDRBD() && r.parameters.text("drbd_resource") == e.attr("name") })
+}
+
+func (c *cluster) autoPromotes(e *element) bool {
+	enabled := true
+	visit := func(part *element) {
+		if part.name == "option" && part.attr("name") == "auto-promote" {
+			enabled = !isFalse(part.attr("value"))
+		}
+	}
+	c.drbd.child("common").walk(visit)
+	e.walk(visit)
+	return enabled
+}
+
+// usersOf returns the resources whose parameters name a device of a DRBD resource.
+func (c *cluster) usersOf(e *element, resources []*resource) []*resource {
+	paths := []string{"/dev/drbd/by-res/" + e.attr("name")}
+	for _, host := range e.all("host") {
+		for _, volume := range host.all("volume") {
+			paths = append(paths, devicePaths(e.attr("name"), volume)...)
+		}
+	}
+	if !c.spend(len(resources) + len(paths)) {
+		return nil
+	}
+	isOwn := func(path string) bool { return slices.Contains(paths, path) }
+	return slices.DeleteFunc(slices.Clone(resources), func(r *resource) bool {
+		return !slices.ContainsFunc(r.parameters.sorted(), func(v value) bool { return slices.ContainsFunc(drbdPrefix.FindAllString(v.text, -1), isOwn) })
+	})
+}
+
+// devicePaths returns the names of a volume's DRBD device on one host.
+func devicePaths(resource string, volume *element) []string {
+	device := volume.child("device")
+	paths := []string{"/dev/drbd" + device.attr("minor"), "/dev/drbd/by-res/" + resource + "/" + cmp.Or(volume.attr("vnr"), "0")}
+	if path := device.content(); path != "" {
+		paths = append(paths, path)
+	}
+	if disk := volume.child("disk").content(); strings.HasPrefix(disk, "/") {
+		paths = append(paths, "/dev/drbd/by-disk/"+strings.TrimPrefix(disk, "/dev/"))
+	}
+	return paths
+}
+
 // readVolumes returns the volumes by number, and keeps the unit to the nodes that have all of them.
 func (c *cluster) readVolumes(r *resource, e *element) map[string]*mirror {
 	u, name, volumes := r.unit, e.attr("name"), map[string]*mirror{}
@@ -80,7 +147,7 @@ func (c *cluster) readVolumes(r *resource, e *element) map[string]*mirror {
 			if volumes[number] == nil {
 				volumes[number] = &mirror{resource: name, devices: map[*node]string{}, drbdMetadata: map[*node]string{}}
 			}
-			volumes[number].readReplica(n, number, volume)
+			volumes[number].readReplica(n, volume)
 		}
 	}
 	for _, m := range volumes {
@@ -94,15 +161,10 @@ func (c *cluster) readVolumes(r *resource, e *element) map[string]*mirror {
 	return volumes
 }
 
-func (m *mirror) readReplica(n *node, number string, volume *element) {
-	device, disk := volume.child("device"), volume.child("disk").content()
-	m.paths = appendNew(m.paths, "/dev/drbd"+device.attr("minor"), "/dev/drbd/by-res/"+m.resource+"/"+number)
-	if path := device.content(); path != "" {
-		m.paths = appendNew(m.paths, path)
-	}
-	if strings.HasPrefix(disk, "/") {
+func (m *mirror) readReplica(n *node, volume *element) {
+	m.paths = appendNew(m.paths, devicePaths(m.resource, volume)...)
+	if disk := volume.child("disk").content(); strings.HasPrefix(disk, "/") {
 		m.devices[n] = disk
-		m.paths = appendNew(m.paths, "/dev/drbd/by-disk/"+strings.TrimPrefix(disk, "/dev/"))
 	}
 	meta := cmp.Or(volume.child("meta-disk"), volume.child("flexible-meta-disk"))
 	switch path, index := meta.content(), meta.attr("index"); {
@@ -137,7 +199,7 @@ func (c *cluster) readDRBDOptions(r *resource, e *element) {
 			protocol = text
 		case part.name == "option":
 			options = append(options, key)
-		case part.name == "disk" && strings.HasPrefix(part.content(), "/dev/drbd"), strings.HasPrefix(part.name, "stacked"):
+		case part.name == "disk" && drbdDevice.MatchString(part.content()), strings.HasPrefix(part.name, "stacked"):
 			u.refuse(part.Place, "DRBD resource %s is stacked on another", name)
 		case !among(part.name, "common resource host volume device disk meta-disk flexible-meta-disk address section connection path node-id"):
 			options = append(options, part.name)
@@ -149,7 +211,7 @@ func (c *cluster) readDRBDOptions(r *resource, e *element) {
 		u.changed(e.Place, "DRBD resource %s uses protocol %s; a mirror is synchronous, so each write waits for the other replica", name, clip(protocol))
 	}
 	if len(options) > 0 {
-		u.leftOut(e.Place, "the options of DRBD resource %s (%s): a mirror has its own rules, and calls no handlers", name, list(options))
+		u.minor(e.Place, "the options of DRBD resource %s (%s): a mirror has its own rules, and calls no handlers", name, list(options))
 	}
 	r.noteParameters("drbd_resource drbdconf")
 }
@@ -157,7 +219,7 @@ func (c *cluster) readDRBDOptions(r *resource, e *element) {
 // noteParameters reports the parameters of an agent that a mirror replaces, other than the imported ones.
 func (r *resource) noteParameters(imported string) {
 	if rest := slices.DeleteFunc(slices.Collect(maps.Keys(r.parameters)), func(name string) bool { return among(name, imported) }); len(rest) > 0 {
-		r.unit.leftOut(r.Place, "the parameters %s of %s: a mirror has no such settings", list(rest), r)
+		r.unit.minor(r.Place, "the parameters %s of %s: a mirror has no such settings", list(rest), r)
 	}
 }
 
@@ -184,25 +246,31 @@ func (c *cluster) mountMirror(m *mirror, fs *resource) *service {
 	m.mount = cmp.Or(strings.TrimRight(fs.parameters.text("directory"), "/"), "/")
 	m.mountOptions = fs.parameters.text("options")
 	fs.noteParameters("device directory options fstype")
-	fs.unit.changed(fs.Place, "%s and DRBD resource %s become the mirror %s, which starts where the mount did, and detects the type of the file system",
+	fs.unit.minor(fs.Place, "%s and DRBD resource %s become the mirror %s, which starts where the mount did, and detects the type of the file system",
 		fs, clip(m.resource), s.name)
 	return s
 }
 
-var drbdPath = regexp.MustCompile(`/dev/drbd[\w./-]*`)
+var (
+	drbdPrefix = regexp.MustCompile(`/dev/drbd[\w./-]*`)
+	// drbdDevice matches the names that DRBD allows for a device, and no volume of a volume group such as drbdpool.
+	drbdDevice = regexp.MustCompile(`^/dev/drbd(\d+(p\d+)?|_[^/]*|/by-(res|disk)/.*)$`)
+)
 
 // redirect returns the value of a parameter with the mirrors of its unit in the place of DRBD's devices.
 func (c *cluster) redirect(s *service, v value) string {
 	r, u := s.from, s.from.unit
-	mirrored := slices.ContainsFunc(u.members(), (*resource).isDRBD)
-	if mirrored && r.isOCF("Filesystem") && v.name == "device" && byContent.MatchString(v.text) {
+	if u.hasMirror() && r.isOCF("Filesystem") && v.name == "device" && byContent.MatchString(v.text) {
 		u.refuse(v.Place, "%s finds its device by label or UUID, which the backing device of a mirror has too; name the DRBD device instead", r)
 	}
-	return drbdPath.ReplaceAllStringFunc(v.text, func(path string) string {
+	return drbdPrefix.ReplaceAllStringFunc(v.text, func(path string) string {
 		disk := find(u.services, func(t *service) bool { return t.mirror != nil && slices.Contains(t.mirror.paths, path) })
+		if disk == nil && !drbdDevice.MatchString(path) {
+			return path
+		}
 		if disk == nil || disk.mirror.mount != "" {
 			if !u.refused() {
-				u.refuse(v.Place, "the parameter %s of %s names a DRBD device that no DRBD resource of its group provides to it; check for a mandatory colocation with the promoted DRBD clone", clip(v.name), r)
+				u.refuse(v.Place, "the parameter %s of %s names a DRBD device that no DRBD resource of its group provides to it; add the output of drbdadm dump-xml, or check for a mandatory colocation with the promoted DRBD clone", clip(v.name), r)
 			}
 			return path
 		}
@@ -218,8 +286,8 @@ var byContent = regexp.MustCompile(`^(-[LU]|--(label|uuid)|LABEL=|UUID=|/dev/dis
 // noteUnusedDRBD reports the DRBD resources that Pacemaker does not control.
 func (c *cluster) noteUnusedDRBD() {
 	for _, e := range c.drbd.all("resource") {
-		if c.adopted[e] == nil {
-			c.Add(migrate.LeftOut, e.Place, "DRBD resource %s: no imported resource of the CIB controls it", clip(e.attr("name")))
+		if !c.hasAgent(e) && len(c.usersOf(e, c.primitives)) == 0 {
+			c.Add(migrate.LeftOut, e.Place, "DRBD resource %s: no resource of the CIB controls it, or names its device", clip(e.attr("name")))
 		}
 	}
 }

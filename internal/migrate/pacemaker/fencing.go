@@ -203,7 +203,7 @@ func (c *cluster) addFenceEntries(r *resource, n *node) {
 		}
 	}
 	if len(dropped) > 0 {
-		c.Add(migrate.LeftOut, r.Place, "%s of fence device %s: srrd only powers off, with its own timeouts, and needs no delay: two nodes never fence each other", list(dropped), r)
+		c.Add(migrate.Minor, r.Place, "%s of fence device %s: srrd only powers off, with its own timeouts, and needs no delay: two nodes never fence each other", list(dropped), r)
 	}
 	c.Add(migrate.Changed, r.Place, "fence device %s is used once srrctl fence has verified it, and the node stays off; its operations and meta attributes are not imported", r)
 	key := cmp.Or(r.parameters.text("pcmk_host_argument"), "plug")

@@ -49,6 +49,8 @@ type cluster struct {
 	pings      []*resource
 	units      []*unit
 	apart      []colocation           // mandatory anti-colocations
+	attracted  []colocation           // optional colocations of two groups
+	evacuating []*resource            // the clones whose failure moves everything off their node
 	adopted    map[*element]*resource // by DRBD resource
 
 	names      migrate.Namer
@@ -98,7 +100,8 @@ func Import(ctx context.Context, o Options) (*Result, error) {
 	for _, u := range c.units {
 		c.Notes = append(c.Notes, u.report()...)
 	}
-	return &Result{Files: c.files(), Notes: c.Sorted(), cluster: c}, nil
+	notes := c.Sorted()
+	return &Result{Files: c.files(notes), Notes: notes, cluster: c}, nil
 }
 
 func (c *cluster) read(o Options) error {
@@ -144,6 +147,8 @@ func (c *cluster) plan() {
 		}
 	}
 	c.keepApart()
+	c.refuseLostFailovers()
+	c.findEvacuating()
 	c.refuseUsersOfClones()
 	for _, u := range placed {
 		if !u.tops[0].cloned() && !u.refused() && !c.exhausted() {

@@ -168,10 +168,7 @@ func TestMapping(t *testing.T) {
 		return primitive(id, "stonith:fence_apc", params("ip="+id, "password="+password, "pcmk_host_map=db1:1,2;db2:3"))
 	}
 	const fenced = "stonith-enabled=true"
-	for name, test := range map[string]struct {
-		cib
-		want []string
-	}{
+	mappings{
 		"group":           {cib{resources: wrap("group", "g", abc)}, []string{"b: group: g nodes: [db1, db2] depends-on: [a]", "c: group: g nodes: [db1, db2] depends-on: [b]", "!exclusion"}},
 		"unordered group": {cib{resources: wrap("group", "g", abc, meta("ordered=false"))}, []string{"g: a, b, c", "!depends-on"}},
 		"order sets": {
@@ -210,12 +207,12 @@ func TestMapping(t *testing.T) {
 		"on-fail=block":       {cib{resources: dummy("a", ops(`<op name="monitor" interval="5" on-fail="block"/>`))}, []string{"forbids the restart", refused}},
 		"failures":            {cib{resources: dummy("a", meta("migration-threshold=2", "failure-timeout=PT5M"))}, []string{"restarts: {max: 1} failure-timeout: 5m0s"}},
 		"operation defaults":  {cib{resources: dummy("a", ops(`<op name="stop" timeout="5000ms"/>`)), sections: "<op_defaults>" + meta("timeout=4min") + "</op_defaults>"}, []string{"timeouts: {start: 4m0s, stop: 5s}"}},
-		"two monitors":        {cib{resources: dummy("a", ops(`<op name="monitor" interval="60"/><op name="monitor" interval="5">`+params("OCF_CHECK_LEVEL=10")+`</op>`))}, []string{`OCF_CHECK_LEVEL: "10" check: {interval: 5s`, "a further monitor"}},
+		"two monitors":        {cib{resources: dummy("a", ops(`<op name="monitor" interval="60"/><op name="monitor" interval="5">`+params("OCF_CHECK_LEVEL=10")+`</op>`))}, []string{`OCF_CHECK_LEVEL: "10" check: {interval: 5s`, "further monitors of a"}},
 		"template and id-ref": {cib{resources: `<template id="t" class="ocf" provider="heartbeat" type="Dummy">` + params("state=/one", "fake=kept") + `</template><primitive id="a" template="t"><instance_attributes id-ref="own"/></primitive>` + dummy("b", `<instance_attributes id="own"><nvpair name="state" value="/two"/></instance_attributes>`)}, []string{`a: nodes: [db1, db2] ocf: "ocf:heartbeat:Dummy" parameters: fake: kept state: /two`}},
 		"dangling id-ref":     {cib{resources: dummy("a", `<meta_attributes id-ref="gone"/>`)}, []string{"id-ref gone names no", refused}},
 		"names":               {cib{resources: dummy("Web.1") + dummy("web-1")}, []string{"Web.1 is called web-1", "web-1 is called web-1-2"}},
 		"text stays text":     {cib{resources: dummy("a", params("fake=x&#10;run: [sh]", "state=0640"))}, []string{`fake: "x\nrun: [sh]" state: "0640"`}},
-		"units":               {cib{resources: primitive("a", "systemd:cockpit.socket") + primitive("b", "lsb:mysqld")}, []string{"unit: cockpit.socket", "unit: mysqld.service", "add a check"}},
+		"units":               {cib{resources: primitive("a", "systemd:cockpit.socket") + primitive("b", "lsb:mysqld")}, []string{"unit: cockpit.socket", "unit: mysqld.service"}},
 		"host address":        {cib{resources: address("ip=192.0.2.80", "cidr_netmask=32", "nic=eth0")}, []string{`addresses: ["192.0.2.80@eth0"]`}},
 		"dotted netmask":      {cib{resources: address("ip=192.0.2.80", "cidr_netmask=255.255.255.0", "nic=eth0", "iflabel=vip")}, []string{`"192.0.2.80/24@eth0:vip"`}},
 		"no netmask":          {cib{resources: address("ip=192.0.2.80")}, []string{"stays an OCF agent", `ocf: "ocf:heartbeat:IPaddr2"`}},
@@ -224,11 +221,7 @@ func TestMapping(t *testing.T) {
 			cib{resources: wrap("group", "g", dummy("a"), dummy("b", params("test_passwd="+password, "options=user=x,password="+password, "url=db://u:"+password+"@h", "password_file=/etc/p")))},
 			[]string{"a: group: g nodes: [db1, db2] activate: manual", "parameters: password_file: /etc/p", "[passwords/b.yaml] options:", "test_passwd: hunter2"},
 		},
-		"simple clone": {
-			cib{resources: dummy("a") + wrap("clone", "c", primitive("n", "systemd:nginx")), constraints: `<rsc_colocation id="x" rsc="a" with-rsc="c" score="INFINITY"/>`},
-			[]string{"systemctl enable --now nginx.service on db1, db2", "does not manage the clone c", "1 group imported, 0 refused"},
-		},
-		"cloned storage":        {cib{resources: dummy("a") + wrap("clone", "c", filesystem("/dev/sdb")), constraints: `<rsc_colocation id="x" rsc="a" with-rsc="c" score="INFINITY"/>`}, []string{"a: it must run with c", refused}},
+		"cloned storage":        {cib{resources: dummy("a") + wrap("clone", "c", filesystem("/dev/sdb")), constraints: `<rsc_colocation id="x" rsc="a" with-rsc="c" score="INFINITY"/>`}, []string{"a: it runs with c", refused}},
 		"promotable":            {cib{resources: wrap("clone", "c", primitive("db", "ocf:heartbeat:pgsql"), meta("promotable=true"))}, []string{"exclusion: strict", "promotable: true"}},
 		"election":              {cib{resources: wrap("master", "c", primitive("db", "ocf:heartbeat:pgsqlms"))}, []string{"works only with Pacemaker", refused}},
 		"bundle":                {cib{resources: wrap("bundle", "b", dummy("a"))}, []string{"bundle b", refused}},
@@ -241,7 +234,7 @@ func TestMapping(t *testing.T) {
 			cib{resources: drbd + dummy("a") + wrap("group", "g", dummy("b"), filesystem("/dev/drbd0")), constraints: onDRBD + `<rsc_colocation id="x" rsc="g" with-rsc="a" score="INFINITY"/><rsc_order id="y" first="a" then="ms"/>`},
 			[]string{"b: group: g nodes: [db1, db2] depends-on: [a]", "fs: group: g nodes: [db1, db2] depends-on: [b]"},
 		},
-		"foreign DRBD":  {cib{resources: filesystem("/dev/drbd0")}, []string{"names a DRBD device", refused}},
+		"foreign DRBD":  {cib{resources: filesystem("/dev/drbd5")}, []string{"names a DRBD device", refused}},
 		"mount by UUID": {cib{resources: drbd + wrap("group", "g", filesystem("UUID=1")), constraints: onDRBD}, []string{"by label or UUID", refused}},
 		"fencing off":   {cib{resources: dummy("a") + pdu("p")}, []string{"fencing is disabled", "!settings.yaml", "!on-stop-failure"}},
 		"alternatives":  {cib{properties: "fencing-enabled=true", resources: dummy("a") + pdu("p") + pdu("q")}, []string{"[fence/db1-2] ip=p password=hunter2 plug=2", "no alternative devices", "!ip=q", "on-stop-failure: fence"}},
@@ -261,11 +254,7 @@ func TestMapping(t *testing.T) {
 		},
 		"space in a plug": {cib{properties: fenced, resources: dummy("a") + primitive("b", "stonith:fence_vmware_rest", params(`pcmk_host_map=db1:db\ 1;db2:db\ 2`))}, []string{"has a backslash", "!settings.yaml"}},
 		"SBD":             {cib{properties: fenced, resources: dummy("a") + primitive("s", "stonith:fence_sbd", params("devices=/dev/sdx,/dev/sdy"))}, []string{"srrctl quorum set db1 db2 lun=/dev/sdx", "shared: true watchdog: required"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			expect(t, []Source{test.source(), example(t, "corosync.conf"), example(t, "drbd.xml")}, test.want...)
-		})
-	}
+	}.run(t)
 }
 
 func TestWrite(t *testing.T) {

@@ -64,7 +64,7 @@ func (c *cluster) locateResource(e *element, r *resource, roleText string) {
 		return
 	}
 	if discovery := cmp.Or(e.attr("resource-discovery"), "always"); discovery != "always" {
-		u.changed(e.Place, "%s: resource-discovery=%s; srrd probes %s on exactly the nodes that may run it", e.label(), clip(discovery), r)
+		u.minor(e.Place, "%s: resource-discovery=%s; srrd probes %s on exactly the nodes that may run it", e.label(), clip(discovery), r)
 	}
 	rules := e.all("rule")
 	if len(rules) == 0 {

@@ -59,7 +59,6 @@ func (r *resource) duration(v value) time.Duration {
 
 func (c *cluster) readOperations(r *resource) {
 	u, s := r.unit, r.own()
-	var monitors []operation
 	var unused []string
 	for _, op := range c.operationsOf(r) {
 		c.readOnFail(r, op)
@@ -67,7 +66,6 @@ func (c *cluster) readOperations(r *resource) {
 		case s == nil:
 			continue
 		case op.name == "monitor" && op.interval > 0:
-			monitors = append(monitors, op)
 		case among(op.name, "start stop reload") || r.promotable() && among(op.name, "promote demote"):
 			s.takeTimeout(op)
 		default:
@@ -80,10 +78,10 @@ func (c *cluster) readOperations(r *resource) {
 	case s == nil && len(r.operations)+len(c.operationDefaults) > 0:
 		u.notes.Add(migrate.Needless, r.Place, "the operations of %s: srrd does the work of this agent itself, with its own timeouts", r)
 	case s != nil:
-		s.takeMonitors(monitors)
+		c.takeMonitors(s)
 	}
 	if len(unused) > 0 {
-		u.leftOut(r.Place, "the settings of the operations %s of %s: srrd does not call them, or uses other timeouts for them", list(unused), r)
+		u.minor(r.Place, "the settings of the operations %s of %s: srrd does not call them, or uses other timeouts for them", list(unused), r)
 	}
 }
 
@@ -93,11 +91,15 @@ func (op operation) noteSettings(u *unit) {
 			continue
 		}
 		if !among(v.name, "id description name interval timeout role on-fail enabled record-pending") {
-			u.leftOut(v.Place, "%s of an operation: srrd has no equivalent", clip(v.name))
+			u.minor(v.Place, "%s of an operation: srrd has no equivalent", clip(v.name))
 		}
 	}
 	for _, v := range op.parameters.sorted() {
-		if op.name != "monitor" || v.name != checkLevel {
+		switch {
+		case v.name == "depth":
+			u.notes.Add(migrate.Ignored, v.Place, "depth of an operation: agents read only %s", checkLevel)
+		case v.name == checkLevel && (op.name == "monitor" || v.text == "0"):
+		default:
 			u.refuse(v.Place, "an operation has its own parameter %s, and srrd gives all operations the same", clip(v.name))
 		}
 	}
@@ -116,39 +118,6 @@ func (s *service) takeTimeout(op operation) {
 	}
 	for _, action := range actions {
 		s.timeouts[action] = max(s.timeouts[action], migrate.Within(&r.unit.notes, op.Place, "the timeout", d, timeoutRange))
-	}
-}
-
-const checkLevel = "OCF_CHECK_LEVEL"
-
-// takeMonitors makes the health check of the most frequent monitor.
-func (s *service) takeMonitors(monitors []operation) {
-	r, u := s.from, s.from.unit
-	if s.systemdUnit != "" {
-		u.notes.Add(migrate.Needless, r.Place, "a monitor for %s: srrd always follows the state of a unit", r)
-		return
-	}
-	var chosen *operation
-	for i, op := range monitors {
-		if !strings.EqualFold(op.settings.text("role"), "stopped") && (chosen == nil || op.interval < chosen.interval) {
-			chosen = &monitors[i]
-		}
-	}
-	if chosen == nil {
-		u.changed(r.Place, "%s has no monitor; srrd monitors it at the interval that the agent advises, and recovers it", r)
-		return
-	}
-	s.interval = migrate.Within(&u.notes, chosen.Place, "the interval", chosen.interval, intervalRange)
-	if d := r.duration(chosen.settings["timeout"]); d > 0 {
-		s.checkTimeout = migrate.Within(&u.notes, chosen.Place, "the timeout", d, timeoutRange)
-	}
-	if level, set := chosen.parameters[checkLevel]; set {
-		s.parameters[checkLevel] = level.text
-	}
-	for i, op := range monitors {
-		if &monitors[i] != chosen {
-			u.leftOut(op.Place, "a further monitor of %s: a service has one health check, here every %s", r, s.interval)
-		}
 	}
 }
 

@@ -15,6 +15,7 @@ type ordering struct {
 	firstAction, thenAction string
 	kind                    string // mandatory, optional or serialize
 	symmetrical             bool
+	assumesStart            bool // then-action is missing, and its default does not apply to then
 }
 
 // orderings expands a constraint into pairs.
@@ -26,7 +27,11 @@ func (c *cluster) orderings(e *element) (all []ordering) {
 		o.symmetrical = !isFalse(cmp.Or(set.attr("symmetrical"), e.attr("symmetrical")))
 		c.product(first, then, func(f, t *resource) {
 			if !c.aboutFenceDevice(e, f, t) {
+				o := o
 				o.first, o.then = f, t
+				if thenAction == "" && o.thenAction == "promote" && !t.promotable() {
+					o.thenAction, o.assumesStart = "start", true
+				}
 				all = append(all, o)
 			}
 		})
@@ -81,6 +86,12 @@ func (c *cluster) order(o ordering) {
 		for _, r := range o.then.members {
 			r.needs = appendNew(r.needs, o.first.members...)
 		}
+		if o.first.cloned() && o.then.cloned() && o.first.unit != u && o.then.top().meta.flag(false, "interleave") {
+			u.clones = appendNew(u.clones, o.first.top()) // each instance needs the one on its own node
+		}
+	}
+	if o.assumesStart {
+		u.changed(o.Place, `%s lacks then-action="start", and %s cannot be promoted: the order is imported as if it had that attribute`, o.label(), o.then)
 	}
 	switch {
 	case !among(o.kind, "mandatory optional serialize"):
@@ -91,6 +102,8 @@ func (c *cluster) order(o ordering) {
 		u.refuse(o.Place, "%s: %s must wait for the action %s of %s, and srrd orders only starts", o.label(), o.then, clip(o.firstAction), o.first)
 	case !ofStarts:
 		u.leftOut(o.Place, "%s (%s %s, then %s %s): services stop in the reverse order of their starts", o.label(), clip(o.firstAction), o.first, clip(o.thenAction), o.then)
+	case o.first.cloned() && !o.then.cloned() && slices.Contains(u.clones, o.first.top()):
+		u.changed(o.Place, "%s: %s starts once the check of %s is up, and does not restart with it", o.label(), o.then, o.first)
 	case o.first.unit != u || o.then.cloned():
 		u.leftOut(o.Place, "%s: srrd has no order between groups, so %s starts without waiting for %s, and does not stop with it", o.label(), o.then, o.first)
 	case o.then.promotable() && o.thenAction == "start" && !slices.ContainsFunc(o.then.members, (*resource).isDRBD):

@@ -14,7 +14,7 @@ import (
 	"srr/internal/migrate"
 )
 
-func (c *cluster) files() (files []migrate.File) {
+func (c *cluster) files(notes []migrate.Note) (files []migrate.File) {
 	add := func(name, text string) { files = append(files, migrate.File{Name: name, Text: text}) }
 	for _, u := range c.imported() {
 		add(u.fileName(), c.definitions(u))
@@ -36,6 +36,9 @@ func (c *cluster) files() (files []migrate.File) {
 	for _, n := range c.nodes {
 		add(n.name+"/srr.yaml", c.mainFile(n))
 	}
+	var all strings.Builder
+	migrate.PrintNotes(&all, notes, "Pacemaker")
+	add(notesFile, strings.TrimPrefix(all.String(), "\n"))
 	return files
 }
 
@@ -52,7 +55,7 @@ func (r *Result) Write(dir string, replace bool) error {
 	return migrate.Write(dir, r.Files, replace)
 }
 
-// Report prints the files written into dir, the notes, and the next steps.
+// Report prints the notes that change behaviour, the files written into dir, and the next steps.
 func (r *Result) Report(w io.Writer, dir string) {
 	c := r.cluster
 	refused := 0
@@ -65,15 +68,15 @@ func (r *Result) Report(w io.Writer, dir string) {
 	for _, u := range c.imported() {
 		fmt.Fprintf(w, "  %s: %s\n", u.name, strings.Join(serviceNames(u.services), ", "))
 	}
-	if len(r.Files) > 0 {
-		fmt.Fprint(w, "\nFiles:\n")
-	}
-	for _, f := range r.Files {
-		fmt.Fprintf(w, "  %s\n", filepath.Join(dir, f.Name))
-	}
-	migrate.PrintNotes(w, r.Notes, "Pacemaker")
+	shown := slices.DeleteFunc(slices.Clone(r.Notes), func(n migrate.Note) bool { return !n.Kind.ChangesBehaviour() })
+	migrate.PrintNotes(w, shown, "Pacemaker")
 	if len(r.Files) == 0 {
 		return
+	}
+	fmt.Fprintf(w, "\nMinor differences, and settings without effect: %s in %s\n", migrate.Count(len(r.Notes)-len(shown), "more note"), filepath.Join(dir, notesFile))
+	fmt.Fprint(w, "\nFiles:\n")
+	for _, f := range r.Files {
+		fmt.Fprintf(w, "  %s\n", filepath.Join(dir, f.Name))
 	}
 	fmt.Fprint(w, "\nNext, as root, after you have reviewed the files and the list above (see docs/from-pacemaker.md):\n")
 	for i, step := range c.steps(dir) {
@@ -101,7 +104,7 @@ func (c *cluster) steps(dir string) []step {
 	steps := []step{
 		newStep("On "+first+", found the cluster. It has no services, so Pacemaker is not disturbed. "+
 			`For virtual machines, first add "tolerance: 3s" to the file (see docs/stalls.md):`,
-			"install -D -m 600 "+path(first+"/srr.yaml")+" /etc/srr/srr.yaml", "srrd init --yes --shared --peers "+strings.Join(peers, ","), "systemctl enable --now srrd"),
+			"install -D -m 600 "+path(first+"/srr.yaml")+" /etc/srr/srr.yaml", "srrd init --yes --shared --peers "+sketch.ShellQuote(strings.Join(peers, ",")), "systemctl enable --now srrd"),
 		newStep("On each other node, run the srrctl join command that this prints."),
 	}
 	if c.needsWatchdog() {
@@ -115,6 +118,7 @@ func (c *cluster) steps(dir string) []step {
 	if c.needsVoter() {
 		steps = slices.Insert(steps, c.voterPosition(steps), c.voterStep())
 	}
+	steps = append(steps, c.cloneSteps()...)
 	steps = append(steps, newStep("On one node:", "srrctl config apply "+path(servicesDir)))
 	if slices.ContainsFunc(c.imported(), (*unit).hasManualService) {
 		steps[len(steps)-1].text = "On one node. What has activate: manual stays down until you remove that key:"
@@ -126,15 +130,46 @@ func (u *unit) hasManualService() bool {
 	return slices.ContainsFunc(u.services, func(s *service) bool { return s.manual })
 }
 
-// sbdDevice returns the first disk of SBD that the CIB names, or "".
+// cloneSteps start the programs that Pacemaker ran as clones.
+func (c *cluster) cloneSteps() []step {
+	var commands []string
+	for _, r := range c.primitives {
+		if !r.cloned() || r.unit.refused() || r.stopped || r.isPing() || r.isFenceDevice() {
+			continue
+		}
+		where := strings.Join(names(r.unit.nodes), ", ")
+		if r.isUnit() {
+			commands = append(commands, fmt.Sprintf("systemctl enable --now %s    # on %s", sketch.ShellQuote(r.unitName()), where))
+		} else {
+			commands = append(commands, fmt.Sprintf("# on %s: enable and start a unit for the program of %s (%s)", where, r, clip(r.agent())))
+		}
+	}
+	if len(commands) == 0 {
+		return nil
+	}
+	return []step{newStep("Start the programs of the clones. What was colocated with one waits for it:", commands...)}
+}
+
+// sbdDevice returns the first disk of a running SBD resource that nothing else names, or "".
 func (c *cluster) sbdDevice() string {
 	for _, r := range c.primitives {
 		disks := strings.FieldsFunc(cmp.Or(r.parameters.text("devices"), r.parameters.text("sbd_device")), func(c rune) bool { return c == ',' || c == ';' })
-		if r.isSBD() && len(disks) > 0 {
-			return strings.TrimSpace(disks[0])
+		if !r.isSBD() || r.disabled() || len(disks) == 0 {
+			continue
+		}
+		if disk := strings.TrimSpace(disks[0]); !c.holdsData(disk) {
+			return disk
 		}
 	}
 	return ""
+}
+
+// holdsData reports whether DRBD, or a resource other than a fence device, names a disk or one of its partitions.
+func (c *cluster) holdsData(disk string) (named bool) {
+	c.drbd.walk(func(e *element) { named = named || strings.HasPrefix(e.content(), disk) })
+	return named || slices.ContainsFunc(c.primitives, func(r *resource) bool {
+		return !r.isFenceDevice() && slices.ContainsFunc(r.parameters.sorted(), func(v value) bool { return strings.Contains(v.text, disk) })
+	})
 }
 
 // voterPosition puts the step before the outage, unless it needs the disk of SBD.
@@ -152,13 +187,14 @@ func (c *cluster) voterStep() step {
 	}
 	storage := "srrctl quorum set " + strings.Join(names(c.nodes), " ") + " lun="
 	if disk := c.sbdDevice(); disk != "" {
-		return newStep("Strict services need a third voter. Once SBD runs on no node, erase its disk and use it as a storage witness:",
-			"dd if=/dev/zero of="+sketch.ShellQuote(disk)+" bs=1M count=1 conv=fsync", storage+sketch.ShellQuote(disk))
+		return newStep("Strict services need a third voter. Once SBD runs on no node, its disk can be a storage witness. "+
+			"The command refuses a disk that is not blank, and says what it holds; docs/storage-witness.md shows how to clear SBD's header:",
+			storage+sketch.ShellQuote(disk))
 	}
 	if device := c.quorumDevice(); device != nil {
 		host := "ADDRESS"
 		if a, err := netip.ParseAddr(device.child("net").attr("host")); err == nil {
-			host = a.String()
+			host = sketch.ShellQuote(a.String())
 		}
 		return newStep("Strict services need a third voter. Install SRR on the host of the quorum device, and add it:", fmt.Sprintf(witness, host))
 	}

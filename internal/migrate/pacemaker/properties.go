@@ -99,10 +99,10 @@ func (c *cluster) noteDifferences() {
 	if len(units) == 0 {
 		return
 	}
-	c.Add(migrate.Changed, at, "the status section is not read: services start on their best node, without fail counts; among equal nodes srrd chooses by lot, and does not rebalance")
+	c.Add(migrate.Minor, at, "the status section is not read: services start on their best node, without fail counts; among equal nodes srrd chooses by lot, and does not rebalance")
 	c.Add(migrate.Changed, at, "without migration-threshold a service fails over after 3 restarts; restarts count for 10 minutes, and without failure-timeout a node is tried again after 10 minutes")
-	c.Add(migrate.Changed, at, "each service lists its nodes, so a node that you add later runs none until you list it")
-	c.Add(migrate.Changed, at, "an operation without a timeout gets the one that its agent or unit advises, instead of 20 s")
+	c.Add(migrate.Minor, at, "each service lists its nodes, so a node that you add later runs none until you list it")
+	c.Add(migrate.Minor, at, "an operation without a timeout gets the one that its agent or unit advises, instead of 20 s")
 	if slices.ContainsFunc(units, func(u *unit) bool { return len(u.services) > 1 }) {
 		c.Add(migrate.Changed, at, "a group runs whole or not at all: if a critical member can run on no node, the others stop too")
 	}

@@ -15,7 +15,7 @@ import (
 	"srr/internal/migrate"
 )
 
-// service is a service of the output. It has one of address, systemdUnit, ocf and mirror.
+// service is a service of the output. It has one of address, systemdUnit, ocf and mirror, or only a guard.
 type service struct {
 	name string
 	from *resource
@@ -26,6 +26,7 @@ type service struct {
 	parameters  map[string]string
 	passwords   []value // parameters that stay out of the definition
 	mirror      *mirror
+	guard       *guard
 
 	dependsOn      []*service
 	manual         bool
@@ -34,14 +35,15 @@ type service struct {
 	timeouts       map[string]time.Duration
 	interval       time.Duration // of the check
 	checkTimeout   time.Duration
-	restarts       int // -1: the default
+	checkCommand   []string // nil: the agent's monitor
+	restarts       int      // -1: the default
 	failureTimeout time.Duration
 }
 
 func (c *cluster) newService(r *resource, name string) *service {
 	s := &service{name: c.names.Next(name, "service"), from: r, restarts: -1, timeouts: map[string]time.Duration{}}
 	if s.name != strings.ToLower(name) {
-		r.unit.changed(r.Place, "%s is called %s", r, s.name)
+		r.unit.minor(r.Place, "%s is called %s", r, s.name)
 	}
 	r.services = append(r.services, s)
 	r.unit.services = append(r.unit.services, s)
@@ -59,11 +61,13 @@ func (c *cluster) translate(u *unit) {
 			c.adoptDRBD(r)
 		}
 	}
+	members = append(members, c.adoptAutoPromoted(u)...)
 	for _, r := range members {
 		if len(r.services) == 0 && !r.isDRBD() {
 			c.translateAgent(r)
 		}
 	}
+	c.addGuards(u)
 	if u.refused() {
 		return
 	}
@@ -88,7 +92,19 @@ func (c *cluster) groupName(u *unit) string {
 	if group := find(u.tops, func(r *resource) bool { return r.name == "group" }); group != nil {
 		return c.names.Next(group.id, "group")
 	}
-	return c.names.Next(u.services[len(u.services)-1].name+"-group", "group")
+	last := u.services[0]
+	for _, s := range u.services {
+		if !s.onlyGuards() {
+			last = s
+		}
+	}
+	return c.names.Next(last.name+"-group", "group")
+}
+
+func (s *service) onlyGuards() bool { return s.guard != nil && s.address == "" }
+
+func (u *unit) hasMirror() bool {
+	return slices.ContainsFunc(u.services, func(s *service) bool { return s.mirror != nil })
 }
 
 func (c *cluster) translateAgent(r *resource) {
@@ -97,7 +113,7 @@ func (c *cluster) translateAgent(r *resource) {
 	case r.isUnit():
 		s.systemdUnit = r.unitName()
 		if r.class != "systemd" {
-			u.changed(r.Place, "%s becomes the unit %s; systemd does not call the status action of an init script, so add a check", clip(r.agent()), clip(s.systemdUnit))
+			u.minor(r.Place, "%s becomes the unit %s", clip(r.agent()), clip(s.systemdUnit))
 		}
 		if len(r.parameters) > 0 {
 			u.notes.Add(migrate.Ignored, r.Place, "the parameters of %s (%s): a unit takes none", r, list(slices.Collect(maps.Keys(r.parameters))))
@@ -106,7 +122,7 @@ func (c *cluster) translateAgent(r *resource) {
 	default:
 		s.ocf = ocf.Name(r.agent())
 		c.takeParameters(s)
-		if r.isOCF("LVM LVM-activate ZFS") && slices.ContainsFunc(u.members(), (*resource).isDRBD) {
+		if r.isOCF("LVM LVM-activate ZFS") && u.hasMirror() {
 			u.changed(r.Place, "%s: LVM or ZFS must look for its devices in /dev/srr, and must ignore the backing devices; change the filter in lvm.conf", r)
 		}
 		if r.provider == "pacemaker" {
@@ -150,7 +166,7 @@ func (s *service) takeAddress() bool {
 		s.address += ":" + label
 	}
 	if len(tuning) > 0 {
-		u.leftOut(r.Place, "%s of %s: srrd configures and announces the address in its own way", list(tuning), r)
+		u.minor(r.Place, "%s of %s: srrd configures and announces the address in its own way", list(tuning), r)
 	}
 	return true
 }
@@ -168,8 +184,9 @@ func prefixLength(text string) int {
 var (
 	secretName = regexp.MustCompile(`(?i)passw|passphrase|pass$|pass_|pwd|secret|token|credential|community|(api|access|auth|private|account)_?key|^key$`)
 	// secretText matches a password among options, in a URL, or kept by cibsecret.
-	secretText = regexp.MustCompile(`(?i)(passw\w*|\bpass|pwd|secret|token)\s*[=:]|--?passw\w*\s|://[^/@\s]*:[^/\s]*@|^lrm://$`)
-	fileName   = regexp.MustCompile(`(?i)(file|path|dir|script)$`)
+	secretText = regexp.MustCompile(`(?i)(passw\w*|(\b|_)pass|pwd|secret|token)\s*[=:]|(_|api-?)key\s*=\s*[^/\s]|--?passw\w*\s` +
+		`|(^|\s)(?-i:-u\s*\S+\s+-p[^\s\d])|://[^/@\s]*:[^/\s]*@|^lrm://$`)
+	fileName = regexp.MustCompile(`(?i)(file|path|dir|script)$`)
 )
 
 // secret reports whether a parameter seems to hold a password, rather than a switch or the path of a file with one.
@@ -186,10 +203,15 @@ func (c *cluster) takeParameters(s *service) {
 			s.parameters[v.name] = c.redirect(s, v)
 			continue
 		}
-		s.passwords = append(s.passwords, v)
-		r.unit.leftOut(v.Place, "the parameter %s of %s seems to hold a password, and is only in %s: the history of a shared cluster would keep it for ever. "+
-			"Give it to the program in another way, or add it to parameters; then remove activate: manual from the group", clip(v.name), r, s.passwordFile())
+		s.withhold(r, v, "parameters")
 	}
+}
+
+// withhold keeps a parameter of r out of the definition. Where names the place at which the operator can add it.
+func (s *service) withhold(r *resource, v value, where string) {
+	s.passwords = append(s.passwords, v)
+	s.from.unit.leftOut(v.Place, "the parameter %s of %s seems to hold a password, and is only in %s: the history of a shared cluster would keep it for ever. "+
+		"Give it to the program in another way, or add it to %s; then remove activate: manual from the group", clip(v.name), r, s.passwordFile(), where)
 }
 
 func (s *service) passwordFile() string { return "passwords/" + s.name + ".yaml" }

@@ -14,6 +14,7 @@ type unit struct {
 	notes    migrate.Notes // reported unless it is refused
 
 	clones   []*resource // the clones without roles that it is colocated with
+	liked    []*resource // the clones without roles that it prefers to run with
 	shunned  []*resource // the resources that it prefers not to run with
 	pings    []*resource // the ping resources whose result it is placed by
 	optional []ordering
@@ -52,6 +53,10 @@ func (u *unit) changed(at migrate.Place, format string, args ...any) {
 
 func (u *unit) leftOut(at migrate.Place, format string, args ...any) {
 	u.notes.Add(migrate.LeftOut, at, format, args...)
+}
+
+func (u *unit) minor(at migrate.Place, format string, args ...any) {
+	u.notes.Add(migrate.Minor, at, format, args...)
 }
 
 func (u *unit) refuseUnknown(c *cluster, e *element) {

@@ -18,6 +18,7 @@ const (
 	servicesDir  = "services"
 	settingsFile = "settings.yaml"
 	fenceDir     = "fence"
+	notesFile    = "notes.txt"
 )
 
 func (u *unit) fileName() string { return servicesDir + "/" + u.name + ".yaml" }
@@ -75,6 +76,7 @@ func (c *cluster) definitions(u *unit) string {
 		y.line(2, "# %s, %s", migrate.Printable(s.from.String()), migrate.Printable(clip(s.from.agent())))
 		c.writePlacement(&y, u, s)
 		s.writeAgent(&y)
+		s.writeCheck(&y)
 		s.writeRecovery(&y)
 		s.writePerNode(&y)
 	}
@@ -164,8 +166,11 @@ func (s *service) writeAgent(y *yamlText) {
 		if s.mirror.mountOptions != "" {
 			y.line(3, "mount-options: %s", sketch.Scalar(s.mirror.mountOptions))
 		}
-	default:
+	case s.ocf != "":
 		y.line(2, "ocf: %s", sketch.Scalar(string(s.ocf)))
+		if s.name != s.from.id {
+			y.line(2, "instance: %s", sketch.Name(s.from.id))
+		}
 		if s.from.promotable() {
 			y.line(2, "promotable: true")
 		}
@@ -178,12 +183,27 @@ func (s *service) writeAgent(y *yamlText) {
 	}
 }
 
-func (s *service) writeRecovery(y *yamlText) {
-	if s.checkTimeout > 0 {
+func (s *service) writeCheck(y *yamlText) {
+	switch {
+	case s.checkCommand != nil:
+		y.line(2, "check:")
+		y.line(3, "command: %s", sketch.List(s.checkCommand))
+		if s.guard != nil {
+			y.line(3, "# The clone %s, which srrd does not run.", migrate.Printable(s.guard.of.String()))
+			y.line(3, "standby: true")
+			y.line(3, "required: %t", s.guard.required)
+		}
+		y.line(3, "interval: %s", s.interval)
+		y.line(3, "timeout: %s", s.checkTimeout)
+		y.line(3, "fall: 1")
+	case s.checkTimeout > 0:
 		y.line(2, "check: {interval: %s, timeout: %s, fall: 1}", s.interval, s.checkTimeout)
-	} else if s.interval > 0 {
+	case s.interval > 0:
 		y.line(2, "check: {interval: %s, fall: 1}", s.interval)
 	}
+}
+
+func (s *service) writeRecovery(y *yamlText) {
 	var timeouts []string
 	for _, action := range slices.Sorted(maps.Keys(s.timeouts)) {
 		timeouts = append(timeouts, fmt.Sprintf("%s: %s", action, s.timeouts[action]))

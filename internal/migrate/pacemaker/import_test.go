@@ -120,7 +120,7 @@ func TestPostgreSQLOnDRBD(t *testing.T) {
 		"mirror: device: /dev/vdb metadata: /var/lib/srr/pgdata.meta mount: /var/lib/postgresql mount-options: noatime on-stop-failure: fence per-node: db2: {mirror: {device: /dev/vdc}}",
 		`depends-on: [pgdata] exclusion: strict addresses: ["192.0.2.80/24"]`, `depends-on: [vip] exclusion: strict ocf: "ocf:heartbeat:pgsql"`,
 		"check: {interval: 30s, timeout: 30s, fall: 1} timeouts: {start: 2m0s, stop: 1m0s}", "set quorum.stop-time to the real stop time",
-		"[fence/db2] community=hunter2 ip=192.0.2.100 plug=2 [", "srrctl quorum set db1 db2 lun=", "srrctl mirror adopt pgdata", "srrctl mirror add pgdata db2", "!watchdog: required")
+		"[fence/db2] community=hunter2 ip=192.0.2.100 plug=2 [", "srrctl quorum set db1 db2 lun=", "srrctl mirror adopt pgdata", "srrctl mirror add pgdata db2 --wait", "!watchdog: required")
 	expect(t, []Source{cib, corosync}, "0 groups imported, 1 refused", "DB, drbd-clone: the backing devices of drbd are not in the CIB", "!Files:")
 	for want, changed := range map[string]Source{
 		"dual-primary (allow-two-primaries)": replaced(drbd, `"protocol" value="C"`, `"allow-two-primaries" value="yes"`),

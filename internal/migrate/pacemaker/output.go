@@ -211,7 +211,7 @@ func (c *cluster) mirrorSteps() []step {
 			}
 			adopt = append(adopt, fmt.Sprintf("srrctl mirror adopt %s    # on %s", s.name, u.nodes[0].name))
 			for _, n := range u.nodes[1:] {
-				add = append(add, fmt.Sprintf("srrctl mirror add %s %s --overwrite --wait    # on %s", s.name, n.name, u.nodes[0].name))
+				add = append(add, fmt.Sprintf("srrctl mirror add %s %s --wait    # on %s", s.name, n.name, u.nodes[0].name))
 			}
 		}
 	}

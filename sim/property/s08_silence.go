@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"srr/internal/medium"
+	"srr/internal/service"
 	"srr/sim/host"
 	"srr/sim/script"
 )
@@ -30,11 +31,18 @@ func (p *silence) see(e *host.Effect) string {
 		delete(p.ended, e.Host)
 	case e.Kind == host.ProcessEnded:
 		delete(p.ended[e.Host], e.Service)
+	case e.Kind == host.AddressDisowned && isLeasedAddress(e.Host.Spec(e.Service)):
+		delete(p.ended[e.Host], e.Service)
 	}
 	if name := startBegins(e); name != "" {
 		return p.start(e, name)
 	}
 	return ""
+}
+
+// isLeasedAddress reports whether the end of a lease ends the service by removing its address, since it has no process.
+func isLeasedAddress(s *service.Spec) bool {
+	return s != nil && s.Strict && !s.Primitives[service.Start]
 }
 
 func (p *silence) end(e *host.Effect) {

@@ -49,8 +49,8 @@ const (
 	Needless             // It is not in the new files, and srrd does without it.
 )
 
-// ChangesBehaviour reports whether the user must read a note of this kind.
-func (k Kind) ChangesBehaviour() bool { return k == Refused || k == LeftOut || k == Changed }
+// ChangesBehavior reports whether the user must read a note of this kind.
+func (k Kind) ChangesBehavior() bool { return k == Refused || k == LeftOut || k == Changed }
 
 // Note is a message for the user about one statement.
 type Note struct {

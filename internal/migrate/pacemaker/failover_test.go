@@ -101,7 +101,7 @@ func TestLostFailovers(t *testing.T) {
 	}.run(t)
 }
 
-// TestReportFolds: the report begins with what changes behaviour, and a file has the rest.
+// TestReportFolds: the report begins with what changes behavior, and a file has the rest.
 func TestReportFolds(t *testing.T) {
 	input := cib{resources: dummy("Web.1", meta("allow-migrate=true"))}
 	r, err := Import(t.Context(), Options{Sources: []Source{input.source(), example(t, "corosync.conf")}})

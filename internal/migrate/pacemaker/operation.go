@@ -95,10 +95,11 @@ func (op operation) noteSettings(u *unit) {
 		}
 	}
 	for _, v := range op.parameters.sorted() {
+		levelIsKept := op.name == "monitor" || v.text == "0"
 		switch {
 		case v.name == "depth":
 			u.notes.Add(migrate.Ignored, v.Place, "depth of an operation: agents read only %s", checkLevel)
-		case v.name == checkLevel && (op.name == "monitor" || v.text == "0"):
+		case v.name == checkLevel && levelIsKept:
 		default:
 			u.refuse(v.Place, "an operation has its own parameter %s, and srrd gives all operations the same", clip(v.name))
 		}

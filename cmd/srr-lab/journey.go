@@ -114,9 +114,10 @@ func journeyFromPacemaker() *cobra.Command {
 		Use:   "journey-from-pacemaker",
 		Short: "Migrate a Pacemaker cluster with DRBD and PostgreSQL on two Debian guests, while a client writes",
 		Long: `journey-from-pacemaker builds a Pacemaker cluster on two guests, and runs the commands of the
-migration guide on them: to SRR, back to Pacemaker, and to SRR again. It prints the downtime of each
-change, and then cuts the power of the active guest. It fails if a row is lost or PostgreSQL runs
-twice. "make journey-from-pacemaker" first builds what the guests need.`,
+migration guide on them: to SRR, back to Pacemaker, and to SRR again from the other guest. It prints
+the downtime of each change, and then cuts the power of the active guest. It fails if a row is lost,
+DRBD's replicas differ, or PostgreSQL runs twice.
+"make journey-from-pacemaker" first builds what the guests need.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := errors.Join(absolute(&o.System), absolute(&o.Files)); err != nil {

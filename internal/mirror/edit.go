@@ -155,8 +155,9 @@ type Change struct {
 	// ID identifies a new replica, as with Add. If empty, the existing replica's data are discarded, as with Discard.
 	ID        string
 	Overwrite bool
-	Remove    bool  // as with Record.Remove
-	Size      int64 // as with Record.Grow; the other fields are empty
+	DRBD      uint64 // as in Replica
+	Remove    bool   // as with Record.Remove
+	Size      int64  // as with Record.Grow; the other fields are empty
 	// Verify is the time for Record.StartVerify, in seconds since 1970. It must differ from Verify.Began of
 	// the record.
 	Verify     int64
@@ -207,7 +208,11 @@ func (c *Change) Make(r *Record) error {
 	case c.Remove:
 		return r.Remove(c.Node)
 	case c.ID != "":
-		return r.Add(c.Node, c.ID, c.Overwrite)
+		if err := r.Add(c.Node, c.ID, c.Overwrite); err != nil {
+			return err
+		}
+		r.Of(c.Node).DRBD = c.DRBD
+		return nil
 	}
 	return r.Discard(c.Node)
 }

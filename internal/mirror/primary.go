@@ -148,6 +148,7 @@ func NewPrimary(now time.Duration, o Options) (*Primary, error) {
 			h.local = p
 			p.connected, p.extended = true, true
 			c.New, c.Overwrite = false, false
+			c.DRBD = 0
 		} else if !o.Record.Clean && c.Good { // the previous primary may have written to only some replicas
 			c.Good, c.Since = false, o.Wall.Unix()
 			h.donors.replicas = append(h.donors.replicas, *c)
@@ -345,6 +346,7 @@ func (h *Primary) propose() {
 		}
 		if h.resyncDue(p) && (!c.Mixed || c.New) && c.ID == was.ID { // It exists, so --overwrite has been used up.
 			c.Mixed, c.New, c.Overwrite, changed = true, false, false, true
+			c.DRBD = 0
 		}
 		if p.resyncPending && p.full && !c.Full {
 			c.Full, changed = true, true
@@ -359,6 +361,7 @@ func (h *Primary) propose() {
 		}
 		c.Good, c.Mixed, c.Full, changed = good, false, c.Full && !good, true
 		c.New, c.Overwrite = false, false
+		c.DRBD = 0
 		if !good {
 			c.Since = h.wall.Add(h.now).Unix()
 		}

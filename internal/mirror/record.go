@@ -53,6 +53,8 @@ type Replica struct {
 	// New: it has yet to be created on its node's device. With Overwrite, existing data there may be destroyed.
 	New       bool `json:"new,omitempty"`
 	Overwrite bool `json:"overwrite,omitempty"`
+	// DRBD is the generation that DRBD's metadata had when the command examined a New replica; 0: none.
+	DRBD uint64 `json:"drbd,omitempty"`
 	// Aside: it may hold data that no other replica has, and is not written to until an operator discards them.
 	Aside bool `json:"aside,omitempty"`
 	// Mixed: a resync may have begun since it was up to date. It is then inconsistent: a mix of old and new blocks that

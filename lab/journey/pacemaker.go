@@ -19,20 +19,18 @@ var (
 
 // The scripts that build it.
 const (
-	// Debian's packages have started PostgreSQL, and a cluster of one node.
+	// Debian's packages have started PostgreSQL, and a cluster of one node. Its files stay below the mount point.
 	resetPackages = `systemctl stop postgresql@15-main pacemaker corosync
 rm -f /var/lib/pacemaker/cib/*
 echo manual >/etc/postgresql/15/main/start.conf
-echo "listen_addresses = '*'" >>/etc/postgresql/15/main/postgresql.conf
-mv /var/lib/postgresql /var/lib/postgresql.old
-mkdir /var/lib/postgresql`
+echo "listen_addresses = '*'" >>/etc/postgresql/15/main/postgresql.conf`
 	startDRBD = "modprobe drbd; drbdadm create-md r0; drbdadm up r0"
 	// Both disks are blank, so there is nothing to synchronize.
 	fillDRBD = `drbdadm -- --clear-bitmap new-current-uuid r0
 drbdadm primary r0
 mkfs.ext4 -q /dev/drbd0
 mount /dev/drbd0 /mnt
-cp -a /var/lib/postgresql.old/. /mnt/
+cp -a /var/lib/postgresql/. /mnt/
 umount /mnt
 scp /etc/postgresql/15/main/pg_hba.conf db2:/etc/postgresql/15/main/`
 )

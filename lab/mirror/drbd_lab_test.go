@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/mirror/drbd"
 	"srr/internal/mirror/drbd/drbdtest"
 )
 
@@ -30,6 +31,14 @@ func (b *pair) content(host string) []byte {
 	content, err := os.ReadFile(b.device(host))
 	b.Must(err)
 	return content
+}
+
+func (b *pair) superblock(host string) *drbd.Superblock {
+	b.Helper()
+	content := b.content(host)
+	s, err := drbd.Parse(content[drbd.InternalAt(int64(len(content))):])
+	b.Must(err)
+	return s
 }
 
 // leave makes the device of a host one that DRBD has left.
@@ -97,12 +106,21 @@ func TestFromDRBD(t *testing.T) {
 	b.Logf("it runs after %v", b.Eventually("it runs", func() bool { return b.Holder(b.Ctx, service) == first }))
 	p := b.program()
 	b.use(p, 1)
-	b.refused(first, "--overwrite", "mirror", "add", service, second)
+	b.refused(first, "end the way back", "mirror", "grow", service)
+	if s := b.superblock(first); s.Compare(b.superblock(second)) != drbd.Older {
+		t.Fatalf("DRBD's metadata does not show the writes: %+v", s)
+	}
+	b.Must(os.Remove(b.Lab.Path(first, "disk", "metadata")))
+	b.Eventually("the metadata file is written again", func() bool { _, err := os.Stat(b.Lab.Path(first, "disk", "metadata")); return err == nil })
 	if !bytes.Equal(b.content(second), before[second]) {
 		t.Fatal("the peer was changed before it was added")
 	}
-	b.command(first, "mirror", "add", service, second, "--overwrite", "--wait")
-	b.refused(first, "DRBD's metadata follows the data", "mirror", "grow", service)
+	b.command(first, "mirror", "add", service, second, "--wait")
+	for host := range before {
+		if s := b.superblock(host); !s.Retired() {
+			t.Fatalf("DRBD's metadata on %s is not Inconsistent: %+v", host, s)
+		}
+	}
 
 	b.Must(b.Lab.PowerOff(first))
 	b.use(p, 2)
@@ -111,8 +129,9 @@ func TestFromDRBD(t *testing.T) {
 	b.awaitReplicas("[UU]")
 	b.stop(second)
 	for host, was := range before {
-		if now := b.content(host); !bytes.Equal(now[:drbdSize], b.want) || !bytes.Equal(now[drbdSize:], was[drbdSize:]) {
-			t.Fatalf("%s has other data, or DRBD's metadata was changed", host)
+		end := drbd.InternalAt(int64(len(was)))
+		if now := b.content(host); !bytes.Equal(now[:drbdSize], b.want) || !bytes.Equal(now[drbdSize:end], was[drbdSize:end]) {
+			t.Fatalf("%s has other data, or more of DRBD's metadata than the superblock was changed", host)
 		}
 	}
 

@@ -4,7 +4,9 @@ package mirrored
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"srr/internal/agent/process"
 	"srr/internal/base/clock"
 	"srr/internal/mirror"
+	"srr/internal/mirror/disk"
 	"srr/internal/mirror/drbd"
 	"srr/internal/mirror/server"
 	"srr/internal/service"
@@ -24,7 +27,7 @@ type Spec struct {
 	Device string `yaml:"device" need:"required" is:"path" pernode:"yes"`
 	// File or small block device for the metadata of this node's replica. The data then begin at the first byte of device, so that `srrctl mirror adopt` can keep existing data. Set it on all nodes of a mirror or on none, before the mirror is created.
 	Metadata string `yaml:"metadata" is:"path" pernode:"yes"`
-	// DRBD's external metadata for device, as in its meta-disk: PATH or PATH[INDEX]. It is only read, by `srrctl mirror adopt` and `add`. Internal metadata needs no key.
+	// DRBD's external metadata for device, as in its meta-disk: PATH or PATH[INDEX]. `srrctl mirror adopt` and `add` read it, and have it marked. Internal metadata needs no key.
 	DRBDMetadata string `yaml:"drbd-metadata" is:"path" pernode:"yes" reload:"live"`
 	// Directory at which the disk is mounted on the active node. Without it, the disk is the block device /dev/srr/NAME.
 	Mount string `yaml:"mount" is:"path"`
@@ -95,9 +98,38 @@ func (s Spec) Refuse() (what, hint string) {
 	return "", ""
 }
 
+// Use is how applications access the disk. External metadata is for existing devices, which were mounted over whatever
+// a package has left in the directory.
+func (s Spec) Use() server.Use {
+	return server.Use{Mount: s.Mount, MountOptions: s.MountOptions, Socket: s.Socket, Covers: s.Metadata != ""}
+}
+
 // Validate reports what this host lacks for the mirror.
 func (s Spec) Validate(ctx context.Context) error {
-	return server.CheckHost(ctx, s.Device, server.Use{Mount: s.Mount, Socket: s.Socket})
+	errs := []error{server.CheckHost(ctx, s.Device, s.Use())}
+	for _, err := range s.obstacles() {
+		if err != nil {
+			errs = append(errs, &agent.Warning{Why: err.Error(), Advisory: true})
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// obstacles are what would otherwise show only when a device is adopted, while its application is stopped.
+func (s Spec) obstacles() (errs []error) {
+	if s.Metadata == "" {
+		return nil
+	}
+	errs = append(errs, disk.Location{Device: s.Device, Metadata: s.Metadata}.CheckMetadataPlace())
+	if s.Mount != "" {
+		errs = append(errs, s.Use().CheckPlace())
+	}
+	if path, _, _ := drbd.MetaDisk(s.DRBDMetadata); path != "" { // Refuse has checked its form
+		if _, err := os.Stat(path); err != nil {
+			errs = append(errs, fmt.Errorf("drbd-metadata is missing: %w: correct the key, or remove it if the migration is complete", err))
+		}
+	}
+	return errs
 }
 
 // Agent implements agent.Agent.

@@ -7,7 +7,6 @@ import (
 
 	"srr/internal/agent"
 	"srr/internal/mirror/nbd"
-	"srr/internal/mirror/server"
 )
 
 // Needs implements agent.Preflighter. Whether the replica is up to date is part of the ranking.
@@ -19,7 +18,7 @@ func (a *Agent) Needs() []agent.Need {
 	}
 	if place := s.Mount + s.Socket; place != "" {
 		needs = append(needs, agent.NeedOf("path "+place, place, func(context.Context) error {
-			return server.Use{Mount: s.Mount, Socket: s.Socket}.CheckPlace()
+			return s.Use().CheckPlace()
 		}))
 	}
 	return needs

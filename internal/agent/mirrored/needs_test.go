@@ -27,6 +27,7 @@ func TestNeeds(t *testing.T) {
 		{"socket", Spec{Device: file, Socket: dir + "/nbd.sock"}, ""},
 		{"no device", Spec{Device: dir + "/gone"}, "the replica device is missing: stat " + dir + "/gone"},
 		{"files in the mount point", Spec{Device: file, Mount: dir}, dir + " is not empty"},
+		{"files below an adopted device", Spec{Device: file, Metadata: file, Mount: dir}, ""},
 		{"file as the mount point", Spec{Device: file, Mount: file}, "not a directory"},
 		{"file as the socket", Spec{Device: file, Socket: file}, "is not a socket"},
 	} {

@@ -54,9 +54,10 @@ unused: unmount it, and run drbdadm down on all nodes.
 
 A device that DRBD did not leave up to date, or whose peer has newer data, is refused. If
 that cannot be determined, the command lists its doubts and needs --yes. The devices of
-the other nodes stay as they are until srrctl mirror add SERVICE NODE.`,
+the other nodes stay as they are until srrctl mirror add SERVICE NODE. Before the first
+write, DRBD's metadata is marked as newer, so that DRBD would resync the peer in full.`,
 			Example: `  srrctl mirror adopt disk
-  srrctl mirror add disk n2 --overwrite --wait`,
+  srrctl mirror add disk n2 --wait`,
 		},
 		Params: []Param{
 			disk,
@@ -78,9 +79,11 @@ the other nodes stay as they are until srrctl mirror add SERVICE NODE.`,
 	{
 		Words: "mirror add", Request: &api.MirrorChange{Do: api.MirrorAdd}, Runs: OnPrimary,
 		Help: Help{
-			Usage:   "SERVICE NODE",
-			Short:   "Add the replica of a node, or rebuild it on a replaced device",
-			Long:    "Creates a new replica on the device of NODE, which then gets a full resync.",
+			Usage: "SERVICE NODE",
+			Short: "Add the replica of a node, or rebuild it on a replaced device",
+			Long: `Creates a new replica on the device of NODE, which then gets a full resync. The device must
+be empty, or the former DRBD peer of an adopted device. --overwrite erases other data, and
+prints what they were. A device with a replica of another disk of that node is refused.`,
 			Example: "  srrctl mirror add disk n2",
 		},
 		Params: []Param{

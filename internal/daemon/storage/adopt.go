@@ -43,8 +43,21 @@ func (st *Storage) adoptDevice(ctx context.Context, c *mirrorJob) (api.Reply, er
 	}
 	st.awaitShown(ctx, c.Service, mirror.Change{Node: c.Node, ID: replicaID})
 	size := a.size()
-	return api.Reply{Text: fmt.Sprintf("%s has adopted %s of %s, with %s (%d bytes). That is its only replica, and no other device was changed. For each further one: srrctl mirror add %[1]s NODE --overwrite",
-		c.Service, c.spec.Device, c.Node, api.ByteSize(size), size)}, nil
+	text := fmt.Sprintf("%s has adopted %s of %s, with %s (%d bytes). That is its only replica, and no other device was changed. ",
+		c.Service, c.spec.Device, c.Node, api.ByteSize(size), size)
+	text += a.announcement()
+	return api.Reply{Text: text + "For each further replica: srrctl mirror add " + c.Service + " NODE"}, nil
+}
+
+// announcement says what becomes of DRBD's metadata, in whole sentences.
+func (a *adoption) announcement() string {
+	switch own := a.answers[0].Candidate; {
+	case own.DRBD == nil || !own.DRBD.Consistent:
+		return ""
+	case own.Digest == "":
+		return "The mirror process is of an older version, so DRBD's metadata will not show the writes of SRR: going back needs drbdadm create-md on the peer. "
+	}
+	return "Before the first write, DRBD's metadata on it is marked as newer, so that drbdadm up would resync the peer in full. Adding a replica ends that way back. "
 }
 
 // adoption decides whether a device may be adopted.
@@ -74,7 +87,7 @@ func (a *adoption) record(k lease.Value, mirrorID, replicaID string) (string, er
 	own := a.answers[0].Candidate
 	r := mirror.Record{
 		Mirror: mirrorID, Losses: k.Recoveries, Adopted: own.Fingerprint,
-		Copies: []mirror.Replica{{Node: a.Node, ID: replicaID, Good: true, New: true, Overwrite: a.Overwrite}},
+		Copies: []mirror.Replica{{Node: a.Node, ID: replicaID, Good: true, New: true, Overwrite: a.Overwrite, DRBD: generationOf(own.DRBD)}},
 	}
 	r.Externalize(a.size(), own.Sector)
 	return r.String(), nil
@@ -170,11 +183,15 @@ func (a *adoption) judgeReplica() {
 	}
 }
 
+const retired = "it was one of several replicas of a mirror, and DRBD's metadata does not say which is the newest"
+
 func (a *adoption) judgeOwn(own *server.Candidate) {
 	switch s := own.DRBD; {
 	case own.Empty:
 		a.doubts = append(a.doubts, a.Node+": the device looks empty")
 	case s == nil:
+	case s.Retired():
+		a.doubts = append(a.doubts, a.Node+": "+retired)
 	case s.Unfit() != "":
 		a.stale = append(a.stale, a.Node+": "+s.Unfit())
 	case s.Crashed:
@@ -194,7 +211,7 @@ func (a *adoption) judgePeers(own *server.Candidate) {
 			a.doubts = append(a.doubts, node+": "+err.Error())
 		case own.DRBD != nil && peer.DRBD != nil:
 			compared = true
-			a.compare(own.DRBD, node, peer.DRBD)
+			a.compare(own, node, peer)
 		case peer.DRBD != nil:
 			a.doubts = append(a.doubts, node+": its device has DRBD metadata, and that of "+a.Node+" has none")
 		case !peer.Empty:
@@ -206,8 +223,11 @@ func (a *adoption) judgePeers(own *server.Candidate) {
 	}
 }
 
-func (a *adoption) compare(own *drbd.Superblock, node string, peer *drbd.Superblock) {
-	switch relation := own.Compare(peer); {
+func (a *adoption) compare(own *server.Candidate, node string, other *server.Candidate) {
+	peer := other.DRBD
+	switch relation := own.DRBD.Compare(peer); {
+	case peer.Retired():
+		a.doubts = append(a.doubts, node+": "+retired)
 	case relation == drbd.Newer:
 		a.stale = append(a.stale, node+": DRBD's generation UUIDs show that its data are newer")
 	case relation == drbd.Diverged && peer.Consistent:
@@ -216,39 +236,10 @@ func (a *adoption) compare(own *drbd.Superblock, node string, peer *drbd.Superbl
 		a.doubts = append(a.doubts, node+": its data are Inconsistent, and of a generation that "+a.Node+" does not know")
 	case relation == drbd.Same && (peer.Primary || peer.Crashed):
 		a.doubts = append(a.doubts, node+": DRBD has crashed there as the primary, so its last writes may be missing here")
-	}
-}
-
-// mayAddExternal refuses a node that cannot use external metadata, and a former peer on which DRBD has continued.
-func (st *Storage) mayAddExternal(ctx context.Context, c *mirrorJob, r *mirror.Record) error {
-	if !r.External() {
-		return nil
-	}
-	nodes := []string{c.Node}
-	for _, replica := range r.Copies {
-		if replica.Good && replica.Node != c.Node {
-			nodes = append(nodes, replica.Node)
-		}
-	}
-	answers, failed := st.queryDevices(ctx, nodes, server.Request{Service: c.Service, Survey: true})
-	peer, err := candidate(answers[0], failed[0])
-	if err != nil && (failed[0] != nil || !answers[0].External) { // checkDevices reports the others
-		return &api.Refusal{Rule: "mirror", Text: "the device of " + c.Node + " cannot be examined: " + err.Error(), Advice: "fix that, and give the command again"}
-	}
-	if err != nil || peer.DRBD == nil || r.Of(c.Node) != nil {
-		return nil
-	}
-	var relations []drbd.Relation
-	for _, a := range answers[1:] {
-		if a.Candidate != nil && a.Candidate.DRBD != nil {
-			relations = append(relations, a.Candidate.DRBD.Compare(peer.DRBD))
-		}
-	}
-	if len(relations) == 0 || !peer.DRBD.Consistent || slices.Contains(relations, drbd.Same) || slices.Contains(relations, drbd.Older) {
-		return nil
-	}
-	return &api.Refusal{
-		Rule: "mirror", Text: "DRBD has written data on " + c.Node + " that the adopted device never had; nothing was changed",
-		Advice: "save what you need from it, run drbdadm invalidate there while DRBD is down, and give the command again",
+	case relation != drbd.Same || peer.Unfit() != "":
+	case own.Digest == "" || other.Digest == "":
+		a.doubts = append(a.doubts, node+": the data cannot be compared, since a mirror process is of an older version")
+	case own.Digest != other.Digest:
+		a.doubts = append(a.doubts, node+": DRBD's metadata calls the devices equal, but their superblocks differ, so one may have been written without DRBD")
 	}
 }

@@ -21,7 +21,13 @@ func surveyed(s disk.Survey, metadataOf string) server.Response {
 func leftByDRBD(change func(*drbd.Superblock)) server.Response {
 	s := &drbd.Superblock{Size: 4<<20 + 512, Current: 0x20, Earlier: []uint64{0x10}, Consistent: true, UpToDate: true}
 	change(s)
-	return surveyed(disk.Survey{DRBD: s}, "")
+	return surveyed(disk.Survey{DRBD: s, Digest: "d"}, "")
+}
+
+func withDigest(digest string) server.Response {
+	r := leftByDRBD(func(*drbd.Superblock) {})
+	r.Candidate.Digest = digest
+	return r
 }
 
 func TestAdoption(t *testing.T) {
@@ -48,6 +54,10 @@ func TestAdoption(t *testing.T) {
 		"peer in use":     {own: current, peer: inUse, needs: never},
 		"older version":   {own: server.Response{Room: 1 << 30}, peer: empty, needs: never},
 		"invalidated":     {own: current, peer: leftByDRBD(func(s *drbd.Superblock) { s.Current, s.Consistent = 0x30, false }), needs: "yes"},
+		"other data":      {own: current, peer: withDigest("e"), needs: "yes"},
+		"not compared":    {own: current, peer: withDigest(""), needs: "yes"},
+		"retired":         {own: leftByDRBD(retiredByMirror), peer: leftByDRBD(retiredByMirror), needs: "yes"},
+		"retired peer":    {own: current, peer: leftByDRBD(retiredByMirror), needs: "yes"},
 		"peer crashed":    {own: current, peer: primary, needs: "yes"},
 		"peer down":       {own: current, down: errors.New("no answer"), needs: "yes"},
 		"no DRBD peer":    {own: current, peer: empty, needs: "yes"},

@@ -37,8 +37,31 @@ type mirrorJob struct {
 	room func() (int64, error)
 	// replicas is the survey of the devices, for accept, add and remove.
 	replicas survey
+	// peer is what checkNodes has found on the device that add names.
+	peer formerPeer
+	// erased says what Overwrite erases on the nodes that checkNodes and room have reached.
+	erased []string
 	// shown is a change that the record has once the job is done. The reply waits until the snapshot has it.
 	shown mirror.Change
+}
+
+func (c *mirrorJob) noteErased(nodes []string, answers []server.Response) {
+	for i, node := range nodes {
+		if what := answers[i].Erases; what != "" {
+			c.erased = append(c.erased, what+" of "+node)
+		}
+	}
+}
+
+// consequences says, in front of the reply, what becomes of existing data.
+func (c *mirrorJob) consequences() string {
+	switch {
+	case c.peer.recognized:
+		return c.Node + " is a former DRBD peer: both replicas become Inconsistent for DRBD, which ends the way back; "
+	case c.erased != nil:
+		return "this erases " + strings.Join(c.erased, ", and ") + "; "
+	}
+	return ""
 }
 
 // ChangeMirror implements apiserver.MirrorAdmin.
@@ -81,11 +104,12 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 		data, _ := st.client.Record(st.id(c.Service))
 		if r, err := mirror.Parse(data); err == nil && c.Do == api.MirrorAdd {
 			external = r.External()
-			if err := st.mayAddExternal(ctx, job, &r); err != nil {
+			if job.peer, err = st.examinePeer(ctx, job, &r); err != nil {
 				return err
 			}
 		}
-		answers, failed := st.queryDevices(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite, External: external})
+		answers, failed := st.queryDevices(ctx, nodes, server.Request{Service: c.Service, Size: size, Overwrite: c.Overwrite || job.peer.recognized, External: external})
+		job.noteErased(nodes, answers)
 		job.latest = unsupported(nodes, answers, failed) == nil
 		if c.Do == api.MirrorAdd { // first: an older version takes a replica of format 2 for foreign data, and suggests --overwrite
 			if err := st.mayAdd(c.Service, c.Node, answers[0], failed[0]); err != nil {
@@ -115,7 +139,7 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 	if job.shown != (mirror.Change{}) {
 		st.awaitShown(ctx, c.Service, job.shown)
 	}
-	reply.Text = map[string]string{
+	reply.Text = job.consequences() + map[string]string{
 		api.MirrorCreate: "the mirror is created, with replicas on " + strings.Join(nodes, ", ") + "; it can be used as soon as it starts on " + c.Node +
 			", and the other replicas are resynced then. For another node: srrctl mirror add " + c.Service + " NODE",
 		api.MirrorAdd:     "the replica of " + c.Node + " is rebuilt " + when,
@@ -186,6 +210,7 @@ func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
 	if c.spec.Metadata != "" && failed[0] == nil && !answers[0].External {
 		return 0, errNoSurvey
 	}
+	c.noteErased([]string{st.host.Config().Name}, answers)
 	c.localLatest = answers[0].Format >= mirror.LatestFormat
 	switch a := answers[0]; {
 	case a.Unfit != "":
@@ -248,6 +273,7 @@ func (st *Storage) changeInUse(ctx context.Context, c *mirrorJob) error {
 	}
 	if err == nil && c.Do == api.MirrorAdd {
 		err = c.checkNodes([]string{c.Node}, r.Usable())
+		c.peer.amend(&change)
 	}
 	if err != nil {
 		return err
@@ -358,6 +384,7 @@ func (st *Storage) mirrorEdit(c *mirrorJob) (func(lease.Value) (string, error), 
 		data, _ := st.client.Record(st.id(c.Service))
 		known, _ := mirror.Parse(data) // Without a record any size will do.
 		unfit = c.checkNodes([]string{c.Node}, known.Usable())
+		c.peer.amend(&change)
 	}
 	return func(k lease.Value) (string, error) {
 		r, err := mirror.Parse(mirrorData(k))

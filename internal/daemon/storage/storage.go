@@ -103,7 +103,7 @@ func desired(c *config.Config) server.Desired {
 			settings.Timeout = settings.ReplicaTimeout() // the process of an older version ignores the tolerance
 			d.Mirrors = append(d.Mirrors, server.DesiredMirror{
 				Service: c.ServiceID(s.Name), Name: s.Name, Device: m.Device, State: c.Paths.State, Peers: peers, Settings: settings,
-				Use: server.Use{Mount: m.Mount, MountOptions: m.MountOptions, Socket: m.Socket}, Mkfs: m.MkfsOptions,
+				Use: m.Use(), Mkfs: m.MkfsOptions,
 				Metadata: m.Metadata, DRBDMetadata: m.DRBDMetadata,
 			})
 		}

@@ -17,10 +17,7 @@ import (
 // open opens a device exclusively, bypassing the page cache: below a file system, writes must not need memory that only
 // other writes can free.
 func open(path string) (*os.File, bool, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|unix.O_DIRECT|unix.O_CLOEXEC, 0)
-	if errors.Is(err, unix.EINVAL) { // a file system without O_DIRECT
-		f, err = os.OpenFile(path, os.O_RDWR|unix.O_CLOEXEC, 0)
-	}
+	f, err := openDirect(path, os.O_RDWR)
 	if err != nil {
 		return nil, false, err
 	}

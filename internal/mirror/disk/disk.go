@@ -101,7 +101,7 @@ func (d *Disk) ReadAt(p []byte, off int64) (int, error) {
 
 // WriteAt marks the regions dirty, then writes the data. They are durable after Flush, or at once with durable.
 func (d *Disk) WriteAt(p []byte, off int64, durable bool) error {
-	return d.change(off, int64(len(p)), func(at, length int64) error {
+	return d.change(off, int64(len(p)), p[:min(len(p), mirror.BlockSize)], func(at, length int64) error {
 		if durable {
 			return d.store(p[:length], at)
 		}
@@ -110,16 +110,19 @@ func (d *Disk) WriteAt(p []byte, off int64, durable bool) error {
 }
 
 // change is the only way in which data are changed. When the metadata durably allows for it, it calls write with the
-// range on the device.
-func (d *Disk) change(off, length int64, write func(at, length int64) error) error {
+// range on the device. The new data begin with the block first.
+func (d *Disk) change(off, length int64, first []byte, write func(at, length int64) error) error {
 	stored, err := d.stored(off, length)
 	if err != nil {
+		return err
+	}
+	if err := d.markDRBD(); err != nil {
 		return err
 	}
 	if err := d.Mark(off, length); err != nil {
 		return err
 	}
-	if err := d.external.beginWrite(off, length); err != nil {
+	if err := d.external.beginWrite(off, length, first); err != nil {
 		return err
 	}
 	defer d.external.endWrite()

@@ -6,18 +6,18 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync/atomic"
 
 	"srr/internal/mirror"
-	"srr/internal/mirror/drbd"
 )
 
 // external is the part of an open replica that only exists with external metadata.
 type external struct {
 	metadata handle
-	// end is the usable size. No byte behind it is ever written: DRBD's metadata may begin there.
+	// end is the usable size. No data are written behind it: DRBD's metadata may begin there.
 	end atomic.Int64
+	// unmarked and unretired: markDRBD and RetireDRBD may have work to do.
+	unmarked, unretired atomic.Bool
 	sealing
 }
 
@@ -100,7 +100,7 @@ func (d *Disk) loadExternal() error {
 }
 
 // createExternal writes the metadata of a new replica, if the device passes a check. All regions are dirty.
-func (l Location) createExternal(h mirror.Head, overwrite bool, check func(*Survey) error) error {
+func (l Location) createExternal(h mirror.Head, overwrite bool, m MetaDisk, check func(*Survey) error) error {
 	if err := l.CheckMetadata(overwrite); err != nil {
 		return err
 	}
@@ -124,8 +124,9 @@ func (l Location) createExternal(h mirror.Head, overwrite bool, check func(*Surv
 	}
 	d.geometry, d.dirty = h.Geometry, mirror.All(h.Regions())
 	d.external.end.Store(h.Usable())
+	d.external.seal.Former = formerOf(s, m)
 	if _, err := d.ReadAt(Aligned(mirror.BlockSize), h.Size-mirror.BlockSize); err != nil {
-		return fmt.Errorf("the last block of a disk of %d bytes is not accessible; the sectors of the device may be too large: %w", h.Usable(), err)
+		return fmt.Errorf("the last block of a disk of %d bytes is not accessible: %w", h.Usable(), err)
 	}
 	if err := d.header().store(Aligned(header), 0); err != nil { // this also allocates the whole file
 		return err
@@ -150,22 +151,28 @@ func createFile(path string) error {
 		return err
 	}
 	defer f.Close()
-	dir, err := os.Open(filepath.Dir(path))
+	return errors.Join(f.Sync(), syncDir(filepath.Dir(path)))
+}
+
+func syncDir(path string) error {
+	dir, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer dir.Close()
-	return errors.Join(f.Sync(), dir.Sync())
+	return dir.Sync()
 }
 
 // CheckMetadata returns why the metadata of a new replica cannot be written. With overwrite it may replace SRR's
 // metadata, but never anything else.
 func (l Location) CheckMetadata(overwrite bool) error {
-	if _, err := os.Lstat(l.Metadata); errors.Is(err, fs.ErrNotExist) && !strings.HasPrefix(l.Metadata, "/dev/") {
-		if _, err := os.Stat(filepath.Dir(l.Metadata)); err != nil {
-			return fmt.Errorf("the directory of the metadata file is missing: %w", err)
+	if l.isNewFile() {
+		if err := l.checkRoomForFile(); err != nil {
+			return err
 		}
-		return nil
+		if _, err := os.Lstat(l.Metadata); errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
 	}
 	f, device, err := open(l.Metadata)
 	if err != nil {
@@ -192,26 +199,4 @@ func (l Location) CheckMetadata(overwrite bool) error {
 		err = fmt.Errorf("%s has data that is not SRR's metadata, and is never overwritten: name an empty device or a new file as metadata", l.Metadata)
 	}
 	return err
-}
-
-// roomToGrow returns the size of a device, unless DRBD's superblock is at that offset or at the end.
-func roomToGrow(d *handle, superblock int64) (int64, error) {
-	size, err := sizeOf(d.file)
-	if err != nil {
-		return 0, err
-	}
-	block := Aligned(drbd.BlockSize)
-	for _, at := range []int64{superblock, drbd.InternalAt(size)} {
-		if at <= 0 {
-			continue
-		}
-		if _, err := d.read(block, at); err != nil {
-			return 0, err
-		}
-		if drbd.Present(block) {
-			return 0, fmt.Errorf("DRBD's metadata follows the data on %s, and SRR never overwrites it. If DRBD is not needed any more, erase its superblock on this node: dd if=/dev/zero of=%[1]s bs=%d seek=%d count=1 oflag=direct conv=notrunc",
-				d.path, drbd.BlockSize, at/drbd.BlockSize)
-		}
-	}
-	return size, nil
 }

@@ -57,6 +57,32 @@ func TestAdoptedBlockDevice(t *testing.T) {
 	}
 }
 
+func TestSectorsMustEndWithTheDisk(t *testing.T) {
+	loop := program(t, "losetup", "--find", "--show", "--sector-size", "4096", file(t, 8<<20))
+	t.Cleanup(func() { program(t, "losetup", "--detach", loop) })
+	l := Location{loop, filepath.Join(t.TempDir(), "metadata")}
+	check(t, l.Fit(8<<20, 4<<20))
+	if l.Fit(8<<20, adoptedSize) == nil {
+		t.Error("a disk that ends within a sector fits")
+	}
+}
+
+func TestPlaceOfMetadata(t *testing.T) {
+	for options, want := range map[string]string{"size=4m": "in memory", "size=512k": "is full", "ro": "read-only"} {
+		dir := t.TempDir()
+		program(t, "mount", "-t", "tmpfs", "-o", options, "none", dir)
+		l := Location{Metadata: filepath.Join(dir, "metadata")}
+		warning, refusal := l.CheckMetadataPlace(), l.CheckMetadata(true)
+		program(t, "umount", dir)
+		if warning == nil || !strings.Contains(warning.Error(), want) {
+			t.Errorf("%s: %v, want %q", options, warning, want)
+		}
+		if (refusal == nil) != (want == "in memory") {
+			t.Errorf("%s: %v, want a refusal only if the file cannot be written", options, refusal)
+		}
+	}
+}
+
 // TestMountIsNoticed: the checksums suffice, as they must after a reboot.
 func TestMountIsNoticed(t *testing.T) {
 	for _, mkfs := range []string{"mkfs.ext4", "mkfs.xfs"} {

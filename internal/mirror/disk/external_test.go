@@ -62,7 +62,7 @@ func (l Location) adopted(t *testing.T) *Disk {
 	t.Helper()
 	s, err := l.Survey(false)
 	check(t, err)
-	check(t, l.Adopt(headFor(t, s), s.Fingerprint, false))
+	check(t, l.Adopt(headFor(t, s), s.Fingerprint, false, MetaDisk{}))
 	return l.opened(t)
 }
 
@@ -122,7 +122,7 @@ func TestSurveyReadsExternalDRBD(t *testing.T) {
 	}
 }
 
-// TestNothingBehindTheDataIsWritten: neither by the adoption, nor by writes, zeroing or growth.
+// TestNothingBehindTheDataIsWritten: neither by the adoption, nor by writes or zeroing, except for DRBD's superblock.
 func TestNothingBehindTheDataIsWritten(t *testing.T) {
 	l := plainDevice(t, 8<<20)
 	writeOutside(t, l.Device, blockOf(0xee), adoptedSize)
@@ -140,20 +140,25 @@ func TestNothingBehindTheDataIsWritten(t *testing.T) {
 	}
 	check(t, errors.Join(d.Zero(0, size, true), d.Zero(0, size, false), d.WriteSparse(blockOf(0), last)))
 	check(t, os.Truncate(l.Device, 16<<20))
-	_, noRoom := l.RoomToGrow()
-	for i, err := range []error{d.WriteAt(blockOf(7), size, true), d.Zero(last, 2*mirror.BlockSize, false), d.Grow(12 << 20), noRoom} {
+	for i, err := range []error{d.WriteAt(blockOf(7), size, true), d.Zero(last, 2*mirror.BlockSize, false)} {
 		if err == nil {
 			t.Errorf("attempt %d has succeeded", i)
 		}
 	}
 	clear(before[:adoptedSize])
-	if !bytes.Equal(contentOf(t, l.Device)[:len(before)], before) {
+	if !bytes.Equal(contentOf(t, l.Device)[:superblockAt], before[:superblockAt]) {
 		t.Error("the data are not zeros, or bytes behind them were changed")
 	}
 
 	check(t, errors.Join(d.WriteAt(blockOf(7), last, false), d.Sync()))
-	writeOutside(t, l.Device, blockOf(0), drbd.InternalAt(8<<20))
-	check(t, errors.Join(d.Grow(12<<20), d.WriteAt(blockOf(9), drbd.InternalAt(8<<20), false), d.Sync(), d.Close()))
+	if room, wayBack, err := l.RoomToGrow(); room != 16<<20 || !wayBack {
+		t.Errorf("the room is %d and wayBack %v, want the whole device and true: %v", room, wayBack, err)
+	}
+	check(t, d.Grow(12<<20))
+	if !IsZero(contentOf(t, l.Device)[superblockAt:][:drbd.BlockSize]) {
+		t.Error("the disk has grown over DRBD's superblock without erasing it")
+	}
+	check(t, errors.Join(d.WriteAt(blockOf(9), drbd.InternalAt(8<<20), false), d.Sync(), d.Close()))
 	if h := l.opened(t).Head(); h.Usable() != 12<<20 || h.Suspect != "" {
 		t.Errorf("after DRBD's superblock was erased: %+v", h)
 	}
@@ -222,14 +227,31 @@ func TestOwnWritesKeepTheSeal(t *testing.T) {
 	}
 }
 
-func TestCrashWithUnsealedSuperblockComparesAll(t *testing.T) {
-	for off, want := range map[int64]int{0: 5, 1 << 20: 1} {
+// TestCrashAfterWritesToSuperblock: only a first block that SRR has not written costs a comparison of the whole disk.
+func TestCrashAfterWritesToSuperblock(t *testing.T) {
+	const all = 5
+	original := contentOf(t, plainDevice(t, adoptedSize).Device)[:mirror.BlockSize]
+	for name, c := range map[string]struct {
+		found []byte
+		dirty int
+	}{
+		"no write is durable": {original, 1},
+		"the first is":        {blockOf(1), 1},
+		"the zeroing is":      {blockOf(0), 1},
+		"the last is":         {blockOf(2), 1},
+		"torn, or mounted":    {blockOf(1)[:512], all},
+	} {
 		l := plainDevice(t, adoptedSize)
 		d := l.adopted(t)
 		d.Clear(d.Bitmap())
-		check(t, errors.Join(d.WriteAt(blockOf(1), off, false), d.Close()))
-		if got := l.opened(t).Bitmap().Count(); got != want {
-			t.Errorf("after a write at %d, %d regions are dirty, want %d", off, got, want)
+		check(t, errors.Join(d.WriteAt(blockOf(1), 0, false), d.Zero(0, mirror.BlockSize, false), d.WriteAt(blockOf(2), 0, false), d.Close()))
+		writeOutside(t, l.Device, c.found, 0)
+		d = l.opened(t)
+		if got := d.Bitmap().Count(); got != c.dirty {
+			t.Errorf("%s: %d regions are dirty, want %d", name, got, c.dirty)
+		}
+		if why := d.Head().Suspect; why != "" {
+			t.Errorf("%s: the replica is distrusted: %s", name, why)
 		}
 	}
 }
@@ -252,7 +274,7 @@ func TestAnotherDeviceIsRefused(t *testing.T) {
 	l, other := plainDevice(t, adoptedSize), plainDevice(t, adoptedSize)
 	s, err := l.Survey(false)
 	check(t, err)
-	if err := other.Adopt(headFor(t, s), s.Fingerprint, true); mirror.CodeOf(err) != mirror.FaultForeign {
+	if err := other.Adopt(headFor(t, s), s.Fingerprint, true, MetaDisk{}); mirror.CodeOf(err) != mirror.FaultForeign {
 		t.Errorf("adoption of a device that was not examined: %v", err)
 	}
 	d := l.adopted(t)

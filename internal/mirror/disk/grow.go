@@ -25,10 +25,7 @@ func (d *Disk) fitsExternal(size int64) error {
 	if size <= d.Head().Size {
 		return nil
 	}
-	d.external.mu.Lock()
-	superblock := d.external.seal.DRBD.At
-	d.external.mu.Unlock()
-	room, err := roomToGrow(&d.handle, superblock)
+	room, err := sizeOf(d.file)
 	if err == nil && room < size {
 		err = fmt.Errorf("%s has %d bytes, and needs %d since the mirror has grown: enlarge the device", d.path, room, size)
 	}
@@ -46,7 +43,7 @@ func (d *Disk) Grow(size int64) error {
 	if d.external != nil { // The padding of the last block becomes data, which changes its checksum.
 		d.external.renewing.Lock()
 		defer d.external.renewing.Unlock()
-		if err := d.external.unseal(d.Head().Size-mirror.BlockSize, mirror.BlockSize); err != nil {
+		if err := d.external.unseal(d.Head().Size-mirror.BlockSize, mirror.BlockSize, nil); err != nil {
 			return err
 		}
 	}
@@ -59,6 +56,11 @@ func (d *Disk) Grow(size int64) error {
 	}
 	if err := d.Fits(to.Size); err != nil {
 		return err
+	}
+	if d.external != nil {
+		if err := d.eraseDRBD(); err != nil {
+			return err
+		}
 	}
 	for _, step := range d.growth(to) {
 		if err := step(); err != nil {

@@ -29,7 +29,11 @@ func ReadHead(path string) (mirror.Head, error) {
 }
 
 func openToRead(path string, flags int) (*os.File, error) {
-	flags |= os.O_RDONLY | unix.O_NONBLOCK // a FIFO would block
+	return openDirect(path, flags|os.O_RDONLY|unix.O_NONBLOCK) // a FIFO would block
+}
+
+// openDirect bypasses the page cache, if that is possible.
+func openDirect(path string, flags int) (*os.File, error) {
 	f, err := os.OpenFile(path, flags|unix.O_DIRECT, 0)
 	if errors.Is(err, unix.EINVAL) { // a file system without O_DIRECT
 		return os.OpenFile(path, flags, 0)

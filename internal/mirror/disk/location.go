@@ -31,17 +31,17 @@ func (l Location) Open() (*Disk, error) {
 }
 
 // Create initializes a replica. With external metadata it writes nothing to the device.
-func (l Location) Create(h mirror.Head, overwrite bool) error {
+func (l Location) Create(h mirror.Head, overwrite bool, m MetaDisk) error {
 	if l.Metadata == "" {
 		return Create(l.Device, h, overwrite)
 	}
-	return l.createExternal(h, overwrite, func(s *Survey) error { return s.checkEmpty(l.Device, overwrite) })
+	return l.createExternal(h, overwrite, m, func(s *Survey) error { return l.checkEmpty(s, overwrite) })
 }
 
 // Adopt is Create for a device whose data become those of the mirror. It must still be as in the Survey with that
 // fingerprint.
-func (l Location) Adopt(h mirror.Head, fingerprint string, overwrite bool) error {
-	return l.createExternal(h, overwrite, func(s *Survey) error {
+func (l Location) Adopt(h mirror.Head, fingerprint string, overwrite bool, m MetaDisk) error {
+	return l.createExternal(h, overwrite, m, func(s *Survey) error {
 		if s.Fingerprint != fingerprint {
 			return mirror.FaultForeign.Errorf("%s has changed since srrctl mirror adopt examined it", l.Device)
 		}
@@ -61,7 +61,7 @@ func (l Location) Examine(overwrite bool) (int64, error) {
 	if err := l.CheckMetadata(overwrite); err != nil {
 		return 0, err
 	}
-	return s.Room, s.checkEmpty(l.Device, overwrite)
+	return s.Room, l.checkEmpty(s, overwrite)
 }
 
 // Room returns how much data fits on the device, even if the replica is open.
@@ -76,35 +76,52 @@ func (l Location) Room() (int64, error) {
 	return s.Room, nil
 }
 
-// RoomToGrow is Room for an existing replica. It fails while DRBD's metadata is in the way.
-func (l Location) RoomToGrow() (int64, error) {
+// RoomToGrow is Room for an existing replica, which may grow over DRBD's internal metadata. wayBack: DRBD could still
+// use that.
+func (l Location) RoomToGrow() (room int64, wayBack bool, err error) {
 	if l.Metadata == "" {
-		return Room(l.Device)
+		room, err = Room(l.Device)
+		return room, false, err
 	}
-	metadata, err := openToRead(l.Metadata, 0)
+	h, err := l.ReadHead()
 	if err != nil {
-		return 0, err
+		return 0, false, err
 	}
-	defer metadata.Close()
-	s, err := loadSeal(metadata)
+	s, err := l.readSeal()
 	if err != nil {
-		return 0, fmt.Errorf("read %s: %w", l.Metadata, err)
+		return 0, false, err
 	}
 	f, err := openToRead(l.Device, 0)
 	if err != nil {
-		return 0, err
+		return 0, false, err
 	}
 	defer f.Close()
-	return roomToGrow(&handle{file: f, path: l.Device}, s.DRBD.At)
+	found, err := superblocksBehind(&handle{file: f, path: l.Device}, h.Usable(), s.DRBD.At)
+	if err != nil {
+		return 0, false, err
+	}
+	for _, superblock := range found {
+		wayBack = wayBack || superblock.Consistent
+	}
+	room, err = sizeOf(f)
+	return room, wayBack, err
 }
 
-// Fit refuses a device with less room for data than a mirror of that size needs.
+// Fit refuses a device with less room for data than a mirror of that size needs, or whose sectors do not end there.
 func (l Location) Fit(room, size int64) error {
 	if l.Metadata == "" {
 		return Fit(l.Device, room, size)
 	}
 	if room < size {
 		return fmt.Errorf("%s has room for %d bytes, and the mirror needs %d: take a larger device", l.Device, room, size)
+	}
+	f, err := openToRead(l.Device, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if sector := int64(sectorSize(f)); size%sector != 0 {
+		return fmt.Errorf("%s has sectors of %d bytes, and the %d bytes of the disk are no multiple of that: take a device with smaller sectors", l.Device, sector, size)
 	}
 	return nil
 }

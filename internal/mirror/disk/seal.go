@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 
@@ -26,10 +27,16 @@ type seal struct {
 
 	Identity string // see identify
 	// DRBD is the superblock of DRBD's internal metadata, and DRBDDevice the device UUID in it. Zero: there is none.
+	// It has no checksum while SRR rewrites it.
 	DRBD       sample `json:",omitzero"`
 	DRBDDevice uint64 `json:",omitempty"`
 	// Samples are durable blocks that no write has begun to change, oldest first.
 	Samples []sample
+	// First has the checksums that the first block may have while Samples lacks it, oldest first. Another one proves
+	// nothing: a write may have been torn.
+	First []uint64 `json:",omitempty"`
+	// Former is set while DRBD's metadata has to show SRR's writes. Earlier versions did not mark it.
+	Former *former `json:",omitempty"`
 	// Writes is set while no write has begun since it was counted.
 	Writes writeCount `json:",omitzero"`
 	// Broken is the evidence of a change outside SRR, until the head has it.
@@ -65,6 +72,20 @@ func loadSeal(metadata io.ReaderAt) (newest seal, err error) {
 		}
 	}
 	return newest, err
+}
+
+// readSeal neither locks nor writes anything.
+func (l Location) readSeal() (seal, error) {
+	metadata, err := openToRead(l.Metadata, 0)
+	if err != nil {
+		return seal{}, err
+	}
+	defer metadata.Close()
+	s, err := loadSeal(metadata)
+	if err != nil {
+		return seal{}, fmt.Errorf("read %s: %w", l.Metadata, err)
+	}
+	return s, nil
 }
 
 // saveSeal returns when a seal is durable, and the current one. The caller holds mu, or is the only user.

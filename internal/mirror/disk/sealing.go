@@ -21,6 +21,8 @@ const (
 	// maxRecent is how many written blocks each renewal adds to the seal, and maxSamples how many blocks that has.
 	maxRecent  = 8
 	maxSamples = 24
+	// maxFirst is how many versions of the first block the seal has.
+	maxFirst = 16
 )
 
 // sealing maintains the seal of an open replica.
@@ -36,13 +38,14 @@ type sealing struct {
 	quiet   bool           // no write has begun during the running renewal
 }
 
-// beginWrite takes a range out of the seal. Unless it fails, endWrite must follow the write.
-func (x *external) beginWrite(off, length int64) error {
+// beginWrite takes a range out of the seal. The new data begin with the block first. Unless it fails, endWrite must
+// follow the write.
+func (x *external) beginWrite(off, length int64, first []byte) error {
 	if x == nil {
 		return nil
 	}
 	x.writing.RLock()
-	err := x.unseal(off, length)
+	err := x.unseal(off, length, first)
 	if err != nil {
 		x.writing.RUnlock()
 	}
@@ -55,7 +58,7 @@ func (x *external) endWrite() {
 	}
 }
 
-func (x *external) unseal(off, length int64) error {
+func (x *external) unseal(off, length int64, first []byte) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	covers := func(s sample) bool { return s.At >= off && s.At < off+length }
@@ -69,12 +72,44 @@ func (x *external) unseal(off, length int64) error {
 		x.recent = append(x.recent[max(len(x.recent)+1-maxRecent, 0):], off)
 	}
 	next := x.seal
-	if !x.unsaved && next.Writes == (writeCount{}) && !slices.ContainsFunc(next.Samples, covers) {
+	if off == 0 {
+		next.First = next.firstWith(sampleOf(first, 0).Sum)
+	}
+	unchanged := next.Writes == (writeCount{}) && slices.Equal(next.First, x.seal.First) && !slices.ContainsFunc(next.Samples, covers)
+	if unchanged && !x.unsaved {
 		return nil
 	}
 	next.Writes = writeCount{}
 	next.Samples = slices.DeleteFunc(slices.Clone(next.Samples), covers)
 	return x.saveSeal(next)
+}
+
+// firstWith returns First for a write that gives the first block a checksum.
+func (s *seal) firstWith(sum uint64) []uint64 {
+	sums := slices.Clone(s.First)
+	if was, sealed := firstOf(s.Samples); sealed {
+		sums = []uint64{was}
+	}
+	if !slices.Contains(sums, sum) {
+		sums = append(sums, sum)
+	}
+	return sums[max(len(sums)-maxFirst, 0):]
+}
+
+// firstOf returns the checksum of the first block.
+func firstOf(samples []sample) (sum uint64, found bool) {
+	i := slices.IndexFunc(samples, func(s sample) bool { return s.At == 0 })
+	if i < 0 {
+		return 0, false
+	}
+	return samples[i].Sum, true
+}
+
+// rulesOutMount reports whether a seal that an observation does not refute would have shown a mount.
+func (s *seal) rulesOutMount(o *observation) bool {
+	_, sealed := firstOf(s.Samples)
+	now, read := firstOf(o.samples)
+	return sealed || read && slices.Contains(s.First, now)
 }
 
 // Sync is Flush that also checks and renews the seal of external metadata. If the device was changed outside SRR it
@@ -195,7 +230,7 @@ func (s *seal) refutedBy(o *observation) string {
 	if s.Broken != "" {
 		return s.Broken
 	}
-	if o.drbd != (sample{}) && o.drbd != s.DRBD {
+	if comparable := o.drbd != (sample{}) && s.DRBD.Sum != 0; comparable && o.drbd != s.DRBD {
 		return "DRBD's metadata has changed, so DRBD was started on it"
 	}
 	for _, now := range o.samples {
@@ -212,6 +247,9 @@ func (s *seal) refutedBy(o *observation) string {
 // renewed returns the seal for an observation whose samples begin with the superblocks, and end with the newest.
 func (s seal) renewed(o *observation) seal {
 	s.Samples, s.Writes, s.Broken = o.samples, o.writes, ""
+	if _, sealed := firstOf(s.Samples); sealed {
+		s.First = nil
+	}
 	if surplus, fixed := len(s.Samples)-maxSamples, len(superblocks()); surplus > 0 {
 		s.Samples = slices.Delete(s.Samples, fixed, fixed+surplus)
 	}
@@ -250,9 +288,11 @@ func (d *Disk) checkSeal() (err error) {
 		return mirror.FaultForeign.Errorf("%s is not the device to which the metadata in %s belongs: it has %s, not %s",
 			d.path, x.metadata.path, cmp.Or(is, "no identity"), x.seal.Identity)
 	}
-	found := d.observe(x.seal.blocks())
+	x.unmarked.Store(x.seal.Former != nil)
+	x.unretired.Store(x.seal.Former != nil)
+	found := d.observe(append(x.seal.blocks(), 0))
 	evidence := x.seal.refutedBy(found)
-	if evidence == "" && !slices.Contains(x.seal.blocks(), 0) { // A mount since the crash may have gone unnoticed.
+	if evidence == "" && !x.seal.rulesOutMount(found) {
 		return d.MarkAll(mirror.All(d.geometry.Regions()))
 	}
 	if evidence == "" {

@@ -22,6 +22,8 @@ type Survey struct {
 	DRBD *drbd.Superblock `json:",omitempty"`
 	// Fingerprint changes with the identity and size of the device, and with the superblocks on it.
 	Fingerprint string
+	// Digest covers the blocks that a mount changes. Earlier versions leave it empty.
+	Digest string `json:",omitempty"`
 }
 
 // Size is the size of the existing data.
@@ -74,6 +76,9 @@ func survey(d *handle) (*Survey, error) {
 		hash.Write(block)
 	}
 	s.Fingerprint = hex.EncodeToString(hash.Sum(nil)[:8])
+	if s.Digest, err = digest(d); err != nil {
+		return nil, err
+	}
 	s.DRBD, err = drbd.Parse(block)
 	switch {
 	case errors.Is(err, drbd.ErrNone):
@@ -86,6 +91,21 @@ func survey(d *handle) (*Survey, error) {
 		return nil, fmt.Errorf("the DRBD metadata at the end of %s does not fit the device: check it with drbdadm dump-md", d.path)
 	}
 	return s, nil
+}
+
+// digest covers the superblocks of the device, and those of a first partition or logical volume.
+func digest(d *handle) (string, error) {
+	const firstVolume = 1 << 20
+	hash, block := sha256.New(), Aligned(mirror.BlockSize)
+	for _, start := range []int64{0, firstVolume} {
+		for _, at := range superblocks() {
+			if _, err := d.read(block, start+at); err != nil {
+				return "", err
+			}
+			hash.Write(block)
+		}
+	}
+	return hex.EncodeToString(hash.Sum(nil)[:8]), nil
 }
 
 // ReadDRBD adds DRBD's external metadata to the survey. metaDisk is as for drbd.MetaDisk.
@@ -115,11 +135,11 @@ func (s *Survey) ReadDRBD(metaDisk string) error {
 	return nil
 }
 
-func (s *Survey) checkEmpty(path string, overwrite bool) error {
+func (l Location) checkEmpty(s *Survey, overwrite bool) error {
 	if s.Empty || overwrite {
 		return nil
 	}
-	return mirror.FaultOccupied.Errorf("%s has %s on it: with --overwrite the data of the mirror replace that. To keep them as the first replica of a new mirror, adopt the device instead", path, nameOf(path, "data"))
+	return mirror.FaultOccupied.Errorf("%s has %s on it: with --overwrite the data of the mirror replace that. To keep them as the first replica of a new mirror, adopt the device instead", l.Device, l.Content())
 }
 
 func sectorSize(f *os.File) int {

@@ -20,7 +20,7 @@ func IsZero(block []byte) bool { return bytes.Equal(block, zeroBlock[:]) }
 // Zero marks the regions, and then makes a range read as zeros. It is durable after Flush. Without allocate
 // a thin device frees the space, or at least takes no more.
 func (d *Disk) Zero(off, length int64, allocate bool) error {
-	return d.change(off, length, func(at, length int64) (err error) {
+	return d.change(off, length, zeroBlock[:], func(at, length int64) (err error) {
 		partial := length % mirror.BlockSize // the last block of an adopted device
 		if length > partial {
 			err = d.zero(at, length-partial, allocate)

@@ -1,5 +1,5 @@
-// Package drbd decodes the superblock of DRBD's metadata, in the formats v08 (DRBD 8) and v09 (DRBD 9), and compares the
-// data generations of two replicas. It does no I/O.
+// Package drbd decodes and marks the superblock of DRBD's metadata, in the formats v08 (DRBD 8) and v09 (DRBD 9), and
+// compares the data generations of two replicas. It does no I/O.
 package drbd
 
 import (
@@ -100,13 +100,12 @@ func Parse(block []byte) (*Superblock, error) {
 	}
 	u32 := func(at int) uint32 { return binary.BigEndian.Uint32(block[at:]) }
 	u64 := func(at int) uint64 { return binary.BigEndian.Uint64(block[at:]) }
-	uuid := func(at int) uint64 { return u64(at) &^ 1 } // the lowest bit is the role
 	if u64(sizeAt) >= 1<<53 {
 		return nil, errors.New("the DRBD metadata is damaged: its size is out of range")
 	}
 	flags := u32(flagsAt)
 	s := &Superblock{
-		Size: int64(u64(sizeAt)) * sector, Current: uuid(currentAt),
+		Size: int64(u64(sizeAt)) * sector, Current: uuidOf(block, currentAt),
 		Before:     -int64(min(int32(u32(activityLogAt)), int32(u32(bitmapAt)), 0)) * sector,
 		Consistent: flags&flagConsistent != 0, UpToDate: flags&flagUpToDate != 0,
 		Primary: flags&flagPrimary != 0, Crashed: flags&flagCrashedPrimary != 0,
@@ -114,16 +113,17 @@ func Parse(block []byte) (*Superblock, error) {
 	switch u32(magicAt) {
 	case magic08, magic84:
 		s.Device = u64(deviceAt08)
-		s.Earlier = []uint64{uuid(earlierAt08), uuid(earlierAt08 + 8), uuid(earlierAt08 + 16)}
 	case magic09:
 		s.Device = u64(deviceAt09)
-		for i := range peers09 {
-			s.Earlier = append(s.Earlier, uuid(peersAt09+i*peerSize09), uuid(peersAt09+peers09*peerSize09+i*8))
-		}
 	default:
 		return nil, errors.New("the metadata is that of DRBD 0.7, which is not supported")
 	}
-	s.Earlier = slices.DeleteFunc(s.Earlier, func(u uint64) bool { return u == 0 || u == s.Current })
+	l := layoutOf(block)
+	for _, at := range slices.Concat(l.bitmaps, l.history) {
+		if u := uuidOf(block, at); u > justCreated && u != s.Current {
+			s.Earlier = append(s.Earlier, u)
+		}
+	}
 	return s, nil
 }
 

@@ -68,6 +68,7 @@ type Use struct {
 	Mount        string // directory
 	MountOptions string // as for mount -o
 	Socket       string // for applications that speak NBD, such as qemu
+	Covers       bool   // the mount may hide files, as that of an adopted device has done before
 }
 
 // Lease is this node's right to be the primary.

@@ -26,6 +26,7 @@ const Devices = "/dev/srr"
 // device is a frontend that serves a kernel block device, which may be mounted.
 type device struct {
 	name, mount string
+	covers      bool     // as in Use
 	options     string   // of the mount
 	mkfs        []string // options of mkfs
 	volume      *Volume
@@ -102,7 +103,7 @@ func (d *device) mountOnce() error {
 	block := blockDevice(d.kernel.Index)
 	mounted, err := block.MountedAt(dir)
 	if err == nil && !mounted {
-		if err = empty(d.mount); err == nil {
+		if err = (Use{Mount: d.mount, Covers: d.covers}).checkHidden(); err == nil {
 			protect(dir, d.log)
 			err = block.Mount(context.Background(), dir, d.options)
 		}

@@ -32,7 +32,7 @@ func newFrontend(w *DesiredMirror, f *Volume, s *suspensions, log *slog.Logger) 
 	if w.Socket != "" {
 		return &socket{path: w.Socket, name: w.Service, volume: f, suspended: s, log: log}
 	}
-	return &device{name: w.Service, mount: w.Mount, options: w.MountOptions, mkfs: w.Mkfs, volume: f, settings: w.Settings, suspended: s, log: log}
+	return &device{name: w.Service, mount: w.Mount, covers: w.Covers, options: w.MountOptions, mkfs: w.Mkfs, volume: f, settings: w.Settings, suspended: s, log: log}
 }
 
 // socket is a frontend for applications that speak NBD themselves, such as qemu.

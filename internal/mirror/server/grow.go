@@ -48,9 +48,14 @@ func (c *Replica) growTo(size int64) error {
 // room handles the request that precedes a growth.
 func (u *unit) room(*Request) (int64, error) {
 	u.mu.Lock()
-	l := u.desired.location()
+	w, record := u.desired, u.record
 	u.mu.Unlock()
-	return l.RoomToGrow()
+	room, wayBack, err := w.location().RoomToGrow()
+	r, _ := mirror.Parse(record) // an unreadable record has no replicas
+	if wayBack && len(r.Copies) < 2 {
+		return 0, fmt.Errorf("DRBD's metadata follows the data on %s, and a growth would erase it and end the way back to DRBD: first run srrctl mirror add %s NODE", w.Device, w.name())
+	}
+	return room, err
 }
 
 // stepGrowth takes a disk that is in use one step towards the size in the record. A failure is only reported.

@@ -167,6 +167,9 @@ func (l *link) runConnection(ctx context.Context) error {
 			return errors.New("its header has a generation out of range: rebuild the replica")
 		}
 	}
+	if err := l.volume.local.disk.RetireDRBD(); err != nil {
+		return err
+	}
 	conn.Bulk(resultsAhead)
 	l.extended.Store(welcome.Extended)
 	l.writesZeros.Store(!w.Frees)

@@ -64,6 +64,9 @@ func (s *Listener) serve(_ context.Context, conn *transport.Conn) error {
 		return writeGreeting(conn, reply{Error: err.Error()})
 	}
 	w, err := c.open(h, func() { conn.Close() })
+	if err == nil { // before the primary's, or DRBD would take this replica for the better one
+		err = c.disk.RetireDRBD()
+	}
 	if err != nil {
 		refusal := reply{Error: err.Error()}
 		var newer *mirror.SupersededError

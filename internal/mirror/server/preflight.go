@@ -16,7 +16,7 @@ func (u Use) CheckPlace() error {
 	if u.Mount == "" || mounted(u.Mount) {
 		return nil
 	}
-	err := errors.Join(empty(u.Mount), creatable(u.Mount))
+	err := errors.Join(u.checkHidden(), creatable(u.Mount))
 	if err != nil && mounted(u.Mount) { // the disk was mounted meanwhile
 		return nil
 	}

@@ -40,6 +40,8 @@ type Response struct {
 	UnfitCode mirror.FaultCode `json:"unfit_code,omitempty"`
 
 	Room int64 `json:"room,omitempty"` // bytes of data that fit on it; older versions leave it 0
+	// Erases says what is on a device that Request.Overwrite would erase; older versions leave it empty.
+	Erases string `json:"erases,omitempty"`
 	// Format is the latest on-disk format that the process supports; older versions leave it 0.
 	Format int `json:"format,omitempty"`
 	// External: the process supports external metadata.
@@ -99,11 +101,25 @@ func (p *process) handleRequest(q *Request) reply {
 		a.Room, err = u.room(q)
 	default:
 		a.Room, err = u.examine(q)
+		if err == nil && q.Overwrite {
+			a.Erases = u.content()
+		}
 	}
 	if err != nil {
 		return reply{Response: Response{Unfit: err.Error(), UnfitCode: mirror.CodeOf(err)}}
 	}
 	return reply{Response: a}
+}
+
+// content says what is on the device; empty: nothing.
+func (u *unit) content() string {
+	u.mu.Lock()
+	l := u.desired.location()
+	u.mu.Unlock()
+	if what := l.Content(); what != "" {
+		return what + " on " + l.Device
+	}
+	return ""
 }
 
 // examine returns the room on the device, or the reason why openReplica would not create a replica there.
@@ -115,6 +131,9 @@ func (u *unit) examine(q *Request) (int64, error) {
 	name, l := cmp.Or(u.desired.Name, q.Service), u.desired.location()
 	u.mu.Unlock()
 	if err := checkLayout(l, q.External); err != nil {
+		return 0, err
+	}
+	if err := u.checkOwner(device); err != nil {
 		return 0, err
 	}
 	s := u.state()
@@ -129,6 +148,7 @@ func (u *unit) examine(q *Request) (int64, error) {
 		}
 	}
 	if err == nil && q.Primary {
+		use.Covers = false // a new disk is empty, so the files would be missed
 		err = use.Check()
 	}
 	if err != nil {

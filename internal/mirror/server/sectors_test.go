@@ -34,7 +34,7 @@ func newAdoptedCluster(t *testing.T) (*cluster, []byte) {
 		}
 		c.check(os.WriteFile(n.path, append(data, name...), 0o600))
 		n.metadata = n.path + ".metadata"
-		c.check(disk.Location{Device: n.path, Metadata: n.metadata}.Create(c.record.NewHead(c.record.Of(name), g), true))
+		c.check(disk.Location{Device: n.path, Metadata: n.metadata}.Create(c.record.NewHead(c.record.Of(name), g), true, disk.MetaDisk{}))
 		n.start()
 	}
 	return c, want

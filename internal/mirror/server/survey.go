@@ -12,6 +12,8 @@ type Candidate struct {
 	disk.Survey
 	// Mirror is the identity of the mirror to which the existing metadata belongs; empty: there is none.
 	Mirror string `json:",omitempty"`
+	// Marks: DRBD's metadata shows the writes of that mirror.
+	Marks bool `json:",omitempty"`
 }
 
 // survey handles a Request with Survey. It writes nothing.
@@ -24,6 +26,9 @@ func (u *unit) survey(q *Request) (*Candidate, error) {
 	u.mu.Unlock()
 	if w.Metadata == "" {
 		return nil, errors.New("the service has no mirror.metadata: every node of this mirror needs that key")
+	}
+	if err := u.checkOwner(w.Device); err != nil {
+		return nil, err
 	}
 	s, err := w.location().Survey(held)
 	if err != nil {
@@ -40,9 +45,13 @@ func (u *unit) survey(q *Request) (*Candidate, error) {
 	c := &Candidate{Survey: *s}
 	if h, err := w.location().ReadHead(); err == nil {
 		c.Mirror = h.Mirror
+		c.Marks = w.location().MarksDRBD()
 	}
 	if q.Primary && !held {
 		err = errors.Join(w.location().CheckMetadata(true), w.Check())
+	}
+	if q.Primary && w.DRBDMetadata != "" {
+		err = errors.Join(err, disk.CheckMetaDisk(w.DRBDMetadata))
 	}
 	return c, err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"srr/internal/mirror"
@@ -23,6 +24,8 @@ type unit struct {
 	stuck   time.Time      // since when an attempt has waited for the replica; only step uses it
 	gone    bool           // the device has vanished since the replica was last opened; only step uses it
 	bare    bareMountPoint // only run uses it
+
+	restoring atomic.Bool // restoreMetadata runs
 
 	failedResync uint64 // the epoch of the last failed resync; only step uses it
 
@@ -248,6 +251,24 @@ func (u *unit) stepServing(f *Volume, w *DesiredMirror) {
 	}
 	if f.unfitSource() == nil {
 		u.stepGrowth(f, w)
+	}
+	if w.Metadata != "" && u.restoring.CompareAndSwap(false, true) {
+		go u.restoreMetadata(f) // the file system may hang
+	}
+}
+
+// restoreMetadata keeps the metadata file of the primary in place. That of a standby is checked when it is opened.
+func (u *unit) restoreMetadata(f *Volume) {
+	defer u.restoring.Store(false)
+	restored, err := f.local.disk.RestoreMetadata()
+	if restored {
+		u.log.Warn("the metadata file of the replica was deleted, and has been written again", "device", f.local.disk.Path())
+	}
+	u.mu.Lock()
+	serves := u.volume == f
+	u.mu.Unlock()
+	if serves {
+		u.setProblem(err)
 	}
 }
 

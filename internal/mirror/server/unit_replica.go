@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -73,10 +74,9 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 	if err := checkLayout(w.location(), r.External()); err != nil {
 		return err
 	}
-	d, err := openOrCreate(w, &r, own)
+	d, err := u.openOrCreate(w, &r, own)
 	if r.External() && (mirror.CodeOf(err) == mirror.FaultForeign || errors.Is(err, disk.ErrNoReplica)) {
-		return mirror.FaultForeign.Errorf("%w. Check device and metadata in the configuration. To resync this device from another replica: srrctl mirror add %s %s --overwrite. Only if there is none: srrctl mirror adopt %[2]s --overwrite",
-			err, w.name(), node)
+		return u.adviseForeign(err, w, node)
 	}
 	if err == nil {
 		err = relabel(d, &r, node)
@@ -113,6 +113,15 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 	return nil
 }
 
+// adviseForeign adds the remedies for a device that does not match its external metadata.
+func (u *unit) adviseForeign(err error, w *DesiredMirror, node string) error {
+	if owned := u.checkOwner(w.Device); owned != nil {
+		return mirror.FaultForeign.Errorf("%s is not the device of %s. %w", w.Device, w.name(), owned)
+	}
+	return mirror.FaultForeign.Errorf("%w. Check device and metadata in the configuration. The device has %s on it. To replace that by a resync from another replica: srrctl mirror add %s %s --overwrite. Only if there is none: srrctl mirror adopt %[3]s --overwrite",
+		err, cmp.Or(w.location().Content(), "nothing"), w.name(), node)
+}
+
 // checkLayout refuses a configuration that does not match the mirror: the data would be shifted by the size of a header.
 func checkLayout(l disk.Location, external bool) error {
 	switch {
@@ -125,7 +134,7 @@ func checkLayout(l disk.Location, external bool) error {
 }
 
 // openOrCreate creates a new replica, unless that was done before.
-func openOrCreate(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) (*disk.Disk, error) {
+func (u *unit) openOrCreate(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) (*disk.Disk, error) {
 	l := w.location()
 	if own.New && r.External() { // Open would refuse the metadata of a device that was replaced.
 		if h, err := l.ReadHead(); err == nil && h.ID == own.ID {
@@ -139,6 +148,9 @@ func openOrCreate(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) (*dis
 		if err == nil {
 			d.Close()
 		}
+	}
+	if err := u.checkOwner(w.Device); err != nil {
+		return nil, err
 	}
 	if err := create(w, r, own); err != nil {
 		return nil, err
@@ -164,8 +176,9 @@ func create(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) error {
 		return err
 	}
 	h := r.NewHead(own, g)
+	metaDisk := disk.MetaDisk{Name: w.DRBDMetadata, Found: own.DRBD}
 	if r.Adopted != "" && own.Good {
-		return w.location().Adopt(h, r.Adopted, own.Overwrite)
+		return w.location().Adopt(h, r.Adopted, own.Overwrite, metaDisk)
 	}
 	overwrite := false
 	if own.Overwrite {
@@ -174,7 +187,7 @@ func create(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) error {
 		}
 	}
 	h.Blank = own.Good // the first one, from which the others are zeroed without being read
-	return w.location().Create(h, overwrite)
+	return w.location().Create(h, overwrite, metaDisk)
 }
 
 // bootID returns the host's boot ID.

@@ -24,9 +24,17 @@ func (u Use) Check() error {
 	case u.Socket != "":
 		return usableSocket(u.Socket)
 	case u.Mount != "":
-		return errors.Join(module.check(), empty(u.Mount), creatable(u.Mount))
+		return errors.Join(module.check(), u.checkHidden(), creatable(u.Mount))
 	}
 	return module.check()
+}
+
+// checkHidden refuses a mount point with files that must not be hidden.
+func (u Use) checkHidden() error {
+	if err := empty(u.Mount); !u.Covers || !errors.Is(err, errNotEmpty) {
+		return err
+	}
+	return nil
 }
 
 // module caches whether the kernel has nbd: each standby checks every second.
@@ -132,6 +140,8 @@ func CheckHost(ctx context.Context, device string, use Use) error {
 // loadable is replaced in tests.
 var loadable = nbd.Loadable
 
+var errNotEmpty = errors.New("is not empty")
+
 // empty refuses a directory with files that a mount would hide. The directory need not exist.
 func empty(dir string) error {
 	files, err := os.ReadDir(dir)
@@ -145,5 +155,5 @@ func empty(dir string) error {
 	if len(files) > 1 {
 		hidden += fmt.Sprintf(" and %d more", len(files)-1)
 	}
-	return fmt.Errorf("%s is not empty: %s would be hidden; move that away, and into the disk when it is mounted", dir, hidden)
+	return fmt.Errorf("%s %w: %s would be hidden; move that away, and into the disk when it is mounted", dir, errNotEmpty, hidden)
 }

@@ -28,8 +28,20 @@ func (c *Config) WithShared(ctx context.Context, s *Shared, origins map[string]P
 	}
 	l := newLoader()
 	l.origins = origins
-	return tolerate(l.load(ctx, c.local, func(string) *Shared { return s }, p))
+	next, err := tolerate(l.load(ctx, c.local, func(string) *Shared { return s }, p))
+	if err != nil {
+		return nil, &Rejected{err, l.warnings}
+	}
+	return next, nil
 }
+
+// Rejected is the error of a configuration that cannot be used, with its warnings.
+type Rejected struct {
+	error
+	Warnings Problems
+}
+
+func (r *Rejected) Unwrap() error { return r.error }
 
 // applied reads the shared configuration from disk. If there is no usable copy, the load fails: starting without the
 // definitions would tell the other nodes that services have stopped which may still be running.

@@ -271,6 +271,11 @@ func (r *Replica) validateOn(ctx context.Context, v *View, servers []string, bas
 	for _, text := range texts {
 		refusal.List = append(refusal.List, "on "+strings.Join(nodes[text], ", ")+": "+text)
 	}
+	for _, name := range servers { // The check before a migration is always refused, for the addresses that are still in use.
+		for _, text := range verdicts[name].Advice {
+			refusal.List = append(refusal.List, "warning on "+name+": "+text)
+		}
+	}
 	return nil, refusal
 }
 

@@ -99,20 +99,26 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *sharedcon
 	for name, o := range p.Origins {
 		origins[name] = config.Position(o)
 	}
-	next, err := current.WithShared(ctx, configOf("", cmp.Or(p.Trust, v.Trust), docs), origins, s.opt.Prober)
-	if err != nil {
-		return verdict, err
-	}
 	// A new definition must be free of all but advisory warnings, although srrd would start with it.
 	// A change of the members only removes fence devices from the settings, so their faults must not hold it up.
 	isNew := func(name string) bool {
 		return p.Documents[name] != "" && (name != document.Settings || p.Trust == nil)
 	}
+	advice := func(warnings config.Problems) []string {
+		return problemTexts(slices.DeleteFunc(slices.Clone(warnings), func(x config.Problem) bool { return !x.Advisory || !isNew(x.Document) }))
+	}
+	next, err := current.WithShared(ctx, configOf("", cmp.Or(p.Trust, v.Trust), docs), origins, s.opt.Prober)
+	if rejected, is := errors.AsType[*config.Rejected](err); is {
+		verdict.Advice = advice(rejected.Warnings)
+	}
+	if err != nil {
+		return verdict, err
+	}
 	problems := slices.DeleteFunc(slices.Concat(next.Unvalidated, next.Warnings), func(x config.Problem) bool { return !isNew(x.Document) })
 	if err := checkOwnAddress(s.host.Interfaces, current, next); err != nil {
 		return verdict, err
 	}
-	verdict.Advice = problemTexts(slices.DeleteFunc(slices.Clone(problems), func(x config.Problem) bool { return !x.Advisory }))
+	verdict.Advice = advice(problems)
 	problems = slices.DeleteFunc(problems, func(x config.Problem) bool { return x.Advisory })
 	for _, name := range slices.Sorted(maps.Keys(next.Shadowed)) {
 		if isNew(name) && !p.Overridden {

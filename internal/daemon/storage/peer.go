@@ -68,7 +68,8 @@ func judgePeer(node string, peer *server.Candidate, replicas []server.Response) 
 	}
 	unmarkedWrites := peer.Mirror != "" && !peer.Marks
 	crashed := s.Primary || s.Crashed
-	return formerPeer{recognized: !unmarkedWrites && !crashed, generation: s.Current}, nil
+	olderVersion := peer.Digest == "" // it would not make its replica Inconsistent
+	return formerPeer{recognized: !unmarkedWrites && !crashed && !olderVersion, generation: s.Current}, nil
 }
 
 // generationOf returns 0 without DRBD's metadata.

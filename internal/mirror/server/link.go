@@ -167,8 +167,10 @@ func (l *link) runConnection(ctx context.Context) error {
 			return errors.New("its header has a generation out of range: rebuild the replica")
 		}
 	}
-	if err := l.volume.local.disk.RetireDRBD(); err != nil {
-		return err
+	if w.Retires { // or else DRBD would prefer that replica, even in the middle of its resync
+		if err := l.volume.local.disk.RetireDRBD(); err != nil {
+			return err
+		}
 	}
 	conn.Bulk(resultsAhead)
 	l.extended.Store(welcome.Extended)

@@ -54,8 +54,9 @@ type reply struct {
 	Last       uint64  `json:"last,omitempty"`
 	Opened     uint64  `json:"opened,omitempty"`
 	Inherited  bool    `json:"inherited,omitempty"`
-	Frees      bool    `json:"frees,omitempty"` // as in disk.Disk
-	Data       []byte  `json:"data,omitempty"`  // the result of a fetch
+	Frees      bool    `json:"frees,omitempty"`   // as in disk.Disk
+	Retires    bool    `json:"retires,omitempty"` // it has called disk.Disk.RetireDRBD, which older versions lack
+	Data       []byte  `json:"data,omitempty"`    // the result of a fetch
 	Error      string  `json:"error,omitempty"`
 	Epoch      uint64  `json:"epoch,omitempty"` // of the newer primary that supersedes the caller
 	Response           // to a Request

@@ -104,7 +104,8 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 		data, _ := st.client.Record(st.id(c.Service))
 		if r, err := mirror.Parse(data); err == nil && c.Do == api.MirrorAdd {
 			external = r.External()
-			if job.peer, err = st.examinePeer(ctx, job, &r); err != nil {
+			job.peer, err = st.examinePeer(ctx, job, &r)
+			if err != nil {
 				return err
 			}
 		}

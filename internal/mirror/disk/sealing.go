@@ -230,7 +230,7 @@ func (s *seal) refutedBy(o *observation) string {
 	if s.Broken != "" {
 		return s.Broken
 	}
-	if comparable := o.drbd != (sample{}) && s.DRBD.Sum != 0; comparable && o.drbd != s.DRBD {
+	if bothKnown := o.drbd != (sample{}) && s.DRBD.Sum != 0; bothKnown && o.drbd != s.DRBD {
 		return "DRBD's metadata has changed, so DRBD was started on it"
 	}
 	for _, now := range o.samples {

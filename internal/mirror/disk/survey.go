@@ -76,7 +76,8 @@ func survey(d *handle) (*Survey, error) {
 		hash.Write(block)
 	}
 	s.Fingerprint = hex.EncodeToString(hash.Sum(nil)[:8])
-	if s.Digest, err = digest(d); err != nil {
+	s.Digest, err = digest(d)
+	if err != nil {
 		return nil, err
 	}
 	s.DRBD, err = drbd.Parse(block)

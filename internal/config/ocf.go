@@ -79,6 +79,8 @@ func (v *validator) ocf(s *ServiceSection, kind *kinds.Kind) {
 		v.failAt(at, "remove the key", "only ocf agents have an instance name")
 	case !ocf.ValidInstance.MatchString(s.Instance):
 		v.failAt(at, "use letters, digits, _, ., : and -, and begin with a letter", "%q is not the name of an instance", Clip(s.Instance))
+	default:
+		v.warnOfSharedInstance(s)
 	}
 	if s.Promotable {
 		v.promotable(s)
@@ -86,6 +88,17 @@ func (v *validator) ocf(s *ServiceSection, kind *kinds.Kind) {
 	if ocf.Name(s.OCF).Storage() && !v.has(&s.Exclusion) {
 		v.failAt(v.where(&s.OCF), "add exclusion: strict, or exclusion: convergent if several nodes may mount it",
 			"%s mounts or activates storage, which simultaneous use by two nodes can corrupt", s.OCF)
+	}
+}
+
+// warnOfSharedInstance finds another service whose agent would use the same state files, and so report and stop this one.
+func (v *validator) warnOfSharedInstance(s *ServiceSection) {
+	for _, name := range v.names {
+		other := v.file.Services[name]
+		sameAgent := other != s && other.OCF == s.OCF
+		if sameAgent && cmp.Or(other.Instance, name) == s.Instance {
+			v.warnAt(v.where(&s.Instance), "give each its own instance", "%s has the same agent and instance name, so the agent may confuse the two", name)
+		}
 	}
 }
 

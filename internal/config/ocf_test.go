@@ -104,6 +104,16 @@ func TestOCFInstance(t *testing.T) {
 	}
 }
 
+func TestOCFSharedInstance(t *testing.T) {
+	installOCF(t)
+	for instance, want := range map[string]bool{"web": true, "Web": false} {
+		c := mustLoadOCF(t, webWith(thing, "parameters: {device: x}")+"  other: {"+`ocf: "ocf:heartbeat:thing", parameters: {device: y}, instance: `+instance+"}\n")
+		if got := strings.Contains(fmt.Sprint(c.Warnings), "same agent and instance name"); got != want {
+			t.Errorf("instance %s: %v, want a warning to be %v", instance, c.Warnings, want)
+		}
+	}
+}
+
 func TestOCFTimes(t *testing.T) {
 	installOCF(t)
 	for keys, want := range map[string]string{

@@ -6,6 +6,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/mirror"
+	"srr/internal/mirror/disk"
 	"srr/internal/mirror/drbd"
 	"srr/internal/mirror/server"
 )
@@ -39,28 +40,34 @@ func (st *Storage) examinePeer(ctx context.Context, c *mirrorJob, r *mirror.Reco
 	if err != nil && (failed[0] != nil || !answers[0].External) { // checkDevices reports the others
 		return formerPeer{}, &api.Refusal{Rule: "mirror", Text: "the device of " + c.Node + " cannot be examined: " + err.Error(), Advice: "fix that, and give the command again"}
 	}
-	if err != nil || peer.DRBD == nil || r.Of(c.Node) != nil {
+	if err != nil || peer.DRBD == nil {
 		return formerPeer{}, nil
 	}
-	return judgePeer(c.Node, peer, answers[1:])
+	found, err := judgePeer(c.Node, peer, answers[1:])
+	if r.Of(c.Node) != nil { // It is rebuilt, which always needs the flag.
+		return formerPeer{generation: found.generation}, nil
+	}
+	return found, err
 }
 
 // judgePeer compares a device that has DRBD's metadata with the up-to-date replicas.
 func judgePeer(node string, peer *server.Candidate, replicas []server.Response) (formerPeer, error) {
 	s := peer.DRBD
-	compared, related := false, false
+	compared, related, unchanged := false, false, false
 	for _, a := range replicas {
 		if a.Candidate == nil || a.Candidate.DRBD == nil {
 			continue
 		}
-		own := a.Candidate.DRBD
 		compared = true
-		related = related || own.Current == s.Current || slices.Contains(own.Earlier, s.Current)
+		if own := a.Candidate.DRBD; own.Current == s.Current || slices.Contains(own.Earlier, s.Current) {
+			related = true
+			unchanged = unchanged || isAsDRBDLeftIt(peer, a.Candidate.Origin)
+		}
 	}
 	switch {
-	case !s.Consistent || !compared:
+	case !compared:
 		return formerPeer{}, nil
-	case !related:
+	case !related && s.Consistent:
 		return formerPeer{}, &api.Refusal{
 			Rule: "mirror", Text: "DRBD's metadata on " + node + " shows data that the adopted device never had; nothing was changed",
 			Advice: "save what you need from it, run drbdadm invalidate there while DRBD is down, and give the command again",
@@ -69,7 +76,18 @@ func judgePeer(node string, peer *server.Candidate, replicas []server.Response) 
 	unmarkedWrites := peer.Mirror != "" && !peer.Marks
 	crashed := s.Primary || s.Crashed
 	olderVersion := peer.Digest == "" // it would not make its replica Inconsistent
-	return formerPeer{recognized: !unmarkedWrites && !crashed && !olderVersion, generation: s.Current}, nil
+	recognized := s.Consistent && unchanged && !unmarkedWrites && !crashed && !olderVersion
+	return formerPeer{recognized: recognized, generation: s.Current}, nil
+}
+
+// isAsDRBDLeftIt reports whether the data of a peer are those that its metadata describes. Equal generations do not
+// show writes without DRBD, and external metadata does not show to which device it belongs.
+func isAsDRBDLeftIt(peer *server.Candidate, adopted *disk.Origin) bool {
+	if adopted == nil {
+		return false
+	}
+	internal := peer.DRBD.Before != 0
+	return peer.Digest == adopted.Digest || internal && peer.DRBD.Current != adopted.Generation
 }
 
 // generationOf returns 0 without DRBD's metadata.

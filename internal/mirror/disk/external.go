@@ -18,6 +18,7 @@ type external struct {
 	end atomic.Int64
 	// unmarked and unretired: markDRBD and RetireDRBD may have work to do.
 	unmarked, unretired atomic.Bool
+	retired             atomic.Bool // as in the seal, whose lock a hanging device may hold
 	sealing
 }
 
@@ -96,11 +97,13 @@ func (d *Disk) loadExternal() error {
 	if err := d.checkSeal(); err != nil {
 		return err
 	}
+	x.loadFormer()
 	return d.repairHeader()
 }
 
-// createExternal writes the metadata of a new replica, if the device passes a check. All regions are dirty.
-func (l Location) createExternal(h mirror.Head, overwrite bool, m MetaDisk, check func(*Survey) error) error {
+// createExternal writes the metadata of a new replica, if the device passes a check, which returns the origin of an
+// adopted one. All regions are dirty.
+func (l Location) createExternal(h mirror.Head, overwrite bool, m MetaDisk, check func(*Survey) (*Origin, error)) error {
 	if err := l.CheckMetadata(overwrite); err != nil {
 		return err
 	}
@@ -116,7 +119,8 @@ func (l Location) createExternal(h mirror.Head, overwrite bool, m MetaDisk, chec
 	if err != nil {
 		return err
 	}
-	if err := check(s); err != nil {
+	d.external.seal.Origin, err = check(s)
+	if err != nil {
 		return err
 	}
 	if err := l.Fit(s.Room, h.Usable()); err != nil {

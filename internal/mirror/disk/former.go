@@ -1,13 +1,14 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math/rand/v2"
 	"os"
 	"slices"
 
+	"srr/internal/mirror"
 	"srr/internal/mirror/drbd"
 )
 
@@ -26,6 +27,35 @@ type MetaDisk struct {
 type former struct {
 	MetaDisk
 	Marked uint64 `json:",omitempty"` // the generation of the last mark, which may not have been written
+	// Settled: external metadata was marked, or needed no mark. From then on the replica works without it.
+	Settled bool `json:",omitempty"`
+}
+
+// Origin is the state of a device at its adoption. Its field names are a wire format.
+type Origin struct {
+	Digest     string // as in Survey
+	Generation uint64 // of DRBD
+}
+
+var errMetaDisk = errors.New("make that device available, or remove drbd-metadata from the configuration and repeat srrctl mirror adopt or add with --overwrite")
+
+// excuses reports whether the replica may be used although its metadata could not be rewritten.
+func (f *former) excuses(err error) bool { return f != nil && f.Settled && errors.Is(err, errMetaDisk) }
+
+// checkFound refuses a device whose DRBD metadata is not as the command has found it.
+func (l Location) checkFound(s Survey, m MetaDisk) error {
+	if m.Found == 0 {
+		return nil
+	}
+	if m.Name != "" {
+		if err := s.ReadDRBD(m.Name); err != nil {
+			return err
+		}
+	}
+	if s.DRBD == nil || s.DRBD.Current != m.Found {
+		return mirror.FaultForeign.Errorf("%s has changed since srrctl mirror add examined it", l.Device)
+	}
+	return nil
 }
 
 // formerOf returns nil for a device without DRBD's metadata.
@@ -56,96 +86,138 @@ func (d *Disk) markDRBD() error {
 	if !x.unmarked.Load() {
 		return nil
 	}
-	err := d.rewriteDRBD(func(block []byte, f *former) [][]byte {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	_, err := d.rewriteDRBD(*x.seal.Former, func(block []byte, f *former) [][]byte {
 		if drbd.IsMarked(block, f.Marked) {
 			return nil
 		}
 		f.Marked = drbd.Generation(rand.Uint64())
 		return drbd.MarkNewer(block, f.Marked)
 	})
-	if err != nil {
+	if err == nil {
+		err = x.settle()
+	}
+	if err != nil && !x.seal.Former.excuses(err) {
 		return fmt.Errorf("mark DRBD's metadata of %s as newer: %w", d.path, err)
 	}
 	x.unmarked.Store(false)
 	return nil
 }
 
-// RetireDRBD makes the replica Inconsistent for DRBD, which cannot know from now on which replica is the newest.
-func (d *Disk) RetireDRBD() error {
+// settle sets Settled. The caller holds mu.
+func (x *external) settle() error {
+	f := *x.seal.Former
+	if f.Name == "" || f.Settled {
+		return nil
+	}
+	f.Settled = true
+	next := x.seal
+	next.Former = &f
+	return x.saveSeal(next)
+}
+
+// RetireDRBD makes the replica Inconsistent for DRBD, which cannot know from now on which replica is the newest. The
+// internal metadata of an unmarked device only follows that of a peer: DRBD would prefer whichever stays consistent.
+func (d *Disk) RetireDRBD(peerRetired bool) error {
 	x := d.external
 	if x == nil || !x.unretired.Load() {
 		return nil
 	}
 	x.renewing.Lock()
 	defer x.renewing.Unlock()
-	if err := d.rewriteDRBD(func(block []byte, _ *former) [][]byte { return drbd.Retire(block) }); err != nil {
-		return fmt.Errorf("mark DRBD's metadata of %s as Inconsistent: %w", d.path, err)
-	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	f := x.seal.Former
+	if !x.unretired.Load() || f == nil && !peerRetired {
+		return nil
+	}
+	found, err := d.rewriteDRBD(*cmp.Or(f, &former{}), func(block []byte, _ *former) [][]byte { return drbd.Retire(block) })
+	if f.excuses(err) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("mark DRBD's metadata of %s as Inconsistent: %w", d.path, err)
+	}
 	next := x.seal
 	next.Former = nil
+	next.Retired = found
 	if err := x.saveSeal(next); err != nil {
 		return err
 	}
 	x.unmarked.Store(false)
 	x.unretired.Store(false)
+	x.retired.Store(found)
 	return nil
 }
 
-// rewriteDRBD stores the versions of the superblock that edit returns. Like any block, it leaves the seal first. The
-// caller holds renewing.
-func (d *Disk) rewriteDRBD(edit func(block []byte, f *former) [][]byte) error {
-	x := d.external
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if x.seal.Former == nil {
-		return nil
+// RetiredDRBD reports whether the replica has DRBD metadata that RetireDRBD has made Inconsistent.
+func (d *Disk) RetiredDRBD() bool { return d.external != nil && d.external.retired.Load() }
+
+// loadFormer is part of Open.
+func (x *external) loadFormer() {
+	s := &x.seal
+	x.unmarked.Store(s.Former != nil)
+	x.unretired.Store(s.Former != nil || !s.Retired && s.DRBD.At != 0)
+	x.retired.Store(s.Retired)
+}
+
+// doubtRetirement follows a change outside SRR, which may have given the device back to DRBD.
+func (s *seal) doubtRetirement(o *observation) {
+	if s.Retired && o.drbd != (sample{}) {
+		s.Former = &former{}
 	}
-	f := *x.seal.Former
+	s.Retired = false
+}
+
+// rewriteDRBD stores the versions of the superblock that edit returns. Like any block, it leaves the seal first. The
+// caller holds renewing and mu. found: the replica still has the superblock.
+func (d *Disk) rewriteDRBD(f former, edit func(block []byte, f *former) [][]byte) (found bool, err error) {
+	x := d.external
 	holder, at := &d.handle, x.seal.DRBD.At
-	if f.Name != "" {
-		var err error
+	block := Aligned(drbd.BlockSize)
+	switch {
+	case f.Name != "":
 		holder, at, err = openMetaDisk(f.Name)
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
+		if err == nil {
+			defer holder.file.Close()
+			_, err = holder.read(block, at)
 		}
 		if err != nil {
-			return err
+			return false, fmt.Errorf("%s: %w: %w", f.Name, err, errMetaDisk)
 		}
-		defer holder.file.Close()
-	} else if at < x.end.Load() { // it was erased
-		return nil
-	}
-	block := Aligned(drbd.BlockSize)
-	if _, err := holder.read(block, at); err != nil {
-		return err
+	case at < x.end.Load(): // it was erased
+		return false, nil
+	default:
+		if _, err := holder.read(block, at); err != nil {
+			return false, err
+		}
 	}
 	if s, err := drbd.Parse(block); err != nil || !f.owns(s) {
-		return nil
+		return false, nil
 	}
 	versions := edit(block, &f)
 	if versions == nil {
-		return nil
+		return true, nil
 	}
 	next := x.seal
 	next.Former = &f
 	next.DRBD.Sum = 0
 	next.Writes = writeCount{}
 	if err := x.saveSeal(next); err != nil {
-		return err
+		return true, err
 	}
 	for _, version := range versions {
 		copy(block, version)
 		if err := holder.store(block, at); err != nil {
-			return err
+			return true, err
 		}
 	}
 	if f.Name != "" {
-		return nil
+		return true, nil
 	}
 	next.DRBD = sampleOf(block, at)
-	return x.saveSeal(next)
+	return true, x.saveSeal(next)
 }
 
 // openMetaDisk does not claim the device: other DRBD resources may share it.
@@ -174,6 +246,12 @@ func CheckMetaDisk(name string) error {
 func (l Location) MarksDRBD() bool {
 	s, err := l.readSeal()
 	return err == nil && s.Former != nil
+}
+
+// Origin returns nil unless the device was adopted from DRBD, by a version that records it.
+func (l Location) Origin() *Origin {
+	s, _ := l.readSeal() // an unreadable seal has none
+	return s.Origin
 }
 
 // superblocksBehind returns where a device has a superblock of DRBD behind the data: at the sealed offset, and at the end

@@ -66,7 +66,7 @@ func TestFullSyncFlagsAreThoseOfDRBD(t *testing.T) {
 		m.Write(t, other)
 		m.Run(t, other, "invalidate")
 		d := l.adopted(t)
-		check(t, errors.Join(d.RetireDRBD(), d.WriteAt(blockOf(1), 0, false), d.Close()))
+		check(t, errors.Join(d.RetireDRBD(false), d.WriteAt(blockOf(1), 0, false), d.Close()))
 		got, want := flags.FindAllString(string(m.Run(t, l.Device, "dump-md")), -1), flags.FindAllString(string(m.Run(t, other, "dump-md")), -1)
 		if len(want) == 0 || !slices.Equal(got, want) {
 			t.Errorf("%s: the flags are %q, want %q", format, got, want)
@@ -157,7 +157,7 @@ func TestExternalDRBDIsMarked(t *testing.T) {
 		if got := generations(t, m, metaDisk); (got[2] == "0000000000000100") != marked {
 			t.Errorf("for the generation %#x, drbdmeta reads %q; want marked to be %v", found, got, marked)
 		}
-		check(t, d.RetireDRBD())
+		check(t, d.RetireDRBD(false))
 		if got := generations(t, m, metaDisk); (got[4] == "0") != marked {
 			t.Errorf("for the generation %#x, drbdmeta reads %q; want Inconsistent to be %v", found, got, marked)
 		}
@@ -172,7 +172,7 @@ func TestEarlierAdoptionStaysUnmarked(t *testing.T) {
 	d.external.seal.Former = nil
 	check(t, errors.Join(d.Sync(), d.Close()))
 	d = l.opened(t)
-	check(t, errors.Join(d.WriteAt(blockOf(1), 0, false), d.RetireDRBD(), d.Sync()))
+	check(t, errors.Join(d.WriteAt(blockOf(1), 0, false), d.RetireDRBD(false), d.Sync()))
 	if !bytes.Equal(contentOf(t, l.Device)[adoptedSize:], before[adoptedSize:]) {
 		t.Error("DRBD's metadata was changed")
 	}
@@ -192,5 +192,99 @@ func TestDigestShowsMount(t *testing.T) {
 		if (after.Digest != before.Digest) != differs {
 			t.Errorf("after a write at %d: want a change of the digest to be %v", off, differs)
 		}
+	}
+}
+
+// adoptedWithMetaDisk returns a closed replica, and the file with DRBD's external metadata.
+func adoptedWithMetaDisk(t *testing.T) (Location, string) {
+	t.Helper()
+	l, metaDisk, m := plainDevice(t, 8<<20), file(t, 256<<20), upToDate("v08")
+	m.Index = "1"
+	m.Write(t, metaDisk)
+	s, err := l.Survey(false)
+	check(t, err)
+	check(t, l.Adopt(headFor(t, s), s.Fingerprint, false, MetaDisk{metaDisk + "[1]", 0x100}))
+	return l, metaDisk
+}
+
+// TestLostMetaDisk: no data are written without the mark, but a marked replica does not depend on the meta-disk.
+func TestLostMetaDisk(t *testing.T) {
+	for name, lose := range map[string]func(string) error{
+		"missing":        os.Remove,
+		"another device": func(path string) error { return os.Truncate(path, 1<<20) },
+	} {
+		for _, marked := range []bool{false, true} {
+			l, metaDisk := adoptedWithMetaDisk(t)
+			if marked {
+				d := l.opened(t)
+				check(t, errors.Join(d.WriteAt(blockOf(1), 0, false), d.Close()))
+			}
+			check(t, lose(metaDisk))
+			d := l.opened(t)
+			if err := d.WriteAt(blockOf(2), 0, false); (err == nil) != marked {
+				t.Errorf("%s: a write returns %v, want success to be %v", name, err, marked)
+			}
+			if err := d.RetireDRBD(false); (err == nil) != marked {
+				t.Errorf("%s: the retirement returns %v, want success to be %v", name, err, marked)
+			}
+			if d.RetiredDRBD() {
+				t.Errorf("%s: it claims that the metadata is Inconsistent", name)
+			}
+		}
+	}
+}
+
+// TestMarkedAfterTheLateWayBack: the metadata of a retired replica is created again, and DRBD runs for a while.
+func TestMarkedAfterTheLateWayBack(t *testing.T) {
+	l, m := plainDevice(t, 8<<20), upToDate("v08")
+	m.Write(t, l.Device)
+	d := l.adopted(t)
+	check(t, errors.Join(d.RetireDRBD(false), d.Close()))
+	m.Current = 0x500
+	m.Write(t, l.Device)
+	d = l.opened(t)
+	if d.RetiredDRBD() {
+		t.Error("it still claims that the metadata is Inconsistent")
+	}
+	check(t, d.WriteAt(blockOf(1), 0, false))
+	if peer := (&drbd.Superblock{Current: 0x500}); peer.Compare(superblockOf(t, l)) != drbd.Newer {
+		t.Error("the write is not marked")
+	}
+}
+
+// TestPeerChangedSinceExamined: add may have given the permission to overwrite only because of what it found.
+func TestPeerChangedSinceExamined(t *testing.T) {
+	for current, accepted := range map[uint64]bool{0x100: true, 0x500: false, 0: false} {
+		l, m := plainDevice(t, 8<<20), upToDate("v08")
+		m.Current = current
+		if current != 0 {
+			m.Write(t, l.Device)
+		}
+		s, err := l.Survey(false)
+		check(t, err)
+		if err := l.Create(headFor(t, s), true, MetaDisk{Found: 0x100}); (err == nil) != accepted {
+			t.Errorf("with the generation %#x: %v, want success to be %v", current, err, accepted)
+		}
+	}
+}
+
+// TestRetirementFollowsThePeer: beside an Inconsistent peer, DRBD would take an unmarked replica for the best one.
+func TestRetirementFollowsThePeer(t *testing.T) {
+	l := plainDevice(t, 8<<20)
+	upToDate("v08").Write(t, l.Device)
+	d := l.adopted(t)
+	d.external.seal.Former = nil
+	check(t, errors.Join(d.Sync(), d.Close()))
+	d = l.opened(t)
+	check(t, d.RetireDRBD(false))
+	if d.RetiredDRBD() {
+		t.Error("the unmarked replica claims that its metadata is Inconsistent")
+	}
+	check(t, errors.Join(d.RetireDRBD(true), d.Close()))
+	if s := superblockOf(t, l); !s.Retired() {
+		t.Errorf("%+v, want it retired", s)
+	}
+	if !l.opened(t).RetiredDRBD() {
+		t.Error("it has forgotten the retirement")
 	}
 }

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 
@@ -35,17 +36,22 @@ func (l Location) Create(h mirror.Head, overwrite bool, m MetaDisk) error {
 	if l.Metadata == "" {
 		return Create(l.Device, h, overwrite)
 	}
-	return l.createExternal(h, overwrite, m, func(s *Survey) error { return l.checkEmpty(s, overwrite) })
+	return l.createExternal(h, overwrite, m, func(s *Survey) (*Origin, error) {
+		return nil, cmp.Or(l.checkFound(*s, m), l.checkEmpty(s, overwrite))
+	})
 }
 
 // Adopt is Create for a device whose data become those of the mirror. It must still be as in the Survey with that
 // fingerprint.
 func (l Location) Adopt(h mirror.Head, fingerprint string, overwrite bool, m MetaDisk) error {
-	return l.createExternal(h, overwrite, m, func(s *Survey) error {
+	return l.createExternal(h, overwrite, m, func(s *Survey) (*Origin, error) {
 		if s.Fingerprint != fingerprint {
-			return mirror.FaultForeign.Errorf("%s has changed since srrctl mirror adopt examined it", l.Device)
+			return nil, mirror.FaultForeign.Errorf("%s has changed since srrctl mirror adopt examined it", l.Device)
 		}
-		return nil
+		if m.Found == 0 {
+			return nil, nil
+		}
+		return &Origin{Digest: s.Digest, Generation: m.Found}, nil
 	})
 }
 

@@ -37,6 +37,9 @@ type seal struct {
 	First []uint64 `json:",omitempty"`
 	// Former is set while DRBD's metadata has to show SRR's writes. Earlier versions did not mark it.
 	Former *former `json:",omitempty"`
+	// Retired: SRR has made DRBD's metadata Inconsistent.
+	Retired bool    `json:",omitempty"`
+	Origin  *Origin `json:",omitempty"`
 	// Writes is set while no write has begun since it was counted.
 	Writes writeCount `json:",omitzero"`
 	// Broken is the evidence of a change outside SRR, until the head has it.

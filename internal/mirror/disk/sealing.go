@@ -288,8 +288,6 @@ func (d *Disk) checkSeal() (err error) {
 		return mirror.FaultForeign.Errorf("%s is not the device to which the metadata in %s belongs: it has %s, not %s",
 			d.path, x.metadata.path, cmp.Or(is, "no identity"), x.seal.Identity)
 	}
-	x.unmarked.Store(x.seal.Former != nil)
-	x.unretired.Store(x.seal.Former != nil)
 	found := d.observe(append(x.seal.blocks(), 0))
 	evidence := x.seal.refutedBy(found)
 	if evidence == "" && !x.seal.rulesOutMount(found) {
@@ -304,5 +302,6 @@ func (d *Disk) checkSeal() (err error) {
 	if err := d.SaveHead(d.head.Distrust(evidence)); err != nil {
 		return err
 	}
+	x.seal.doubtRetirement(found)
 	return d.newSeal()
 }

@@ -142,7 +142,7 @@ func (l *link) runConnection(ctx context.Context) error {
 	}
 	defer conn.Close()
 	h := l.volume.hello(l.node)
-	if err := writeGreeting(conn, h); err != nil {
+	if err := writeGreeting(conn, greeting{Hello: h, Retires: l.volume.local.disk.RetiredDRBD()}); err != nil {
 		return err
 	}
 	r := bufio.NewReader(conn)
@@ -168,8 +168,8 @@ func (l *link) runConnection(ctx context.Context) error {
 		}
 	}
 	if w.Retires { // or else DRBD would prefer that replica, even in the middle of its resync
-		if err := l.volume.local.disk.RetireDRBD(); err != nil {
-			return err
+		if err := l.volume.local.disk.RetireDRBD(true); err != nil { // a failing device needs the other replica all the more
+			l.log.Warn("DRBD's metadata still calls the replica of this node consistent", "err", err)
 		}
 	}
 	conn.Bulk(resultsAhead)

@@ -65,7 +65,7 @@ func (s *Listener) serve(_ context.Context, conn *transport.Conn) error {
 	}
 	w, err := c.open(h, func() { conn.Close() })
 	if err == nil { // before the primary's, or DRBD would take this replica for the better one
-		err = c.disk.RetireDRBD()
+		err = c.disk.RetireDRBD(g.Retires)
 	}
 	if err != nil {
 		refusal := reply{Error: err.Error()}
@@ -78,7 +78,7 @@ func (s *Listener) serve(_ context.Context, conn *transport.Conn) error {
 	s.log.Info("the replica of this node receives writes from the primary", "mirror", h.Mirror, "from", node, "epoch", h.Epoch)
 	welcome := reply{
 		Marks: encodeBitmap(w.Bitmap), Forgot: w.CacheLost, Generation: &w.Generation, Last: w.Last, Inherited: w.Inherited, Opened: c.opened,
-		Frees: c.disk.Frees(), Retires: true,
+		Frees: c.disk.Frees(), Retires: c.disk.RetiredDRBD(),
 	}
 	if err := writeGreeting(conn, welcome); err != nil {
 		return err

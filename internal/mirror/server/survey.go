@@ -14,6 +14,8 @@ type Candidate struct {
 	Mirror string `json:",omitempty"`
 	// Marks: DRBD's metadata shows the writes of that mirror.
 	Marks bool `json:",omitempty"`
+	// Origin is set if that mirror has adopted this device from DRBD.
+	Origin *disk.Origin `json:",omitempty"`
 }
 
 // survey handles a Request with Survey. It writes nothing.
@@ -46,6 +48,7 @@ func (u *unit) survey(q *Request) (*Candidate, error) {
 	if h, err := w.location().ReadHead(); err == nil {
 		c.Mirror = h.Mirror
 		c.Marks = w.location().MarksDRBD()
+		c.Origin = w.location().Origin()
 	}
 	if q.Primary && !held {
 		err = errors.Join(w.location().CheckMetadata(true), w.Check())

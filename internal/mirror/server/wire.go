@@ -41,6 +41,7 @@ const (
 // and replies with an error.
 type greeting struct {
 	mirror.Hello
+	Retires  bool     `json:"retires,omitempty"` // as in reply
 	Question *Request `json:"question,omitempty"`
 	Fetch    *fetch   `json:"fetch,omitempty"`
 }
@@ -55,7 +56,7 @@ type reply struct {
 	Opened     uint64  `json:"opened,omitempty"`
 	Inherited  bool    `json:"inherited,omitempty"`
 	Frees      bool    `json:"frees,omitempty"`   // as in disk.Disk
-	Retires    bool    `json:"retires,omitempty"` // it has called disk.Disk.RetireDRBD, which older versions lack
+	Retires    bool    `json:"retires,omitempty"` // as disk.Disk.RetiredDRBD; older versions leave it false
 	Data       []byte  `json:"data,omitempty"`    // the result of a fetch
 	Error      string  `json:"error,omitempty"`
 	Epoch      uint64  `json:"epoch,omitempty"` // of the newer primary that supersedes the caller

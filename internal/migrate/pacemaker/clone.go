@@ -27,6 +27,33 @@ func (r *resource) checkAgent() {
 	}
 }
 
+// confineClones finds the clones that must run with something that has one node. Pacemaker runs one instance of such a
+// clone, and moves both when it fails, so it is a member like any other.
+func (c *cluster) confineClones(colocations []colocation) {
+	for again := true; again && c.spend(len(colocations)); {
+		again = false
+		for _, co := range colocations {
+			hasOneNode := !co.with.cloned() && (!co.with.promotable() || co.withRole == promoted)
+			if co.score == infinity && co.dependent.cloned() && hasOneNode {
+				co.confine()
+				again = true
+			}
+		}
+	}
+}
+
+func (co colocation) confine() {
+	u, clone := co.dependent.unit, co.dependent.top()
+	clone.confined = true
+	u.changed(co.Place, "%s: the clone %s runs only with %s, so it becomes a member of that group, which srrd starts and stops", co.label(), clone, co.with)
+	if clone.meta.flag(false, "globally-unique") {
+		u.refuse(clone.Place, "the instances of %s differ (globally-unique)", clone)
+	}
+	if clone.meta.text("clone-max") == "0" {
+		u.refuse(clone.Place, "%s has no instances (clone-max)", clone)
+	}
+}
+
 // leaveClone accounts for a clone without roles. It becomes no service: the operator runs its program on every node.
 func (c *cluster) leaveClone(u *unit) {
 	clone := u.tops[0]

@@ -80,12 +80,22 @@ func (c *cluster) colocate(co colocation) {
 		u.liked = appendNew(u.liked, co.with.top())
 	case co.score > 0 && !co.dependent.cloned():
 		c.attracted = append(c.attracted, co)
+	case co.score > 0 && !co.with.cloned() && co.influences():
+		co.with.unit.liked = appendNew(co.with.unit.liked, co.dependent.top())
 	case co.score < 0 && !together && byNode && co.plainRoles() && !co.with.cloned():
 		u.shunned = appendNew(u.shunned, co.with)
 		u.changed(co.Place, "%s becomes avoid, whatever its score: %s moves away from %s whenever another node can run it", co.label(), co.dependent, co.with)
 	default:
 		co.noteLoss()
 	}
+}
+
+// influences reports whether a failure of the dependent moves what it is colocated with.
+func (co colocation) influences() bool {
+	if influence := co.attr("influence"); influence != "" {
+		return !isFalse(influence)
+	}
+	return co.dependent.meta.flag(true, "critical")
 }
 
 func (co colocation) noteLoss() {

@@ -13,6 +13,7 @@ func (c *cluster) readConstraints() {
 	for _, e := range section.all("rsc_colocation") {
 		colocations = append(colocations, c.colocations(e)...)
 	}
+	c.confineClones(colocations)
 	for _, co := range colocations {
 		if co.joins() {
 			co.with.unit.join(co.dependent.unit)

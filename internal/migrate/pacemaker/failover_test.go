@@ -84,6 +84,40 @@ func TestClones(t *testing.T) {
 	}.run(t)
 }
 
+// TestClonesThatFollow: a clone that is colocated with an address takes the address along when it fails.
+func TestClonesThatFollow(t *testing.T) {
+	ip := address("ip=192.0.2.80", "cidr_netmask=24")
+	unit := func(name string, inner ...string) string {
+		return wrap("clone", name+"-clone", append(inner, primitive(name, "systemd:"+name))...)
+	}
+	onAddress := with("proxy-clone", "ip", "INFINITY")
+	const afterAddress = `<rsc_order id="o" first="ip" then="proxy-clone" kind="Optional"/>`
+	mappings{
+		"mandatory": {
+			cib{resources: ip + unit("proxy"), constraints: onAddress + afterAddress},
+			[]string{"proxy-group: ip, proxy", "0 refused", "unit: proxy.service", "depends-on: [ip]", "runs only with ip", "!enable --now proxy", "!standby: true"},
+		},
+		"both directions": {
+			cib{resources: ip + unit("proxy"), constraints: with("ip", "proxy-clone", "INFINITY") + onAddress},
+			[]string{"proxy-group: ip, proxy", "0 refused"},
+		},
+		"through another clone": {
+			cib{resources: ip + unit("proxy") + unit("cache"), constraints: with("cache-clone", "proxy-clone", "INFINITY") + onAddress},
+			[]string{"cache-group: ip, proxy, cache", "0 refused"},
+		},
+		"instances that differ": {cib{resources: ip + unit("proxy", meta("globally-unique=true")), constraints: onAddress}, []string{"(globally-unique)", "!Files:"}},
+		"no instances":          {cib{resources: ip + unit("proxy", meta("clone-max=0")), constraints: onAddress}, []string{"(clone-max)", "!Files:"}},
+		"optional": {
+			cib{resources: ip + unit("proxy"), constraints: with("proxy-clone", "ip", "500")},
+			[]string{"proxy.service] standby: true required: false", "enable --now proxy.service"},
+		},
+		"optional, without influence": {
+			cib{resources: ip + unit("proxy", meta("critical=false")), constraints: with("proxy-clone", "ip", "500")},
+			[]string{"has no effect on placement", "!check:"},
+		},
+	}.run(t)
+}
+
 // TestLostFailovers: a failure that moved a group under Pacemaker still does, or the group is refused.
 func TestLostFailovers(t *testing.T) {
 	health := wrap("clone", "h", primitive("smart", "ocf:pacemaker:HealthSMART"))

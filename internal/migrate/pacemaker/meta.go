@@ -45,6 +45,7 @@ func (c *cluster) readMeta(r *resource) {
 		case v.name == "multiple-active" && v.text == "stop_start", v.name == "allow-migrate" && isFalse(v.text), v.name == "priority" && v.text == "0":
 		case among(v.name, "notify interleave") && r.promotable():
 			u.notes.Add(migrate.Needless, v.Place, "meta attribute %s: srrd notifies an agent that supports it, and orders only within a node", v.name)
+		case v.name == "interleave" && r.top().confined:
 		case v.name == "allow-migrate":
 			u.leftOut(v.Place, "meta attribute allow-migrate: srrd has no live migration, so a move is a stop and a start")
 		case v.name == "multiple-active":

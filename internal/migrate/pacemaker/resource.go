@@ -17,6 +17,7 @@ type resource struct {
 	unit       *unit
 	meta       values // with those that it inherits
 	parameters values // likewise
+	confined   bool   // a clone that a colocation keeps on one node
 
 	// Only primitives have the rest.
 	class, provider, kind string
@@ -43,8 +44,11 @@ func (r *resource) promotable() bool {
 	return top.name == "master" || top.name == "clone" && top.meta.flag(false, "promotable")
 }
 
-// cloned reports whether r is, or is in, a clone without roles.
-func (r *resource) cloned() bool { return r.top().name == "clone" && !r.promotable() }
+// cloned reports whether r is, or is in, a clone without roles that may run on several nodes at once.
+func (r *resource) cloned() bool {
+	top := r.top()
+	return top.name == "clone" && !top.confined && !r.promotable()
+}
 
 func (r *resource) isFenceDevice() bool { return r.class == "stonith" }
 

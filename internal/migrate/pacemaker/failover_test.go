@@ -26,7 +26,7 @@ func with(dependent, other, score string) string {
 // TestClones: what Pacemaker placed by a clone gets a check of that clone.
 func TestClones(t *testing.T) {
 	const (
-		isActive = `command: [/usr/bin/env, systemctl, is-active, --quiet, "--", %s.service] standby: true required: %t`
+		isActive = `command: [/usr/bin/env, systemctl, is-active, "--", %s.service] standby: true required: %t`
 		fenced   = "stonith-enabled=true"
 	)
 	ip := address("ip=192.0.2.80", "cidr_netmask=24")

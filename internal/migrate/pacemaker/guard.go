@@ -124,7 +124,7 @@ func (c *cluster) takeGuardCheck(s *service) {
 
 // statusCommand asks whether a resource of the classes systemd, service and lsb runs, as Pacemaker does.
 func (r *resource) statusCommand() []string {
-	const scriptOrUnit = `if [ -x "/etc/init.d/$0" ]; then exec "/etc/init.d/$0" status; fi; exec systemctl is-active --quiet -- "$0"`
+	const scriptOrUnit = `if [ -x "/etc/init.d/$0" ]; then exec "/etc/init.d/$0" status; fi; exec systemctl is-active -- "$0"`
 	switch {
 	case r.class == "service":
 		return []string{"/bin/sh", "-c", scriptOrUnit, r.kind}
@@ -133,5 +133,5 @@ func (r *resource) statusCommand() []string {
 	case r.class == "lsb":
 		return []string{"/etc/init.d/" + r.kind, "status"}
 	}
-	return []string{"/usr/bin/env", "systemctl", "is-active", "--quiet", "--", r.unitName()}
+	return []string{"/usr/bin/env", "systemctl", "is-active", "--", r.unitName()}
 }

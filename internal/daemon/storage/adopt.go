@@ -122,7 +122,7 @@ func (a *adoption) judge(recorded bool) error {
 	a.judgeReplica()
 	a.judgeOwn(own)
 	a.judgePeers(own)
-	if a.replaced != nil || own.Mirror != "" { // SRR may have resynced the device since DRBD left it.
+	if a.mayBeResynced(own) {
 		a.doubts = append(a.doubts, a.stale...)
 	} else {
 		a.obstacles = append(a.obstacles, a.stale...)
@@ -142,6 +142,18 @@ func (a *adoption) judge(recorded bool) error {
 		}
 	}
 	return nil
+}
+
+// mayBeResynced reports whether SRR may have resynced the device since DRBD left it, so that DRBD's verdict is only a doubt.
+// After a return to DRBD, a peer that is up to date overrules what is left of the earlier mirror.
+func (a *adoption) mayBeResynced(own *server.Candidate) bool {
+	wasReplica := a.replaced != nil || own.Mirror != ""
+	hadOthers := a.replaced != nil && len(a.replaced.Copies) > 1 || own.DRBD != nil && own.DRBD.Retired()
+	unmarked := own.Mirror != "" && !own.Marks
+	hasFitPeer := slices.ContainsFunc(a.answers[1:], func(r server.Response) bool {
+		return r.Candidate != nil && r.Candidate.DRBD != nil && r.Candidate.DRBD.Unfit() == ""
+	})
+	return wasReplica && (hadOthers || unmarked || !hasFitPeer)
 }
 
 // errNoSurvey is the response of a version without external metadata.

@@ -36,6 +36,9 @@ func TestAdoption(t *testing.T) {
 	outdated := leftByDRBD(func(s *drbd.Superblock) { s.UpToDate = false })
 	primary := leftByDRBD(func(s *drbd.Superblock) { s.Primary = true })
 	plain, empty := surveyed(disk.Survey{}, ""), surveyed(disk.Survey{Empty: true}, "")
+	firstAttempt := surveyed(current.Candidate.Survey, "m")
+	firstAttempt.Candidate.Marks = true
+	newer := leftByDRBD(func(s *drbd.Superblock) { s.Current, s.Earlier = 0x30, []uint64{0x20} })
 	inUse := server.Response{External: true, Unfit: "in use", UnfitCode: mirror.FaultInUse}
 	for name, c := range map[string]struct {
 		own, peer server.Response
@@ -65,6 +68,7 @@ func TestAdoption(t *testing.T) {
 		"wrong node":      {own: empty, peer: current, needs: "yes"},
 		"recorded":        {own: current, peer: current, record: "{}", needs: "yes overwrite"},
 		"record was lost": {own: plain, peer: surveyed(disk.Survey{Empty: true}, "m"), needs: "yes overwrite"},
+		"DRBD went on":    {own: firstAttempt, peer: newer, needs: never},
 		"resynced since":  {own: surveyed(outdated.Candidate.Survey, "m"), peer: current, needs: "yes overwrite"},
 	} {
 		for _, flags := range []string{"", "yes", "overwrite", "yes overwrite"} {

@@ -140,6 +140,7 @@ func TestBIRD(t *testing.T) {
 			nextHops(3)
 			b.run("n2", "touch /run/sick")
 			nextHops(2)
+			b.AwaitNodeSrrctl("n2", "output dns check", "exit status 1")
 			b.run("n2", "rm /run/sick")
 			nextHops(3)
 			b.Must(b.Lab.PowerOff("n1"))

@@ -3,23 +3,29 @@ package services
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"srr/internal/agent"
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/doctor"
+	"srr/internal/health"
 	"srr/internal/service"
 	"srr/sim/whatif"
 )
 
 // Outputs returns the output of a service's actions.
-func (sv *Services) Outputs(_ context.Context, name, primitive string) ([]api.Output, error) {
+func (sv *Services) Outputs(ctx context.Context, name, primitive string) ([]api.Output, error) {
 	if err := sv.configured(name); err != nil {
 		return nil, err
 	}
+	all, err := sv.withCheckOutput(ctx, name, sv.runner.Outputs(name))
+	if err != nil {
+		return nil, err
+	}
 	var out []api.Output
-	for _, o := range sv.runner.Outputs(name) {
+	for _, o := range all {
 		if primitive != "" && o.Primitive.String() != primitive {
 			continue
 		}
@@ -28,6 +34,23 @@ func (sv *Services) Outputs(_ context.Context, name, primitive string) ([]api.Ou
 		out = append(out, v)
 	}
 	return out, nil
+}
+
+// withCheckOutput adds what a check's own command has printed, unless the agent has reported it.
+func (sv *Services) withCheckOutput(ctx context.Context, name string, all []agent.Output) ([]agent.Output, error) {
+	ofCheck := func(o agent.Output) bool { return o.Primitive == service.Check }
+	var check health.Check
+	if err := sv.host.InLoop(ctx, func() { check = sv.checkers.byName[name] }); err != nil {
+		return nil, err
+	}
+	command, isCommand := check.(*health.Primitive)
+	if !isCommand || slices.ContainsFunc(all, ofCheck) {
+		return all, nil
+	}
+	if printer, prints := command.Caller.(agent.Printer); prints {
+		all = append(all, slices.DeleteFunc(printer.Outputs(), func(o agent.Output) bool { return !ofCheck(o) })...)
+	}
+	return all, nil
 }
 
 // CheckRuns returns the recent results of a service's health check.

@@ -115,7 +115,7 @@ func TestBIRD(t *testing.T) {
 				c.SecondLinks = true
 				c.RoutingCheck = fmt.Sprintf("[/bin/sh, -c, %q]", b.sessionCheck("BIRD, "+protocol))
 				c.Services = append(c.Services, cluster.Service{Name: "dns", On: cluster.Equal(hosts...), Settings: []string{
-					fmt.Sprintf("addresses: [%s]", only4), "anycast: true", `check: {command: [/usr/bin/test, "!", -e, /run/sick], interval: 200ms}`,
+					fmt.Sprintf("addresses: [%s]", only4), "anycast: true", `check: {command: [/bin/sh, -c, "! ls /run/sick 2>/dev/null"], interval: 200ms}`,
 					"probe-from-standbys: false", // only a witness could verify it
 				}})
 				b.startBIRD("r1", birdConfig(t, "Router, "+protocol))
@@ -140,7 +140,7 @@ func TestBIRD(t *testing.T) {
 			nextHops(3)
 			b.run("n2", "touch /run/sick")
 			nextHops(2)
-			b.AwaitNodeSrrctl("n2", "output dns check", "exit status 1")
+			b.AwaitNodeSrrctl("n2", "output dns check", "/run/sick")
 			b.run("n2", "rm /run/sick")
 			nextHops(3)
 			b.Must(b.Lab.PowerOff("n1"))

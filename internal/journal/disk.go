@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"srr/internal/base/atomicfile"
 )
 
 // Disk is the file system interface of the Store.
@@ -50,7 +52,7 @@ func (OSDisk) Replace(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
 	}
-	return syncDir(filepath.Dir(to))
+	return atomicfile.SyncDir(filepath.Dir(to))
 }
 
 func (OSDisk) Remove(path string) { _ = os.Remove(path) }
@@ -58,14 +60,4 @@ func (OSDisk) Remove(path string) { _ = os.Remove(path) }
 func (OSDisk) Keep(path, as string) {
 	_ = os.Remove(as)
 	_ = os.Link(path, as)
-}
-
-// syncDir makes the names in a directory durable (fsync(2)).
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	return d.Sync()
 }

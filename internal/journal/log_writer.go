@@ -4,6 +4,8 @@ import (
 	"os"
 	"syscall"
 	"time"
+
+	"srr/internal/base/atomicfile"
 )
 
 const (
@@ -104,7 +106,7 @@ func (w *logWriter) rotate(first uint64) error {
 		return err
 	}
 	w.file, w.size, w.torn = f, 0, false
-	return syncDir(w.dir)
+	return atomicfile.SyncDir(w.dir)
 }
 
 // reopen continues the newest file if it has room, so that a restart loop does not rotate the history away.

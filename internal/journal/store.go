@@ -115,7 +115,7 @@ func Open(dir string, log *slog.Logger, d Disk) (*Store, State, error) {
 // syncFound makes the file durable, if it exists, and the directory entries that lead to it.
 func syncFound(d Disk, path string, exists bool) error {
 	dir := filepath.Dir(path)
-	_ = syncDir(filepath.Dir(dir)) // it matters only for a new directory, and may be unreadable
+	_ = atomicfile.SyncDir(filepath.Dir(dir)) // it matters only for a new directory, and may be unreadable
 	if !exists {
 		return nil
 	}
@@ -123,7 +123,7 @@ func syncFound(d Disk, path string, exists bool) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Sync(), f.Close(), syncDir(dir))
+	return errors.Join(f.Sync(), f.Close(), atomicfile.SyncDir(dir))
 }
 
 // Put sets the keys of batch; a nil value (or JSON's null) deletes its key. Values must be

@@ -12,7 +12,7 @@ import (
 type probeSum struct {
 	medium.ProbeResults
 	standbys  int
-	witness   string // a standby whose probes fail
+	failing   string // a standby whose probes fail
 	separated string // a standby on another part of a split LAN
 }
 
@@ -35,7 +35,7 @@ func sumProbes(svc *api.Service, holder *api.Instance) (sum probeSum) {
 			sum.separated = i.Title()
 		}
 		if i.ProbeResults.Claim == holder.Claim && i.ProbeResults.Silent != (medium.Probes{}) {
-			sum.witness = i.Title()
+			sum.failing = i.Title()
 		}
 	}
 	return sum
@@ -59,7 +59,7 @@ func (sum *probeSum) amend(v api.Verdict, svc *api.Service, holder *api.Instance
 		v.Reason = fmt.Sprintf("router %s announces its address, and attracts its clients", sum.Rival)
 	case svc.Outside == api.OutsideSilent:
 		v.Answer, v.Cause, v.ConfirmedAt = api.AnswerNo, api.CauseNoAnswer, time.Time{}
-		v.Reason = fmt.Sprintf("it runs on %s, but its address does not respond to probes from %s", holder.Title(), sum.witness)
+		v.Reason = fmt.Sprintf("it runs on %s, but its address does not respond to probes from %s", holder.Title(), sum.failing)
 	case sum.separated != "":
 		v.Answer, v.Cause = api.AnswerUnknown, api.CauseNoAnswer
 		v.Reason = fmt.Sprintf("its LAN is split between %s and %s", holder.Title(), sum.separated)

@@ -46,3 +46,13 @@ func Sync(dir *os.Root) error {
 	}
 	return nil
 }
+
+// SyncDir is Sync for the directory at a path.
+func SyncDir(path string) error {
+	d, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	return d.Sync()
+}

@@ -84,9 +84,8 @@ func (n *Network) configureProbes() {
 // witnessed is what the witnesses observe.
 type witnessed struct {
 	targets []netip.AddrPort
-	// responds has the targets with a result: whether any witness gets a response.
+	// responds has the targets with a result: whether any witness gets a response. It is nil if no witness probes.
 	responds map[netip.AddrPort]bool
-	active   bool   // a witness probes the targets
 	fault    string // why one cannot probe some of them
 }
 
@@ -97,7 +96,6 @@ func (n *Network) WitnessTargets() []netip.AddrPort { return n.witnessed.targets
 // SetWitnessed replaces the results of the witnesses; nil: none probes. It is called in the loop.
 func (n *Network) SetWitnessed(responds map[netip.AddrPort]bool, fault string) {
 	n.witnessed.responds = responds
-	n.witnessed.active = responds != nil
 	n.witnessed.fault = fault
 	for target, does := range responds {
 		if does {
@@ -114,7 +112,7 @@ func (n *Network) Probing(service string) (p status.Probing) {
 	}
 	p = status.Probing{Addresses: t.addresses, Pinged: t.pinged, Checks: t.checks}
 	_, p.Earlier = n.responses.proven(t)
-	p.Witness.Active = n.witnessed.active
+	p.Witness.Active = n.witnessed.responds != nil
 	p.Witness.Fault = n.witnessed.fault
 	for k := range t.addresses {
 		responds, hasResult := n.witnessed.responds[t.forWitness(k)]

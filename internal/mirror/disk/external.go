@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
+	"srr/internal/base/atomicfile"
 	"srr/internal/mirror"
 )
 
@@ -155,16 +156,7 @@ func createFile(path string) error {
 		return err
 	}
 	defer f.Close()
-	return errors.Join(f.Sync(), syncDir(filepath.Dir(path)))
-}
-
-func syncDir(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	return dir.Sync()
+	return errors.Join(f.Sync(), atomicfile.SyncDir(filepath.Dir(path)))
 }
 
 // CheckMetadata returns why the metadata of a new replica cannot be written. With overwrite it may replace SRR's

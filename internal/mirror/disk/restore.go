@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"srr/internal/base/atomicfile"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -64,5 +66,5 @@ func (d *Disk) restoreMetadata() error {
 	if err := x.metadata.control(func(fd int) error { return unix.Dup3(int(f.Fd()), fd, unix.O_CLOEXEC) }); err != nil {
 		return errors.Join(err, os.Remove(path))
 	}
-	return syncDir(filepath.Dir(path))
+	return atomicfile.SyncDir(filepath.Dir(path))
 }

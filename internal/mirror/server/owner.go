@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -43,9 +42,9 @@ func (u *unit) owns(device string) (name string, owns bool) {
 	listed := func(h mirror.Head) bool { return r.Of(node) != nil && r.Of(node).ID == h.ID }
 	if w.Metadata == "" {
 		h, err := disk.ReadHead(device)
-		return cmp.Or(w.Name, w.Service), err == nil && listed(h)
+		return w.name(), err == nil && listed(h)
 	}
 	h, err := w.location().ReadHead()
 	needed := err == nil && (unknown || listed(h))
-	return cmp.Or(w.Name, w.Service), needed && w.location().Describes(device)
+	return w.name(), needed && w.location().Describes(device)
 }

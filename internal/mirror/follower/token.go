@@ -1,16 +1,13 @@
 package follower
 
 import (
-	"bytes"
 	"crypto/ed25519"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 
+	"srr/internal/base/tokentext"
 	"srr/internal/mirror/server"
 )
 
@@ -37,31 +34,22 @@ func (t *Token) Fingerprint() string {
 	return server.Fingerprint(ed25519.NewKeyFromSeed(t.Seed).Public().(ed25519.PublicKey))
 }
 
-const checksumLength = 4
-
-func checksum(b []byte) []byte {
-	sum := sha256.Sum256(b)
-	return sum[:checksumLength]
-}
-
 // String encodes the token without white space.
 func (t *Token) String() string {
 	b, _ := json.Marshal(t) // strings and addresses always encode
-	return TokenPrefix + base64.RawURLEncoding.EncodeToString(append(b, checksum(b)...))
+	return tokentext.Encode(TokenPrefix, b)
 }
 
 // ParseToken is the inverse of Token.String.
 func ParseToken(s string) (*Token, error) {
-	text, ok := strings.CutPrefix(strings.TrimSpace(s), TokenPrefix)
-	if !ok {
+	b, err := tokentext.Decode(TokenPrefix, s)
+	if errors.Is(err, tokentext.ErrPrefix) {
 		return nil, fmt.Errorf("this is not the token of a follower, which begins with %q: srrctl mirror follower SERVICE on the source prints one", TokenPrefix)
 	}
-	b, err := base64.RawURLEncoding.DecodeString(text)
-	end := len(b) - checksumLength
 	var t Token
-	isIntact := err == nil && end > 0 && bytes.Equal(b[end:], checksum(b[:end])) && json.Unmarshal(b[:end], &t) == nil
+	isIntact := err == nil && json.Unmarshal(b, &t) == nil
 	if !isIntact || len(t.Seed) != ed25519.SeedSize || !t.Source.IsComplete() {
-		return nil, errors.New("the token is damaged: check that it was copied completely")
+		return nil, tokentext.ErrDamaged
 	}
 	return &t, nil
 }

@@ -1,11 +1,11 @@
 package follower
 
 import (
-	"encoding/base64"
 	"net/netip"
 	"reflect"
 	"testing"
 
+	"srr/internal/base/tokentext"
 	"srr/internal/mirror/server"
 )
 
@@ -35,7 +35,7 @@ func FuzzToken(f *testing.F) {
 	f.Add([]byte(seed + `,"source":{}}`))
 	f.Add([]byte(seed + `}`))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		token, err := ParseToken(TokenPrefix + base64.RawURLEncoding.EncodeToString(append(body[:len(body):len(body)], checksum(body)...)))
+		token, err := ParseToken(tokentext.Encode(TokenPrefix, body))
 		if err != nil {
 			return
 		}

@@ -7,17 +7,15 @@
 package enrol
 
 import (
-	"bytes"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"crypto/tls"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 
+	"srr/internal/base/tokentext"
 	"srr/internal/identity"
 	"srr/internal/pki/ca"
 )
@@ -33,36 +31,28 @@ type Token struct {
 // TokenPrefix is how every token begins.
 const TokenPrefix = "srr-join-1."
 
-var encoding = base64.RawURLEncoding.Strict()
-
 // fixedLength is the length of a token's fields other than Server.
 const fixedLength = len(ca.TokenID{}) + 32 + sha256.Size
+
+// maxLength is far above the length of a token with the longest host name.
+const maxLength = 750
 
 // String encodes the token without white space.
 func (t Token) String() string {
 	b := append(t.ID[:], t.Secret[:]...)
 	b = append(append(b, t.CA[:]...), t.Server...)
-	return TokenPrefix + encoding.EncodeToString(append(b, checksum(b)...))
-}
-
-// checksum returns a checksum that detects truncated or mistyped tokens.
-func checksum(b []byte) []byte {
-	sum := sha256.Sum256(b)
-	return sum[:4]
+	return tokentext.Encode(TokenPrefix, b)
 }
 
 // ParseToken is the inverse of Token.String.
 func ParseToken(s string) (Token, error) {
-	text, ok := strings.CutPrefix(strings.TrimSpace(s), TokenPrefix)
-	if !ok || len(text) > 1000 {
+	b, err := tokentext.Decode(TokenPrefix, s)
+	if errors.Is(err, tokentext.ErrPrefix) || len(b) > maxLength {
 		return Token{}, fmt.Errorf("this is not an enrollment token: tokens begin with %q", TokenPrefix)
 	}
-	b, err := encoding.DecodeString(text)
-	end := len(b) - 4
-	if err != nil || end <= fixedLength || !bytes.Equal(b[end:], checksum(b[:end])) {
-		return Token{}, errors.New("the token is damaged: check that it was copied completely")
+	if err != nil || len(b) <= fixedLength {
+		return Token{}, tokentext.ErrDamaged
 	}
-	b = b[:end]
 	t := Token{ID: ca.TokenID(b[:8]), Secret: [32]byte(b[8:40]), CA: [32]byte(b[40:72]), Server: string(b[72:])}
 	return t, identity.CheckServer(t.Server)
 }

@@ -111,9 +111,17 @@ func (s *socket) open(string) (err error) {
 		s.done.Go(func() { <-ended })
 	}
 	if from.listener != nil {
-		return s.accept(net.FileListener(from.listener))
+		return s.accept(inheritListener(from.listener))
 	}
 	return s.accept(ListenSocket(s.path))
+}
+
+func inheritListener(f *os.File) (net.Listener, error) {
+	l, err := net.FileListener(f)
+	if err != nil {
+		return nil, fmt.Errorf("take over the socket of the disk: %w", err)
+	}
+	return l, nil
 }
 
 // accept serves the clients of a listener that was just opened.
@@ -148,7 +156,7 @@ func (s *socket) suspend(ctx context.Context) (suspension, error) {
 	client, err := s.server.Suspend(ctx)
 	if err != nil {
 		defer listener.Close()
-		if failed := s.accept(net.FileListener(listener)); failed != nil {
+		if failed := s.accept(inheritListener(listener)); failed != nil {
 			s.failed.Store(&failed)
 		}
 		return suspension{}, err

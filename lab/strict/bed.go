@@ -52,6 +52,8 @@ type Bed struct {
 type Options struct {
 	SRRD  string        // path of srrd
 	Lease time.Duration // 0: the default
+	// StopTime is quorum.stop-time, which excludes Lease. 0: the key is absent.
+	StopTime time.Duration
 	// Settings are further keys of the strict service, in YAML, one per line.
 	Settings []string
 	Fencing  string            // that section, in YAML; empty: none
@@ -71,6 +73,9 @@ func Start(ctx context.Context, l *lab.Lab, o Options) (*Bed, error) {
 	quorum := "{voters: {n1: 10.0.0.1, n2: 10.0.0.2, pi: 10.71.3.3}"
 	if o.Lease > 0 {
 		quorum += ", lease: " + o.Lease.String()
+	}
+	if o.StopTime > 0 {
+		quorum += ", stop-time: " + o.StopTime.String()
 	}
 	service := func(name string, addr netip.Addr, more ...string) cluster.Service {
 		return cluster.Service{Name: name, On: cluster.Equal(first, second), Settings: append([]string{

@@ -25,12 +25,16 @@ func needTimes(t *testing.T) {
 // TestPowerOff: another server starts after 1.05 leases and two round trips to the witness.
 func TestPowerOff(t *testing.T) {
 	needTimes(t)
-	for _, c := range []struct{ lease, limit time.Duration }{
-		{10 * time.Second, 11 * time.Second},
-		{3 * time.Second, 3700 * time.Millisecond},
+	for _, c := range []struct {
+		name    string
+		options Options
+		limit   time.Duration
+	}{
+		{"stop-time 5s", Options{StopTime: 5 * time.Second}, 10 * time.Second}, // as srrd init writes it: a lease of 9 s
+		{"lease 3s", Options{Lease: 3 * time.Second}, 3700 * time.Millisecond},
 	} {
-		t.Run(c.lease.String(), func(t *testing.T) {
-			f := newFixture(t, Options{Lease: c.lease})
+		t.Run(c.name, func(t *testing.T) {
+			f := newFixture(t, c.options)
 			var took []time.Duration
 			for range *times {
 				f.Must(errors.Join(f.Lab.WaitReady(f.Ctx), f.Settled(f.Ctx)))

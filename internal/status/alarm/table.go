@@ -16,7 +16,7 @@ var (
 	Notices = declare(Kind{
 		Code: "notices", Severity: Warning,
 		Advice: "add an area to ospfd (docs/alarms.md, notices), or srrctl drain and restart FRR",
-		Means:  "ospfd no longer notifies srrd of database changes. FRR 10.4 and later stop doing so after a command such as `no area 5 stub`. srrd polls the database twice a second instead, so a move takes half a second longer.",
+		Means:  "ospfd no longer notifies srrd of database changes. FRR 10.4 and later stop doing so after a command such as `no area 5 stub`. srrd polls the database instead, so a move takes slightly longer.",
 		Do:     "Add an area, which may stay empty: `vtysh -c 'configure terminal' -c 'router ospf' -c 'area 5 stub'`. Or `srrctl drain` and restart FRR.",
 	})
 	CutOff = declare(Kind{
@@ -28,14 +28,14 @@ var (
 	PeerLink = declare(Kind{
 		Code: "peer-link", Severity: Warning,
 		Advice: "run srrctl doctor on both nodes",
-		Means:  "Another node has a different `peers` list in its configuration file, the two nodes reject each other's certificates, or their TLS handshake times out. After a TLS error, the peer is considered alive: only its strict services fail over, when their leases expire, and a node that is connected to no peer starts only the services that it already holds. A revoked peer is considered unreachable after 10 s. After a timeout, the peer is considered silent, and its services may be started a second time (split brain).",
+		Means:  "Another node has a different `peers` list in its configuration file, the two nodes reject each other's certificates, or their TLS handshake times out. After a TLS error, the peer is considered alive: only its strict services fail over, when their leases expire, and a node that is connected to no peer starts only the services that it already holds. A revoked peer is [soon](timers.md#nodes) considered unreachable. After a timeout, the peer is considered silent, and its services may be started a second time (split brain).",
 		Do:     "Run `srrctl doctor` on both nodes. For certificate problems, see [damaged files](security.md#damaged-files). On a removed node, stop srrd. In an unshared cluster, use [the same `peers`](unshared.md#changing-the-peers) on all nodes.",
 	})
 	Routing = declare(Kind{
 		Code: "routing", Severity: Critical,
 		Advice: "srrctl doctor",
-		Means:  "This node cannot announce addresses, so it starts no service. Either ospfd does not respond, or your own `redistribute connected` statement filters the addresses. Running services continue. After 12 s, those that cannot be announced fail over to other nodes.",
-		Do:     "Enter the route-map lines that the alarm shows. srrd checks again every 2 s.",
+		Means:  "This node cannot announce addresses, so it starts no service. Either ospfd does not respond, or your own `redistribute connected` statement filters the addresses. Running services continue. [If the fault lasts](timers.md#networks), those that cannot be announced fail over to other nodes.",
+		Do:     "Enter the route-map lines that the alarm shows. srrd keeps checking.",
 	})
 	Unreached = declare(Kind{
 		Code: "cannot-announce", Severity: Critical,
@@ -47,7 +47,7 @@ var (
 		Code: "redistribution", Severity: Warning,
 		Advice: "run srrctl drain before systemctl reload frr, which removes these lines (docs/routed.md#ospf)",
 		Means:  "The configuration lines that srrd adds to ospfd were removed, and srrd has restored them. In between, routers had no routes to the service addresses of this node.",
-		Do:     "The usual cause is `systemctl reload frr`; [drain the node first](routed.md#what-srrd-configures). The alarm clears after 10 minutes.",
+		Do:     "The usual cause is `systemctl reload frr`; [drain the node first](routed.md#what-srrd-configures). The alarm ends [by itself](timers.md#alarms).",
 	})
 	Announcement = declare(Kind{
 		Code: "announcement", Severity: Critical, Common: true,
@@ -82,7 +82,7 @@ var (
 	MediumMissing = declare(Kind{
 		Code: "medium-missing", Severity: Warning,
 		Advice: "check capability opaque on all routers, the OSPF neighbors of that node, and its peer port",
-		Means:  "The cluster uses [both OSPF and peer links](routed.md#peer-links-beside-ospf), and one of them has not delivered the state of the named node for 15 s. Failover works as long as the other one does. Without an OSPF route, the node counts as failed.",
+		Means:  "The cluster uses [both OSPF and peer links](routed.md#peer-links-beside-ospf), and one of them has not delivered the state of the named node [for some time](timers.md#alarms). Failover works as long as the other one does. Without an OSPF route, the node counts as failed.",
 		Do:     "Enable opaque LSAs on all routers between the nodes, repair the node's OSPF adjacency, or open its peer port. If the routers cannot forward opaque LSAs, use [connected routes](routed.md#connected-routes) without the section `medium`.",
 	})
 	DuplicateID = declare(Kind{
@@ -139,7 +139,7 @@ var (
 		Code: "unit-at-boot", Severity: Warning, About: "SERVICE",
 		Advice: "systemctl disable UNIT",
 		Means:  "The systemd unit of the service is started at boot, before srrd can decide where it runs. After a reboot of a standby, the service runs on two nodes until srrd stops it.",
-		Do:     "Run `systemctl disable UNIT`, which does not stop a running service. For a mount unit from `/etc/fstab`, add the option `noauto` and run `systemctl daemon-reload`. The alarm ends within 30 s.",
+		Do:     "Run `systemctl disable UNIT`, which does not stop a running service. For a mount unit from `/etc/fstab`, add the option `noauto` and run `systemctl daemon-reload`. The alarm ends [shortly afterwards](timers.md#alarms).",
 	})
 	Address = declare(Kind{
 		Code: "address", Severity: Warning, About: "SERVICE",
@@ -156,7 +156,7 @@ var (
 	Publish = declare(Kind{
 		Code: "publish", Severity: Warning, About: "SERVICE",
 		Advice: "srrctl output SERVICE publish",
-		Means:  "The service is running on this node, but its `publish` command or its `dns-update` failed, so a registry or DNS may still point to another node. srrd retries every 10 s.",
+		Means:  "The service is running on this node, but its `publish` command or its `dns-update` failed, so a registry or DNS may still point to another node. srrd keeps retrying.",
 		Do:     "Read `srrctl output SERVICE publish` and fix the cause.",
 	})
 	Clash = declare(Kind{
@@ -168,7 +168,7 @@ var (
 	Unsettled = declare(Kind{
 		Code: "unsettled", Severity: Warning, Common: true,
 		Advice: "report this bug, with the output of: srrctl status; srrctl events --all",
-		Means:  "srrd could not reach a placement decision for a service or group. This is a bug in srrd. The service or group is left unchanged for a minute.",
+		Means:  "srrd could not reach a placement decision for a service or group. This is a bug in srrd. The service or group is left unchanged [for a while](timers.md#alarms).",
 		Do:     "Report the bug, with the output of `srrctl explain SERVICE` and `srrctl events --all`.",
 	})
 	Differs = declare(Kind{
@@ -188,12 +188,12 @@ var (
 		Code: "not-enabled", Severity: Warning,
 		Advice: "systemctl enable srrd",
 		Means:  "srrd runs under systemd, but is not started at boot. After a reboot, this node would not rejoin the cluster.",
-		Do:     "Run `systemctl enable srrd`. The alarm ends within 30 s.",
+		Do:     "Run `systemctl enable srrd`. The alarm ends [shortly afterwards](timers.md#alarms).",
 	})
 	NotDurable = declare(Kind{
 		Code: "not-durable", Severity: Warning, LogName: "state",
 		Advice: "free space on the file system of the state directory, and check its disk",
-		Means:  "The state file cannot be written, or the disk has not responded for 5 s. Services continue, but recorded failures, stops and moves would be lost if srrd restarted.",
+		Means:  "The state file cannot be written, or its disk [does not respond](timers.md#alarms). Services continue, but recorded failures, stops and moves would be lost if srrd restarted.",
 		Do:     "Check `df -h /var/lib/srr` and the health of the disk. srrd resumes writing as soon as it can.",
 	})
 	Tolerance = declare(Kind{
@@ -205,7 +205,7 @@ var (
 	Record = declare(Kind{
 		Code: "record", Severity: Warning, About: "ROUTER-ID", Common: true,
 		Advice: "srrctl lsdb --raw --advertiser ROUTER-ID",
-		Means:  "A record from another node cannot be decoded: it is corrupt, or comes from a newer version of srrd. The alarm clears 5 minutes after the last such record.",
+		Means:  "A record from another node cannot be decoded: it is corrupt, or comes from a newer version of srrd. The alarm ends [some minutes](timers.md#alarms) after the last such record.",
 		Do:     "Upgrade this node, or inspect the record with `srrctl lsdb --advertiser ROUTER-ID --raw`.",
 	})
 	Signature = declare(Kind{
@@ -218,7 +218,7 @@ var (
 		Code: "ospf-api", Severity: Critical,
 		Advice: "srrctl doctor",
 		Means:  "The firewall rule that blocks access to ospfd's API from other hosts was removed, and srrd could not restore it.",
-		Do:     "Fix the `nft` error that the alarm quotes. srrd retries every 5 s. [Security](security.md) explains the risk.",
+		Do:     "Fix the `nft` error that the alarm quotes. srrd keeps retrying. [Security](security.md) explains the risk.",
 	})
 	Listen = declare(Kind{
 		Code: "listen", Severity: Warning, Doctor: true,
@@ -229,7 +229,7 @@ var (
 	Console = declare(Kind{
 		Code: "console", Severity: Warning,
 		Advice: "journalctl -u srrd; the command line still works on this node",
-		Means:  "The web console of this node has been down for a minute: its process keeps exiting, or its listen address cannot be bound. Services are not affected.",
+		Means:  "The web console of this node has been down [for some time](timers.md#alarms): its process keeps exiting, or its listen address cannot be bound. Services are not affected.",
 		Do:     "Check that the address in `console.listen` belongs to this host and that the port is free. Otherwise, `journalctl -u srrd` shows why the process exits. srrd keeps retrying; local `srrctl` and the consoles of other nodes still work.",
 	})
 	Certificate = declare(Kind{
@@ -256,7 +256,7 @@ var (
 		Code: "config-apply", Severity: Warning, PreferAlarm: true,
 		PublicText: "cannot store or apply a revision of the shared configuration",
 		Advice:     "repair the cause on this node, which retries by itself; or srrctl config rollback REV",
-		Means:      "This node cannot store or apply a revision of the shared configuration, for example because a program is missing on a server that was down during the change. A running instance keeps its old definition. The node does not start the service, and retries every 10 s. A server whose disk is full or read-only counts as absent in commits.",
+		Means:      "This node cannot store or apply a revision of the shared configuration, for example because a program is missing on a server that was down during the change. A running instance keeps its old definition. The node does not start the service, and keeps retrying. A server whose disk is full or read-only counts as absent in commits.",
 		Do:         "Install what is missing, or leave the node out of the service's `nodes`. Repair the disk, or stop srrd and replace the server. Until then, `--down` accepts such a server although it responds, except for a change that it must not miss.",
 	})
 	ConfigLost = declare(Kind{
@@ -280,7 +280,7 @@ var (
 	NotInForce = declare(Kind{
 		Code: "not-in-force", Severity: Notice,
 		PublicText: "its configuration files have changes that are not in force",
-		Means:      "srr.yaml has changes that have not been applied. They were not reloaded yet, or they require the service to be inactive, a restart of srrd, or an address that another node is still using. If a file is invalid, the alarm is a warning, because a restart would fail. It is also a warning after a reload was refused for something that the host lacks. srrd notices an edit within 10 s.",
+		Means:      "srr.yaml has changes that have not been applied. They were not reloaded yet, or they require the service to be inactive, a restart of srrd, or an address that another node is still using. If a file is invalid, the alarm is a warning, because a restart would fail. It is also a warning after a reload was refused for something that the host lacks.",
 		Do:         "Follow the advice in the alarm, or revert the changes and run `srrctl reload-config`.",
 	})
 	Doubtful = declare(Kind{
@@ -294,8 +294,8 @@ var (
 		Code: "unexamined", Severity: Warning,
 		PublicText: "something that its configuration names is missing, or could not be validated",
 		Advice:     "srrctl reload-config repeats the validation",
-		Means:      "At startup, srrd could not validate a program, Makefile or systemd unit within a second. The definition is used anyway; if it cannot run, only that service fails. Or a program, Makefile, unit, container image or secret was [missing](agents.md#missing-files-and-units), and srrd does not activate the service that needs it.",
-		Do:         "Restore what is missing, or wait until the host is less busy: srrd repeats the validation every 3 s.",
+		Means:      "At startup, srrd could not validate a program, Makefile or systemd unit quickly enough. The definition is used anyway; if it cannot run, only that service fails. Or a program, Makefile, unit, container image or secret was [missing](agents.md#missing-files-and-units), and srrd does not activate the service that needs it.",
+		Do:         "Restore what is missing, or wait until the host is less busy: srrd keeps repeating the validation.",
 	})
 	TooMany = declare(Kind{
 		Code: "peers", Severity: Warning,
@@ -312,25 +312,25 @@ var (
 	Voter = declare(Kind{
 		Code: "voter", Severity: Warning, About: "NODE", Doctor: true, Common: true,
 		Advice: "srrctl quorum",
-		Means:  "A voter has not responded to this node for 15 s, has lost its voting state, or cannot write to its disk. A voter that cannot write renews leases, but does not count for a failover. Strict services continue as long as a majority remains.",
-		Do:     "If it cannot write, free space in its `paths.state` or repair the disk; the alarm ends within a minute. Otherwise repair the voter, or replace it with `srrctl quorum replace OLD NEW=ADDRESS`. Readmit a voter that has lost its state with `srrctl quorum replace NODE NODE`.",
+		Means:  "A voter has not responded to this node [for some time](timers.md#alarms), has lost its voting state, or cannot write to its disk. A voter that cannot write renews leases, but does not count for a failover. Strict services continue as long as a majority remains.",
+		Do:     "If it cannot write, free space in its `paths.state` or repair the disk; the alarm ends with the voter's [next test](timers.md#leases). Otherwise repair the voter, or replace it with `srrctl quorum replace OLD NEW=ADDRESS`. Readmit a voter that has lost its state with `srrctl quorum replace NODE NODE`.",
 	})
 	StorageWitness = declare(Kind{
 		Code: "storage-witness", Severity: Warning, About: "NAME", Doctor: true, Common: true,
 		Advice: "repair the storage, or this node's access to it; srrctl quorum shows its state",
-		Means:  "For 15 s this node has been unable to use the storage witness, the path has led to other storage than the one that was admitted, or the two servers have not seen each other's writes. Strict services continue, but the loss of a server can stop them. For storage that is configured and does not vote yet, it is a notice.",
+		Means:  "[For some time](timers.md#alarms), this node has been unable to use the storage witness, the path has led to other storage than the one that was admitted, or the two servers have not seen each other's writes. Strict services continue, but the loss of a server can stop them. For storage that is configured and does not vote yet, it is a notice.",
 		Do:     "Repair the cause that the alarm names; the alarm then ends by itself. Admit storage that was replaced or erased with `srrctl quorum replace NAME NAME`. Change to other storage with `srrctl quorum replace NAME NEW=/PATH`, or to a witness host with `srrctl quorum replace NAME NEW=ADDRESS`.",
 	})
 	Alone = declare(Kind{
 		Code: "alone", Severity: Warning, Doctor: true, Common: true,
 		Advice: "srrctl quorum",
-		Means:  "One of the two servers of a storage witness has continued without the other for 15 s, and is the only voter. If it fails or is shut down, strict services stop until it returns. The other server cannot replace it until it has rejoined, even if the storage works.",
+		Means:  "One of the two servers of a storage witness has continued without the other, and is the only voter. If it fails or is shut down, strict services stop until it returns. The other server cannot replace it until it has rejoined, even if the storage works.",
 		Do:     "Start the other server, or repair the link between them. It rejoins by itself, provided that it can write to its `paths.state` and that the server that is alone can use the storage witness. Until then, do not shut down the server that is alone.",
 	})
 	TwoHistories = declare(Kind{
 		Code: "two-histories", Severity: Critical, Doctor: true, Common: true,
 		Advice: "check the data of the strict services, and find out what was restored; srrctl show MIRROR lists the replicas",
-		Means:  "Both servers of a storage witness have continued alone, because the storage or a server was restored from a snapshot, or the storage has lost a write. One history survives, and the replicas of the other server are set aside. When that is done, the alarm remains as a notice for a day, or until srrd restarts.",
+		Means:  "Both servers of a storage witness have continued alone, because the storage or a server was restored from a snapshot, or the storage has lost a write. One history survives, and the replicas of the other server are set aside. When that is done, the alarm remains as a notice [for a while](timers.md#alarms), or until srrd restarts.",
 		Do:     "See [two histories](strict.md#two-histories).",
 	})
 	Voters = declare(Kind{
@@ -355,12 +355,12 @@ var (
 		Code: "watchdog", Severity: Critical,
 		Advice: "srrctl doctor",
 		Means:  "The [watchdog](fencing.md#watchdog) cannot be used. With `watchdog: required` this node starts no strict service. Those that already run continue without the watchdog's protection.",
-		Do:     "The alarm names the cause and the remedy. The device is tried again every 5 s.",
+		Do:     "The alarm names the cause and the remedy. srrd keeps trying the device.",
 	})
 	WatchdogObserved = declare(Kind{
 		Code: "watchdog-observed", Severity: Warning, Doctor: true,
 		Advice: "a faster stop, or a longer quorum.stop-time; journalctl -t srrd shows when it happened",
-		Means:  "With `watchdog: required`, this node would have been reset within the last 24 hours: a lease was running out, and its services were not verified to have stopped.",
+		Means:  "With `watchdog: required`, this node would have been reset [recently](timers.md#alarms): a lease was running out, and its services were not verified to have stopped.",
 		Do:     "`journalctl -t srrd` shows when. Shorten the `stop` action or raise [`quorum.stop-time`](timers.md#leases) before you require the [watchdog](fencing.md#watchdog).",
 	})
 	NoWatchdog = declare(Kind{
@@ -374,7 +374,7 @@ var (
 		PublicText: "cannot use a fence device",
 		Advice:     "srrctl fence",
 		Means:      "This node cannot use the [fence device](fencing.md) of another node: its periodic test fails, it reports \"off\" for a node that is up, it is not verified, or it is [too slow](fencing.md#slow-devices) for the lease. If that node fails, its strict services start elsewhere only after their leases have expired.",
-		Do:         "Repair the device, the agent or the options file; the test is repeated every 10 s. To verify a device, drain its node, run `srrctl fence NODE`, and then `srrctl fence NODE --on`.",
+		Do:         "Repair the device, the agent or the options file; srrd keeps repeating the test. To verify a device, drain its node, run `srrctl fence NODE`, and then `srrctl fence NODE --on`.",
 	})
 	FencingFailed = declare(Kind{
 		Code: "fencing-failed", Severity: Warning, About: "NODE", Common: true,
@@ -393,7 +393,7 @@ var (
 		Code: "copy", Severity: Warning, About: "SERVICE", Doctor: true,
 		Advice: "fix its device, or move the files away; if the device is a new one: srrctl mirror add SERVICE NODE",
 		Means:  "This node's replica of a mirrored disk cannot be used: its device is missing, faulty or contains other data, or there are files at the mount point or at the socket path. The disk cannot start on this node.",
-		Do:     "Fix the device that the alarm names, or move the files away; srrd retries every second. If the device is new, run `srrctl mirror add SERVICE NODE` with the name of this node.",
+		Do:     "Fix the device that the alarm names, or move the files away; srrd keeps retrying. If the device is new, run `srrctl mirror add SERVICE NODE` with the name of this node.",
 	})
 	BadSector = declare(Kind{
 		Code: "bad-sector", Severity: Critical, About: "SERVICE",
@@ -416,13 +416,13 @@ var (
 	DiskStalled = declare(Kind{
 		Code: "disk-stalled", Severity: Critical, About: "SERVICE",
 		Advice: "check the storage below that device: dmesg",
-		Means:  "The device of the primary's replica has not responded for 10 s plus the `tolerance`, and no other node can take over: its replica is outdated or does not respond either, or the service is disabled there. A diskless primary raises it for the last up-to-date replica. Reads and writes wait, and do not fail as long as this node holds the lease.",
+		Means:  "The device of the primary's replica has not responded [in time](timers.md#mirrored-disks-and-followers), and no other node can take over: its replica is outdated or does not respond either, or the service is disabled there. A diskless primary raises it for the last up-to-date replica. Reads and writes wait, and do not fail as long as this node holds the lease.",
 		Do:     "Restore the path to the storage; the application then continues. If another up-to-date replica responds first, the service fails over. See [failing devices](disk.md#failing-devices).",
 	})
 	SlowReplica = declare(Kind{
 		Code: "slow-replica", Severity: Warning, About: "SERVICE",
 		Advice: "check the device of that node, and the link to it",
-		Means:  "A replica keeps answering at least 0.4 s later than the fastest one, but within `mirror.timeout`. Every write waits for it.",
+		Means:  "A replica keeps answering [much later](timers.md#alarms) than the fastest one, but within `mirror.timeout`. Every write waits for it.",
 		Do:     "On the node that the alarm names, check the device (`iostat -x`, the kernel log, the SMART data) and the link to the primary. If it is the primary, move the disk. To continue without that replica, set `mirror.timeout` below its delay, or run `srrctl mirror remove SERVICE NODE`; fewer nodes can then take over. `srrctl mirror add SERVICE NODE --overwrite` brings a removed replica back.",
 	})
 	FollowerBehind = declare(Kind{
@@ -458,7 +458,7 @@ var (
 	MirrorHung = declare(Kind{
 		Code: "mirror-hung", Severity: Warning,
 		Advice: "journalctl -t srrd",
-		Means:  "The mirror process sent no status for 8 s plus the `tolerance`, and srrd killed and replaced it. Writes waited meanwhile, and a client of a `socket` lost its connection. The alarm ends after 15 minutes.",
+		Means:  "The mirror process sent no status [in time](timers.md#mirrored-disks-and-followers), and srrd killed and replaced it. Writes waited meanwhile, and a client of a `socket` lost its connection. The alarm ends [by itself](timers.md#alarms).",
 		Do:     "Find out what stopped the process: a signal, a debugger, a frozen control group, or a device that hangs (`dmesg`). Check that clients of a `socket` have reconnected.",
 	})
 )

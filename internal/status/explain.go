@@ -31,7 +31,7 @@ func Explain(s api.Snapshot, e node.Explanation) api.Explain {
 	}
 	for _, m := range e.Members {
 		if m.Waits != "" && m.Waits != e.Here {
-			v.Blocking = append(v.Blocking, fmt.Sprintf("%s here is %s and waits: %s", m.Service, m.State, Named(&s, m.Waits)))
+			v.Blocking = append(v.Blocking, fmt.Sprintf("%s here is %s and waits: %s", m.Service, service.StateWords(m.State.String()), Named(&s, m.Waits)))
 		}
 	}
 	for _, o := range e.Objections {

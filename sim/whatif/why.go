@@ -127,7 +127,7 @@ func whyNot(e *node.Explanation) string {
 	}
 	for _, m := range e.Members {
 		if m.Waits != "" {
-			return fmt.Sprintf("%s is %s and waits: %s", m.Service, m.State, m.Waits)
+			return fmt.Sprintf("%s is %s and waits: %s", m.Service, service.StateWords(m.State.String()), m.Waits)
 		}
 	}
 	return ""

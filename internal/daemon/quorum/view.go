@@ -194,7 +194,7 @@ func leaseView(s *api.Snapshot, unit string, members []*api.Service) (l api.Leas
 				l.Holder = i.Title()
 			}
 			if i.Pending != nil && i.RouterID == s.RouterID && i.State == service.Starting.String() {
-				l.Waits = i.Pending.Action
+				l.Waits = i.Pending.Awaited()
 			}
 		}
 	}

@@ -94,3 +94,11 @@ func TestLeaseViews(t *testing.T) {
 		t.Errorf("%+v", l)
 	}
 }
+
+func TestLeaseViewNamesTheStartAction(t *testing.T) {
+	starting := api.Instance{RouterID: 1, State: "active/starting", Pending: &api.Pending{Action: "primitive start", Primitive: "start"}}
+	l, _ := leaseView(&api.Snapshot{RouterID: 1}, "ledger", []*api.Service{{Instances: []api.Instance{starting}}})
+	if want := "the start action"; l.Waits != want {
+		t.Errorf("the lease waits for %q, want %q", l.Waits, want)
+	}
+}

@@ -140,6 +140,11 @@ func (s *storage) readMarks(now time.Duration, self string, resp *StorageRespons
 	}
 }
 
+// returnsWrites reports whether this node has read back its last mark, however late. One mark may still be in flight.
+func (s *storage) returnsWrites() bool {
+	return s.verified > 0 && s.verified >= s.stamps[max(len(s.stamps)-2, 0)].written
+}
+
 // supersedes reports whether a server has marked the storage in a set that proves this node's state outdated, as after
 // the restore of a snapshot. The direct successor proves nothing: a win may be needed to complete the change to it.
 func (s *storage) supersedes(version uint64) bool {
@@ -179,6 +184,8 @@ func (a *arbiter) accessFault(now time.Duration, s *storage) string {
 			"clear it (remove the file, or overwrite the first MiB of the device with zeros)", s.device, user)
 	case s.verified == 0 && len(s.stamps) <= 1:
 		return s.device + " has not been tested yet"
+	case !a.recent(now, s.verified) && s.returnsWrites():
+		return s.device + " has no recent test result: the storage or this host is too slow"
 	case !a.recent(now, s.verified):
 		return s.device + " does not return what this node writes: check for a cache, and for another host with this node's name"
 	}

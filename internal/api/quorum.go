@@ -36,6 +36,8 @@ type Quorum struct {
 	Fencing []FenceDevice `json:"fencing,omitempty"`
 	// Alarms is set only by a witness, which has no snapshot. A server reports its alarms in its snapshot.
 	Alarms []Alarm `json:"alarms,omitempty"`
+	// Software is the version of srrd. Like Alarms, it is set only by a witness.
+	Software string `json:"software,omitempty"`
 }
 
 // Voter is a member of the quorum.

@@ -17,11 +17,7 @@ func (a *app) versionCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
 			defer cancel()
-			daemon := ""
-			s, err := a.client.Snapshot(ctx)
-			if err == nil {
-				daemon = s.Software
-			}
+			daemon, err := a.daemonVersion(ctx)
 			if a.format == formatJSON {
 				return writeJSON(a.Out, map[string]string{"srrctl": version.Version(), "srrd": daemon}, "  ")
 			}
@@ -33,4 +29,16 @@ func (a *app) versionCommand() *cobra.Command {
 			return nil
 		},
 	}
+}
+
+// daemonVersion asks a server for its snapshot, and a witness, which has none, for its quorum.
+func (a *app) daemonVersion(ctx context.Context) (string, error) {
+	s, err := a.client.Snapshot(ctx)
+	if err == nil {
+		return s.Software, nil
+	}
+	if q, _ := a.client.Quorum(ctx); q.Software != "" {
+		return q.Software, nil
+	}
+	return "", err
 }

@@ -9,6 +9,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
+	"srr/internal/base/version"
 	"srr/internal/base/sockets"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
@@ -57,6 +58,7 @@ func (w *witness) serve(ctx context.Context, l net.Listener) error {
 	mux.HandleFunc("GET /"+api.Version+"/quorum", func(out http.ResponseWriter, r *http.Request) {
 		q := Quorum(r.Context(), w.config.Name, w.voter, w.platform.Sockets, w.identity, w.links, w.voter.Set())
 		q.Witness, q.Alarms = true, w.alarms(time.Now())
+		q.Software = version.Version()
 		noteUnbound(&q, w.voter.Binding().Fault)
 		writeJSON(out, http.StatusOK, q)
 	})

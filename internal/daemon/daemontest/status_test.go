@@ -17,6 +17,7 @@ import (
 
 	"srr/internal/api/apiserver"
 	"srr/internal/base/routerid"
+	"srr/internal/base/version"
 	"srr/internal/config"
 	"srr/internal/identity"
 	"srr/internal/platform/platformtest"
@@ -181,6 +182,7 @@ func TestCommandsFromAnyServer(t *testing.T) {
 
 		s.expectOutput(n2, "--on n1 events --all --follow", 1, "deadline exceeded") // Only commandTimeout ends it.
 		s.expectOutput(s.witness, "--on n1 drain", 1, "is a witness")
+		s.expectOutput(s.witness, "version", 0, "srrd   "+version.Version())
 		s.expectOutput(n1, "drain "+s.witness.name, 1, "is a witness")
 		n2.Host.PowerOff()
 		s.expectOutput(n1, "drain n2", exitUnreachable, "n2 does not respond")

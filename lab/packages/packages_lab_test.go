@@ -212,7 +212,8 @@ func (n *network) configure() {
 
 func address(k int) netip.Addr { return netip.AddrFrom4([4]byte{10, 71, 100, byte(k + 1)}) }
 
-// settled waits until each address runs on the node that is preferred.
+// settled waits until each address runs on the node that is preferred, and the client reaches it. The router can get
+// the routes seconds after the nodes have the addresses.
 func (n *network) settled(version string) {
 	n.Helper()
 	for i, m := range n.nodes {
@@ -226,6 +227,9 @@ func (n *network) settled(version string) {
 			}
 			return "got " + out
 		})
+	}
+	for k := range addresses {
+		n.until(n.router, fmt.Sprint("a response from ", address(k)), fmt.Sprint("ping -c 1 -W 1 ", address(k)))
 	}
 }
 

@@ -63,7 +63,11 @@ func (a *Agent) failedStop(ctx context.Context, m members, byAddress bool) strin
 			continue
 		}
 		if c, found := s.failedCleanup(seen); found && !(byAddress && c.setting == "ExecStopPost") {
-			a.history.noteFailedStop(s, clip(fmt.Sprintf("%s; clean up, then: systemctl reset-failed %s%s", c, s.id, lastLines(ctx, s))))
+			text := fmt.Sprintf("%s; clean up, then: systemctl reset-failed %s", c, s.id)
+			if lines := lastLines(ctx, s); lines != "" {
+				text += "; its last output" + lines
+			}
+			a.history.noteFailedStop(s, clip(text))
 		}
 	}
 	return a.history.failedStop(m)

@@ -93,8 +93,12 @@ func (n *Node) callDeadline(i *instance) time.Duration {
 	return i.call.deadline + n.allowance(i.call.primitive)
 }
 
-// extendDeadlines keeps a stall of this process from counting against primitives and checks.
+// extendDeadlines keeps a stall of this process from counting against primitives, checks, and the first connection to
+// the medium.
 func (n *Node) extendDeadlines(stall time.Duration) {
+	if n.medium.awaitedUntil > n.now.Boot-stall {
+		n.medium.awaitedUntil += stall
+	}
 	for _, i := range n.order {
 		for _, end := range []*time.Duration{&i.call.deadline, &i.check.startupDeadline} {
 			if *end != 0 {

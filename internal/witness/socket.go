@@ -9,8 +9,8 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
-	"srr/internal/base/version"
 	"srr/internal/base/sockets"
+	"srr/internal/base/version"
 	"srr/internal/lease"
 	"srr/internal/lease/votes"
 	"srr/internal/status/diagnosis"

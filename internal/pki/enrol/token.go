@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"srr/internal/base/tokentext"
 	"srr/internal/identity"
@@ -34,8 +35,8 @@ const TokenPrefix = "srr-join-1."
 // fixedLength is the length of a token's fields other than Server.
 const fixedLength = len(ca.TokenID{}) + 32 + sha256.Size
 
-// maxLength is far above the length of a token with the longest host name.
-const maxLength = 750
+// maxLength limits the text of a token. It is far above that of a token with the longest host name.
+const maxLength = len(TokenPrefix) + 1000
 
 // String encodes the token without white space.
 func (t Token) String() string {
@@ -44,11 +45,16 @@ func (t Token) String() string {
 	return tokentext.Encode(TokenPrefix, b)
 }
 
+var errNoToken = fmt.Errorf("this is not an enrollment token: tokens begin with %q", TokenPrefix)
+
 // ParseToken is the inverse of Token.String.
 func ParseToken(s string) (Token, error) {
+	if len(strings.TrimSpace(s)) > maxLength {
+		return Token{}, errNoToken
+	}
 	b, err := tokentext.Decode(TokenPrefix, s)
-	if errors.Is(err, tokentext.ErrPrefix) || len(b) > maxLength {
-		return Token{}, fmt.Errorf("this is not an enrollment token: tokens begin with %q", TokenPrefix)
+	if errors.Is(err, tokentext.ErrPrefix) {
+		return Token{}, errNoToken
 	}
 	if err != nil || len(b) <= fixedLength {
 		return Token{}, tokentext.ErrDamaged

@@ -259,7 +259,7 @@ func testSlowStorage(t *testing.T, stopTime, limit time.Duration) {
 		_, holder, _ := slowPair(t, limit+10*time.Millisecond)
 		holder.awaitStorageFault("is too slow")
 	})
-	runVirtual(t, "slower than a test counts", func(t *testing.T) {
+	runVirtual(t, "test results arrive stale", func(t *testing.T) {
 		_, holder, _ := slowPair(t, 20*time.Second)
 		holder.awaitStorageFault("the storage or this host is too slow")
 	})

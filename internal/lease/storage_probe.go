@@ -184,12 +184,12 @@ func (a *arbiter) accessFault(now time.Duration, s *storage) string {
 			"clear it (remove the file, or overwrite the first MiB of the device with zeros)", s.device, user)
 	case s.verified == 0 && len(s.stamps) <= 1:
 		return s.device + " has not been tested yet"
-	case !a.recent(now, s.verified) && s.returnsWrites():
+	case a.recent(now, s.verified):
+		return ""
+	case s.returnsWrites():
 		return s.device + " has no recent test result: the storage or this host is too slow"
-	case !a.recent(now, s.verified):
-		return s.device + " does not return what this node writes: check for a cache, and for another host with this node's name"
 	}
-	return ""
+	return s.device + " does not return what this node writes: check for a cache, and for another host with this node's name"
 }
 
 // sharingFault returns why there is no recent evidence that this node and another server see the same storage.

@@ -270,6 +270,7 @@ func (s *Store) userFiles() []string {
 
 func (s *Store) read(old *material, pins *Pins) (*material, error) {
 	m := &material{authorities: authorities{name: s.o.Cluster, revoked: map[revocation]bool{}, members: s.members, pins: pins}}
+	m.paths = newPathCache()
 	err := m.readAuthorities(s)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", s.path(FileCA), ErrNoPKI)

@@ -22,6 +22,7 @@ type authorities struct {
 	revoked map[revocation]bool
 	members *members // nil: dates always count
 	pins    *Pins    // nil: members are verified by their CA
+	paths   *pathCache
 }
 
 // revocation identifies a revoked certificate by its issuer's key and its serial number. CAs may share a name, but not
@@ -120,8 +121,12 @@ func (a *authorities) verifyAt(chain []*x509.Certificate, use x509.ExtKeyUsage, 
 
 // chain looks for a path to one of the roots that contains no revoked certificate.
 func (a *authorities) chain(roots, chain []*x509.Certificate, use x509.ExtKeyUsage, now time.Time) error {
-	if now.IsZero() {
+	key := pathKey{roots: digestOfAll(roots), chain: digestOfAll(chain), use: use, isUndated: now.IsZero()}
+	if key.isUndated {
 		roots, chain, now = undated(roots), undated(chain), time.Unix(0, 0)
+	}
+	if way := a.paths.get(key, now); way != nil && a.notRevoked(way) == nil {
+		return nil
 	}
 	o := x509.VerifyOptions{
 		Roots: pool(roots), Intermediates: pool(chain[1:]), CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{use},
@@ -132,6 +137,7 @@ func (a *authorities) chain(roots, chain []*x509.Certificate, use x509.ExtKeyUsa
 	}
 	for _, way := range ways {
 		if err = a.notRevoked(way); err == nil {
+			a.paths.put(key, way)
 			return nil
 		}
 	}

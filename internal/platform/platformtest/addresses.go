@@ -40,7 +40,7 @@ func (h *Host) announce(op address.Op) {
 	}
 	k.assigned[op.Addr] = &assignment{place: op.Place, expiry: h.after(life, func() {
 		k.changes++
-		h.withdraw(op.Addr, "expired")
+		h.withdraw(op.Addr, ByExpiry)
 	})}
 	h.report(Event{Kind: Announced, Addr: op.Addr, Guarded: k.guard.guards(op.Addr)})
 }

@@ -21,6 +21,12 @@ func (h *Host) SetFenceFault(faulty bool) {
 	h.fenceErr = faulty
 }
 
+// SetFenceDelay makes the fence device of the host confirm "off" so long after it has cut the power.
+func (h *Host) SetFenceDelay(d time.Duration) {
+	defer h.world.lock()()
+	h.fenceLag = d
+}
+
 // runFenceAgent switches the host that the option plug names. The devices have a network of their own.
 func (p *Process) runFenceAgent(ctx context.Context, _ string, _ []string, input string) (code int, output string, err error) {
 	options := map[string]string{}
@@ -34,11 +40,16 @@ func (p *Process) runFenceAgent(ctx context.Context, _ string, _ []string, input
 	if err := p.sleep(ctx, fenceTime); err != nil {
 		return 0, "", err
 	}
+	code, output, delay := p.switchPower(options)
+	return code, output, p.sleep(ctx, delay)
+}
+
+func (p *Process) switchPower(options map[string]string) (code int, output string, delay time.Duration) {
 	defer p.lock()()
 	hosts := p.host.world.hosts
 	at := slices.IndexFunc(hosts, func(h *Host) bool { return h.Name == options["plug"] })
 	if p.dead || at < 0 || hosts[at].fenceErr {
-		return 1, "Unable to connect/login to fencing device", nil
+		return 1, "Unable to connect/login to fencing device", 0
 	}
 	switch target := hosts[at]; {
 	case options["action"] == "on":
@@ -46,8 +57,9 @@ func (p *Process) runFenceAgent(ctx context.Context, _ string, _ []string, input
 	case options["action"] == "off" && target.kernel != nil:
 		target.report(Event{Kind: Fenced, Detail: "by " + p.host.Name})
 		target.powerOff()
+		delay = target.fenceLag
 	case options["action"] == "status" && target.kernel == nil:
-		return 2, "Status: OFF", nil
+		return 2, "Status: OFF", 0
 	}
-	return 0, "", nil
+	return 0, "", delay
 }

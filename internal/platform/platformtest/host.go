@@ -26,6 +26,8 @@ type Host struct {
 	storage  Storage
 	watchdog Watchdog
 	fenceErr bool
+	fenceLag time.Duration // see SetFenceDelay
+	noPings  bool
 	repaired signal // a fault of the disk or the storage has changed
 
 	kernel *kernel // nil: the host is off
@@ -35,6 +37,7 @@ type Host struct {
 type kernel struct {
 	id       [16]byte
 	bootedAt time.Time
+	resumeAt time.Time // see Pause
 
 	assigned  map[netip.Addr]*assignment
 	owned     map[netip.Addr]bool
@@ -125,16 +128,27 @@ func (h *Host) powerOff() {
 		return
 	}
 	for _, a := range slices.SortedFunc(maps.Keys(k.assigned), netip.Addr.Compare) {
-		h.withdraw(a, "power cut")
+		h.withdraw(a, ByPowerCut)
 	}
 	for _, name := range slices.Sorted(maps.Keys(k.programs)) {
-		h.endProgram(name, "power cut")
+		h.endProgram(name, ByPowerCut)
 	}
 	h.kernel = nil
 	for p := range k.processes {
 		p.kill()
 	}
 }
+
+// Pause freezes the host for a time, with its clock running: no frame passes its links, and no program, disk access or
+// connect completes. Goroutines cannot be frozen, so the timers of its processes still fire.
+func (h *Host) Pause(d time.Duration) {
+	defer h.world.lock()()
+	if h.kernel != nil {
+		h.kernel.resumeAt = time.Now().Add(d)
+	}
+}
+
+func (k *kernel) isPaused() bool { return !k.resumeAt.IsZero() && time.Now().Before(k.resumeAt) }
 
 // SetGateway sets the default route; an invalid address removes it.
 func (h *Host) SetGateway(a netip.Addr) {
@@ -159,6 +173,12 @@ func (h *Host) SetSession(l *Link) {
 func (h *Host) SetBlocked(port uint16, blocked bool) {
 	defer h.world.lock()()
 	h.blocked[port] = blocked
+}
+
+// SetPingFilter makes the firewall drop or pass incoming echo requests.
+func (h *Host) SetPingFilter(drops bool) {
+	defer h.world.lock()()
+	h.noPings = drops
 }
 
 // SetIgnored makes the firewall drop all packets from and to another host, which is a partial partition. Nil ends that.

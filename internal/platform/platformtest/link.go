@@ -89,7 +89,15 @@ func (l *Link) Works() bool {
 	return l.works()
 }
 
-func (l *Link) works() bool { return l.state == LinkUp && l.host.kernel != nil }
+func (l *Link) works() bool {
+	return l.state == LinkUp && l.host.kernel != nil && !l.host.kernel.isPaused()
+}
+
+// Reaches reports whether frames pass from the link to another one. It sends none.
+func (l *Link) Reaches(other *Link) bool {
+	defer l.host.world.lock()()
+	return len(l.receivers(other.mac)) > 0
+}
 
 // receivers returns the other interfaces that get a frame for a MAC address.
 func (l *Link) receivers(to mac) (all []*Link) {

@@ -65,18 +65,29 @@ func (p *Process) Killed() <-chan struct{} { return p.killed }
 
 func (p *Process) lock() (unlock func()) { return p.host.world.lock() }
 
-// sleep returns an error if ctx or the process ends first.
+// sleep lasts at least until the host resumes. It returns an error if ctx or the process ends first.
 func (p *Process) sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-p.killed:
-		return errKilled
+	for {
+		select {
+		case <-timer.C:
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-p.killed:
+			return errKilled
+		}
+		rest := p.restOfPause()
+		if rest <= 0 {
+			return nil
+		}
+		timer.Reset(rest)
 	}
+}
+
+func (p *Process) restOfPause() time.Duration {
+	defer p.lock()()
+	return time.Until(p.kernel.resumeAt)
 }
 
 // Platform returns the host as this process sees it. Dir is for the directories that stand for control groups.
@@ -97,7 +108,7 @@ func (p *Process) Platform(dir string) *platform.Platform {
 
 		Systemd:         WithoutSystemd(dir),
 		BeforeShutdown:  func(context.Context, func()) error { return errors.New("this host has no logind") },
-		Abort:           func(string) { p.Kill() },
+		Abort:           p.abort,
 		OpenAgent:       p.openAgent,
 		OpenCommand:     p.openCommand,
 		StartHook:       p.startHook,
@@ -107,6 +118,13 @@ func (p *Process) Platform(dir string) *platform.Platform {
 
 		StateDisk:      stateDisk{process: p},
 		StorageWorkers: p.storageWorkers,
+	}
+}
+
+// abort does nothing during a pause, in which a real process would not run.
+func (p *Process) abort(string) {
+	if p.restOfPause() <= 0 {
+		p.Kill()
 	}
 }
 

@@ -22,6 +22,15 @@ type Behavior struct {
 	StartTime, StopTime time.Duration
 	// Broken makes each start fail after the StartTime.
 	Broken bool
+	// Wrong makes it respond with errors, to clients and to its check. A restart does not help.
+	Wrong bool
+	// CheckFails makes only its check fail.
+	CheckFails     bool
+	PreflightFails bool
+	// StopFails makes each stop fail, and leaves processes that no longer respond.
+	StopFails bool
+	// Unmanaged means that it runs whenever the host does, like a proxy for which SRR only moves the address.
+	Unmanaged bool
 }
 
 // FailingProgram is Broken on every host.
@@ -38,15 +47,15 @@ type program struct {
 	cause   string // of its end
 }
 
-// SetBehavior applies to the next starts and stops of a service.
+// SetBehavior applies to the responses of a service at once, and to its next starts and stops.
 func (h *Host) SetBehavior(service string, b Behavior) {
 	defer h.world.lock()()
 	h.behavior[service] = b
 }
 
-func (h *Host) startTime(service string) time.Duration {
+func (h *Host) behaviorOf(service string) Behavior {
 	defer h.world.lock()()
-	return h.behavior[service].StartTime
+	return h.behavior[service]
 }
 
 // SetProbeTime sets how long it takes to find out whether a service has processes.
@@ -69,7 +78,15 @@ func (h *Host) Runs(service string) bool {
 // Serves reports whether the program of a service would respond to a client.
 func (h *Host) Serves(service string) bool {
 	defer h.world.lock()()
-	return h.program(service).serves()
+	return h.serves(service)
+}
+
+func (h *Host) serves(service string) bool {
+	b := h.behavior[service]
+	if h.kernel == nil || b.Wrong {
+		return false
+	}
+	return b.Unmanaged || h.program(service).serves()
 }
 
 func (p *program) serves() bool { return p != nil && !p.hung && hasPassed(p.readyAt) }
@@ -84,7 +101,7 @@ func (h *Host) program(service string) *program {
 // Crash ends the program of a service.
 func (h *Host) Crash(service string) {
 	defer h.world.lock()()
-	h.endProgram(service, "crashed")
+	h.endProgram(service, ByCrash)
 }
 
 // Hang makes the program of a service unresponsive, until it is stopped.
@@ -141,6 +158,7 @@ func (a *programAgent) Call(ctx context.Context, req agent.Request) service.Resu
 var (
 	errNotLeased  = errors.New("its lease has ended")
 	errStartFails = errors.New("exit status 1")
+	errStopFails  = errors.New("the device is busy")
 )
 
 // run stands for a program that does nothing.
@@ -177,7 +195,7 @@ func (a *programAgent) start(ctx context.Context, req *agent.Request) error {
 	}
 	p, err := a.spawn(req.Env.Epoch != 0)
 	if errors.Is(err, errStartFails) {
-		return cmp.Or(a.process.sleep(ctx, a.process.host.startTime(a.service)), err)
+		return cmp.Or(a.process.sleep(ctx, a.process.host.behaviorOf(a.service).StartTime), err)
 	}
 	if err != nil {
 		return err
@@ -216,10 +234,12 @@ func (a *programAgent) stop(ctx context.Context) error {
 	h := a.process.host
 	unlock := a.process.lock()
 	p := a.process.kernel.programs[a.service]
+	b := h.behavior[a.service]
 	if p != nil && !a.process.dead {
 		p.hung = true
-		h.after(h.behavior[a.service].StopTime, func() {
-			if h.program(a.service) == p {
+		h.report(Event{Kind: Stopping, Service: a.service, Detail: "by srrd"})
+		h.after(b.StopTime, func() {
+			if h.program(a.service) == p && !b.StopFails {
 				h.endProgram(a.service, "by srrd")
 			}
 		})
@@ -227,6 +247,9 @@ func (a *programAgent) stop(ctx context.Context) error {
 	unlock()
 	if p == nil {
 		return nil
+	}
+	if b.StopFails {
+		return cmp.Or(a.process.sleep(ctx, b.StopTime), errStopFails)
 	}
 	return a.process.awaitEnd(ctx, p)
 }
@@ -246,7 +269,7 @@ func (p *Process) awaitEnd(ctx context.Context, of *program) error {
 func (p *Process) check(ctx context.Context, service string) error {
 	unlock := p.lock()
 	checked := p.kernel.programs[service]
-	serves := checked.serves()
+	passes := p.host.serves(service) && !p.host.behavior[service].CheckFails
 	isHung := checked != nil && checked.hung
 	unlock()
 	if isHung {
@@ -254,10 +277,20 @@ func (p *Process) check(ctx context.Context, service string) error {
 			return err
 		}
 	}
-	if !serves {
+	if !passes {
 		return errors.New("connection refused")
 	}
 	return nil
+}
+
+// Needs implements agent.Preflighter.
+func (a *programAgent) Needs() []agent.Need {
+	return []agent.Need{agent.NeedOf("the configuration of "+a.service, "", func(context.Context) error {
+		if a.process.host.behaviorOf(a.service).PreflightFails {
+			return errors.New("its configuration has a syntax error")
+		}
+		return nil
+	})}
 }
 
 func (a *programAgent) Probe(ctx context.Context) (agent.Found, error) {

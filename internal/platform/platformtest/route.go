@@ -137,11 +137,12 @@ func (e echo) Check(ctx context.Context) health.Result {
 		}
 		unlock := e.process.lock()
 		target, err := e.process.host.reach(e.target)
+		responds := target != nil && !target.noPings
 		unlock()
 		if err != nil {
 			return health.FromError(ctx, err)
 		}
-		if target != nil {
+		if responds {
 			return health.Upf("echo from %v", e.target)
 		}
 	}

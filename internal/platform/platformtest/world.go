@@ -43,6 +43,7 @@ type EventKind string
 // The kinds of events.
 const (
 	Started   EventKind = "started"
+	Stopping  EventKind = "is stopping"
 	Stopped   EventKind = "stopped"
 	Announced EventKind = "announced"
 	Withdrawn EventKind = "withdrawn"
@@ -53,6 +54,13 @@ const (
 	Unguarded EventKind = "no longer guards"
 	// Flooding is a request that is repeated without a pause.
 	Flooding EventKind = "floods"
+)
+
+// The causes in Event.Detail that are no action of SRR.
+const (
+	ByCrash    = "crashed"
+	ByPowerCut = "power cut"
+	ByExpiry   = "expired"
 )
 
 func (e Event) String() string {

@@ -23,6 +23,7 @@ func (p *player) followAdvice() {
 		at := slices.IndexFunc(p.servers, func(m *member) bool { _, code := m.status(); return code != 0 })
 		if at < 0 && p.judge.servesAll() {
 			p.judge.checkHooksAtRest()
+			p.judge.noteRecovery()
 			return
 		}
 		m := p.servers[max(at, 0)]
@@ -30,6 +31,7 @@ func (p *player) followAdvice() {
 		if time.Since(began) > adviceTime {
 			output, _ := m.status()
 			p.judge.report(AdviceFails, "", fmt.Sprintf("status on %s after %s, want green:\n%s", m.name, adviceTime, output))
+			p.isStuck = true
 			return
 		}
 		p.wait(adviceInterval)

@@ -10,15 +10,24 @@ import (
 
 // changes change definitions.
 var changes = []*verb{
-	{name: "edit", applies: isShared, ofService: true, do: edit(switchProgram)},
-	{name: "bad-edit", applies: isShared, ofService: true, do: applyFailingProgram, repair: rollBack},
+	{name: "edit", applies: isShared, lacks: lacksChange, ofService: true, do: edit(switchProgram)},
+	{
+		name:         "bad-edit",
+		applies:      isShared,
+		isLatent:     true,
+		ofService:    true,
+		onAllServers: true,
+		do:           applyFailingProgram,
+		repair:       rollBack,
+	},
 	{
 		name:      "edit-exclusion",
 		applies:   func(f Features) bool { return f.Shared && f.Voters != NoVoters },
+		lacks:     lacksChange,
 		ofService: true,
 		do:        edit(func(svc *service) { svc.strict = !svc.strict }),
 	},
-	{name: "rename", applies: isShared, ofService: true, do: rename},
+	{name: "rename", applies: isShared, lacks: lacksChange, ofService: true, do: rename},
 	{name: "add-service", applies: func(f Features) bool { return !f.Shared }, do: addService, repair: removeAddedService},
 }
 
@@ -36,13 +45,9 @@ func (s *step) redefine(change func(*service)) (code int) {
 
 // commit runs a config command that leads to a definition. A refusal leaves the definition as it was.
 func (s *step) commit(next definition, args ...string) (code int) {
-	undo := s.judge.redefine(s.service, next)
-	output, code := s.node.Srrctl(slices.Concat([]string{"config"}, args, []string{"--yes"})...)
-	s.noteResult(output, code)
-	if s.refused {
-		undo()
-	}
-	return code
+	defer s.judge.redefine(s, next)()
+	s.srrctl(slices.Concat([]string{"config"}, args, []string{"--yes"})...)
+	return s.code
 }
 
 func rename(s *step) {
@@ -83,9 +88,9 @@ func applyFailingProgram(s *step) {
 	began := time.Now()
 	code := s.redefine(func(svc *service) { svc.program = platformtest.FailingProgram })
 	took := time.Since(began)
-	isReportedInTime := code == exitDegraded && took <= s.site.Bound()
+	isReportedInTime := code == exitDegraded && took <= s.site.SettleTime()
 	if s.undisturbed && !isReportedInTime {
-		text := fmt.Sprintf("config apply exits with %d after %s, want the outage reported within %s", code, took, s.site.Bound())
+		text := fmt.Sprintf("config apply exits with %d after %s, want the outage reported within %s", code, took, s.site.SettleTime())
 		s.judge.report(WrongResponse, s.service.id, text)
 	}
 }
@@ -98,7 +103,7 @@ func addService(s *step) {
 	definition := fmt.Sprintf("  %s: {exec: %s}\n", addedService, programs[0])
 	s.site.write(s.node.ConfigPath(), s.site.mainFile(s.node)+definition)
 	s.srrctl("reload-config")
-	if s.refused {
+	if s.isRefused() {
 		s.site.write(s.node.ConfigPath(), s.site.mainFile(s.node))
 		return
 	}

@@ -20,7 +20,7 @@ func (s *site) startBehindProxy(keys string) {
 		s.write(m.ConfigPath(), head+"services: {web: {per-node: {n1: {preference: 200}}, "+keys+"}}")
 		s.must(m.Start())
 	}
-	time.Sleep(s.Bound())
+	time.Sleep(s.SettleTime())
 }
 
 func (s *site) isAssigned(m *member, a netip.Addr) bool {
@@ -65,7 +65,7 @@ func TestPublishAloneFailsOver(t *testing.T) {
 		s.startBehindProxy("publish: [/bin/true]")
 		s.repeat("status", s.servers[1].status)
 		s.servers[0].Host.PowerOff()
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		if events, _ := s.servers[1].Srrctl("events", "--all"); !strings.Contains(events, "web on n2  starting -> started") {
 			t.Errorf("want a start on n2 among the events:\n%s", events)
 		}

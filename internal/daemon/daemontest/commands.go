@@ -2,17 +2,13 @@ package daemontest
 
 // commands are those of routine administration.
 var commands = []*verb{
-	{name: "drain", harms: always, do: command("drain"), repair: command("undrain")},
+	{name: "drain", lacks: lacksDrain, do: evacuate(command("drain")), repair: command("undrain")},
 	{name: "maintenance", do: command("maintenance", "on"), repair: command("maintenance", "off")},
 	{name: "reload", do: command("reload-config")},
-	{name: "restart", harms: always, followsService: true, ofService: true, do: serviceCommand("restart")},
-	{name: "stop", ofService: true, do: serviceCommand("stop"), repair: runEverywhere},
-	{
-		name:      "move",
-		ofService: true,
-		do:        func(s *step) { s.srrctl("move", s.service.name, s.node.name) },
-		repair:    serviceCommand("unmove"),
-	},
+	{name: "restart", lacks: lacksRestart, ofService: true, do: serviceCommand("restart")},
+	{name: "stop", lacks: lacksStop, ofService: true, ofProxy: true, do: stop, repair: runEverywhere},
+	{name: "move", lacks: lacksMove, ofService: true, ofProxy: true, do: move, repair: serviceCommand("unmove")},
+	{name: "shutdown", do: evacuate(shutDownDaemon), repair: startDaemon},
 }
 
 func command(args ...string) func(*step) { return func(s *step) { s.srrctl(args...) } }
@@ -21,10 +17,52 @@ func serviceCommand(name string) func(*step) {
 	return func(s *step) { s.srrctl(name, s.service.name) }
 }
 
+// evacuate runs a command whose success means that the services of its node are served elsewhere.
+func evacuate(do func(*step)) func(*step) {
+	return func(s *step) {
+		served := s.judge.servedOn(s.node)
+		do(s)
+		if s.code == 0 {
+			s.judge.checkEvacuation(s, served)
+		}
+	}
+}
+
+func shutDownDaemon(s *step) {
+	srrd := s.node.latest()
+	s.srrctl("shutdown")
+	if s.code != 0 {
+		return
+	}
+	if !srrd.exitsInTime() {
+		s.judge.report(NoEffect, "", "shutdown on "+s.node.name+" has succeeded, want srrd to exit")
+	}
+	s.node.cleanUp()
+}
+
+func stop(s *step) {
+	s.judge.setStopped(s.service, true, s.site.servers...)
+	s.srrctl("stop", s.service.name)
+	if s.isRefused() {
+		s.judge.setStopped(s.service, false, s.site.servers...)
+	}
+}
+
+// move also ends a stop.
+func move(s *step) {
+	s.srrctl("move", s.service.name, s.node.name)
+	if s.code == 0 {
+		s.judge.setStopped(s.service, false, s.node)
+	}
+}
+
 // runEverywhere ends a stop on all servers, since they may be partitioned.
 func runEverywhere(s *step) {
 	for _, m := range s.site.servers {
 		_, code := m.Srrctl("run", s.service.name)
+		if code == 0 {
+			s.judge.setStopped(s.service, false, m)
+		}
 		s.unrepaired = s.unrepaired || code != 0
 	}
 }

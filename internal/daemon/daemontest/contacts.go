@@ -1,69 +1,72 @@
 package daemontest
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
-// This file tells what each srrd has been able to observe of the other members. The judge's lock is held.
+// This file tells what each server has been able to observe of the other members.
 
-const (
-	// acquaintance is how long srrd must have heard another one to rely on its records.
-	acquaintance = 8 * time.Second
-	// detachFor is the default time for which services outlive a detached srrd.
-	detachFor = time.Minute
-)
+type contactKey struct{ from, to *member }
 
-type contactKey struct {
-	from *srrd
-	to   *member
-}
-
-// contact is what one run of srrd has had of another member.
+// contact is what a server has had of another member.
 type contact struct {
-	since   time.Time // from when on it has reached the host without a gap; zero: it does not reach it
-	heardAt time.Time // when srrd last ran there, and was reached
+	noRoute period // no packet passes between the hosts
+	unseen  period // srrd does not run here, or the peer port of that host does not respond
+	unheard period // the two daemons exchange no records
+
+	// These describe the last end of srrd there. They do not apply while it runs.
+	sawExit bool               // this server has seen it exit in order
+	sawIdle map[*observed]bool // it has seen that another server had the service
 }
 
 func (j *judge) contact(from, to *member) *contact {
-	key := contactKey{from: from.latest(), to: to}
+	key := contactKey{from: from, to: to}
 	if j.contacts[key] == nil {
-		j.contacts[key] = &contact{}
+		j.contacts[key] = &contact{sawIdle: map[*observed]bool{}}
 	}
 	return j.contacts[key]
 }
 
 func (j *judge) noteContacts() {
-	isBlocked := slices.ContainsFunc(j.site.servers, func(m *member) bool { return j.hasFault(m, "block-peers") })
 	for _, from := range j.site.servers {
-		for _, to := range j.site.members() {
-			isFiltered := isBlocked && to != j.site.witness
-			j.contact(from, to).note(from != to && !isFiltered && j.reaches(from, to), to.Running())
+		for to := range j.hosts {
+			if from != to {
+				j.noteContact(from, to)
+			}
 		}
 	}
 }
 
-func (c *contact) note(reached, running bool) {
-	if !reached {
-		c.since = time.Time{}
-		return
-	}
-	if c.since.IsZero() {
-		c.since = time.Now()
-	}
-	if running {
-		c.heardAt = time.Now()
+func (j *judge) noteContact(from, to *member) {
+	c := j.contact(from, to)
+	c.noRoute.note(!reaches(from, to))
+	c.unseen.note(c.noRoute.holds || !j.isUp(from) || j.hasFault(from, "block-peers"))
+	c.unheard.note(c.unseen.holds || j.hosts[to].silent.holds || j.hosts[from].silent.holds)
+	switch {
+	case j.isUp(to):
+		isHeard := !c.unheard.heldWithin(joinTime)
+		c.sawExit = isHeard && j.hasFault(to, "stop-srrd", "shutdown", "remove-node")
+		for _, o := range j.services {
+			c.sawIdle[o] = isHeard && o.holder != nil && !o.hasProgramOn(to)
+		}
+	case !j.isUp(from):
+		clear(c.sawIdle)
+	case c.unseen.hasHeldFor(shortestFault(j.site.Features)):
+		c.sawExit = false
+		clear(c.sawIdle)
 	}
 }
 
-// mustAssumeHeld reports whether a server reaches the host of another one, and has not seen srrd exit there. That srrd may have
-// detached, and left its services running. A program without an address, as in a group, would then run without a limit.
-func (j *judge) mustAssumeHeld(m *member) bool {
-	return slices.ContainsFunc(j.site.servers, func(other *member) bool {
-		c := j.contact(m, other)
-		isSilent := !c.since.IsZero() && !other.Running()
-		missedExit := c.heardAt.Before(c.since.Add(acquaintance))
-		mayStillRun := j.site.Groups || time.Since(c.since) < detachFor
-		return isSilent && missedExit && mayStillRun
-	})
+// hears reports whether two servers have exchanged records for the time d.
+func (j *judge) hears(m, other *member, d time.Duration) bool {
+	return m == other || !j.contact(m, other).unheard.heldWithin(d)
+}
+
+func (j *judge) hearsNoPeer(m *member) bool {
+	return !j.anyOther(m, func(other *member) bool { return j.hears(m, other, 0) })
+}
+
+// isSilentHolder reports whether a server reaches the host of another one, which has no srrd and may still run a service.
+func (j *judge) isSilentHolder(o *observed, m, other *member) bool {
+	c := j.contact(m, other)
+	isKnownIdle := c.sawExit && !o.hasProgramOn(other) || c.sawIdle[o]
+	return j.hosts[other].silent.holds && !c.unseen.holds && !isKnownIdle
 }

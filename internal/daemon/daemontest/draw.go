@@ -1,7 +1,6 @@
 package daemontest
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -17,20 +16,28 @@ const (
 // a given pair of all verbs would meet only once in thousands of seeds.
 var themes = [][]*verb{
 	verbs,
-	networkFaults,
+	slices.Concat(networkFaults, harmlessEvents),
 	slices.Concat(commands, changes),
 	slices.Concat(commands, programFaults),
 	slices.Concat(hostFaults, storageFaults),
 	slices.Concat(hostFaults, procedures),
 }
 
-// Draw returns the schedule of a seed. That of an odd one consists of pairs.
+// drawers are the kinds of schedules. The seeds take them in turn.
+var drawers = []func(*rand.Rand, Features) Schedule{
+	drawWalk, drawPairs, lossOfLease.draw, commandThenRestart.draw, weakStandby.draw,
+	drawWalk, storageRace.draw, harmlessThenFault.draw, restartThenMove.draw, commonFault.draw,
+}
+
+// Draw returns the schedule of a seed.
 func Draw(seed uint64) Schedule {
 	r := rand.New(rand.NewPCG(seed, 0))
-	s := Schedule{Features: drawFeatures(r)}
-	if seed%2 == 1 {
-		return drawPairs(r, s.Features)
-	}
+	return drawers[seed%uint64(len(drawers))](r, drawFeatures(r))
+}
+
+// drawWalk returns a sequence of any steps and their repairs.
+func drawWalk(r *rand.Rand, f Features) Schedule {
+	s := Schedule{Features: f}
 	theme := pick(r, themes...)
 	var outstanding []*verb
 	for range stepsPerSchedule {
@@ -41,9 +48,9 @@ func Draw(seed uint64) Schedule {
 		} else {
 			v := drawVerb(r, s.Features, theme, outstanding)
 			if v.needsCalm {
-				s.Steps = append(s.Steps, "wait "+s.Features.Bound().String())
+				s.Steps = append(s.Steps, "wait "+s.Features.SettleTime().String())
 			}
-			s.Steps = append(s.Steps, v.name+" "+drawArguments(r, s.Features, v))
+			s.Steps = append(s.Steps, drawStep(r, f, v))
 			if v.repair != nil {
 				outstanding = append(outstanding, v)
 			}
@@ -64,8 +71,9 @@ func drawFeatures(r *rand.Rand) Features {
 		Hooks:     r.IntN(2) == 0,
 		Tolerance: pick(r, 0, 0, 3*time.Second, 5*time.Second),
 	}
-	f.ManagementGateway = !f.Routed && r.IntN(3) == 0
+	f.Proxy = !f.Routed && r.IntN(2) == 0
 	f.RoutingCheck = f.Routed && r.IntN(2) == 0
+	drawDefaultRoute(r, &f)
 	f.Groups = r.IntN(3) == 0
 	f.Preferred = r.IntN(3) == 0
 	f.Fencing = f.Voters != NoVoters && r.IntN(4) == 0
@@ -74,36 +82,65 @@ func drawFeatures(r *rand.Rand) Features {
 	return f
 }
 
+// drawDefaultRoute moves it off the path to the clients in a third of the clusters.
+func drawDefaultRoute(r *rand.Rand, f *Features) {
+	switch {
+	case r.IntN(3) > 0:
+	case f.Routed:
+		f.ManagementGateway = true
+		f.ManagementPeers = true
+		f.RoutingCheck = true
+		f.Redundant = false
+	case r.IntN(2) == 0:
+		f.ManagementGateway = true
+	default:
+		f.NoGateway = true
+	}
+}
+
 func drawVerb(r *rand.Rand, f Features, theme, outstanding []*verb) *verb {
 	for {
 		v := pick(r, pick(r, theme, theme, verbs)...)
 		lacksCalm := v.needsCalm && len(outstanding) > 0
-		applies := v.applies == nil || v.applies(f)
-		if applies && !lacksCalm && !slices.Contains(outstanding, v) {
+		if v.appliesTo(f) && !lacksCalm && !slices.Contains(outstanding, v) {
 			return v
 		}
 	}
 }
 
-func drawArguments(r *rand.Rand, f Features, v *verb) string {
-	if v.onWitness && f.Voters == WitnessHost && r.IntN(4) == 0 {
-		return "w"
-	}
-	service := pick(r, f.serviceNames()...)
+func drawStep(r *rand.Rand, f Features, v *verb) string {
 	role := pick(r, activeRole, activeRole, standbyRole)
-	if v.name == "move" {
+	if v.onWitness && f.Voters == WitnessHost && r.IntN(4) == 0 {
+		role = "w"
+	}
+	if v.is("move") {
 		role = standbyRole
 	}
-	if v.ofService {
-		return fmt.Sprint(role, service, " ", service)
+	return v.line(role, pick(r, f.serviceNames()...))
+}
+
+// line returns the step that does the verb to a node, or to a server that has a role for a service.
+func (v *verb) line(node, service string) string {
+	if service == proxyName && v.ofService && !v.ofProxy {
+		service = "web"
 	}
-	return role + service
+	if node == activeRole || node == standbyRole {
+		node += service
+	}
+	if v.ofService {
+		return v.name + " " + node + " " + service
+	}
+	return v.name + " " + node
 }
 
 // drawWait lets half of the steps run their course, and hits the others while the cluster reacts.
 func drawWait(r *rand.Rand, f Features) time.Duration {
 	if r.IntN(2) == 0 {
-		return f.Bound() + time.Second
+		return f.SettleTime() + time.Second
 	}
-	return time.Duration(r.Int64N(int64(f.Bound() / 2))).Round(100 * time.Millisecond)
+	return upTo(r, pick(r, time.Second, f.SettleTime()/2))
+}
+
+func upTo(r *rand.Rand, limit time.Duration) time.Duration {
+	return requestInterval + time.Duration(r.Int64N(int64(limit))).Truncate(requestInterval)
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -18,7 +17,7 @@ const (
 var delicate = named("edit", "rename", "edit-exclusion", "reboot", "power-off", "dead-port", "block-peers", "partial-partition")
 
 // companions are the verbs that accompany them.
-var companions = slices.Concat(hostFaults, networkFaults, storageFaults, programFaults, commands)
+var companions = slices.Concat(hostFaults, networkFaults, harmlessEvents, storageFaults, programFaults, commands)
 
 func named(names ...string) []*verb {
 	return slices.DeleteFunc(slices.Clone(verbs), func(v *verb) bool { return !slices.Contains(names, v.name) })
@@ -37,14 +36,14 @@ func drawPairs(r *rand.Rand, f Features) Schedule {
 				s.Steps = append(s.Steps, "wait "+drawWait(r, f).String(), "repair "+v.name)
 			}
 		}
-		s.Steps = append(s.Steps, "wait "+(f.Bound()+time.Second).String())
+		s.Steps = append(s.Steps, "wait "+(f.SettleTime()+time.Second).String())
 	}
 	return s
 }
 
 func drawFrom(r *rand.Rand, f Features, from []*verb, except *verb) *verb {
 	for {
-		if v := pick(r, from...); v != except && (v.applies == nil || v.applies(f)) {
+		if v := pick(r, from...); v != except && v.appliesTo(f) {
 			return v
 		}
 	}
@@ -52,19 +51,13 @@ func drawFrom(r *rand.Rand, f Features, from []*verb, except *verb) *verb {
 
 // drawMeeting lets the companion precede a delicate step, or hit the cluster in the middle of a change.
 func drawMeeting(r *rand.Rand, f Features, v, companion *verb) []string {
-	if !slices.Contains(changes, v) || r.IntN(2) == 0 {
-		return []string{companion.name + " " + drawArguments(r, f, companion), "wait " + drawWait(r, f).String(), v.name + " " + drawArguments(r, f, v)}
+	losesResult := companion.is("kill-all", "power-failure")
+	if !v.isChange() || losesResult || r.IntN(2) == 0 {
+		return []string{drawStep(r, f, companion), "wait " + drawWait(r, f).String(), drawStep(r, f, v)}
 	}
 	// The change is made on the other server, so that its command tells whether it was committed.
 	service := pick(r, f.serviceNames()...)
 	roles := pick(r, []string{activeRole, standbyRole}, []string{activeRole, standbyRole}, []string{standbyRole, activeRole})
 	delay := requestInterval + time.Duration(r.Int64N(int64(changeTime))).Round(50*time.Millisecond)
-	step := func(v *verb, role string) string {
-		words := []string{v.name, role + service}
-		if v.ofService {
-			words = append(words, service)
-		}
-		return strings.Join(words, " ")
-	}
-	return []string{fmt.Sprint("after ", delay, " ", step(companion, roles[0])), step(v, roles[1])}
+	return []string{fmt.Sprint("after ", delay, " ", companion.line(roles[0], service)), v.line(roles[1], service)}
 }

@@ -2,6 +2,7 @@ package daemontest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -17,7 +18,9 @@ type Features struct {
 	Redundant bool
 	// ManagementGateway puts the default route on that network. Responses to the client still take the LAN.
 	ManagementGateway bool
-	// NoGateway leaves the hosts on a LAN without a default route. It is not drawn.
+	// ManagementPeers makes that network the only link of the members. It needs ManagementGateway.
+	ManagementPeers bool
+	// NoGateway leaves the hosts on a LAN without a default route.
 	NoGateway bool
 	// Preferred gives n1 the highest preference, so that services fail back to it.
 	Preferred bool
@@ -25,7 +28,9 @@ type Features struct {
 	ShortLease bool
 	// StopTime sets quorum.stop-time as srrd init does.
 	StopTime bool
-	// Groups puts each service into a group, with a program on which it depends.
+	// Proxy adds a virtual IP without an agent, for a program that runs on every server.
+	Proxy bool
+	// Groups puts each other service into a group, with a program on which it depends.
 	Groups    bool
 	Shared    bool
 	Fencing   bool
@@ -33,7 +38,10 @@ type Features struct {
 	Tolerance time.Duration
 }
 
-const shortLease = 4 * time.Second
+const (
+	shortLease = 4 * time.Second
+	stopTime   = 5 * time.Second
+)
 
 // Voters selects the members of a cluster.
 type Voters int
@@ -59,6 +67,8 @@ func (f Features) String() string {
 		{name: "routing check", set: f.RoutingCheck},
 		{name: "redundant", set: f.Redundant},
 		{name: "management gateway", set: f.ManagementGateway},
+		{name: "management peers", set: f.ManagementPeers},
+		{name: "proxy", set: f.Proxy},
 		{name: "no gateway", set: f.NoGateway},
 		{name: "preferred", set: f.Preferred},
 		{name: "short lease", set: f.ShortLease},
@@ -77,6 +87,11 @@ func (f Features) String() string {
 
 func (f Features) hasManagement() bool { return f.Redundant || f.ManagementGateway }
 
+func (f Features) hasPeersOnUplink() bool { return !f.ManagementPeers }
+
+// hasRouteToClient reports whether responses to the client beyond the router need no default route.
+func (f Features) hasRouteToClient() bool { return f.ManagementGateway || f.NoGateway }
+
 func (f Features) serverNames() (names []string) {
 	count := 2
 	if f.Voters == ThreeServers {
@@ -88,14 +103,19 @@ func (f Features) serverNames() (names []string) {
 	return names
 }
 
-// serviceNames lists web, which is not strict, and with voters the strict db.
+// serviceNames lists web, which is not strict, with voters the strict db, and the proxy.
 func (f Features) serviceNames() []string {
-	if f.Voters == NoVoters {
-		return []string{"web"}
+	names := []string{"web"}
+	if f.Voters != NoVoters {
+		names = append(names, "db")
 	}
-	return []string{"web", "db"}
+	if f.Proxy {
+		names = append(names, proxyName)
+	}
+	return names
 }
 
-// Bound is the time after a step within which the client must be served again. It covers a lease, which is 10 s plus twice
-// the tolerance, after the detection of the fault.
-func (f Features) Bound() time.Duration { return 25*time.Second + 4*f.Tolerance }
+func (f Features) hasService(name string) bool { return slices.Contains(f.serviceNames(), name) }
+
+// SettleTime is a pause in which a step runs its course. It paces the schedules, and excuses no outage.
+func (f Features) SettleTime() time.Duration { return 25*time.Second + 3*f.Tolerance }

@@ -1,100 +1,98 @@
-package daemontest_test
+package daemontest
 
 import (
 	"slices"
 	"testing"
 	"time"
-
-	"srr/internal/daemon/daemontest"
 )
 
 // TestFixedFaults plays the schedules of faults that have been fixed, and that the seeds of CI may not draw.
 func TestFixedFaults(t *testing.T) {
-	for name, s := range map[string]daemontest.Schedule{
+	for name, s := range map[string]Schedule{
 		"no hook runs for an address that returns after a stall": {
-			Features: daemontest.Features{Hooks: true},
+			Features: Features{Hooks: true},
 			Steps:    []string{"stall-all n1", "wait 26s"},
 		},
 		"leases are renewed while a new srrd probes its services": {
-			Features: daemontest.Features{Voters: daemontest.WitnessHost, ShortLease: true},
+			Features: Features{Voters: WitnessHost, ShortLease: true},
 			Steps:    []string{"kill-under-load @db", "wait 10s"},
 		},
 		"a command knows a service directly after the reload that adds it": {
 			Steps: []string{"add-service n1"},
 		},
 		"config apply reports a service that its nodes retry in turn": {
-			Features: daemontest.Features{Voters: daemontest.ThreeServers, Shared: true},
+			Features: Features{Voters: ThreeServers, Shared: true},
 			Steps:    []string{"bad-edit n1 web"},
 		},
 		"a standby on which a service has failed relieves a server without its uplink": {
-			Features: daemontest.Features{Redundant: true},
+			Features: Features{Redundant: true},
 			Steps:    []string{"break @web web", "wait 30s", "repair break", "dead-port @web", "wait 40s"},
 		},
 		"no standby starts the former definition after two changes in quick succession": {
-			Features: daemontest.Features{Voters: daemontest.WitnessHost, Routed: true, Shared: true},
+			Features: Features{Voters: WitnessHost, Routed: true, Shared: true},
 			Steps:    slices.Repeat([]string{"edit !web web", "wait 1.7s", "edit !web web", "wait 26s"}, 6), // the servers race
 		},
 		"with connected routes and a second link, a lost uplink fails over": {
-			Features: daemontest.Features{Voters: daemontest.WitnessHost, Routed: true, Redundant: true},
+			Features: Features{Voters: WitnessHost, Routed: true, Redundant: true},
 			Steps:    []string{"link-down @db", "wait 26s", "repair link-down", "wait 10s", "dead-port @db", "wait 26s"},
 		},
 		"without a gateway, a standby that was isolated takes nothing when it returns": {
-			Features: daemontest.Features{Voters: daemontest.WitnessHost, NoGateway: true, Tolerance: 3 * time.Second},
+			Features: Features{Voters: WitnessHost, NoGateway: true, Tolerance: 3 * time.Second},
 			Steps:    []string{"dead-port !web", "wait 18s", "repair dead-port", "wait 20s"},
 		},
 		"a lost routing session fails over": {
-			Features: daemontest.Features{Voters: daemontest.WitnessHost, Routed: true, RoutingCheck: true},
+			Features: Features{Voters: WitnessHost, Routed: true, RoutingCheck: true},
 			Steps:    []string{"session-down @db", "wait 26s"},
 		},
 		"a service that falls silent for an unknown reason tries another node": {
-			Features: daemontest.Features{Routed: true},
+			Features: Features{Routed: true},
 			Steps:    []string{"session-down @web", "wait 26s"},
 		},
 		"a lost default route fails over, and is still missed after a reboot": {
-			Features: daemontest.Features{Preferred: true},
+			Features: Features{Preferred: true},
 			Steps:    []string{"no-default-route n1", "wait 26s", "reboot n1", "wait 40s"},
 		},
 		"an isolated server without its default route withdraws its host routes": {
-			Features: daemontest.Features{Routed: true, Preferred: true},
+			Features: Features{Routed: true, Preferred: true},
 			Steps:    []string{"no-default-route n1", "wait 26s", "power-off n1"},
 		},
 		"a service that is renamed and made strict waits for its former name to stop": {
-			Features: daemontest.Features{Voters: daemontest.WitnessHost, Shared: true},
+			Features: Features{Voters: WitnessHost, Shared: true},
 			Steps:    []string{"maintenance @web", "rename !web web", "edit-exclusion !web web", "wait 10s"},
 		},
 		"a survivor starts from its last revision": {
-			Features: daemontest.Features{Shared: true},
+			Features: Features{Shared: true},
 			Steps:    []string{"power-off n2", "wait 5s", "reboot n1", "wait 40s"},
 		},
 		"after a split brain, the instance that clients reach stays": {
 			Steps: []string{"block-peers n1", "wait 25s", "repair block-peers", "wait 10s"},
 		},
 		"a standby in maintenance mode takes a change of exclusion": {
-			Features: daemontest.Features{Voters: daemontest.ThreeServers, Shared: true},
+			Features: Features{Voters: ThreeServers, Shared: true},
 			Steps:    []string{"maintenance !web", "wait 5s", "edit-exclusion @web web", "wait 70s"},
 		},
 		"a change leaves a service on the preferred server": {
-			Features: daemontest.Features{Shared: true, Preferred: true},
+			Features: Features{Shared: true, Preferred: true},
 			Steps:    []string{"edit @web web", "wait 26s", "rename !web web", "wait 26s"},
 		},
 		"renumbering a server keeps a short lease": {
-			Features: daemontest.Features{Voters: daemontest.ThreeServers, Shared: true, ShortLease: true},
+			Features: Features{Voters: ThreeServers, Shared: true, ShortLease: true},
 			Steps:    []string{"renumber @db", "wait 10s"},
 		},
 		"a group returns after its server has rebooted within the tolerance": {
-			Features: daemontest.Features{Groups: true, Tolerance: 5 * time.Second},
+			Features: Features{Groups: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"reboot @web", "wait 60s"},
 		},
 		"a standby that a filter separates from the server moves nothing": {
-			Features: daemontest.Features{Voters: daemontest.ThreeServers, Routed: true, Redundant: true},
+			Features: Features{Voters: ThreeServers, Routed: true, Redundant: true},
 			Steps:    []string{"move n2 web", "wait 26s", "repair move", "dead-port n1", "wait 26s", "partial-partition n2", "wait 26s"},
 		},
 		"a short lease outlasts a link that fails between a renewal and its response": {
-			Features: daemontest.Features{Voters: daemontest.WitnessHost, Redundant: true, ShortLease: true, Shared: true, Hooks: true},
+			Features: Features{Voters: WitnessHost, Redundant: true, ShortLease: true, Shared: true, Hooks: true},
 			Steps:    []string{"stop-srrd @web", "wait 25.9999s", "dead-port w", "wait 5s"},
 		},
 		"a server whose gateway has just fallen silent fences nobody": {
-			Features: daemontest.Features{Voters: daemontest.WitnessHost, Preferred: true, StopTime: true, Fencing: true, Tolerance: 5 * time.Second},
+			Features: Features{Voters: WitnessHost, Preferred: true, StopTime: true, Fencing: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"move n2 web", "wait 46s", "rack-uplink-down n2", "wait 20s"},
 		},
 		"a standby in maintenance mode that has never had the address yields after a split brain": {
@@ -104,32 +102,26 @@ func TestFixedFaults(t *testing.T) {
 			Steps: []string{"dead-port n1", "wait 1.7s", "maintenance n1", "wait 10.2s", "repair dead-port", "wait 10s"},
 		},
 		"a server without its uplink does not outbid the one that clients reach": {
-			Features: daemontest.Features{Voters: daemontest.ThreeServers, Redundant: true, Tolerance: 5 * time.Second},
+			Features: Features{Voters: ThreeServers, Redundant: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"move n2 web", "wait 26s", "repair move", "block-peers n2", "wait 46s", "rack-uplink-down n2", "wait 46s", "repair block-peers", "wait 10s"},
 		},
 		"a node that has seen srrd exit ignores the doubt of one that has rebooted": {
-			Features: daemontest.Features{Voters: daemontest.ThreeServers, Groups: true, Tolerance: 5 * time.Second},
+			Features: Features{Voters: ThreeServers, Groups: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"move n2 web", "wait 26s", "repair move", "stop-srrd n2", "wait 46s", "drain n1", "wait 10s", "repair drain", "reboot n3", "wait 70s"},
 		},
 		"a server that exits right after a rename holds nothing under the former name": {
-			Features: daemontest.Features{Voters: daemontest.ThreeServers, Groups: true, Shared: true},
+			Features: Features{Voters: ThreeServers, Groups: true, Shared: true},
 			Steps:    []string{"move n2 db", "wait 26s", "repair move", "after 2.5s stop-srrd n2", "rename n1 db", "wait 40s"},
 		},
 		"no hook runs after a stall while the other srrd is stopped": {
-			Features: daemontest.Features{Hooks: true, Tolerance: 5 * time.Second},
+			Features: Features{Hooks: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"stop-srrd !web", "wait 46s", "stall-all @web", "wait 46s"},
 		},
 		"a reboot within the tolerance leaves nothing unknown": {
-			Features: daemontest.Features{Voters: daemontest.ThreeServers, Preferred: true, Tolerance: 5 * time.Second},
+			Features: Features{Voters: ThreeServers, Preferred: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"reboot @db", "wait 60s"},
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			daemontest.Run(t, func(t *testing.T) {
-				if v := daemontest.Play(t, s); v != nil {
-					t.Error(v)
-				}
-			})
-		})
+		runCase(t, name, func(t *testing.T) { expectOnlyKnownFaults(t, s) })
 	}
 }

@@ -17,7 +17,7 @@ func TestLinkDropsLargeFrames(t *testing.T) {
 		n1 := s.servers[0]
 		n1.Kill()
 		s.must(n1.Start())
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		const warning = "192.0.2.2 (large frames are dropped"
 		if status, _ := n1.status(); !strings.Contains(status, warning) {
 			t.Errorf("want %q in the status:\n%s", warning, status)

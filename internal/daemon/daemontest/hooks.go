@@ -51,7 +51,7 @@ func (j *judge) checkHook(e platformtest.Event) {
 	case state == hooks.Master && h.kept:
 		j.violate(WrongHook, idOf(e.Service), e.Host.Name+" has run the hooks of backup and master, want none without a failover")
 	case state == hooks.Master:
-		h.kept = len(j.services[idOf(e.Service)].running) == 1
+		h.kept = !j.anyOther(j.site.member(e.Host.Name), j.services[idOf(e.Service)].hasProgramOn)
 	case state != hooks.Backup:
 		h.kept = false
 	}

@@ -1,49 +1,42 @@
-package daemontest_test
+package daemontest
 
 import (
 	"slices"
-	"testing"
-
-	. "srr/internal/daemon/daemontest"
+	"strings"
+	"time"
 )
 
-// knownFault is a fault of the product that the rules find. Whoever fixes it deletes the entry.
-type knownFault struct {
-	name  string
-	rules []Rule
-	// cause recognizes the circumstances, as narrowly as the cause allows.
-	cause func(*Violation) bool
-	shown Schedule
+// knownFaults are the faults of the product that the rules find.
+var knownFaults = slices.Concat(knownInHandovers, knownInPaths, knownElsewhere)
+
+// hasHeld reports whether a server is the holder, or was until the current handover.
+func (o *observed) hasHeld(m *member) bool {
+	return o.holder == m || o.handover != nil && o.handover.from == m
 }
 
-var knownFaults []knownFault
-
-func (k *knownFault) explains(v *Violation) bool {
-	return slices.Contains(k.rules, v.Rule) && k.cause(v)
+// hadAnywhere reports whether one of the verbs has concerned a service within the SettleTime.
+func (j *judge) hadAnywhere(o *observed, names ...string) bool {
+	return j.anyServer(func(m *member) bool { return j.had(o, m, j.site.SettleTime(), names...) })
 }
 
-func knownFaultOf(v *Violation) *knownFault {
-	for i := range knownFaults {
-		if knownFaults[i].explains(v) {
-			return &knownFaults[i]
-		}
-	}
-	return nil
-}
-
-// TestKnownFaults fails when a known fault has been fixed, so that its entry cannot hide another one.
-func TestKnownFaults(t *testing.T) {
-	for _, k := range knownFaults {
-		t.Run(k.name, func(t *testing.T) {
-			Run(t, func(t *testing.T) {
-				v := Play(t, k.shown)
-				if v == nil {
-					t.Fatal("the schedule violates no rule, want the known fault; if that is fixed, delete its entry")
-				}
-				if !k.explains(v) {
-					t.Errorf("the violation is %s, want the known fault", v)
-				}
-			})
-		})
-	}
+var knownElsewhere = []knownFault{
+	{
+		name:  "status is green while a service that is down switches its definition",
+		rules: []Rule{Green},
+		cause: func(j *judge, o *observed) bool {
+			return o.holder == nil && j.anyStep(func(s *step) bool { return s.isChange() && s.concerns(o) && s.isOutstanding() })
+		},
+		shown: written(Features{Voters: ThreeServers, Shared: true}, "bad-edit n1 web"),
+	},
+	{
+		name:  "the alarm about a fencing that fails just as its target returns never ends",
+		rules: []Rule{AdviceFails},
+		cause: func(j *judge, o *observed) bool {
+			since := time.Since(j.recoveredAt)
+			return j.anyServer(func(m *member) bool { return j.had(o, m, since, "fence-down") && j.had(o, m, since, "reboot") })
+		},
+		shown: written(Features{Voters: StorageWitness, Routed: true, Fencing: true, ShortLease: true},
+			strings.Repeat("fence-down @db; wait 2.25s; reboot @db; wait 9.98s; recover; ", 30)+"wait 1s"),
+	},
+	//ELSE
 }

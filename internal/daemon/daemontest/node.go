@@ -184,11 +184,18 @@ const exitTimeout = 5 * time.Minute
 // Wait returns the result of srrd when it has exited.
 func (n *Node) Wait() error {
 	s := n.latest()
+	if !s.exitsInTime() {
+		return errors.New("srrd has not exited")
+	}
+	return s.err
+}
+
+func (s *srrd) exitsInTime() bool {
 	select {
 	case <-s.exited:
-		return s.err
+		return true
 	case <-time.After(exitTimeout):
-		return errors.New("srrd has not exited")
+		return false
 	}
 }
 

@@ -15,8 +15,8 @@ func singleFaults(f Features) (steps []string) {
 		return v.name == "power-off" || v.name == "stop-srrd" || v.name == "disk-hang" || v.name == "storage-hang"
 	}
 	for _, v := range verbs {
-		applies := v.applies == nil || v.applies(f)
-		if applies && (isPart(v) || slices.Contains(networkFaults, v)) {
+		isLink := slices.Contains(networkFaults, v) || slices.Contains(harmlessEvents, v)
+		if v.appliesTo(f) && !v.is("filter-pings", "management-off", "switch-reboot", "short-outage") && (isPart(v) || isLink) {
 			steps = append(steps, v.name+" @db", v.name+" !db")
 		}
 	}
@@ -40,17 +40,11 @@ func TestSingleFaultsOfAPair(t *testing.T) {
 			f.ShortLease = timing == 1
 			f.StopTime = timing >= 2
 			f.Tolerance = time.Duration(timing/3) * 3 * time.Second
-			all = append(all, Schedule{Features: f, Steps: []string{step, "wait " + (f.Bound() + time.Second).String()}})
+			all = append(all, Schedule{Features: f, Steps: []string{step, "wait " + (f.SettleTime() + time.Second).String()}})
 		}
 	}
 	stride := len(all) / int(seedtest.Count(uint64(len(all))))
 	for i := 0; i < len(all); i += stride {
-		t.Run(fmt.Sprint(i), func(t *testing.T) {
-			Run(t, func(t *testing.T) {
-				if v := Play(t, all[i]); v != nil {
-					t.Errorf("%s\nschedule: %s", v, all[i])
-				}
-			})
-		})
+		runCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnlyKnownFaults(t, all[i]) })
 	}
 }

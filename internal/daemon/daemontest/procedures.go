@@ -17,15 +17,24 @@ var procedures = []*verb{
 	{name: "rolling-upgrade", do: rollingUpgrade},
 	{name: "restart-cluster", needsCalm: true, do: restartCluster},
 	{name: "rotate-ca", applies: isShared, do: rotateCA},
-	{name: "renumber", applies: func(f Features) bool { return f.Shared && !f.Redundant }, needsCalm: true, do: renumber},
+	{name: "renumber", applies: func(f Features) bool { return f.Shared && !f.Redundant && !f.ManagementPeers }, needsCalm: true, do: renumber},
 	{
 		name:      "lose-host",
 		applies:   func(f Features) bool { return f.Shared && !f.Fencing }, // the fence devices are in the local files
-		harms:     always,
+		detection: hostLoss,
 		onWitness: true,
 		needsCalm: true,
 		do:        loseHost,
-		repair:    replaceHost,
+		repair:    func(s *step) { s.rejoin("replace", s.node.name) },
+	},
+	{
+		name: "remove-node",
+		applies: func(f Features) bool {
+			keepsQuorum := f.Voters == NoVoters || f.Voters == ThreeServers
+			return f.Shared && keepsQuorum && !f.Fencing && !f.Preferred // the preference would be removed, too
+		},
+		do:     evacuate(removeNode),
+		repair: addNodeAgain,
 	},
 }
 
@@ -107,7 +116,7 @@ func restartCluster(s *step) {
 // rotateCA is "Certificates" in docs/operating.md#change-the-configuration.
 func rotateCA(s *step) {
 	s.srrctl("ca", "rotate", "--yes")
-	if !s.refused {
+	if !s.isRefused() {
 		s.insist(s.node, "ca", "rotate", "--finish", "--yes")
 	}
 }
@@ -131,19 +140,50 @@ func loseHost(s *step) {
 	m := s.node
 	m.Host.PowerOff()
 	m.awaitExit()
-	m.erased = true
+	s.setErased(true)
 	for _, path := range []string{m.pki, m.ConfigPath(), filepath.Join(m.Dir, "state")} {
 		s.site.must(os.RemoveAll(path))
 	}
 }
 
+func (s *step) setErased(erased bool) {
+	defer s.judge.lock()()
+	s.node.erased = erased
+}
+
+// removeNode is "Remove a server" in docs/nodes.md.
+func removeNode(s *step) {
+	desk := s.site.otherServer(s.node)
+	s.noteResult(desk.Srrctl("node", "remove", s.node.name, "--yes"))
+	if s.code == 0 {
+		loseHost(s)
+	}
+}
+
+// addNodeAgain first completes a removal that the operator has interrupted.
+func addNodeAgain(s *step) {
+	if !s.node.erased {
+		removeNode(s)
+	}
+	if !s.node.erased && !s.isRefused() {
+		s.unrepaired = true
+		return
+	}
+	loseHost(s)
+	s.rejoin("add", s.node.name+"="+joinAddresses(s.node.addresses))
+}
+
+func joinAddresses(all []netip.Addr) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(all), "[]"), " ", "+")
+}
+
 var tokenPattern = regexp.MustCompile(`srr-join-\S+`)
 
-// replaceHost is "Replace a failed server" and "Replace a witness" in docs/nodes.md.
-func replaceHost(s *step) {
+// rejoin installs an erased host again, after "node add" or "node replace"; see docs/nodes.md.
+func (s *step) rejoin(command, argument string) {
 	m := s.node
 	s.unrepaired = true
-	output, code := s.site.otherServer(m).Srrctl("node", "replace", m.name, "--yes")
+	output, code := s.site.otherServer(m).Srrctl("node", command, argument, "--yes")
 	s.noteResult(output, code)
 	token := tokenPattern.FindString(output)
 	if token == "" {
@@ -159,7 +199,7 @@ func replaceHost(s *step) {
 	written, err := os.ReadFile(m.ConfigPath()) // It ends with the section paths.
 	s.site.must(err)
 	s.site.write(m.ConfigPath(), fmt.Sprintf("%s  run: %s/run\n  state: %[2]s/state\n", written, m.Dir))
-	m.erased = false
+	s.setErased(false)
 	s.unrepaired = false
 	s.judge.beginRepair()
 	startDaemon(s)

@@ -14,6 +14,7 @@ import (
 //	VERB NODE [SERVICE]  a fault, a command or a procedure; see verbs
 //	repair VERB          its repair, or the opposite command
 //	wait DURATION
+//	recover              repairs everything, and follows the advice of status
 //	after DURATION STEP  a fault or a command that begins so long after the next step, while that may still be in progress
 //
 // NODE is a name, "@SERVICE" for a server that runs the service, or "!SERVICE" for one that does not. A step is skipped
@@ -22,8 +23,8 @@ import (
 type Schedule struct {
 	Features Features
 	Steps    []string
-	// IsKnown selects the violations after which the schedule continues; nil: none.
-	IsKnown func(*Violation) bool
+	// isKnown selects the violations after which the schedule continues; nil: none.
+	isKnown func(*judge, *Violation) bool
 }
 
 const (
@@ -45,15 +46,19 @@ type step struct {
 	service *service // nil unless the verb has one
 
 	// active lists the services that the node ran at that time.
-	active []string
-	// concerned lists those of which it allows an interruption.
-	concerned []*observed
-	// undisturbed means that all services were served, and that all earlier steps had ended for the bound.
+	active []*observed
+	// undisturbed means that all services were served, and that all earlier steps had ended for the SettleTime.
 	undisturbed bool
-	refused     bool
+	code        int  // the exit code of its last command
 	unrepaired  bool // its repair has failed, and is to be repeated
-	beganAt     time.Time
-	repairedAt  time.Time // zero: it is outstanding
+
+	// The judge's lock guards these.
+	beganAt, doneAt time.Time
+	repairedAt      time.Time // zero: it is outstanding
+	hasSucceeded    bool
+	isTakenBack     bool // its repair has begun
+	sawOutage       bool // of its service, while it was outstanding
+	ineffective     periods[*observed]
 
 	// former and revision are what a rollback of the step returns to.
 	former   definition
@@ -70,13 +75,15 @@ const (
 // exitDegraded is the exit code of srrctl for a change that was committed and has caused an outage.
 const exitDegraded = 5
 
+func (s *step) isRefused() bool { return s.code == exitUnreachable || s.code == exitRefused }
+
 func (s *step) srrctl(args ...string) { s.noteResult(s.node.Srrctl(args...)) }
 
 func (s *step) noteResult(output string, code int) {
 	if code == exitUsage {
 		s.site.T.Fatalf("%s is a usage error, want a valid command: %s", s.name, output)
 	}
-	s.refused = code == exitUnreachable || code == exitRefused
+	s.code = code
 	s.site.logf("exit code %d: %s", code, strings.TrimSpace(output))
 }
 
@@ -90,6 +97,7 @@ type player struct {
 	judge       *judge
 	verbs       []*verb
 	outstanding []*step
+	isStuck     bool     // a known fault has prevented the recovery
 	delayed     []string // the step "after" that accompanies the next one
 }
 
@@ -97,16 +105,20 @@ type player struct {
 // violation of a rule, or nil. It must be called under Run.
 func Play(t testing.TB, s Schedule) *Violation {
 	p := &player{site: newSite(t, s.Features), verbs: verbs}
-	p.judge = newJudge(p.site, s.IsKnown)
+	if !s.Features.Routed {
+		p.addLANClient()
+	}
+	p.judge = newJudge(p.site, s.isKnown)
 	p.setUp()
 	defer p.judge.begin()()
 	for _, line := range s.Steps {
-		if p.judge.verdict() == nil {
+		if p.judge.verdict() == nil && !p.isStuck {
 			p.play(strings.Fields(line))
 		}
 	}
-	p.repairAll()
-	p.followAdvice()
+	if !p.isStuck {
+		p.recover()
+	}
 	v := p.judge.verdict()
 	if v != nil && v.Service != "" {
 		p.explain(p.service(v.Service))
@@ -126,6 +138,8 @@ func (p *player) play(words []string) {
 	switch words[0] {
 	case "wait":
 		p.wait(p.duration(words[1]))
+	case "recover":
+		p.recover()
 	case "after":
 		p.delayed = words[1:]
 	case "repair":
@@ -183,9 +197,10 @@ func (p *player) inject(words []string) *step {
 		p.T.Fatalf("the step %q has no verb, want one of verbs", words)
 	}
 	s := &step{verb: p.verbs[at], site: p.site, player: p, judge: p.judge, node: p.resolve(words[1])}
+	s.ineffective = periods[*observed]{}
 	s.undisturbed = p.judge.isUndisturbed()
-	isAvailable := s.node != nil && s.node.Running() && !p.judge.has(s.node, "disk-hang")
-	isSpared := !s.restartsDaemon && p.judge.has(s.node, "maintenance")
+	isAvailable := s.node != nil && s.node.Running() && !p.judge.has(s.node, "disk-hang", "pause", "short-pause")
+	isSpared := !s.restartsDaemon && !s.is("die", "rolling-upgrade") && p.judge.has(s.node, "maintenance")
 	lacksCalm := s.needsCalm && !s.undisturbed
 	if !isAvailable || isSpared || lacksCalm || p.judge.verdict() != nil {
 		p.logf("skipped: %s", strings.Join(words, " "))
@@ -197,10 +212,8 @@ func (p *player) inject(words []string) *step {
 	p.logf("%s %s %s", s.name, s.node.name, strings.Join(words[2:], " "))
 	p.judge.beginStep(s)
 	s.do(s)
-	if s.refused {
-		p.judge.revoke(s)
-	}
-	if s.repair == nil || s.refused {
+	p.judge.noteDone(s)
+	if s.repair == nil || s.isRefused() {
 		p.judge.endStep(s)
 	} else {
 		p.outstanding = append(p.outstanding, s)
@@ -223,15 +236,20 @@ func (p *player) resolve(node string) *member {
 // repair stays outstanding if it is a command that srrd has not taken, or if it has failed.
 func (p *player) repair(s *step) {
 	p.logf("repair %s %s", s.name, s.node.name)
-	p.judge.beginRepair()
+	p.judge.takeBack(s)
 	s.unrepaired = false
 	s.repair(s)
-	isNotTaken := s.refused && !s.node.Running()
+	isNotTaken := s.isRefused() && !s.node.Running()
 	if isNotTaken || s.unrepaired {
 		return
 	}
 	p.judge.endStep(s)
 	p.outstanding = slices.DeleteFunc(p.outstanding, func(other *step) bool { return other == s })
+}
+
+func (p *player) recover() {
+	p.repairAll()
+	p.followAdvice()
 }
 
 // repairAll repairs the faults, powers the fenced hosts on, and then takes the remaining commands back.
@@ -240,7 +258,7 @@ func (p *player) repairAll() {
 		for _, s := range slices.Clone(p.outstanding) {
 			if p.judge.verdict() == nil {
 				p.repair(s)
-				p.wait(p.Bound())
+				p.wait(p.SettleTime())
 			}
 		}
 		for _, m := range p.members() {
@@ -248,7 +266,7 @@ func (p *player) repairAll() {
 				p.logf("power on %s", m.name)
 				p.judge.beginRepair()
 				powerOn(&step{site: p.site, node: m})
-				p.wait(p.Bound())
+				p.wait(p.SettleTime())
 			}
 		}
 	}

@@ -1,38 +1,110 @@
-package daemontest_test
+package daemontest
 
 import (
 	"flag"
 	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"srr/internal/base/seedtest"
-	"srr/internal/daemon/daemontest"
 )
 
 var (
-	seeds = flag.Uint64("seeds", 20, "how many schedules TestSchedules plays")
+	seeds = flag.Uint64("seeds", 40, "how many schedules TestSchedules plays")
 	from  = flag.Uint64("from", 0, "the first of them")
+
+	untilFailed = flag.Bool("until-failed", false, "begin no schedule after a violation; -failfast ignores parallel tests")
+	hasFailed   atomic.Bool
 )
 
 // TestSchedules plays seeded faults and commands. Only a known fault may violate a rule.
 func TestSchedules(t *testing.T) {
 	for seed := *from; seed < *from+seedtest.Count(*seeds); seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			daemontest.Run(t, func(t *testing.T) {
-				s := daemontest.Draw(seed)
-				s.IsKnown = func(v *daemontest.Violation) bool {
-					known := knownFaultOf(v)
-					if known != nil {
-						t.Logf("the schedule has met the known fault %q", known.name)
-					}
-					return known != nil
-				}
-				v := daemontest.Play(t, s)
-				if v == nil {
-					return
-				}
-				t.Errorf("%s\nschedule: %s\nrepeat it: go test ./internal/daemon/daemontest -run TestSchedules -from %d -seeds 1 -count 5", v, s, seed)
-			})
+		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
+			t.Logf("repeat it: go test ./internal/daemon/daemontest -run TestSchedules -from %d -seeds 1 -count 5", seed)
+			expectOnlyKnownFaults(t, Draw(seed))
+		})
+	}
+}
+
+func expectOnlyKnownFaults(t *testing.T, s Schedule) {
+	if *untilFailed && hasFailed.Load() {
+		t.Skip("another schedule has failed")
+	}
+	met := map[string]bool{}
+	s.isKnown = func(j *judge, v *Violation) bool {
+		at := slices.IndexFunc(knownFaults, func(k knownFault) bool { return k.explains(j, v) })
+		if at >= 0 && !met[knownFaults[at].name] {
+			met[knownFaults[at].name] = true
+			t.Logf("the schedule has met the known fault %q", knownFaults[at].name)
+		}
+		return at >= 0
+	}
+	if v := Play(t, s); v != nil {
+		hasFailed.Store(true)
+		t.Errorf("violation: %s\nschedule: %s", v, s)
+	}
+}
+
+// knownFault is a fault of the product that the rules find. Whoever fixes it deletes the entry.
+type knownFault struct {
+	name  string
+	rules []Rule
+	// cause recognizes the circumstances, as narrowly as the cause allows.
+	cause func(*judge, *observed) bool
+	shown func() Schedule
+}
+
+func (k *knownFault) explains(j *judge, v *Violation) bool {
+	if !slices.Contains(k.rules, v.Rule) {
+		return false
+	}
+	return slices.ContainsFunc(j.site.services, func(svc *service) bool {
+		isConcerned := v.Service == "" || v.Service == svc.id
+		return isConcerned && k.cause(j, j.services[svc.id])
+	})
+}
+
+// written returns a schedule whose steps are separated by semicolons.
+func written(f Features, steps string) func() Schedule {
+	return func() Schedule { return Schedule{Features: f, Steps: strings.Split(steps, "; ")} }
+}
+
+// drawn returns the schedule of the first seed that begins with some steps, apart from the waits between them.
+func drawn(suits func(Features) bool, steps ...string) func() Schedule {
+	const maxSeed = 200_000
+	isWait := func(step string) bool { return strings.HasPrefix(step, "wait ") }
+	return func() Schedule {
+		for seed := range uint64(maxSeed) {
+			s := Draw(seed)
+			end := slices.Index(s.Steps, "recover")
+			if end < 0 || !suits(s.Features) {
+				continue
+			}
+			s.Steps = s.Steps[:end]
+			if slices.Equal(slices.DeleteFunc(slices.Clone(s.Steps), isWait)[:len(steps)], steps) {
+				return s
+			}
+		}
+		panic(fmt.Sprintf("no seed draws %q, want one below %d", steps, maxSeed))
+	}
+}
+
+// TestKnownFaults fails when a known fault has been fixed, so that its entry cannot hide another one.
+func TestKnownFaults(t *testing.T) {
+	for _, k := range knownFaults[:seedtest.Count(len(knownFaults))] {
+		runCase(t, k.name, func(t *testing.T) {
+			s := k.shown()
+			isShown := false
+			s.isKnown = func(j *judge, v *Violation) bool {
+				isShown = k.explains(j, v)
+				return !isShown && slices.ContainsFunc(knownFaults, func(other knownFault) bool { return other.explains(j, v) })
+			}
+			if v := Play(t, s); !isShown {
+				t.Errorf("violation: %v, want the known fault; if that is fixed, delete its entry\nschedule: %s", v, s)
+			}
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 type service struct {
 	id      string // its first name, which the steps use
 	address netip.Addr
+	inGroup bool
 	definition
 }
 
@@ -21,6 +22,9 @@ type definition struct {
 	strict  bool
 	program string
 }
+
+// proxyName is the service of Features.Proxy.
+const proxyName = "proxy"
 
 // These are appended to the ID of a service.
 const (
@@ -38,27 +42,41 @@ func idOf(name string) string {
 // programs stand for two versions of a service's program. Any executable files that only root can change would do.
 var programs = [2]string{"/bin/true", "/bin/echo"}
 
-var (
-	// usualBehavior is that of a healthy program.
-	usualBehavior  = platformtest.Behavior{StartTime: 300 * time.Millisecond, StopTime: 200 * time.Millisecond}
-	brokenBehavior = platformtest.Behavior{Broken: true}
-	// slowBehavior is that on an overloaded host, well within the default timeouts.
-	slowBehavior = platformtest.Behavior{StartTime: 3 * time.Second, StopTime: time.Second}
-)
+// usualBehavior is that of a healthy program.
+var usualBehavior = platformtest.Behavior{StartTime: 300 * time.Millisecond, StopTime: 200 * time.Millisecond}
 
 func (svc *service) dependency() string { return svc.id + dependencySuffix }
 
 // nameOn returns the name under which a host runs the service, if it does.
 func (svc *service) nameOn(h *platformtest.Host) string {
-	if h.Runs(svc.id) {
+	if svc.isProxy() || h.Runs(svc.id) {
 		return svc.id
 	}
 	return svc.id + renamedSuffix
 }
 
-func (svc *service) runsOn(h *platformtest.Host) bool { return h.Runs(svc.nameOn(h)) }
+func (svc *service) isProxy() bool { return svc.id == proxyName }
+
+func (svc *service) runsOn(h *platformtest.Host) bool {
+	if svc.isProxy() {
+		return h.Announces(svc.address)
+	}
+	return h.Runs(svc.nameOn(h))
+}
+
+// worksOn reports whether the programs on a host would respond to a client.
+func (svc *service) worksOn(h *platformtest.Host) bool {
+	hasDependency := !svc.inGroup || h.Serves(svc.dependency())
+	return hasDependency && h.Serves(svc.nameOn(h))
+}
+
+// isStartOfLatest reports whether a program has started with this definition.
+func (d *definition) isStartOfLatest(start platformtest.Event) bool {
+	return start.Service == d.name && start.Guarded == d.strict && strings.Contains(start.Detail, d.program)
+}
 
 func (svc *service) setBehavior(h *platformtest.Host, b platformtest.Behavior) {
+	b.Unmanaged = svc.isProxy()
 	h.SetBehavior(svc.id, b)
 	h.SetBehavior(svc.id+renamedSuffix, b)
 }
@@ -72,7 +90,14 @@ func (f Features) definitions(services ...*service) string {
 		if !f.Routed {
 			address += "/24"
 		}
-		keys := []string{"addresses: [" + address + "]", "exec: " + svc.program, "check: {interval: 1s}"}
+		keys := []string{"addresses: [" + address + "]"}
+		interval := "interval: " + checkInterval.String()
+		if svc.isProxy() {
+			keys = append(keys, "check: {command: ["+programs[0]+"], standby: true, "+interval+"}")
+			lines = append(lines, entry(svc.name, append(keys, f.placement()...)...))
+			continue
+		}
+		keys = append(keys, "exec: "+svc.program, "check: {"+interval+"}", "timeouts: {start: "+startTimeout.String()+"}")
 		if f.Hooks {
 			keys = append(keys, "hooks: [{command: ["+programs[0]+"]}]")
 		}

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/base/tolerance"
 	"srr/internal/config"
 	"srr/internal/identity"
 	"srr/internal/pki/pkitest"
@@ -24,7 +23,14 @@ type site struct {
 	servers  []*member
 	witness  *member // nil: there is no witness host
 	services []*service
-	device   string // of the storage witness
+	clients  []*serviceClient // the one beyond the router first
+	device   string           // of the storage witness
+}
+
+// serviceClient is a host that uses the services.
+type serviceClient struct {
+	host  *platformtest.Host
+	onLAN *platformtest.Link // nil: it is beyond the router
 }
 
 // member is a server or a witness host.
@@ -48,8 +54,10 @@ func newSite(t testing.TB, f Features) *site {
 			address = netip.AddrFrom4([4]byte{203, 0, 113, byte(1 + i)})
 		}
 		first := definition{name: name, strict: name == "db", program: programs[0]}
-		s.services = append(s.services, &service{id: name, address: address, definition: first})
+		inGroup := f.Groups && name != proxyName
+		s.services = append(s.services, &service{id: name, address: address, inGroup: inGroup, definition: first})
 	}
+	s.clients = []*serviceClient{{host: s.Client}}
 	management := s.AddNetwork("10.8.0.0")
 	authority := pkitest.New(s.T, "main")
 	for i, name := range f.serverNames() {
@@ -80,13 +88,16 @@ func (s *site) addMember(name string, number byte, management Network) *member {
 	if s.Redundant {
 		m.addresses = append(m.addresses, management.Address(number))
 	}
+	if s.ManagementPeers {
+		m.addresses = []netip.Addr{management.Address(number)}
+	}
 	if s.ManagementGateway {
 		m.gateway = management.Router()
 	}
 	if s.NoGateway {
 		m.gateway = netip.Addr{}
 	}
-	if s.ManagementGateway || s.NoGateway {
+	if s.hasRouteToClient() {
 		m.Host.SetGateway(m.gateway)
 		m.Host.AddPolicyRoute(s.clientAddress, on.Router())
 	}
@@ -101,6 +112,34 @@ func (s *site) members() []*member {
 		return s.servers
 	}
 	return append(slices.Clone(s.servers), s.witness)
+}
+
+// member returns nil if none has the name.
+func (s *site) member(name string) *member {
+	for _, m := range s.members() {
+		if m.name == name {
+			return m
+		}
+	}
+	return nil
+}
+
+// addLANClient adds a second client, which needs no gateway.
+func (s *site) addLANClient() {
+	const number = 200
+	h := s.World.AddHost("lan-client")
+	s.clients = append(s.clients, &serviceClient{host: h, onLAN: s.LAN.Connect(h, number)})
+}
+
+func (s *site) nearestClient() *serviceClient { return s.clients[len(s.clients)-1] }
+
+// observableClient returns the client whose outages status must show. The servers do not know a router that is not their
+// default gateway.
+func (s *site) observableClient() *serviceClient {
+	if s.hasRouteToClient() {
+		return s.nearestClient()
+	}
+	return s.clients[0]
 }
 
 func (s *site) service(id string) *service { return s.services[slices.Index(s.serviceNames(), id)] }
@@ -143,7 +182,7 @@ func (s *site) mainFile(m *member) string {
 		lines = append(lines, "quorum:", "  voters: {"+addressLists(s.servers)+", lun: {device: "+s.device+"}}")
 	}
 	if s.StopTime {
-		lines = append(lines, "  stop-time: "+tolerance.ProposedStopTime.String())
+		lines = append(lines, "  stop-time: "+stopTime.String())
 	}
 	if s.ShortLease {
 		lines = append(lines, "  lease: "+shortLease.String())
@@ -187,11 +226,11 @@ func (s *site) setUp() {
 	first := s.servers[0]
 	if s.Shared {
 		s.repeat("cluster enable", func() (string, int) { return first.Srrctl("cluster", "enable", "--yes") })
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		file := s.definitionsFile(first, s.services...)
 		s.repeat("config apply", func() (string, int) { return first.Srrctl("config", "apply", "--yes", file) })
 	}
-	time.Sleep(s.Bound())
+	time.Sleep(s.SettleTime())
 	if s.Fencing {
 		s.verifyFenceDevices()
 	}
@@ -208,7 +247,7 @@ func (s *site) verifyFenceDevices() {
 		s.repeat("fence "+target.name, func() (string, int) { return other.Srrctl("fence", target.name, "--yes") })
 		s.repeat("fence --on", func() (string, int) { return other.Srrctl("fence", target.name, "--on") })
 		s.must(target.Start())
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 	}
 }
 
@@ -219,11 +258,11 @@ func (s *site) repeat(what string, command func() (output string, code int)) {
 	}
 }
 
-// retry runs a command until it succeeds, for twice the bound at most.
+// retry runs a command until it succeeds, for twice the SettleTime at most.
 func (s *site) retry(command func() (string, int)) (output string, code int) {
 	for began := time.Now(); ; time.Sleep(2 * time.Second) {
 		output, code = command()
-		if code == 0 || time.Since(began) > 2*s.Bound() {
+		if code == 0 || time.Since(began) > 2*s.SettleTime() {
 			return output, code
 		}
 	}

@@ -117,7 +117,7 @@ func TestEarlierResponseIsRemembered(t *testing.T) {
 		}
 		time.Sleep(time.Minute) // including the trial on the other node
 		s.restartAll()
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		s.expectOutput(s.servers[0], "status --exit-code", exitDegraded, "does not respond to probes")
 		s.services[0].program = programs[1]
 		s.servers[0].Srrctl("config", "apply", "--yes", s.definitionsFile(s.servers[0], s.services...))
@@ -134,7 +134,7 @@ func TestWitnessProbesAnycast(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "dns.yaml")
 		s.write(file, anycast)
 		s.expectOutput(s.servers[0], "config apply --yes "+file, 0)
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		return s
 	}
 	runCase(t, "without a witness", func(t *testing.T) {
@@ -147,7 +147,7 @@ func TestWitnessProbesAnycast(t *testing.T) {
 		for _, m := range s.servers {
 			m.Host.SetSession(nil)
 		}
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		s.expectOutput(s.servers[0], "show dns", 0, "203.0.113.53 no longer responds to the witness")
 		s.expectOutput(s.servers[0], "status", 0, "look at the witness's route")
 		file := filepath.Join(t.TempDir(), "ntp.yaml")
@@ -170,9 +170,9 @@ func TestCommandsFromAnyServer(t *testing.T) {
 		s.expectOutput(n2, "undrain n1", 0)
 		time.Sleep(time.Minute)
 
-		web.setBehavior(n2.Host, brokenBehavior)
+		web.setBehavior(n2.Host, platformtest.Behavior{Broken: true})
 		n1.Srrctl("move", "web", "n2")
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		web.setBehavior(n2.Host, usualBehavior)
 		s.expectOutput(n1, "status --exit-code", exitDegraded, "srrctl --on n2 clear web")
 		s.expectOutput(n1, "events", 0, "moved by root; then it failed on n2: ")
@@ -283,14 +283,14 @@ func TestTimeline(t *testing.T) {
 		s.setUp()
 		n1, n3, web := s.servers[0], s.servers[2], s.services[0]
 		s.expectOutput(n1, "move web n2", 0)
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		s.expectOutput(n1, "unmove web", 0)
 		time.Sleep(2 * time.Minute)
-		web.setBehavior(n1.Host, brokenBehavior)
+		web.setBehavior(n1.Host, platformtest.Behavior{Broken: true})
 		n1.Host.Crash("web")
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		n1.Host.PowerOff()
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		output := s.expectOutput(n3, "events", 0,
 			"move      web  from n1 to n2: moved by root", "to stop on n1", "to start",
 			"move      web  from n2 to n1: n1 ranks higher",
@@ -312,12 +312,12 @@ func TestTimelineNamesPlannedCauses(t *testing.T) {
 		s.setUp()
 		n1, n2 := s.servers[0], s.servers[1]
 		s.expectOutput(n1, "deactivate web", 0)
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		s.expectOutput(n1, "activate web", 0)
 		time.Sleep(2 * time.Minute)
 		n1.Signal()
 		s.must(n1.Wait())
-		time.Sleep(s.Bound())
+		time.Sleep(s.SettleTime())
 		s.expectOutput(n2, "events", 0, "from n1 to n2: it is deactivated on n1", "from n1 to n2: srrd on n1 stops")
 	})
 }

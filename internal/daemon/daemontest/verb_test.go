@@ -14,20 +14,14 @@ func TestRareVerbs(t *testing.T) {
 		"changes": alone(shared, "edit", "rename", "bad-edit", "edit-exclusion"),
 		"manual":  alone(shared, "patch", "rolling-upgrade", "restart-cluster", "rotate-ca", "renumber", "lose-host"),
 	} {
-		t.Run(name, func(t *testing.T) {
-			Run(t, func(t *testing.T) {
-				if v := Play(t, s); v != nil {
-					t.Error(v)
-				}
-			})
-		})
+		runCase(t, name, func(t *testing.T) { expectOnlyKnownFaults(t, s) })
 	}
 }
 
 // alone does the verbs to the server of the strict service, and lets each step and each repair run its course.
 func alone(f Features, names ...string) Schedule {
 	s := Schedule{Features: f}
-	wait := "wait " + (f.Bound() + time.Second).String()
+	wait := "wait " + (f.SettleTime() + time.Second).String()
 	for _, name := range names {
 		s.Steps = append(s.Steps, name+" @db db", wait, "repair "+name, wait)
 	}

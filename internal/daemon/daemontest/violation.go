@@ -7,13 +7,19 @@ type Rule string
 
 // The rules, named by their violation.
 const (
-	// RunsTwice: a strict service has processes on two hosts.
+	// RunsTwice: a strict service has processes or its address on two hosts.
 	RunsTwice Rule = "runs twice"
-	// Unserved: some server could serve, and the client has not been served within Features.Bound of the last step.
+	// SplitBrain: two servers that hear each other keep running the same service.
+	SplitBrain Rule = "split brain"
+	// WronglyFenced: a host was powered off, although it could renew its leases.
+	WronglyFenced Rule = "wrongly fenced"
+	// Unserved: an outage has lasted longer than the manual promises.
 	Unserved Rule = "unserved"
-	// Interrupted: the client was served, and has lost the service more often than steps have concerned it.
+	// Interrupted: SRR has given up a working service without a reason that the manual states.
 	Interrupted Rule = "interrupted"
-	// Green: the client has not been served for the bound, and status on a server exits with 0.
+	// NoEffect: a command has succeeded, and its effect is missing.
+	NoEffect Rule = "no effect"
+	// Green: an outage has outlasted its detection, and status on a server exits with 0.
 	Green Rule = "green"
 	// Disagree: servers that hear each other report different worst severities for longer than a moment.
 	Disagree Rule = "servers disagree"
@@ -29,14 +35,11 @@ const (
 	WrongResponse Rule = "wrong response"
 )
 
-// Violation is a broken rule, with its circumstances.
+// Violation is a broken rule.
 type Violation struct {
-	Rule     Rule
-	Service  string // empty: it concerns none
-	Text     string
-	Features Features
-	// Recent lists the verbs of the steps that are outstanding, or have ended within the bound.
-	Recent []string
+	Rule    Rule
+	Service string // empty: it concerns none
+	Text    string
 }
 
 func (v *Violation) String() string { return fmt.Sprintf("%s: %s: %s", v.Rule, v.Service, v.Text) }

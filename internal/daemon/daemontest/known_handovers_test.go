@@ -1,0 +1,113 @@
+package daemontest
+
+import (
+	"strings"
+	"time"
+)
+
+// knownInHandovers are the known faults about who may take a service, and when.
+var knownInHandovers = []knownFault{
+	{
+		name:  "a planned move stops a strict service before the voters can grant a lease",
+		rules: []Rule{Unserved, NoEffect, Green},
+		cause: func(j *judge, o *observed) bool {
+			return o.strict && o.isGivenUpFor("a drain", "a move", "a failback", "a failed check") && o.waitedFor(j, restartedVoters)
+		},
+		shown: drawn(func(f Features) bool { return f.Voters == WitnessHost && f.Tolerance > 0 }, "rolling-upgrade @db", "drain @db"),
+	},
+	{
+		name:  "a holder whose check fails yields to a standby that no client reaches",
+		rules: []Rule{Unserved},
+		cause: func(j *judge, o *observed) bool {
+			isUnreached := func(m *member) bool { return j.hosts[m].worseOff.heldWithin(time.Since(o.handover.at)) }
+			return o.isGivenUpFor("a failed check") && j.anyOther(o.handover.from, isUnreached)
+		},
+		shown: drawn(func(f Features) bool { return isPair(f) && f.Redundant }, "link-down !web", "false-alarm @web web"),
+	},
+	{
+		name:  "shutdown ignores the failed preflight of the only standby",
+		rules: []Rule{Unserved, NoEffect},
+		cause: func(j *judge, o *observed) bool {
+			return o.isGivenUpFor("a drain") && j.hasAnywhere("shutdown") && j.hadAnywhere(o, "preflight-fails")
+		},
+		shown: drawn(isPair, "preflight-fails !web web", "shutdown @web"),
+	},
+	{
+		name:  "a new srrd forgets that the srrd of its peer has exited in order",
+		rules: []Rule{Unserved},
+		cause: func(j *judge, o *observed) bool {
+			return !o.strict && j.anyServer(func(m *member) bool {
+				return j.anyOther(m, func(peer *member) bool {
+					hasRestartedSince := j.hosts[m].down.last.After(j.hosts[peer].down.began)
+					return j.isUp(m) && !j.isUp(peer) && j.contact(m, peer).sawExit && hasRestartedSince
+				})
+			})
+		},
+		shown: drawn(func(f Features) bool { return isPair(f) && f.Groups }, "stop-srrd !web", "reboot @web"),
+	},
+	{
+		name:  "a server that is no better off displaces the holder, as in a reboot of the switch",
+		rules: []Rule{Interrupted},
+		cause: func(j *judge, o *observed) bool {
+			hadPath := func(m *member) bool {
+				return j.isUp(m) && !j.hosts[m].noPath.of(j.site.nearestClient()).hasCounted(j.site.Tolerance)
+			}
+			isConnected := o.holder != nil && !j.hearsNoPeer(o.holder) && j.site.hasManagement()
+			return isConnected && !j.anyServer(hadPath)
+		},
+		shown: drawn(func(f Features) bool {
+			return f.Redundant && f.ManagementGateway
+		}, "switch-reboot @db"),
+	},
+	{
+		name:  "shutdown and node remove succeed before the service has started elsewhere",
+		rules: []Rule{NoEffect},
+		cause: func(j *judge, o *observed) bool {
+			isLeaving := j.hasAnywhere("shutdown", "remove-node")
+			return o.isGivenUpFor("a drain") && isLeaving && !o.isProxy() && j.hadAnywhere(o, illnesses...)
+		},
+		shown: written(Features{Shared: true}, "late-failure !web web; wait 5s; remove-node @web; wait 10s"),
+	},
+	{
+		name:  "a change starts the service on another server",
+		rules: []Rule{Interrupted},
+		cause: func(j *judge, o *observed) bool {
+			return o.isGivenUpFor("a change")
+		},
+		shown: written(Features{Shared: true, Groups: true}, strings.Repeat("edit @web web; wait 5s; ", 20)+"wait 5s"),
+	},
+	{
+		name:  "a holder that no client reaches keeps its lease while the peer links are down",
+		rules: []Rule{Unserved},
+		cause: func(j *judge, o *observed) bool {
+			isRace := j.site.Voters == StorageWitness && j.contact(j.site.servers[0], j.site.servers[1]).noRoute.holds
+			return o.strict && !isRace && j.anyServer(func(m *member) bool {
+				isUnseen := func(other *member) bool {
+					return j.clientsOf(other) > j.clientsOf(m) && !j.hears(m, other, reconnectTime)
+				}
+				return o.hasProgramOn(m) && !j.hosts[m].noQuorum.holds && j.anyOther(m, isUnseen)
+			})
+		},
+		shown: written(Features{Voters: WitnessHost, Redundant: true},
+			"block-peers n1; wait 10s; link-down @db; wait 20s"),
+	},
+	{
+		name:  "the end of a split brain on a LAN stops the instance that the clients use",
+		rules: []Rule{Interrupted},
+		cause: func(j *judge, o *observed) bool {
+			hasReturned := func(m *member) bool { return o.runsOn(m.Host) && !j.hears(o.holder, m, reconnectTime) }
+			return !o.strict && o.holder != nil && j.anyOther(o.holder, hasReturned)
+		},
+		shown: written(Features{}, "dead-port @web; kill !web; wait 8s"),
+	},
+	//HAND
+}
+
+func isPair(f Features) bool { return f.Voters == NoVoters }
+
+// waitedFor reports whether a wait has applied to another server since the handover began.
+func (o *observed) waitedFor(j *judge, w *wait) bool {
+	return j.anyOther(o.handover.from, func(m *member) bool {
+		return o.waits.of(waitKey{wait: w, server: m}).heldWithin(time.Since(o.handover.at) + w.lingers)
+	})
+}

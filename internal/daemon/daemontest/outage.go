@@ -1,0 +1,168 @@
+package daemontest
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"srr/internal/base/clock"
+)
+
+// This file judges the rules Unserved and Green.
+
+// overhead is all that an outage may take beyond the timers and the programs: messages, writes, the probe for a duplicate
+// address, and the client's next request.
+const overhead = 500 * time.Millisecond
+
+type pathKey struct {
+	server *member
+	client *serviceClient
+}
+
+func (o *observed) isDown() bool {
+	for _, outage := range o.outages {
+		if outage.holds {
+			return true
+		}
+	}
+	return false
+}
+
+// noteResponses sends the requests of the clients.
+func (j *judge) noteResponses(o *observed) {
+	var reached *member
+	for _, c := range j.site.clients {
+		server := j.server(o.service, c)
+		outage := o.outages.of(c)
+		if server != nil && outage.holds {
+			j.site.logf("%s reaches %s on %s after %s", c.host.Name, o.id, server.name, time.Since(outage.began))
+		}
+		outage.note(server == nil)
+		if reached == nil {
+			reached = server
+		}
+	}
+	for _, s := range j.steps {
+		if s.service == o.service && s.isOutstanding() && o.isDown() {
+			s.sawOutage = true
+		}
+	}
+	j.noteSplit(o, reached)
+	j.noteHolder(o, reached)
+}
+
+func (j *judge) checkOutage(o *observed) {
+	for _, m := range j.site.servers {
+		mayWait := j.noteWaits(o, m)
+		for _, c := range j.site.clients {
+			hasPath := !j.hosts[m].noPath.of(c).heldWithin(pathRepair)
+			able := o.able.of(pathKey{server: m, client: c})
+			able.note(hasPath && !mayWait)
+			if outage := o.outages.of(c); outage.holds && able.holds {
+				j.demandResponse(o, outage.began, able.began, m.name+" could serve "+c.host.Name)
+			}
+		}
+	}
+	if h := o.handover; h != nil && j.isAsPlanned(o) {
+		j.demandResponse(o, h.at, h.at, h.from.name+" has given it up for "+h.reason.name)
+	}
+}
+
+// demandResponse allows an outage a stop and a start, from when it was detected and a server was able to end it.
+func (j *judge) demandResponse(o *observed, began, ableAt time.Time, why string) {
+	due := latest(began, ableAt, j.detectedAt(o, (*step).isFault)).Add(j.stopAndStart(o, began))
+	if time.Now().After(due) {
+		j.violate(Unserved, o.id, fmt.Sprintf("%s, want a response within %s", why, due.Sub(began)))
+	}
+}
+
+func latest(times ...time.Time) (last time.Time) {
+	for _, t := range times {
+		if t.After(last) {
+			last = t
+		}
+	}
+	return last
+}
+
+// detectedAt is when the cluster must have noticed the selected steps that concern a service.
+func (j *judge) detectedAt(o *observed, selects func(*step) bool) (at time.Time) {
+	for _, s := range j.steps {
+		if s.detection != nil && selects(s) && s.concerns(o) {
+			at = latest(at, j.observableAt(s, o).Add(s.detection(j.site.Features)))
+		}
+	}
+	return at
+}
+
+// observableAt is when the detection of a fault has begun. A new srrd begins again, and probes need a silent address.
+func (j *judge) observableAt(s *step, o *observed) time.Time {
+	at := s.beganAt
+	if silent := j.hosts[s.node].silent; !silent.holds && s.lastedUntil(silent.last.Add(overhead)) {
+		at = latest(at, silent.last)
+	}
+	if !s.is("session-down") || j.site.RoutingCheck {
+		return at
+	}
+	if outage := o.outages.of(j.site.clients[0]); s.lastedUntil(outage.began) {
+		at = latest(at, outage.began)
+	}
+	for _, start := range o.programs {
+		if start.Host == s.node.Host && s.lastedUntil(start.At) {
+			at = latest(at, start.At.Add(j.stopAndStart(o, start.At)))
+		}
+	}
+	return at
+}
+
+// stopAndStart is how long the programs take to move, with the faults that they have had since a time.
+func (j *judge) stopAndStart(o *observed, since time.Time) time.Duration {
+	d := usualBehavior.StopTime + usualBehavior.StartTime + overhead
+	for _, s := range j.steps {
+		if s.cost != nil && s.concerns(o) && s.lastedUntil(since.Add(-requestInterval)) {
+			d += s.cost(j.site.Features)
+		}
+	}
+	return d
+}
+
+// detectedOutage returns a service whose outage status on a server must show by now; nil if there is none. By
+// its help, status excuses an operator's command, and evidence that is missing during a start.
+func (j *judge) detectedOutage(m *member) *observed {
+	defer j.lock()()
+	for _, svc := range j.site.services {
+		o := j.services[svc.id]
+		outage := o.outages.of(j.site.observableClient())
+		if !outage.holds || j.isJoining(m) || j.isUnmanaged(o) {
+			continue
+		}
+		mayBeCause := func(s *step) bool { return s.isFault() || s.is("gateway-down") }
+		if time.Since(latest(outage.began, j.detectedAt(o, mayBeCause))) > j.stopAndStart(o, outage.began) {
+			return o
+		}
+	}
+	return nil
+}
+
+// checkStatus reads status as soon as an outage has outlasted its detection, and then pauses.
+func (j *judge) checkStatus(ctx context.Context) {
+	hasRead := false
+	for _, m := range j.site.servers {
+		o := j.detectedOutage(m)
+		if o == nil {
+			continue
+		}
+		hasRead = true
+		output, code := m.status()
+		if code != 0 {
+			continue
+		}
+		time.Sleep(overhead) // the outage may just be ending
+		if j.detectedOutage(m) == o {
+			j.report(Green, o.id, fmt.Sprintf("status on %s exits with 0, want a problem:\n%s", m.name, output))
+		}
+	}
+	if hasRead {
+		clock.Pause(ctx, statusInterval)
+	}
+}

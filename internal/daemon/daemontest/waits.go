@@ -1,0 +1,256 @@
+package daemontest
+
+import (
+	"slices"
+	"time"
+)
+
+// wait is an exception to the rule Unserved: a condition under which the manual does not let a server start a service.
+type wait struct {
+	citation
+	holds func(j *judge, o *observed, m *member) bool
+	// lingers is how long the server may take to notice its end.
+	lingers time.Duration
+}
+
+type waitKey struct {
+	*wait
+	server *member
+}
+
+// noteWaits reports whether any wait applies to a server.
+func (j *judge) noteWaits(o *observed, m *member) (mayWait bool) {
+	for _, w := range waits {
+		p := o.waits.of(waitKey{wait: w, server: m})
+		p.note(w.holds(j, o, m))
+		mayWait = mayWait || p.heldWithin(w.lingers)
+	}
+	return mayWait
+}
+
+var waits = slices.Concat(waitsForNodes, waitsForLeases, waitsForPrograms)
+
+var waitsForNodes = []*wait{
+	{
+		citation: citation{"placement.md", "It starts nothing until it has heard the other nodes"},
+		holds:    func(j *judge, _ *observed, m *member) bool { return j.isJoining(m) },
+	},
+	{
+		citation: citation{"strict.md", "clients reach the instance on their side"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return !o.strict && j.anyOther(m, func(other *member) bool {
+				isReached := other.Host.Announces(o.address) && j.clientsOf(other) > 0
+				return isReached && j.isUp(other) && j.contact(m, other).unseen.holds
+			})
+		},
+		lingers: reconnectTime,
+	},
+	{
+		citation: citation{"operating.md", "It first waits for [`join.alone-after`]"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			lacksLink := !j.reachesGateway(m) || j.hasFault(m, "management-down", "management-off")
+			isCautious := o.strict || lacksLink
+			return j.site.Shared && isCautious && j.hosts[m].down.heldWithin(aloneAfter) && j.hearsNoPeer(m)
+		},
+		lingers: joinTime,
+	},
+	{
+		citation: citation{"placement.md", "**Cut off**: it has no Full OSPF neighbor, or reaches neither a peer nor its gateway"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			mayStartAlone := !j.site.Routed && (!o.inGroup || o.strict)
+			return !mayStartAlone && !o.runsOn(m.Host) && j.hosts[m].isolated.holds
+		},
+		lingers: reconnectTime,
+	},
+	{
+		citation: citation{"placement.md", "When srrd is back, when the host becomes unreachable, or when you [confirm]"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return o.inGroup && !o.strict && j.anyOther(m, func(other *member) bool { return j.isSilentHolder(o, m, other) })
+		},
+		lingers: joinTime,
+	},
+	{
+		citation: citation{"decisions/holds.md", "may have been detached for an upgrade"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return !o.strict && j.anyOther(m, func(other *member) bool {
+				unseen := j.contact(m, other).unseen
+				hasMissedEnd := unseen.last.Add(joinTime).After(j.hosts[other].silent.began)
+				return j.isSilentHolder(o, m, other) && hasMissedEnd && unseen.heldWithin(detachFor)
+			})
+		},
+		lingers: joinTime,
+	},
+	{
+		citation: citation{"timers.md", "The services of a host that has rebooted within *T* are taken over"},
+		holds: func(j *judge, _ *observed, _ *member) bool {
+			return j.anyStep(func(s *step) bool {
+				isUnnoticed := s.repairedAt.Sub(s.beganAt) <= hostLoss(j.site.Features)
+				isHeld := s.lastedWithin(j.site.SettleTime()) && j.hosts[s.node].silent.heldWithin(rebootHold)
+				return s.is("reboot", "power-off") && !s.isOutstanding() && isUnnoticed && isHeld
+			})
+		},
+	},
+	{
+		citation: citation{"addresses.md", "as with connected routes, and the service is not strict"},
+		holds:    func(j *judge, o *observed, _ *member) bool { return j.getsNoTrial(o) },
+		lingers:  reconnectTime,
+	},
+	{
+		citation: citation{"operating.md", "SRR starts, stops and restarts nothing on this node"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return j.hasFault(m, "maintenance") || j.isInMaintenance(o)
+		},
+	},
+	{
+		citation: citation{"operating.md", "Stop the service; start it again"},
+		holds:    func(_ *judge, o *observed, m *member) bool { return o.stoppedOn[m] },
+	},
+	{
+		citation: citation{"operating.md", "or stop if no other node can run them"},
+		holds: func(j *judge, _ *observed, m *member) bool {
+			return j.hasFault(m, "stop-srrd", "shutdown", "remove-node")
+		},
+	},
+}
+
+var waitsForLeases = []*wait{
+	{
+		citation: citation{"strict.md", "starts again when two voters are available"},
+		holds:    func(j *judge, o *observed, m *member) bool { return o.strict && j.hosts[m].noQuorum.holds },
+		lingers:  reconnectTime,
+	},
+	{
+		citation: citation{"strict.md", "the voter renews leases but grants no new one"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return o.strict && !(j.canWrite(m) && j.hasMajority(m, j.canWrite))
+		},
+		lingers: reconnectTime,
+	},
+	restartedVoters,
+	{
+		citation: citation{"timers.md", "Another node starts the services | 105 % of *L*"},
+		holds: func(j *judge, o *observed, _ *member) bool {
+			return o.strict && j.anyServer(func(former *member) bool {
+				return time.Since(j.lastRenewal(former)) < leaseExpiry(j.site.Features)
+			})
+		},
+	},
+}
+
+var restartedVoters = &wait{
+	citation: citation{"timers.md", "A voter that has restarted grants a new lease | 105 % of *L*"},
+	holds: func(j *judge, o *observed, m *member) bool {
+		return o.strict && !j.hasMajority(m, j.hasVotedForALease)
+	},
+	lingers: slowestRenewal,
+}
+
+var waitsForPrograms = []*wait{
+	{
+		citation: citation{"timers.md", "The standbys wait for a node that restarts a service with a new definition"},
+		holds: func(j *judge, o *observed, _ *member) bool {
+			return o.isGivenUpFor("a change") && time.Since(o.handover.at) < comeback(j.site.Features)
+		},
+	},
+	{
+		citation: citation{"timers.md", "A service that has failed on all nodes is retried | 5 s, doubling up to 5 min"},
+		holds:    (*judge).awaitsRetry,
+	},
+	{
+		citation: citation{"timers.md", "A failed service is restarted in place | after 0, 1 and 2 s"},
+		holds: func(j *judge, o *observed, _ *member) bool {
+			return j.anyStep(func(s *step) bool {
+				isFailure := s.ofService && s.concerns(o) && s.isFault() && slices.Contains(s.active, o)
+				return isFailure && time.Since(s.beganAt) < s.detection(j.site.Features)+j.restartTime(o, s.node)
+			})
+		},
+	},
+	{
+		citation: citation{"placement.md", "If the check fails and no other node can run the service, it keeps running"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return j.failures(o, m) > maxRestarts && o.runsOn(m.Host) && !o.worksOn(m.Host)
+		},
+	},
+	{
+		citation: citation{"placement.md", "No other node starts the service until the stop is verified"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return j.anyServer(func(former *member) bool {
+				blocks := o.strict || o.inGroup || former == m
+				return blocks && o.hasProgramOn(former) && j.had(o, former, stopRetry+overhead, "stop-fails")
+			})
+		},
+	},
+}
+
+// isJoining reports whether a server has no srrd, or may still listen after a start, a stall or its isolation.
+func (j *judge) isJoining(m *member) bool {
+	h := j.hosts[m]
+	d := joinTime
+	for _, other := range j.site.servers {
+		switch c := j.contact(m, other); {
+		case j.hears(m, other, joinTime/2):
+		case j.hosts[other].silent.heldWithin(joinTime/2) && !c.unseen.holds:
+			d = max(d, silentJoinTime+j.site.Tolerance)
+		default:
+			d = max(d, joinTime+j.site.Tolerance)
+		}
+	}
+	return h.silent.heldWithin(d) || !h.isolated.holds && h.isolated.heldWithin(d)
+}
+
+// awaitsRetry reports whether a service cannot start on a server, or has failed there and may wait for its retry.
+func (j *judge) awaitsRetry(o *observed, m *member) bool {
+	return j.anyStep(func(s *step) bool {
+		if !s.concerns(o) || !s.hits(m) || !s.is(illnesses...) || !s.lastedUntil(j.recoveredAt) {
+			return false
+		}
+		if s.lastedWithin(checkInterval) {
+			return true
+		}
+		backoff := firstRetry + s.repairedAt.Sub(s.beganAt) // doubling adds up to about the time so far
+		vacantAt := latest(s.repairedAt, j.detectedAt(o, (*step).isFault), o.outages.of(j.site.clients[0]).began)
+		return !o.isProxy() && s.sawOutage && time.Since(vacantAt) < backoff
+	})
+}
+
+// lastRenewal is when a server has last lost its quorum. In a pair, that is when the race began.
+func (j *judge) lastRenewal(m *member) time.Time {
+	if apart := j.contact(m, j.site.otherServer(m)).noRoute; j.site.Voters == StorageWitness && apart.holds {
+		return latest(apart.began, j.hosts[m].silent.began)
+	}
+	return j.hosts[m].noQuorum.began
+}
+
+// restartTime is how long a server may take for delayed and failing restarts, before a service runs or fails over.
+func (j *judge) restartTime(o *observed, m *member) time.Duration {
+	switch recently := j.site.SettleTime(); {
+	case j.had(o, m, recently, "late-failure"):
+		return restartDelays + maxRestarts*lateFailure
+	case j.had(o, m, recently, "break", "preflight-fails"):
+		return restartDelays + (maxRestarts-1)*j.stopAndStart(o, time.Now().Add(-recently))
+	case j.failures(o, m) > 1:
+		return firstRetry
+	}
+	return 0
+}
+
+// isUnmanaged reports whether the operator has stopped a service, or has put its server into maintenance mode.
+func (j *judge) isUnmanaged(o *observed) bool { return len(o.stoppedOn) > 0 || j.isInMaintenance(o) }
+
+func (j *judge) isInMaintenance(o *observed) bool {
+	return j.anyStep(func(s *step) bool {
+		return s.isOutstanding() && s.is("maintenance") && (slices.Contains(s.active, o) || o.hasProgramOn(s.node))
+	})
+}
+
+// getsNoTrial reports whether the server of a service has lost a routing session that nothing tests, and a trial move does
+// not apply: the service is strict, or has had its trial, or no standby reports its probes.
+func (j *judge) getsNoTrial(o *observed) bool {
+	return !j.site.RoutingCheck && j.anyServer(func(holder *member) bool {
+		if !j.hasFault(holder, "session-down") || !o.runsOn(holder.Host) {
+			return false
+		}
+		hasFailed := func(other *member) bool { return j.mayHaveFailed(o, other) }
+		return o.strict || j.anyOther(holder, hasFailed) || j.hearsNoPeer(holder)
+	})
+}

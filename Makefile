@@ -15,7 +15,7 @@ PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-
 # What the browser tests need besides.
 BROWSER_PACKAGES := chromium fonts-dejavu-core
 
-.PHONY: all build clients deps test shard test-all lint supply unit unit-short unit-seeded race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short schedules sim-crash sim-long sim-month sim-crowd mutants fuzz fuzz-short generate clean
+.PHONY: all build clients deps test shard test-all lint supply unit unit-short unit-seeded race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short schedules sim-crash sim-long sim-month sim-crowd mutants mutants-daemon fuzz fuzz-short generate clean
 
 all: build
 
@@ -57,13 +57,13 @@ shard:
 
 # Every suite but sim-long and schedules, roughly the shortest first: about twelve hours. A failure does not stop the rest.
 ALL_SUITES := test lint unit race sim sim-crash lab lab-test browser fuzz-short flood-short supply lab-containers demo-anycast versus-keepalived crowd lab-agents journey-postgres journey-certificates \
-	journey-day-two journey-ansible journey-storage-witness journey-from-pacemaker journey-shared-disk journey-nfs journey-follower sim-crowd lab-faults journey-faults test-guests test-packages lab-strict lab-soak sim-month mutants lab-busy fuzz flood lab-frr
+	journey-day-two journey-ansible journey-storage-witness journey-from-pacemaker journey-shared-disk journey-nfs journey-follower sim-crowd lab-faults journey-faults test-guests test-packages lab-strict lab-soak sim-month mutants mutants-daemon lab-busy fuzz flood lab-frr
 test-all:
 	@failed=""; for suite in $(ALL_SUITES); do $(MAKE) --no-print-directory $$suite || failed="$$failed $$suite"; done; \
 	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
 
 # These are bound by the CPU, and memory is cheaper than garbage collection.
-build lint unit unit-short unit-seeded race race-build sim sim-short schedules: export GOGC = 400
+build lint unit unit-short unit-seeded race race-build sim sim-short schedules mutants-daemon: export GOGC = 400
 
 lint:
 	@fmt=$$($(GO) tool gofumpt -l $$(git ls-files '*.go')); [ -z "$$fmt" ] || { echo "not formatted:"; echo "$$fmt"; exit 1; }
@@ -231,6 +231,10 @@ sim-crowd:
 SHARD ?= 1/1
 mutants:
 	$(GO) run ./sim/mutant -shard $(SHARD)
+
+# Plants bugs in the daemon; the schedules that CI plays in the virtual cluster must find each.
+mutants-daemon:
+	$(GO) run ./sim/mutant -daemon -shard $(SHARD)
 
 # Two minutes for each parser and state machine, eighty minutes in all; FUZZTIME=10m for the night.
 # FUZZ=keepalived takes those with that in their path or name, and SHARD=1/4 a part. Go before 1.27 may take the

@@ -1,5 +1,6 @@
 // Command mutant is mutation testing for the simulator: it plants bugs in the core, one at a time, to prove that the
-// checkers detect them. It prints the seed and property that found each bug, and fails if one survives.
+// checkers detect them. It prints the seed and property that found each bug, and fails if one survives. With -daemon, it
+// does the same for the virtual cluster.
 package main
 
 import (
@@ -18,9 +19,10 @@ import (
 )
 
 var (
-	seeds = flag.Int("seeds", 2000, "how many seeds may be needed to find a bug")
-	only  = flag.String("only", "", "only bugs whose name, or file, contains this")
-	part  = shard.Flag()
+	seeds  = flag.Int("seeds", 2000, "how many seeds may be needed to find a bug")
+	only   = flag.String("only", "", "only bugs whose name, or file, contains this")
+	daemon = flag.Bool("daemon", false, "plant bugs in the daemon, which the schedules of the virtual cluster must find")
+	part   = shard.Flag()
 )
 
 func main() {
@@ -37,19 +39,29 @@ func run(ctx context.Context) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
+	table := mutants
+	hunt := huntInSimulator
+	if *daemon {
+		table = daemonMutants
+		hunt = huntInVirtualCluster
+	}
 	missed := 0
 	fmt.Printf("| planted bug | found with seed | by |\n|---|---|---|\n")
-	for i, m := range mutants {
+	for i, m := range table {
 		if !part.Has(i) || !strings.Contains(m.name+" "+m.edits[0].file, *only) {
 			continue
 		}
-		found, err := m.hunt(ctx, dir)
+		overlay, err := m.overlay(dir)
+		if err != nil {
+			return fmt.Errorf("%s: %w", m.name, err)
+		}
+		found, err := hunt(ctx, overlay, filepath.Join(dir, "hunt"))
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}
 		if found == "" {
 			missed++
-			found = fmt.Sprintf("not within %d | –", *seeds)
+			found = "none | –"
 		}
 		fmt.Printf("| %s | %s |\n", m.name, found)
 	}
@@ -59,14 +71,9 @@ func run(ctx context.Context) error {
 	return nil
 }
 
-// hunt builds the simulator with the bug in it and runs seeds until one fails:
+// huntInSimulator builds the simulator with the bug in it and runs seeds until one fails:
 // "SEED | PROPERTY", or "" if none does.
-func (m mutant) hunt(ctx context.Context, dir string) (string, error) {
-	overlay, err := m.overlay(dir)
-	if err != nil {
-		return "", err
-	}
-	bin := filepath.Join(dir, "hunt")
+func huntInSimulator(ctx context.Context, overlay, bin string) (string, error) {
 	if out, err := exec.CommandContext(ctx, "go", "build", "-overlay", overlay, "-o", bin, "./sim/mutant/hunt").CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build: %w\n%s", err, out)
 	}

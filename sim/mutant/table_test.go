@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -21,7 +22,7 @@ const sourceRoot = "../../internal"
 func TestMutantsFit(t *testing.T) {
 	fset := token.NewFileSet()
 	checker := types.Config{Importer: simulatorImporter(t, fset)}
-	for _, m := range mutants {
+	for _, m := range slices.Concat(mutants, daemonMutants) {
 		texts, err := m.plant(sourceRoot)
 		if err != nil {
 			t.Errorf("%s: %v", m.name, err)
@@ -44,7 +45,7 @@ func TestMutantsFit(t *testing.T) {
 
 // simulatorImporter imports the compiled packages that the simulators depend on.
 func simulatorImporter(t *testing.T, fset *token.FileSet) types.Importer {
-	roots := []string{"./hunt", "srr/internal/status/simulation", "srr/sim/leases", "srr/sim/resets"}
+	roots := []string{"./hunt", "srr/internal/status/simulation", "srr/sim/leases", "srr/sim/resets", "srr/internal/daemon"}
 	args := append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, roots...)
 	out, err := exec.CommandContext(t.Context(), "go", args...).Output()
 	if err != nil {

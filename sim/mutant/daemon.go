@@ -1,0 +1,67 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"regexp"
+)
+
+// daemonMutants are bugs that only show when the whole daemon runs.
+var daemonMutants = []mutant{
+	bug("the kill list has no control groups", "daemon/quorum/kill_list.go",
+		"if s.Agent.Traits().Groups {", "if false {"),
+	bug("a restarted voter forgets its quiet period", "lease/votes/durable.go",
+		"d.voter = lease.NewVoter(d.clock(), head, entries,", "head.Longest = 0; d.voter = lease.NewVoter(d.clock(), head, entries,"),
+	bug("a restart of srrd forgets the drain", "node/restore.go",
+		"n.admin.flags = s.Flags", "n.admin.flags = s.Flags & medium.Maintenance"),
+	bug("the lease is twice as long", "daemon/quorum/leases.go",
+		"Length: c.Quorum.Lease,", "Length: 2 * c.Quorum.Lease,"),
+	bug("the storage race gets no evidence", "daemon/quorum/race.go",
+		`storage == "" || output == q.fitnessOf`, `storage == "" || true`),
+	bug("a restart of srrd restarts the strict services", "daemon/quorum/leases.go",
+		"Killed: u.Done >= enforcer.Killed,", "Killed: true,"),
+
+	bug("a restart of srrd forgets stops and moves", "node/restore.go",
+		"if s.Intent.Version.Counter > medium.MaxNumber {", "if true {"),
+	bug("a restart of srrd forgets maintenance mode", "node/restore.go",
+		"n.admin.flags = s.Flags", "n.admin.flags = s.Flags &^ medium.Maintenance"),
+	bug("the peers ignore the tolerance", "daemon/network/peers.go",
+		"Tolerance: n.host.Config().Tolerance,", ""),
+	bug("the peers wait for the tolerance twice", "daemon/network/peers.go",
+		"Tolerance: n.host.Config().Tolerance,", "Tolerance: 2 * n.host.Config().Tolerance,"),
+	bug("a check must fail three times as often", "daemon/services/checks.go",
+		"Fall: s.Check.Fall,", "Fall: 3 * s.Check.Fall,"),
+	bug("neither side of a split brain yields", "node/rules.go",
+		"if i.unit.view.outranks == 0 {", "if i.unit.view.outranks == 0 || i.unit.contest.since != 0 {"),
+	bug("shutdown stops a service that no other node can take", "node/command.go",
+		"case Shutdown:\n\t\tif unmovable", "case Shutdown:\n\t\tc.Stop = true\n\t\tif unmovable"),
+	bug("status exits with 0 unless a problem is critical", "status/diagnosis/problems.go",
+		"return p.Severity != api.Notice })\n}\n\n// join", "return p.Severity == api.Critical })\n}\n\n// join"),
+	{"a holder that still renews its lease is fenced", []edit{
+		{"lease/fencing.go", "at = max(at, renewed+fenceAfter(holder.equivalent()))", "at = max(at, renewed)"},
+		{"lease/voter_fencing.go", "v.reconnected[from])+fenceAfter(length)", "v.reconnected[from])-length"},
+	}},
+}
+
+const virtualCluster = "./internal/daemon/daemontest"
+
+// violation matches a schedule that the judge has failed, and its rule.
+var violation = regexp.MustCompile(`(?s)--- FAIL: \w+/(\S+).*? violation: ([a-z ]+):`)
+
+// huntInVirtualCluster plays the seeds of CI until the judge fails one. It returns "SEED | RULE", or "" if all pass.
+func huntInVirtualCluster(ctx context.Context, overlay, bin string) (string, error) {
+	build := exec.CommandContext(ctx, "go", "test", "-c", "-overlay", overlay, "-ldflags=-w", "-o", bin, virtualCluster)
+	if out, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build: %w\n%s", err, out)
+	}
+	out, err := exec.CommandContext(ctx, bin, "-test.run", "^TestSchedules$", "-until-failed").CombinedOutput()
+	if found := violation.FindSubmatch(out); found != nil {
+		return fmt.Sprintf("%s | %s", found[1], found[2]), nil
+	}
+	if err != nil {
+		const shown = 4096
+		return "", fmt.Errorf("the schedules have failed without a violation: %w\n%s", err, out[max(len(out)-shown, 0):])
+	}
+	return "", nil
+}

@@ -11,6 +11,7 @@ type contact struct {
 	noRoute period // no packet passes between the hosts
 	unseen  period // srrd does not run here, or the peer port of that host does not respond
 	unheard period // the two daemons exchange no records
+	apart   period // that has outlasted the tolerance
 
 	// These describe the last end of srrd there. They do not apply while it runs.
 	sawExit bool               // this server has seen it exit in order
@@ -40,6 +41,7 @@ func (j *judge) noteContact(from, to *member) {
 	c.noRoute.note(!reaches(from, to))
 	c.unseen.note(c.noRoute.holds || !j.isUp(from) || j.hasFault(from, "block-peers"))
 	c.unheard.note(c.unseen.holds || j.hosts[to].silent.holds || j.hosts[from].silent.holds)
+	c.apart.note(c.unheard.hasHeldFor(shortestFault(j.site.Features) - requestInterval))
 	switch {
 	case j.isUp(to):
 		isHeard := !c.unheard.heldWithin(joinTime)

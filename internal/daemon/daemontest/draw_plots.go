@@ -61,7 +61,10 @@ var (
 	}
 	// lossOfLease: the holder of a strict service is lost, and within a second something else happens.
 	lossOfLease = plot{
-		adapt:   withVoters,
+		adapt: func(r *rand.Rand, f *Features) {
+			withVoters(r, f)
+			f.ShortLease = false // it would end before a new srrd has joined
+		},
 		first:   []string{"slow-stop @, dead-port @", "stop-fails @, link-down @", "srrd-dead @", "power-off @"},
 		second:  []string{"kill-all !", "kill-all !", "fence-slow @", "reload !", "short-outage !"},
 		pause:   withinASecond,
@@ -82,9 +85,9 @@ var (
 	// commonFault: a fault is short, or hits all servers alike.
 	commonFault = plot{
 		adapt:  func(r *rand.Rand, f *Features) { f.Fencing = f.Voters != NoVoters && r.IntN(2) == 0 },
-		first:  []string{"switch-reboot @", "stall-all @", "wrong-everywhere @", "block-peers @", "pause @"},
-		second: []string{"short-outage @", "short-pause @", "stall @", "kill @"},
-		pause:  untilSettled,
+		first:  []string{"short-outage @", "short-pause @", "stall @", "kill @"},
+		second: []string{"switch-reboot @", "stall-all @", "wrong-everywhere @", "block-peers @", "pause @"},
+		pause:  briefly,
 	}
 )
 

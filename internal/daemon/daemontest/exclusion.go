@@ -62,9 +62,10 @@ func (j *judge) noteSplit(o *observed, server *member) {
 
 // isUndecidableSplit reports whether two hosts announce an address, and neither can know that the client uses the other
 // one: a router has chosen between their host routes, or the client has heard both on a LAN.
-func (j *judge) isUndecidableSplit(o *observed) bool {
+func (j *judge) isUndecidableSplit(o *observed, m *member) bool {
+	wasApart := func(other *member) bool { return j.contact(m, other).apart.heldWithin(j.site.SettleTime()) }
 	isAmbiguous := j.site.Routed || o.split.switches > 1 || o.split.isTie
-	return o.split.announced.heldWithin(overhead) && isAmbiguous
+	return o.split.announced.heldWithin(overhead) && isAmbiguous && j.anyOther(m, wasApart)
 }
 
 // checkSplitBrain demands that of two servers that hear each other, one gives the service up.

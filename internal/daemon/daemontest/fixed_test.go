@@ -8,7 +8,7 @@ import (
 
 // TestFixedFaults plays the schedules of faults that have been fixed, and that the seeds of CI may not draw.
 func TestFixedFaults(t *testing.T) {
-	for name, s := range map[string]Schedule{
+	playNamed(t, map[string]Schedule{
 		"no hook runs for an address that returns after a stall": {
 			Features: Features{Hooks: true},
 			Steps:    []string{"stall-all n1", "wait 26s"},
@@ -121,7 +121,5 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Voters: ThreeServers, Preferred: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"reboot @db", "wait 60s"},
 		},
-	} {
-		runCase(t, name, func(t *testing.T) { expectOnlyKnownFaults(t, s) })
-	}
+	})
 }

@@ -1,8 +1,11 @@
 package daemontest
 
 import (
+	"slices"
 	"strings"
 	"time"
+
+	"srr/internal/platform/platformtest"
 )
 
 // knownInHandovers are the known faults about who may take a service, and when.
@@ -57,7 +60,7 @@ var knownInHandovers = []knownFault{
 		},
 		shown: drawn(func(f Features) bool {
 			return f.Redundant && f.ManagementGateway
-		}, "switch-reboot @db"),
+		}, "short-outage @db", "switch-reboot @db"),
 	},
 	{
 		name:  "shutdown and node remove succeed before the service has started elsewhere",
@@ -95,12 +98,25 @@ var knownInHandovers = []knownFault{
 		name:  "the end of a split brain on a LAN stops the instance that the clients use",
 		rules: []Rule{Interrupted},
 		cause: func(j *judge, o *observed) bool {
-			hasReturned := func(m *member) bool { return o.runsOn(m.Host) && !j.hears(o.holder, m, reconnectTime) }
+			hasReturned := func(m *member) bool {
+				c := j.contact(o.holder, m)
+				return o.runsOn(m.Host) && !c.apart.holds && c.apart.heldWithin(reconnectTime)
+			}
 			return !o.strict && o.holder != nil && j.anyOther(o.holder, hasReturned)
 		},
 		shown: written(Features{}, "dead-port @web; kill !web; wait 8s"),
 	},
-	//HAND
+	{
+		name:  "a change to strict succeeds before the holder has a lease",
+		rules: []Rule{RunsTwice},
+		cause: func(j *judge, o *observed) bool {
+			isUnleased := func(start platformtest.Event) bool { return !start.Guarded }
+			return o.strict && j.anyStep(func(s *step) bool { return s.is("edit-exclusion") && s.concerns(o) }) && slices.ContainsFunc(o.programs, isUnleased)
+		},
+		shown: written(Features{Voters: WitnessHost, Shared: true},
+			"maintenance @web; edit-exclusion !web web; wait 10s; partial-partition !web; wait 20s"),
+	},
+	// HAND
 }
 
 func isPair(f Features) bool { return f.Voters == NoVoters }

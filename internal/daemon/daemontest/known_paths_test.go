@@ -73,7 +73,7 @@ var knownInPaths = []knownFault{
 		},
 		shown: written(Features{}, "power-off !web; wait 10s; upgrade @web; wait 2.6s; gateway-down @web; wait 20s"),
 	},
-	//PATH
+	// PATH
 }
 
 // missesFormerRoute reports whether a server has lost a default route that no client needs.

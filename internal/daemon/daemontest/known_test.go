@@ -38,5 +38,5 @@ var knownElsewhere = []knownFault{
 		shown: written(Features{Voters: StorageWitness, Routed: true, Fencing: true, ShortLease: true},
 			strings.Repeat("fence-down @db; wait 2.25s; reboot @db; wait 9.98s; recover; ", 30)+"wait 1s"),
 	},
-	//ELSE
+	// ELSE
 }

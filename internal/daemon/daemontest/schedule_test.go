@@ -3,6 +3,7 @@ package daemontest
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -26,6 +27,13 @@ func TestSchedules(t *testing.T) {
 			t.Logf("repeat it: go test ./internal/daemon/daemontest -run TestSchedules -from %d -seeds 1 -count 5", seed)
 			expectOnlyKnownFaults(t, Draw(seed))
 		})
+	}
+}
+
+// playNamed plays schedules; with -short only a part, like the seeds.
+func playNamed(t *testing.T, all map[string]Schedule) {
+	for _, name := range slices.Sorted(maps.Keys(all))[:seedtest.Count(len(all))] {
+		runCase(t, name, func(t *testing.T) { expectOnlyKnownFaults(t, all[name]) })
 	}
 }
 

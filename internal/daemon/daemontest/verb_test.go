@@ -9,13 +9,12 @@ import (
 func TestRareVerbs(t *testing.T) {
 	f := Features{Voters: StorageWitness, Groups: true, Fencing: true, Hooks: true, Tolerance: 3 * time.Second}
 	shared := Features{Voters: WitnessHost, Shared: true}
-	for name, s := range map[string]Schedule{
+	playNamed(t, map[string]Schedule{
 		"faults":  alone(f, "stall", "disk-slow", "disk-full", "storage-hang", "fence-down", "dependency-dies", "break"),
 		"changes": alone(shared, "edit", "rename", "bad-edit", "edit-exclusion"),
 		"manual":  alone(shared, "patch", "rolling-upgrade", "restart-cluster", "rotate-ca", "renumber", "lose-host"),
-	} {
-		runCase(t, name, func(t *testing.T) { expectOnlyKnownFaults(t, s) })
-	}
+		"removal": alone(Features{Voters: ThreeServers, Shared: true}, "shutdown", "remove-node"),
+	})
 }
 
 // alone does the verbs to the server of the strict service, and lets each step and each repair run its course.

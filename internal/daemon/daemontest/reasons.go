@@ -1,0 +1,153 @@
+package daemontest
+
+import "time"
+
+// reason is a condition under which the manual lets SRR give up a working service on a server. Between two steps it counts
+// once for each server.
+type reason struct {
+	name string
+	citation
+	holds func(j *judge, o *observed, m *member) bool
+	// isPlanned means that SRR could have waited, so that the outage must not exceed a stop and a start.
+	isPlanned bool
+	// repeats means that it counts for as long as it holds.
+	repeats bool
+	// target returns the server on which the service must continue; nil: any.
+	target func(j *judge, from *member) *member
+}
+
+type reasonKey struct {
+	*reason
+	server *member
+}
+
+var reasons = []*reason{
+	{
+		name:     "a stop",
+		citation: citation{"operating.md", "Stop the service; start it again"},
+		holds:    func(_ *judge, o *observed, m *member) bool { return o.stoppedOn[m] },
+	},
+	{
+		name:     "the exit of srrd",
+		citation: citation{"operating.md", "They move to other nodes, or stop if no other node can run them"},
+		holds:    func(j *judge, _ *observed, m *member) bool { return j.hasFault(m, "stop-srrd") },
+	},
+	{
+		name:     "the end of its lease",
+		citation: citation{"strict.md", "A node that cannot renew its lease ends the service itself"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return (o.strict || o.outdated) && j.hasLostLease(m)
+		},
+	},
+	{
+		name:     "a better path",
+		citation: citation{"addresses.md", "If no node is better off, the services stay"},
+		holds: func(j *judge, _ *observed, m *member) bool {
+			h := j.hosts[m]
+			shortest := shortestFault(j.site.Features)
+			isStillCutOff := h.worseOff.holds && h.noPath.of(j.site.clients[0]).hasHeldFor(shortest)
+			return isStillCutOff || h.worseOff.hasCounted(shortest)
+		},
+	},
+	{
+		name:     "an expired address",
+		citation: citation{"placement.md", "which adopts them if their addresses have not expired"},
+		holds: func(j *judge, _ *observed, m *member) bool {
+			return j.hosts[m].down.hasCounted(addressExpiry(j.site.Features) - renewalInterval)
+		},
+	},
+	{
+		name:     "a hung disk",
+		citation: citation{"strict.md", "The disk of `paths.state` hangs on its node. | It fails over if"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return o.strict && j.had(o, m, overhead, "disk-hang") && j.anyOther(m, j.canWrite)
+		},
+	},
+	{
+		name:     "the end of a split brain",
+		citation: citation{"strict.md", "One node keeps the service, as a rule the one that clients reach"},
+		holds:    (*judge).isUndecidableSplit,
+		repeats:  true,
+	},
+	{
+		name:     "the end of a split LAN",
+		citation: citation{"lan.md", "withdraws the address when the split ends"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			wasCutOff := func(other *member) bool { return j.hosts[other].worseOff.heldWithin(reconnectTime) }
+			return o.isProxy() && j.site.Redundant && o.split.announced.heldWithin(overhead) && j.anyOther(m, wasCutOff)
+		},
+	},
+	{
+		name:     "a trial move",
+		citation: citation{"addresses.md", "The service moves to a standby, and returns if it is silent there, too"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			isSilent := j.had(o, m, reconnectTime, "filter-pings") || j.hosts[m].noPath.of(j.site.clients[0]).hasCounted(0)
+			return j.site.Routed && !o.strict && isSilent
+		},
+	},
+	{
+		name:     "a failed check",
+		citation: citation{"placement.md", "or the check reports *down* `fall` times in a row"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return j.had(o, m, firstRetry, "false-alarm", "wrong", "wrong-everywhere")
+		},
+		isPlanned: true,
+		repeats:   true,
+	},
+	{
+		name:     "a drain",
+		citation: citation{"placement.md", "is caused by `srrctl move`, `srrctl drain`, `srrctl shutdown`"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return j.had(o, m, overhead, "drain", "shutdown", "remove-node")
+		},
+		isPlanned: true,
+	},
+	{
+		name:     "a move",
+		citation: citation{"placement.md", "Was named in `srrctl move`"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return j.anyOther(m, func(target *member) bool { return j.had(o, target, overhead, "move") })
+		},
+		isPlanned: true,
+	},
+	{
+		name:     "a restart",
+		citation: citation{"operating.md", "Restart it in place"},
+		holds: func(j *judge, o *observed, _ *member) bool {
+			return j.anyServer(func(m *member) bool { return j.had(o, m, overhead, "restart") })
+		},
+		isPlanned: true,
+		target:    inPlace,
+	},
+	{
+		name:      "a change",
+		citation:  citation{"operating.md", "The active node then restarts the service once"},
+		holds:     func(_ *judge, o *observed, _ *member) bool { return o.outdated },
+		isPlanned: true,
+		target:    inPlace,
+	},
+	{
+		name:     "a failback",
+		citation: citation{"placement.md", "takes it back soon after it has rejoined"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			preferred := j.site.servers[0]
+			isOverruled := j.isInForce(o, preferred, "drain") || j.isInForce(o, m, "move")
+			return j.site.Preferred && m != preferred && !j.hosts[preferred].down.hasHeldFor(overhead) && !isOverruled
+		},
+		isPlanned: true,
+		target:    func(j *judge, _ *member) *member { return j.site.servers[0] },
+	},
+}
+
+// renewalInterval is how much of its lifetime an address may have used when srrd falls silent.
+const renewalInterval = 2 * time.Second
+
+func inPlace(_ *judge, from *member) *member { return from }
+
+// hasLostLease reports whether a server has lacked a quorum for too long, or has lost the race for the storage witness.
+func (j *judge) hasLostLease(m *member) bool {
+	hasLostRace := j.race.winner != nil && j.race.winner != m && !j.race.isWrong
+	isApart := j.site.Voters == StorageWitness && j.contact(m, j.site.otherServer(m)).noRoute.hasCounted(leaseLapse(j.site.Features))
+	isLosingRace := isApart && j.race.winner == nil && j.hosts[m].worseOff.heldWithin(reconnectTime)
+	return hasLostRace || isLosingRace || j.hosts[m].noQuorum.hasCounted(leaseLapse(j.site.Features))
+}

@@ -83,17 +83,19 @@ supply:
 
 # More packages than cores: the tests of several mostly wait for leases and timers.
 UNIT_TEST = $(GO) test -p 6 -timeout 10m
-unit:
-	$(UNIT_TEST) ./...
+# These tests access files millions of times. To cache their results, the go command would examine each access.
+UNCACHED := srr/internal/daemon/daemontest srr/internal/daemon srr/internal/identity
+CACHED = $(filter-out $(UNCACHED),$(shell $(GO) list -e ./...))
+unit unit-short:
+	@failed=0; $(UNIT_TEST) $(CACHED) || failed=1; $(UNIT_TEST) -count 1 $(UNCACHED) && exit $$failed
 
 # Every test, but the seeded ones with a fifth of their seeds (package seedtest).
-unit-short:
-	$(UNIT_TEST) -short ./...
+unit-short: UNIT_TEST += -short
 
 # The packages for which -short makes a difference, with all seeds. `make sim` plays those of package daemon.
 SEEDED_FILES = $(shell grep -rlE 'seedtest\.Count|testing\.Short' --include='*_test.go' .)
 unit-seeded:
-	$(UNIT_TEST) $(filter-out ./internal/daemon/,$(sort $(dir $(SEEDED_FILES))))
+	$(UNIT_TEST) -count 1 $(filter-out ./internal/daemon/,$(sort $(dir $(SEEDED_FILES))))
 
 # These packages and their slow tests run in one goroutine, so the race detector adds nothing to `make unit`.
 SEQUENTIAL := node|mirror|lease|sharedconfig/history|medium/ospf/opaque|medium/peers/protocol|status
@@ -104,7 +106,7 @@ RACE_PACKAGES = $(shell $(GO) list ./internal/... ./lab/... | grep -vxE 'srr/int
 
 # Tests start their own binary as a helper, which would sleep for a second before each exit.
 race:
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -p 4 -timeout 20m -skip '^($(SEQUENTIAL_TESTS))$$' $(RACE_PACKAGES)
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -count 1 -p 4 -timeout 20m -skip '^($(SEQUENTIAL_TESTS))$$' $(RACE_PACKAGES)
 
 # Compiles those tests into the build cache.
 race-build:
@@ -200,7 +202,7 @@ sim: lab-build
 	GOMAXPROCS=$(JOBS) $(GO) test ./internal/daemon -run 'TestHealthyHolder|TestLossOfOneNetwork' -seeds $$(($(SEEDS) / 70 + 1)) -timeout 0
 	GOMAXPROCS=$(JOBS) $(GO) test ./sim/leases -seeds $(SEEDS) -stride 7 -timeout 0
 
-# The whole daemon under seeded faults and commands: two seconds of CPU time for each. The first seed is today's, so
+# The whole daemon under seeded faults and commands: three seconds of CPU time for each. The first seed is today's, so
 # that each day plays others.
 schedules: SEEDS = 1000
 schedules: FROM ?= $(shell expr $$(date +%s) / 86400 '*' 10000)

@@ -50,8 +50,11 @@ func TestMirrorWorks(t *testing.T) {
 			counts[what] += n
 		}
 	}
-	for schedule := range 40 {
+	for schedule := range seedtest.Count(40) {
 		play(schedule)
+	}
+	if testing.Short() {
+		return
 	}
 	// Few schedules sweep during a resync. The search begins at one that is known to.
 	for schedule := 353; schedule < 700 && counts["sweeps during a resync"] == 0; schedule++ {

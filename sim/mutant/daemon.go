@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"regexp"
 )
@@ -12,7 +14,8 @@ var daemonMutants = []mutant{
 	bug("the kill list has no control groups", "daemon/quorum/kill_list.go",
 		"if s.Agent.Traits().Groups {", "if false {"),
 	bug("a restarted voter forgets its quiet period", "lease/votes/durable.go",
-		"d.voter = lease.NewVoter(d.clock(), head, entries,", "head.Longest = 0; d.voter = lease.NewVoter(d.clock(), head, entries,"),
+		"d.voter = lease.NewVoter(d.clock(), head, entries,",
+		"head.Longest = 0; d.voter = lease.NewVoter(d.clock(), head, entries,"),
 	bug("a restart of srrd forgets the drain", "node/restore.go",
 		"n.admin.flags = s.Flags", "n.admin.flags = s.Flags & medium.Maintenance"),
 	bug("the lease is twice as long", "daemon/quorum/leases.go",
@@ -38,6 +41,12 @@ var daemonMutants = []mutant{
 		"case Shutdown:\n\t\tif unmovable", "case Shutdown:\n\t\tc.Stop = true\n\t\tif unmovable"),
 	bug("status exits with 0 unless a problem is critical", "status/diagnosis/problems.go",
 		"return p.Severity != api.Notice })\n}\n\n// join", "return p.Severity == api.Critical })\n}\n\n// join"),
+	bug("no service fails back", "node/failback.go",
+		"if delay == service.NeverFailBack && n.byPreference(u) {", "if n.byPreference(u) {"),
+	bug("after a split brain, the instance without clients stays", "node/takeover.go",
+		"return n.holderAwaitsYield(u) && isUnannounced(", "return false && isUnannounced("),
+	bug("the standbys do not wait for a holder that switches its definition", "node/comeback.go",
+		"if u.comeback.of == 0 ||", "if true ||"),
 	{"a holder that still renews its lease is fenced", []edit{
 		{"lease/fencing.go", "at = max(at, renewed+fenceAfter(holder.equivalent()))", "at = max(at, renewed)"},
 		{"lease/voter_fencing.go", "v.reconnected[from])+fenceAfter(length)", "v.reconnected[from])-length"},
@@ -47,21 +56,44 @@ var daemonMutants = []mutant{
 const virtualCluster = "./internal/daemon/daemontest"
 
 // violation matches a schedule that the judge has failed, and its rule.
-var violation = regexp.MustCompile(`(?s)--- FAIL: \w+/(\S+).*? violation: ([a-z ]+):`)
+var violation = regexp.MustCompile(`(?s)--- FAIL: (\w+)/(\S+).*? violation: ([a-z ]+):`)
 
-// huntInVirtualCluster plays the seeds of CI until the judge fails one. It returns "SEED | RULE", or "" if all pass.
+// huntInVirtualCluster plays the seeded and then the fixed schedules of CI until the judge fails one. It returns
+// "SCHEDULE | RULE", or "" if all pass.
 func huntInVirtualCluster(ctx context.Context, overlay, bin string) (string, error) {
 	build := exec.CommandContext(ctx, "go", "test", "-c", "-overlay", overlay, "-ldflags=-w", "-o", bin, virtualCluster)
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build: %w\n%s", err, out)
 	}
-	out, err := exec.CommandContext(ctx, bin, "-test.run", "^TestSchedules$", "-until-failed").CombinedOutput()
+	if found, err := playUntilFailed(ctx, bin, "TestSchedules"); found != "" || err != nil {
+		return found, err
+	}
+	return playUntilFailed(ctx, bin, "TestFixedFaults")
+}
+
+func playUntilFailed(ctx context.Context, bin, test string) (string, error) {
+	out, err := exec.CommandContext(ctx, bin, "-test.run", "^"+test+"$", "-until-failed").CombinedOutput()
 	if found := violation.FindSubmatch(out); found != nil {
-		return fmt.Sprintf("%s | %s", found[1], found[2]), nil
+		schedule := fmt.Sprintf("^%s$/^%s$", found[1], regexp.QuoteMeta(string(found[2])))
+		return fmt.Sprintf("%s | %s", found[2], found[3]), errors.Join(saveLog(out), passesWithoutBug(ctx, schedule))
 	}
 	if err != nil {
 		const shown = 4096
 		return "", fmt.Errorf("the schedules have failed without a violation: %w\n%s", err, out[max(len(out)-shown, 0):])
 	}
 	return "", nil
+}
+
+// passesWithoutBug shows that the planted bug is why a schedule has failed.
+func passesWithoutBug(ctx context.Context, schedule string) error {
+	out, err := exec.CommandContext(ctx, "go", "test", "-count=1", "-run", schedule, virtualCluster).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("%s also fails without the bug: %w\n%s", schedule, err, out)
+	}
+	return nil
+}
+
+// saveLog keeps the output for the last bug that was found.
+func saveLog(out []byte) error {
+	return errors.Join(os.MkdirAll("build", 0o755), os.WriteFile("build/mutant.log", out, 0o644))
 }

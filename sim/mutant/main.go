@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"srr/lab/shard"
@@ -45,10 +46,13 @@ func run(ctx context.Context) error {
 		table = daemonMutants
 		hunt = huntInVirtualCluster
 	}
+	if !slices.ContainsFunc(table, mutant.isSelected) {
+		return fmt.Errorf("no bug has %q in its name or file", *only)
+	}
 	missed := 0
 	fmt.Printf("| planted bug | found with seed | by |\n|---|---|---|\n")
 	for i, m := range table {
-		if !part.Has(i) || !strings.Contains(m.name+" "+m.edits[0].file, *only) {
+		if !part.Has(i) || !m.isSelected() {
 			continue
 		}
 		overlay, err := m.overlay(dir)
@@ -70,6 +74,8 @@ func run(ctx context.Context) error {
 	}
 	return nil
 }
+
+func (m mutant) isSelected() bool { return strings.Contains(m.name+" "+m.edits[0].file, *only) }
 
 // huntInSimulator builds the simulator with the bug in it and runs seeds until one fails:
 // "SEED | PROPERTY", or "" if none does.

@@ -60,7 +60,7 @@ func (j *judge) isUnhindered(o *observed) bool {
 
 // isWilling reports whether a server would take a service from another one.
 func (j *judge) isWilling(o *observed, m *member) bool {
-	return !j.hasFault(m, "drain") && !j.mayHaveFailed(o, m)
+	return !j.hasFault(m, "drain", "shutdown", "remove-node") && !j.mayHaveFailed(o, m)
 }
 
 func lacksDrain(s *step, o *observed) string {
@@ -68,7 +68,11 @@ func lacksDrain(s *step, o *observed) string {
 	return lackIf(o.holder == s.node && hasSuccessor, "it runs there, want another server")
 }
 
+// lacksMove follows the help of move: with equal preferences, it ends when the service has arrived.
 func lacksMove(s *step, o *observed) string {
+	if !s.site.Preferred && o.ran.of(s.node).last.After(s.beganAt) {
+		return ""
+	}
 	return lackIf(o.holder != s.node && s.judge.isWilling(o, s.node), "it does not run there, want it on its target")
 }
 
@@ -111,7 +115,8 @@ func (j *judge) freezes(maintenance *step, o *observed) bool {
 	isOtherFault := func(s *step) bool {
 		return s != maintenance && s.lastedUntil(maintenance.beganAt) && !s.restartsDaemon && !s.is("die", "rolling-upgrade")
 	}
-	return maintenance.undisturbed && maintenance.isInForce() && slices.Contains(maintenance.active, o) && !j.anyStep(isOtherFault)
+	wasServedThere := maintenance.undisturbed && slices.Contains(maintenance.active, o)
+	return wasServedThere && maintenance.isInForce() && !j.anyStep(isOtherFault)
 }
 
 // hasFaultNear reports whether a fault was still undetected at a command, or has begun while that ran.

@@ -2,6 +2,7 @@ package daemontest
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -55,34 +56,20 @@ const (
 	votersKinds
 )
 
-var votersNames = [...]string{"no voters", "three servers", "witness host", "storage witness"}
+var votersNames = [...]string{"NoVoters", "ThreeServers", "WitnessHost", "StorageWitness"}
 
+// String returns a literal, so that a schedule that has failed can be pasted into a test.
 func (f Features) String() string {
-	words := []string{votersNames[f.Voters], "tolerance " + f.Tolerance.String()}
-	for _, flag := range []struct {
-		name string
-		set  bool
-	}{
-		{name: "routed", set: f.Routed},
-		{name: "routing check", set: f.RoutingCheck},
-		{name: "redundant", set: f.Redundant},
-		{name: "management gateway", set: f.ManagementGateway},
-		{name: "management peers", set: f.ManagementPeers},
-		{name: "proxy", set: f.Proxy},
-		{name: "no gateway", set: f.NoGateway},
-		{name: "preferred", set: f.Preferred},
-		{name: "short lease", set: f.ShortLease},
-		{name: "stop time", set: f.StopTime},
-		{name: "groups", set: f.Groups},
-		{name: "shared", set: f.Shared},
-		{name: "fencing", set: f.Fencing},
-		{name: "hooks", set: f.Hooks},
-	} {
-		if flag.set {
-			words = append(words, flag.name)
+	fields := []string{"Voters: " + votersNames[f.Voters]}
+	for field, value := range reflect.ValueOf(f).Fields() {
+		if value.Kind() == reflect.Bool && value.Bool() {
+			fields = append(fields, field.Name+": true")
 		}
 	}
-	return strings.Join(words, ", ")
+	if f.Tolerance > 0 {
+		fields = append(fields, fmt.Sprintf("Tolerance: %g * time.Second", f.Tolerance.Seconds()))
+	}
+	return "Features{" + strings.Join(fields, ", ") + "}"
 }
 
 func (f Features) hasManagement() bool { return f.Redundant || f.ManagementGateway }

@@ -31,7 +31,7 @@ func (j *judge) checkLoss(o *observed, e platformtest.Event) {
 		return
 	}
 	host := j.hosts[o.holder]
-	hasExpired := e.Detail == platformtest.ByExpiry && host.silent.hasCounted(j.site.Tolerance)
+	hasExpired := e.Detail == platformtest.ByExpiry && host.silent.hasCounted(addressExpiry(j.site.Features)-renewalInterval)
 	isUnreached := e.Kind == platformtest.Withdrawn && j.clientsOf(o.holder) == 0
 	switch {
 	case e.Detail == platformtest.ByCrash, e.Detail == platformtest.ByPowerCut:
@@ -49,6 +49,7 @@ func (j *judge) noteHolder(o *observed, reached *member) {
 		j.checkTakeover(o, reached)
 		j.checkArrival(o, reached)
 		o.holder = reached
+		o.reachedAt = time.Now()
 		o.handover = nil
 	case o.holder == nil:
 	case !o.worksOn(o.holder.Host) && j.had(o, o.holder, overhead, "hang", "wrong", "wrong-everywhere"):
@@ -61,7 +62,7 @@ func (j *judge) checkTakeover(o *observed, by *member) {
 	if o.holder == nil || o.holder == by {
 		return
 	}
-	if !j.contact(by, o.holder).apart.heldWithin(reconnectTime) {
+	if !j.contact(by, o.holder).apart.heldWithin(time.Since(o.reachedAt) + reconnectTime) {
 		j.interrupt(o, by.name+" has taken the clients from "+o.holder.name)
 	}
 }
@@ -74,6 +75,9 @@ func (j *judge) interrupt(o *observed, cause string) {
 			continue
 		}
 		o.spent[key] = !r.repeats
+		if r.isPlanned {
+			o.plannedAt = time.Now()
+		}
 		isFirst := o.handover == nil
 		if isFirst {
 			j.site.logf("%s gives %s up for %s", o.holder.name, o.id, r.name)
@@ -91,23 +95,33 @@ func (j *judge) interrupt(o *observed, cause string) {
 func (j *judge) isAsPlanned(o *observed) bool {
 	h := o.handover
 	isSurprise := func(s *step) bool {
-		isLatent := s.isLatent || s.is("session-down") && !j.site.RoutingCheck
-		if s.is("false-alarm") && s.node == h.from {
-			isLatent = false
-		}
-		if s.is("preflight-fails") { // It only warns, unless the node is to leave.
-			isLatent = !j.had(o, h.from, time.Since(h.at), "shutdown", "remove-node") || h.at.Sub(s.beganAt) < preflightInterval
-		}
 		isUndetected := s.isFault() && s.beganAt.Add(s.detection(j.site.Features)+requestInterval).After(h.at)
 		isLaterCommand := s.lacks != nil && s.beganAt.After(h.at)
-		return s.concerns(o) && s.lastedUntil(h.at) && (isLatent || isUndetected || isLaterCommand)
+		return s.concerns(o) && s.lastedUntil(h.at) && (isUndetected || isLaterCommand || j.showsOnlyInAttempt(s, o))
 	}
 	return h.reason.isPlanned && h.wasReached && !j.anyStep(isSurprise)
+}
+
+// showsOnlyInAttempt reports whether the current handover may run into a fault; see "The preflight" in docs/operating.md.
+func (j *judge) showsOnlyInAttempt(s *step, o *observed) bool {
+	switch h := o.handover; s.name {
+	case "session-down":
+		return !j.site.RoutingCheck
+	case "false-alarm":
+		return s.node != h.from
+	case "preflight-fails": // It only warns, unless the service could not return.
+		isFinal := j.had(o, h.from, time.Since(h.at), "shutdown", "remove-node")
+		return !isFinal || h.at.Sub(s.beganAt) < preflightInterval
+	}
+	return s.isLatent
 }
 
 // checkArrival judges where a service has continued after a handover.
 func (j *judge) checkArrival(o *observed, at *member) {
 	h := o.handover
+	if o.isGivenUpFor("a restart", "a change") && at == h.from { // A failback is still to come.
+		delete(o.spent, reasonKey{reason: failback, server: at})
+	}
 	if h == nil || h.reason.target == nil || !h.isSoleReason || !j.isAsPlanned(o) {
 		return
 	}

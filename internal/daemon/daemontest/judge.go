@@ -42,17 +42,22 @@ type observed struct {
 	*service
 	// programs has the start of each program that runs, including the other member of its group.
 	programs []platformtest.Event
+	starts   []platformtest.Event // including those that have ended
 	// exclusive means that it is strict, and that no command is changing that.
 	exclusive bool
 	// holder is the server that a client has reached last, until its program fails or SRR gives it up.
-	holder  *member
-	outages periods[*serviceClient]
+	holder    *member
+	ran       periods[*member]
+	reachedAt time.Time
+	outages   periods[*serviceClient]
 	// handover is the interruption in progress; nil: there is none, or SRR has not caused it.
-	handover *handover
-	spent    map[reasonKey]bool // since the last step
-	waits    periods[waitKey]
-	able     periods[pathKey]
-	split    split
+	handover  *handover
+	plannedAt time.Time          // of the last planned one
+	spent     map[reasonKey]bool // since the last step
+	waits     periods[waitKey]
+	able      periods[pathKey]
+	split     split
+	misplaced period // it could fail back
 	// stoppedOn has the servers that may still obey an operator's stop.
 	stoppedOn map[*member]bool
 	// outdated means that its definition has changed since its last start.
@@ -79,6 +84,7 @@ func newJudge(s *site, isKnown func(*judge, *Violation) bool) *judge {
 			service:   svc,
 			exclusive: svc.strict,
 			outages:   periods[*serviceClient]{},
+			ran:       periods[*member]{},
 			spent:     map[reasonKey]bool{},
 			waits:     periods[waitKey]{},
 			able:      periods[pathKey]{},
@@ -147,11 +153,12 @@ func (j *judge) request() {
 		j.checkOutage(o)
 		j.checkSplitBrain(o)
 		j.checkEffects(o)
+		j.checkFailback(o)
 	}
 }
 
 func (j *judge) handle(e platformtest.Event) {
-	j.site.logf("%s", e)
+	j.site.logAt(e.At, e.String())
 	if e.Service == addedService {
 		return
 	}
@@ -162,6 +169,7 @@ func (j *judge) handle(e platformtest.Event) {
 		j.checkExclusion(o, e)
 		j.checkStart(o, e)
 		o.programs = append(o.programs, e)
+		o.starts = append(o.starts, e)
 		if o.isStartOfLatest(e) {
 			o.outdated = false
 		}

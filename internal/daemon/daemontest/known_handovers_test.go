@@ -14,9 +14,11 @@ var knownInHandovers = []knownFault{
 		name:  "a planned move stops a strict service before the voters can grant a lease",
 		rules: []Rule{Unserved, NoEffect, Green},
 		cause: func(j *judge, o *observed) bool {
-			return o.strict && o.isGivenUpFor("a drain", "a move", "a failback", "a failed check") && o.waitedFor(j, restartedVoters)
+			isMove := o.isGivenUpFor("a drain", "a move", "a failback", "a failed check")
+			return o.strict && isMove && o.waitedFor(j, restartedVoters)
 		},
-		shown: drawn(func(f Features) bool { return f.Voters == WitnessHost && f.Tolerance > 0 }, "rolling-upgrade @db", "drain @db"),
+		shown: drawn(func(f Features) bool { return f.Voters == WitnessHost && f.Tolerance > 0 },
+			"rolling-upgrade @db", "drain @db"),
 	},
 	{
 		name:  "a holder whose check fails yields to a standby that no client reaches",
@@ -72,10 +74,17 @@ var knownInHandovers = []knownFault{
 		shown: written(Features{Shared: true}, "late-failure !web web; wait 5s; remove-node @web; wait 10s"),
 	},
 	{
-		name:  "a change starts the service on another server",
+		name:  "a change moves a group, or a service that has been renamed or has run elsewhere before",
 		rules: []Rule{Interrupted},
 		cause: func(j *judge, o *observed) bool {
-			return o.isGivenUpFor("a change")
+			if !o.isGivenUpFor("a change") {
+				return false
+			}
+			isRenamed := j.anyStep(func(s *step) bool { return s.is("rename") && s.concerns(o) })
+			hasMoved := slices.ContainsFunc(o.starts, func(start platformtest.Event) bool {
+				return start.Host != o.handover.from.Host && start.At.Before(o.handover.at)
+			})
+			return o.inGroup || isRenamed || hasMoved
 		},
 		shown: written(Features{Shared: true, Groups: true}, strings.Repeat("edit @web web; wait 5s; ", 20)+"wait 5s"),
 	},
@@ -95,14 +104,18 @@ var knownInHandovers = []knownFault{
 			"block-peers n1; wait 10s; link-down @db; wait 20s"),
 	},
 	{
-		name:  "the end of a split brain on a LAN stops the instance that the clients use",
+		name:  "after a split brain with a second fault, the instance that the clients use yields",
 		rules: []Rule{Interrupted},
 		cause: func(j *judge, o *observed) bool {
 			hasReturned := func(m *member) bool {
 				c := j.contact(o.holder, m)
-				return o.runsOn(m.Host) && !c.apart.holds && c.apart.heldWithin(reconnectTime)
+				wasContested := o.ran.of(m).holds && o.ran.of(m).began.Before(c.apart.last)
+				hasRestarted := j.hosts[o.holder].down.last.After(c.unheard.began)
+				wasCutOffToo := j.hosts[o.holder].noPath.of(j.site.nearestClient()).last.After(c.unheard.began)
+				hasSecondFault := hasRestarted || wasCutOffToo || j.clientsOf(m) == 0
+				return wasContested && !c.apart.holds && c.apart.heldWithin(reconnectTime) && hasSecondFault
 			}
-			return !o.strict && o.holder != nil && j.anyOther(o.holder, hasReturned)
+			return !j.site.Routed && !o.strict && o.holder != nil && j.anyOther(o.holder, hasReturned)
 		},
 		shown: written(Features{}, "dead-port @web; kill !web; wait 8s"),
 	},
@@ -110,13 +123,27 @@ var knownInHandovers = []knownFault{
 		name:  "a change to strict succeeds before the holder has a lease",
 		rules: []Rule{RunsTwice},
 		cause: func(j *judge, o *observed) bool {
-			isUnleased := func(start platformtest.Event) bool { return !start.Guarded }
-			return o.strict && j.anyStep(func(s *step) bool { return s.is("edit-exclusion") && s.concerns(o) }) && slices.ContainsFunc(o.programs, isUnleased)
+			return slices.ContainsFunc(o.programs, func(start platformtest.Event) bool {
+				holder := j.site.member(start.Host.Name)
+				isApart := func(m *member) bool { return j.isUp(m) && j.contact(m, holder).apart.heldWithin(reconnectTime) }
+				wasChanged := j.anyStep(func(s *step) bool { return s.is("edit-exclusion") && s.concerns(o) })
+				return wasChanged && !start.Guarded && j.anyOther(holder, isApart)
+			})
 		},
 		shown: written(Features{Voters: WitnessHost, Shared: true},
 			"maintenance @web; edit-exclusion !web web; wait 10s; partial-partition !web; wait 20s"),
 	},
-	// HAND
+	{
+		name:  "a failover waits while the standbys switch to a new definition",
+		rules: []Rule{Unserved},
+		cause: func(j *judge, o *observed) bool {
+			isSwitching := func(s *step) bool {
+				return s.isChange() && s.concerns(o) && time.Since(s.beganAt) < 2*comeback(j.site.Features)
+			}
+			return !o.isGivenUpFor("a change") && j.anyStep(isSwitching)
+		},
+		shown: written(Features{Shared: true}, "after 0.5s power-off @web; edit !web web; wait 20s"),
+	},
 }
 
 func isPair(f Features) bool { return f.Voters == NoVoters }

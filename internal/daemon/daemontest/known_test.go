@@ -23,14 +23,16 @@ var knownElsewhere = []knownFault{
 	{
 		name:  "status is green while a service that is down switches its definition",
 		rules: []Rule{Green},
+		text:  "[not-activated]",
 		cause: func(j *judge, o *observed) bool {
-			return o.holder == nil && j.anyStep(func(s *step) bool { return s.isChange() && s.concerns(o) && s.isOutstanding() })
+			return j.anyStep(func(s *step) bool { return s.isChange() && s.concerns(o) && s.lastedWithin(time.Second) })
 		},
 		shown: written(Features{Voters: ThreeServers, Shared: true}, "bad-edit n1 web"),
 	},
 	{
 		name:  "the alarm about a fencing that fails just as its target returns never ends",
 		rules: []Rule{AdviceFails},
+		text:  "[fencing-failed]",
 		cause: func(j *judge, o *observed) bool {
 			since := time.Since(j.recoveredAt)
 			return j.anyServer(func(m *member) bool { return j.had(o, m, since, "fence-down") && j.had(o, m, since, "reboot") })
@@ -38,5 +40,4 @@ var knownElsewhere = []knownFault{
 		shown: written(Features{Voters: StorageWitness, Routed: true, Fencing: true, ShortLease: true},
 			strings.Repeat("fence-down @db; wait 2.25s; reboot @db; wait 9.98s; recover; ", 30)+"wait 1s"),
 	},
-	// ELSE
 }

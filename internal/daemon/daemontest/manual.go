@@ -58,13 +58,13 @@ func plusTolerance(d time.Duration) timer {
 var (
 	atOnce        = fixed(0)
 	hostLoss      = plusTolerance(3 * heartbeat)
-	shortestFault = plusTolerance(2*heartbeat - requestInterval) // that the judge sees, and that loses three heartbeats
+	shortestFault = plusTolerance(2*heartbeat - requestInterval) // that loses three heartbeats, as sampled
 	deadAfter     = plusTolerance(7 * time.Second)
 	addressExpiry = plusTolerance(5 * time.Second)
 	deadPort      = plusTolerance(3 * time.Second)
 	pathFault     = plusTolerance(pathTestInterval + 3*time.Second)
 	gatewayLoss   = plusTolerance(gatewaySilence + 3*time.Second)
-	trialMove     = plusTolerance(11 * time.Second)
+	trialMove     = plusTolerance(11 * time.Second) // "about 10 s"
 	comeback      = plusTolerance(6 * time.Second)
 	hungDisk      = plusTolerance(5 * time.Second)
 	failedCheck   = fixed(checkFall * checkInterval)

@@ -42,10 +42,14 @@ func (j *judge) noteResponses(o *observed) {
 			reached = server
 		}
 	}
+	isDisturbed := o.isDown() || reached != o.holder
 	for _, s := range j.steps {
-		if s.service == o.service && s.isOutstanding() && o.isDown() {
-			s.sawOutage = true
+		if isDisturbed && s.lastedWithin(reconnectTime) {
+			s.sawOutage[o] = true
 		}
+	}
+	for _, m := range j.site.servers {
+		o.ran.of(m).note(o.hasProgramOn(m) || o.runsOn(m.Host))
 	}
 	j.noteSplit(o, reached)
 	j.noteHolder(o, reached)
@@ -70,9 +74,11 @@ func (j *judge) checkOutage(o *observed) {
 
 // demandResponse allows an outage a stop and a start, from when it was detected and a server was able to end it.
 func (j *judge) demandResponse(o *observed, began, ableAt time.Time, why string) {
-	due := latest(began, ableAt, j.detectedAt(o, (*step).isFault)).Add(j.stopAndStart(o, began))
-	if time.Now().After(due) {
-		j.violate(Unserved, o.id, fmt.Sprintf("%s, want a response within %s", why, due.Sub(began)))
+	from := latest(began, ableAt, j.detectedAt(o, (*step).isFault))
+	limit := j.stopAndStart(o, began)
+	if time.Since(from) > limit {
+		const format = "down since %s; %s, want a response within %s for detection and waits, and %s for a stop and a start"
+		j.violate(Unserved, o.id, fmt.Sprintf(format, began.Format(clockFormat), why, from.Sub(began), limit))
 	}
 }
 
@@ -101,6 +107,12 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 	if silent := j.hosts[s.node].silent; !silent.holds && s.lastedUntil(silent.last.Add(overhead)) {
 		at = latest(at, silent.last)
 	}
+	for _, later := range j.steps { // A restart gives the check its time again.
+		restarts := later.isChange() || later.is("restart")
+		if restarts && s.is("wrong", "false-alarm") && later.concerns(o) && s.lastedUntil(later.beganAt) {
+			at = latest(at, later.beganAt.Add(comeback(j.site.Features)))
+		}
+	}
 	if !s.is("session-down") || j.site.RoutingCheck {
 		return at
 	}
@@ -119,7 +131,8 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 func (j *judge) stopAndStart(o *observed, since time.Time) time.Duration {
 	d := usualBehavior.StopTime + usualBehavior.StartTime + overhead
 	for _, s := range j.steps {
-		if s.cost != nil && s.concerns(o) && s.lastedUntil(since.Add(-requestInterval)) {
+		hasCost := s.cost != nil && !(s.ofService && o.isProxy()) // SRR does not restart that program
+		if hasCost && s.concerns(o) && s.lastedUntil(since.Add(-requestInterval)) {
 			d += s.cost(j.site.Features)
 		}
 	}

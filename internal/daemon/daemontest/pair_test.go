@@ -16,7 +16,8 @@ func singleFaults(f Features) (steps []string) {
 	}
 	for _, v := range verbs {
 		isLink := slices.Contains(networkFaults, v) || slices.Contains(harmlessEvents, v)
-		if v.appliesTo(f) && !v.is("filter-pings", "management-off", "switch-reboot", "short-outage") && (isPart(v) || isLink) {
+		isSingle := (isPart(v) || isLink) && !v.is("filter-pings", "management-off", "switch-reboot", "short-outage")
+		if v.appliesTo(f) && isSingle {
 			steps = append(steps, v.name+" @db", v.name+" !db")
 		}
 	}

@@ -17,7 +17,12 @@ var procedures = []*verb{
 	{name: "rolling-upgrade", do: rollingUpgrade},
 	{name: "restart-cluster", needsCalm: true, do: restartCluster},
 	{name: "rotate-ca", applies: isShared, do: rotateCA},
-	{name: "renumber", applies: func(f Features) bool { return f.Shared && !f.Redundant && !f.ManagementPeers }, needsCalm: true, do: renumber},
+	{
+		name:      "renumber",
+		applies:   func(f Features) bool { return f.Shared && !f.Redundant && !f.ManagementPeers },
+		needsCalm: true,
+		do:        renumber,
+	},
 	{
 		name:      "lose-host",
 		applies:   func(f Features) bool { return f.Shared && !f.Fencing }, // the fence devices are in the local files
@@ -163,6 +168,9 @@ func removeNode(s *step) {
 // addNodeAgain first completes a removal that the operator has interrupted.
 func addNodeAgain(s *step) {
 	if !s.node.erased {
+		for _, svc := range s.site.services {
+			s.node.Srrctl("clear", svc.name)
+		}
 		removeNode(s)
 	}
 	if !s.node.erased && !s.isRefused() {

@@ -73,7 +73,10 @@ var reasons = []*reason{
 		name:     "the end of a split LAN",
 		citation: citation{"lan.md", "withdraws the address when the split ends"},
 		holds: func(j *judge, o *observed, m *member) bool {
-			wasCutOff := func(other *member) bool { return j.hosts[other].worseOff.heldWithin(reconnectTime) }
+			wasCutOff := func(other *member) bool {
+				noPath := j.hosts[other].noPath.of(j.site.nearestClient())
+				return !noPath.holds && noPath.hasCounted(shortestFault(j.site.Features))
+			}
 			return o.isProxy() && j.site.Redundant && o.split.announced.heldWithin(overhead) && j.anyOther(m, wasCutOff)
 		},
 	},
@@ -83,6 +86,16 @@ var reasons = []*reason{
 		holds: func(j *judge, o *observed, m *member) bool {
 			isSilent := j.had(o, m, reconnectTime, "filter-pings") || j.hosts[m].noPath.of(j.site.clients[0]).hasCounted(0)
 			return j.site.Routed && !o.strict && isSilent
+		},
+	},
+	{
+		name:     "the return from a planned move",
+		citation: citation{"addresses.md", "an address is silent that was not silent on the former node"},
+		holds: func(j *judge, o *observed, _ *member) bool {
+			return j.anyStep(func(s *step) bool {
+				metMove := s.beganAt.Sub(o.plannedAt).Abs() < trialMove(j.site.Features)
+				return s.is("filter-pings") && s.lastedWithin(reconnectTime) && metMove
+			})
 		},
 	},
 	{
@@ -126,17 +139,19 @@ var reasons = []*reason{
 		isPlanned: true,
 		target:    inPlace,
 	},
-	{
-		name:     "a failback",
-		citation: citation{"placement.md", "takes it back soon after it has rejoined"},
-		holds: func(j *judge, o *observed, m *member) bool {
-			preferred := j.site.servers[0]
-			isOverruled := j.isInForce(o, preferred, "drain") || j.isInForce(o, m, "move")
-			return j.site.Preferred && m != preferred && !j.hosts[preferred].down.hasHeldFor(overhead) && !isOverruled
-		},
-		isPlanned: true,
-		target:    func(j *judge, _ *member) *member { return j.site.servers[0] },
+	failback,
+}
+
+var failback = &reason{
+	name:     "a failback",
+	citation: citation{"placement.md", "takes it back soon after it has rejoined"},
+	holds: func(j *judge, o *observed, m *member) bool {
+		preferred := j.site.servers[0]
+		isOverruled := j.isInForce(o, preferred, "drain") || j.isInForce(o, m, "move")
+		return j.site.Preferred && m != preferred && !j.hosts[preferred].down.hasHeldFor(overhead) && !isOverruled
 	},
+	isPlanned: true,
+	target:    func(j *judge, _ *member) *member { return j.site.servers[0] },
 }
 
 // renewalInterval is how much of its lifetime an address may have used when srrd falls silent.
@@ -147,7 +162,8 @@ func inPlace(_ *judge, from *member) *member { return from }
 // hasLostLease reports whether a server has lacked a quorum for too long, or has lost the race for the storage witness.
 func (j *judge) hasLostLease(m *member) bool {
 	hasLostRace := j.race.winner != nil && j.race.winner != m && !j.race.isWrong
-	isApart := j.site.Voters == StorageWitness && j.contact(m, j.site.otherServer(m)).noRoute.hasCounted(leaseLapse(j.site.Features))
+	noRoute := j.contact(m, j.site.otherServer(m)).noRoute
+	isApart := j.site.Voters == StorageWitness && noRoute.hasCounted(leaseLapse(j.site.Features))
 	isLosingRace := isApart && j.race.winner == nil && j.hosts[m].worseOff.heldWithin(reconnectTime)
-	return hasLostRace || isLosingRace || j.hosts[m].noQuorum.hasCounted(leaseLapse(j.site.Features))
+	return hasLostRace || isLosingRace || j.hosts[m].lapsed.heldWithin(reconnectTime)
 }

@@ -32,8 +32,9 @@ const (
 	standbyRole = "!"
 )
 
+// String returns the arguments of the test helper written.
 func (s Schedule) String() string {
-	return s.Features.String() + "\n\t" + strings.Join(s.Steps, "\n\t")
+	return fmt.Sprintf("%s,\n%q", s.Features, strings.Join(s.Steps, "; "))
 }
 
 // step is a verb with its arguments.
@@ -56,8 +57,8 @@ type step struct {
 	beganAt, doneAt time.Time
 	repairedAt      time.Time // zero: it is outstanding
 	hasSucceeded    bool
-	isTakenBack     bool // its repair has begun
-	sawOutage       bool // of its service, while it was outstanding
+	isTakenBack     bool               // its repair has begun
+	sawOutage       map[*observed]bool // while it was outstanding
 	ineffective     periods[*observed]
 
 	// former and revision are what a rollback of the step returns to.
@@ -87,8 +88,12 @@ func (s *step) noteResult(output string, code int) {
 	s.site.logf("exit code %d: %s", code, strings.TrimSpace(output))
 }
 
-func (s *site) logf(format string, args ...any) {
-	fmt.Fprintf(s.T.Output(), "%s === %s\n", time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
+const clockFormat = "15:04:05.000"
+
+func (s *site) logf(format string, args ...any) { s.logAt(time.Now(), fmt.Sprintf(format, args...)) }
+
+func (s *site) logAt(t time.Time, text string) {
+	fmt.Fprintf(s.T.Output(), "%s === %s\n", t.Format(clockFormat), text)
 }
 
 // player plays one Schedule.
@@ -97,7 +102,7 @@ type player struct {
 	judge       *judge
 	verbs       []*verb
 	outstanding []*step
-	isStuck     bool     // a known fault has prevented the recovery
+	isStuck     bool     // a known fault has made green unreachable
 	delayed     []string // the step "after" that accompanies the next one
 }
 
@@ -112,13 +117,11 @@ func Play(t testing.TB, s Schedule) *Violation {
 	p.setUp()
 	defer p.judge.begin()()
 	for _, line := range s.Steps {
-		if p.judge.verdict() == nil && !p.isStuck {
+		if p.judge.verdict() == nil {
 			p.play(strings.Fields(line))
 		}
 	}
-	if !p.isStuck {
-		p.recover()
-	}
+	p.recover()
 	v := p.judge.verdict()
 	if v != nil && v.Service != "" {
 		p.explain(p.service(v.Service))
@@ -143,7 +146,8 @@ func (p *player) play(words []string) {
 	case "after":
 		p.delayed = words[1:]
 	case "repair":
-		if at := slices.IndexFunc(p.outstanding, func(s *step) bool { return s.name == words[1] }); at >= 0 {
+		v := p.verb(words[1])
+		if at := slices.IndexFunc(p.outstanding, func(s *step) bool { return s.verb == v }); at >= 0 {
 			p.repair(p.outstanding[at])
 		}
 	default:
@@ -190,13 +194,18 @@ func (p *player) wait(d time.Duration) {
 	}
 }
 
+func (p *player) verb(name string) *verb {
+	at := slices.IndexFunc(p.verbs, func(v *verb) bool { return v.name == name && v.appliesTo(p.Features) })
+	if at < 0 {
+		p.T.Fatalf("%q is no verb for %s, want one of verbs that applies", name, p.Features)
+	}
+	return p.verbs[at]
+}
+
 // inject returns nil if the step is skipped.
 func (p *player) inject(words []string) *step {
-	at := slices.IndexFunc(p.verbs, func(v *verb) bool { return v.name == words[0] })
-	if at < 0 {
-		p.T.Fatalf("the step %q has no verb, want one of verbs", words)
-	}
-	s := &step{verb: p.verbs[at], site: p.site, player: p, judge: p.judge, node: p.resolve(words[1])}
+	s := &step{verb: p.verb(words[0]), site: p.site, player: p, judge: p.judge, node: p.resolve(words[1])}
+	s.sawOutage = map[*observed]bool{}
 	s.ineffective = periods[*observed]{}
 	s.undisturbed = p.judge.isUndisturbed()
 	isAvailable := s.node != nil && s.node.Running() && !p.judge.has(s.node, "disk-hang", "pause", "short-pause")
@@ -208,6 +217,9 @@ func (p *player) inject(words []string) *step {
 	}
 	if s.ofService {
 		s.service = p.service(words[2])
+		if s.service.isProxy() && !s.ofProxy {
+			p.T.Fatalf("the step %q names the proxy, want a service with an agent", words)
+		}
 	}
 	p.logf("%s %s %s", s.name, s.node.name, strings.Join(words[2:], " "))
 	p.judge.beginStep(s)
@@ -223,6 +235,9 @@ func (p *player) inject(words []string) *step {
 
 // resolve returns nil if no server has the role.
 func (p *player) resolve(node string) *member {
+	if !strings.ContainsAny(node, activeRole+standbyRole) && p.member(node) == nil {
+		p.T.Fatalf("the node %q is unknown, want a member or a role", node)
+	}
 	for _, m := range p.members() {
 		isActive := strings.HasPrefix(node, activeRole) && p.service(node[1:]).runsOn(m.Host)
 		isStandby := strings.HasPrefix(node, standbyRole) && !p.service(node[1:]).runsOn(m.Host) && m != p.witness
@@ -249,7 +264,9 @@ func (p *player) repair(s *step) {
 
 func (p *player) recover() {
 	p.repairAll()
-	p.followAdvice()
+	if !p.isStuck {
+		p.followAdvice()
+	}
 }
 
 // repairAll repairs the faults, powers the fenced hosts on, and then takes the remaining commands back.

@@ -3,7 +3,6 @@ package daemontest
 import (
 	"flag"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,8 +11,10 @@ import (
 	"srr/internal/base/seedtest"
 )
 
+const seedsOfCI = 40
+
 var (
-	seeds = flag.Uint64("seeds", 40, "how many schedules TestSchedules plays")
+	seeds = flag.Uint64("seeds", seedsOfCI, "how many schedules TestSchedules plays")
 	from  = flag.Uint64("from", 0, "the first of them")
 
 	untilFailed = flag.Bool("until-failed", false, "begin no schedule after a violation; -failfast ignores parallel tests")
@@ -30,23 +31,18 @@ func TestSchedules(t *testing.T) {
 	}
 }
 
-// playNamed plays schedules; with -short only a part, like the seeds.
-func playNamed(t *testing.T, all map[string]Schedule) {
-	for _, name := range slices.Sorted(maps.Keys(all))[:seedtest.Count(len(all))] {
-		runCase(t, name, func(t *testing.T) { expectOnlyKnownFaults(t, all[name]) })
-	}
-}
+func expectOnlyKnownFaults(t *testing.T, s Schedule) { expectOnly(t, knownFaults, s) }
 
-func expectOnlyKnownFaults(t *testing.T, s Schedule) {
+func expectOnly(t *testing.T, accepted []knownFault, s Schedule) {
 	if *untilFailed && hasFailed.Load() {
 		t.Skip("another schedule has failed")
 	}
 	met := map[string]bool{}
 	s.isKnown = func(j *judge, v *Violation) bool {
-		at := slices.IndexFunc(knownFaults, func(k knownFault) bool { return k.explains(j, v) })
-		if at >= 0 && !met[knownFaults[at].name] {
-			met[knownFaults[at].name] = true
-			t.Logf("the schedule has met the known fault %q", knownFaults[at].name)
+		at := slices.IndexFunc(accepted, func(k knownFault) bool { return k.explains(j, v) })
+		if at >= 0 && !met[accepted[at].name] {
+			met[accepted[at].name] = true
+			t.Logf("the schedule has met the known fault %q", accepted[at].name)
 		}
 		return at >= 0
 	}
@@ -60,19 +56,26 @@ func expectOnlyKnownFaults(t *testing.T, s Schedule) {
 type knownFault struct {
 	name  string
 	rules []Rule
+	text  string // a part of that of the violation; empty: any
 	// cause recognizes the circumstances, as narrowly as the cause allows.
 	cause func(*judge, *observed) bool
 	shown func() Schedule
 }
 
 func (k *knownFault) explains(j *judge, v *Violation) bool {
-	if !slices.Contains(k.rules, v.Rule) {
+	if !slices.Contains(k.rules, v.Rule) || !strings.Contains(v.Text, k.text) {
 		return false
 	}
 	return slices.ContainsFunc(j.site.services, func(svc *service) bool {
 		isConcerned := v.Service == "" || v.Service == svc.id
 		return isConcerned && k.cause(j, j.services[svc.id])
 	})
+}
+
+// knownAs returns the known fault whose name begins with a text; none if that is empty.
+func knownAs(text string) []knownFault {
+	isOther := func(k knownFault) bool { return text == "" || !strings.HasPrefix(k.name, text) }
+	return slices.DeleteFunc(slices.Clone(knownFaults), isOther)
 }
 
 // written returns a schedule whose steps are separated by semicolons.

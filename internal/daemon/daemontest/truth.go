@@ -14,6 +14,7 @@ type hostState struct {
 	silent   period // srrd does not run, or has stalled
 	isolated period // it reaches neither a peer nor its gateway
 	noQuorum period // it could not renew a lease
+	lapsed   period // that has lasted until its services stop
 	worseOff period // more clients reach another server
 	noPath   periods[*serviceClient]
 }
@@ -33,6 +34,7 @@ func (j *judge) noteHosts() {
 		j.hosts[m].worseOff.note(j.anyOther(m, isBetter))
 		j.hosts[m].isolated.note(j.hearsNoPeer(m) && !j.reachesGateway(m))
 		j.hosts[m].noQuorum.note(j.hosts[m].silent.holds || !j.hasMajority(m, j.isUp))
+		j.hosts[m].lapsed.note(j.hosts[m].noQuorum.hasHeldFor(leaseLapse(j.site.Features) - requestInterval))
 	}
 }
 
@@ -137,7 +139,8 @@ func (j *judge) failures(o *observed, m *member) (count int) {
 
 // mayHaveFailed reports whether a service may have failed on a server, and has not been cleared since.
 func (j *judge) mayHaveFailed(o *observed, m *member) bool {
-	since := time.Since(j.recoveredAt)
-	return j.had(o, m, since, illnesses...) || j.had(o, m, since, "stop-fails", "session-down", "filter-pings") ||
-		j.failures(o, m) > 1
+	return j.failures(o, m) > 1 || j.anyStep(func(s *step) bool {
+		causesFailure := s.is(illnesses...) || s.is("stop-fails", "session-down", "filter-pings")
+		return causesFailure && s.concerns(o) && s.hits(m) && s.sawOutage[o] && s.lastedUntil(j.recoveredAt)
+	})
 }

@@ -1,20 +1,49 @@
 package daemontest
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"srr/internal/base/seedtest"
 )
 
-// TestRareVerbs plays the verbs that the seeds of CI are unlikely to draw. After break, status must advise srrctl clear.
-func TestRareVerbs(t *testing.T) {
+// rareVerbs has the verbs that the seeds of CI are unlikely to draw. After break, status must advise srrctl clear.
+func rareVerbs() []Schedule {
 	f := Features{Voters: StorageWitness, Groups: true, Fencing: true, Hooks: true, Tolerance: 3 * time.Second}
 	shared := Features{Voters: WitnessHost, Shared: true}
-	playNamed(t, map[string]Schedule{
-		"faults":  alone(f, "stall", "disk-slow", "disk-full", "storage-hang", "fence-down", "dependency-dies", "break"),
-		"changes": alone(shared, "edit", "rename", "bad-edit", "edit-exclusion"),
-		"manual":  alone(shared, "patch", "rolling-upgrade", "restart-cluster", "rotate-ca", "renumber", "lose-host"),
-		"removal": alone(Features{Voters: ThreeServers, Shared: true}, "shutdown", "remove-node"),
-	})
+	return []Schedule{
+		alone(Features{Voters: ThreeServers, Shared: true}, "shutdown", "remove-node", "damaged-certificate"),
+		alone(f, "stall", "disk-slow", "disk-full", "storage-hang", "fence-down", "dependency-dies", "break"),
+		alone(shared, "edit", "rename", "bad-edit", "edit-exclusion"),
+		alone(shared, "patch", "rolling-upgrade", "restart-cluster", "rotate-ca", "renumber", "lose-host"),
+		alone(Features{Voters: WitnessHost, NoGateway: true}, "temporary-route"),
+	}
+}
+
+func TestRareVerbs(t *testing.T) {
+	all := rareVerbs()
+	for i, s := range all[:seedtest.Count(len(all))] {
+		runCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnlyKnownFaults(t, s) })
+	}
+}
+
+func TestCIHasEveryVerb(t *testing.T) {
+	all := rareVerbs()
+	for seed := range uint64(seedsOfCI) {
+		all = append(all, Draw(seed))
+	}
+	var words []string
+	for _, s := range all {
+		words = append(words, strings.Fields(strings.Join(s.Steps, " "))...)
+	}
+	for _, v := range verbs {
+		if !slices.Contains(words, v.name) {
+			t.Errorf("no seed of CI draws %s, want it in rareVerbs", v.name)
+		}
+	}
 }
 
 // alone does the verbs to the server of the strict service, and lets each step and each repair run its course.

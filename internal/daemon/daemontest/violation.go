@@ -19,6 +19,8 @@ const (
 	Interrupted Rule = "interrupted"
 	// NoEffect: a command has succeeded, and its effect is missing.
 	NoEffect Rule = "no effect"
+	// NoFailback: the preferred server is ready, and a service stays on another one.
+	NoFailback Rule = "no failback"
 	// Green: an outage has outlasted its detection, and status on a server exits with 0.
 	Green Rule = "green"
 	// Disagree: servers that hear each other report different worst severities for longer than a moment.

@@ -55,10 +55,16 @@ var waitsForNodes = []*wait{
 		lingers: joinTime,
 	},
 	{
-		citation: citation{"placement.md", "**Cut off**: it has no Full OSPF neighbor, or reaches neither a peer nor its gateway"},
+		citation: citation{"placement.md", "It starts nothing, with an [exception for virtual IPs]"},
 		holds: func(j *judge, o *observed, m *member) bool {
-			mayStartAlone := !j.site.Routed && (!o.inGroup || o.strict)
-			return !mayStartAlone && !o.runsOn(m.Host) && j.hosts[m].isolated.holds
+			return j.site.Routed && !o.runsOn(m.Host) && j.hosts[m].isolated.holds
+		},
+		lingers: reconnectTime,
+	},
+	{
+		citation: citation{"lan.md", "It may also be isolated, so it starts no group with a resource"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return o.inGroup && !o.strict && !o.runsOn(m.Host) && j.hosts[m].isolated.holds
 		},
 		lingers: reconnectTime,
 	},
@@ -70,7 +76,7 @@ var waitsForNodes = []*wait{
 		lingers: joinTime,
 	},
 	{
-		citation: citation{"decisions/holds.md", "may have been detached for an upgrade"},
+		citation: citation{"timers.md", "1 min; the takeover follows 2 s later"},
 		holds: func(j *judge, o *observed, m *member) bool {
 			return !o.strict && j.anyOther(m, func(other *member) bool {
 				unseen := j.contact(m, other).unseen
@@ -131,7 +137,10 @@ var waitsForLeases = []*wait{
 		citation: citation{"timers.md", "Another node starts the services | 105 % of *L*"},
 		holds: func(j *judge, o *observed, _ *member) bool {
 			return o.strict && j.anyServer(func(former *member) bool {
-				return time.Since(j.lastRenewal(former)) < leaseExpiry(j.site.Features)
+				lostAt := j.lastRenewal(former)
+				wasVacant := o.outages.of(j.site.clients[0]).began.Before(lostAt.Add(overhead))
+				mayHaveHeld := o.ran.of(former).heldWithin(time.Since(lostAt)+overhead) || wasVacant
+				return mayHaveHeld && time.Since(lostAt) < leaseExpiry(j.site.Features)
 			})
 		},
 	},
@@ -200,6 +209,10 @@ func (j *judge) isJoining(m *member) bool {
 
 // awaitsRetry reports whether a service cannot start on a server, or has failed there and may wait for its retry.
 func (j *judge) awaitsRetry(o *observed, m *member) bool {
+	vacantAt := latest(j.detectedAt(o, (*step).isFault), o.outages.of(j.site.clients[0]).began)
+	if !o.isProxy() && time.Since(vacantAt) < firstRetry && j.mayHaveFailed(o, m) {
+		return true
+	}
 	return j.anyStep(func(s *step) bool {
 		if !s.concerns(o) || !s.hits(m) || !s.is(illnesses...) || !s.lastedUntil(j.recoveredAt) {
 			return false
@@ -208,8 +221,7 @@ func (j *judge) awaitsRetry(o *observed, m *member) bool {
 			return true
 		}
 		backoff := firstRetry + s.repairedAt.Sub(s.beganAt) // doubling adds up to about the time so far
-		vacantAt := latest(s.repairedAt, j.detectedAt(o, (*step).isFault), o.outages.of(j.site.clients[0]).began)
-		return !o.isProxy() && s.sawOutage && time.Since(vacantAt) < backoff
+		return !o.isProxy() && s.sawOutage[o] && time.Since(latest(vacantAt, s.repairedAt)) < backoff
 	})
 }
 
@@ -228,6 +240,8 @@ func (j *judge) restartTime(o *observed, m *member) time.Duration {
 		return restartDelays + maxRestarts*lateFailure
 	case j.had(o, m, recently, "break", "preflight-fails"):
 		return restartDelays + (maxRestarts-1)*j.stopAndStart(o, time.Now().Add(-recently))
+	case j.had(o, m, recently, "wrong", "false-alarm") && j.had(o, m, recently, "slow", "slow-stop"):
+		return longStop // it stops for the restart, and again for the failover
 	case j.failures(o, m) > 1:
 		return firstRetry
 	}

@@ -1,0 +1,37 @@
+package daemontest
+
+import "time"
+
+// A failback waits for flapHoldOff after flapCount faults of a path.
+const (
+	flapCount   = 3
+	flapHoldOff = time.Minute
+)
+
+// checkFailback judges the rule NoFailback.
+func (j *judge) checkFailback(o *observed) {
+	preferred := j.site.servers[0]
+	isElsewhere := j.site.Preferred && o.holder != nil && o.holder != preferred
+	o.misplaced.note(isElsewhere && j.isReadyForFailback(o, preferred))
+	if o.misplaced.hasHeldFor(failbackDelay) {
+		j.violate(NoFailback, o.id, "it stays on "+o.holder.name+", want it on the preferred "+preferred.name)
+	}
+}
+
+func (j *judge) isReadyForFailback(o *observed, m *member) bool {
+	pathFaults := 0
+	for _, s := range j.steps {
+		if s.is("move") && s.concerns(o) && s.isOutstanding() {
+			return false
+		}
+		if s.detection != nil && !s.ofService && s.lastedWithin(flapCount*flapHoldOff) {
+			pathFaults++
+		}
+	}
+	worksFor := pathRepair
+	if pathFaults >= flapCount {
+		worksFor += flapHoldOff
+	}
+	hasPath := !j.hosts[m].noPath.of(j.site.clients[0]).heldWithin(worksFor)
+	return hasPath && j.isUnhindered(o) && j.isWilling(o, m)
+}

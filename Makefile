@@ -89,7 +89,7 @@ CACHED = $(filter-out $(UNCACHED),$(shell $(GO) list -e ./...))
 unit unit-short:
 	@failed=0; $(UNIT_TEST) $(CACHED) || failed=1; $(UNIT_TEST) -count 1 $(UNCACHED) && exit $$failed
 
-# Every test, but the seeded ones with a fifth of their seeds (package seedtest).
+# Every test, but the seeded ones with a tenth of their seeds (package seedtest).
 unit-short: UNIT_TEST += -short
 
 # The packages for which -short makes a difference, with all seeds. `make sim` plays those of package daemon.

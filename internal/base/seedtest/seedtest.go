@@ -3,9 +3,9 @@ package seedtest
 
 import "testing"
 
-const shortDivisor = 5
+const shortDivisor = 10
 
-// Count returns how many of n seeds a test plays: all, or with -short a fifth and at least one. A test that demands
+// Count returns how many of n seeds a test plays: all, or with -short a tenth and at least one. A test that demands
 // cases which only some seeds draw must not demand them with -short.
 func Count[N ~int | ~int64 | ~uint64](n N) N {
 	if testing.Short() {

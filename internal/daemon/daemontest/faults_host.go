@@ -97,9 +97,7 @@ func upgrade(s *step) {
 
 func stopDaemon(s *step) {
 	s.node.Signal()
-	if !s.node.latest().exitsInTime() {
-		s.judge.report(NoEffect, "", "srrd on "+s.node.name+" has received SIGTERM, want it to exit")
-	}
+	s.site.must(s.node.Wait())
 	s.node.cleanUp()
 }
 

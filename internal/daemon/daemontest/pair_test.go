@@ -46,6 +46,6 @@ func TestSingleFaultsOfAPair(t *testing.T) {
 	}
 	stride := len(all) / int(seedtest.Count(uint64(len(all))))
 	for i := 0; i < len(all); i += stride {
-		runCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnlyKnownFaults(t, all[i]) })
+		runCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnly(t, nil, all[i]) })
 	}
 }

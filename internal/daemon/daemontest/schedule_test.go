@@ -26,13 +26,12 @@ func TestSchedules(t *testing.T) {
 	for seed := *from; seed < *from+seedtest.Count(*seeds); seed++ {
 		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
 			t.Logf("repeat it: go test ./internal/daemon/daemontest -run TestSchedules -from %d -seeds 1 -count 5", seed)
-			expectOnlyKnownFaults(t, Draw(seed))
+			expectOnly(t, knownFaults, Draw(seed))
 		})
 	}
 }
 
-func expectOnlyKnownFaults(t *testing.T, s Schedule) { expectOnly(t, knownFaults, s) }
-
+// expectOnly plays a schedule, in which only the accepted faults may violate a rule.
 func expectOnly(t *testing.T, accepted []knownFault, s Schedule) {
 	if *untilFailed && hasFailed.Load() {
 		t.Skip("another schedule has failed")

@@ -23,10 +23,24 @@ func rareVerbs() []Schedule {
 	}
 }
 
+// shownByVerb names the known faults that a schedule with a rare verb may meet.
+var shownByVerb = map[string][]string{
+	"bad-edit":        {"status is green while"},
+	"rename":          {"a change moves"},
+	"temporary-route": {"the loss of a default route that no client needs", "status misses a former default route"},
+}
+
 func TestRareVerbs(t *testing.T) {
 	all := rareVerbs()
 	for i, s := range all[:seedtest.Count(len(all))] {
-		runCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnlyKnownFaults(t, s) })
+		var accepted []knownFault
+		for _, step := range s.Steps {
+			name, _, _ := strings.Cut(step, " ")
+			for _, fault := range shownByVerb[name] {
+				accepted = append(accepted, knownAs(fault)...)
+			}
+		}
+		runCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnly(t, accepted, s) })
 	}
 }
 

@@ -145,3 +145,8 @@ func (s *Store) logWarnings(now time.Time, told map[string]time.Time) {
 		s.o.Log.Warn("a certificate needs attention", "path", w.Subject, "why", w.Text, "do", w.Advice)
 	}
 }
+
+// isValidAt reports whether a time lies within the validity period of a certificate.
+func isValidAt(c *x509.Certificate, t time.Time) bool {
+	return !t.Before(c.NotBefore) && !t.After(c.NotAfter)
+}

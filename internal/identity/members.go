@@ -61,7 +61,7 @@ func (ms *members) of(h Holder) *x509.Certificate {
 // before a renewal go on showing the older one. But an older key wins when the known one is out of use, as after
 // a restore of the member.
 func (m member) supersededBy(c *x509.Certificate, now time.Time) bool {
-	valid := func(c *x509.Certificate) bool { return !now.Before(c.NotBefore) && !now.After(c.NotAfter) }
+	valid := func(c *x509.Certificate) bool { return isValidAt(c, now) }
 	switch known := m.cert; {
 	case valid(c) != valid(known):
 		return valid(c)

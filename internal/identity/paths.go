@@ -43,7 +43,7 @@ func (p *pathCache) get(key pathKey, now time.Time) []*x509.Certificate {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	isOutOfDate := func(c *x509.Certificate) bool { return now.Before(c.NotBefore) || now.After(c.NotAfter) }
+	isOutOfDate := func(c *x509.Certificate) bool { return !isValidAt(c, now) }
 	if slices.ContainsFunc(p.paths[key], isOutOfDate) {
 		return nil
 	}

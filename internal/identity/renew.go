@@ -86,7 +86,7 @@ func (m *material) verifySuccessor(o StoreOptions, kind Kind, use x509.ExtKeyUsa
 		err = fmt.Errorf("it is of %s", v.holder)
 	case !ok || !same.Equal(next.PublicKey):
 		err = errors.New("it certifies a different key")
-	case now.Before(next.NotBefore) || now.After(next.NotAfter):
+	case !isValidAt(next, now):
 		err = fmt.Errorf("it is valid from %s to %s: correct the clock of this host or of the server that has issued it",
 			next.NotBefore.UTC().Format(time.DateOnly), next.NotAfter.UTC().Format(time.DateOnly))
 	case m.pins != nil: // a revoked certificate is replaced, too

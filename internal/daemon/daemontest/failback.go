@@ -1,13 +1,5 @@
 package daemontest
 
-import "time"
-
-// A failback waits for flapHoldOff after flapCount faults of a path.
-const (
-	flapCount   = 3
-	flapHoldOff = time.Minute
-)
-
 // checkFailback judges the rule NoFailback.
 func (j *judge) checkFailback(o *observed) {
 	preferred := j.site.servers[0]

@@ -40,6 +40,12 @@ const (
 	restartWindow = 10 * time.Minute
 )
 
+// A failback waits for flapHoldOff after flapCount faults of a path.
+const (
+	flapCount   = 3
+	flapHoldOff = time.Minute
+)
+
 // The settings of the services.
 const (
 	checkInterval = time.Second

@@ -107,10 +107,12 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 	if silent := j.hosts[s.node].silent; !silent.holds && s.lastedUntil(silent.last.Add(overhead)) {
 		at = latest(at, silent.last)
 	}
-	for _, later := range j.steps { // A restart gives the check its time again.
-		restarts := later.isChange() || later.is("restart")
-		if restarts && s.is("wrong", "false-alarm") && later.concerns(o) && s.lastedUntil(later.beganAt) {
-			at = latest(at, later.beganAt.Add(comeback(j.site.Features)))
+	if s.is("wrong", "false-alarm") { // A restart resets the timeout of the check.
+		for _, later := range j.steps {
+			restarts := later.isChange() || later.is("restart")
+			if restarts && later.concerns(o) && s.lastedUntil(later.beganAt) {
+				at = latest(at, later.beganAt.Add(comeback(j.site.Features)))
+			}
 		}
 	}
 	if !s.is("session-down") || j.site.RoutingCheck {

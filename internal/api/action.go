@@ -1,8 +1,8 @@
 package api
 
 import (
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
-	"srr/internal/status/alarm"
 )
 
 // Action is a command that remedies a problem. Exactly one of Request, Mirror, Voters and Shared is set. It is

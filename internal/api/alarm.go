@@ -3,7 +3,7 @@ package api
 import (
 	"cmp"
 
-	"srr/internal/status/alarm"
+	"srr/internal/alarm"
 )
 
 // NewAlarm sets an alarm's code, and fills in that code's default severity, advice and action unless the alarm has its

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
-	"srr/internal/status/alarm"
 )
 
 // Problem is a condition that needs an operator's attention.

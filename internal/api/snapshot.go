@@ -5,10 +5,10 @@ import (
 	"strconv"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 )
 
 // Snapshot is the whole cluster as one node sees it. It is immutable once published.

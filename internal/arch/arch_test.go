@@ -13,6 +13,7 @@ import (
 // pure packages use no socket, file, clock, goroutine, log or randomness, and import no packages of this module except
 // pure ones.
 var pure = []string{
+	"alarm",
 	"base/compat", "base/routerid", "base/timerheap", "base/tolerance",
 	"doctor",
 	"fencing/watchdog", "fencing/watchdog/watchdogtest",
@@ -24,7 +25,6 @@ var pure = []string{
 	"routing/linkwatch", "routing/uplink",
 	"service",
 	"sharedconfig/history",
-	"status/alarm",
 }
 
 // forbiddenInPure are the standard library packages that a pure package must not import.
@@ -39,7 +39,8 @@ var sharedTypes = []string{"api", "routing"}
 // folderLayers orders the folders of internal/. Besides pure packages and shared types, a package may import only from its own
 // folder and from earlier layers. So the folders of one layer are independent of each other.
 var folderLayers = [][]string{
-	{"arch", "base", "node", "ospf", "service"},
+	{"alarm", "arch", "base", "ospf", "service"},
+	{"node"},
 	{"frr", "identity", "journal"},
 	{"doctor", "status", "transport"},
 	{"api", "lease", "medium", "mirror", "notify", "pki", "routing"},

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"srr/docs"
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 // TestReleasedDocumentURLs: bookmarks, and the links in the messages of older nodes, keep working.

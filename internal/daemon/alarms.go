@@ -6,7 +6,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/journal"
 	"srr/internal/node"
-	"srr/internal/status/alarm/tracking"
+	"srr/internal/status/tracking"
 )
 
 // publishAlarms has the node record list the alarms of a snapshot.

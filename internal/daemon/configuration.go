@@ -7,12 +7,12 @@ import (
 	"net/netip"
 	"slices"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/routing"
-	"srr/internal/status/alarm"
 )
 
 // ConfigError is an unusable configuration, which a retry cannot fix.

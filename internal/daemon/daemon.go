@@ -27,8 +27,8 @@ import (
 	"srr/internal/node"
 	"srr/internal/node/apply"
 	"srr/internal/platform"
-	"srr/internal/status/alarm/tracking"
 	"srr/internal/status/availability"
+	"srr/internal/status/tracking"
 )
 
 // Options configure a Daemon.

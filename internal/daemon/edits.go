@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/config"
-	"srr/internal/status/alarm"
 )
 
 // editsEvery is how often the configuration files are checked for edits. Each check is one stat per file.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/config"
-	"srr/internal/status/alarm"
 )
 
 // pending holds the changes that a reload has read but could not apply. It is nil if there are none.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/base/version"
@@ -18,7 +19,6 @@ import (
 	"srr/internal/node/membership"
 	"srr/internal/service"
 	"srr/internal/status"
-	"srr/internal/status/alarm"
 	"srr/internal/status/availability"
 	"srr/internal/status/diagnosis"
 	"srr/internal/status/timeline"

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 )
 
 // Alarm is a persistent condition that needs an operator's attention.

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/medium"
 	"srr/internal/node"
-	"srr/internal/status/alarm"
 )
 
 // TestAnnouncedBy: a reload asks whether an address that it would give to a running service is

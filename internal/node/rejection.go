@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
-	"srr/internal/status/alarm"
 )
 
 const (

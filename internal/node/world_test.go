@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 	"srr/sim/event"
 )
 

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/routerid"
-	"srr/internal/status/alarm"
 	"srr/internal/status/diagnosis"
 )
 

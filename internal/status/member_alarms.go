@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/medium"
-	"srr/internal/status/alarm"
 )
 
 // severities are in the order of medium.AlarmSeverity.

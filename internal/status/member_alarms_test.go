@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/medium"
-	"srr/internal/status/alarm"
 )
 
 func TestPublishedAlarmsAreBounded(t *testing.T) {

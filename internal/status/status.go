@@ -1,7 +1,7 @@
 // Package status converts the core's snapshot to the API's types. It reads no clock and does no I/O, so it serves the
 // simulator as well as srrd.
 //
-// The packages below it declare the alarms, derive problems from a snapshot (diagnosis), measure availability, and answer
+// The packages below it track alarms, derive problems from a snapshot (diagnosis), measure availability, and answer
 // what-if queries (simulation).
 package status
 

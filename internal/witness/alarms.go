@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/clock"
-	"srr/internal/status/alarm"
-	"srr/internal/status/alarm/tracking"
+	"srr/internal/status/tracking"
 )
 
 // noteRenewal records a fault of the certificate renewal; an empty text clears it.

@@ -18,7 +18,7 @@ import (
 	"srr/internal/identity"
 	"srr/internal/platform"
 	"srr/internal/sharedconfig"
-	"srr/internal/status/alarm/tracking"
+	"srr/internal/status/tracking"
 )
 
 // closeTimeout bounds how long shutdown waits for the disk.

@@ -4,10 +4,10 @@ import (
 	"net/netip"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 )
 
 // apply carries out the core's output, with the same code as srrd.

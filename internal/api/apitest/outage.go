@@ -3,8 +3,8 @@ package apitest
 import (
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 // TwoDown is a cluster of three voting servers as n1 sees it after n2 and n3 have lost power. The strict service db has

@@ -3,8 +3,8 @@ package apitest
 import (
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 	"srr/internal/status/diagnosis"
 )
 

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/doctor"
 	"srr/internal/lease"
-	"srr/internal/status/alarm"
 )
 
 // View returns the devices for a snapshot. It is called in the loop.

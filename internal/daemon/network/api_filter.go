@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/doctor/frrcheck"
 	"srr/internal/frr/filter"
-	"srr/internal/status/alarm"
-	"srr/internal/status/alarm/tracking"
+	"srr/internal/status/tracking"
 )
 
 // filterInterval is how often the rule is checked: reloading a firewall may flush all rules.

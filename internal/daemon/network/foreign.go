@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/routerid"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/routing/frr"
-	"srr/internal/status/alarm"
 )
 
 // foreignAfter is how long a router must announce a service address. A new member's route may precede its records.

@@ -12,12 +12,12 @@ import (
 	"syscall"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/clock"
 	"srr/internal/base/sockets"
 	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/doctor"
-	"srr/internal/status/alarm"
 	"srr/internal/transport"
 )
 

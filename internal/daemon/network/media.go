@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"sync"
 
+	"srr/internal/alarm"
 	"srr/internal/base/clock"
 	"srr/internal/base/longlock"
 	"srr/internal/base/routerid"
@@ -16,7 +17,6 @@ import (
 	"srr/internal/medium/peers"
 	"srr/internal/routing/lan"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 )
 
 // bothMedia is OSPF with the peer links beside it.

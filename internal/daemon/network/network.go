@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/sockets"
 	"srr/internal/config"
@@ -32,7 +33,6 @@ import (
 	"srr/internal/routing/frr"
 	"srr/internal/routing/hostroute"
 	"srr/internal/routing/lan"
-	"srr/internal/status/alarm"
 )
 
 // Options are the dependencies of a Network.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
@@ -18,8 +19,7 @@ import (
 	"srr/internal/medium/merge"
 	"srr/internal/medium/ospf/opaque"
 	"srr/internal/routing/frr"
-	"srr/internal/status/alarm"
-	"srr/internal/status/alarm/tracking"
+	"srr/internal/status/tracking"
 )
 
 // ospfConfig returns the OSPF announcer's settings, other than the addresses.

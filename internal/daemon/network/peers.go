@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/base/subnet"
 	"srr/internal/config"
@@ -12,7 +13,6 @@ import (
 	"srr/internal/medium/peers"
 	"srr/internal/pki/ca"
 	"srr/internal/routing/lan"
-	"srr/internal/status/alarm"
 )
 
 // newPeers creates the links to the other nodes. They are the medium, or a second one beside OSPF.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/routerid"
 	"srr/internal/config"
@@ -18,7 +19,6 @@ import (
 	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 )
 
 const (

@@ -4,13 +4,13 @@ import (
 	"net/netip"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/medium/merge"
 	"srr/internal/routing"
 	"srr/internal/routing/frr"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 )
 
 // remoteRoutes caches the addresses that other nodes serve, and the host routes to them. It is recomputed only after a

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/node"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
-	"srr/internal/status/alarm"
 )
 
 // applied is the state that the announcers and the core were given last.

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/config"
@@ -19,8 +20,7 @@ import (
 	"srr/internal/lease"
 	"srr/internal/pki/certsync"
 	"srr/internal/pki/enrol"
-	"srr/internal/status/alarm"
-	"srr/internal/status/alarm/tracking"
+	"srr/internal/status/tracking"
 )
 
 // PKI is the subsystem.

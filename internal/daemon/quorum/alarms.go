@@ -4,10 +4,10 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/lease"
-	"srr/internal/status/alarm"
 )
 
 // silentFor is how long a voter may be silent without an alarm: its srrd or its host may be restarting.

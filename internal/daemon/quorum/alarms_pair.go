@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/lease"
-	"srr/internal/status/alarm"
 )
 
 // lasts reports whether a condition has held for long enough for an alarm. A restart of a server takes less.

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/subnet"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/doctor"
-	"srr/internal/status/alarm"
 )
 
 // shortestLease lets strict services survive a stall of nearly 3 s. They stop after half of the lease time without a

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/doctor"
-	"srr/internal/status/alarm"
 )
 
 func TestLeaseFinding(t *testing.T) {

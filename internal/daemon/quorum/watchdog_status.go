@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/doctor"
 	"srr/internal/fencing/watchdog"
 	"srr/internal/node"
-	"srr/internal/status/alarm"
 )
 
 // expiryShown is how long the alarm about an observed expiry lasts.

@@ -6,11 +6,11 @@ import (
 
 	"srr/internal/agent/preflight"
 	"srr/internal/agent/systemd"
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/doctor"
-	"srr/internal/status/alarm"
 )
 
 // bootWatch reports units that the boot starts although srrd manages them, and an srrd that it does not start.

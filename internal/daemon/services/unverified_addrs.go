@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/health"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 )
 
 // unverifiedAddrs are addresses that were added to a running service, and have not passed a health check yet.

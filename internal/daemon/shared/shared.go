@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
@@ -19,7 +20,6 @@ import (
 	"srr/internal/sharedconfig"
 	"srr/internal/sharedconfig/authority"
 	"srr/internal/sharedconfig/history"
-	"srr/internal/status/alarm"
 	"srr/internal/transport/members"
 )
 

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/sharedconfig"
 	"srr/internal/sharedconfig/history"
-	"srr/internal/status/alarm"
 )
 
 // statuses returns the state of all members that have joined, including this one, sorted by name.

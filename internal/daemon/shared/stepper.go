@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/clock"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/sharedconfig"
 	"srr/internal/sharedconfig/history"
-	"srr/internal/status/alarm"
 )
 
 const (

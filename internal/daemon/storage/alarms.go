@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
 	"srr/internal/status"
-	"srr/internal/status/alarm"
 )
 
 // Disk returns the status of a mirrored disk; nil if the service is none.

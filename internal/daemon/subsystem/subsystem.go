@@ -10,7 +10,7 @@ import (
 	"srr/internal/config"
 	"srr/internal/doctor"
 	"srr/internal/doctor/frrcheck"
-	"srr/internal/status/alarm/tracking"
+	"srr/internal/status/tracking"
 )
 
 // Subsystem is a part of the daemon. Run and Diagnose have goroutines of their own, and the other methods are

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/subprocess"
 	"srr/internal/console"
@@ -22,7 +23,6 @@ import (
 	"srr/internal/identity"
 	"srr/internal/identity/login"
 	"srr/internal/pki/enrol"
-	"srr/internal/status/alarm"
 	"srr/internal/transport/members"
 )
 

@@ -13,12 +13,12 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/frr/redistribution"
 	"srr/internal/frr/vty"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
-	"srr/internal/status/alarm"
 )
 
 // Options of an Announcer.

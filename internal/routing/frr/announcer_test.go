@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/frr/vty"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
 	"srr/internal/routing/announcetest"
-	"srr/internal/status/alarm"
 )
 
 // TestConformance: an ospfd that answers, and a kernel; lab/cluster has the real ones.

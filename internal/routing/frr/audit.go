@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/clock"
 	"srr/internal/base/routerid"
 	"srr/internal/base/subnet"
 	"srr/internal/frr/redistribution"
-	"srr/internal/status/alarm"
 )
 
 // RemoteState is this node's view of the other nodes' routes and services.

@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/frr/vty"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
-	"srr/internal/status/alarm"
 )
 
 // vtyServer plays ospfd: it answers from the captures of doctor, and keeps what is configured.

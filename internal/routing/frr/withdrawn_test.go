@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/doctor/frrcheck"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/routing"
-	"srr/internal/status/alarm"
 )
 
 // TestWithdrawnByOspfd: every withdrawal of this router's routes is detected, by the notification of the FRR release in

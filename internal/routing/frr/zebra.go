@@ -10,10 +10,10 @@ import (
 	"strconv"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/clock"
 	"srr/internal/frr/redistribution"
 	"srr/internal/frr/vty"
-	"srr/internal/status/alarm"
 )
 
 // zebraInterval is the polling interval for zebra, and the timeout of each query.

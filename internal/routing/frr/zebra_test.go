@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"testing"
 
+	"srr/internal/alarm"
 	"srr/internal/routing"
-	"srr/internal/status/alarm"
 )
 
 func TestZebraFault(t *testing.T) {

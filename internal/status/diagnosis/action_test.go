@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/api/apitest"
-	"srr/internal/status/alarm"
 	"srr/internal/status/diagnosis"
 )
 

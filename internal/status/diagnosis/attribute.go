@@ -3,9 +3,9 @@ package diagnosis
 import (
 	"slices"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 )
 
 // absences knows which members are reported as absent. Its methods return the members whose absence fully accounts for

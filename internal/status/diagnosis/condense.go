@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 // Condense merges equivalent problems of several services, to shorten a list for display.

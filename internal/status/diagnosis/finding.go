@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 // finding is a problem before reduce has removed the duplicates.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 // Incident is one entry of a list for people: a problem, with everything that follows from it.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/api/apitest"
-	"srr/internal/status/alarm"
 	"srr/internal/status/diagnosis"
 )
 

@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"fmt"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 // anycastProblems reports an anycast service that is below its minimum, and the faults of its instances that no other

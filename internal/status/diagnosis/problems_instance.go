@@ -3,9 +3,9 @@ package diagnosis
 import (
 	"slices"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 )
 
 // instanceProblems returns the problems of an instance on a reachable node. runs says whether the service runs anywhere.

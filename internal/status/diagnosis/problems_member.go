@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 // withMemberAlarms adds the alarms of the other members to what the responding node has found itself. One that only

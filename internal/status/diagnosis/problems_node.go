@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 func (v *view) nodeProblems(n *api.Node) (all []finding) {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 // replicaProblems returns the problems of a mirrored disk's replicas. The node that sends notifications may have no

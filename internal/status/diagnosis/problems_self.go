@@ -3,9 +3,9 @@ package diagnosis
 import (
 	"strings"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/routerid"
-	"srr/internal/status/alarm"
 )
 
 // selfProblems reports the medium and the gate of the responding node.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 )
 
 func (v *view) serviceProblems(svc *api.Service) []finding {

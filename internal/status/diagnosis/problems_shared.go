@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"slices"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 // sharedProblems returns the members that do not follow the shared configuration. One that is behind or applying

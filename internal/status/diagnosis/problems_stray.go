@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"cmp"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 // probe reports a stray, or a probe that has failed.

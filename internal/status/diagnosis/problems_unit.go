@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/service"
-	"srr/internal/status/alarm"
 )
 
 func (v *view) unitProblems(u *api.Unit) []finding {

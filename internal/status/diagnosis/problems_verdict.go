@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 // verdictProblems ensures that no service is green without positive evidence.

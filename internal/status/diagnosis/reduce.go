@@ -3,7 +3,7 @@ package diagnosis
 import (
 	"slices"
 
-	"srr/internal/status/alarm"
+	"srr/internal/alarm"
 )
 
 // reduce drops the findings that another one explains, and keeps the order of the rest. It is the only place that

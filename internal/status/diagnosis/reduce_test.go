@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
-	"srr/internal/status/alarm"
 )
 
 func TestReduce(t *testing.T) {

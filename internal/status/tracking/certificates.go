@@ -3,9 +3,9 @@ package tracking
 import (
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/identity"
-	"srr/internal/status/alarm"
 )
 
 // Certificates returns an alarm for each warning of an identity.Store. It is critical from the time at which the

@@ -1,6 +1,6 @@
 package alarm
 
-// The alarms, in the order of docs/alarms.md, which go generate ./internal/status/alarm writes from this table.
+// The alarms, in the order of docs/alarms.md, which go generate ./internal/alarm writes from this table.
 var (
 	Medium = declare(Kind{
 		Code: "medium", Severity: Critical,

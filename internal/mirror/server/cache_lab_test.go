@@ -40,6 +40,7 @@ func (n *node) useLoopDevice(t *testing.T) (setCache func(mode string)) {
 // TestFlushWithoutWriteCache: the kernel's cache mode of each device reaches the primary, whose flush then needs no standby.
 func TestFlushWithoutWriteCache(t *testing.T) {
 	c := newCluster(t)
+	c.useDefaultTimeouts()
 	for name, n := range c.nodes {
 		setCache := n.useLoopDevice(t)
 		setCache("write back")

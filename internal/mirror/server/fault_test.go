@@ -94,6 +94,7 @@ func TestRestoredSnapshot(t *testing.T) {
 func TestDeviceEmptiedWhileOpen(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
+	c.useDefaultTimeouts()
 	n1, n2 := c.nodes["n1"], c.nodes["n2"]
 	c.check(n1.hold(1).WriteAt(blockOf('A'), 0, true))
 	n1.stopCleanly()
@@ -194,6 +195,7 @@ func TestBadSectorWithoutSource(t *testing.T) {
 func TestNoFailoverToDeadReplica(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
+	c.useDefaultTimeouts()
 	c.record.Copies = c.record.Copies[:2]
 	f := c.nodes["n1"].hold(1)
 	defer f.Close()
@@ -212,6 +214,7 @@ func TestNoFailoverToDeadReplica(t *testing.T) {
 func TestHungDevice(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
+	c.useDefaultTimeouts()
 	n := c.nodes["n1"]
 	f := n.hold(1)
 	n.copy.mu.Lock() // no write passes
@@ -256,6 +259,7 @@ func TestDeadDevice(t *testing.T) {
 func TestStallOfAllDevices(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
+	c.useDefaultTimeouts()
 	f := c.nodes["n1"].hold(1)
 	defer f.Close()
 	written := make(chan error, 1)

@@ -138,6 +138,7 @@ func TestGrowUnderWrites(t *testing.T) {
 func TestGrowWithoutReplica(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
+	c.useDefaultTimeouts()
 	c.enlarge("n1", "n2", "n3")
 	want, random := make([]byte, grown-mirror.BlockSize), rand.New(rand.NewPCG(1, 5))
 	f := c.nodes["n1"].hold(1)
@@ -209,6 +210,7 @@ func TestGrowFailover(t *testing.T) {
 func TestReplicaOfAnotherSize(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
+	c.useDefaultTimeouts()
 	c.enlarge("n1", "n3")
 	if err := c.nodes["n3"].disk.Grow(grown); err != nil {
 		t.Fatal(err)

@@ -36,6 +36,7 @@ func TestRevoked(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t)
+			c.useDefaultTimeouts()
 			f := c.nodes["n1"].hold(1)
 			defer f.Close()
 			c.eventually("all replicas are connected", func() bool {

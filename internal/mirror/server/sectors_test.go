@@ -89,6 +89,7 @@ func (c *cluster) scribbleSectors(client *nbdtest.Client, want []byte, random *r
 func TestSectors(t *testing.T) {
 	t.Parallel()
 	c, want := newAdoptedCluster(t)
+	c.useDefaultTimeouts()
 	random := rand.New(rand.NewPCG(5, 12))
 	for turn, name := range []string{"n1", "n2", "n3"} {
 		f := c.nodes[name].hold(uint64(turn + 1))

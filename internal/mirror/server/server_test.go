@@ -27,6 +27,8 @@ type cluster struct {
 	t     testing.TB
 	pki   *pkitest.PKI
 	nodes map[string]*node
+	// settings are those of the next primary. Their timeout is long, so that a slow flush on a busy host evicts no replica.
+	settings mirror.Settings
 
 	mu     sync.Mutex
 	record mirror.Record
@@ -50,6 +52,7 @@ const size = 8 << 20
 func newCluster(t testing.TB) *cluster {
 	c := &cluster{t: t, pki: pkitest.New(t, "shop"), nodes: map[string]*node{}}
 	c.record = mirror.Record{Mirror: "m", Clean: true}
+	c.settings = mirror.Settings{Tolerance: 20 * time.Second}
 	g, err := disk.Plan(size)
 	if err != nil {
 		t.Fatal(err)
@@ -75,6 +78,9 @@ func newCluster(t testing.TB) *cluster {
 	}
 	return c
 }
+
+// useDefaultTimeouts is for tests that wait for the eviction of a replica.
+func (c *cluster) useDefaultTimeouts() { c.settings = mirror.Settings{} }
 
 // start begins to serve the replica of a node, at the same address each time.
 func (n *node) start() {
@@ -133,7 +139,7 @@ func (n *node) take(epoch uint64) *Volume {
 	}
 	f, err := NewVolume(VolumeOptions{
 		Node: n.name, Local: n.copy, Peers: peers, Identity: n.identity, Log: n.log(), Epoch: epoch, Record: n.c.known(), Recorded: true,
-		Until: clock.SinceBoot() + time.Hour, Changed: func() {
+		Settings: n.c.settings, Until: clock.SinceBoot() + time.Hour, Changed: func() {
 			select {
 			case news <- struct{}{}:
 			default:
@@ -193,6 +199,7 @@ func (c *cluster) eventually(what string, holds func() bool) {
 func TestFollows(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
+	c.useDefaultTimeouts()
 	want, random := make([]byte, size), rand.New(rand.NewPCG(1, 2))
 	for turn, name := range []string{"n1", "n2", "n3", "n1"} {
 		n := c.nodes[name]

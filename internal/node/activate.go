@@ -75,7 +75,6 @@ func (n *Node) advanceDeactivated(i *instance) {
 		if hurries && n.opt.Direct {
 			i.leaving.flushAt = n.now.Boot + directFlushAfter
 		}
-		i.changed = true
 	}
 	if n.now.Boot < i.leaving.flushAt && n.medium.up {
 		n.wakeAt(i.unit, i.leaving.flushAt)

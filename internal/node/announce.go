@@ -190,7 +190,8 @@ func (n *Node) withhold(i *instance) (changed bool) {
 	if slices.Equal(taken, i.address.withheld) {
 		return false
 	}
-	i.address.withheld, i.changed = taken, true
+	i.address.withheld = taken
+	n.reviewRecord(i)
 	return true
 }
 

@@ -51,7 +51,8 @@ func (n *Node) stepAnycast(i *instance) {
 	n.watchSilent(i)
 	i.unit.recalled = n.baseFlags().Has(medium.Drained) && (i.unit.recalled || !i.state.Held())
 	if y := n.yield(i); y != a.yield {
-		a.yield, a.echoedAt, i.changed = y, 0, true
+		a.yield = y
+		a.echoedAt = 0
 	}
 	if i.state != service.Started {
 		return

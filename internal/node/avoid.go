@@ -53,9 +53,6 @@ func (n *Node) noteColocation(u *unit) {
 		return
 	}
 	a.colocated, u.rankMoved = name, n.now.Boot
-	for _, i := range u.members {
-		i.changed = true
-	}
 	n.mark(u)
 }
 

@@ -104,7 +104,4 @@ func (u *unit) doubtsPath() bool {
 func (n *Node) setClaim(u *unit, claim uint64) {
 	u.claim = min(claim, medium.MaxNumber)
 	n.saveUnit(u)
-	for _, i := range u.members {
-		i.changed = true
-	}
 }

@@ -67,6 +67,9 @@ func (n *Node) Command(now Now, c Command) (string, error) {
 	n.stale = true
 	reply, err := n.command(c)
 	n.settle()
+	for _, i := range n.order {
+		n.reviewRecord(i)
+	}
 	return reply, err
 }
 
@@ -206,7 +209,7 @@ func (n *Node) clearVerb(i *instance) (string, error) {
 	if i.failure.Code == 0 && len(i.restarts) == 0 {
 		reply = i.spec.Name + " has no failure on this node"
 	}
-	i.failure, i.changed = failure{}, true
+	i.failure = failure{}
 	i.restarts = nil
 	i.unit.tries = 0
 	wasFenced := i.unit.fencing.last.node == n.opt.RouterID
@@ -245,9 +248,6 @@ func (n *Node) nodeVerb(c Command) (string, error) {
 		return "the services of this node move to other nodes, then srrd exits", nil
 	case Detach:
 		n.admin.flags |= medium.Detached
-		for _, i := range n.instances {
-			i.changed = true
-		}
 		return "srrd exits and leaves its services running", nil
 	default:
 		return "", fmt.Errorf("%w verb %q", ErrUnknown, c.Verb)

@@ -13,7 +13,7 @@ import (
 
 // add configures a service.
 func (n *Node) add(s service.Spec) *instance {
-	i := &instance{spec: s, state: service.Inactive, changed: true, entry: entry{reason: service.AtStartUp, since: n.now.Boot, wall: n.now.Wall}}
+	i := &instance{spec: s, state: service.Inactive, entry: entry{reason: service.AtStartUp, since: n.now.Boot, wall: n.now.Wall}}
 	i.record.hash = medium.AddToSet(0, s.Name)
 	// A disable survives restarts of the daemon and removal from the configuration file.
 	saved, was := n.store.get(instanceKey(s.Name))
@@ -136,7 +136,6 @@ func (n *Node) changeLive(i *instance, s service.Spec) {
 		n.output.Routes = nil // their metrics change
 	}
 	n.republish(i) // the addresses or the publish program may have changed
-	i.changed = true
 	if i.state == service.Stopped && s.Leader && !keep.Leader {
 		n.forgetRole(i)
 	}

@@ -65,13 +65,11 @@ type evidence struct {
 }
 
 func (n *Node) stepReport() {
-	first := n.condition.evidence.Report == 0
 	n.condition.evidence.Report++
 	n.stale = true
 	for _, i := range n.order {
-		overdue := i.checksRun() && n.now.Boot-max(i.evidence.checkedAt, i.since) > checkOverdueAfter(&i.spec)
-		i.changed = i.changed || first || overdue != i.evidence.overdue
-		i.evidence.overdue = overdue
+		i.evidence.overdue = i.checksRun() && n.now.Boot-max(i.evidence.checkedAt, i.since) > checkOverdueAfter(&i.spec)
+		n.reviewRecord(i)
 	}
 }
 
@@ -88,7 +86,6 @@ func (i *instance) checksRun() bool {
 func (n *Node) stepPreflight(in Preflight) {
 	if i := n.instances[in.Service]; i != nil && (i.evidence.preflight != in.Result || i.evidence.fault != in.Fault) {
 		i.evidence.preflight, i.evidence.fault = in.Result, in.Fault
-		i.changed, n.stale = true, true
 		n.mark(i.unit)
 	}
 }
@@ -96,7 +93,6 @@ func (n *Node) stepPreflight(in Preflight) {
 func (n *Node) stepProbedOutside(in ProbedOutside) {
 	if i := n.instances[in.Service]; i != nil && i.evidence.probeResults != in.ProbeResults {
 		i.evidence.probeResults = in.ProbeResults
-		i.changed, n.stale = true, true
 		n.mark(i.unit)
 	}
 }
@@ -132,12 +128,8 @@ func (n *Node) stepAlarms(in Alarms) {
 
 // noteCheck notes that the health check has returned a result.
 func (n *Node) noteCheck(i *instance, health service.Health) {
-	e, before := &i.evidence, i.checkAge()
-	failed := e.failing
+	e := &i.evidence
 	e.checkedAt, e.overdue, e.failing = n.now.Boot, false, health != service.Up && health != service.Standby
-	if (i.checkAge() != before || e.failing != failed && i.state == service.Stopped) && n.condition.evidence.Report != 0 {
-		i.changed, n.stale = true, true
-	}
 }
 
 func (i *instance) checkAge() medium.CheckAge {

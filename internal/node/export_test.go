@@ -36,7 +36,9 @@ func (n *Node) ClaimAsReleased() {
 		default:
 			continue
 		}
-		n.stale = true
+		for _, i := range u.members {
+			n.reviewRecord(i)
+		}
 	}
 }
 
@@ -60,4 +62,18 @@ func (n *Node) DueAfter(facts ...Input) int {
 		n.handlePeerEvents()
 	}
 	return len(n.schedule.due)
+}
+
+// OutdatedRecords returns the services whose published records differ from fresh ones. Call it after Output.
+func (n *Node) OutdatedRecords() (names []string) {
+	for _, i := range n.order {
+		if published := i.record.rec.Instance; published != nil && n.medium.up {
+			fresh := *n.instanceBody(i)
+			fresh.CheckedAt = published.CheckedAt
+			if !published.Same(&fresh) {
+				names = append(names, i.spec.Name)
+			}
+		}
+	}
+	return names
 }

@@ -78,6 +78,9 @@ func checkOutput(t *testing.T, n *node.Node, now node.Now) {
 	if again := n.Output(); again.Version != o.Version {
 		t.Error("looking at the output changes it")
 	}
+	if names := n.OutdatedRecords(); names != nil {
+		t.Errorf("the records of %v are outdated, want them to equal fresh ones", names)
+	}
 	if d := n.Deadline(); d <= now.Boot {
 		t.Errorf("the deadline %s has passed at %s: the loop would spin", d, now.Boot)
 	}

@@ -88,9 +88,6 @@ func (n *Node) checkGate() {
 	g := &n.gate
 	if refused := n.shutOut(); refused != g.refused {
 		g.refused, n.stale = refused, true
-		for _, i := range n.order {
-			i.changed = i.changed || i.unit.Anycast
-		}
 		n.markAll()
 	}
 	if g.open || !n.medium.up {

@@ -123,8 +123,9 @@ func (n *Node) handleInput(in Input) {
 	case Checked:
 		if i := n.instances[in.Service]; i != nil {
 			n.noteCheck(i, in.Health)
+			n.stepChecked(i, in)
+			n.reviewRecord(i)
 		}
-		n.stepChecked(in)
 	case Probed:
 		n.stepProbed(in)
 	case Routed:
@@ -232,7 +233,6 @@ func (n *Node) stepRouted(in Routed) {
 	if in.Route.Announced && !n.gate.stalled {
 		i.address.lapsed = false
 	}
-	i.changed = true // the record carries the Announced flag
 	n.updateAlarms(i)
 	n.mark(i.unit)
 }

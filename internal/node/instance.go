@@ -39,7 +39,6 @@ type instance struct {
 	readiness
 
 	record     instanceRecord
-	changed    bool // the record must be refreshed
 	lastOutput hostState
 	address    address
 	faults     faults
@@ -156,7 +155,7 @@ func (n *Node) set(i *instance, on service.Event, reason service.Reason, detail 
 	i.state, i.entry, i.phase = to, entry{n.now.Boot, n.now.Wall, reason, detail, n.flood.counter}, phase{}
 	i.call.deadline, i.call.again = 0, 0
 	i.resetRankCheck()
-	i.changed, i.wasActive = true, i.wasActive || to.Active()
+	i.wasActive = i.wasActive || to.Active()
 	switch {
 	case to == service.Started:
 		i.serving.ready, i.serving.publish.due = !i.spec.HasCheck || i.spec.Ranked, true

@@ -35,9 +35,6 @@ func (n *Node) learnIntents(r *medium.Record) {
 func (n *Node) setIntent(u *unit, in medium.Intent) {
 	u.intent = in
 	n.retryTrial(u)
-	for _, i := range u.members {
-		i.changed = true
-	}
 	n.saveUnit(u)
 	n.event(Event{Kind: EventIntent, Subject: u.Key.String(), Detail: describeIntent(in)})
 	n.mark(u)
@@ -107,7 +104,6 @@ func (n *Node) setPause(i *instance, p medium.Pause, author string) {
 		detail = author + ": " + detail
 	}
 	i.paused = p
-	i.changed = true
 	n.saveInstance(i)
 	n.event(Event{Kind: EventIntent, Subject: i.spec.Name, Detail: detail})
 	n.mark(i.unit)

@@ -82,7 +82,6 @@ func (n *Node) noteOthersStranded(u *unit) {
 	}
 	for _, i := range u.members {
 		if i.failure.heldOff {
-			i.changed = true
 			u.rankMoved = n.now.Boot
 			n.mark(u)
 		}

@@ -76,7 +76,6 @@ func (u *unit) ranBefore() bool {
 func (u *unit) forgetLease() {
 	u.lease, u.leaseKnown, u.adopted = Lease{}, false, false
 	for _, i := range u.members {
-		i.changed = i.changed || i.lease.epoch != 0
 		i.lease = epochs{}
 	}
 }
@@ -88,9 +87,7 @@ func (n *Node) stepLeased(in Leased) {
 	}
 	u.lease, u.leaseKnown = in.Lease, u.leaseKnown || in.Lease.Held || in.Lease.Holder != "" || !u.ranBefore()
 	for _, i := range u.members {
-		if e := in.Lease.Epochs[i.spec.Name]; e != i.lease.epoch {
-			i.lease.epoch, i.changed = e, true
-		}
+		i.lease.epoch = in.Lease.Epochs[i.spec.Name]
 		if (i.state == service.Started || i.lease.inherited) && i.lease.ranUnder == 0 {
 			i.lease.ranUnder = i.lease.epoch // adopted: the lease continues
 		}

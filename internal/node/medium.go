@@ -58,7 +58,8 @@ func (n *Node) renumber(highest uint64) {
 	f.nonce = mix(n.opt.Seed ^ f.incarnation)
 	f.counter, f.settled, f.node = 0, false, ownRecord{}
 	for _, i := range n.instances {
-		i.record.ownRecord, i.changed, i.entry.counter = ownRecord{}, true, 0
+		i.record.ownRecord = ownRecord{}
+		i.entry.counter = 0
 	}
 	n.saveNode()
 }

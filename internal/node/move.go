@@ -44,9 +44,6 @@ func (n *Node) finishMove(u *unit) {
 	}
 	u.spent = in.Version
 	n.saveUnit(u)
-	for _, i := range u.members {
-		i.changed = true
-	}
 	n.rankNodes(u)
 }
 

@@ -270,6 +270,7 @@ func (n *Node) evaluate(u *unit) {
 		n.advance(i)
 		n.planProbe(i)
 		n.updateAlarms(i)
+		i.record.due = true
 	}
 	u.onTrial = slices.ContainsFunc(u.members, (*instance).triesAddresses)
 	for _, other := range u.antiAffinity.avoidedBy {

@@ -104,12 +104,6 @@ func (n *Node) stepOverlap(u *unit) {
 		n.resumePublishing(u, was.servesAt != 0)
 	}
 	n.followHolder(u, was.from)
-	if *o == was {
-		return
-	}
-	for _, i := range u.members {
-		i.changed = true
-	}
 	if o.to != 0 && o.to != was.to {
 		n.emitOverlapEvent(u, service.HandsOver, o.to.String()+" takes it over")
 	}

@@ -61,7 +61,6 @@ func (n *Node) confirmChanged(e *membership.Event) {
 	}
 	n.stale = true
 	if i := n.instances[e.Service]; i != nil {
-		i.changed = true
 		n.mark(i.unit)
 	}
 }

@@ -86,7 +86,6 @@ func (n *Node) watchResponses(i *instance) {
 func (n *Node) forgetSilence(i *instance) {
 	if i.failure.Code == service.FailNoResponse && i.serving.publish.fault == "" {
 		i.failure = failure{}
-		i.changed = true
 		n.saveInstance(i)
 	}
 }

@@ -79,7 +79,6 @@ func (n *Node) planProbe(i *instance) {
 	standby := i.isProbedPeriodically()
 	switch {
 	case !first && !standby && p.finding != Running && !i.mustStopStray():
-		i.changed = i.changed || p.finding == ProbeFailed
 		*p = probe{due: p.due}
 	case p.want.ID == 0:
 		n.calls.lastID++
@@ -100,7 +99,6 @@ func (n *Node) stepProbed(in Probed) {
 	p.due = false
 	p.finding = in.Finding
 	p.text = in.Text
-	i.changed = true
 	n.mark(i.unit)
 }
 

@@ -104,13 +104,7 @@ func (n *Node) publishSuspended(i *instance) bool {
 // published handles the result of `publish`.
 func (n *Node) published(i *instance, r service.Result) {
 	p, every := &i.serving.publish, i.spec.PublishEvery
-	i.changed = i.changed || every != 0 && (p.fault == "") != (r.Outcome == service.OK) // see InstanceEvidence.Unpublished
-	if r.Outcome == service.OK && !p.done {
-		p.done = true
-		for _, m := range i.unit.members {
-			m.changed = m.changed || m.spec.OverlapsByPublish() // see isAnnounced
-		}
-	}
+	p.done = p.done || r.Outcome == service.OK
 	p.fault, p.returned = "", true
 	switch {
 	case r.Outcome != service.OK:

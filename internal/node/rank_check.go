@@ -117,7 +117,7 @@ func (n *Node) setRankCheck(i *instance, health service.Health) {
 	if i.rankCheck.health == service.Down || health == service.Down || i.state != service.Started && i.spec.OnStandby {
 		i.unit.rankMoved = n.now.Boot
 	}
-	i.rankCheck.health, i.changed = health, true
+	i.rankCheck.health = health
 	if health == service.Down {
 		i.rankCheck.passed = 0
 	}

@@ -2,7 +2,6 @@ package node
 
 import (
 	"math/bits"
-	"slices"
 
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
@@ -16,8 +15,8 @@ func (n *Node) rankNodes(u *unit) {
 	v := &u.view
 	*v = view{self: -1, anycast: u.Anycast, unit: v.unit, facts: v.facts[:0], members: v.members[:0], order: v.order[:0], unknown: v.unknown[:0], blockers: v.blockers[:0]}
 	v.unit.Elsewhere = v.unit.Elsewhere[:0]
-	u.noteLacking()
-	u.noteFaults()
+	u.lacking = !holdsStarted(u) && u.missingCritical() != ""
+	u.faults = u.countFaults()
 	v.facts = append(v.facts, n.ownFacts(u))
 	for _, id := range n.peers.Parts(u.Unit) {
 		n.collectPeerFacts(u, n.peers.Node(id))
@@ -46,8 +45,8 @@ func (n *Node) rankNodes(u *unit) {
 	n.noteDiffering(u)
 	n.noteConfigMismatch(u)
 	for _, i := range u.members {
-		n.noteUnknown(i)
-		n.noteUnclear(i)
+		i.noteUnknown()
+		i.noteUnclear()
 	}
 	selection.Rank(v.order)
 	n.noteContest(u)
@@ -117,45 +116,25 @@ func (n *Node) strictDiffers(u *unit, theirs *medium.Instance) bool {
 
 // noteUnknown lists, for the instance record, the nodes that went silent while holding the service and whose hold
 // never expires.
-func (n *Node) noteUnknown(i *instance) {
+func (i *instance) noteUnknown() {
 	var ids []routerid.ID
 	for _, x := range i.unit.view.unknown {
 		if x.Service == i.spec.Name {
 			ids = append(ids, x.Author)
 		}
 	}
-	ids = ids[:min(len(ids), medium.MaxUnknown)]
-	if !slices.Equal(ids, i.record.unknown) {
-		i.record.unknown, i.changed, n.stale = ids, true, true
-	}
+	i.record.unknown = ids[:min(len(ids), medium.MaxUnknown)]
 }
 
 // noteUnclear makes the evidence show a hold that stems from an ambiguous identity. Other nodes may not have seen it,
 // and would count on this one as a standby.
-func (n *Node) noteUnclear(i *instance) {
+func (i *instance) noteUnclear() {
 	v := &i.unit.view
-	blocked := ""
+	i.evidence.blocked = ""
 	for k := range v.blockers {
 		if b := &v.blockers[k]; b.node == v.unclear && !b.transient() {
-			blocked = b.String()
+			i.evidence.blocked = b.String()
 		}
-	}
-	if blocked != i.evidence.blocked {
-		i.evidence.blocked = blocked
-		i.changed = true
-		n.stale = true
-	}
-}
-
-// noteLacking records whether a critical member of the unit is inactive here. All records of the unit carry the flag.
-func (u *unit) noteLacking() {
-	lacking := !holdsStarted(u) && u.missingCritical() != ""
-	if lacking == u.lacking {
-		return
-	}
-	u.lacking = lacking
-	for _, i := range u.members {
-		i.changed = true
 	}
 }
 
@@ -192,22 +171,15 @@ func (n *Node) ownFacts(u *unit) selection.Facts {
 	return f
 }
 
-// noteFaults counts what keeps clients from reaching the unit here. All records of the unit carry the count.
-func (u *unit) noteFaults() {
+// countFaults counts what keeps clients from reaching the unit here. All records of the unit carry the count.
+func (u *unit) countFaults() int {
 	var lost LinkSet
 	unhealthy := false
 	for _, i := range u.members {
 		lost |= i.address.LostLinks
 		unhealthy = unhealthy || i.unhealthy()
 	}
-	faults := min(bits.OnesCount64(uint64(lost))+bit(unhealthy), medium.MaxFaults)
-	if faults == u.faults {
-		return
-	}
-	u.faults = faults
-	for _, i := range u.members {
-		i.changed = true
-	}
+	return min(bits.OnesCount64(uint64(lost))+bit(unhealthy), medium.MaxFaults)
 }
 
 // noteHolder remembers the holder, and notes the wait for its return.

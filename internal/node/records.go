@@ -26,7 +26,7 @@ func (n *Node) records() []medium.Record {
 			i.record.rec = medium.Record{}
 			continue
 		}
-		fresh = n.update(i) || fresh
+		fresh = n.refreshInstance(i) || fresh
 		if membership.InSet(i.record.rec.Instance) {
 			stay.Count++
 			stay.Sum += i.record.hash
@@ -40,16 +40,25 @@ func (n *Node) records() []medium.Record {
 	return n.flood.records
 }
 
-// update refreshes the record of an instance, and reports whether it changed.
-func (n *Node) update(i *instance) (fresh bool) {
-	if i.spec.HasCheck && n.now.Boot-i.record.madeAt >= checkTimesEvery {
-		i.changed = true
+// recordDiffers reports whether an instance needs a new record. A new check time alone is rarely worth one.
+func (n *Node) recordDiffers(i *instance) bool {
+	was := &i.record.rec
+	if was.Instance == nil || was.Version.Counter < i.minCounter() {
+		return true
 	}
-	if i.changed || i.record.rec.Version.Incarnation != n.flood.incarnation {
-		fresh = n.refreshInstance(i)
-		i.changed = false
+	now := n.instanceBody(i)
+	if n.now.Boot < i.record.madeAt+checkTimesEvery {
+		now.CheckedAt = was.Instance.CheckedAt
 	}
-	return fresh
+	return !was.Instance.Same(now)
+}
+
+// reviewRecord follows an input that may change an instance without an evaluation of its unit.
+func (n *Node) reviewRecord(i *instance) {
+	if n.medium.up && n.flooded(i) && n.recordDiffers(i) {
+		i.record.due = true
+		n.stale = true
+	}
 }
 
 // collect lists all own records.
@@ -75,14 +84,14 @@ func (i *instance) minCounter() uint64 {
 	return 0
 }
 
-// refreshInstance gives the record of an instance a new version if its content has
-// changed, or if it was written before the present state, and reports whether it did.
+// refreshInstance gives the record of an instance a new version if it differs, and reports whether it did.
 func (n *Node) refreshInstance(i *instance) (fresh bool) {
-	now, was := n.instanceBody(i), &i.record.rec
-	if was.Version.Incarnation == n.flood.incarnation && was.Version.Counter >= i.minCounter() && was.Instance != nil && was.Instance.Same(now) {
+	mayDiffer := i.record.due || i.record.rec.Instance == nil
+	i.record.due = false
+	if !mayDiffer || !n.recordDiffers(i) {
 		return false
 	}
-	b := *now // instanceBody reuses its buffer
+	b := *n.instanceBody(i) // instanceBody reuses its buffer
 	n.write(&i.record.ownRecord, nil, &b)
 	return true
 }
@@ -120,9 +129,6 @@ func (n *Node) instanceBody(i *instance) *medium.Instance {
 	}
 	if i.state == service.Injected || i.state == service.Deactivated {
 		b.State = service.Stopped
-	}
-	if old := i.record.rec.Instance; old != nil && !i.changed {
-		b.CheckedAt = old.CheckedAt // check times alone are not worth an LSA
 	}
 	return b
 }

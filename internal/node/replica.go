@@ -14,7 +14,8 @@ func (n *Node) stepReplicaStatus(in ReplicaStatus) {
 	if i == nil || i.staleReplica == in.Lacks {
 		return
 	}
-	i.staleReplica, i.changed, i.unit.rankMoved = in.Lacks, true, n.now.Boot
+	i.staleReplica = in.Lacks
+	i.unit.rankMoved = n.now.Boot
 	n.mark(i.unit)
 }
 

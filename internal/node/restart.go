@@ -88,7 +88,6 @@ func (n *Node) scheduleRestart(i *instance, at time.Duration, why string) {
 	i.restart.began = 0
 	i.restart.recovers = false
 	i.restart.stopped = false
-	i.changed = true
 	n.cancel(i)
 	n.emitCall(i, service.Restarting, why)
 	n.mark(i.unit)
@@ -114,7 +113,6 @@ func (n *Node) abandonBlockedRestart(i *instance) {
 	}
 	i.restart.due = false
 	i.restart.asked = 0
-	i.changed = true
 	n.emitCall(i, service.PrimitiveFailed, "restart abandoned: "+d.spec.Name+" depends on it and could not be stopped")
 	n.mark(i.unit)
 }

@@ -42,7 +42,8 @@ func (Attributes) isInput() {}
 
 func (n *Node) stepAttributes(in Attributes) {
 	if i := n.instances[in.Service]; i != nil && i.attributes != in.Data {
-		i.attributes, i.changed, n.stale = in.Data, true, true
+		i.attributes = in.Data
+		n.mark(i.unit)
 	}
 }
 
@@ -52,7 +53,7 @@ func (i *instance) checksRole() bool { return i.spec.HasCheck && (i.spec.Leader 
 // standBy puts the instance on standby for the given reason, or ends the standby if that is empty.
 func (n *Node) standBy(i *instance, why string) {
 	if (why == "") != (i.standby.why == "") {
-		i.changed, i.unit.rankMoved = true, n.now.Boot
+		i.unit.rankMoved = n.now.Boot
 	}
 	i.standby.why, i.standby.pending = why, false
 	n.mark(i.unit)

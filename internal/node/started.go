@@ -86,14 +86,13 @@ func (n *Node) stepStarting(in Starting) {
 }
 
 // stepChecked handles the result of a check.
-func (n *Node) stepChecked(in Checked) {
-	i := n.instances[in.Service]
-	if i != nil && i.spec.Ranked {
+func (n *Node) stepChecked(i *instance, in Checked) {
+	if i.spec.Ranked {
 		n.rankChecked(i, in, i.unit.view.served())
 		n.updateAlarms(i)
 		return
 	}
-	if i == nil || n.roleChecked(i, in) || i.state != service.Started || i.restart.due {
+	if n.roleChecked(i, in) || i.state != service.Started || i.restart.due {
 		return
 	}
 	i.checked.at, i.checked.text, i.anycast.lastUp = n.now.Wall, in.Text, in.Last == service.Up
@@ -114,7 +113,7 @@ func (n *Node) stepChecked(in Checked) {
 	}
 	n.updateAlarms(i)
 	if i.check.health != in.Health || in.Health == service.Unknown && i.check.unknownAt == 0 {
-		i.check.health, i.changed = in.Health, true
+		i.check.health = in.Health
 		i.check.unknownAt = n.now.Boot
 		n.mark(i.unit)
 	}
@@ -198,7 +197,7 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 	}
 	if n.maintenance() {
 		if code == service.FailDied || code == service.FailRestart {
-			i.restart.died, i.changed = true, true
+			i.restart.died = true
 			i.restart.fault = code.String() + ": " + text + "; srrd takes no action in maintenance"
 			n.mark(i.unit)
 		}
@@ -271,7 +270,7 @@ func (n *Node) advanceRestart(i *instance) {
 		n.wakeAt(i.unit, i.restart.at)
 	case !n.restartMayBegin(i):
 		if !i.restart.died {
-			i.restart.died, i.changed = true, true
+			i.restart.died = true
 			i.restart.fault = "it is restarted when the maintenance ends"
 		}
 	case n.interruptsDependents(i) && i.runningDependent() != nil:
@@ -318,7 +317,7 @@ func (n *Node) hasReadyStandby(i *instance) bool {
 // restarted handles the result of `restart`.
 func (n *Node) restarted(i *instance, r service.Result) {
 	wasRecovering := i.restart.due
-	i.restart.due, i.changed = false, true
+	i.restart.due = false
 	n.setUnadoptable(i, false)
 	if r.Outcome == service.Declined {
 		n.declined(i, r)

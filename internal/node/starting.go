@@ -83,7 +83,7 @@ func (n *Node) cancelStart(i *instance, reason service.Reason, detail string) {
 func (n *Node) advanceStopped(i *instance) {
 	n.retryStandby(i)
 	if i.failedByRankingCheck() {
-		i.failure, i.changed = failure{}, true
+		i.failure = failure{}
 		n.saveInstance(i)
 		n.mark(i.unit)
 	}

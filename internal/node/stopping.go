@@ -57,7 +57,6 @@ func (n *Node) fail(i *instance, code service.FailureCode, r service.Result, rea
 	}
 	i.failure.at = n.now.Boot
 	i.failure.heldOff = false
-	i.changed = true
 	n.saveInstance(i)
 	if i.state == service.Starting && !i.starting.called {
 		n.cancel(i)
@@ -113,7 +112,7 @@ func (n *Node) withdrawn(i *instance) {
 		return
 	}
 	if !i.address.Announced {
-		i.stopping.released, i.changed = true, true
+		i.stopping.released = true
 	}
 }
 
@@ -175,7 +174,6 @@ func (n *Node) stopDone(i *instance, r service.Result) {
 			i.failure.Text = r.Text
 		}
 	}
-	i.changed = true
 }
 
 // stopEnded leaves Stopping for the state that matches the outcome of the stop.

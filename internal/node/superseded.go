@@ -107,7 +107,8 @@ func (n *Node) discardFailure(i *instance) {
 		f.Failure = medium.Failure{}
 	}
 	f.heldOff = f.Count > 0 // as before this failure
-	i.stopping.failing, i.changed, i.unit.rankMoved = false, true, n.now.Boot
+	i.stopping.failing = false
+	i.unit.rankMoved = n.now.Boot
 	if i.state == service.FailedReleased {
 		n.set(i, service.EvClear, service.FailureExcused, "")
 		return

@@ -47,7 +47,7 @@ type unit struct {
 // impairment is what keeps this node from serving the unit well.
 type impairment struct {
 	lacking bool // a critical member is not active here, and nothing is started: see missingCritical
-	faults  int  // see noteFaults
+	faults  int  // see countFaults
 	yielded bool // see noteYield
 
 	yieldsUntil time.Duration // when it tries again; 0: it has not yielded, or has regained the addresses

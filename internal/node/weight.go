@@ -21,9 +21,6 @@ func (n *Node) stepWeight(in Weight) {
 		return
 	}
 	i.weight, i.unit.rankMoved = now, n.now.Boot
-	for _, m := range i.unit.members {
-		m.changed = true
-	}
 	n.mark(i.unit)
 }
 

@@ -11,14 +11,7 @@ import (
 func (n *Node) noteOSPF(l medium.Links) (isBack bool) {
 	was := n.medium.ospfLostAt != 0
 	n.noteSince(&n.medium.ospfLostAt, l.WithoutOSPF != "")
-	if was == (l.WithoutOSPF != "") {
-		return false
-	}
-	n.stale = true
-	for _, i := range n.order {
-		i.changed = i.changed || i.spec.NeedsMedium
-	}
-	return was
+	return was && l.WithoutOSPF == ""
 }
 
 // ospfFault is the text of the alarm while the peer links stand in.

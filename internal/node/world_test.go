@@ -514,6 +514,9 @@ func (h *host) apply() {
 			h.core.ClaimAsReleased()
 		}
 		o := h.core.Output()
+		if names := h.core.OutdatedRecords(); names != nil {
+			h.w.bad = append(h.w.bad, fmt.Sprintf("%s %s has outdated records of %v, want none", h.w.clock(), h.name, names))
+		}
 		for key, value := range node.Encode(h.core.TakeSaves()) {
 			h.saved[key] = value
 			if value == nil {

@@ -191,7 +191,7 @@ func (n *Node) withhold(i *instance) (changed bool) {
 		return false
 	}
 	i.address.withheld = taken
-	n.reviewRecord(i)
+	i.record.due = true
 	return true
 }
 

@@ -75,7 +75,7 @@ func (n *Node) hasReplacement(i *instance) bool {
 	return slices.ContainsFunc(u.view.order, func(c selection.Candidate) bool {
 		theirs := i.recordOn(c.Node)
 		standsIn := theirs.Anycast.Min > 0 && i.hasAddressesIn(theirs)
-		return c.Node != n.opt.RouterID && !standsIn && n.cannotTake(u, &c) == ""
+		return c.Node != n.opt.RouterID && !standsIn && n.whyRefused(u, &c, selection.ForDrain) == ""
 	})
 }
 

@@ -68,7 +68,7 @@ func (n *Node) Command(now Now, c Command) (string, error) {
 	reply, err := n.command(c)
 	n.settle()
 	for _, i := range n.order {
-		n.reviewRecord(i)
+		i.record.due = true
 	}
 	return reply, err
 }

@@ -9,8 +9,8 @@ import (
 	"srr/internal/service"
 )
 
-// The core floods evidence for status displays (medium.NodeEvidence). No ranking depends on it; readyOn reads it to
-// decide whether a reset, or giving up a slow restart or an unreachable instance, would help.
+// The core floods evidence for status displays (medium.NodeEvidence). No ranking depends on it; a holder reads it
+// only to tell whether giving up a service would help (successor.go).
 
 // Report confirms this node's evidence to the others. It is due at the start, and every
 // medium.ReportEvery. Before the first one, records carry no evidence.
@@ -69,7 +69,7 @@ func (n *Node) stepReport() {
 	n.stale = true
 	for _, i := range n.order {
 		i.evidence.overdue = i.checksRun() && n.now.Boot-max(i.evidence.checkedAt, i.since) > checkOverdueAfter(&i.spec)
-		n.reviewRecord(i)
+		i.record.due = true
 	}
 }
 

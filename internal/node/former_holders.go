@@ -58,7 +58,8 @@ func (i *instance) outsideResults(claim uint64, except []routerid.ID) medium.Pro
 
 // lastServer returns the node that a voluntary move takes the unit from: the healthy holder or, if that or its successor
 // has given up, the last holder that can take it back. It returns none in a failover.
-func (u *unit) lastServer() formerHolder {
+func (n *Node) lastServer(i *instance) formerHolder {
+	u := i.unit
 	v := &u.view
 	holder := v.healthyHolder()
 	hasGivenUp := func(m *medium.Instance) bool {
@@ -68,20 +69,9 @@ func (u *unit) lastServer() formerHolder {
 		return formerHolder{}
 	}
 	for _, s := range slices.Backward(u.servers) {
-		if s.node == holder || v.couldTakeBack(s) {
+		if s.node == holder || slices.Contains(n.successors(i, selection.ForTrial), s.node) {
 			return s
 		}
 	}
 	return formerHolder{}
-}
-
-// wasUnreachable reports whether a node has given the service up so that another one can try.
-func wasUnreachable(m *medium.Instance) bool { return m.Failure.Code == service.FailNoResponse }
-
-func (v *view) couldTakeBack(s formerHolder) bool {
-	return slices.ContainsFunc(v.order, func(c selection.Candidate) bool {
-		standsBack := c.Bar == selection.BarFailed && slices.ContainsFunc(v.of(c.Node).Members, wasUnreachable)
-		isCandidate := c.Eligible() || standsBack
-		return c.Node == s.node && isCandidate && !c.Unreached && !c.Maintained
-	})
 }

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -17,7 +16,7 @@ func (n *Node) cannotMove() (names []string) {
 		if !holdsAny(u) {
 			continue
 		}
-		if why := n.whyStays(u); why != "" {
+		if why := n.whyStays(u, n.forDrain()); why != "" {
 			names = append(names, u.Key.String()+" ("+why+")")
 		}
 	}
@@ -26,29 +25,13 @@ func (n *Node) cannotMove() (names []string) {
 }
 
 // couldLeave reports whether another node can take the unit, possibly after a delay.
-func (n *Node) couldLeave(u *unit) bool { return n.whyStays(u) == "" }
+func (n *Node) couldLeave(u *unit) bool { return n.whyStays(u, n.forDrain()) == "" }
 
-// whyStays returns why the best other node cannot take the unit, or "" if any node can.
-func (n *Node) whyStays(u *unit) string {
-	if u.Anycast {
-		if others := n.othersVerified(u.members[0], medium.NoYield); others < u.members[0].spec.Anycast {
-			return tooFew(u.members[0], others)
-		}
-		return ""
+func (n *Node) forDrain() selection.Obstacles {
+	if n.admin.flags.Has(medium.DrainHard) {
+		return selection.ForHardDrain
 	}
-	best := ""
-	for k := range u.view.order {
-		c := &u.view.order[k]
-		if c.Node == n.opt.RouterID {
-			continue
-		}
-		why := n.cannotTake(u, c)
-		if why == "" {
-			return ""
-		}
-		best = cmp.Or(best, c.Node.String()+": "+why)
-	}
-	return cmp.Or(best, "it is not active on any other reachable node")
+	return selection.ForDrain
 }
 
 // whyNotDrained says why an instance runs on although the node is drained; "" if another node may
@@ -60,37 +43,11 @@ func (n *Node) whyNotDrained(i *instance) string {
 	if n.maintenance() && !n.yieldsInMaintenance(i.unit) {
 		return "this node is in maintenance"
 	}
-	if why := n.whyStays(i.unit); why != "" {
+	if why := n.whyStays(i.unit, n.forDrain()); why != "" {
 		return "no other node can take it: " + why
 	}
 	return ""
 }
-
-// cannotTake returns why a node cannot take the unit, or "" if it can.
-func (n *Node) cannotTake(u *unit, c *selection.Candidate) string {
-	switch {
-	case c.Unhealthy && (c.Bar == selection.BarStandby || c.Eligible() && !u.view.unreached()):
-		return "its check is down there"
-	case !c.Eligible():
-		return c.Bar.String()
-	case c.Unreached && !u.view.unreached():
-		return unreachedThere
-	case c.Drained:
-		return "drained"
-	case c.Maintained:
-		return "in maintenance"
-	case c.HeldOff:
-		return "held off after a failure"
-	case n.admin.flags.Has(medium.DrainHard) && c.Node == u.view.awaited:
-		return "still joining"
-	}
-	if b := n.blockerFor(u, c.Node); b != nil && !b.transient() {
-		return b.String()
-	}
-	return ""
-}
-
-const unreachedThere = "its addresses cannot be announced there"
 
 // yieldsInMaintenance reports whether a unit yields despite maintenance. Maintenance protects only working services: a dead one
 // yields to a node that has run it since a network partition, as does one that has never had its addresses (docs/decisions/placement.md).

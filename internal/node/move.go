@@ -106,7 +106,7 @@ func (n *Node) unitVerb(u *unit, c Command) (string, error) {
 			c.Node = n.opt.RouterID
 		}
 		var err error
-		if when, err = n.movable(u, c.Node); err != nil {
+		if when, err = n.acceptMove(u, c.Node); err != nil {
 			return "", err
 		}
 		when += u.preflightWarning(c.Node)
@@ -139,46 +139,59 @@ func (n *Node) canFlood(u *unit) bool {
 		slices.ContainsFunc(full, func(x medium.UnitIntent) bool { return x.Unit == u.Key })
 }
 
-// movable returns an error if the unit cannot move to the node, or else describes any delay. Transient conditions,
+// acceptMove returns an error if the unit cannot move to the node, or else describes any delay. Transient conditions,
 // which are common in a newly formed cluster, are no reason to refuse: the move stays in force until it ends.
-func (n *Node) movable(u *unit, id routerid.ID) (when string, err error) {
-	for k := range u.view.order {
-		c := &u.view.order[k]
-		if c.Node != id {
-			continue
-		}
-		b := n.blockerFor(u, id)
-		switch {
-		case c.Bar == selection.BarJoinGate:
-			return "; it waits until that node has joined, and can announce addresses", nil
-		case c.Bar == selection.BarNoRecord:
-			return "", refuse("no record received yet from %s for %s; try again in a moment, or run the command on that node", id, u.Key)
-		case c.Unhealthy && id != u.view.holder && (c.Bar == selection.BarStandby || slices.ContainsFunc(u.view.order, selection.Candidate.Serves)):
-			return "", refuse("the check of %s is down on %s; `srrctl status` there", u.Key, id)
-		case !c.Eligible():
-			return "", refuse("%s cannot run on %s: %s", u.Key, id, c.Bar)
-		case c.HeldOff && slices.ContainsFunc(u.view.of(id).Members, needsClear):
-			return "", refuse("%s is held off on %s after a failure; `srrctl clear %s` there first", u.Key, id, u.failedOn(id))
-		case c.Unreached && slices.ContainsFunc(u.view.order, selection.Candidate.Serves):
-			return "", refuse("%s would be unreachable on %s: %s; `srrctl doctor` there", u.Key, id, unreachedThere)
-		case c.Drained:
-			return "", refuse("%s is drained; `srrctl undrain` there first", id)
-		case c.Maintained:
-			return "", refuse("%s is in maintenance; `srrctl maintenance off` there first", id)
-		case n.maintenanceHolder(u) != 0 && n.maintenanceHolder(u) != id:
-			return fmt.Sprintf("; it waits: the service is held by %s, which is in maintenance", n.maintenanceHolder(u)), nil
-		case id != u.view.holder && u.view.otherExclusion != 0:
-			return "", refuse("no node starts %s: %s", u.Key, exclusionDiffers(n, u).detail)
-		case b == nil || id == u.view.holder:
-			return "", nil
-		case !b.transient():
-			return "", refuse("%s could not start on %s: %s", u.Key, id, b)
-		case b.hold.Until != never:
-			return fmt.Sprintf("; it waits for %s at most: %s", (b.hold.Until - n.now.Boot).Round(time.Second), b), nil
-		}
+func (n *Node) acceptMove(u *unit, id routerid.ID) (when string, err error) {
+	v := &u.view
+	k := slices.IndexFunc(v.order, func(c selection.Candidate) bool { return c.Node == id })
+	if k < 0 {
+		return "", refuse("%s is not active on %s; `srrctl activate %s` there first", u.Key, id, u.missingOn(id))
+	}
+	o := n.obstacles(u, &v.order[k])
+	if o.Any(selection.Joining) {
+		return "; it waits until that node has joined, and can announce addresses", nil
+	}
+	o &^= selection.Unreached.If(!slices.ContainsFunc(v.order, selection.Candidate.Serves))
+	o &^= selection.HeldOff.If(!slices.ContainsFunc(v.of(id).Members, needsClear))
+	if o.Any(selection.ForMove) {
+		return "", u.refuseMove(&v.order[k], o&selection.ForMove)
+	}
+	switch b, keeper := n.blockerFor(u, id), n.maintenanceHolder(u); {
+	case keeper != 0 && keeper != id:
+		return fmt.Sprintf("; it waits: the service is held by %s, which is in maintenance", keeper), nil
+	case id == v.holder:
+	case v.otherExclusion != 0:
+		return "", refuse("no node starts %s: %s", u.Key, exclusionDiffers(n, u).detail)
+	case o.Any(selection.Blocked):
+		return "", refuse("%s could not start on %s: %s", u.Key, id, b)
+	case o.Any(selection.Delayed) && b.hold.Until != never:
+		return fmt.Sprintf("; it waits for %s at most: %s", (b.hold.Until - n.now.Boot).Round(time.Second), b), nil
+	case o.Any(selection.Delayed):
 		return "; it waits: " + b.String(), nil
 	}
-	return "", refuse("%s is not active on %s; `srrctl activate %s` there first", u.Key, id, u.missingOn(id))
+	return "", nil
+}
+
+// refuseMove names an obstacle of the target, and its remedy.
+func (u *unit) refuseMove(c *selection.Candidate, o selection.Obstacles) error {
+	id := c.Node
+	why := o.Describe(c, u.view.of(id))
+	switch {
+	case c.Bar == selection.BarNoRecord:
+		return refuse("no record received yet from %s for %s; try again in a moment, or run the command on that node", id, u.Key)
+	case c.Unhealthy && o.Any(selection.NotLeader|selection.Unreached):
+		return refuse("the check of %s is down on %s; `srrctl status` there", u.Key, id)
+	case o.Any(selection.Ineligible):
+	case o.Any(selection.HeldOff):
+		return refuse("%s is held off on %s after a failure; `srrctl clear %s` there first", u.Key, id, u.failedOn(id))
+	case o.Any(selection.Unreached):
+		return refuse("%s would be unreachable on %s: %s; `srrctl doctor` there", u.Key, id, why)
+	case o.Any(selection.Drained):
+		return refuse("%s is drained; `srrctl undrain` there first", id)
+	case o.Any(selection.Maintained):
+		return refuse("%s is in maintenance; `srrctl maintenance off` there first", id)
+	}
+	return refuse("%s cannot run on %s: %s", u.Key, id, why)
 }
 
 // preflightWarning is the end of the reply to a move to a node whose preflight has failed.

@@ -72,12 +72,12 @@ func (n *Node) watchResponses(i *instance) {
 		return
 	}
 	onProbation := isNew && n.now.Boot < i.since+i.spec.Timeout[service.Start]+probationFor
-	wasNoWorse := !u.relieved.silent || slices.ContainsFunc(u.view.of(u.relieved.node).Members, wasUnreachable)
+	wasNoWorse := !u.relieved.silent || slices.ContainsFunc(u.view.of(u.relieved.node).Members, selection.WasUnreachable)
 	if onProbation && wasNoWorse && n.mayGiveBack(i) {
 		n.fail(i, service.FailTrial, service.Result{Text: noResponse}, service.NotReached)
 		return
 	}
-	if !u.Strict && i.address.Path == uplink.Unknown && i.hasUntriedStandby() {
+	if !u.Strict && i.address.Path == uplink.Unknown && n.mayStandBack(i) {
 		n.standBack(i, noResponse)
 	}
 }
@@ -92,14 +92,14 @@ func (n *Node) forgetSilence(i *instance) {
 
 // watchPublishing gives up an instance that cannot be published from here, and could be from a standby.
 func (n *Node) watchPublishing(i *instance) {
-	if n.hasLasted(i.unit, &i.serving.unpublishableSince, i.isUnpublishable(), unpublishableFor) {
+	if n.hasLasted(i.unit, &i.serving.unpublishableSince, n.isUnpublishable(i), unpublishableFor) {
 		n.standBack(i, i.evidence.fault)
 	}
 }
 
-func (i *instance) isUnpublishable() bool {
+func (n *Node) isUnpublishable(i *instance) bool {
 	fails := i.spec.PublishEvery != 0 && i.serving.publish.fault != "" && i.evidence.preflight == medium.PreflightFailed
-	return fails && i.hasUntriedStandby()
+	return fails && n.mayStandBack(i)
 }
 
 // hasLasted tracks a condition, and reports whether it has held for a time plus the tolerance.
@@ -113,13 +113,9 @@ func (n *Node) hasLasted(u *unit, since *time.Duration, holds bool, d time.Durat
 	return n.now.Boot >= end
 }
 
-// hasUntriedStandby reports whether another node is ready for the service, and no node has stood back for one yet.
-func (i *instance) hasUntriedStandby() bool {
-	v := &i.unit.view
-	isReady := func(c selection.Candidate) bool {
-		return c.Node != v.facts[0].Node && i.readyOn(&c) && !c.Unreached && !c.Drained && !c.HeldOff
-	}
-	return !slices.ContainsFunc(v.members, wasUnreachable) && slices.ContainsFunc(v.order, isReady)
+// mayStandBack reports whether another node is ready for the service, and no node has stood back for one yet.
+func (n *Node) mayStandBack(i *instance) bool {
+	return !slices.ContainsFunc(i.unit.view.members, selection.WasUnreachable) && n.hasSuccessor(i, selection.ForSilence)
 }
 
 // standBack lets another node try.
@@ -131,8 +127,8 @@ func (n *Node) standBack(i *instance, why string) {
 
 // mayGiveBack reports whether a failure of the instance would let the former holder take the unit back.
 func (n *Node) mayGiveBack(i *instance) bool {
-	u := i.unit
-	return !n.maintenance() && i.failureMovesUnit() && u.view.couldTakeBack(u.relieved) && n.blockerFor(u, u.relieved.node) == nil
+	couldReturn := slices.Contains(n.successors(i, selection.ForReturn), i.unit.relieved.node)
+	return couldReturn && !n.maintenance() && i.failureMovesUnit()
 }
 
 // returnUnpublished gives the unit back if the first `publish` has failed. That applies to an operator's move, too, since

@@ -53,7 +53,7 @@ func (n *Node) recordDiffers(i *instance) bool {
 	return !was.Instance.Same(now)
 }
 
-// reviewRecord follows an input that may change an instance without an evaluation of its unit.
+// reviewRecord follows a check result, which seldom changes anything and so does not evaluate the unit.
 func (n *Node) reviewRecord(i *instance) {
 	if n.medium.up && n.flooded(i) && n.recordDiffers(i) {
 		i.record.due = true

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"srr/internal/medium"
-	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 
@@ -165,13 +163,4 @@ func (i *instance) runningDependent() *instance {
 // releasedByAddress reports whether the withdrawal of its addresses frees the whole unit for another node.
 func (u *unit) releasedByAddress() bool {
 	return !slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() && (i.spec.Resource() || i.exclusive()) })
-}
-
-// readyOn reports whether another node could start the service once this one has given it up.
-func (i *instance) readyOn(c *selection.Candidate) bool {
-	v := &i.unit.view
-	failsPreflight := func(m *medium.Instance) bool { return m.Evidence.Preflight >= medium.PreflightFailed }
-	blocksStart := func(b blocker) bool { return b.node != c.Node || !b.transient() }
-	return c.Eligible() && !c.Maintained && v.usable(c.Node, i.spec.Name) &&
-		!slices.ContainsFunc(v.of(c.Node).Members, failsPreflight) && !slices.ContainsFunc(v.blockers, blocksStart)
 }

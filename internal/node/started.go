@@ -1,8 +1,6 @@
 package node
 
 import (
-	"slices"
-
 	"srr/internal/node/selection"
 	"srr/internal/service"
 )
@@ -160,14 +158,14 @@ func (n *Node) announcesUnchecked(i *instance) bool {
 		return false
 	}
 	if s := &i.check.slow; s.timedOut {
-		return len(s.peers) > 0 || n.lastHolder(i)
+		return len(s.peers) > 0 || n.keepsFailing(i)
 	}
 	if n.now.Boot < i.check.since+i.spec.Timeout[service.Check] { // most services refuse connections while they start
 		return false
 	}
 	for _, f := range i.unit.view.facts {
 		if gaveUp(i.recordOn(f.Node), service.FailCheck) {
-			return n.lastHolder(i)
+			return n.keepsFailing(i)
 		}
 	}
 	return false
@@ -215,7 +213,7 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 	case failedToStart && n.givesUpStart(i):
 		n.fail(i, code, service.Result{Text: text}, reason)
 	case n.restartInPlace(i, reason, text):
-	case checkFailed && n.lastHolder(i):
+	case checkFailed && n.keepsFailing(i):
 		i.check.overruled = true
 	default:
 		n.fail(i, code, service.Result{Text: text}, reason)
@@ -225,27 +223,13 @@ func (n *Node) handleFailure(i *instance, code service.FailureCode, reason servi
 // givesUpStart reports whether a program that has used up its start timeout fails over. Another attempt on this node
 // would take as long again.
 func (n *Node) givesUpStart(i *instance) bool {
-	return !i.unit.Anycast && !n.maintenance() && i.failureMovesUnit() && n.hasReadyStandby(i)
+	return !i.unit.Anycast && !n.maintenance() && i.failureMovesUnit() && n.hasSuccessor(i, selection.ForHungService)
 }
 
-// lastHolder reports whether no other node could run the service now. Nodes that lack this member, would have to
-// wait, are in maintenance or were just as slow do not count; the next check reevaluates that. It is false for a
-// promotable service, since no other node becomes eligible for promotion until this one gives up.
-func (n *Node) lastHolder(i *instance) bool {
-	if i.spec.Promotable {
-		return false
-	}
-	v := &i.unit.view
-	for k := range v.order {
-		c := &v.order[k]
-		if c.Node == n.opt.RouterID || i.asSlowOn(c.Node) {
-			continue
-		}
-		if c.Eligible() && !c.Maintained && c.Node != v.awaited && v.usable(c.Node, i.spec.Name) && n.blockerFor(i.unit, c.Node) == nil {
-			return false
-		}
-	}
-	return true
+// keepsFailing reports whether a service whose check fails stays here for lack of a successor; the next check asks again.
+// A promotable one never stays, since no other node becomes eligible for promotion until this one gives up.
+func (n *Node) keepsFailing(i *instance) bool {
+	return !i.spec.Promotable && !n.hasSuccessor(i, selection.ForFailingCheck)
 }
 
 // advanceRestart calls `restart` after its backoff. In maintenance it does so only on an operator's request. All
@@ -295,7 +279,7 @@ func (n *Node) restartHangs(i *instance) bool {
 	}
 	end := i.restart.began + stopWithin + n.allowance(service.Restart)
 	n.wakeAt(u, end)
-	return n.now.Boot >= end && u.releasedByAddress() && i.failureMovesUnit() && n.hasReadyStandby(i)
+	return n.now.Boot >= end && u.releasedByAddress() && n.givesUpStart(i)
 }
 
 // unitStartHangs applies a configured start timeout to the restart of a systemd unit, which may have no limit itself.
@@ -307,11 +291,6 @@ func (n *Node) unitStartHangs(i *instance) bool {
 	end := i.restart.began + i.spec.Timeout[service.Start] + n.allowance(service.Start)
 	n.wakeAt(i.unit, end)
 	return n.now.Boot >= end && n.givesUpStart(i)
-}
-
-func (n *Node) hasReadyStandby(i *instance) bool {
-	ready := func(c selection.Candidate) bool { return c.Node != n.opt.RouterID && i.readyOn(&c) }
-	return !n.lastHolder(i) && slices.ContainsFunc(i.unit.view.order, ready)
 }
 
 // restarted handles the result of `restart`.

@@ -6,6 +6,7 @@ import (
 
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 
@@ -152,18 +153,11 @@ func failureNotStored(n *Node, _ *instance) objection {
 // noSuccessor requires a node that can start the service once this one is gone. A node whose replica of a mirror is out
 // of date is not eligible.
 func noSuccessor(n *Node, i *instance) objection {
-	why := "no standby is ready"
-	for k := range i.unit.view.order {
-		c := &i.unit.view.order[k]
-		switch {
-		case c.Node == n.opt.RouterID || !i.readyOn(c):
-		case !n.keepsQuorum(c.Node):
-			why = "the voters would have no majority without it"
-		default:
-			return objection{}
-		}
+	ready := n.successors(i, selection.ForReset)
+	if len(ready) == 0 {
+		return objection{detail: "no standby is ready"}
 	}
-	return objection{detail: why}
+	return objectIf(!slices.ContainsFunc(ready, n.keepsQuorum), "the voters would have no majority without it")
 }
 
 // keepsQuorum reports whether a peer reaches a majority of the voters without this node.

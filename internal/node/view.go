@@ -64,11 +64,6 @@ func (v *view) behind() bool {
 	return v.self != 0
 }
 
-// usable reports whether a member of the unit is active on a node and has not failed there.
-func (v *view) usable(node routerid.ID, name string) bool {
-	return slices.ContainsFunc(v.of(node).Members, func(m *medium.Instance) bool { return m.Service == name && m.Usable() })
-}
-
 // blocker is a node that may hold a service.
 type blocker struct {
 	node       routerid.ID

@@ -223,7 +223,7 @@ func (a *assessor) survivor(svc *api.Service, lost *api.Instance, n *api.Anycast
 		return unknown(api.CausePending, "it is starting on "+n.Node)
 	case n.State == api.AnycastDrained, n.State == api.AnycastStopped:
 		if c := a.candidateOn(svc.Unit(), n.RouterID); c != nil && c.Eligible() {
-			return a.takeover(svc, lost, &failover{holder: lost, next: *c, found: true, name: n.Node})
+			return a.assessSuccessor(svc, lost, &failover{holder: lost, next: *c, found: true, name: n.Node})
 		}
 	}
 	return no(api.CauseNoStandby, "only "+lost.Title()+" serves it")

@@ -135,7 +135,7 @@ func (a *assessor) protected(svc *api.Service, holder *api.Instance) api.Verdict
 		return a.withoutStandby(svc, holder)
 	}
 	f := a.failover(svc, holder)
-	v := a.takeover(svc, holder, f)
+	v := a.assessSuccessor(svc, holder, f)
 	if v.Yes() && svc.Mirror != nil && svc.Mirror.Differences() != "" {
 		v = api.Verdict{Answer: api.AnswerUnknown, Cause: api.CauseReplicasDiffer, Reason: "a verification has found differences between the replicas"}
 	}
@@ -206,15 +206,15 @@ func (a *assessor) unfit(svc *api.Service, id routerid.ID) bool {
 	return slices.ContainsFunc(a.members[svc.Group], fails)
 }
 
-// takeover assesses the successor. A definite no takes precedence over missing evidence.
-func (a *assessor) takeover(svc *api.Service, holder *api.Instance, f *failover) api.Verdict {
+// assessSuccessor turns its obstacles and evidence into a verdict. A definite no takes precedence over missing evidence.
+func (a *assessor) assessSuccessor(svc *api.Service, holder *api.Instance, f *failover) api.Verdict {
 	next, name, r := &f.next, f.name, a.report(f.next.Node)
-	switch {
-	case next.Bar == selection.BarStandby, next.Eligible() && next.Unhealthy:
+	switch first := (next.Obstacles() & selection.ForProtection).First(); {
+	case first == selection.NotLeader, first == selection.Unreached && next.Unhealthy:
 		return no(api.CauseUnhealthy, "its health check fails on the standby "+name)
-	case !next.Eligible() || !f.found:
+	case first.Any(selection.Ineligible) || !f.found:
 		return a.noStandby(svc, next, f.found)
-	case next.Unreached:
+	case first != 0:
 		return no(api.CauseNotAnnounced, "the standby "+name+" cannot announce its address")
 	}
 	v := worse(a.startable(svc, f), a.criticalStartable(svc, f))

@@ -1,11 +1,7 @@
 package quorum
 
 import (
-	"slices"
 	"time"
-
-	"srr/internal/api"
-	"srr/internal/base/routerid"
 )
 
 // unitsToYield returns the units that this node leaves to others because its disk hangs; see lease.Manager.Yield.
@@ -22,20 +18,4 @@ func (l *leases) unitsToYield() map[string]bool {
 func (l *leases) diskHangs() bool {
 	s := l.disk()
 	return s.Err == nil && !s.PendingSince.IsZero() && time.Since(s.PendingSince) > max(l.timing.Length/4, l.timing.Tolerance)
-}
-
-// movableUnits returns the strict units for which another node is eligible and reports no fault of its disk.
-func movableUnits(s *api.Snapshot, strict []strictUnit) map[string]bool {
-	sound := map[routerid.ID]bool{}
-	for i := range s.Nodes {
-		n := &s.Nodes[i]
-		sound[n.RouterID] = !n.Self && !n.Has(api.FlagNotDurable)
-	}
-	movable := map[string]bool{}
-	for i := range strict {
-		if u := &strict[i]; slices.ContainsFunc(u.eligible, func(id routerid.ID) bool { return sound[id] }) {
-			movable[u.key] = true
-		}
-	}
-	return movable
 }

@@ -32,7 +32,7 @@ type leases struct {
 	timing       lease.Timing
 	started      time.Duration
 	disk         func() journal.Status
-	movable      atomic.Pointer[map[string]bool] // see movableUnits; nil: there is no snapshot yet
+	movable      atomic.Pointer[map[string]bool] // the units with a successor; nil: there is no snapshot yet
 	occupied     sync.Map                        // has the units that must not start, because an orphan with the ID of a member may run
 	client       *votes.Client
 	enforcer     platform.Enforcer

@@ -10,8 +10,8 @@ import (
 	"srr/internal/node"
 
 	"srr/internal/api"
-	"srr/internal/base/routerid"
 	"srr/internal/lease"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 	"srr/internal/status/diagnosis"
 	"srr/sim/whatif"
@@ -21,7 +21,13 @@ import (
 func (q *Quorum) Observe(s *api.Snapshot) {
 	if l := q.leases(); l != nil {
 		q.strict = strictUnits(s)
-		movable := movableUnits(s, q.strict)
+		movable := map[string]bool{}
+		for i := range q.strict {
+			u := &q.strict[i]
+			if q.host.Core().HasSuccessor(u.unit, selection.ForHungDisk) {
+				movable[u.key] = true
+			}
+		}
 		l.movable.Store(&movable)
 	}
 }
@@ -157,8 +163,8 @@ func voterDifferences(file []lease.Member, set *lease.Set, path string) (lines [
 
 // strictUnit is the lease of a unit according to the records of all nodes.
 type strictUnit struct {
-	key      string        // in the lease manager
-	eligible []routerid.ID // the nodes that may run it now
+	key  string // in the lease manager
+	unit service.Unit
 	api.Lease
 }
 
@@ -173,7 +179,7 @@ func strictUnits(s *api.Snapshot) (out []strictUnit) {
 	for i := range s.Units {
 		u := s.Units[i].Key()
 		if l, strict := leaseView(s, s.Units[i].Word(), members[u]); strict {
-			out = append(out, strictUnit{key: u.String(), eligible: s.Units[i].Ranking[:s.Units[i].Eligible], Lease: l})
+			out = append(out, strictUnit{key: u.String(), unit: u, Lease: l})
 		}
 	}
 	return out

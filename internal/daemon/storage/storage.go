@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/base/routerid"
 	"srr/internal/base/subprocess"
 	"srr/internal/config"
 	"srr/internal/daemon/quorum"
@@ -23,6 +22,7 @@ import (
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
 	"srr/internal/node"
+	"srr/internal/node/selection"
 )
 
 // Options are the dependencies of a Storage.
@@ -123,7 +123,8 @@ func (st *Storage) Tick(time.Duration) {
 	st.prepareMerge()
 	if s := st.host.Snapshot(); s != nil {
 		for _, name := range mirroredBy(st.host.Config().Services) {
-			st.client.SetSuccessors(st.id(name), mirror.Successors{Ineligible: ineligible(s, name), Standby: hasStandby(s, name)})
+			standby := st.host.Core().HasSuccessor(st.host.Config().Service(name).Unit(), selection.ForFaultyReplica)
+			st.client.SetSuccessors(st.id(name), mirror.Successors{Ineligible: ineligible(s, name), Standby: standby})
 			st.stopForFollower(s, name)
 		}
 	}
@@ -146,16 +147,6 @@ func (st *Storage) Observe(inputs []node.Input) {
 		}
 		st.client.SetDeparted(st.departed)
 	}
-}
-
-// hasStandby reports whether another node is eligible for the unit of a service.
-func hasStandby(s *api.Snapshot, name string) bool {
-	svc, err := s.FindService(name)
-	if err != nil {
-		return false
-	}
-	u := s.Unit(svc.Unit())
-	return u != nil && slices.ContainsFunc(u.Ranking[:min(u.Eligible, len(u.Ranking))], func(id routerid.ID) bool { return id != s.RouterID })
 }
 
 // ineligible returns the nodes that do not offer a service. A drained node, or one in maintenance, still takes over as

@@ -1,0 +1,147 @@
+package selection
+
+import (
+	"slices"
+
+	"srr/internal/medium"
+	"srr/internal/service"
+)
+
+// Obstacles is a set of reasons why a node may not be able to take a unit. They never change the ranking: they tell a
+// holder whether giving the unit up would help.
+type Obstacles uint32
+
+// The obstacles, in the order in which they are reported.
+const (
+	// The first four divide Candidate.Bar.
+	Barred     Obstacles = 1 << iota
+	Joining              // BarJoinGate
+	NotLeader            // BarStandby
+	StandsBack           // BarFailed, only so that another node can try to reach the clients
+
+	Unreached   // clients would not reach one of its addresses, or its ranking check is down
+	ReachedLess // than the node that it is compared with
+	Drained
+	Maintained
+	HeldOff
+	LacksMember // the service in question is inactive or has failed there
+	FailsPreflight
+	NotDurable
+
+	// The core adds those that do not follow from the node's records.
+	Awaited  // it has started the unit, and does not serve yet
+	AsSlow   // the check has timed out there, too
+	Blocked  // a node may hold the unit until an operator acts
+	Delayed  // a third node may hold the unit for a moment
+	Occupied // any other node holds the unit, or may
+
+	Ineligible = Barred | Joining | NotLeader | StandsBack
+	Held       = Blocked | Delayed
+)
+
+// The table of decisions. Each refuses a successor with one of these obstacles.
+const (
+	// ForFailingCheck is a failover, so a node that is drained, held off or fails its preflight gets a try. The program
+	// may still serve, and therefore keeps running if the successor would have to wait.
+	ForFailingCheck = Ineligible | Maintained | LacksMember | Awaited | AsSlow | Held
+	// ForReset lets this node be fenced for a failed stop. That ends its own hold, and cannot be undone.
+	ForReset = Ineligible | Maintained | LacksMember | FailsPreflight | Occupied
+	// ForHungService abandons a start or restart that may still succeed.
+	ForHungService = ForFailingCheck | ForReset
+	// ForSilence moves a healthy service on a guess, so the successor must be flawless.
+	ForSilence = ForReset | Unreached | Drained | HeldOff
+	// ForTrial chooses the former holder to which a trial would return. It may be drained or stand back.
+	ForTrial = Ineligible&^StandsBack | Unreached | Maintained
+	// ForReturn undoes a trial that has failed.
+	ForReturn = ForTrial | Held
+	// ForFaultyReplica is a failover. Another node may become the leader once this one has stopped.
+	ForFaultyReplica = Ineligible &^ NotLeader
+	// ForHungDisk also needs a successor that can store its vote.
+	ForHungDisk = ForFaultyReplica | NotDurable
+	// ForProtection is the verdict of status on the loss of the holder, after which any eligible node takes over. Status
+	// then assesses the preflight and the holds for each service, since a group may start without one.
+	ForProtection = Ineligible | Unreached
+
+	// ForDrain accepts a successor after a delay. A preflight only warns, since the unit returns if its start fails.
+	ForDrain = Ineligible | ReachedLess | Drained | Maintained | HeldOff | Blocked
+	// ForHardDrain stops the unit otherwise, and so does not wait for a node that has yet to serve.
+	ForHardDrain = ForDrain | Awaited
+	// ForMove stays in force until its target has joined, or a hold has ended. A preflight only warns.
+	ForMove = Ineligible&^Joining | Unreached | Drained | Maintained | HeldOff
+)
+
+// Any reports whether the set has one of the given obstacles.
+func (o Obstacles) Any(of Obstacles) bool { return o&of != 0 }
+
+// First returns the obstacle of the set that is reported.
+func (o Obstacles) First() Obstacles { return o & -o }
+
+// If returns the set if a condition holds, and otherwise none.
+func (o Obstacles) If(holds bool) Obstacles {
+	if holds {
+		return o
+	}
+	return 0
+}
+
+// Obstacles returns those that follow from the ranking alone.
+func (c *Candidate) Obstacles() Obstacles {
+	o := Unreached.If(c.Unreached) | Drained.If(c.Drained) | Maintained.If(c.Maintained) | HeldOff.If(c.HeldOff)
+	switch c.Bar {
+	case NoBar:
+		return o
+	case BarJoinGate:
+		return o | Joining
+	case BarStandby:
+		return o | NotLeader
+	}
+	return o | Barred
+}
+
+// ObstaclesOf returns all that follow from the records of a node, which is compared with the holder.
+func ObstaclesOf(c *Candidate, f *Facts, holder *Candidate) Obstacles {
+	o := c.Obstacles()
+	if c.Bar == BarFailed && slices.ContainsFunc(f.Members, WasUnreachable) {
+		o = o&^Barred | StandsBack
+	}
+	o |= ReachedLess.If(c.Unreached && !holder.Unreached)
+	o |= FailsPreflight.If(slices.ContainsFunc(f.Members, failsPreflight))
+	o |= NotDurable.If(f.Flags.Has(medium.NotDurable))
+	return o
+}
+
+// WasUnreachable reports whether a node has given the service up so that another one can try.
+func WasUnreachable(m *medium.Instance) bool { return m.Failure.Code == service.FailNoResponse }
+
+func failsPreflight(m *medium.Instance) bool { return m.Evidence.Preflight >= medium.PreflightFailed }
+
+// Describe returns the text of the first obstacle of a node, or "" if there is none.
+func (o Obstacles) Describe(c *Candidate, f *Facts) string {
+	switch first := o.First(); {
+	case c.Unhealthy && first.Any(NotLeader|Unreached|ReachedLess):
+		return "its check is down there"
+	case first.Any(Ineligible):
+		return c.Bar.String()
+	case first == FailsPreflight:
+		m := f.Members[slices.IndexFunc(f.Members, failsPreflight)]
+		return "the preflight of " + m.Service + " fails there: " + m.Evidence.Fault
+	}
+	return obstacleTexts[o.First()]
+}
+
+const unreachedText = "its addresses cannot be announced there"
+
+var obstacleTexts = map[Obstacles]string{
+	Unreached:   unreachedText,
+	ReachedLess: unreachedText,
+	Drained:     "drained",
+	Maintained:  "in maintenance",
+	HeldOff:     "held off after a failure",
+	LacksMember: "the service is inactive or has failed there",
+	NotDurable:  "it cannot write its state file",
+	Awaited:     "still joining",
+	AsSlow:      "its check has timed out there, too",
+	Blocked:     "another node may still run it",
+	Delayed:     "another node has not released it yet",
+	Occupied:    "another node holds it",
+}

@@ -1,0 +1,85 @@
+package node
+
+import (
+	"cmp"
+	"slices"
+
+	"srr/internal/base/routerid"
+	"srr/internal/medium"
+	"srr/internal/node/selection"
+	"srr/internal/service"
+)
+
+// This file answers "could another node take it?". The table in selection/obstacle.go says what each decision refuses.
+
+// obstacles returns all that stand between a node and the unit.
+func (n *Node) obstacles(u *unit, c *selection.Candidate) selection.Obstacles {
+	v := &u.view
+	o := selection.ObstaclesOf(c, v.of(c.Node), &v.order[v.self])
+	o |= selection.Awaited.If(c.Node == v.awaited)
+	occupies := func(b blocker) bool { return b.node != c.Node || !b.transient() }
+	o |= selection.Occupied.If(slices.ContainsFunc(v.blockers, occupies))
+	if b := n.blockerFor(u, c.Node); b != nil && b.transient() {
+		o |= selection.Delayed
+	} else if b != nil {
+		o |= selection.Blocked
+	}
+	return o
+}
+
+// successors returns the other nodes to which a decision would give the unit for the sake of one service.
+func (n *Node) successors(i *instance, decision selection.Obstacles) (nodes []routerid.ID) {
+	v := &i.unit.view
+	for k := range v.order {
+		c := &v.order[k]
+		o := n.obstacles(i.unit, c)
+		o |= selection.LacksMember.If(!i.recordOn(c.Node).Usable())
+		o |= selection.AsSlow.If(i.asSlowOn(c.Node))
+		if k != v.self && !o.Any(decision) {
+			nodes = append(nodes, c.Node)
+		}
+	}
+	return nodes
+}
+
+func (n *Node) hasSuccessor(i *instance, decision selection.Obstacles) bool {
+	return len(n.successors(i, decision)) > 0
+}
+
+// whyRefused returns why a decision would not give the unit to a node; "": it would.
+func (n *Node) whyRefused(u *unit, c *selection.Candidate, decision selection.Obstacles) string {
+	o := n.obstacles(u, c) & decision
+	if o.First().Any(selection.Held) {
+		return n.blockerFor(u, c.Node).String()
+	}
+	return o.Describe(c, u.view.of(c.Node))
+}
+
+// whyStays returns why a decision finds no other node for the unit, by the best one; "": it finds one.
+func (n *Node) whyStays(u *unit, decision selection.Obstacles) string {
+	if u.Anycast {
+		if others := n.othersVerified(u.members[0], medium.NoYield); others < u.members[0].spec.Anycast {
+			return tooFew(u.members[0], others)
+		}
+		return ""
+	}
+	best := ""
+	for k := range u.view.order {
+		if k == u.view.self {
+			continue
+		}
+		c := &u.view.order[k]
+		why := n.whyRefused(u, c, decision)
+		if why == "" {
+			return ""
+		}
+		best = cmp.Or(best, c.Node.String()+": "+why)
+	}
+	return cmp.Or(best, "it is not active on any other reachable node")
+}
+
+// HasSuccessor reports whether a decision outside the core would find another node for a unit.
+func (n *Node) HasSuccessor(key service.Unit, decision selection.Obstacles) bool {
+	u := n.units[key]
+	return u != nil && n.whyStays(u, decision) == ""
+}

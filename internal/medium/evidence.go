@@ -91,8 +91,10 @@ type InstanceEvidence struct {
 	// ProbeFailed: the last probe could not tell whether the service runs on this standby.
 	ProbeFailed bool
 	// Stranded: clients would reach none of its addresses on the author.
-	Stranded    bool
-	CheckDigest uint32 // of the definition of the health check; 0: there is none
+	Stranded bool
+	// Disconnected: that is no guess, since the link or the routing session of each address is down.
+	Disconnected bool
+	CheckDigest  uint32 // of the definition of the health check; 0: there is none
 }
 
 // Preflight is the result of the periodic test, without side effects, of the preconditions of a start.
@@ -132,6 +134,7 @@ const (
 	bitUnpublished        = 1 << 2
 	bitProbeFailed        = 1 << 3
 	bitStranded           = 1 << 4
+	bitDisconnected       = 1 << 5
 )
 
 // room is the longest value that still fits into the record. Evidence is written last and is truncated or omitted, so
@@ -223,6 +226,9 @@ func (w *writer) instanceEvidence(e *InstanceEvidence) {
 	if e.Stranded {
 		b[2] |= bitStranded
 	}
+	if e.Disconnected {
+		b[2] |= bitDisconnected
+	}
 	if e.ProbeFailed {
 		b[2] |= bitProbeFailed
 	}
@@ -238,6 +244,7 @@ func parseInstanceEvidence(v []byte) (InstanceEvidence, error) {
 	return InstanceEvidence{
 		Preflight: Preflight(v[0]), Check: CheckAge(v[1]), NeedsNeighbor: v[2]&bitNeedsNeighbor != 0, Unfit: v[2]&bitUnfit != 0,
 		Unpublished: v[2]&bitUnpublished != 0, ProbeFailed: v[2]&bitProbeFailed != 0, Stranded: v[2]&bitStranded != 0,
-		CheckDigest: binary.BigEndian.Uint32(v[4:]), Fault: string(v[instanceEvidenceFixed:]),
+		Disconnected: v[2]&bitDisconnected != 0,
+		CheckDigest:  binary.BigEndian.Uint32(v[4:]), Fault: string(v[instanceEvidenceFixed:]),
 	}, nil
 }

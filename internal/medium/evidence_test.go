@@ -37,6 +37,7 @@ func (m maker) instanceEvidence() InstanceEvidence {
 	return InstanceEvidence{
 		Preflight: Preflight(m.IntN(256)), Fault: m.text(maxFault), Check: CheckAge(m.IntN(256)),
 		NeedsNeighbor: m.IntN(2) == 0, Unfit: m.IntN(2) == 0, Unpublished: m.IntN(2) == 0, Stranded: m.IntN(2) == 0, CheckDigest: m.Uint32(),
+		Disconnected: m.IntN(2) == 0,
 	}
 }
 

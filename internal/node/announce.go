@@ -77,7 +77,7 @@ type address struct {
 
 // linkState returns the part of the route that does not depend on the instance's state.
 func (a *address) linkState() Route {
-	return Route{Unreached: a.Unreached, Path: a.Path, NoUplink: a.NoUplink, LostLinks: a.LostLinks, Lost: a.Lost, Barred: a.Barred, Carried: a.Carried, LAN: a.LAN, Unconfirmed: a.Unconfirmed, Doubted: a.Doubted}
+	return Route{Unreached: a.Unreached, Path: a.Path, NoUplink: a.NoUplink, NoSession: a.NoSession, LostLinks: a.LostLinks, Lost: a.Lost, Barred: a.Barred, Carried: a.Carried, LAN: a.LAN, Unconfirmed: a.Unconfirmed, Doubted: a.Doubted}
 }
 
 // mayAnnounce reports whether the instance's addresses may be announced. A node withdraws when it is cut off and the

@@ -152,10 +152,11 @@ func (n *Node) instanceEvidence(i *instance) medium.InstanceEvidence {
 	e := medium.InstanceEvidence{
 		Preflight: max(i.evidence.preflight, medium.PreflightPending), Fault: i.evidence.fault, Check: i.checkAge(),
 		NeedsNeighbor: n.needsNeighbor(i.unit), CheckDigest: i.spec.CheckDigest,
-		Unpublished: i.spec.PublishEvery != 0 && i.serving.publish.fault != "",
-		Stranded:    i.address.NoUplink || hasLostAll,
-		ProbeFailed: i.probeFault() != "",
-		Unfit:       i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
+		Unpublished:  i.spec.PublishEvery != 0 && i.serving.publish.fault != "",
+		Stranded:     i.address.NoUplink || hasLostAll,
+		Disconnected: i.address.NoSession || hasLostAll,
+		ProbeFailed:  i.probeFault() != "",
+		Unfit:        i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
 	}
 	if why := cmp.Or(i.evidence.blocked, i.address.Barred); why != "" && i.state == service.Stopped {
 		e.Preflight = medium.PreflightFailed

@@ -58,6 +58,7 @@ type Route struct {
 	// Path is whether clients can reach this node. No implies Unreached.
 	Path      uplink.Answer
 	NoUplink  bool              // the default route or routing.check has failed for all addresses
+	NoSession bool              // with NoUplink: the cause is routing.check, or the loss of ospfd
 	LostLinks LinkSet           // those that are the cause of Unreached
 	Lost      medium.AddressSet // the addresses on them
 	// Carried is set if the link or routing session of an address is known to be up, regardless of the medium.

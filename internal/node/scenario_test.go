@@ -163,6 +163,9 @@ func (w *world) command(line string) {
 			h.unreached[name] = true
 		}
 		h.step(node.Tick{})
+	case "unplugged": // unplugged HOST yes|no: the link of all its addresses is down
+		w.hosts[f[1]].unplugged = f[2] == "yes"
+		w.hosts[f[1]].step(node.Report{})
 	case "unrouted": // unrouted HOST yes|no: what it announces reaches no router, and it does not know
 		w.hosts[f[1]].unrouted = f[2] == "yes"
 		for _, h := range w.hosts {

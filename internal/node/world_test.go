@@ -75,6 +75,7 @@ type host struct {
 	ospf      bool                         // ospfd runs
 	told      map[routerid.ID]medium.Reach // the reachability last reported to its daemon
 	full      bool                         // its router has exchanged databases with it
+	unplugged bool                         // the link of all its addresses is down
 	unreached map[string]bool              // services with an address that cannot be announced from here
 	unrouted  bool                         // its routes reach no router
 	medium    bool
@@ -559,7 +560,10 @@ func (h *host) applyRoutes(o node.Output) bool {
 				delete(h.expires, name)
 			}
 		}
-		want.Unreached = h.unreached[name]
+		want.Unreached = h.unreached[name] || h.unplugged
+		if h.unplugged {
+			want.Lost = medium.AllOf(h.w.specs[h.name][name].Addresses)
+		}
 		for _, next := range h.w.hosts {
 			want.Awaited = want.Awaited || next.unrouted && next.id == o.Routes[name].Successor
 		}

@@ -106,6 +106,10 @@ func (n *Network) session() uplink.Verdict {
 	return n.paths.session
 }
 
+func (p *paths) isOfSession(v uplink.Verdict) bool {
+	return v.Reason == p.session.Reason || v.Reason == p.ospfd.Reason
+}
+
 // toHost judges the path to the host's own address, by IPv4 if it has that.
 func (p *paths) toHost() uplink.Verdict {
 	up := p.uplinks[0]
@@ -140,6 +144,7 @@ func (n *Network) addPath(s *config.Service, r *node.Route) (fault error) {
 	r.Doubted = r.Doubted || v.Answer >= uplink.Pending || isOnHost && n.paths.toHost().Answer >= uplink.Pending
 	if v.Answer == uplink.No {
 		r.NoUplink = !slices.ContainsFunc(s.Addresses, func(a netip.Addr) bool { return n.pathTo(a).Answer != uplink.No })
+		r.NoSession = r.NoUplink && n.paths.isOfSession(v)
 		attractsInVain := r.NoUplink && !s.OnLAN // An isolated node must withdraw, or routers would keep choosing it.
 		r.Carried = r.Carried && !attractsInVain
 		r.Unreached = true
@@ -185,7 +190,7 @@ func (n *Network) pathFindings() (all []doctor.Finding) {
 			f.Level = doctor.Fail
 			f.Gain = "clients reach the services on this node"
 			f.Want = "a working default route; if the host is to have none, delete " + filepath.Join(c.Paths.State, uplinksFile) + " and restart srrd"
-			if v == n.paths.session || v == n.paths.ospfd {
+			if n.paths.isOfSession(v) {
 				f.Want = "an established routing session"
 			}
 		}

@@ -19,8 +19,9 @@ const (
 	NotLeader            // BarStandby
 	StandsBack           // BarFailed, only so that another node can try to reach the clients
 
-	Unreached   // clients would not reach one of its addresses, or its ranking check is down
-	ReachedLess // than the node that it is compared with
+	Unreached    // clients would not reach one of its addresses, or its ranking check is down
+	ReachedLess  // than the node that it is compared with
+	Disconnected // clients reach none of its addresses, and that is no guess
 	Drained
 	Maintained
 	HeldOff
@@ -42,10 +43,11 @@ const (
 // The table of decisions. Each refuses a successor with one of these obstacles.
 const (
 	// ForFailingCheck is a failover, so a node that is drained, held off or fails its preflight gets a try. The program
-	// may still serve, and therefore keeps running if the successor would have to wait.
-	ForFailingCheck = Ineligible | Maintained | LacksMember | Awaited | AsSlow | Held
+	// may still serve, and therefore keeps running if the successor would have to wait. A doubt about the
+	// successor's path does not outweigh a program that may be dead.
+	ForFailingCheck = Ineligible | Disconnected | Maintained | LacksMember | Awaited | AsSlow | Held
 	// ForReset lets this node be fenced for a failed stop. That ends its own hold, and cannot be undone.
-	ForReset = Ineligible | Maintained | LacksMember | FailsPreflight | Occupied
+	ForReset = Ineligible | Disconnected | Maintained | LacksMember | FailsPreflight | Occupied
 	// ForHungService abandons a start or restart that may still succeed.
 	ForHungService = ForFailingCheck | ForReset
 	// ForSilence moves a healthy service on a guess, so the successor must be flawless.
@@ -55,7 +57,7 @@ const (
 	// ForReturn undoes a trial that has failed.
 	ForReturn = ForTrial | Held
 	// ForFaultyReplica is a failover. Another node may become the leader once this one has stopped.
-	ForFaultyReplica = Ineligible &^ NotLeader
+	ForFaultyReplica = Ineligible&^NotLeader | Disconnected
 	// ForHungDisk also needs a successor that can store its vote.
 	ForHungDisk = ForFaultyReplica | NotDurable
 	// ForProtection is the verdict of status on the loss of the holder, after which any eligible node takes over. Status
@@ -104,10 +106,25 @@ func ObstaclesOf(c *Candidate, f *Facts, holder *Candidate) Obstacles {
 	if c.Bar == BarFailed && slices.ContainsFunc(f.Members, WasUnreachable) {
 		o = o&^Barred | StandsBack
 	}
-	o |= ReachedLess.If(c.Unreached && !holder.Unreached)
+	o |= ReachedLess.If(c.isReachedLess(holder))
+	o |= Disconnected.If(c.Unreached && f.isDisconnected())
 	o |= FailsPreflight.If(slices.ContainsFunc(f.Members, failsPreflight))
 	o |= NotDurable.If(f.Flags.Has(medium.NotDurable))
 	return o
+}
+
+func (c *Candidate) isReachedLess(than *Candidate) bool {
+	return c.Unreached && (!than.Unreached || c.Faults > than.Faults)
+}
+
+func (f *Facts) isDisconnected() (found bool) {
+	for _, m := range f.Members {
+		if len(m.Addresses) > 0 && !m.Evidence.Disconnected {
+			return false
+		}
+		found = found || m.Evidence.Disconnected
+	}
+	return found
 }
 
 // WasUnreachable reports whether a node has given the service up so that another one can try.
@@ -132,16 +149,17 @@ func (o Obstacles) Describe(c *Candidate, f *Facts) string {
 const unreachedText = "its addresses cannot be announced there"
 
 var obstacleTexts = map[Obstacles]string{
-	Unreached:   unreachedText,
-	ReachedLess: unreachedText,
-	Drained:     "drained",
-	Maintained:  "in maintenance",
-	HeldOff:     "held off after a failure",
-	LacksMember: "the service is inactive or has failed there",
-	NotDurable:  "it cannot write its state file",
-	Awaited:     "still joining",
-	AsSlow:      "its check has timed out there, too",
-	Blocked:     "another node may still run it",
-	Delayed:     "another node has not released it yet",
-	Occupied:    "another node holds it",
+	Unreached:    unreachedText,
+	ReachedLess:  unreachedText,
+	Disconnected: unreachedText,
+	Drained:      "drained",
+	Maintained:   "in maintenance",
+	HeldOff:      "held off after a failure",
+	LacksMember:  "the service is inactive or has failed there",
+	NotDurable:   "it cannot write its state file",
+	Awaited:      "still joining",
+	AsSlow:       "its check has timed out there, too",
+	Blocked:      "another node may still run it",
+	Delayed:      "another node has not released it yet",
+	Occupied:     "another node holds it",
 }

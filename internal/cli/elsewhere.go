@@ -192,6 +192,14 @@ func (a *app) commandOn(s *api.Snapshot, node, arguments string) string {
 // relayedQueries are the commands in advice that work with --on, besides those of command.All.
 var relayedQueries = []string{"status", "doctor", "show", "output", "explain", "quorum", "events"}
 
+// takesOn reports whether a command works with --on.
+func takesOn(arguments string) bool {
+	verb, _, _ := strings.Cut(arguments, " ")
+	return slices.Contains(relayedQueries, verb) || slices.ContainsFunc(command.All, func(spec *command.Spec) bool {
+		return strings.HasPrefix(arguments, spec.Words) && spec.Runs == command.OnTarget
+	})
+}
+
 // adviceFromHere rewrites the commands that a problem advises "there", so that they can be run on this server.
 func adviceFromHere(s *api.Snapshot, p *api.Problem) string {
 	const there = "there: "
@@ -202,17 +210,15 @@ func adviceFromHere(s *api.Snapshot, p *api.Problem) string {
 	if !found || !isRelayed {
 		return p.Advice
 	}
-	clauses := strings.Split(rest, "srrctl ")
-	for i, clause := range clauses[1:] {
-		verb := clause[:strings.IndexAny(clause+" ", " ,;")]
-		isVerb := func(spec *command.Spec) bool {
-			return strings.HasPrefix(clause, spec.Words) && spec.Runs == command.OnTarget
-		}
-		if slices.Contains(relayedQueries, verb) || slices.ContainsFunc(command.All, isVerb) {
-			clauses[i+1] = "--on " + member.Name + " " + clause
+	advice := api.ParseAdvice(rest)
+	for _, clause := range advice {
+		for i := range clause.Commands {
+			if takesOn(clause.Arguments(i)) {
+				clause.Commands[i] = "--on " + member.Name + " " + clause.Commands[i]
+			}
 		}
 	}
-	rest = strings.Join(clauses, "srrctl ")
+	rest = advice.String()
 	if strings.HasPrefix(rest, "srrctl --on ") {
 		return before + rest
 	}

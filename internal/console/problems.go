@@ -71,20 +71,16 @@ func (s *Server) steps(v *visit, p *api.Problem) (all []step) {
 	actions := slices.DeleteFunc(append([]*api.Action{p.Action}, p.Alternatives...), func(a *api.Action) bool {
 		return a == nil || a.Change() == nil || a.Shared != nil && !s.mayEdit(v)
 	})
-	for clause := range strings.SplitSeq(p.Advice, "; ") {
-		text, args, hasCommand := strings.Cut(clause, "srrctl ")
-		st := step{Text: text}
-		if hasCommand {
-			args, _, _ = strings.Cut(args, ",")
-			st.Command = clause[len(text):]
-		}
+	for _, clause := range api.ParseAdvice(p.Advice) {
+		args := clause.Arguments(0)
+		st := step{Text: clause.Text, Command: clause.CommandText()}
 		if i := slices.IndexFunc(actions, func(a *api.Action) bool { return a.Change().CommandLine() == args }); i >= 0 {
 			st.Do = actionLink(v, actions[i])
 			actions = slices.Delete(actions, i, i+1)
 		} else {
 			st.See = s.pageOfCommand(v, p.About, strings.Fields(args))
 		}
-		if clause != "" {
+		if st.Text != "" || st.Command != "" {
 			all = append(all, st)
 		}
 	}

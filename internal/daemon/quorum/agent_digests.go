@@ -2,7 +2,6 @@ package quorum
 
 import (
 	"crypto/sha256"
-	"slices"
 
 	"srr/internal/config"
 	"srr/internal/node"
@@ -19,10 +18,10 @@ func agentDigests(services []config.Service) node.Agents {
 		digests[s.Name] = [8]byte(sum[:])
 		users[digests[s.Name]]++
 	}
+	strict := config.StrictUnits(services)
 	for i := range services {
 		s := &services[i]
-		strict := s.Spec.Strict || s.Group != "" && slices.ContainsFunc(services, func(o config.Service) bool { return o.Spec.Strict && o.Group == s.Group })
-		if !strict || !s.Primitives[service.Start] || users[digests[s.Name]] > 1 {
+		if !strict[s.Unit()] || !s.Primitives[service.Start] || users[digests[s.Name]] > 1 {
 			digests[s.Name] = [8]byte{}
 		}
 	}

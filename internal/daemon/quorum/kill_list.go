@@ -39,12 +39,7 @@ func newKillList(services []config.Service, groups *cgroup.Root) *killList {
 		owned: map[string]bool{}, members: map[string][]string{},
 		ids: map[string]string{}, adopted: map[string]string{}, renamed: map[string]string{},
 	}
-	strict := map[service.Unit]bool{}
-	for i := range services {
-		if s := &services[i]; s.Spec.Strict && !strict[s.Unit()] {
-			strict[s.Unit()], k.strict = true, append(k.strict, s.Unit())
-		}
-	}
+	strict := config.StrictUnits(services)
 	for i := range services {
 		s := &services[i]
 		one := enforcer.Unit{Addresses: s.Addresses}
@@ -62,6 +57,9 @@ func newKillList(services []config.Service, groups *cgroup.Root) *killList {
 		}
 		if strict[s.Unit()] {
 			name := s.Unit().String()
+			if _, isListed := k.units[name]; !isListed {
+				k.strict = append(k.strict, s.Unit())
+			}
 			k.units[name], k.unitOf[id] = union(k.units[name], one), name
 		}
 	}

@@ -98,15 +98,16 @@ var storageAgents = []string{"Filesystem", "LVM", "LVM-activate", "ZFS", "Raid1"
 // strictStorage lists the services under a lease whose storage stays in use when their processes are killed. A group
 // with a mirror is exempt, because the replicas reject the writes of an old primary.
 func strictStorage(services []config.Service) (names []string) {
-	strict, mirrored := map[string]bool{}, map[string]bool{}
+	strict := config.StrictUnits(services)
+	mirrored := map[string]bool{}
 	for i := range services {
 		s, unit := &services[i], services[i].Unit().String()
-		strict[unit], mirrored[unit] = strict[unit] || s.Strict, mirrored[unit] || s.Agent.Mirror.Device != ""
+		mirrored[unit] = mirrored[unit] || s.Agent.Mirror.Device != ""
 	}
 	for i := range services {
 		s, unit := &services[i], services[i].Unit().String()
 		agent := s.Agent.OCF[strings.LastIndexAny(s.Agent.OCF, ":/")+1:]
-		if strict[unit] && !mirrored[unit] && (slices.Contains(storageAgents, agent) || strings.HasSuffix(s.Agent.Unit, ".mount")) {
+		if strict[s.Unit()] && !mirrored[unit] && (slices.Contains(storageAgents, agent) || strings.HasSuffix(s.Agent.Unit, ".mount")) {
 			names = append(names, s.Name)
 		}
 	}

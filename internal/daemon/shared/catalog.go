@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"srr/internal/config"
 	"srr/internal/config/document"
+	"srr/internal/service"
 )
 
 // definition is what the rules of a commit know of a service. Strict includes the lease of its group.
@@ -45,7 +47,8 @@ func (seen inspector) inspect(text string) document.Info {
 
 // catalog leaves out malformed documents, which the validation on the servers refuses.
 func (seen inspector) catalog(docs map[string]string) catalog {
-	c, strictGroups := catalog{}, map[string]bool{}
+	c := catalog{}
+	var grouped []config.Service
 	for name, text := range docs {
 		if !strings.HasPrefix(name, document.ServicePrefix) {
 			continue
@@ -55,12 +58,13 @@ func (seen inspector) catalog(docs map[string]string) catalog {
 			continue
 		}
 		c[info.ID] = definition{info, text}
-		if info.Strict && info.Group != "" {
-			strictGroups[info.Group] = true
+		if info.Group != "" {
+			grouped = append(grouped, config.Service{Spec: service.Spec{Group: info.Group, Strict: info.Strict}})
 		}
 	}
+	strict := config.StrictUnits(grouped)
 	for id, d := range c {
-		if strictGroups[d.Group] {
+		if strict[service.Unit{Name: d.Group, Group: true}] {
 			d.Strict = true
 			c[id] = d
 		}

@@ -6,7 +6,6 @@ import (
 
 	"srr/internal/config"
 	"srr/internal/routing/lan"
-	"srr/internal/service"
 	"srr/internal/sharedconfig"
 	"srr/internal/sharedconfig/history"
 )
@@ -50,10 +49,7 @@ func (c *converger) isSurvivor(ctx context.Context, others []sharedconfig.Status
 
 // strictOf returns those of the services that run only with a lease.
 func strictOf(c *config.Config, services map[string]bool) map[string]bool {
-	units := map[service.Unit]bool{}
-	for i := range c.Services {
-		units[c.Services[i].Unit()] = units[c.Services[i].Unit()] || c.Services[i].Strict
-	}
+	units := config.StrictUnits(c.Services)
 	strict := map[string]bool{}
 	for i := range c.Services {
 		if s := &c.Services[i]; services[s.Name] && units[s.Unit()] {

@@ -24,7 +24,7 @@ func changeOf(v *sharedconfig.View, from, to *config.Config, name string) node.C
 		next = &to.Services[k]
 	}
 	if next != nil {
-		c.Strict = slices.ContainsFunc(to.Services, func(s config.Service) bool { return s.Strict && s.Unit() == next.Unit() })
+		c.Strict = config.StrictUnits(to.Services)[next.Unit()]
 		return c
 	}
 	info, err := document.Inspect(v.Documents[document.ServicePrefix+name])

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"srr/internal/api"
@@ -61,28 +60,19 @@ func (a *app) timeline(ctx context.Context, q api.EventQuery) (entries []timelin
 	if err != nil {
 		return nil, nil, err
 	}
-	journals := make([][]api.Event, len(s.Nodes))
-	faults := make([]error, len(s.Nodes))
-	var reading sync.WaitGroup
-	for i := range s.Nodes {
-		n := &s.Nodes[i]
+	others, unread := timeline.ReadOthers(s.Nodes, func(n *api.Node) ([]api.Event, error) {
 		isReachable := a.isLocal() && s.Shared.Member(n.Name) != nil || !a.isLocal() && n.Console != ""
-		if n.Self || n.State != api.NodeUp || !isReachable {
-			continue
+		if !isReachable {
+			return nil, nil
 		}
-		reading.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, journalTimeout)
-			defer cancel()
-			journals[i], faults[i] = summaryEvents(ctx, a.client.Via(n.RouterID.String()), q)
-		})
+		ctx, cancel := context.WithTimeout(ctx, journalTimeout)
+		defer cancel()
+		return summaryEvents(ctx, a.client.Via(n.RouterID.String()), q)
+	})
+	for _, u := range unread {
+		missing = append(missing, "the journal of "+u.Node+" is not included: "+u.Err.Error())
 	}
-	reading.Wait()
-	for i, fault := range faults {
-		if fault != nil {
-			missing = append(missing, "the journal of "+s.Nodes[i].Title()+" is not included: "+fault.Error())
-		}
-	}
-	return timeline.Merge(append(own, slices.Concat(journals...)...)), missing, nil
+	return timeline.Merge(append(own, others...)), missing, nil
 }
 
 // summaryEvents reads a journal. An older version rejects the filter, and is asked for all its events.

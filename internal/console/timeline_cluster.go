@@ -3,7 +3,6 @@ package console
 import (
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -121,21 +120,16 @@ func (s *Server) otherJournals(v *visit, q api.EventQuery) journals {
 }
 
 func (s *Server) readJournals(v *visit, q api.EventQuery) (all journals) {
-	events := make([][]api.Event, len(v.snap.Nodes))
-	faults := make([]error, len(v.snap.Nodes))
-	var reading sync.WaitGroup
-	for i := range v.snap.Nodes {
-		if n := &v.snap.Nodes[i]; !n.Self && n.State == api.NodeUp && n.Console != "" {
-			reading.Go(func() { events[i], faults[i] = s.remoteEvents(v, n, q) })
+	events, unread := timeline.ReadOthers(v.snap.Nodes, func(n *api.Node) ([]api.Event, error) {
+		if n.Console == "" {
+			return nil, nil
 		}
+		return s.remoteEvents(v, n, q)
+	})
+	for _, u := range unread {
+		all.unknown = append(all.unknown, u.Node+": "+api.Truncate(u.Err.Error(), 200))
 	}
-	reading.Wait()
-	for i, fault := range faults {
-		if fault != nil {
-			all.unknown = append(all.unknown, v.snap.Nodes[i].Title()+": "+api.Truncate(fault.Error(), 200))
-		}
-	}
-	all.events = slices.Concat(events...)
+	all.events = events
 	return all
 }
 

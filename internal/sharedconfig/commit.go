@@ -341,7 +341,7 @@ func (r *Replica) storeOn(ctx context.Context, servers []string, b Batch, token 
 	return r.each(servers, func(_ string, l *link) error {
 		if l == nil {
 			defer r.release(token)
-			_, err := r.accept(b)
+			_, err := r.accept(b, proposed)
 			return err
 		}
 		response, err := r.send(ctx, l, false, &exchange{Batch: b, Have: have, Release: token})

@@ -50,7 +50,7 @@ type Options struct {
 type Replica struct {
 	opt      Options
 	view     atomic.Pointer[View]
-	unstored atomic.Pointer[unstored] // nil: the last write has succeeded
+	unstored atomic.Pointer[unstored] // nil: no committed batch waits for the disk
 
 	writing   longlock.Mutex // held from reading the view until its successor is stored
 	store     *store
@@ -174,7 +174,7 @@ func (r *Replica) View() *View { return r.view.Load() }
 
 // accept stores what is valid and new in a batch, and brings it into force. It returns the first rejection, or an error
 // of the disk, after which nothing has changed.
-func (r *Replica) accept(b Batch) (added bool, err error) {
+func (r *Replica) accept(b Batch, is standing) (added bool, err error) {
 	if len(b.Revisions)+len(b.Texts) == 0 {
 		return false, nil
 	}
@@ -201,7 +201,9 @@ func (r *Replica) accept(b Batch) (added bool, err error) {
 	err = r.store.append(news, log.Head().ID)
 	r.setFault(storeFault, err)
 	if err != nil {
-		r.unstored.Store(&unstored{news, r.newView(log, texts)})
+		if is == committed {
+			r.unstored.Store(&unstored{news, r.newView(log, texts)})
+		}
 		r.opt.Changed()
 		return false, err
 	}

@@ -45,7 +45,7 @@ func (r *Replica) Begin(o Root) error {
 	}
 	b, err := o.sign(r.opt.PKI)
 	if err == nil {
-		_, err = r.accept(b)
+		_, err = r.accept(b, proposed)
 	}
 	return err
 }

@@ -84,7 +84,7 @@ func (r *Replica) state() *State {
 func (r *Replica) exchange(from string, request *exchange) *exchange {
 	response := &exchange{}
 	if r.opt.State().OptedIn {
-		if _, err := r.accept(request.Batch); err != nil {
+		if _, err := r.accept(request.Batch, request.standing()); err != nil {
 			response.Rejected = err.Error()
 		}
 		r.release(request.Release)
@@ -104,7 +104,7 @@ func (r *Replica) exchangeWithGuest(request *exchange) any {
 	if r.View().Head() == nil || !r.opt.State().OptedIn {
 		return response
 	}
-	_, _ = r.accept(Batch{Revisions: request.Revisions}) // A guest learns the result from Have.
+	_, _ = r.accept(Batch{Revisions: request.Revisions}, committed) // A guest learns the result from Have.
 	v := r.View()
 	response.Have = v.Have()
 	if p := request.Proof; p != nil && len(p.Key) == ed25519.PublicKeySize {

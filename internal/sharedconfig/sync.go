@@ -204,7 +204,7 @@ func (r *Replica) rounds(ctx context.Context, l *link, asGuest bool) (status Sta
 				return status, nil
 			}
 		}
-		received, rejected := r.accept(response.Batch)
+		received, rejected := r.accept(response.Batch, committed)
 		status.Rejected = response.Rejected
 		if rejected != nil && r.Unwritable() == "" { // A fault of this member's disk says nothing about the other.
 			status.Rejected = rejected.Error()

@@ -1,10 +1,6 @@
 package sharedconfig
 
-import (
-	"slices"
-
-	"srr/internal/sharedconfig/history"
-)
+import "srr/internal/sharedconfig/history"
 
 // A member whose disk is full or read-only keeps the revisions that it could not store in memory. They are not its head,
 // and it passes none of them on. They only tell it which of its definitions are outdated.
@@ -12,24 +8,34 @@ import (
 // storeFault is the subject of the fault of the history's directory.
 const storeFault = "store"
 
-// unstored is a batch that the disk has refused, with the state that it would have given.
+// standing tells whether a batch counts if this member cannot store it.
+type standing int
+
+const (
+	proposed  standing = iota // its commit is in progress, and may fail; otherwise it arrives again
+	committed                 // another member has stored it
+)
+
+// standing returns that of a request's batch. Only a commit sends what the sender has not stored.
+func (e *exchange) standing() standing {
+	if e.Release != "" {
+		return proposed
+	}
+	return committed
+}
+
+// unstored is a committed batch that the disk has refused, with the state that it would have given.
 type unstored struct {
 	batch Batch
 	view  *View
 }
 
-// Latest is View with the revisions that another member has and this one could not store. A revision that nobody else
-// reports is left out, since its commit has failed.
+// Latest is View with the revisions that another member has and this one could not store.
 func (r *Replica) Latest() *View {
-	v, u := r.View(), r.unstored.Load()
-	if u == nil || u.view.Trust == nil {
-		return v
-	}
-	hasMore := func(s Status) bool { return s.Head != history.ID{} && v.Entry(s.Head) == nil }
-	if slices.ContainsFunc(r.Statuses(), hasMore) {
+	if u := r.unstored.Load(); u != nil && u.view.Trust != nil {
 		return u.view
 	}
-	return v
+	return r.View()
 }
 
 // Unwritable returns why this member cannot store a revision; empty if it can.
@@ -52,8 +58,8 @@ func (r *Replica) checkStore() {
 // retryStore stores what the disk has refused. The members that have sent it may be gone by now.
 func (r *Replica) retryStore() {
 	r.checkStore()
-	if u := r.unstored.Load(); u != nil && r.Unwritable() == "" && r.Latest() == u.view {
-		_, _ = r.accept(u.batch) // an error is a fault again
+	if u := r.unstored.Load(); u != nil && r.Unwritable() == "" {
+		_, _ = r.accept(u.batch, committed) // an error is a fault again
 	}
 }
 

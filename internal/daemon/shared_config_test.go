@@ -305,6 +305,28 @@ func TestSharedRenameKeepsStop(t *testing.T) {
 	})
 }
 
+// TestSharedRenameKeepsDeactivation: a service stays off its preferred node under its new name.
+func TestSharedRenameKeepsDeactivation(t *testing.T) {
+	daemontest.Run(t, func(t *testing.T) {
+		c := newSharedCluster(t, 2)
+		n1 := c.members[0]
+		n2 := c.members[1]
+		a := netip.MustParseAddr(convergentSubnet + "1")
+		n1.change(applying("  web: {addresses: [" + a.String() + "], per-node: {n1: {preference: 200}}}\n"))
+		c.awaitHolder(a, n1)
+		if _, err := n1.Do(t.Context(), api.Request{Verb: api.Deactivate, Service: "web", Confirmed: true}); err != nil {
+			t.Fatal(err)
+		}
+		c.awaitHolder(a, n2)
+		n1.change(api.SharedChange{Do: api.SharedRename, Names: []string{"web", "www"}})
+		time.Sleep(time.Minute)
+		if state := n1.instance("www").State; state != service.Inactive.String() {
+			t.Fatalf("www is %s on n1, want it inactive", state)
+		}
+		c.awaitHolder(a, n2)
+	})
+}
+
 // BenchmarkSharedChange is the time until a change of one of 1,000 services is in force on three servers.
 func BenchmarkSharedChange(b *testing.B) {
 	c := newSharedCluster(b, 3)

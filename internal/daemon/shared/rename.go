@@ -106,7 +106,8 @@ func (c *converger) holdSuccessors(ctx context.Context, before, after *config.Co
 	return wasActive
 }
 
-// carryOver repeats an operator's stop, activation and disable under the new names. The snapshot is from before the change.
+// carryOver repeats an operator's stop, activation, deactivation and disable under the new names. The snapshot is from
+// before the change.
 func (c *converger) carryOver(ctx context.Context, before, after *config.Config, s *api.Snapshot, wasActive map[string]bool) {
 	for _, pair := range successors(before, after) {
 		old, next := pair[0], pair[1]
@@ -119,14 +120,28 @@ func (c *converger) carryOver(ctx context.Context, before, after *config.Config,
 		if svc, err := s.FindService(old.Name); err == nil && svc.StoppedMember == old.Name {
 			c.do(ctx, api.Command{Verb: api.Stop, Unit: next.Unit(), Named: next.Name, Member: true})
 		}
-		if wasActive[old.Name] {
-			c.do(ctx, api.Command{Verb: api.Activate, Service: next.Name})
-		} else if svc, err := s.FindService(old.Name); err == nil && slices.ContainsFunc(svc.Instances, func(i api.Instance) bool {
-			return i.RouterID == s.RouterID && i.State == service.Disabled.String()
-		}) {
-			c.do(ctx, api.Command{Verb: api.Disable, Service: next.Name})
+		if verb, ok := activationOf(s, old.Name, wasActive[old.Name]); ok {
+			c.do(ctx, api.Command{Verb: verb, Service: next.Name})
 		}
 	}
+}
+
+// activationOf returns the command that restores the activation of a service on this node. There is none after a failure
+// to activate it, which was not an operator's choice.
+func activationOf(s *api.Snapshot, name string, wasActive bool) (verb api.Verb, ok bool) {
+	if wasActive {
+		return api.Activate, true
+	}
+	svc, err := s.FindService(name)
+	if err != nil || svc.On(s.RouterID) == nil {
+		return verb, false
+	}
+	here := svc.On(s.RouterID)
+	if here.State == service.Disabled.String() {
+		return api.Disable, true
+	}
+	hasFailed := here.Failure != nil && here.Failure.Code == service.FailActivate.String()
+	return api.Deactivate, !hasFailed && here.State != service.Refused.String()
 }
 
 // renamedTo returns the name of the changed service that has the ID of a removed definition; "" if there is none.

@@ -197,6 +197,8 @@ type SharedResult struct {
 	Outages []string `json:"outages,omitempty"`
 	// Starting are services that ran before the change, and are still starting.
 	Starting []string `json:"starting,omitempty"`
+	// Unknown are services that ran before the change, and may now run on nodes that this one does not hear.
+	Unknown []string `json:"unknown,omitempty"`
 	// Pending: the command is not finished. Repeat the request without Base; Text says what it waits for.
 	Pending bool `json:"pending,omitempty"`
 	// Join is the command to run on a new member. It contains a secret token.

@@ -19,8 +19,10 @@ Name only servers that are powered off: a false --down can cause split brain.
 
 The exit code is 4 if the change was refused and nothing has changed, and 5 if it was
 committed but a reachable server cannot apply it, or a service that ran before now runs
-nowhere. With -o json, the field "changed" tells whether anything has changed. Through a
-web console, these commands require the administrator role, and edit: true in the console
+nowhere, or this node cannot tell whether it runs.
+
+With -o json, the field "changed" tells whether anything has changed. Through a web
+console, these commands require the administrator role, and edit: true in the console
 section of that node's srr.yaml.`
 
 // parent makes cmd a command that only groups others: those of the table, and the given ones.

@@ -154,6 +154,7 @@ func (a *app) awaitStarts(ctx context.Context, r *api.SharedResult) {
 		}
 	}
 	r.Outages, r.Starting = append(r.Outages, o.Outages...), o.Open()
+	r.Unknown = append(r.Unknown, o.Unknown...)
 }
 
 // combine adds to a result what earlier requests of the same command have done.
@@ -162,6 +163,7 @@ func combine(earlier *api.SharedResult, r api.SharedResult) api.SharedResult {
 	r.Base, r.Revision, r.Join = cmp.Or(earlier.Base, r.Base), cmp.Or(r.Revision, earlier.Revision), cmp.Or(r.Join, earlier.Join)
 	r.Diff, r.Effects, r.Warnings = union(earlier.Diff, r.Diff), union(earlier.Effects, r.Effects), union(earlier.Warnings, r.Warnings)
 	r.Outages, r.Starting = union(earlier.Outages, r.Outages), union(earlier.Starting, r.Starting)
+	r.Unknown = union(earlier.Unknown, r.Unknown)
 	return r
 }
 
@@ -189,12 +191,17 @@ func (a *app) printResult(r *api.SharedResult, report *changeReport) error {
 		for _, name := range r.Starting {
 			report.line(in(red, "outage: "), text(name+" ran before this change, and has not started yet"))
 		}
+		if len(r.Unknown) > 0 {
+			names := api.Truncate(strings.Join(r.Unknown, ", "), 200)
+			report.line(in(yellow, "the result is unknown: "), text("this node does not hear all nodes that may run "+names))
+			report.line(text("on another server: srrctl status"))
+		}
 		if len(r.Outages) > 0 && len(r.Diff) > 0 && r.Previous.Number > 0 {
 			report.line(textf("to undo the change: srrctl config rollback %d", r.Previous.Number))
 		}
 		report.join(r.Join)
 	}
-	if len(r.Failing)+len(r.Outages)+len(r.Starting) > 0 {
+	if len(r.Failing)+len(r.Outages)+len(r.Starting)+len(r.Unknown) > 0 {
 		return errDegraded
 	}
 	return nil

@@ -51,6 +51,7 @@ func (s *Shared) awaitOutcome(ctx context.Context, before *api.Snapshot, documen
 		}
 	}
 	result.Outages, result.Starting = o.Outages, o.Open()
+	result.Unknown = o.Unknown
 }
 
 // deferredByMaintenance returns the servers that keep their former definitions because of maintenance mode, and warns of them.

@@ -23,6 +23,8 @@ const (
 type Outcome struct {
 	// Outages describe the services that run nowhere, although no operator has stopped them.
 	Outages []string
+	// Unknown names the services that may run on nodes that the observer does not hear.
+	Unknown []string
 	open    map[string]*progress
 }
 
@@ -94,10 +96,14 @@ func (o *Outcome) Observe(now time.Duration, s *api.Snapshot) (done bool) {
 			continue
 		}
 		p.advance(now, is, v.unitInstances(name))
+		staysDown := is == down && now >= p.downSince+downAfter
 		switch {
 		case is == running && now >= p.since+stableAfter:
 			delete(o.open, name)
-		case is == down && now >= p.downSince+downAfter:
+		case staysDown && v.mayRunUnseen(v.services[name]):
+			o.Unknown = append(o.Unknown, name)
+			delete(o.open, name)
+		case staysDown:
 			if problems == nil {
 				problems = Problems(s)
 			}
@@ -126,6 +132,15 @@ func (v *view) phaseOf(svc *api.Service) (_ phase, deliberate bool) {
 		return starting, false
 	}
 	return down, false
+}
+
+// mayRunUnseen reports whether there is no evidence that a service is down. svc may be nil.
+func (v *view) mayRunUnseen(svc *api.Service) bool {
+	if v.blind || svc == nil {
+		return v.blind
+	}
+	failed := svc.Select(func(i *api.Instance) bool { return i.Failure != nil && v.reachable(i) })
+	return v.locate(svc).Runs == api.NotKnown && len(failed) == 0
 }
 
 // unitInstances returns the instances of a service and of the other members of its unit.

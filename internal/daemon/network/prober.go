@@ -85,6 +85,22 @@ func (t *prober) setSubjects(all map[string]subject) {
 	}
 }
 
+// redefine replaces the results of the changed services by what is remembered of their addresses. Results name addresses
+// by position, so the core must get the inputs before it publishes the new definitions.
+func (t *prober) redefine(all map[string]*targets, earlier *responses) (inputs []node.Input) {
+	for name, o := range t.services {
+		next := cmp.Or(all[name], &targets{})
+		if next.definition == o.definition {
+			continue
+		}
+		proven, _ := earlier.proven(next)
+		o.follow(subject{definition: next.definition, proven: proven, rival: o.rival})
+		o.published = o.current
+		inputs = append(inputs, node.ProbedOutside{Service: name, ProbeResults: o.current})
+	}
+	return inputs
+}
+
 func (o *observed) follow(s subject) {
 	if !s.sameTarget(o.subject) {
 		proven := o.current.Proven

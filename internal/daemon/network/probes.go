@@ -94,7 +94,7 @@ func (n *Network) subjects() map[string]subject {
 		}
 		if s.OutsideProbes && (one.holder != 0 || state.Held()) {
 			remembered, _ := n.responses.proven(t)
-			one.proven = remembered.Or(p.proven)
+			one.proven = remembered.Or(t.existing(p.proven)) // version 1.1.0 also reports removed addresses
 		}
 		all[s.Name] = one
 	}

@@ -52,6 +52,15 @@ func outsideTargets(s *config.Service) map[int]netip.AddrPort {
 	return all
 }
 
+// existing returns those of the probes that the service has.
+func (t *targets) existing(p medium.Probes) (kept medium.Probes) {
+	for k := range t.addresses {
+		kept.Ping.Include(k, p.Ping.Has(k))
+		kept.Check.Include(k, p.Check.Has(k))
+	}
+	return kept
+}
+
 // forWitness returns the target of a witness for the address at position k.
 func (t *targets) forWitness(k int) netip.AddrPort {
 	if check := t.checks[k]; check.IsValid() && t.overTCP {
@@ -79,6 +88,9 @@ func (n *Network) configureProbes() {
 		}
 	}
 	n.responses.keepOnly(probed)
+	if inputs := n.prober.redefine(n.targets, n.responses); len(inputs) > 0 {
+		n.host.Step(inputs...)
+	}
 }
 
 // witnessed is what the witnesses observe.

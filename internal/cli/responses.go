@@ -101,11 +101,13 @@ func (a *app) awaitFirstResponses(ctx context.Context, before map[string]bool) {
 
 // mayRespondSoon reports whether a service is about to get its first result from another host.
 func mayRespondSoon(svc *api.Service, waited time.Duration) bool {
-	// A node without the service cannot tell whether it is probed until a standby has a result.
-	awaitsStandby := !svc.Local && svc.Anycast == nil && svc.Protected != nil && svc.Protected.Answer != api.AnswerNotApplicable
+	mayHaveStandby := svc.Anycast == nil && svc.Protected != nil && svc.Protected.Answer != api.AnswerNotApplicable
 	switch {
 	case svc.Responds != nil && svc.Responds.Answer == api.AnswerNotApplicable:
-		return awaitsStandby
+		// A node without the service cannot tell whether it is probed until a standby has a result.
+		return mayHaveStandby && !svc.Local
+	case svc.Responds != nil && svc.Responds.Cause == api.CauseNoProber:
+		return mayHaveStandby && waited < startsWithin // its record of the new definition may be on the way
 	case svc.Responds != nil:
 		return svc.Responds.Cause == api.CausePending
 	case svc.Runs == api.Running:

@@ -2,7 +2,6 @@ package daemontest
 
 import (
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -28,16 +27,5 @@ var knownElsewhere = []knownFault{
 			return j.anyStep(func(s *step) bool { return s.isChange() && s.concerns(o) && s.lastedWithin(time.Second) })
 		},
 		shown: written(Features{Voters: ThreeServers, Shared: true}, "bad-edit n1 web"),
-	},
-	{
-		name:  "the alarm about a fencing that fails just as its target returns never ends",
-		rules: []Rule{AdviceFails},
-		text:  "[fencing-failed]",
-		cause: func(j *judge, o *observed) bool {
-			since := time.Since(j.recoveredAt)
-			return j.anyServer(func(m *member) bool { return j.had(o, m, since, "fence-down") && j.had(o, m, since, "reboot") })
-		},
-		shown: written(Features{Voters: StorageWitness, Routed: true, Fencing: true, ShortLease: true},
-			strings.Repeat("fence-down @db; wait 2.25s; reboot @db; wait 9.98s; recover; ", 30)+"wait 1s"),
 	},
 }

@@ -118,6 +118,13 @@ func (d *device) obstacle() string {
 	return ""
 }
 
+// noteFailure notes that an automatic operation has failed, unless the node has recovered while it ran.
+func (d *device) noteFailure(text string) {
+	if d.peer != lease.PeerPresent || d.requested {
+		d.failure = text
+	}
+}
+
 // noteHostID notes the ID that a running node reports.
 func (d *device) noteHostID(now time.Time, id uint64) {
 	if id != 0 {

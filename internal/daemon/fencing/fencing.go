@@ -233,6 +233,6 @@ func (f *Fencing) recordOperation(d *device, s *status) {
 		f.host.Record(journal.Event{Reason: "fencing failed", Detail: text})
 	}
 	if !s.Last.Manual {
-		d.failure = text
+		d.noteFailure(text)
 	}
 }

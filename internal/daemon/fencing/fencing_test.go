@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/config"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/subsystem"
+	"srr/internal/daemon/subsystem/subsystemtest"
 	"srr/internal/fencing/fenceagent"
 	"srr/internal/lease"
 	"srr/internal/medium"
@@ -148,6 +150,34 @@ func TestRequester(t *testing.T) {
 		f := &Fencing{devices: []*device{d, other}}
 		if got := f.requester(time.Minute); (got == d) != (name == "") {
 			t.Errorf("%q: the device is used: %t", name, got == d)
+		}
+	}
+}
+
+// TestLateFailure: the return of a node ends the alarm, so a failure that is reported after it must raise none.
+func TestLateFailure(t *testing.T) {
+	for name, fail := range map[string]func(*Fencing, *device){
+		"failover": func(f *Fencing, d *device) {
+			var s status
+			s.Last.Err = lease.ErrAgentFailed
+			f.recordOperation(d, &s)
+		},
+		"request": func(f *Fencing, d *device) { f.requestEnded(d, lease.ErrAgentFailed) },
+	} {
+		for state, c := range map[string]struct {
+			device device
+			alarms int
+		}{
+			"is lost":           {device{peer: lease.PeerLost}, 1},
+			"asks to be fenced": {device{peer: lease.PeerPresent, requested: true}, 1},
+			"has returned":      {device{peer: lease.PeerPresent}, 0},
+		} {
+			host, _ := subsystemtest.New(t, &config.Config{})
+			f := &Fencing{host: host, devices: []*device{&c.device}}
+			fail(f, &c.device)
+			if got := len(f.Alarms()); got != c.alarms {
+				t.Errorf("%s: %d alarms about a node that %s, want %d", name, got, state, c.alarms)
+			}
 		}
 	}
 }

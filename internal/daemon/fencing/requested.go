@@ -41,7 +41,7 @@ func (f *Fencing) requestEnded(d *device, err error) {
 	d.requestBusy = false
 	d.requestRetry = f.host.SinceBoot() + retryInterval
 	if err != nil {
-		d.failure = d.Node + " cannot stop a service, and has asked to be fenced: " + err.Error()
+		d.noteFailure(d.Node + " cannot stop a service, and has asked to be fenced: " + err.Error())
 		f.host.AlarmsChanged()
 	}
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
@@ -138,13 +139,18 @@ func (n *Node) whyNoSuccessor(i *instance, c Change) string {
 	if blocked := u.view.blocked(); blocked != "" {
 		return "no node could start the new definition: " + blocked
 	}
-	here := "this node no longer has it"
+	here := strings.TrimSuffix("this node no longer has it; "+n.whyStays(u, selection.ForTransfer), "; ")
 	if c.Kind != Transferred {
 		here = n.whyNotRestarted(u, c)
 	}
-	hasSuccessor := n.couldLeave(u) || u.Anycast && n.hasReplacement(i)
-	othersMayStart := c.Kind != Renamed && hasSuccessor && !(c.Strict && n.condition.votersWait)
-	if here == "" || othersMayStart {
+	mayStartThere := func(other selection.Candidate) bool {
+		return other.Node != n.opt.RouterID && n.whyHolderWaits(u, &other, selection.ForTransfer, c.Strict) == ""
+	}
+	othersMayStart := slices.ContainsFunc(u.view.order, mayStartThere)
+	if u.Anycast {
+		othersMayStart = n.couldLeave(u) || othersMayStart && n.hasReplacement(i)
+	}
+	if here == "" || othersMayStart && c.Kind != Renamed {
 		return ""
 	}
 	return "no node could start the new definition: " + here
@@ -160,14 +166,8 @@ func (n *Node) whyNotRestarted(u *unit, c Change) string {
 		return o.detail
 	case n.peers.Alone() || n.needsWitness(u):
 		return "this node is cut off"
-	case c.Strict && n.condition.noQuorum:
-		return "this node reaches no majority of the voters"
-	case c.Strict && n.condition.votersWait:
-		return "the voters grant no new lease yet"
-	case c.Strict && n.condition.watchdogFault != "":
-		return "this node has no working watchdog"
 	}
-	return ""
+	return n.whyHolderWaits(u, &u.view.order[u.view.self], selection.ForRedefinition, c.Strict)
 }
 
 // WhyUnchanged says what the Change of a service waits for; "": it has none, or the instance is inactive.

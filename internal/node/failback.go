@@ -54,24 +54,6 @@ func noBetterPath(n *Node, u *unit) objection {
 	return objection{}
 }
 
-// preflightNotPassed keeps a node that may be unable to serve from displacing a holder by preference alone. It still
-// takes over from one that has failed, or on an operator's command.
-func preflightNotPassed(n *Node, u *unit) objection {
-	if u.view.holder == 0 || !n.byPreference(u) {
-		return objection{}
-	}
-	for _, i := range u.members {
-		switch e := &i.evidence; {
-		case !i.state.Active():
-		case e.preflight == medium.PreflightPending:
-			return objection{detail: "it fails back when the preflight of " + i.spec.Name + " has passed on this node"}
-		case e.preflight >= medium.PreflightFailed:
-			return objection{detail: "it does not fail back while the preflight of " + i.spec.Name + " fails on this node: " + e.fault}
-		}
-	}
-	return objection{}
-}
-
 // lanUnconfirmed keeps a node from displacing a holder by preference alone, unless it reaches all LANs of the unit.
 func lanUnconfirmed(n *Node, u *unit) objection {
 	if u.view.holder == 0 || !n.byPreference(u) {

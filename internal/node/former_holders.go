@@ -22,8 +22,13 @@ func (u *unit) noteServer() {
 		results := i.outsideResults(claim, nil)
 		return results.Lost() != 0
 	}
+	now := formerHolder{node: id, silent: slices.ContainsFunc(u.members, isSilent)}
+	now.topPreference = u.view.candidate(id).Preference
+	if last := len(u.servers) - 1; last >= 0 && u.servers[last].node == id {
+		now.topPreference = max(now.topPreference, u.servers[last].topPreference)
+	}
 	u.servers = slices.DeleteFunc(u.servers, func(was formerHolder) bool { return was.node == id })
-	u.servers = append(u.servers, formerHolder{node: id, silent: slices.ContainsFunc(u.members, isSilent)})
+	u.servers = append(u.servers, now)
 }
 
 // relayedPeers returns the nodes of a unit that this one reaches only through another peer. Their probes of its addresses fail

@@ -46,6 +46,9 @@ func (n *Node) whyNotDrained(i *instance) string {
 	if why := n.whyStays(i.unit, n.forDrain()); why != "" {
 		return "no other node can take it: " + why
 	}
+	if i.unit.Strict && n.condition.votersWait {
+		return noLeaseYet
+	}
 	return ""
 }
 
@@ -62,7 +65,8 @@ func (n *Node) yieldsInMaintenance(u *unit) bool {
 // handOver reports whether an exiting daemon should stop the unit now, because no node can take it or none has
 // claimed it in time. A claim stops it earlier, as Outranked. An anycast unit has no successor to wait for.
 func (n *Node) handOver(u *unit) bool {
-	return u.Anycast || !n.couldLeave(u) || n.now.Boot >= n.admin.leaveAt+handOverFor
+	awaitsVoters := u.Strict && n.condition.votersWait
+	return u.Anycast || awaitsVoters || !n.couldLeave(u) || n.now.Boot >= n.admin.leaveAt+handOverFor
 }
 
 // handOverFor is how long a leaving node waits for a better one to claim.

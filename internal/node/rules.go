@@ -21,8 +21,8 @@ var claimRules = []rule[*unit]{
 	strayHere, notProbed,
 	ifNew(holderComesBack), ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
-	ifNew(couldNotTakeOver), ifNew(justReturned), ifNew(holderRetestsPath), ifNew(rollingOut), ifNew(noHealthier), ifNew(noBetterPath), ifNew(failbackDelayed),
-	ifNew(preflightNotPassed), ifNew(lanUnconfirmed), ifNew(notTried), ifNew(leaseNotReturned),
+	ifNew(holderKeepsServing), ifNew(justReturned), ifNew(holderRetestsPath), ifNew(rollingOut), ifNew(noHealthier), ifNew(noBetterPath), ifNew(failbackDelayed),
+	ifNew(lanUnconfirmed), ifNew(notTried), ifNew(leaseNotReturned),
 }
 
 // memberRules say why a member is not claimed with its unit.
@@ -215,15 +215,6 @@ func networkChanges(n *Node, _ *unit) objection {
 func holderInMaintenance(n *Node, u *unit) objection {
 	if p := n.peers.Node(u.view.holder); p != nil && p.Flags.Has(medium.Maintenance) {
 		return objection{detail: "it is held by " + p.ID.String() + ", which is in maintenance"}
-	}
-	return objection{}
-}
-
-func couldNotTakeOver(n *Node, u *unit) objection {
-	if v := &u.view; v.holder != 0 {
-		if why := v.inTheWay(n.opt.RouterID); why != "" {
-			return objection{detail: v.holder.String() + " keeps it, since this node could not start it yet: " + why}
-		}
 	}
 	return objection{}
 }

@@ -17,6 +17,7 @@ func (n *Node) obstacles(u *unit, c *selection.Candidate) selection.Obstacles {
 	v := &u.view
 	o := selection.ObstaclesOf(c, v.of(c.Node), &v.order[v.self])
 	o |= selection.Awaited.If(c.Node == v.awaited)
+	o |= selection.LacksVotes.If(u.Strict && n.lacksVotes(c.Node))
 	occupies := func(b blocker) bool { return b.node != c.Node || !b.transient() }
 	o |= selection.Occupied.If(slices.ContainsFunc(v.blockers, occupies))
 	if b := n.blockerFor(u, c.Node); b != nil && b.transient() {
@@ -25,6 +26,15 @@ func (n *Node) obstacles(u *unit, c *selection.Candidate) selection.Obstacles {
 		o |= selection.Blocked
 	}
 	return o
+}
+
+func (n *Node) lacksVotes(id routerid.ID) bool {
+	p := n.peers.Node(id)
+	if p == nil || p.Record == nil {
+		return false
+	}
+	e := &p.Record.Node.Evidence
+	return e.Voters > 0 && len(e.Usable) <= e.Voters/2
 }
 
 // successors returns the other nodes to which a decision would give the unit for the sake of one service.

@@ -82,8 +82,9 @@ type waiting struct {
 
 // formerHolder is another node that has run the unit, and passed its checks.
 type formerHolder struct {
-	node   routerid.ID
-	silent bool // an address had stopped responding to the standbys there
+	node          routerid.ID
+	topPreference int  // the highest that it has had as holder
+	silent        bool // an address had stopped responding to the standbys there
 }
 
 func (u *unit) priority() int {

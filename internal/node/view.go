@@ -114,17 +114,8 @@ func anyHasFlag(f *selection.Facts, flag medium.InstanceFlags) bool {
 	return slices.ContainsFunc(f.Members, func(m *medium.Instance) bool { return m.Flags.Has(flag) })
 }
 
-// inTheWay describes a hold that would keep a node from starting even if the holder stopped. The holder must then not
-// be displaced.
-func (v *view) inTheWay(node routerid.ID) string {
-	if b := v.blockerFor(node); b != nil {
-		return b.String()
-	}
-	return ""
-}
-
-// blockerFor returns the blocker that inTheWay describes, preferring one that is not transient, or nil. The holder's
-// running members do not count, since it stops them for a better node; one that it failed to stop does.
+// blockerFor returns a hold that would keep a node from starting even if the holder stopped, preferring one that is not
+// transient, or nil. The holder's running members do not count; one that it failed to stop does.
 func (v *view) blockerFor(node routerid.ID) (first *blocker) {
 	for k := range v.blockers {
 		b := &v.blockers[k]

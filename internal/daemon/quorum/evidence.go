@@ -16,7 +16,7 @@ const unusableAfter = 5 * time.Second
 func (q *Quorum) reportVoters(s *status, now time.Duration) {
 	next := usableVoters(s, now)
 	if q.reported.Total == 0 && awaitsVoters(s) && now < q.leases().started+silentFor {
-		return // the first responses may be on their way: the verdict stays pending
+		next = node.Voters{Wait: next.Wait} // the first responses may be on their way: the verdict stays pending
 	}
 	if next.Total != q.reported.Total || next.Wait != q.reported.Wait || !slices.Equal(next.Usable, q.reported.Usable) {
 		q.reported = next
@@ -38,7 +38,7 @@ func usableVoters(s *status, now time.Duration) node.Voters {
 	if alone := s.set.Alone(); alone != "" {
 		voters = slices.DeleteFunc(slices.Clone(voters), func(a lease.VoterStatus) bool { return a.Node != alone })
 	}
-	v := node.Voters{Total: len(voters)}
+	v := node.Voters{Total: len(voters), Wait: true}
 	if !s.hasQuorum || s.yields || s.unenforced != "" {
 		return v
 	}
@@ -47,7 +47,7 @@ func usableVoters(s *status, now time.Duration) node.Voters {
 		if usable(&voters[i], now) {
 			v.Usable = append(v.Usable, voters[i].Node)
 		}
-		if usable(&voters[i], now) && !voters[i].IsStorage() && now >= voters[i].QuietUntil {
+		if a := &voters[i]; usable(a, now) && a.Responding && !a.IsStorage() && now >= a.QuietUntil {
 			granting++
 		}
 	}

@@ -27,14 +27,16 @@ const (
 	HeldOff
 	LacksMember // the service in question is inactive or has failed there
 	FailsPreflight
+	AwaitsPreflight
 	NotDurable
 
-	// The core adds those that do not follow from the node's records.
-	Awaited  // it has started the unit, and does not serve yet
-	AsSlow   // the check has timed out there, too
-	Blocked  // a node may hold the unit until an operator acts
-	Delayed  // a third node may hold the unit for a moment
-	Occupied // any other node holds the unit, or may
+	// The core adds those that do not follow from its Facts.
+	LacksVotes // the unit is strict, and no majority of the voters could store its lease
+	Awaited    // it has started the unit, and does not serve yet
+	AsSlow     // the check has timed out there, too
+	Blocked    // a node may hold the unit until an operator acts
+	Delayed    // a third node may hold the unit for a moment
+	Occupied   // any other node holds the unit, or may
 
 	Ineligible = Barred | Joining | NotLeader | StandsBack
 	Held       = Blocked | Delayed
@@ -65,11 +67,19 @@ const (
 	ForProtection = Ineligible | Unreached
 
 	// ForDrain accepts a successor after a delay. A preflight only warns, since the unit returns if its start fails.
-	ForDrain = Ineligible | ReachedLess | Drained | Maintained | HeldOff | Blocked
+	ForDrain = Ineligible | ReachedLess | Drained | Maintained | HeldOff | LacksVotes | Blocked
 	// ForHardDrain stops the unit otherwise, and so does not wait for a node that has yet to serve.
 	ForHardDrain = ForDrain | Awaited
 	// ForMove stays in force until its target has joined, or a hold has ended. A preflight only warns.
 	ForMove = Ineligible&^Joining | Unreached | Drained | Maintained | HeldOff
+	// ForDeparture is a drain after which the unit cannot return: for a shutdown, a reboot, or the removal of the node.
+	ForDeparture = ForDrain | FailsPreflight
+	// ForTransfer is a change of the definition that takes the unit from this node. Nobody watches it arrive.
+	ForTransfer = ForDeparture | AwaitsPreflight
+	// ForRedefinition restarts the unit on its holder, where it has just worked.
+	ForRedefinition = Occupied
+	// ForFailback is decided by the node that ranks first. Nobody has asked for it, so it takes no risk.
+	ForFailback = FailsPreflight | AwaitsPreflight
 )
 
 // Any reports whether the set has one of the given obstacles.
@@ -109,6 +119,7 @@ func ObstaclesOf(c *Candidate, f *Facts, holder *Candidate) Obstacles {
 	o |= ReachedLess.If(c.isReachedLess(holder))
 	o |= Disconnected.If(c.Unreached && f.isDisconnected())
 	o |= FailsPreflight.If(slices.ContainsFunc(f.Members, failsPreflight))
+	o |= AwaitsPreflight.If(slices.ContainsFunc(f.Members, awaitsPreflight))
 	o |= NotDurable.If(f.Flags.Has(medium.NotDurable))
 	return o
 }
@@ -132,6 +143,8 @@ func WasUnreachable(m *medium.Instance) bool { return m.Failure.Code == service.
 
 func failsPreflight(m *medium.Instance) bool { return m.Evidence.Preflight >= medium.PreflightFailed }
 
+func awaitsPreflight(m *medium.Instance) bool { return m.Evidence.Preflight == medium.PreflightPending }
+
 // Describe returns the text of the first obstacle of a node, or "" if there is none.
 func (o Obstacles) Describe(c *Candidate, f *Facts) string {
 	switch first := o.First(); {
@@ -141,7 +154,7 @@ func (o Obstacles) Describe(c *Candidate, f *Facts) string {
 		return c.Bar.String()
 	case first == FailsPreflight:
 		m := f.Members[slices.IndexFunc(f.Members, failsPreflight)]
-		return "the preflight of " + m.Service + " fails there: " + m.Evidence.Fault
+		return "the preflight of " + m.Service + " fails: " + m.Evidence.Fault
 	}
 	return obstacleTexts[o.First()]
 }
@@ -149,17 +162,19 @@ func (o Obstacles) Describe(c *Candidate, f *Facts) string {
 const unreachedText = "its addresses cannot be announced there"
 
 var obstacleTexts = map[Obstacles]string{
-	Unreached:    unreachedText,
-	ReachedLess:  unreachedText,
-	Disconnected: unreachedText,
-	Drained:      "drained",
-	Maintained:   "in maintenance",
-	HeldOff:      "held off after a failure",
-	LacksMember:  "the service is inactive or has failed there",
-	NotDurable:   "it cannot write its state file",
-	Awaited:      "still joining",
-	AsSlow:       "its check has timed out there, too",
-	Blocked:      "another node may still run it",
-	Delayed:      "another node has not released it yet",
-	Occupied:     "another node holds it",
+	Unreached:       unreachedText,
+	ReachedLess:     unreachedText,
+	Disconnected:    unreachedText,
+	Drained:         "drained",
+	Maintained:      "in maintenance",
+	HeldOff:         "held off after a failure",
+	LacksMember:     "the service is inactive or has failed there",
+	AwaitsPreflight: "its preflight has not finished",
+	LacksVotes:      "no majority of the voters could grant it a lease",
+	NotDurable:      "it cannot write its state file",
+	Awaited:         "still joining",
+	AsSlow:          "its check has timed out there, too",
+	Blocked:         "another node may still run it",
+	Delayed:         "another node has not released it yet",
+	Occupied:        "another node holds it",
 }

@@ -1,0 +1,55 @@
+package node
+
+import (
+	"slices"
+
+	"srr/internal/medium"
+	"srr/internal/node/selection"
+)
+
+// A holder stops voluntarily when a better node claims the unit, or for a change of its definition. Both wait for
+// whyHolderWaits. A failover, a restart in place and an operator's stop do not.
+
+const noLeaseYet = "the voters grant no new lease yet"
+
+// whyHolderWaits returns why a successor could not start the unit at once if its holder stopped now; "": it could.
+func (n *Node) whyHolderWaits(u *unit, successor *selection.Candidate, decision selection.Obstacles, needsLease bool) string {
+	if why := n.whyRefused(u, successor, decision|selection.Held); why != "" || !needsLease {
+		return why
+	}
+	switch isSelf := successor.Node == n.opt.RouterID; {
+	case isSelf && n.condition.noQuorum:
+		return "this node reaches no majority of the voters"
+	case n.condition.votersWait:
+		return noLeaseYet
+	case isSelf && n.condition.watchdogFault != "":
+		return "this node has no working watchdog"
+	}
+	return ""
+}
+
+// holderKeepsServing is the gate for a move, a drain, a shutdown and a failback. The successor applies it, so it also
+// protects a holder of an earlier version.
+func holderKeepsServing(n *Node, u *unit) objection {
+	v := &u.view
+	if v.holder == 0 {
+		return objection{}
+	}
+	decision := selection.ForFailback.If(n.byPreference(u))
+	why := n.whyHolderWaits(u, &v.order[v.self], decision, u.Strict && !n.isFailover(u))
+	if why == "" {
+		return objection{}
+	}
+	return objection{detail: v.holder.String() + " keeps it, since this node could not start it yet: " + why}
+}
+
+// isFailover reports whether this node would take the unit from a holder that has a fault, or whose weight has fallen.
+func (n *Node) isFailover(u *unit) bool {
+	v := &u.view
+	isShutOut := v.of(v.holder).Flags.Has(medium.Drained | medium.JoinGate)
+	hasLostWeight := func(s formerHolder) bool {
+		return s.node == v.holder && v.candidate(v.holder).Preference < s.topPreference
+	}
+	isByWeight := u.weighted && n.byPreference(u) && slices.ContainsFunc(u.servers, hasLostWeight)
+	return v.healthyHolder() == 0 || isShutOut || isByWeight
+}

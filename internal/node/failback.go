@@ -2,8 +2,10 @@ package node
 
 import (
 	"slices"
+	"time"
 
 	"srr/internal/medium"
+	"srr/internal/node/selection"
 	"srr/internal/routing/uplink"
 	"srr/internal/service"
 )
@@ -27,29 +29,34 @@ func unfitToStart(_ *Node, i *instance) objection {
 	return objection{}
 }
 
-// noHealthier lets an unhealthy node take a unit only from a holder that is unhealthy, too, and only on an operator's
-// request.
-func noHealthier(n *Node, u *unit) objection {
+// pathSettles is how far apart the nodes may notice a fault or a repair that concerns them all.
+const pathSettles = 4 * time.Second
+
+// notBetterOff keeps a node that would not serve the clients from displacing a holder, even a drained one. Between two such
+// nodes, an operator's command decides, and a preference does not. A better path counts only once it has lasted.
+func notBetterOff(n *Node, u *unit) objection {
 	v := &u.view
-	if v.holder == 0 || !slices.ContainsFunc(u.members, (*instance).unhealthy) {
+	if v.holder == 0 {
 		return objection{}
 	}
-	return objectIf(!v.holderUnreached() || n.byPreference(u), "its health check is down on this node, so it stays on "+v.holder.String())
-}
-
-// noBetterPath keeps a node that clients do not reach from displacing a holder, even a drained one. Between two such nodes,
-// an operator's command decides, and a preference does not.
-func noBetterPath(n *Node, u *unit) objection {
-	v := &u.view
 	hasPath := func(a uplink.Answer) bool {
 		return slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Path == a })
 	}
+	self, holder := &v.order[v.self], v.candidate(v.holder)
+	_, rule := selection.Compare(self, holder)
+	isByPath := rule == selection.RuleReached && holder.Unreached
+	refused := selection.ReachedLess | selection.Disconnected.If(isByPath)
+	isNoBetter := n.byPreference(u) || n.obstacles(u, self).Any(refused)
+	settledAt := max(u.pathChangedAt+pathSettles, n.peers.Node(v.holder).UpSince+answerWithin)
 	switch {
-	case v.holder == 0:
-	case hasPath(uplink.No):
-		return objectIf(!v.holderUnreached() || n.byPreference(u), "clients do not reach this node, so it stays on "+v.holder.String())
+	case isNoBetter && self.Unhealthy:
+		return objection{detail: "its health check is down on this node, so it stays on " + v.holder.String()}
+	case isNoBetter && hasPath(uplink.No):
+		return objection{detail: "clients do not reach this node, so it stays on " + v.holder.String()}
 	case hasPath(uplink.Pending):
 		return objection{detail: "this node is still testing whether clients reach it"}
+	case isByPath && n.now.Boot < settledAt:
+		return objection{detail: "the network has just changed, and clients may reach " + v.holder.String() + " again", until: settledAt}
 	}
 	return objection{}
 }

@@ -227,7 +227,11 @@ func (n *Node) stepRouted(in Routed) {
 	if i == nil || i.address.Route == in.Route {
 		return
 	}
-	if in.Route.Unreached != i.address.Unreached || in.Route.Barred != i.address.Barred || in.Route.LostLinks != i.address.LostLinks {
+	pathDiffers := in.Route.Unreached != i.address.Unreached || in.Route.LostLinks != i.address.LostLinks
+	if pathDiffers {
+		i.unit.pathChangedAt = n.now.Boot
+	}
+	if pathDiffers || in.Route.Barred != i.address.Barred {
 		i.unit.rankMoved = n.now.Boot
 	}
 	i.address.Route, i.address.reported = in.Route, true

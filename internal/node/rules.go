@@ -21,7 +21,7 @@ var claimRules = []rule[*unit]{
 	strayHere, notProbed,
 	ifNew(holderComesBack), ifNew(exclusionDiffers), aliasHere,
 	ifNew(inMaintenance), ifNew(rankJustChanged), ifNew(holderUnclear), ifNew(networkChanges), ifNew(holderInMaintenance),
-	ifNew(holderKeepsServing), ifNew(justReturned), ifNew(holderRetestsPath), ifNew(rollingOut), ifNew(noHealthier), ifNew(noBetterPath), ifNew(failbackDelayed),
+	ifNew(holderKeepsServing), ifNew(justReturned), ifNew(rollingOut), ifNew(notBetterOff), ifNew(failbackDelayed),
 	ifNew(lanUnconfirmed), ifNew(notTried), ifNew(leaseNotReturned),
 }
 
@@ -227,20 +227,6 @@ func justReturned(n *Node, u *unit) objection {
 		if q := max(n.returnedAt(holder), u.yieldedAt) + displaceQuiet; q > n.now.Boot {
 			return objection{detail: "this node has only just rejoined, and does not take over services yet", until: q}
 		}
-	}
-	return objection{}
-}
-
-// holderRetestsPath leaves a unit to a holder that has just reappeared, and says that clients do not reach it. The repair
-// has probably restored that path, too.
-func holderRetestsPath(n *Node, u *unit) objection {
-	v := &u.view
-	if !v.holderUnreached() || v.self < 0 {
-		return objection{}
-	}
-	_, rule := selection.Compare(&v.order[v.self], v.candidate(v.holder))
-	if end := n.peers.Node(v.holder).UpSince + answerWithin; rule == selection.RuleReached && n.now.Boot < end {
-		return objection{detail: n.peers.NameOf(v.holder) + " has only just reappeared, and clients may reach it again", until: end}
 	}
 	return objection{}
 }

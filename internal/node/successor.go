@@ -12,10 +12,18 @@ import (
 
 // This file answers "could another node take it?". The table in selection/obstacle.go says what each decision refuses.
 
+// incumbent returns the node that would give the unit up.
+func (u *unit) incumbent() *selection.Candidate {
+	if u.view.holder != 0 && !holdsAny(u) {
+		return u.view.candidate(u.view.holder)
+	}
+	return &u.view.order[u.view.self]
+}
+
 // obstacles returns all that stand between a node and the unit.
 func (n *Node) obstacles(u *unit, c *selection.Candidate) selection.Obstacles {
 	v := &u.view
-	o := selection.ObstaclesOf(c, v.of(c.Node), &v.order[v.self])
+	o := selection.ObstaclesOf(c, v.of(c.Node), u.incumbent())
 	o |= selection.Awaited.If(c.Node == v.awaited)
 	o |= selection.LacksVotes.If(u.Strict && n.lacksVotes(c.Node))
 	occupies := func(b blocker) bool { return b.node != c.Node || !b.transient() }
@@ -75,10 +83,10 @@ func (n *Node) whyStays(u *unit, decision selection.Obstacles) string {
 	}
 	best := ""
 	for k := range u.view.order {
-		if k == u.view.self {
+		c := &u.view.order[k]
+		if c == u.incumbent() {
 			continue
 		}
-		c := &u.view.order[k]
 		why := n.whyRefused(u, c, decision)
 		if why == "" {
 			return ""

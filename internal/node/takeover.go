@@ -128,11 +128,6 @@ func (u *unit) yieldsIfUnreached(better, worse *selection.Candidate) bool {
 	return rule >= selection.RuleHolds || rule >= selection.RuleConfig && u.failbackDelay() != 0
 }
 
-// candidate returns a node that is known to be in the ranking.
-func (v *view) candidate(id routerid.ID) *selection.Candidate {
-	return &v.order[slices.IndexFunc(v.order, func(c selection.Candidate) bool { return c.Node == id })]
-}
-
 // yieldsToRival is the stop rule for whyYield.
 func yieldsToRival(_ *Node, i *instance) objection { return i.unit.contest.yields }
 

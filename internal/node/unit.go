@@ -50,7 +50,8 @@ type impairment struct {
 	faults  int  // see countFaults
 	yielded bool // see noteYield
 
-	yieldsUntil time.Duration // when it tries again; 0: it has not yielded, or has regained the addresses
+	pathChangedAt time.Duration // when this node last lost or regained a path to the clients
+	yieldsUntil   time.Duration // when it tries again; 0: it has not yielded, or has regained the addresses
 }
 
 // waiting holds the timers and retry state of a unit.

@@ -43,6 +43,11 @@ func (v *view) of(id routerid.ID) *selection.Facts {
 	return &selection.Facts{}
 }
 
+// candidate returns a node that is known to be in the ranking.
+func (v *view) candidate(id routerid.ID) *selection.Candidate {
+	return &v.order[slices.IndexFunc(v.order, func(c selection.Candidate) bool { return c.Node == id })]
+}
+
 // active reports whether a reachable node is starting or started.
 func (v *view) active(id routerid.ID) bool {
 	f := v.of(id)

@@ -144,7 +144,9 @@ func (n *Node) canFlood(u *unit) bool {
 func (n *Node) acceptMove(u *unit, id routerid.ID) (when string, err error) {
 	v := &u.view
 	k := slices.IndexFunc(v.order, func(c selection.Candidate) bool { return c.Node == id })
-	if k < 0 {
+	if p := n.peers.Node(id); k < 0 && (p == nil || p.Record == nil || !n.peers.Up(id) || p.Flags.Has(medium.JoinGate)) {
+		return "", refuse("srrd on %s does not respond, or is still starting; see `srrctl nodes`", id)
+	} else if k < 0 {
 		return "", refuse("%s is not active on %s; `srrctl activate %s` there first", u.Key, id, u.missingOn(id))
 	}
 	o := n.obstacles(u, &v.order[k])

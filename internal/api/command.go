@@ -53,6 +53,9 @@ type Request struct {
 	On        bool      `json:"on,omitempty"`
 	Pending   bool      `json:"pending,omitempty"`
 	Confirmed bool      `json:"confirmed,omitempty"`
+	// ForReboot makes drain request a reboot of this node, or of the witness Node. The node is drained only if the reply is
+	// not Deferred. With undrain, it only withdraws that request.
+	ForReboot bool `json:"for_reboot,omitempty"`
 	// OnBehalf names the user behind the local account, for example SUDO_USER. It is only recorded and grants nothing.
 	OnBehalf string `json:"on_behalf,omitempty"`
 }
@@ -66,6 +69,7 @@ type Command struct {
 	Until    time.Time    // in the future, whole seconds; zero: the default of 8 h
 	Reason   string       // at most 64 bytes, printable
 	StopRest bool         // drain: stop the services that no other node can run
+	Departure
 	// Named is the member of a group by whose name Unit was given, or "".
 	Named   string
 	Member  bool // stop: only Named and its dependents
@@ -78,6 +82,13 @@ type Command struct {
 	Author    string // from the socket's peer credentials, at most 32 bytes
 }
 
+// Departure qualifies a drain or an undrain.
+type Departure struct {
+	ForReboot  bool
+	Witness    string // the command concerns this host instead of the node
+	ForRemoval bool   // the node leaves the cluster
+}
+
 // Reply is the response to an accepted command.
 type Reply struct {
 	Text     string   `json:"text"` // one line that describes the effect
@@ -88,6 +99,8 @@ type Reply struct {
 	Sequence uint64 `json:"sequence,omitempty"`
 	// Pending: a mirror has begun to grow and is not finished. Text lists the remaining steps.
 	Pending bool `json:"pending,omitempty"`
+	// Deferred: a shutdown or a drain for a reboot has to wait. The snapshot's Shutdown or Reboots show the outcome.
+	Deferred bool `json:"deferred,omitempty"`
 	// Token admits the follower of a mirror. It is a secret, and neither logged nor shown again.
 	Token string `json:"token,omitempty"`
 }
@@ -134,6 +147,7 @@ func (r *Request) CommandLine() string {
 		{r.Verb == Maintenance && r.On, "on"},
 		{r.Verb == Maintenance && !r.On, "off"},
 		{r.StopRest, "--stop"},
+		{r.ForReboot, "--for-reboot"},
 		{r.Member, "--member"},
 		{r.OrBack, "--or-back"},
 		{r.Pending, "--pending"},

@@ -37,6 +37,15 @@ type Snapshot struct {
 	LongestStallSeconds float64 `json:"longest_stall_seconds,omitempty"`
 	// ToleranceSeconds is the tolerance of the responding node.
 	ToleranceSeconds float64 `json:"tolerance_seconds,omitempty"`
+	// Shutdown describes the last shutdown of the responding daemon that had to wait; missing: there was none.
+	Shutdown ShutdownProgress `json:"shutdown,omitzero"`
+	// Reboots are the requests to reboot that the responding node holds.
+	Reboots []Reboot `json:"reboots,omitempty"`
+}
+
+// Tolerance returns ToleranceSeconds as a duration.
+func (s *Snapshot) Tolerance() time.Duration {
+	return time.Duration(s.ToleranceSeconds * float64(time.Second))
 }
 
 // Medium is the state of the signalling medium at the responding node.

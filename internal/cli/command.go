@@ -20,6 +20,7 @@ var extensions = map[string][]func(*app, *command.Spec, *cobra.Command){
 	"reload":         {(*app).followsService},
 	"clear":          {(*app).clearsEverywhere},
 	"drain":          {(*app).drainWaits, (*app).takesNode},
+	"shutdown":       {(*app).shutdownWaits},
 	"undrain":        {(*app).takesNode},
 	"maintenance":    {(*app).takesNode},
 	"fence":          {(*app).fenceLists},
@@ -114,6 +115,9 @@ func (a *app) addFlag(cmd *cobra.Command, p *command.Param) {
 // values reads the arguments and flags of a command. Its errors are usage errors.
 func (a *app) values(spec *command.Spec, cmd *cobra.Command, given []string) (command.Values, error) {
 	v := command.Values{}
+	if a.witness != "" {
+		v.Set("node", a.witness)
+	}
 	for i := range spec.Params {
 		p := &spec.Params[i]
 		var typed []string

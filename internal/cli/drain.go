@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -14,14 +13,12 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/command"
-	"srr/internal/service"
 	"srr/internal/status/diagnosis"
 )
 
-// drainWaits makes drain wait until no service is left on the node, because operators run "drain && reboot".
-func (a *app) drainWaits(_ *command.Spec, drain *cobra.Command) {
-	var noWait bool
-	drain.Flags().BoolVar(&noWait, "no-wait", false, "return immediately, without waiting for the services to move")
+// drainWaits makes drain wait until the services are served elsewhere, because operators run "drain && reboot".
+func (a *app) drainWaits(spec *command.Spec, drain *cobra.Command) {
+	noWait := drain.Flags().Bool("no-wait", false, "return immediately, without waiting for the services to move")
 	timeout := timeoutFlag(drain)
 	send := drain.RunE
 	drain.RunE = func(cmd *cobra.Command, given []string) error {
@@ -29,181 +26,187 @@ func (a *app) drainWaits(_ *command.Spec, drain *cobra.Command) {
 		if err != nil {
 			return a.usage(err)
 		}
-		if noWait {
+		v, err := a.values(spec, cmd, given)
+		switch {
+		case err != nil:
+			return err
+		case v.On("for_reboot") && *noWait:
+			return a.usage(errors.New("--for-reboot always waits; leave out --no-wait"))
+		case v.On("for_reboot") && !cmd.Flags().Changed("timeout"):
+			return a.drainForReboot(cmd.Context(), spec, v, rebootTimeout)
+		case v.On("for_reboot"):
+			return a.drainForReboot(cmd.Context(), spec, v, limit)
+		case *noWait:
 			return send(cmd, given)
 		}
-		before, _ := a.client.Snapshot(cmd.Context()) // if it fails, so does the command
+		before, unseen := a.client.Snapshot(cmd.Context())
 		if err := send(cmd, given); err != nil {
 			return err
 		}
+		if unseen != nil {
+			return fmt.Errorf("the drain continues, but cannot be followed: %v", unseen)
+		}
 		ctx, cancel := withLimit(cmd.Context(), limit)
 		defer cancel()
-		w := drainWait{a: a, limit: limit, here: occupied(&before)}
-		probed := probedFromOutside(&before)
-		stopsRest, _ := cmd.Flags().GetBool("stop") // then nothing returns
-		if err := w.wait(ctx, a.client.Watch(ctx)); err != nil || len(probed) == 0 || stopsRest {
+		return a.newDrainWait(&before, purposeOf(v)).await(ctx, limit, a.client.Watch)
+	}
+}
+
+func purposeOf(v command.Values) diagnosis.Purpose {
+	switch {
+	case v.On("stop_rest"):
+		return diagnosis.DrainStop
+	case v.On("for_reboot"):
+		return diagnosis.Departure
+	}
+	return diagnosis.Drain
+}
+
+// shutdownWaits follows a shutdown until srrd exits, or has canceled it.
+func (a *app) shutdownWaits(spec *command.Spec, shutdown *cobra.Command) {
+	shutdown.RunE = func(cmd *cobra.Command, given []string) error {
+		ctx := cmd.Context()
+		v, err := a.values(spec, cmd, given)
+		if err != nil {
 			return err
 		}
-		return a.awaitTrials(ctx, probed)
-	}
-}
-
-// probedFromOutside returns the services of the responding node that a standby reaches.
-func probedFromOutside(s *api.Snapshot) []remaining {
-	return slices.DeleteFunc(occupied(s), func(x remaining) bool {
-		svc, err := s.FindService(x.service)
-		return err != nil || svc.Outside != api.OutsideAnswers
-	})
-}
-
-// awaitTrials waits until the services that have left respond on their new nodes, since they return otherwise.
-func (a *app) awaitTrials(ctx context.Context, left []remaining) error {
-	over, err := a.awaitResponses(ctx, func(s *api.Snapshot, _ time.Duration) (string, error) {
-		if back := occupied(s); len(back) > 0 {
-			return "", fmt.Errorf("%s has returned to %s, which stays drained; see srrctl status", names(back), s.Node)
+		before, _ := a.client.Snapshot(ctx) // it is only for the progress
+		reply, err := a.send(ctx, spec, v)
+		if err != nil {
+			return err
 		}
-		left = slices.DeleteFunc(left, func(x remaining) bool {
-			svc, err := s.FindService(x.service)
-			return err != nil || svc.Outside == api.OutsideAnswers
+		if err := a.printReply(reply); err != nil || !reply.Deferred {
+			return err
+		}
+		w := a.newDrainWait(&before, diagnosis.Drain)
+		return follow(ctx, a.client.Watch, "the shutdown continues", func(s *api.Snapshot, now time.Duration) (bool, error) {
+			w.update(s, now)
+			switch s.Shutdown.State {
+			case api.ShutdownWaiting:
+				return false, nil
+			case api.ShutdownExiting:
+				w.printWarnings()
+				return true, nil
+			}
+			return true, errors.New(joinFact("the shutdown is canceled, and srrd keeps running", s.Shutdown.Reason))
 		})
-		return names(left), nil
-	})
-	switch {
-	case over:
-		return err
-	case errors.Is(ctx.Err(), context.Canceled):
-		return errors.New("interrupted; the services have left, and return if they do not respond")
 	}
-	a.warnUnverified(names(left))
-	return nil
 }
 
 // drainWait is the state of the wait for a drain.
 type drainWait struct {
-	a     *app
-	limit time.Duration // 0: none
-	here  []remaining   // services that have not left yet
-	begun bool          // the node has been seen drained
+	a          *app
+	evacuation *diagnosis.Evacuation
+	progress   diagnosis.Progress
+	begun      bool // the node has been seen drained
 }
 
-// remaining is a service that is still on the node.
-type remaining struct {
-	service string
-	state   string // including the pending action
-	why     string // the reason why it stays; "": it is about to leave
+func (a *app) newDrainWait(before *api.Snapshot, purpose diagnosis.Purpose) *drainWait {
+	e := diagnosis.NewEvacuation(before, purpose)
+	return &drainWait{a: a, evacuation: e, progress: e.Observe(0, before)}
 }
 
-// wait follows the snapshots until no service is left. The drain continues however the wait ends.
-func (w *drainWait) wait(ctx context.Context, snapshots iter.Seq2[api.Snapshot, error]) error {
-	over, err := follow(snapshots, w.observe)
-	if over {
+// await follows a drain, which continues however the wait ends.
+func (w *drainWait) await(ctx context.Context, limit time.Duration, watch watcher) error {
+	err := follow(ctx, watch, "the drain continues", w.observe)
+	if !errors.Is(err, errTimedOut) {
 		return err
 	}
-	switch ctx.Err() {
-	case context.DeadlineExceeded:
-		return w.timedOut()
-	case nil:
-		return fmt.Errorf("the drain continues, but its progress can no longer be followed: %w", err)
+	w.a.printError("not all services have moved within %v; the drain continues until srrctl undrain", limit)
+	for _, x := range w.progress.Pending {
+		fmt.Fprintf(w.a.Err, "  - %s\n", escape(x.Service+": "+x.State))
 	}
-	return errors.New("interrupted; the drain continues until srrctl undrain") // as a failure, so that no reboot follows
+	if len(w.progress.Pending) > 0 {
+		w.a.printAdvice("srrctl explain " + w.progress.Pending[0].Service)
+	}
+	return errDegraded
 }
 
-// observe reports the services that have left since the last snapshot. A snapshot without the drained flag either
-// predates the drain or follows an undrain.
-func (w *drainWait) observe(s *api.Snapshot) (over bool, err error) {
+// observe is an observer. A snapshot without the drained flag either predates the drain or follows an undrain.
+func (w *drainWait) observe(s *api.Snapshot, now time.Duration) (over bool, err error) {
 	if n, err := s.FindNode(s.RouterID.String()); err != nil || !n.Has(api.FlagDrained) {
 		if w.begun {
-			return true, errors.New("the node was undrained before all services had left")
+			return true, errors.New("the node was undrained before all services had moved")
 		}
 		return false, nil
 	}
-	first, was := !w.begun, w.here
-	w.begun, w.here = true, occupied(s)
-	if w.a.format != formatJSON {
-		w.printProgress(s, was, first)
+	w.update(s, now)
+	if err := w.progress.Err; err != nil {
+		return true, fmt.Errorf("%w; %s stays drained, but do not stop or reboot it; see srrctl status", err, s.Node)
 	}
-	return len(w.here) == 0, nil
+	if len(w.progress.Pending) > 0 {
+		return false, nil
+	}
+	w.printWarnings()
+	return true, nil
 }
 
-func (w *drainWait) printProgress(s *api.Snapshot, was []remaining, first bool) {
-	for _, old := range was {
-		if !slices.ContainsFunc(w.here, func(x remaining) bool { return x.service == old.service }) {
-			w.a.print.line(text(old.service + " left, " + elsewhere(s, old.service)))
+func (w *drainWait) printWarnings() {
+	for _, warning := range w.progress.Warnings {
+		w.a.printError("warning: %s", warning)
+	}
+}
+
+// update prints what has changed since the last snapshot.
+func (w *drainWait) update(s *api.Snapshot, now time.Duration) {
+	was := w.progress
+	w.progress = w.evacuation.Observe(now, s)
+	if w.a.format != formatJSON && w.progress.Err == nil {
+		w.printProgress(s, &was)
+	}
+	w.begun = true
+}
+
+func (w *drainWait) printProgress(s *api.Snapshot, was *diagnosis.Progress) {
+	before, here := stillHere(was), stillHere(&w.progress)
+	for _, old := range before {
+		if !slices.ContainsFunc(here, func(x diagnosis.Pending) bool { return x.Service == old.Service }) {
+			w.a.print.line(text(old.Service + " left, " + elsewhere(s, old.Service)))
 		}
 	}
-	switch {
-	case len(w.here) == 0:
+	switch hasChanged := !w.begun || len(here) < len(before); {
+	case len(w.progress.Pending) == 0 && (hasChanged || len(was.Pending) > 0):
 		w.a.print.line(text("nothing is left on " + s.Node))
-	case first || len(w.here) < len(was):
-		w.a.print.line(in(faint, "still here: "+names(w.here)))
+	case hasChanged && len(here) == 0:
+		w.a.print.line(in(faint, "waiting until served: "+names(w.progress.Pending)))
+	case hasChanged:
+		w.a.print.line(in(faint, "still here: "+names(here)))
 	}
-	before, now := byReason(was), byReason(w.here)
+	known, now := byReason(before), byReason(here)
 	for _, why := range slices.Sorted(maps.Keys(now)) {
-		if before[why] == nil || first {
+		if known[why] == nil || !w.begun {
 			w.a.print.line(textf("%s: waits, as %s", names(now[why]), why))
 		}
 	}
 }
 
+func stillHere(p *diagnosis.Progress) []diagnosis.Pending {
+	return slices.DeleteFunc(slices.Clone(p.Pending), func(x diagnosis.Pending) bool { return !x.IsHere })
+}
+
 // byReason groups the services that cannot leave by their reason.
-func byReason(here []remaining) map[string][]remaining {
-	all := map[string][]remaining{}
+func byReason(here []diagnosis.Pending) map[string][]diagnosis.Pending {
+	all := map[string][]diagnosis.Pending{}
 	for _, x := range here {
-		if x.why != "" {
-			all[x.why] = append(all[x.why], x)
+		if x.Stays != "" {
+			all[x.Stays] = append(all[x.Stays], x)
 		}
 	}
 	return all
 }
 
 // names lists the services, abbreviated to fit on a line.
-func names(of []remaining) string {
+func names(of []diagnosis.Pending) string {
 	const most = 5
 	var names []string
 	for _, x := range of[:min(len(of), most)] {
-		names = append(names, x.service)
+		names = append(names, x.Service)
 	}
 	text := strings.Join(names, ", ")
 	if more := len(of) - most; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
-}
-
-// timedOut reports the services that have not left in time.
-func (w *drainWait) timedOut() error {
-	w.a.printError("not all services left within %v; the drain continues until srrctl undrain", w.limit)
-	for _, x := range w.here {
-		fmt.Fprintf(w.a.Err, "  - %s\n", escape(x.service+": "+x.state))
-	}
-	if len(w.here) > 0 {
-		w.a.printAdvice("srrctl explain " + w.here[0].service)
-	}
-	return errDegraded
-}
-
-// occupied returns the services that are still present on the responding node, in snapshot order.
-func occupied(s *api.Snapshot) []remaining {
-	var here []remaining
-	for i := range s.Services {
-		for j := range s.Services[i].Instances {
-			inst := &s.Services[i].Instances[j]
-			if inst.RouterID != s.RouterID || !inst.Occupies() {
-				continue
-			}
-			state := service.StateWords(inst.State)
-			switch {
-			case inst.Stays != "":
-				state += ": " + inst.Stays
-			case inst.Pending != nil:
-				state += ", waits: " + inst.Pending.Awaited()
-			case inst.Failure != nil:
-				state += ": " + inst.Failure.Text
-			}
-			here = append(here, remaining{s.Services[i].Name, state, inst.Stays})
-		}
-	}
-	return here
 }
 
 // elsewhere describes where a service runs after it has left.

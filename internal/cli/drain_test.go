@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/apitest"
 	"srr/internal/base/routerid"
+	"srr/internal/status/diagnosis"
 )
 
 // drained returns the Shop cluster as a drained node sees it, with the given states of its disk and web. A stopped
@@ -36,6 +38,7 @@ func drained(here, there routerid.ID, states ...string) api.Snapshot {
 		case "stopped":
 			mine.Hold = api.Released
 			other.State, other.Hold = "active/started", api.Held
+			other.Health = "up"
 		case "stopping": // its address is already removed
 			mine.Hold, mine.Pending = api.Released, &api.Pending{Action: "primitive stop"}
 		}
@@ -102,8 +105,8 @@ func TestDrainEnds(t *testing.T) {
 				defer interrupt()
 				ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 				defer cancel()
-				w := drainWait{a: a, limit: 5 * time.Minute, here: occupied(&both)}
-				code := a.report(nil, w.wait(ctx, func(yield func(api.Snapshot, error) bool) {
+				w := a.newDrainWait(&both, diagnosis.Drain)
+				code := a.report(nil, w.await(ctx, 5*time.Minute, streamOf(func(yield func(api.Snapshot, error) bool) {
 					for _, s := range c.frames {
 						if !yield(s, nil) {
 							return
@@ -120,13 +123,17 @@ func TestDrainEnds(t *testing.T) {
 					}
 					<-ctx.Done()
 					yield(api.Snapshot{}, fmt.Errorf("read: %w", ctx.Err()))
-				}))
+				})))
 				if code != c.code || out.String() != c.out || !strings.Contains(errOut.String(), c.err) || c.err == "" && errOut.Len() > 0 {
 					t.Errorf("exit code %d, want %d\n%s%s", code, c.code, out.String(), errOut.String())
 				}
 			})
 		})
 	}
+}
+
+func streamOf(snapshots iter.Seq2[api.Snapshot, error]) watcher {
+	return func(context.Context) iter.Seq2[api.Snapshot, error] { return snapshots }
 }
 
 var errEnd = errors.New("the end")

@@ -30,7 +30,7 @@ func (a *app) switchTo(node string) error {
 // isLocal reports whether srrctl uses the control socket.
 func (a *app) isLocal() bool { return a.server() == "" && a.contextName() == "" }
 
-// takesNode adds an optional last argument, which stands for --on.
+// takesNode adds an optional last argument, which stands for --on. For a witness, a server takes the command.
 func (a *app) takesNode(spec *command.Spec, cmd *cobra.Command) {
 	own := placeholders(spec)
 	cmd.Args = args(append(own, "[NODE]")...)
@@ -50,6 +50,10 @@ func (a *app) takesNode(spec *command.Spec, cmd *cobra.Command) {
 		if node == "" {
 			return a.usage(errors.New("NODE is empty"))
 		}
+		if spec.Param("for_reboot") != nil && a.isWitness(cmd.Context(), node) {
+			a.witness = node
+			return send(cmd, given[:len(own)])
+		}
 		if a.remote.on != "" && a.remote.on != node {
 			return a.usage(errors.New("give either NODE or --on, not both"))
 		}
@@ -58,6 +62,11 @@ func (a *app) takesNode(spec *command.Spec, cmd *cobra.Command) {
 		}
 		return send(cmd, given[:len(own)])
 	}
+}
+
+func (a *app) isWitness(ctx context.Context, name string) bool {
+	s, err := a.client.Snapshot(ctx)
+	return err == nil && slices.Contains(s.Witnesses(), name)
 }
 
 // serviceElsewhere returns the service of a command that may have to act on other nodes. It returns nil if the command

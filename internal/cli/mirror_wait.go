@@ -56,9 +56,13 @@ func (g *grace) active() bool {
 func (a *app) awaitMirror(ctx context.Context, w mirrorWait) (m *api.Mirror, err error) {
 	ctx, cancel := withLimit(ctx, w.limit)
 	defer cancel()
-	view, seen := progressView{app: a}, false
-	over, err := follow(a.client.Watch(ctx), func(s *api.Snapshot) (bool, error) {
-		seen = true
+	view := progressView{app: a}
+	var seen *api.Snapshot
+	err = follow(ctx, a.client.Watch, "the "+w.what+" goes on", func(s *api.Snapshot, _ time.Duration) (bool, error) {
+		if s == seen {
+			return false, nil
+		}
+		seen = s
 		svc, err := s.FindService(w.service)
 		if err != nil {
 			return true, err
@@ -78,18 +82,14 @@ func (a *app) awaitMirror(ctx context.Context, w mirrorWait) (m *api.Mirror, err
 		return false, nil
 	})
 	switch {
-	case over:
-		return m, err
-	case ctx.Err() == context.DeadlineExceeded:
+	case errors.Is(err, errTimedOut):
 		a.printError("the %s of %s has not completed in time; it goes on", w.what, w.service)
 		a.printAdvice("srrctl show " + w.service)
 		return nil, errDegraded
-	case ctx.Err() == nil && !seen:
-		return nil, err
-	case ctx.Err() == nil:
-		return nil, fmt.Errorf("the %s goes on, but cannot be followed: %w", w.what, err)
+	case ctx.Err() == nil && seen == nil: // nothing is known to go on
+		return nil, errors.Unwrap(err)
 	}
-	return nil, errors.New("interrupted; the " + w.what + " goes on")
+	return m, err
 }
 
 // sendBeforeWait sends a command whose JSON output is the mirror after the wait.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"time"
 
@@ -94,46 +93,52 @@ func (a *app) followMove(ctx context.Context, limit time.Duration, unit, node st
 	m.drill = drill
 	ctx, cancel := withLimit(ctx, limit)
 	defer cancel()
-	return a.awaitMove(ctx, m, a.client.Watch(ctx))
+	return m.await(ctx, a, a.client.Watch)
 }
 
-// awaitMove follows the snapshots until the move is over. The move continues however the wait ends.
-func (a *app) awaitMove(ctx context.Context, m *moveWait, snapshots iter.Seq2[api.Snapshot, error]) error {
-	over, err := follow(snapshots, m.observe)
-	if over && err == nil && m.probed {
-		over, err = a.awaitResponses(ctx, m.unverified)
-	} else if over && err == nil && m.drill {
-		a.printError("warning: no standby has ever reached an address of %s, so the move is not verified from outside", m.unit)
-	}
+// await follows a move, which continues however the wait ends.
+func (m *moveWait) await(ctx context.Context, a *app, watch watcher) error {
+	err := follow(ctx, watch, "the move continues", m.observe)
+	late := joinFact(fmt.Sprintf("%s has not moved to %s in time", m.unit, m.title), m.waits)
 	switch {
-	case over && err == nil && a.format != formatJSON:
-		a.print.line(textf("%s runs on %s", m.unit, m.title))
-		return nil
-	case over:
-		return err
-	case ctx.Err() == context.DeadlineExceeded && m.drill:
-		return errors.New(joinFact(fmt.Sprintf("%s has not moved to %s in time", m.unit, m.title), m.waits))
-	case ctx.Err() == context.DeadlineExceeded:
-		a.printError("%s; the move continues", joinFact(fmt.Sprintf("%s has not moved to %s in time", m.unit, m.title), m.waits))
+	case errors.Is(err, errTimedOut) && m.drill:
+		return errors.New(late)
+	case errors.Is(err, errTimedOut):
+		a.printError("%s; the move continues", late)
 		a.printAdvice("srrctl explain " + m.word)
 		return errDegraded
-	case ctx.Err() == nil:
-		return fmt.Errorf("the move continues, but its progress can no longer be followed: %w", err)
+	case err != nil:
+		return err
 	}
-	return errors.New("interrupted; the move continues")
+	if m.warning != "" {
+		a.printError("warning: %s", m.warning)
+	}
+	if a.format != formatJSON {
+		a.print.line(textf("%s runs on %s", m.unit, m.title))
+	}
+	return nil
 }
+
+// The times count from the start on the target.
+const (
+	// convergeWithin is how long an address may be silent, while the routers converge.
+	convergeWithin = 10 * time.Second
+	// trialWithin, plus the tolerance, is how long the target takes to give a silent service back.
+	trialWithin = 15 * time.Second
+)
 
 // moveWait is the state of the wait for a move.
 type moveWait struct {
 	unit    service.Unit
 	word    string // the unit as a command argument
 	target  routerid.ID
-	title   string    // name of the target
-	after   uint64    // snapshots up to this one may be older than the command
-	waits   string    // the pending step, as of the last snapshot
-	blindAt time.Time // when the responding node became isolated; zero: it is not
-	probed  bool      // the unit has moved, and probes from the standbys count for it
-	drill   bool      // the move is undone if it fails
+	title   string        // name of the target
+	after   uint64        // snapshots up to this one may be older than the command
+	waits   string        // the pending step, as of the last snapshot
+	blindAt time.Time     // when the responding node became isolated; zero: it is not
+	movedAt time.Duration // when the unit was last seen on its way
+	warning string        // what is not verified at the end
+	drill   bool          // the move is undone if it fails
 }
 
 // newMoveWait takes the newest snapshot after the command was accepted, and the command's arguments.
@@ -152,11 +157,12 @@ func newMoveWait(now *api.Snapshot, unit, node string) (*moveWait, error) {
 // member is a service of the unit on one node.
 type member struct {
 	name string
+	svc  *api.Service
 	*api.Instance
 }
 
 // observe reports whether the move is over; an error means that it has failed.
-func (m *moveWait) observe(s *api.Snapshot) (over bool, err error) {
+func (m *moveWait) observe(s *api.Snapshot, now time.Duration) (over bool, err error) {
 	u := s.Unit(m.unit)
 	switch {
 	case s.Sequence <= m.after:
@@ -175,16 +181,15 @@ func (m *moveWait) observe(s *api.Snapshot) (over bool, err error) {
 	}
 	m.blindAt = time.Time{}
 	there, elsewhere := m.members(s)
-	if diagnosis.LocateUnit(s, u).Runs == api.Running && !slices.ContainsFunc(elsewhere, member.stopping) && !slices.ContainsFunc(there, member.comingUp) {
+	if diagnosis.LocateUnit(s, u).Runs == api.Running && !slices.ContainsFunc(elsewhere, member.stopping) {
 		if k := slices.IndexFunc(elsewhere, member.leftBehind); k >= 0 {
 			return true, fmt.Errorf("%s has moved to %s, but %s may still run on %s", m.unit, m.title, elsewhere[k].name, elsewhere[k].Title())
 		}
-		if why := failure(there); why != "" {
-			return true, fmt.Errorf("%s has moved to %s, but %s", m.unit, m.title, why)
+		if !slices.ContainsFunc(there, member.comingUp) {
+			return m.verify(s, there, now-m.movedAt)
 		}
-		m.probed = slices.ContainsFunc(s.Services, func(svc api.Service) bool { return svc.Unit() == m.unit && svc.Outside != "" })
-		return true, nil
 	}
+	m.movedAt = now
 	if why := m.obstacle(s, u, there, elsewhere); why != "" {
 		if m.inForce(u) {
 			why += "; the move remains pending unless you cancel it: srrctl unmove " + m.word
@@ -195,26 +200,35 @@ func (m *moveWait) observe(s *api.Snapshot) (over bool, err error) {
 	return false, nil
 }
 
-// unverified implements responseWait for the unit that has moved.
-func (m *moveWait) unverified(s *api.Snapshot, waited time.Duration) (pending string, err error) {
-	there, _ := m.members(s)
-	if k := slices.IndexFunc(there, member.failedTrial); k >= 0 {
-		return "", fmt.Errorf("the move of %s to %s has failed: %s", m.unit, m.title, there[k].Failure.Text)
+// verify waits until the members that have started on the target have arrived.
+func (m *moveWait) verify(s *api.Snapshot, there []member, waited time.Duration) (over bool, err error) {
+	if why := failure(there); why != "" {
+		return true, fmt.Errorf("%s has moved to %s, but %s", m.unit, m.title, why)
 	}
-	limit := convergeWithin
+	silentFor := convergeWithin
+	m.warning = ""
 	if m.drill {
-		limit = trialWithin + toleranceOf(s)
+		silentFor = trialWithin + s.Tolerance()
 	}
-	for k := range s.Services {
-		switch svc := &s.Services[k]; {
-		case svc.Unit() != m.unit:
-		case svc.Outside == api.OutsideSilent && waited >= limit:
-			return "", fmt.Errorf("%s has moved to %s, but %s is not served: %s", m.unit, m.title, svc.Name, svc.Served.Reason)
-		case svc.Outside != api.OutsideAnswers && svc.Outside != "":
-			pending = svc.Name
+	if m.drill && !slices.ContainsFunc(there, func(x member) bool { return x.svc.Outside != "" }) {
+		m.warning = fmt.Sprintf("no standby has ever reached an address of %s, so the move is not verified from outside", m.unit)
+	}
+	over = true
+	for _, x := range there {
+		stage, why := diagnosis.ArrivalOf(s, x.svc, func(id routerid.ID) bool { return id != m.target })
+		isSilent := x.svc.Outside == api.OutsideSilent
+		switch {
+		case stage == diagnosis.Arrived, !x.Runs():
+		case isSilent && waited >= silentFor:
+			return true, fmt.Errorf("%s has moved to %s, but %s is not served: %s", m.unit, m.title, x.name, why)
+		case isSilent, x.svc.Outside == api.OutsidePending && waited < diagnosis.ProbedWithin+s.Tolerance():
+			m.waits = x.name + ": " + why
+			over = false
+		default: // the operator has chosen this node, and the service may have been no better off before
+			m.warning = "the move of " + x.name + " is not verified: " + why
 		}
 	}
-	return pending, nil
+	return over, nil
 }
 
 // step describes the pending step of a move that may still complete.
@@ -281,6 +295,8 @@ func (m *moveWait) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []mem
 		return "srrd on that node does not respond"
 	case slices.ContainsFunc(there, func(x member) bool { return x.Occupies() && !x.failed() }):
 		return "" // A move counts as over as soon as its target has started.
+	case !m.inForce(u) && slices.ContainsFunc(there, member.failedTrial):
+		return there[slices.IndexFunc(there, member.failedTrial)].Failure.Text
 	case !m.inForce(u):
 		return cmp.Or(failure(there), "the move was canceled or has expired")
 	case target.Has(api.FlagDrained), target.Has(api.FlagMaintenance), target.Has(api.FlagLeaving):
@@ -299,7 +315,7 @@ func (m *moveWait) members(s *api.Snapshot) (there, elsewhere []member) {
 			continue
 		}
 		for j := range svc.Instances {
-			x := member{svc.Name, &svc.Instances[j]}
+			x := member{svc.Name, svc, &svc.Instances[j]}
 			if x.RouterID == m.target {
 				there = append(there, x)
 			} else if n, err := s.FindNode(x.RouterID.String()); err == nil && n.State != api.NodeDown {
@@ -310,16 +326,12 @@ func (m *moveWait) members(s *api.Snapshot) (there, elsewhere []member) {
 	return there, elsewhere
 }
 
-// comingUp reports whether a member is still starting or waiting for its first successful check. Addresses are
-// announced after that check.
+// comingUp reports whether a member is still starting or waiting for its first successful check.
 func (x member) comingUp() bool {
-	switch {
-	case !x.Runs():
-		return x.Occupies() && !x.failed()
-	case len(x.Addresses) > 0:
-		return !x.Has(api.FlagAnnounced)
+	if x.Runs() {
+		return diagnosis.ComesUp(x.Instance)
 	}
-	return x.Health != "" && x.Health != service.Up.String()
+	return x.Occupies() && !x.failed()
 }
 
 func (x member) failed() bool {

@@ -82,7 +82,7 @@ func TestMoveEndsInACluster(t *testing.T) {
 					run(c.after, 0)
 					step = time.Second
 				}
-				if over, err := m.observe(see()); over {
+				if over, err := m.observe(see(), w.Queue.Now()); over {
 					if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 						t.Errorf("it ends with %v, want %q", err, c.want)
 					}

@@ -133,7 +133,7 @@ func TestMoveIsAwaited(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				code := a.report(nil, a.awaitMove(ctx, m, func(yield func(api.Snapshot, error) bool) {
+				code := a.report(nil, m.await(ctx, a, streamOf(func(yield func(api.Snapshot, error) bool) {
 					for _, s := range c.frames {
 						if !yield(s, nil) {
 							return
@@ -143,7 +143,7 @@ func TestMoveIsAwaited(t *testing.T) {
 						<-ctx.Done()
 					}
 					yield(api.Snapshot{}, errors.New("reset"))
-				}))
+				})))
 				if code != c.code || out.String() != c.out || !strings.Contains(errOut.String(), c.err) || c.err == "" && errOut.Len() > 0 {
 					t.Errorf("exit code %d, want %d\n%s%s", code, c.code, out.String(), errOut.String())
 				}

@@ -83,6 +83,8 @@ type app struct {
 	client *client.Client
 	// replyFrom is the node to name before a reply, because the operator has not chosen it.
 	replyFrom string
+	// witness is the NODE of a drain or an undrain, if that is one.
+	witness string
 	// began: the arguments were parsed, so later errors are not usage errors.
 	began bool
 }

@@ -19,7 +19,6 @@ import (
 	"srr/internal/node"
 	"srr/internal/service"
 	"srr/internal/status"
-	"srr/internal/status/diagnosis"
 )
 
 // apiBackend implements the API. Its methods run on the API's goroutines and reach the core only through the loop.
@@ -42,41 +41,23 @@ func (b *apiBackend) Snapshot() api.Snapshot { return *b.d.freshSnapshot() }
 
 // Do carries out a command.
 func (b *apiBackend) Do(ctx context.Context, c api.Command) (api.Reply, error) {
-	if c.Verb == api.ReloadConfig {
+	switch c.Verb {
+	case api.ReloadConfig:
 		return b.d.reload(ctx, c.Pending)
-	}
-	if c.Verb == api.Detach {
+	case api.Detach:
 		return b.d.detach(ctx, c, checkStatePaths)
-	}
-	if c.Verb == api.ConfirmStopped {
+	case api.ConfirmStopped:
 		return b.d.confirmStopped(ctx, c)
-	}
-	if c.Verb == api.Forget {
+	case api.Forget:
 		return b.d.forget(ctx, c)
-	}
-	if c.Verb == api.Shutdown || c.Verb == api.Drain {
-		return b.d.withdraw(ctx, c)
+	case api.Shutdown:
+		return b.d.shutDown(ctx, c)
+	case api.Drain:
+		return b.d.drainNode(ctx, c)
+	case api.Undrain:
+		return b.d.undrainNode(ctx, c)
 	}
 	return b.d.execute(ctx, c)
-}
-
-// withdraw drains this node or shuts it down, and says if the quorum needs its vote.
-func (d *Daemon) withdraw(ctx context.Context, c api.Command) (api.Reply, error) {
-	s := d.freshSnapshot()
-	stopping := api.Truncate(strings.Join(diagnosis.StopWithoutOwnVote(s), ", "), api.MaxAuditText)
-	if stopping == "" {
-		return d.execute(ctx, c)
-	}
-	text := "the quorum needs the vote of " + s.Node + "; without its srrd, these strict services stop on every node: " + stopping
-	if c.Verb == api.Shutdown && !c.StopRest {
-		return api.Reply{}, &api.Refusal{Rule: "quorum", Text: text, Advice: "bring the missing voter back (srrctl quorum), or accept that with --stop"}
-	}
-	reply, err := d.execute(ctx, c)
-	if c.Verb == api.Drain {
-		text += "; do not stop or reboot it before `srrctl quorum` shows another voter"
-	}
-	reply.Warnings = append(reply.Warnings, text)
-	return reply, err
 }
 
 // confirmStopped records an operator's confirmation that a service does not run on a node. For a strict service the

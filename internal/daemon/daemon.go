@@ -17,6 +17,7 @@ import (
 	"srr/internal/daemon/notices"
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/quorum"
+	"srr/internal/daemon/reboots"
 	"srr/internal/daemon/services"
 	"srr/internal/daemon/shared"
 	"srr/internal/daemon/storage"
@@ -65,6 +66,7 @@ type Daemon struct {
 	view         publisher
 	alarms       tracking.Tracker
 	exit         exit
+	shutdown     shutdown
 	diskFault    string        // as last reported to the core
 	longestStall time.Duration // see lateness
 }
@@ -80,6 +82,7 @@ type parts struct {
 	fencing    *fencing.Fencing
 	notices    *notices.Notices
 	witnesses  *witnesses.Witnesses
+	reboots    *reboots.Reboots
 	shared     *shared.Shared
 
 	store    *journal.Store

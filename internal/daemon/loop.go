@@ -178,6 +178,7 @@ func (d *Daemon) tick(last time.Duration) time.Duration {
 	d.checkDisk()
 	d.syncAlarms()
 	d.retryPending()
+	d.advanceShutdown()
 	return now
 }
 

@@ -18,6 +18,7 @@ import (
 	"srr/internal/daemon/notices"
 	"srr/internal/daemon/pki"
 	"srr/internal/daemon/quorum"
+	"srr/internal/daemon/reboots"
 	"srr/internal/daemon/services"
 	"srr/internal/daemon/shared"
 	"srr/internal/daemon/storage"
@@ -159,6 +160,8 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	d.shared.Register(peerPort)
 	d.pki.SetAdmit(d.shared.Admit)
 	d.witnesses = witnesses.New(d.host, witnesses.Options{Identity: store, Directory: d.pki.Directory, Probes: d.network})
+	d.reboots = reboots.New(d.host, c.Paths.State, d.witnesses.BootOf)
+	d.closers.addContext("reboots", d.reboots.Close)
 	d.openAPI()
 	peerPort.Handle(apiserver.RelayPrefix+"/", d.server.Relayed())
 
@@ -170,6 +173,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 		{d.storage, 0},
 		{d.pki, 0},
 		{d.witnesses, 0},
+		{d.reboots, 0},
 		{d.shared, time.Second},
 		{d.newConsole(c, peerPort), time.Second}, // A user who has stopped srrd in the console gets a response.
 		{d.notices, 4 * time.Second},             // It takes two seconds, unless a sink reads from a hung disk.

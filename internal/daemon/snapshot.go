@@ -216,6 +216,8 @@ func (d *Daemon) complete(s api.Snapshot) api.Snapshot {
 	s.MemberAlarms = slices.Concat(s.MemberAlarms, d.witnesses.View())
 	s.LongestStallSeconds = d.longestStall.Round(time.Millisecond).Seconds()
 	s.ToleranceSeconds = d.config.Load().Tolerance.Seconds()
+	s.Shutdown = d.shutdown.shown
+	s.Reboots = d.reboots.View(&s)
 	s.Alarms = slices.Concat(s.Alarms, d.syncAlarms())
 	return s
 }

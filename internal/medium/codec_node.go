@@ -50,6 +50,7 @@ func (w *writer) node(n *Node) {
 	if n.Level != 0 {
 		w.put(tagLevel, []byte{n.Level})
 	}
+	w.reboots(&n.Evidence.Reboots)
 	w.alarms(n.Evidence.Alarms)
 }
 
@@ -76,10 +77,13 @@ func (d *decoder) nodeField(t tag, v []byte) (known bool, err error) {
 			n.InstanceSet = binary.BigEndian.Uint32(v)
 		}
 	case tagNodeEvidence:
-		before := n.Evidence // tagFencing and tagAlarms may come first
+		before := n.Evidence // its other tags may come first
 		n.Evidence, err = parseNodeEvidence(v)
 		n.Evidence.HostID, n.Evidence.Unfenceable = before.HostID, before.Unfenceable
 		n.Evidence.Alarms = before.Alarms
+		n.Evidence.Reboots = before.Reboots
+	case tagReboots:
+		n.Evidence.Reboots, err = parseReboots(v)
 	case tagAlarms:
 		n.Evidence.Alarms, err = parseAlarms(v)
 	case tagFencing:

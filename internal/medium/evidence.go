@@ -38,7 +38,8 @@ type NodeEvidence struct {
 	// HostID identifies the author's machine, for the verification of its fence device; 0: fencing is not configured.
 	HostID uint64
 	// Alarms are those of the author, the worst first. At most MaxAlarms.
-	Alarms []Alarm
+	Alarms  []Alarm
+	Reboots Reboots
 }
 
 // MaxUnfenceable is how many unusable fence devices a node record lists.
@@ -72,7 +73,7 @@ func (e *NodeEvidence) QuorumWithout(name string) bool {
 func (e *NodeEvidence) same(o *NodeEvidence) bool {
 	return e.Report == o.Report && e.SoleNeighbor == o.SoleNeighbor && e.Voters == o.Voters && e.ActivationFailed == o.ActivationFailed &&
 		slices.Equal(e.Inactive, o.Inactive) && slices.Equal(e.Usable, o.Usable) && e.HostID == o.HostID && slices.Equal(e.Unfenceable, o.Unfenceable) &&
-		slices.Equal(e.Alarms, o.Alarms)
+		slices.Equal(e.Alarms, o.Alarms) && e.Reboots.Same(&o.Reboots)
 }
 
 // InstanceEvidence is the evidence in an instance record. The zero value: the author reports none.

@@ -26,6 +26,10 @@ func (m maker) nodeEvidence() (e NodeEvidence) {
 	if e.Voters%2 == 1 {
 		e.HostID, e.Unfenceable = uint64(e.Report)<<8, slices.Clone(e.Inactive)
 	}
+	for _, host := range e.Inactive {
+		e.Reboots.Clock = e.Report
+		e.Reboots.Requests = append(e.Reboots.Requests, RebootRequest{Host: host, Ticket: host / 2, Granted: host%2 == 0})
+	}
 	return e
 }
 
@@ -72,7 +76,7 @@ func TestAlarmsAreTidiedWhenRead(t *testing.T) {
 }
 
 func TestEvidenceIgnoresUnknownBits(t *testing.T) {
-	e, err := parseInstanceEvidence([]byte{2, 0, 0xe0, 0xff, 0, 0, 0, 7})
+	e, err := parseInstanceEvidence([]byte{2, 0, 0xc0, 0xff, 0, 0, 0, 7})
 	if want := (InstanceEvidence{Preflight: PreflightPassed, CheckDigest: 7}); e != want || err != nil {
 		t.Errorf("got %+v, %v", e, err)
 	}

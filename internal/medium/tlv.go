@@ -30,6 +30,7 @@ const (
 	tagTolerance    tag = 26
 	tagLevel        tag = 27
 	tagAlarms       tag = 28
+	tagReboots      tag = 29
 
 	tagInstance     tag = 32 // everything of fixed size
 	tagService      tag = 33
@@ -68,6 +69,7 @@ var tagNames = map[tag]string{
 	tagProbeResults: "probe results",
 	tagTolerance:    "tolerance",
 	tagLevel:        "level",
+	tagReboots:      "reboots",
 	tagAlarms:       "alarms",
 	tagCertificate:  "certificate",
 	tagSignature:    "signature",

@@ -35,7 +35,7 @@ func (n *Node) yield(i *instance) medium.Yield {
 	switch {
 	case i.anycast.failing || i.restart.died || i.address.NoUplink:
 		return medium.YieldUnhealthy
-	case (i.want.keep > 0 || n.baseFlags().Has(medium.Drained)) && !n.maintenance():
+	case (i.want.keep > 0 || n.baseFlags().Has(medium.Drained)) && !n.pinsServices():
 		return medium.YieldDrained
 	}
 	return medium.NoYield

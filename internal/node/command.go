@@ -3,11 +3,11 @@ package node
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 
@@ -38,6 +38,8 @@ const (
 	Undrain        Verb = "undrain"
 	MaintenanceOn  Verb = "maintenance on"
 	MaintenanceOff Verb = "maintenance off"
+	Evacuate       Verb = "evacuate" // drain for a shutdown; not saved, and also in maintenance
+	Stay           Verb = "stay"     // ends Evacuate
 	Shutdown       Verb = "shutdown" // hand over all services, then exit
 	Detach         Verb = "detach"   // exit, and leave the services running
 )
@@ -52,6 +54,7 @@ type Command struct {
 	Author  string
 	Reason  string
 	Stop    bool // for drain and shutdown: stop the services that cannot move
+	Departs bool // for a drain: the services will not be able to return
 	Trial   bool // for a move: the unit returns if clients do not reach it on the target
 }
 
@@ -233,18 +236,27 @@ func (n *Node) nodeVerb(c Command) (string, error) {
 		return n.drain(c)
 	case Undrain:
 		n.admin.flags &^= medium.Drained | medium.DrainHard
+		n.admin.evacuates = false
 		is = "not drained"
+	case Stay:
+		n.admin.evacuates = false
+		is = "staying"
 	case MaintenanceOn:
 		n.admin.flags |= medium.Maintenance
 		is = "in maintenance"
 	case MaintenanceOff:
 		n.admin.flags &^= medium.Maintenance
 		is = "out of maintenance"
-	case Shutdown:
-		if unmovable := n.cannotMove(); len(unmovable) > 0 && !c.Stop {
-			return "", refuse("no other node could take %s; --stop stops them instead", strings.Join(unmovable, ", "))
+	case Shutdown, Evacuate:
+		if err := n.checkAllCanLeave(selection.ForDeparture); err != nil && !c.Stop {
+			return "", err
 		}
-		n.leave()
+		if c.Verb == Shutdown {
+			n.leave()
+		} else {
+			n.admin.evacuates = true
+			n.markAll()
+		}
 		return "the services of this node move to other nodes, then srrd exits", nil
 	case Detach:
 		n.admin.flags |= medium.Detached
@@ -266,8 +278,8 @@ func (n *Node) drain(c Command) (string, error) {
 	if n.maintenance() && n.heldAny() {
 		return "", refuse("this node is in maintenance, so nothing here is stopped; `srrctl maintenance off` first")
 	}
-	if unmovable := n.cannotMove(); len(unmovable) > 0 && !c.Stop {
-		return "", refuse("no other node could take %s; --stop stops them instead", strings.Join(unmovable, ", "))
+	if err := n.checkAllCanLeave(selection.ForDeparture.If(c.Departs)); err != nil && !c.Stop {
+		return "", err
 	}
 	n.admin.flags |= medium.Drained
 	if c.Stop {
@@ -276,5 +288,24 @@ func (n *Node) drain(c Command) (string, error) {
 	n.saveNode()
 	n.markAll()
 	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Reason: service.ByOperator, Detail: "drain by " + c.Author})
-	return "the services of this node move away", nil
+	return "the services of this node move away" + n.preflightWarnings(), nil
 }
+
+// checkAllCanLeave refuses a command if a drain, with these further demands, finds no other node for a local unit.
+func (n *Node) checkAllCanLeave(decision selection.Obstacles) error {
+	if stay := n.unitsThatStay(n.forDrain() | decision); stay != "" {
+		return refuse("no other node could take %s; --stop stops them instead", stay)
+	}
+	return nil
+}
+
+// preflightWarnings is the end of the reply to a drain for which no standby passes the preflight.
+func (n *Node) preflightWarnings() string {
+	if stay := n.unitsThatStay(selection.ForDeparture); stay != "" && !n.admin.flags.Has(medium.DrainHard) {
+		return "; warning: the start may fail for " + stay
+	}
+	return ""
+}
+
+// Evacuates reports whether Evacuate is in force.
+func (n *Node) Evacuates() bool { return n.admin.evacuates }

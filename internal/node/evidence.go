@@ -46,6 +46,10 @@ type ProbedOutside struct {
 // Alarms reports what the node record is to say about this node's alarms, including those from outside the core.
 type Alarms []medium.Alarm
 
+// Reboots reports what the node record is to say about requests to reboot. The core only floods it.
+type Reboots medium.Reboots
+
+func (Reboots) isInput()       {}
 func (Alarms) isInput()        {}
 func (ProbedOutside) isInput() {}
 func (Fencing) isInput()       {}

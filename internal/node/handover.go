@@ -2,6 +2,7 @@ package node
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"srr/internal/medium"
@@ -9,19 +10,20 @@ import (
 	"srr/internal/service"
 )
 
-// cannotMove lists the local units that no other node can take, each with the reason, sorted.
-func (n *Node) cannotMove() (names []string) {
+// unitsThatStay lists the local units for which a decision finds no other node, each with the reason, sorted.
+func (n *Node) unitsThatStay(decision selection.Obstacles) string {
+	var names []string
 	for _, u := range n.units {
 		n.rankNodes(u)
 		if !holdsAny(u) {
 			continue
 		}
-		if why := n.whyStays(u, n.forDrain()); why != "" {
+		if why := n.whyStays(u, decision); why != "" {
 			names = append(names, u.Key.String()+" ("+why+")")
 		}
 	}
 	slices.Sort(names)
-	return names
+	return strings.Join(names, ", ")
 }
 
 // couldLeave reports whether another node can take the unit, possibly after a delay.
@@ -37,10 +39,11 @@ func (n *Node) forDrain() selection.Obstacles {
 // whyNotDrained says why an instance runs on although the node is drained; "" if another node may
 // take it any moment, or if it need not leave.
 func (n *Node) whyNotDrained(i *instance) string {
-	if !n.admin.flags.Has(medium.Drained) || i.state != service.Starting && i.state != service.Started {
+	isDrained := n.admin.flags.Has(medium.Drained) || n.admin.evacuates
+	if !isDrained || i.state != service.Starting && i.state != service.Started {
 		return ""
 	}
-	if n.maintenance() && !n.yieldsInMaintenance(i.unit) {
+	if n.pinsServices() && !n.yieldsInMaintenance(i.unit) {
 		return "this node is in maintenance"
 	}
 	if why := n.whyStays(i.unit, n.forDrain()); why != "" {

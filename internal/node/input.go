@@ -165,6 +165,9 @@ func (n *Node) handleInput(in Input) {
 		n.stepProbedOutside(in)
 	case Alarms:
 		n.stepAlarms(in)
+	case Reboots:
+		n.condition.evidence.Reboots = medium.Reboots(in)
+		n.stale = true
 	case Fencing:
 		n.stepFencing(in)
 	case Voters:

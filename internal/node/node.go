@@ -114,10 +114,11 @@ type Node struct {
 
 // adminState is the administrative state of this node, as set by operators.
 type adminState struct {
-	flags   medium.NodeFlags // Drained, DrainHard, Maintenance, Detached
-	leaving bool             // srrd has been shutting down since leaveAt
-	leaveAt time.Duration
-	rollout rollout
+	flags     medium.NodeFlags // Drained, DrainHard, Maintenance, Detached
+	evacuates bool             // see Evacuate
+	leaving   bool             // srrd has been shutting down since leaveAt
+	leaveAt   time.Duration
+	rollout   rollout
 }
 
 // condition holds the degraded states that this node reports to its peers.

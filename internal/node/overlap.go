@@ -141,7 +141,7 @@ func (n *Node) followSuccessor(u *unit) {
 	n.noteSince(&o.preparedAt, (serves || anyHasFlag(v.of(o.to), medium.Prepared)) && !o.unrouted)
 	o.idle = o.idle && o.preparedAt != 0
 	// An exiting daemon has no time to drain (see handOverFor), and unreachable connections never close.
-	o.draining = u.drainFor() > 0 && !o.idle && !serves && !n.admin.leaving && !v.unreached() && !n.announcer.lost
+	o.draining = u.drainFor() > 0 && !o.idle && !serves && !n.admin.leaving && !n.admin.evacuates && !v.unreached() && !n.announcer.lost
 	if !o.draining || o.preparedAt == 0 {
 		return
 	}

@@ -198,7 +198,7 @@ func (n *Node) nodeFlags() medium.NodeFlags {
 
 // baseFlags returns the node flags that need no scan of all instances.
 func (n *Node) baseFlags() medium.NodeFlags {
-	f := n.admin.flags
+	f := n.admin.flags &^ medium.Maintenance
 	set := func(on bool, g medium.NodeFlags) {
 		if on {
 			f |= g
@@ -208,7 +208,8 @@ func (n *Node) baseFlags() medium.NodeFlags {
 	set(n.startsNothing(), medium.JoinGate)
 	set(n.condition.selfDoubtUntil > n.now.Boot, medium.SelfDoubt)
 	set(n.condition.notDurable != "", medium.NotDurable)
-	set(n.admin.leaving || n.gate.refused, medium.Drained)
+	set(n.pinsServices(), medium.Maintenance)
+	set(n.admin.leaving || n.admin.evacuates || n.gate.refused, medium.Drained)
 	set(n.duplicate.here, medium.Duplicate)
 	set(n.condition.fencingUnits > 0, medium.AwaitsFencing)
 	set(n.medium.ospfLostAt != 0, medium.WithoutOSPF)

@@ -188,7 +188,7 @@ func (n *Node) notePlaced(i *instance) {
 }
 
 func inMaintenance(n *Node, u *unit) objection {
-	return objectIf(n.maintenance() && !n.peers.LostHolder(u.Unit), "this node is in maintenance")
+	return objectIf(n.pinsServices() && !n.peers.LostHolder(u.Unit), "this node is in maintenance")
 }
 
 func rankJustChanged(n *Node, u *unit) objection {
@@ -402,7 +402,7 @@ func (n *Node) mustEnd(i *instance) objection {
 
 // exemptByMaintenance reports whether maintenance exempts an instance from all but the maintenanceStopRules.
 func (n *Node) exemptByMaintenance(i *instance) bool {
-	if n.maintenance() && !i.want.inactive && !n.admin.leaving && (i.state == service.Started || i.starting.called) {
+	if n.pinsServices() && !i.want.inactive && !n.admin.leaving && (i.state == service.Started || i.starting.called) {
 		return !n.yieldsInMaintenance(i.unit)
 	}
 	return false

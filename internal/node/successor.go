@@ -96,8 +96,10 @@ func (n *Node) whyStays(u *unit, decision selection.Obstacles) string {
 	return cmp.Or(best, "it is not active on any other reachable node")
 }
 
-// HasSuccessor reports whether a decision outside the core would find another node for a unit.
-func (n *Node) HasSuccessor(key service.Unit, decision selection.Obstacles) bool {
-	u := n.units[key]
-	return u != nil && n.whyStays(u, decision) == ""
+// WhyStays is whyStays for a decision outside the core.
+func (n *Node) WhyStays(key service.Unit, decision selection.Obstacles) string {
+	if u := n.units[key]; u != nil {
+		return n.whyStays(u, decision)
+	}
+	return "it is not configured on this node"
 }

@@ -112,6 +112,9 @@ func bit(b bool) int {
 
 func (n *Node) maintenance() bool { return n.admin.flags.Has(medium.Maintenance) }
 
+// pinsServices reports whether maintenance mode keeps the services from moving, which a shutdown overrides.
+func (n *Node) pinsServices() bool { return n.maintenance() && !n.admin.evacuates }
+
 // carrierOnly reports whether a LAN has a carrier, but neither a peer nor the gateway responds.
 func (n *Node) carrierOnly() bool {
 	links, _ := n.peers.Links()

@@ -19,7 +19,7 @@ var nodeVerbs = map[api.Verb]node.Verb{
 func CoreCommand(c api.Command) node.Command {
 	nc := node.Command{
 		Verb: nodeVerbs[c.Verb], Subject: cmp.Or(c.Service, c.Named), Unit: c.Unit, Node: c.Node, Until: c.Until,
-		Author: c.Author, Reason: c.Reason, Stop: c.StopRest, Trial: c.OrBack,
+		Author: c.Author, Reason: c.Reason, Stop: c.StopRest, Trial: c.OrBack, Departs: c.ForReboot || c.ForRemoval,
 	}
 	if c.Member {
 		nc.Verb = node.StopMember

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/medium"
 )
 
 // ReportPath is where a server asks a witness for its alarms and the results of its probes, by POST on the vote port.
@@ -34,8 +35,9 @@ type Report struct {
 	// Unknown: the witness does not have the targets of the digest.
 	Unknown bool `json:"unknown,omitempty"`
 	// Results has one byte for each target: Responds, Silent or NoResult.
-	Results string `json:"results,omitempty"`
-	Fault   string `json:"fault,omitempty"` // why some targets cannot be probed
+	Results string        `json:"results,omitempty"`
+	Fault   string        `json:"fault,omitempty"` // why some targets cannot be probed
+	Boot    medium.BootID `json:"boot,omitzero"`
 }
 
 // The results of a target.
@@ -69,5 +71,6 @@ func (w *witness) report(out http.ResponseWriter, r *http.Request) {
 	}
 	report := w.prober.report(server, &q, time.Now())
 	report.Alarms = w.alarms(time.Now())
+	report.Boot, _ = w.platform.BootID() // without it, only an operator ends its turn to reboot
 	writeJSON(out, http.StatusOK, report)
 }

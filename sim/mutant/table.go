@@ -205,7 +205,7 @@ var mutants = []mutant{
 	bug("move a slow service back to a node that was as slow", "node/successor.go",
 		"i.asSlowOn(c.Node)", "false"),
 	bug("touch what runs in maintenance", "node/rules.go",
-		"if n.maintenance() && !i.want.inactive && !n.admin.leaving &&", "if n == nil &&"),
+		"if n.pinsServices() && !i.want.inactive && !n.admin.leaving &&", "if n == nil &&"),
 
 	// Ordering.
 	bug("start before the dependencies run", "node/rules.go",

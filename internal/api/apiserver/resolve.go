@@ -2,6 +2,7 @@ package apiserver
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,7 +31,7 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 	c := api.Command{
 		Verb: r.Verb, Service: r.Service, Until: r.Until.Truncate(time.Second), Reason: r.Reason,
 		StopRest: r.StopRest, Member: r.Member, OrBack: r.OrBack, On: r.On, Pending: r.Pending, Confirmed: r.Confirmed,
-		Author: author,
+		Author: author, Departure: api.Departure{ForReboot: r.ForReboot},
 	}
 	if r.Service != "" {
 		svc, err := s.FindService(r.Service)
@@ -55,6 +56,10 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 			return api.Command{}, notHere(s, r.Verb, member)
 		}
 	}
+	if r.Node != "" && spec.Param("for_reboot") != nil {
+		c.Witness = r.Node
+		return c, checkWitness(r, s)
+	}
 	if r.Node != "" {
 		n, err := s.FindNode(r.Node)
 		if err != nil {
@@ -66,6 +71,17 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 		return api.Command{}, confirmStoppedRisk(r.Service, s.NodeTitle(c.Node))
 	}
 	return c, nil
+}
+
+// checkWitness validates the node of a drain or an undrain.
+func checkWitness(r *api.Request, s *api.Snapshot) error {
+	switch {
+	case !slices.Contains(s.Witnesses(), r.Node):
+		return invalidf("%s does not take a node, unless that is a witness", r.Verb)
+	case r.Verb == api.Drain && !r.ForReboot:
+		return &api.Refusal{Rule: "witness", Text: r.Node + " is a witness, and runs no services", Advice: "srrctl drain " + r.Node + " --for-reboot"}
+	}
+	return nil
 }
 
 // confirmStoppedRisk returns the refusal that explains the risk of a false confirmation.
@@ -90,6 +106,7 @@ func checkForm(r *api.Request, spec *command.Spec, now time.Time) error {
 		{"node", "a node", r.Node != ""},
 		{"until", "a time", !r.Until.IsZero()},
 		{"stop_rest", "stop_rest", r.StopRest},
+		{"for_reboot", "for_reboot", r.ForReboot},
 		{"member", "member", r.Member},
 		{"or_back", "or_back", r.OrBack},
 		{"on", "on", r.On},

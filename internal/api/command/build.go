@@ -45,6 +45,7 @@ func buildVerb(r api.Request, v Values) (_ api.Change, err error) {
 	r.Node = v.Get("node")
 	r.Reason = v.Get("reason")
 	r.StopRest = v.On("stop_rest")
+	r.ForReboot = v.On("for_reboot")
 	r.Member = v.On("member")
 	r.OrBack = v.On("or_back")
 	r.On = v.On("on")

@@ -15,24 +15,34 @@ var nodeCommands = []*Spec{
 	{
 		Words: "drain", Request: &api.Request{Verb: api.Drain}, Runs: OnTarget, Simulated: true,
 		Help: Help{
-			Usage: "[NODE] [--stop] [--no-wait] [--timeout DURATION]",
+			Usage: "[NODE] [--for-reboot] [--stop] [--no-wait] [--timeout DURATION]",
 			Short: "Move all services away from a node",
 			Long: `Moves the services of this node, or of NODE, to other nodes. A drained node takes over no
 service that another node can run.
 If some services cannot run elsewhere, the command is refused and
 lists them, unless --stop is given. The same applies if an anycast service would fall
 below its minimum. The node stays drained until undrain, even across restarts.
-A warning says if the quorum needs this node's vote, so that it must not be rebooted yet.
+A warning says if the quorum needs this node's vote.
 
-The command waits until all services have left, and reports where each one went or why
-it cannot move; with -o json, only the response to the request is printed. When
---timeout expires, it lists the remaining services and exits with 5. After a timeout,
-Ctrl-C or a lost connection to srrd, the command fails but the drain continues.`,
-			Example: `  srrctl drain && apt full-upgrade && reboot
+The command succeeds when all that was served here is served elsewhere; with --stop,
+when it has left. It fails if a service does not come up on another node. With -o json,
+only the response to the request is printed. When --timeout expires, it lists the
+remaining services and exits with 5. After a timeout, Ctrl-C or a lost connection to
+srrd, the command fails but the drain continues.
+
+With --for-reboot, it first waits until the cluster needs neither the host's vote nor
+its replicas, by default for 10 minutes, and a failed preflight refuses it. NODE may be
+a witness. Until the host has rebooted or is undrained, the same command for another
+host counts it as absent.`,
+			Example: `  srrctl drain --for-reboot && apt full-upgrade && reboot
   srrctl drain n2 --timeout 5m || srrctl undrain n2
   srrctl drain --stop --reason "new mainboard"`,
 		},
-		Params: []Param{stopRest, unusedYes, reason},
+		Params: []Param{
+			stopRest, unusedYes, reason,
+			{Name: "node"},
+			{Name: "for_reboot", Kind: Switch, Flag: "for-reboot", Usage: "succeed only when the host may be rebooted"},
+		},
 		Forms: []Form{{
 			Title: "Drain", Risky: true,
 			Effect: "All services move to other nodes. This node runs a service only if no other node can.",
@@ -45,10 +55,11 @@ Ctrl-C or a lost connection to srrd, the command fails but the drain continues.`
 			Usage: "[NODE]",
 			Short: "Undo drain",
 			Long: `Makes this node, or NODE, eligible for services again. Services fail back only if it has
-the higher preference.`,
+the higher preference. It also ends the host's turn to reboot, and cancels a shutdown
+or a removal that still waits for its services to move.`,
 			Example: "  srrctl undrain",
 		},
-		Params: []Param{reason},
+		Params: []Param{reason, {Name: "node"}, {Name: "for_reboot", Kind: Switch}},
 		Forms: []Form{{
 			Title:  "Undrain",
 			Effect: "The node is a candidate again. Services fail back only if they prefer this node.",
@@ -126,7 +137,11 @@ them.`,
 			Short: "Move all services away and stop the daemon",
 			Long: `Drains the node, leaves the cluster cleanly, and stops the daemon. If some services
 cannot run elsewhere, or strict services would lose their quorum without this node's vote,
-the command is refused and lists them, unless --stop is given.`,
+the command is refused and lists them, unless --stop is given. A standby whose preflight
+fails does not count.
+
+Without --stop, srrd exits only when all that was served here is served elsewhere.
+Otherwise the command fails, srrd keeps running, and the service can return.`,
 			Example: "  srrctl shutdown --stop",
 		},
 		Params: []Param{stopRest, unusedYes, reason},

@@ -30,7 +30,8 @@ func TestEveryCommandHasAForm(t *testing.T) {
 		for _, p := range f.Params {
 			_, fixed := f.Fixed[p.Name]
 			inForm := p.Subject || p.Label != "" || p.Derive != nil || fixed || p.Kind == command.File // The editor gives the file.
-			choosesMeaning := p.Kind == command.Switch && p.Flag != "" && !p.Hidden && p.Name != command.Confirmed && p.Name != "prune"
+			isOnlyInCLI := p.Name == "prune" || p.Name == "for_reboot"                                 // a form cannot wait for the verdict on a reboot
+			choosesMeaning := p.Kind == command.Switch && p.Flag != "" && !p.Hidden && p.Name != command.Confirmed && !isOnlyInCLI
 			if (p.Mandatory() || choosesMeaning) && !inForm {
 				t.Errorf("the form %s lacks %s", f.Name, p.Name)
 			}

@@ -66,6 +66,13 @@ func (s *Shared) changeMembers(ctx context.Context, q sharedconfig.Request, c *a
 	if v == nil {
 		return api.SharedResult{}, sharedconfig.ErrNotShared
 	}
+	isRemoval := c.Do == api.SharedRemoveNode && !c.Compromised
+	hasBegun := v.Removed || v.Trust.Member(c.Node) == nil || isBeingRemoved(v.Trust, c.Node)
+	if isRemoval && hasBegun && c.Node == s.host.Config().Name {
+		var result api.SharedResult // The command is a repetition, and this server may no longer commit.
+		s.awaitRemoval(ctx, c.Node, &result)
+		return result, nil
+	}
 	q.Down = slices.Clone(q.Down)
 	switch {
 	case c.Do == api.SharedAddressNode:
@@ -81,6 +88,11 @@ func (s *Shared) changeMembers(ctx context.Context, q sharedconfig.Request, c *a
 		if p, err = x.plan(c); err != nil {
 			return nil, err
 		}
+		if isRemoval && p.change != nil && isBeingRemoved(p.change.Trust, c.Node) {
+			if err := s.checkPreflights(ctx, x.snapshot, c.Node); err != nil {
+				return nil, err
+			}
+		}
 		if p.invite != "" && !s.ca.HasKey() {
 			return nil, refuse("ca", "try again in a few seconds, or on another server", "this server does not have the key of the CA yet, so it cannot create a token")
 		}
@@ -94,6 +106,8 @@ func (s *Shared) changeMembers(ctx context.Context, q sharedconfig.Request, c *a
 	case err != nil:
 	case q.DryRun && p.invite != "" && !result.Changed:
 		result.Changed, result.Text = true, "create a new token for "+p.invite
+	case isRemoval && !q.DryRun, isRemoval && hasBegun && p.change == nil:
+		s.awaitRemoval(ctx, c.Node, &result)
 	case q.DryRun:
 	case p.invite != "":
 		err = s.invite(ctx, q, p, &result)
@@ -101,8 +115,6 @@ func (s *Shared) changeMembers(ctx context.Context, q sharedconfig.Request, c *a
 		s.awaitOwnAddress(ctx)
 	case c.Compromised:
 		s.listUninformed(&result)
-	case c.Do == api.SharedRemoveNode && c.Node != p.self: // A node that removes itself cannot report the end.
-		s.awaitRemoval(ctx, c.Node, &result)
 	}
 	return result, err
 }
@@ -181,21 +193,6 @@ func (s *Shared) invite(ctx context.Context, q sharedconfig.Request, p *plan, re
 		return fmt.Errorf("%s is expected, but has no token; repeat the command: %w", name, err)
 	}
 	return nil
-}
-
-func (s *Shared) awaitRemoval(ctx context.Context, name string, result *api.SharedResult) {
-	text := awaitNothing(ctx, func() string {
-		if t := s.replica.View().Trust; t.Member(name) != nil && len(t.Steps) > 0 {
-			return "in progress: " + describeStep(t.Steps[0])
-		}
-		return ""
-	})
-	result.Pending = text != ""
-	if result.Pending {
-		result.Text = text
-	} else if !result.Changed {
-		result.Text = name + " is no longer a member"
-	}
 }
 
 func (s *Shared) listUninformed(result *api.SharedResult) {

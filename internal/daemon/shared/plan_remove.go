@@ -20,7 +20,7 @@ func (x *situation) planRemove(c *api.SharedChange) (*plan, error) {
 		return nil, err
 	}
 	live, spare := x.responds(m.Name) && !c.Compromised, x.spare(m.Name)
-	if live && slices.Contains(x.trust.Steps, history.Step{Kind: stepRevoke, Node: m.Name}) {
+	if live && isBeingRemoved(x.trust, m.Name) {
 		return &plan{situation: x}, nil
 	}
 	if err := x.mayRemove(c, m); err != nil {

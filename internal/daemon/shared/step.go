@@ -54,6 +54,7 @@ func describeStep(s history.Step) string {
 // action is what a server does about a step. With the zero value it waits.
 type action struct {
 	done     bool // the step can be removed, after the command if there is one
+	cancels  bool // the removal of this server is given up
 	voters   *api.VoterChange
 	mirror   *api.MirrorChange
 	verb     api.Verb // for this node
@@ -85,14 +86,12 @@ func (x *situation) responsible(s history.Step) string {
 	return x.first(x.trust.Servers(), s.Node, s.Other)
 }
 
-// decide returns this server's part in a step.
+// decide returns this server's part in a step, other than its own drain.
 func (x *situation) decide(s history.Step) action {
 	m := x.trust.Member(s.Node)
 	switch {
 	case s.Kind == stepReplica || s.Kind == stepResync || s.Kind == stepDrop:
 		return x.decideMirror(s)
-	case s.Kind == stepDrain && s.Node == x.self:
-		return x.decideDrain()
 	case s.Kind == stepUndrain && s.Node == x.self:
 		if n := x.snapshot.NodeNamed(x.self); n == nil || n.Has(api.FlagDrained) {
 			return action{verb: api.Undrain}
@@ -112,19 +111,6 @@ func (x *situation) decide(s history.Step) action {
 		return action{waits: "no other server responds"}
 	}
 	return action{}
-}
-
-func (x *situation) decideDrain() action {
-	if n := x.snapshot.NodeNamed(x.self); n == nil || !n.Has(api.FlagDrained) {
-		return action{verb: api.Drain}
-	}
-	for i := range x.snapshot.Services {
-		svc := &x.snapshot.Services[i]
-		if own := svc.On(x.snapshot.RouterID); own != nil && own.Occupies() {
-			return action{waits: svc.Name + " has not left; see srrctl explain " + svc.Name}
-		}
-	}
-	return action{done: true}
 }
 
 func (x *situation) decideVote(s history.Step, m *history.Member) action {

@@ -30,6 +30,7 @@ type stepper struct {
 	step     history.Step  // the current one; zero: none
 	since    time.Duration // when it last made progress
 	executed bool          // only its commit remains
+	drain    ownDrain
 	alarm    string
 	// relocationFault is why the last attempt to give the voters their new addresses has failed.
 	relocationFault string
@@ -59,6 +60,7 @@ func (r *stepper) pass(ctx context.Context, v *sharedconfig.View) (text string, 
 	}
 	if step != r.step || r.since == 0 {
 		r.step, r.since, r.executed = step, now, false
+		r.drain = ownDrain{}
 	}
 	if fault := x.addressFault(); fault != "" {
 		return fault, time.Second
@@ -70,7 +72,9 @@ func (r *stepper) pass(ctx context.Context, v *sharedconfig.View) (text string, 
 		return "", stepPoll
 	}
 	a := action{done: true}
-	if !r.executed {
+	if step.Kind == stepDrain && step.Node == x.self {
+		a = r.drain.decide(now, x.snapshot, step)
+	} else if !r.executed {
 		a = x.decide(step)
 	}
 	pause = stepPoll
@@ -115,17 +119,22 @@ func (r *stepper) execute(ctx context.Context, a action) (err error) {
 	case a.mirror != nil:
 		_, err = r.opt.Admin.ChangeMirror(ctx, *a.mirror)
 	case a.verb == api.Drain:
-		_, err = r.opt.Daemon.Do(ctx, api.Command{Verb: api.Drain, Author: author, Reason: "the node leaves the cluster"})
+		c := api.Command{Verb: api.Drain, Author: author, Reason: "the node leaves the cluster"}
+		c.ForRemoval = true
+		_, err = r.opt.Daemon.Do(ctx, c)
 	case a.verb == api.Undrain:
 		_, err = r.opt.Daemon.Do(ctx, api.Command{Verb: api.Undrain, Author: author})
 	}
-	if err != nil || !a.done {
+	if err != nil || !a.done && !a.cancels {
 		return err
 	}
 	r.executed = a.voters != nil || a.mirror != nil || r.executed
 	_, err = r.commitOwn(ctx, func(x *situation) (*plan, error) {
 		if len(x.trust.Steps) == 0 || x.trust.Steps[0] != r.step {
 			return nil, nil
+		}
+		if a.cancels {
+			return x.planCanceled(x.self), nil
 		}
 		return x.planFinished()
 	})

@@ -123,7 +123,7 @@ func (st *Storage) Tick(time.Duration) {
 	st.prepareMerge()
 	if s := st.host.Snapshot(); s != nil {
 		for _, name := range mirroredBy(st.host.Config().Services) {
-			standby := st.host.Core().HasSuccessor(st.host.Config().Service(name).Unit(), selection.ForFaultyReplica)
+			standby := st.host.Core().WhyStays(st.host.Config().Service(name).Unit(), selection.ForFaultyReplica) == ""
 			st.client.SetSuccessors(st.id(name), mirror.Successors{Ineligible: ineligible(s, name), Standby: standby})
 			st.stopForFollower(s, name)
 		}

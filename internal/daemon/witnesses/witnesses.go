@@ -19,6 +19,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/identity"
+	"srr/internal/medium"
 	"srr/internal/transport/members"
 	"srr/internal/witness"
 )
@@ -165,6 +166,14 @@ func (w *Witnesses) publish() {
 	}
 	w.opt.Probes.SetWitnessed(responds, fault)
 	w.host.Changed()
+}
+
+// BootOf returns the boot ID that a witness has lately reported, or zero. It is called in the loop.
+func (w *Witnesses) BootOf(name string) medium.BootID {
+	if r := w.reports[name]; r != nil {
+		return r.Boot
+	}
+	return medium.BootID{}
 }
 
 // View returns the alarms of the witnesses for a snapshot. It is called in the loop.

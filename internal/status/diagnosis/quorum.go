@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"srr/internal/api"
@@ -19,16 +18,9 @@ func leaseRemedy(s *api.Snapshot, svc *api.Service) remedy {
 	return actionRemedy(confirmStoppedAction(l.Holder, svc.Name), "wait, or if "+l.Holder+" is powered off: ")
 }
 
-// StopWithoutOwnVote returns the running strict services that stop if the srrd of the responding node exits. A server
-// of a storage witness hands its vote over.
+// StopWithoutOwnVote returns the running strict services that stop if the srrd of the responding node exits.
 func StopWithoutOwnVote(s *api.Snapshot) (names []string) {
-	q := s.Quorum
-	if q == nil {
-		return nil
-	}
-	isNeeded := slices.ContainsFunc(q.Voters, func(v api.Voter) bool { return v.Self && q.Needs(&v) })
-	peerResponds := slices.ContainsFunc(q.Voters, func(v api.Voter) bool { return !v.Self && !v.IsStorage() && v.Fault == "" })
-	if handsOver := q.Storage() != nil && q.Alone == "" && peerResponds; !isNeeded || handsOver {
+	if s.Quorum == nil || !needsVote(s.Quorum, s.Node, func(v *api.Voter) bool { return v.Fault == "" }) {
 		return nil
 	}
 	for i := range s.Services {
@@ -37,6 +29,29 @@ func StopWithoutOwnVote(s *api.Snapshot) (names []string) {
 		}
 	}
 	return names
+}
+
+// needsVote reports whether the voters that count have no majority once the srrd of a host has exited. A server of a
+// storage witness hands its vote over to the other one.
+func needsVote(q *api.Quorum, host string, counts func(*api.Voter) bool) bool {
+	others := 0
+	votes := false
+	for k := range q.Voters {
+		if v := &q.Voters[k]; v.Name == host {
+			votes = v.Responds()
+		} else if !v.IsStorage() && counts(v) {
+			others++
+		}
+	}
+	switch {
+	case !votes || q.OutbidBy != "":
+		return false
+	case q.Alone != "":
+		return q.Alone == host
+	case q.Storage() != nil:
+		return others == 0
+	}
+	return others < q.Needed()
 }
 
 // AssessLoss sets q.Loss and each voter's Stops.

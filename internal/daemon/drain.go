@@ -1,0 +1,53 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+
+	"srr/internal/api"
+)
+
+// drainNode drains this node. For a reboot, it does so only once the cluster can do without the host.
+func (d *Daemon) drainNode(ctx context.Context, c api.Command) (api.Reply, error) {
+	if c.ForReboot {
+		if reply, err := d.requestReboot(ctx, c); err != nil || reply.Deferred || c.Witness != "" {
+			return reply, err
+		}
+	}
+	warning := voteWarning(d.freshSnapshot())
+	reply, err := d.execute(ctx, c)
+	if warning != "" {
+		reply.Warnings = append(reply.Warnings, warning+"; do not stop or reboot it before `srrctl drain --for-reboot` succeeds")
+	}
+	return reply, err
+}
+
+func (d *Daemon) requestReboot(ctx context.Context, c api.Command) (reply api.Reply, err error) {
+	host := cmp.Or(c.Witness, d.config.Load().Name)
+	loopErr := d.inLoop(ctx, func() {
+		err = d.reboots.Request(host)
+		d.publish()
+		request := d.snapshot.Load().RebootOf(host)
+		reply = api.Reply{Text: "the cluster can do without " + host}
+		if request == nil || request.Waits != "" {
+			reply = api.Reply{Text: host + " waits for its turn to reboot", Deferred: true}
+		}
+	})
+	return reply, cmp.Or(loopErr, err)
+}
+
+// undrainNode also withdraws the request to reboot. With ForReboot or a witness, it does nothing else.
+func (d *Daemon) undrainNode(ctx context.Context, c api.Command) (api.Reply, error) {
+	self := d.config.Load().Name
+	host := cmp.Or(c.Witness, self)
+	found := false
+	switch err := d.inLoop(ctx, func() { found = d.reboots.Withdraw(host) }); {
+	case err != nil:
+		return api.Reply{}, err
+	case host == self && !c.ForReboot:
+		return d.execute(ctx, c)
+	case found:
+		return api.Reply{Text: "the request to reboot " + host + " is withdrawn"}, nil
+	}
+	return api.Reply{Text: self + " holds no request to reboot " + host}, nil
+}

@@ -145,6 +145,7 @@ func (n *Node) recordRefused(i *instance, err error) {
 }
 
 func (n *Node) advanceInjected(i *instance) {
+	n.wakeAt(i.unit, i.switching.offerBy)
 	switch {
 	case i.want.inactive:
 		n.set(i, service.EvDeactivate, i.want.why, "")

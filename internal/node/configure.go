@@ -161,3 +161,22 @@ func (n *Node) remove(i *instance) {
 		n.schedule.drop(u)
 	}
 }
+
+// renamedInstance returns one that a reload replaces by an instance of another name, or nil.
+func (n *Node) renamedInstance(next Options) *instance {
+	for _, i := range n.order {
+		hasName := func(s service.Spec) bool { return s.Name == i.spec.Name }
+		if n.opt.Changes[i.spec.Name].Kind == Renamed && idle(i) && !slices.ContainsFunc(next.Services, hasName) {
+			return i
+		}
+	}
+	return nil
+}
+
+// succeed lets an instance take the place of its former definition in the ranking, also in a unit of another name.
+func (n *Node) succeed(i, former *instance) {
+	i.switching = former.switching
+	if isNewUnit := i.unit.Key != former.unit.Key && len(i.unit.members) == 1; isNewUnit {
+		n.setClaim(i.unit, former.unit.claim)
+	}
+}

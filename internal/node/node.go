@@ -311,16 +311,11 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 	opt.defaults()
 	n.opt.AloneAfter, n.opt.StartCutOff = opt.AloneAfter, opt.StartCutOff
 	n.opt.Awaited = opt.Awaited
+	renamed := n.renamedInstance(opt)
 	n.opt.Changes = opt.Changes
 	n.opt.Lease = opt.Lease
 	n.opt.ParallelStarts, n.opt.LeaveGrace, n.opt.DetachFor = opt.ParallelStarts, opt.LeaveGrace, opt.DetachFor
 	n.peers.Options = opt.membershipOptions()
-	var offerBy time.Duration // of a service that comes back under another name
-	for _, i := range n.order {
-		if i.state == service.Inactive {
-			offerBy = max(offerBy, i.switching.offerBy)
-		}
-	}
 	want := map[string]bool{}
 	for _, s := range opt.Services {
 		want[s.Name] = true
@@ -328,14 +323,16 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 		switch {
 		case i == nil:
 			added := n.add(s)
-			added.switching.offerBy = offerBy
+			if renamed != nil {
+				n.succeed(added, renamed)
+			}
 			n.adoptOrphan(added)
 			n.peers.ExpectAgain(s.Name)
 		case idle(i):
 			n.remove(i)
 			fresh := n.add(s)
 			fresh.state, fresh.want.active = i.state, i.want.active
-			fresh.switching = i.switching
+			n.succeed(fresh, i)
 			fresh.failure, fresh.staleReplica, fresh.attributes = i.failure, i.staleReplica, i.attributes
 			fresh.address.Route, fresh.weight = i.address.linkState(), i.weight
 			fresh.evidence.preflight, fresh.evidence.fault = i.evidence.preflight, i.evidence.fault

@@ -12,7 +12,7 @@ import (
 // 2328, appendix B).
 const flushAfter = 1100 * time.Millisecond
 
-// directFlushAfter takes its place for a holder on peer links. Those send only the latest records, so without a pause the last
+// directFlushAfter takes its place on peer links. Those send only the latest records, so without a pause the last
 // one that a peer gets may still hold the service.
 const directFlushAfter = 20 * time.Millisecond
 
@@ -66,25 +66,26 @@ func (n *Node) activated(i *instance, r service.Result) {
 }
 
 // advanceDeactivated floods the instance as stopped and leaving for a while, flushes its record, and calls
-// `deactivate` once the peers have had time to notice. Clients wait for a holder that comes back, so it skips the delays
-// that it can.
+// `deactivate` once the peers have had time to notice. Clients wait for an instance that comes back while no other node
+// has the unit, so it skips the delays that it can.
 func (n *Node) advanceDeactivated(i *instance) {
-	hurries := i.switching.holder && i.switching.returns
-	if i.leaving.flushAt == 0 {
-		i.leaving.flushAt = n.now.Boot + flushAfter
-		if hurries && n.opt.Direct {
-			i.leaving.flushAt = n.now.Boot + directFlushAfter
-		}
+	hurries := i.switching.returns && i.unit.view.holder == 0
+	flushAt := i.since + flushAfter
+	if hurries && n.opt.Direct {
+		flushAt = i.since + directFlushAfter
 	}
-	if n.now.Boot < i.leaving.flushAt && n.medium.up {
-		n.wakeAt(i.unit, i.leaving.flushAt)
+	if n.now.Boot < flushAt && n.medium.up && i.leaving.deactivateAt == 0 {
+		n.wakeAt(i.unit, flushAt)
 		return
 	}
 	if i.leaving.deactivateAt == 0 {
 		i.leaving.deactivateAt = n.now.Boot + n.opt.LeaveGrace
-		if !n.medium.up || n.admin.leaving || hurries || !i.spec.Primitives[service.Deactivate] {
+		if !n.medium.up || n.admin.leaving || !i.spec.Primitives[service.Deactivate] {
 			i.leaving.deactivateAt = n.now.Boot
 		}
+	}
+	if hurries {
+		i.leaving.deactivateAt = min(i.leaving.deactivateAt, n.now.Boot)
 	}
 	switch {
 	case n.now.Boot < i.leaving.deactivateAt:
@@ -104,7 +105,6 @@ func (n *Node) deactivated(i *instance) {
 	if i.state != service.Deactivated {
 		return
 	}
-	i.leaving.flushAt, i.leaving.deactivateAt = 0, 0
 	returns := i.switching.returns
 	i.switching = switching{}
 	if returns {

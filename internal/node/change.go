@@ -84,7 +84,7 @@ func (n *Node) deactivateForChange(i *instance, c Change) {
 	holder := slices.ContainsFunc(i.unit.members, stillRuns)
 	returns := c.Kind == Redefined || c.Kind == Renamed && holder
 	mayStart := !holder || n.whyNotRestarted(i.unit, c) == ""
-	i.switching = switching{holder: holder, returns: returns && mayStart && !i.unit.Anycast}
+	i.switching = switching{returns: returns && mayStart && !i.unit.Anycast}
 	i.deactivate(service.Reconfigured)
 	i.want.again = true
 	n.mark(i.unit)

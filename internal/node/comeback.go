@@ -12,7 +12,6 @@ import (
 
 // switching is the state of an instance between two definitions.
 type switching struct {
-	holder  bool          // it ran here
 	returns bool          // it is being deactivated for a Change, and the other nodes are to wait for it
 	offerBy time.Duration // until when they wait for its activation
 }

@@ -93,7 +93,6 @@ type phase struct {
 		killed bool // the last attempt was a kill rather than `stop`
 	}
 	leaving struct { // deactivated
-		flushAt      time.Duration
 		deactivateAt time.Duration
 	}
 }

@@ -178,6 +178,8 @@ func (v *view) locate(svc *api.Service) Where {
 		return Where{Runs: api.NotRunning, Why: api.WhyChanging}
 	case v.stopped(svc):
 		return Where{Runs: api.NotRunning, Why: api.WhyStopped}
+	case len(offers) == 0 && v.isRedefined(svc):
+		return Where{Runs: api.NotRunning, Why: api.WhyNowhere}
 	case len(offers) == 0:
 		return Where{Runs: api.NotRunning, Why: api.WhyNotOffered}
 	case len(here) == 0:
@@ -237,6 +239,12 @@ func isDetached(s *api.Snapshot, n *api.Node) bool {
 func Restarting(s *api.Snapshot, id routerid.ID) bool {
 	i := slices.IndexFunc(s.Nodes, func(n api.Node) bool { return n.RouterID == id })
 	return i >= 0 && isDetached(s, &s.Nodes[i])
+}
+
+// isRedefined reports whether the responding node is about to offer a service again, with a new definition.
+func (v *view) isRedefined(svc *api.Service) bool {
+	own, self := svc.On(v.RouterID), v.nodes[v.RouterID]
+	return own != nil && own.Reason == string(service.Reconfigured) && self != nil && self.Has(api.FlagProbing)
 }
 
 // Joining reports whether a node is joining, and has not been for longer than a start takes.

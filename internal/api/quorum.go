@@ -131,8 +131,11 @@ func (s *Snapshot) Strict(name string) bool {
 
 // Strict reports whether the service is strict on any node. Unlike Snapshot.Strict, it also answers on a
 // node that has no voters configured.
+// It is false while an instance still runs under a definition that is not strict.
 func (s *Service) Strict() bool {
-	return slices.ContainsFunc(s.Instances, func(i Instance) bool { return i.Has(FlagStrict) })
+	isStrict := func(i Instance) bool { return i.Has(FlagStrict) }
+	lacksLease := func(i Instance) bool { return i.Runs() && !isStrict(i) }
+	return slices.ContainsFunc(s.Instances, isStrict) && !slices.ContainsFunc(s.Instances, lacksLease)
 }
 
 // IsWitness reports whether a voter is none of the cluster's nodes.

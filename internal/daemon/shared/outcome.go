@@ -3,6 +3,7 @@ package shared
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"srr/internal/api"
@@ -52,6 +53,39 @@ func (s *Shared) awaitOutcome(ctx context.Context, before *api.Snapshot, documen
 	}
 	result.Outages, result.Starting = o.Outages, o.Open()
 	result.Unknown = o.Unknown
+	for _, name := range madeStrict(diff) {
+		for s.lacksLease(name, r) && len(deferred) == 0 && ctx.Err() == nil {
+			clock.Pause(ctx, busyPoll)
+		}
+		if s.lacksLease(name, r) {
+			const text = " is not strict yet: it can run twice until its node has restarted it with a lease; see srrctl status"
+			result.Failing = append(result.Failing, name+text)
+		}
+	}
+}
+
+// madeStrict returns the existing services that a change makes strict.
+func madeStrict(diff []api.DocumentDiff) (names []string) {
+	seen := inspector{}
+	for _, d := range diff {
+		name, isService := strings.CutPrefix(d.Name, document.ServicePrefix)
+		if isService && d.Old != "" && !seen.inspect(d.Old).Strict && seen.inspect(d.New).Strict {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// lacksLease reports whether a server may still run a service without a lease, also under a former name.
+func (s *Shared) lacksLease(name string, r *sharedconfig.Result) bool {
+	if svc, err := s.host.Snapshot().FindService(name); err == nil && len(svc.Running()) > 0 {
+		return !svc.Strict()
+	}
+	v := s.replica.View()
+	return r.Revision != nil && slices.ContainsFunc(s.statuses(), func(m sharedconfig.Status) bool {
+		takesPart := slices.Contains(v.Trust.Servers(), m.Name) && !slices.Contains(r.Absent, m.Name)
+		return takesPart && !v.Descends(m.Applied, r.Revision.ID)
+	})
 }
 
 // deferredByMaintenance returns the servers that keep their former definitions because of maintenance mode, and warns of them.

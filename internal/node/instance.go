@@ -104,6 +104,7 @@ type activationRequests struct {
 	why      service.Reason
 	disabled bool // disable it afterwards
 	again    bool // reactivate it afterwards
+	removed  bool // its definition is about to be removed
 	keep     int  // deactivate it once this many other anycast instances serve; 0: no such request
 }
 

@@ -7,11 +7,14 @@ import (
 	"srr/internal/service"
 )
 
+// isCritical reports whether the group stops without this member. It no longer does once that is being removed.
+func (i *instance) isCritical() bool { return i.spec.Critical && !i.want.removed }
+
 // missingCritical names a critical member that is configured but inactive here. This node does not start the unit
 // without it, and the peers have no record of it.
 func (u *unit) missingCritical() string {
 	for _, i := range u.members {
-		if u.Key.Group && i.spec.Critical && !i.state.Active() {
+		if u.Key.Group && i.isCritical() && !i.state.Active() {
 			return i.spec.Name
 		}
 	}
@@ -98,7 +101,7 @@ func (i *instance) stopsAlone() bool {
 // stoppingCritical names a critical member that is stopping or has failed, which stops the whole unit here.
 func (n *Node) stoppingCritical(u *unit) string {
 	for _, i := range u.members {
-		if (i.spec.Critical || !u.Key.Group) && failedOrStopping(i.state) && !i.stopsAlone() {
+		if (i.isCritical() || !u.Key.Group) && failedOrStopping(i.state) && !i.stopsAlone() {
 			return i.spec.Name
 		}
 	}
@@ -109,7 +112,7 @@ func (n *Node) stoppingCritical(u *unit) string {
 // active does not stop the running members (docs/decisions/placement.md).
 func (n *Node) criticalGone(u *unit) string {
 	for _, i := range u.members {
-		if i.spec.Critical && u.Key.Group && i.wasActive && (!i.state.Active() || i.want.inactive) {
+		if i.isCritical() && u.Key.Group && i.wasActive && (!i.state.Active() || i.want.inactive) {
 			return i.spec.Name
 		}
 	}
@@ -209,7 +212,7 @@ func (u *unit) runs() bool {
 
 // essential reports whether the member is critical, or the unit has no critical members.
 func (u *unit) essential(i *instance) bool {
-	return i.spec.Critical || !u.Key.Group || len(u.view.unit.Critical) == 0
+	return i.isCritical() || !u.Key.Group || len(u.view.unit.Critical) == 0
 }
 
 // hasProcesses reports whether the service has an agent that starts something, rather than only addresses.

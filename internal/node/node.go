@@ -356,6 +356,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 			u.forgetLease()
 		}
 		for _, i := range u.members {
+			i.want.removed = opt.Changes[i.spec.Name].Kind == Removed
 			if i.state.Held() {
 				n.saveInstance(i) // it may have just become strict
 			}

@@ -146,7 +146,7 @@ func (n *Node) critical(u *unit, names []string) []string {
 	}
 	for _, name := range u.Services {
 		i := n.instances[name]
-		own := i != nil && i.unit == u && i.spec.Critical && n.flooded(i)
+		own := i != nil && i.unit == u && i.isCritical() && n.flooded(i)
 		if own || n.peers.Critical(u.Unit, name) {
 			names = append(names, name)
 		}

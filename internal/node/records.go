@@ -112,7 +112,7 @@ func (n *Node) instanceBody(i *instance) *medium.Instance {
 	b := &i.record.body
 	*b = medium.Instance{
 		Service: s.Name, Group: s.Group, DependsOn: s.DependsOn, Addresses: i.offered(),
-		Critical: s.Critical, Preference: i.preference(), Scope: s.Scope, Digest: s.Digest,
+		Critical: i.isCritical(), Preference: i.preference(), Scope: s.Scope, Digest: s.Digest,
 		State: i.state, Flags: n.instanceFlags(i), Failure: i.failure.Failure,
 		Claim: i.unit.claim, Epoch: i.lease.epoch, Intent: i.unit.intent, Attributes: i.attributes, Evidence: n.instanceEvidence(i),
 		DeadAfter: n.deadAfter(i), CheckInterval: s.CheckInterval, Health: i.floodedHealth(),

@@ -125,7 +125,7 @@ func (u *unit) recoveryBlocked() bool {
 // failureMovesUnit reports whether the unit leaves this node if the member fails.
 func (i *instance) failureMovesUnit() bool {
 	otherRuns := func(m *instance) bool { return m != i && m.state == service.Started }
-	return i.spec.Critical || i.unit.essential(i) && !slices.ContainsFunc(i.unit.members, otherRuns)
+	return i.isCritical() || i.unit.essential(i) && !slices.ContainsFunc(i.unit.members, otherRuns)
 }
 
 func (n *Node) setUnadoptable(i *instance, so bool) {

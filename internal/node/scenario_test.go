@@ -92,9 +92,9 @@ func (w *world) command(line string) {
 		}
 	case "run": // run DURATION
 		w.run(duration(f[1]))
-	case "change": // change HOST SERVICE redefined|transferred [strict] [keep=N]: a new definition is pending, until the next reload
+	case "change": // change HOST SERVICE redefined|transferred|removed [strict] [keep=N]: a new definition is pending, until the next reload
 		h := w.hosts[f[1]]
-		c := node.Change{Kind: map[string]node.ChangeKind{"redefined": node.Redefined, "transferred": node.Transferred}[f[3]], Strict: slices.Contains(f, "strict")}
+		c := node.Change{Kind: map[string]node.ChangeKind{"redefined": node.Redefined, "transferred": node.Transferred, "removed": node.Removed}[f[3]], Strict: slices.Contains(f, "strict")}
 		c.Keep, _ = strconv.Atoi(strings.TrimPrefix(f[len(f)-1], "keep="))
 		o := h.options()
 		o.Awaited = map[string]bool{f[2]: true}

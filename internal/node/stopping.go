@@ -25,7 +25,7 @@ func (n *Node) stop(i *instance, reason service.Reason, detail string) {
 	i.stopping.retains = announced && n.neededByDependent(i)
 	i.stopping.stopped = !ran
 	i.stopping.verified = !ran
-	n.stopUnmanagedMembers(i, i.spec.Critical && !i.stopsAlone())
+	n.stopUnmanagedMembers(i, i.isCritical() && !i.stopsAlone())
 	if linger > 0 {
 		i.stopping.at = n.now.Boot + linger
 	} else if forAnotherNode(reason) && i.spec.Release == service.ReleaseAddress && !i.spec.Resource() {

@@ -144,7 +144,11 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *sharedcon
 			if _, changed := p.Documents[document.ServicePrefix+b.Service]; !changed || !b.NeedsInactive() || !isHeld(b.Service) {
 				continue
 			}
-			for _, name := range stoppedWith(s.host.Config().Config, b.Service) {
+			names := stoppedWith(s.host.Config().Config, b.Service)
+			if isRemoval(p.Documents, s.host.Config().Service(b.Service), next) {
+				names = names[:1]
+			}
+			for _, name := range names {
 				if isHeld(name) && !slices.Contains(verdict.Restarts, name) {
 					verdict.Restarts = append(verdict.Restarts, name)
 				}
@@ -152,6 +156,12 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *sharedcon
 		}
 	})
 	return verdict, err
+}
+
+// isRemoval reports whether changed documents remove a service from all nodes, and do not merely rename it.
+func isRemoval(changed map[string]string, old *config.Service, next *config.Config) bool {
+	isRenamed := slices.ContainsFunc(next.Services, func(s config.Service) bool { return s.ID == old.ID })
+	return changed[document.ServicePrefix+old.Name] == "" && !isRenamed
 }
 
 // stoppedWith returns a service and those that stop with it: its dependents, or its group if one of them is critical.

@@ -31,6 +31,7 @@ func (n *Node) add(s service.Spec) *instance {
 			waiting: waiting{addedAt: n.now.Boot, fencing: stopFencing{last: fencedBoot{saved.Node, saved.Boot}}},
 			claim:   saved.Claim, intent: saved.Intent, spent: saved.Spent, uneven: saved.Uneven,
 		}
+		u.highestClaim = min(saved.HighestClaim, medium.MaxNumber)
 		if u.claim == 0 {
 			u.claim = selection.Lot(key, n.opt.RouterID, 0)
 		}

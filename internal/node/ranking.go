@@ -40,7 +40,11 @@ func (n *Node) rankNodes(u *unit) {
 			v.rival = max(v.rival, b.Claim)
 		}
 	}
+	isNewClaim := v.maxClaim > max(u.highestClaim, u.claim) && !selection.IsLot(v.maxClaim)
 	u.highestClaim = max(u.highestClaim, v.maxClaim)
+	if isNewClaim {
+		n.saveUnit(u)
+	}
 	v.maxClaim = u.highestClaim
 	n.noteDiffering(u)
 	n.noteConfigMismatch(u)

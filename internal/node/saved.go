@@ -28,11 +28,12 @@ type Saved struct {
 	Digest  [8]byte         `json:"digest,omitzero"`
 
 	// key "unit/KIND/NAME"; Node and Boot have last asked to be fenced for it
-	Claim  uint64               `json:"claim,omitempty"`
-	Intent medium.Intent        `json:"intent,omitzero"`
-	Spent  medium.IntentVersion `json:"spent,omitzero"`
-	Uneven medium.IntentVersion `json:"uneven,omitzero"`
-	Unit   service.Unit         `json:"unit,omitzero"`
+	Claim        uint64               `json:"claim,omitempty"`
+	HighestClaim uint64               `json:"highestClaim,omitempty"`
+	Intent       medium.Intent        `json:"intent,omitzero"`
+	Spent        medium.IntentVersion `json:"spent,omitzero"`
+	Uneven       medium.IntentVersion `json:"uneven,omitzero"`
+	Unit         service.Unit         `json:"unit,omitzero"`
 
 	// key "member/NAME/ROUTER-ID"; Boot is that of Version
 	Service   string         `json:"service,omitempty"`
@@ -185,7 +186,10 @@ func (n *Node) wallOf(at time.Duration, set bool) time.Time {
 }
 
 func (n *Node) saveUnit(u *unit) {
-	n.store.save(unitKey(u.Key), Saved{Unit: u.Key, Claim: u.claim, Intent: u.intent, Spent: u.spent, Uneven: u.uneven, Node: u.fencing.last.node, Boot: u.fencing.last.boot})
+	n.store.save(unitKey(u.Key), Saved{
+		Unit: u.Key, Claim: u.claim, HighestClaim: u.highestClaim, Intent: u.intent, Spent: u.spent, Uneven: u.uneven,
+		Node: u.fencing.last.node, Boot: u.fencing.last.boot,
+	})
 }
 
 func savedMember(m membership.Member) Saved {

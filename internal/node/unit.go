@@ -15,8 +15,7 @@ import (
 //   - members is not empty, and has each service after its dependencies. The unit of each member is this one.
 //   - Strict is derived from the members, and is updated whenever one is added or removed.
 //   - view is that of the last evaluation. It is rebuilt before any member advances.
-//   - highestClaim never falls, so a new claim also exceeds those of nodes whose records have gone. A reload that finds all
-//     members inactive creates a new unit, which starts from the current records.
+//   - highestClaim never falls, so a new claim also exceeds those of nodes whose records have gone. It is saved.
 type unit struct {
 	*membership.Unit
 	members []*instance // dependencies first

@@ -21,7 +21,7 @@ func (n *Node) comesBack(i *instance) bool {
 	if i.state == service.Inactive {
 		return i.want.active && n.now.Boot < i.switching.offerBy
 	}
-	if i.state == service.Injected { // its group still lacks it
+	if i.state == service.Injected && i.unit.Key.Group { // its group still lacks it
 		return n.now.Boot < i.switching.offerBy
 	}
 	isStuck := i.state == service.FailedHeld || i.unstoppableDependent() != nil

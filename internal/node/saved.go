@@ -41,6 +41,7 @@ type Saved struct {
 	DeadAfter time.Duration  `json:"deadAfter,omitempty"`
 	Version   medium.Version `json:"version,omitzero"`
 	Held      bool           `json:"held,omitempty"`
+	Exited    bool           `json:"exited,omitempty"`
 	SavedMode
 
 	// key "confirmed/NAME/ROUTER-ID"
@@ -193,11 +194,17 @@ func (n *Node) saveUnit(u *unit) {
 }
 
 func savedMember(m membership.Member) Saved {
-	return Saved{Service: m.Service, Node: m.Node, DeadAfter: m.DeadAfter, Held: m.Held, Version: m.Version, Boot: m.Boot, SavedMode: SavedMode{m.Strict, m.Anycast}}
+	return Saved{
+		Service: m.Service, Node: m.Node, DeadAfter: m.DeadAfter, Held: m.Held, Exited: m.Exited,
+		Version: m.Version, Boot: m.Boot, SavedMode: SavedMode{m.Strict, m.Anycast},
+	}
 }
 
 func (s *Saved) member() membership.Member {
-	return membership.Member{Service: s.Service, Node: s.Node, DeadAfter: s.DeadAfter, Held: s.Held, Version: s.Version, Boot: s.Boot, Strict: s.Strict, Anycast: s.Anycast}
+	return membership.Member{
+		Service: s.Service, Node: s.Node, DeadAfter: s.DeadAfter, Held: s.Held, Exited: s.Exited,
+		Version: s.Version, Boot: s.Boot, Strict: s.Strict, Anycast: s.Anycast,
+	}
 }
 
 // SavedState is a node's persistent state as reconstructed from its records. The simulator uses it to continue from a

@@ -153,6 +153,12 @@ func (v *View) applyLeaving(p *Node) {
 			v.clearAbsence(p, name)
 		}
 	}
+	for _, m := range v.members {
+		if m.Node == p.ID && m.DeadAfter == 0 && !m.Strict {
+			m.Exited = true
+			v.keepMember(m)
+		}
+	}
 }
 
 // clearDisproved clears the absences that a node's complete records have disproved, before those records change. Its
@@ -212,7 +218,11 @@ func (v *View) expectMembers(p *Node) {
 			// nothing.
 			p.newest.Incarnation = max(p.newest.Incarnation, m.Version.Incarnation)
 			p.expect = max(p.expect, m.DeadAfter)
-			v.expectFrom(p, m.Service, absence{deadAfter: v.Silence(m.DeadAfter), announced: m.DeadAfter, boot: m.Boot, strict: m.Strict, anycast: m.Anycast, held: m.Held})
+			limit := m.DeadAfter
+			if m.Exited { // Another srrd may have run since, and be restarting.
+				limit = v.DetachFor
+			}
+			v.expectFrom(p, m.Service, absence{deadAfter: v.Silence(limit), announced: m.DeadAfter, boot: m.Boot, strict: m.Strict, anycast: m.Anycast, held: m.Held})
 		}
 	}
 }
@@ -225,6 +235,8 @@ func (v *View) expectReturned(p *Node) {
 		if m.Node != p.ID || s.Record != nil || s.gone != nil || v.local[m.Service] == nil {
 			continue
 		}
+		m.Exited = false
+		v.keepMember(m)
 		p.expect = max(p.expect, m.DeadAfter)
 		v.expectFrom(p, m.Service, absence{
 			deadAfter: v.Silence(m.DeadAfter), announced: m.DeadAfter, returned: true, boot: p.identity.boot, version: s.oldest, strict: m.Strict, anycast: m.Anycast,
@@ -241,6 +253,7 @@ type Member struct {
 	Boot      medium.BootID
 	Version   medium.Version
 	Held      bool
+	Exited    bool // the last that was seen of its srrd is an exit without any hold; only kept where holds never expire
 	Strict    bool
 	Anycast   bool
 }
@@ -266,6 +279,9 @@ func (v *View) Member(id routerid.ID, name string) (Member, bool) {
 // here, it updates only the entries that Prune kept.
 func (v *View) remember(p *Node, r *medium.Record) {
 	m, key := memberOf(r), medium.Key{Author: p.ID, Service: r.Instance.Service}
+	if old := v.members[key]; old.Version.Incarnation == m.Version.Incarnation { // a record that its last word has overtaken
+		m.Exited = old.Exited
+	}
 	if v.local[m.Service] != nil {
 		v.keepMember(m)
 		p.expect = max(p.expect, m.DeadAfter)
@@ -281,7 +297,7 @@ func (v *View) remember(p *Node, r *medium.Record) {
 func (v *View) keepMember(m Member) {
 	key := medium.Key{Author: m.Node, Service: m.Service}
 	if old := v.members[key]; old.Held == m.Held && old.DeadAfter == m.DeadAfter && old.Strict == m.Strict && old.Anycast == m.Anycast &&
-		old.Version.Incarnation == m.Version.Incarnation {
+		old.Exited == m.Exited && old.Version.Incarnation == m.Version.Incarnation {
 		return
 	}
 	v.members[key] = m

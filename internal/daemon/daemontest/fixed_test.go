@@ -6,13 +6,6 @@ import (
 	"time"
 )
 
-// alsoShows names the known fault that a schedule may meet. Any other could hide the return of the fixed one.
-var alsoShows = map[string]string{
-	"config apply reports a service that its nodes retry in turn":                 "status is green while",
-	"a service that is renamed and made strict waits for its former name to stop": "a change moves",
-	"a server without its uplink does not outbid the one that clients reach":      "a holder that no client reaches",
-}
-
 // TestFixedFaults plays the schedules of faults that have been fixed, and that the seeds of CI may not draw.
 func TestFixedFaults(t *testing.T) {
 	for name, s := range map[string]Schedule{
@@ -129,6 +122,6 @@ func TestFixedFaults(t *testing.T) {
 			Steps:    []string{"reboot @db", "wait 60s"},
 		},
 	} {
-		runCase(t, name, func(t *testing.T) { expectOnly(t, knownAs(alsoShows[name]), s) })
+		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })
 	}
 }

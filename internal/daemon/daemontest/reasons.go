@@ -1,6 +1,11 @@
 package daemontest
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"srr/internal/platform/platformtest"
+)
 
 // reason is a condition under which the manual lets SRR give up a working service on a server. Between two steps it counts
 // once for each server.
@@ -133,9 +138,12 @@ var reasons = []*reason{
 		target:    inPlace,
 	},
 	{
-		name:      "a change",
-		citation:  citation{"operating.md", "The active node then restarts the service once"},
-		holds:     func(_ *judge, o *observed, _ *member) bool { return o.outdated },
+		name:     "a change",
+		citation: citation{"operating.md", "The active node then restarts the service once"},
+		holds: func(_ *judge, o *observed, m *member) bool {
+			isFormer := func(start platformtest.Event) bool { return start.Host == m.Host && o.strict && !start.Guarded }
+			return o.outdated || slices.ContainsFunc(o.programs, isFormer)
+		},
 		isPlanned: true,
 		target:    inPlace,
 	},

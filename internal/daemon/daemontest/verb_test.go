@@ -25,8 +25,6 @@ func rareVerbs() []Schedule {
 
 // shownByVerb names the known faults that a schedule with a rare verb may meet.
 var shownByVerb = map[string][]string{
-	"bad-edit":        {"status is green while"},
-	"rename":          {"a change moves"},
 	"temporary-route": {"the loss of a default route that no client needs", "status misses a former default route"},
 }
 

@@ -81,7 +81,7 @@ var waitsForNodes = []*wait{
 			return !o.strict && j.anyOther(m, func(other *member) bool {
 				unseen := j.contact(m, other).unseen
 				hasMissedEnd := unseen.last.Add(joinTime).After(j.hosts[other].silent.began)
-				return j.isSilentHolder(o, m, other) && hasMissedEnd && unseen.heldWithin(detachFor)
+				return j.hosts[other].silent.holds && !unseen.holds && hasMissedEnd && unseen.heldWithin(detachFor)
 			})
 		},
 		lingers: joinTime,
@@ -132,7 +132,23 @@ var waitsForLeases = []*wait{
 		},
 		lingers: reconnectTime,
 	},
-	restartedVoters,
+	{
+		citation: citation{"timers.md", "A voter that has restarted grants a new lease | 105 % of *L*"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return o.strict && !j.hasMajority(m, j.hasVotedForALease)
+		},
+		lingers: slowestRenewal,
+	},
+	{
+		citation: citation{"strict.md", "The link between the servers fails | Each keeps its services, if it reaches the witness"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return o.strict && j.anyOther(m, func(holder *member) bool {
+				isRace := j.site.Voters == StorageWitness && j.contact(m, holder).noRoute.holds
+				keepsLease := o.hasProgramOn(holder) && j.isUp(holder) && !j.hosts[holder].noQuorum.holds
+				return keepsLease && !isRace && !j.hears(holder, m, reconnectTime)
+			})
+		},
+	},
 	{
 		citation: citation{"timers.md", "Another node starts the services | 105 % of *L*"},
 		holds: func(j *judge, o *observed, _ *member) bool {
@@ -144,14 +160,6 @@ var waitsForLeases = []*wait{
 			})
 		},
 	},
-}
-
-var restartedVoters = &wait{
-	citation: citation{"timers.md", "A voter that has restarted grants a new lease | 105 % of *L*"},
-	holds: func(j *judge, o *observed, m *member) bool {
-		return o.strict && !j.hasMajority(m, j.hasVotedForALease)
-	},
-	lingers: slowestRenewal,
 }
 
 var waitsForPrograms = []*wait{

@@ -60,6 +60,9 @@ func (a *absence) lacksVote(svc *api.Service) string {
 	var missing []string
 	counts := func(v *api.Voter) bool {
 		isUsable := v.Fault == "" && a.stays(v.Name) && a.isUsedByHolder(svc, v.Name)
+		if n := a.NodeNamed(v.Name); q.Storage() != nil && n != nil && n.Has(api.FlagDrained) {
+			isUsable = isUsable && q.Storage().Fault == "" // it is handed no vote, and must win the race
+		}
 		if !isUsable {
 			missing = append(missing, v.Name)
 		}

@@ -1,0 +1,56 @@
+package daemontest
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// handovers are schedules about who may take a service, and when.
+var handovers = map[string]func() Schedule{
+	"a drain waits until the voters grant a lease": written(
+		Features{Voters: WitnessHost, Shared: true, Tolerance: 3 * time.Second},
+		"rolling-upgrade @db; wait 4.7s; drain @db; wait 34s"),
+	"a holder whose check fails does not yield to an unplugged standby": written(
+		Features{Redundant: true},
+		"link-down !web; wait 10s; false-alarm @web web; wait 25s"),
+	"shutdown is refused while the preflight of the only standby fails": written(
+		Features{},
+		"preflight-fails !web web; wait 35s; shutdown @web; wait 10s"),
+	"shutdown is canceled if the service fails on the standby": written(
+		Features{},
+		"late-failure !web web; wait 5s; shutdown @web; wait 10s"),
+	"a node stays a member if the service fails on the standby": written(
+		Features{Shared: true},
+		"late-failure !web web; wait 5s; remove-node @web; wait 10s"),
+	"the orderly exit of a peer outlasts a reboot": written(
+		Features{Groups: true},
+		"stop-srrd !web; wait 10s; reboot @web; wait 90s"),
+	"a reboot of the switch moves nothing": written(
+		Features{Voters: ThreeServers, Redundant: true, ManagementGateway: true},
+		"switch-reboot @db; wait 25s"),
+	"a change restarts a group on its node": written(
+		Features{Shared: true, Groups: true},
+		strings.Repeat("edit @web web; wait 5s; ", 5)+"wait 5s"),
+	"a service that has moved keeps its node through changes and renames": written(
+		Features{Voters: ThreeServers, Shared: true},
+		strings.Repeat("drain @web; repair drain; wait 5s; edit @web web; wait 5s; rename !web web; wait 5s; ", 3)+"wait 5s"),
+	"a new srrd keeps what it has taken over when the former holder returns": written(
+		Features{},
+		"dead-port @web; kill !web; wait 8s"),
+	"an instance that never had clients yields after a split brain with a second fault": written(
+		Features{},
+		"partial-partition !web; wait 10s; dead-port !web; wait 10s; repair dead-port; wait 10s"),
+	"a change to strict fails while the holder has no lease": written(
+		Features{Voters: WitnessHost, Shared: true},
+		"maintenance @web; edit-exclusion !web web; wait 10s; partial-partition !web; wait 20s"),
+	"a standby that switches its definition takes over at once": written(
+		Features{Shared: true},
+		"after 0.5s power-off @web; edit !web web; wait 20s"),
+}
+
+func TestHandovers(t *testing.T) {
+	for name, schedule := range handovers {
+		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, schedule()) })
+	}
+}

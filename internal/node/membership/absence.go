@@ -153,12 +153,6 @@ func (v *View) applyLeaving(p *Node) {
 			v.clearAbsence(p, name)
 		}
 	}
-	for _, m := range v.members {
-		if m.Node == p.ID && m.DeadAfter == 0 && !m.Strict {
-			m.Exited = true
-			v.keepMember(m)
-		}
-	}
 }
 
 // clearDisproved clears the absences that a node's complete records have disproved, before those records change. Its
@@ -253,7 +247,7 @@ type Member struct {
 	Boot      medium.BootID
 	Version   medium.Version
 	Held      bool
-	Exited    bool // the last that was seen of its srrd is an exit without any hold; only kept where holds never expire
+	Exited    bool // its last record is that of an orderly exit; only kept where holds never expire
 	Strict    bool
 	Anycast   bool
 }
@@ -279,9 +273,8 @@ func (v *View) Member(id routerid.ID, name string) (Member, bool) {
 // here, it updates only the entries that Prune kept.
 func (v *View) remember(p *Node, r *medium.Record) {
 	m, key := memberOf(r), medium.Key{Author: p.ID, Service: r.Instance.Service}
-	if old := v.members[key]; old.Version.Incarnation == m.Version.Incarnation { // a record that its last word has overtaken
-		m.Exited = old.Exited
-	}
+	isExiting := r.Instance.Flags.Has(medium.Leaving) && p.Flags.Has(medium.Drained) && v.isCurrent(p)
+	m.Exited = isExiting && m.DeadAfter == 0
 	if v.local[m.Service] != nil {
 		v.keepMember(m)
 		p.expect = max(p.expect, m.DeadAfter)

@@ -85,6 +85,9 @@ func (n *Node) deactivateForChange(i *instance, c Change) {
 	returns := c.Kind == Redefined || c.Kind == Renamed && holder
 	mayStart := !holder || n.whyNotRestarted(i.unit, c) == ""
 	i.switching = switching{returns: returns && mayStart && !i.unit.Anycast}
+	if u := i.unit; holder && i.switching.returns && u.claim < u.view.maxClaim { // a standby has claimed it in vain
+		n.setClaim(u, u.newestClaim())
+	}
 	i.deactivate(service.Reconfigured)
 	i.want.again = true
 	n.mark(i.unit)

@@ -50,7 +50,7 @@ func (a *app) takesNode(spec *command.Spec, cmd *cobra.Command) {
 		if node == "" {
 			return a.usage(errors.New("NODE is empty"))
 		}
-		if spec.Param("for_reboot") != nil && a.isWitness(cmd.Context(), node) {
+		if concernsReboot := spec.Words == "undrain" || cmd.Flags().Changed("for-reboot"); concernsReboot && a.isWitness(cmd.Context(), node) {
 			a.witness = node
 			return send(cmd, given[:len(own)])
 		}

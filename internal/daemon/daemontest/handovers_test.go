@@ -35,6 +35,9 @@ var handovers = map[string]func() Schedule{
 	"a service that has moved keeps its node through changes and renames": written(
 		Features{Voters: ThreeServers, Shared: true},
 		strings.Repeat("drain @web; repair drain; wait 5s; edit @web web; wait 5s; rename !web web; wait 5s; ", 3)+"wait 5s"),
+	"a change restarts a strict service on its node after a restart of srrd there": written(
+		Features{Voters: WitnessHost, Shared: true},
+		"upgrade @db; wait 10s; edit !db db; wait 5s"),
 	"a new srrd keeps what it has taken over when the former holder returns": written(
 		Features{},
 		"dead-port @web; kill !web; wait 8s"),

@@ -45,6 +45,14 @@ var reasons = []*reason{
 		},
 	},
 	{
+		name:     "the lease of another node",
+		citation: citation{"strict.md", "It is stopped, or killed immediately if another node has the lease"},
+		holds: func(_ *judge, o *observed, m *member) bool {
+			hasLease := func(start platformtest.Event) bool { return start.Guarded && start.Host != m.Host }
+			return slices.ContainsFunc(o.programs, hasLease)
+		},
+	},
+	{
 		name:     "a better path",
 		citation: citation{"addresses.md", "If no node is better off, the services stay"},
 		holds: func(j *judge, _ *observed, m *member) bool {
@@ -138,12 +146,9 @@ var reasons = []*reason{
 		target:    inPlace,
 	},
 	{
-		name:     "a change",
-		citation: citation{"operating.md", "The active node then restarts the service once"},
-		holds: func(_ *judge, o *observed, m *member) bool {
-			isFormer := func(start platformtest.Event) bool { return start.Host == m.Host && o.strict && !start.Guarded }
-			return o.outdated || slices.ContainsFunc(o.programs, isFormer)
-		},
+		name:      "a change",
+		citation:  citation{"operating.md", "The active node then restarts the service once"},
+		holds:     func(_ *judge, o *observed, _ *member) bool { return o.outdated },
 		isPlanned: true,
 		target:    inPlace,
 	},

@@ -36,6 +36,17 @@ func (r *ProbeResults) Add(o ProbeResults) {
 	}
 }
 
+// AddFrom includes the results of a node with the holder's definition, and reports whether they count. Those of a node that
+// is not heard, or that clients do not reach either, only show what has responded before.
+func (r *ProbeResults) AddFrom(o ProbeResults, isHeard, isUnreached bool) (counts bool) {
+	counts = isHeard && !isUnreached
+	if !counts {
+		o = ProbeResults{Proven: o.Proven}
+	}
+	r.Add(o)
+	return counts
+}
+
 // Lost returns the addresses that used to respond, and now respond to no probe. A check overrules a ping.
 func (r *ProbeResults) Lost() AddressSet {
 	byCheck := r.Silent.Check & r.Proven.Check

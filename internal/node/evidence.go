@@ -59,13 +59,10 @@ func (Voters) isInput()        {}
 
 // evidence is the status evidence of one instance.
 type evidence struct {
-	preflight    medium.Preflight
-	fault        string
-	probeResults medium.ProbeResults
-	blocked      string        // a hold that needs an operator, and of which only this node may know
-	checkedAt    time.Duration // time of the last health check result; 0: none yet
-	failing      bool          // that result was neither up nor standby
-	overdue      bool          // as of the last report
+	blocked   string        // a hold that needs an operator, and of which only this node may know
+	checkedAt time.Duration // time of the last health check result; 0: none yet
+	failing   bool          // that result was neither up nor standby
+	overdue   bool          // as of the last report
 }
 
 func (n *Node) stepReport() {
@@ -88,15 +85,15 @@ func (i *instance) checksRun() bool {
 }
 
 func (n *Node) stepPreflight(in Preflight) {
-	if i := n.instances[in.Service]; i != nil && (i.evidence.preflight != in.Result || i.evidence.fault != in.Fault) {
-		i.evidence.preflight, i.evidence.fault = in.Result, in.Fault
+	if i := n.instances[in.Service]; i != nil && (i.preflight != in.Result || i.preflightFault != in.Fault) {
+		i.preflight, i.preflightFault = in.Result, in.Fault
 		n.mark(i.unit)
 	}
 }
 
 func (n *Node) stepProbedOutside(in ProbedOutside) {
-	if i := n.instances[in.Service]; i != nil && i.evidence.probeResults != in.ProbeResults {
-		i.evidence.probeResults = in.ProbeResults
+	if i := n.instances[in.Service]; i != nil && i.probeResults != in.ProbeResults {
+		i.probeResults = in.ProbeResults
 		n.mark(i.unit)
 	}
 }
@@ -154,7 +151,7 @@ func (n *Node) instanceEvidence(i *instance) medium.InstanceEvidence {
 	}
 	hasLostAll := i.address.Lost != 0 && i.address.Lost == medium.AllOf(i.spec.Addresses)
 	e := medium.InstanceEvidence{
-		Preflight: max(i.evidence.preflight, medium.PreflightPending), Fault: i.evidence.fault, Check: i.checkAge(),
+		Preflight: max(i.preflight, medium.PreflightPending), Fault: i.preflightFault, Check: i.checkAge(),
 		NeedsNeighbor: n.needsNeighbor(i.unit), CheckDigest: i.spec.CheckDigest,
 		Unpublished:  i.spec.PublishEvery != 0 && i.serving.publish.fault != "",
 		Stranded:     i.address.NoUplink || hasLostAll,

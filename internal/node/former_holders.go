@@ -52,9 +52,8 @@ func (i *instance) outsideResults(claim uint64, except []routerid.ID) medium.Pro
 	for _, f := range i.unit.view.facts {
 		for _, m := range f.Members {
 			isSame := m.Service == i.spec.Name && m.Digest == i.spec.Digest && m.Evidence.CheckDigest == i.spec.CheckDigest
-			hasPath := f.Reachable && !m.Flags.Has(medium.Unreached) && !slices.Contains(except, f.Node)
-			if isSame && hasPath {
-				sum.Add(m.ProbeResults)
+			if isSame {
+				sum.AddFrom(m.ProbeResults, f.Reachable && !slices.Contains(except, f.Node), m.Flags.Has(medium.Unreached))
 			}
 		}
 	}

@@ -333,10 +333,9 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 			fresh := n.add(s)
 			fresh.state, fresh.want.active = i.state, i.want.active
 			n.succeed(fresh, i)
-			fresh.failure, fresh.staleReplica, fresh.attributes = i.failure, i.staleReplica, i.attributes
-			fresh.address.Route, fresh.weight = i.address.linkState(), i.weight
-			fresh.evidence.preflight, fresh.evidence.fault = i.evidence.preflight, i.evidence.fault
-			fresh.evidence.probeResults = i.evidence.probeResults
+			fresh.failure = i.failure
+			fresh.hostReports = i.hostReports
+			fresh.address.Route = i.address.linkState()
 			if s.Digest == i.spec.Digest {
 				fresh.probe = i.probe
 			}

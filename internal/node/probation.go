@@ -93,12 +93,12 @@ func (n *Node) forgetSilence(i *instance) {
 // watchPublishing gives up an instance that cannot be published from here, and could be from a standby.
 func (n *Node) watchPublishing(i *instance) {
 	if n.hasLasted(i.unit, &i.serving.unpublishableSince, n.isUnpublishable(i), unpublishableFor) {
-		n.standBack(i, i.evidence.fault)
+		n.standBack(i, i.preflightFault)
 	}
 }
 
 func (n *Node) isUnpublishable(i *instance) bool {
-	fails := i.spec.PublishEvery != 0 && i.serving.publish.fault != "" && i.evidence.preflight == medium.PreflightFailed
+	fails := i.spec.PublishEvery != 0 && i.serving.publish.fault != "" && i.preflight == medium.PreflightFailed
 	return fails && n.mayStandBack(i)
 }
 

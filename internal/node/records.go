@@ -124,7 +124,7 @@ func (n *Node) instanceBody(i *instance) *medium.Instance {
 		Paused:       i.paused,
 		Faults:       i.unit.faults,
 		LAN:          i.lanReport(),
-		ProbeResults: i.evidence.probeResults,
+		ProbeResults: i.probeResults,
 		Confirmed:    n.peers.Confirmations(func(name string) bool { return name == s.Name }),
 	}
 	if i.state == service.Injected || i.state == service.Deactivated {

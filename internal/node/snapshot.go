@@ -91,7 +91,7 @@ func (n *Node) instanceViews() []InstanceView {
 			Flags: n.instanceFlags(i), Restarts: len(i.restarts), Preference: i.preference(),
 			Obstacles: Obstacles{Waits: n.waits(i), Lacks: i.staleReplica, Stays: n.whyNotDrained(i), Stray: i.strayText() != "", Paused: i.paused},
 			Evidence:  n.instanceEvidence(i), Anycast: i.floodedAnycast(),
-			Outside: Outside{i.evidence.probeResults, i.address.LAN.Split != 0},
+			Outside: Outside{i.probeResults, i.address.LAN.Split != 0},
 		}
 		if c, ok := n.calls.all[name]; ok {
 			v.Pending = c.Primitive.String()

@@ -16,13 +16,21 @@ import (
 
 // readiness holds the conditions, other than failures, that can keep an instance from running here.
 type readiness struct {
-	paused       medium.Pause
-	staleReplica string // why the local replica of a mirrored disk is out of date, or ""
-	standby      standby
-	rankCheck    rankCheck
-	probe        probe
-	weight       weight
-	evidence     evidence
+	paused    medium.Pause
+	standby   standby
+	rankCheck rankCheck
+	probe     probe
+	evidence  evidence
+	hostReports
+}
+
+// hostReports are the inputs that the host sends only when they change, and that therefore survive a reload.
+type hostReports struct {
+	staleReplica   string // why the local replica of a mirrored disk is out of date, or ""
+	weight         weight
+	preflight      medium.Preflight
+	preflightFault string
+	probeResults   medium.ProbeResults
 	// attributes is the data that its agent shares with those of other nodes. The core only floods it.
 	attributes string
 }

@@ -23,15 +23,13 @@ func sumProbes(svc *api.Service, holder *api.Instance) (sum probeSum) {
 		if i.Digest != holder.Digest || i.Evidence.CheckDigest != holder.Evidence.CheckDigest {
 			continue
 		}
-		if !i.LastKnown.IsZero() {
-			sum.Add(medium.ProbeResults{Proven: i.ProbeResults.Proven})
+		if !sum.AddFrom(i.ProbeResults, i.LastKnown.IsZero(), i.Has(api.FlagUnreached)) {
 			continue
 		}
-		sum.Add(i.ProbeResults)
 		if i != holder && i.Offered() {
 			sum.standbys++
 		}
-		if i.Split && !i.Has(api.FlagUnreached) {
+		if i.Split {
 			sum.separated = i.Title()
 		}
 		if i.ProbeResults.Claim == holder.Claim && i.ProbeResults.Silent != (medium.Probes{}) {

@@ -106,7 +106,11 @@ func TestPlainDrainOnlyWarns(t *testing.T) {
 			p := operate(t, Features{Voters: WitnessHost, Proxy: true})
 			p.inject(strings.Fields(fault))
 			time.Sleep(20 * time.Second)
-			p.expectOutput(p.member("n1"), "drain", 0, warning)
+			holder := p.member("n1")
+			if !holder.Host.Announces(p.service("proxy").address) {
+				holder = p.member("n2")
+			}
+			p.expectOutput(holder, "drain", 0, warning)
 		})
 	}
 }

@@ -40,14 +40,14 @@ func (n *Node) records() []medium.Record {
 	return n.flood.records
 }
 
-// recordDiffers reports whether an instance needs a new record. A new check time alone is rarely worth one.
-func (n *Node) recordDiffers(i *instance) bool {
+// recordDiffers reports whether an instance needs a new record.
+func (n *Node) recordDiffers(i *instance, byCheckTime bool) bool {
 	was := &i.record.rec
 	if was.Instance == nil || was.Version.Counter < i.minCounter() {
 		return true
 	}
 	now := n.instanceBody(i)
-	if n.now.Boot < i.record.madeAt+checkTimesEvery {
+	if !byCheckTime {
 		now.CheckedAt = was.Instance.CheckedAt
 	}
 	return !was.Instance.Same(now)
@@ -55,7 +55,7 @@ func (n *Node) recordDiffers(i *instance) bool {
 
 // reviewRecord follows a check result, which seldom changes anything and so does not evaluate the unit.
 func (n *Node) reviewRecord(i *instance) {
-	if n.medium.up && n.flooded(i) && n.recordDiffers(i) {
+	if n.medium.up && n.flooded(i) && n.recordDiffers(i, false) {
 		i.record.due = true
 		n.stale = true
 	}
@@ -88,7 +88,7 @@ func (i *instance) minCounter() uint64 {
 func (n *Node) refreshInstance(i *instance) (fresh bool) {
 	mayDiffer := i.record.due || i.record.rec.Instance == nil
 	i.record.due = false
-	if !mayDiffer || !n.recordDiffers(i) {
+	if !mayDiffer || !n.recordDiffers(i, n.now.Boot >= i.record.madeAt+checkTimesEvery) {
 		return false
 	}
 	b := *n.instanceBody(i) // instanceBody reuses its buffer

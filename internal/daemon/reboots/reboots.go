@@ -106,6 +106,9 @@ func (r *Reboots) View(s *api.Snapshot) (all []api.Reboot) {
 // advance ends, numbers and grants the requests, and confirms those of the other servers.
 func (r *Reboots) advance() {
 	s := r.host.Snapshot()
+	if s == nil {
+		return
+	}
 	next := medium.Reboots{Clock: max(r.flooded.Clock, highestClock(s))}
 	r.requests = slices.DeleteFunc(r.requests, r.isOver)
 	for k := range r.requests {

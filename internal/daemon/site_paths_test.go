@@ -50,8 +50,8 @@ func TestTrialMoves(t *testing.T) {
 	runVirtual(t, "a drain returns", func(t *testing.T) {
 		s := startServers(t, 2, hostRoute)
 		s.servers[1].Host.SetSession(nil)
-		if output, _ := s.servers[0].Srrctl("drain"); !strings.Contains(output, "web has returned to n1") {
-			t.Errorf("drain prints\n%s\nwant the return", output)
+		if output, _ := s.servers[0].Srrctl("drain"); !strings.Contains(output, "it has failed on n2: trial move failed") {
+			t.Errorf("drain prints\n%s\nwant the failed trial", output)
 		}
 		s.expectMoves(hostRoute, 20*time.Second, "[n1]")
 	})

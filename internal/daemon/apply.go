@@ -16,6 +16,7 @@ func (d *Daemon) apply() (exit bool) {
 	}
 	d.network.Applied()
 	d.quorum.ReportFitness(o.Version)
+	d.quorum.PollVoters()
 	events := d.core.TakeEvents()
 	for _, e := range events {
 		d.logEvent(e)

@@ -110,6 +110,7 @@ func (d *Daemon) options() node.Options {
 		AloneAfter: c.Join.AloneAfter, StartCutOff: c.Join.StartWhenCutOff,
 		ParallelStarts: c.ParallelStarts, LeaveGrace: c.LeaveGrace, DetachFor: c.DetachFor,
 		Awaited: d.awaited(), Changes: d.shared.Changes(), Direct: c.Direct, Tolerance: c.Tolerance, Lease: c.Quorum.Lease,
+		PollsVoters: true,
 	}
 }
 

@@ -227,6 +227,13 @@ func (m *Manager) heartbeatInterval() time.Duration {
 	return min(m.length/5, m.term().equivalent()/5, minQuietLease/2)
 }
 
+// PollVoters sends the next heartbeat now, and returns its number.
+func (m *Manager) PollVoters(now time.Duration) uint64 {
+	m.nextHeartbeat = now
+	m.maintainVoters(now)
+	return m.proposer.heartbeat
+}
+
 // maintainVoters sends heartbeats, and bootstraps the voter set as long as this node knows none.
 func (m *Manager) maintainVoters(now time.Duration) {
 	every := m.heartbeatInterval()

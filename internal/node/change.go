@@ -53,9 +53,11 @@ func (n *Node) stepChange(i *instance) {
 	}
 	o := n.keepsDefinition(i, c)
 	n.wakeAt(i.unit, o.until)
-	if !o.applies() {
-		n.deactivateForChange(i, c)
+	needsLease := c.Strict && slices.ContainsFunc(i.unit.members, stillRuns)
+	if o.applies() || needsLease && !n.votersHaveConfirmed() {
+		return
 	}
+	n.deactivateForChange(i, c)
 }
 
 // rollingMinimum returns how many other instances of an anycast service must serve while this one takes its turn (see

@@ -172,6 +172,8 @@ func (n *Node) handleInput(in Input) {
 		n.stepFencing(in)
 	case Voters:
 		n.stepVoters(in)
+	case VotersPolled:
+		n.stepVotersPolled(in)
 	case Tick:
 	}
 }

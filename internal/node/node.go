@@ -60,6 +60,8 @@ type Options struct {
 	Tolerance time.Duration
 	// Lease is the length of the leases of strict units.
 	Lease time.Duration
+	// PollsVoters is set if the caller serves TakeVoterPoll.
+	PollsVoters bool
 	// TerseHints omits the arguments of a suggested confirm-stopped command, as in the traces of the simulator.
 	TerseHints bool
 }
@@ -127,7 +129,8 @@ type condition struct {
 	notDurable       string        // why the state file cannot be written, or ""
 	noQuorum         bool          // it reaches no majority of the voters
 	votersWait       bool          // no majority of them grants a new lease yet
-	watchdogFault    string        // why its required watchdog does not work, or ""
+	voterPoll        voterPoll
+	watchdogFault    string // why its required watchdog does not work, or ""
 	watchdogRequired bool
 	fencingUnits     int         // for how many units this node asks to be fenced
 	probingPeer      routerid.ID // a node whose probes new services wait for; 0: none

@@ -103,6 +103,9 @@ func (n *Node) advanceStopped(i *instance) {
 func (n *Node) claimIfFirst(i *instance) {
 	o := decide(n, claimRules, i.unit, i.unit)
 	if o == (objection{}) && decide(n, memberRules, i, i.unit) == (objection{}) {
+		if n.needsLeaseFirst(i.unit) && !n.votersHaveConfirmed() {
+			return
+		}
 		n.claim(i.unit, n.lastServer(i))
 		n.set(i, service.EvRankFirst, service.RanksFirst, n.whyFirst(i.unit))
 		return

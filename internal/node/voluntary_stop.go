@@ -2,6 +2,7 @@ package node
 
 import (
 	"slices"
+	"time"
 
 	"srr/internal/medium"
 	"srr/internal/node/selection"
@@ -36,11 +37,49 @@ func holderKeepsServing(n *Node, u *unit) objection {
 		return objection{}
 	}
 	decision := selection.ForFailback.If(n.byPreference(u))
-	why := n.whyHolderWaits(u, &v.order[v.self], decision, u.Strict && !n.isFailover(u))
+	why := n.whyHolderWaits(u, &v.order[v.self], decision, n.needsLeaseFirst(u))
 	if why == "" {
 		return objection{}
 	}
 	return objection{detail: v.holder.String() + " keeps it, since this node could not start it yet: " + why}
+}
+
+func (n *Node) needsLeaseFirst(u *unit) bool { return u.Strict && !holdsAny(u) && !n.isFailover(u) }
+
+// VotersPolled is the result of TakeVoterPoll.
+type VotersPolled struct {
+	Grant bool // a majority would grant a new lease
+}
+
+func (VotersPolled) isInput() {}
+
+// voterPoll is the last step through the gate, since the periodic Voters are up to a few seconds old.
+type voterPoll struct {
+	isWanted, isRunning bool
+	validUntil          time.Duration
+}
+
+// votersHaveConfirmed reports whether a poll has just succeeded, and otherwise asks for one.
+func (n *Node) votersHaveConfirmed() bool {
+	p := &n.condition.voterPoll
+	p.isWanted = n.opt.PollsVoters && n.now.Boot >= p.validUntil
+	return !p.isWanted
+}
+
+// TakeVoterPoll reports whether the caller is to ask the voters now.
+func (n *Node) TakeVoterPoll() bool {
+	p := &n.condition.voterPoll
+	begins := p.isWanted && !p.isRunning
+	p.isRunning = p.isRunning || begins
+	return begins
+}
+
+func (n *Node) stepVotersPolled(in VotersPolled) {
+	n.condition.voterPoll = voterPoll{}
+	if in.Grant {
+		n.condition.voterPoll.validUntil = n.now.Boot + rankQuiet
+	}
+	n.markAll()
 }
 
 // isFailover reports whether this node would take the unit from a holder that has a fault, or whose weight has fallen.

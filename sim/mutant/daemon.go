@@ -40,7 +40,7 @@ var daemonMutants = []mutant{
 	bug("shutdown stops a service that no other node can take", "daemon/shutdown.go",
 		"if c.StopRest || d.exit.shutdown", "if c.StopRest = true; c.StopRest || d.exit.shutdown"),
 	bug("a planned move does not wait for the voters", "node/voluntary_stop.go",
-		"u.Strict && !n.isFailover(u)", "false"),
+		"!holdsAny(u) && !n.isFailover(u)", "false"),
 	bug("status exits with 0 unless a problem is critical", "status/diagnosis/problems.go",
 		"return p.Severity != api.Notice })\n}\n\n// join", "return p.Severity == api.Critical })\n}\n\n// join"),
 	bug("no service fails back", "node/failback.go",

@@ -11,6 +11,9 @@ var handovers = map[string]func() Schedule{
 	"a drain waits until the voters grant a lease": written(
 		Features{Voters: WitnessHost, Shared: true, Tolerance: 3 * time.Second},
 		"rolling-upgrade @db; wait 4.7s; drain @db; wait 34s"),
+	"a drain waits for a voter that has restarted since the last heartbeat": written(
+		Features{Voters: WitnessHost, Tolerance: 10 * time.Second},
+		"upgrade !db; wait 5s; stop-srrd w; repair stop-srrd; wait 0.6s; drain @db; wait 5s"),
 	"a holder whose check fails does not yield to an unplugged standby": written(
 		Features{Redundant: true},
 		"link-down !web; wait 10s; false-alarm @web web; wait 25s"),

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -34,25 +35,66 @@ func awaitsVoters(s *status) bool {
 // it yields because of its disk, or while it has no enforcer and so cannot use a lease. A server that continues alone
 // is the only voter.
 func usableVoters(s *status, now time.Duration) node.Voters {
-	voters := s.voters
-	if alone := s.set.Alone(); alone != "" {
-		voters = slices.DeleteFunc(slices.Clone(voters), func(a lease.VoterStatus) bool { return a.Node != alone })
-	}
+	voters := votersThatCount(&s.set, s.voters)
 	v := node.Voters{Total: len(voters), Wait: true}
 	if !s.hasQuorum || s.yields || s.unenforced != "" {
 		return v
 	}
-	granting := 0
 	for i := range voters {
 		if usable(&voters[i], now) {
 			v.Usable = append(v.Usable, voters[i].Node)
 		}
-		if a := &voters[i]; usable(a, now) && a.Responding && !a.IsStorage() && now >= a.QuietUntil {
+	}
+	v.Wait = !wouldGrant(voters, now, 0)
+	return v
+}
+
+func votersThatCount(set *lease.Set, voters []lease.VoterStatus) []lease.VoterStatus {
+	if alone := set.Alone(); alone != "" {
+		return slices.DeleteFunc(slices.Clone(voters), func(a lease.VoterStatus) bool { return a.Node != alone })
+	}
+	return voters
+}
+
+// wouldGrant reports whether a majority would grant a new lease, by their responses from a heartbeat on.
+func wouldGrant(voters []lease.VoterStatus, now time.Duration, heartbeat uint64) bool {
+	granting := 0
+	for i := range voters {
+		a := &voters[i]
+		if usable(a, now) && a.Responding && !a.IsStorage() && now >= a.QuietUntil && a.Heartbeat >= heartbeat {
 			granting++
 		}
 	}
-	v.Wait = granting <= len(voters)/2
-	return v
+	return granting > len(voters)/2
+}
+
+// pollTimeout is how long PollVoters waits for a majority. The core then asks again.
+const pollTimeout = 2 * time.Second
+
+// PollVoters asks the voters anew when the core is about to stop a service for a new lease. One of them may have restarted
+// since the last heartbeat. It is called in the loop.
+func (q *Quorum) PollVoters() {
+	if !q.host.Core().TakeVoterPoll() {
+		return
+	}
+	isIdle := q.idle() // without voters, the other conditions decide
+	go func() { q.host.Send(node.VotersPolled{Grant: isIdle || q.poll()}) }()
+}
+
+func (q *Quorum) poll() (grant bool) {
+	ctx, cancel := context.WithTimeout(context.Background(), pollTimeout)
+	defer cancel()
+	done, _ := q.Begin(ctx, func(now time.Duration, m *lease.Manager) (Poll, error) { // it fails only when ctx has ended
+		heartbeat := m.PollVoters(now)
+		return func(now time.Duration) bool {
+			return ctx.Err() != nil || wouldGrant(votersThatCount(new(m.Voters()), m.VoterStatuses(now)), now, heartbeat)
+		}, nil
+	})
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
 }
 
 // usable reports whether a voter counts towards protection. A storage witness needs recent evidence from both servers.

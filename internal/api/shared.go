@@ -158,6 +158,8 @@ type SharedChange struct {
 	Base string `json:"base,omitempty"`
 	// OnBehalf names the user behind the local account, for example SUDO_USER. It is only recorded and grants nothing.
 	OnBehalf string `json:"on_behalf,omitempty"`
+	// Continues marks the repetition of a request that was pending. It does not begin a removal that was canceled meanwhile.
+	Continues bool `json:"continues,omitempty"`
 }
 
 // The commands of a SharedChange.

@@ -112,7 +112,7 @@ func (w *drainWait) await(ctx context.Context, limit time.Duration, watch watche
 	if !errors.Is(err, errTimedOut) {
 		return err
 	}
-	w.a.printError("not all services have moved within %v; the drain continues until srrctl undrain", limit)
+	w.a.printError("not all services are served elsewhere within %v; the drain continues until srrctl undrain", limit)
 	for _, x := range w.progress.Pending {
 		fmt.Fprintf(w.a.Err, "  - %s\n", escape(x.Service+": "+x.State))
 	}

@@ -133,6 +133,7 @@ func (a *app) commitShared(ctx context.Context, c api.SharedChange, report *chan
 		}
 		report.join(r.Join)
 		c.Base = ""
+		c.Continues = true
 		clock.Pause(ctx, pendingEvery) // If ctx has ended, the next request fails.
 	}
 }

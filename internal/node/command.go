@@ -278,7 +278,7 @@ func (n *Node) drain(c Command) (string, error) {
 	if n.maintenance() && n.heldAny() {
 		return "", refuse("this node is in maintenance, so nothing here is stopped; `srrctl maintenance off` first")
 	}
-	if err := n.checkAllCanLeave(selection.ForDeparture.If(c.Departs)); err != nil && !c.Stop {
+	if err := n.checkAllCanLeave(selection.ForDrainCommand | selection.ForDeparture.If(c.Departs)); err != nil && !c.Stop {
 		return "", err
 	}
 	n.admin.flags |= medium.Drained

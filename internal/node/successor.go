@@ -67,10 +67,24 @@ func (n *Node) hasSuccessor(i *instance, decision selection.Obstacles) bool {
 // whyRefused returns why a decision would not give the unit to a node; "": it would.
 func (n *Node) whyRefused(u *unit, c *selection.Candidate, decision selection.Obstacles) string {
 	o := n.obstacles(u, c) & decision
+	if o == 0 && decision.Any(selection.LosesMember) {
+		return u.lostMember(c.Node)
+	}
 	if o.First().Any(selection.Held) {
 		return n.blockerFor(u, c.Node).String()
 	}
 	return o.Describe(c, u.view.of(c.Node))
+}
+
+// lostMember describes the obstacle LosesMember, which is too costly for each evaluation of a large group.
+func (u *unit) lostMember(id routerid.ID) string {
+	from := u.incumbent().Node
+	for _, i := range u.members {
+		if i.recordOn(from).State == service.Started && !i.recordOn(id).Usable() {
+			return i.spec.Name + " is inactive or has failed there"
+		}
+	}
+	return ""
 }
 
 // whyStays returns why a decision finds no other node for the unit, by the best one; "": it finds one.

@@ -36,7 +36,7 @@ func holderKeepsServing(n *Node, u *unit) objection {
 	if v.holder == 0 {
 		return objection{}
 	}
-	decision := selection.ForFailback.If(n.byPreference(u))
+	decision := selection.ForFailback.If(n.byPreference(u) && !u.hasLostWeight())
 	why := n.whyHolderWaits(u, &v.order[v.self], decision, n.needsLeaseFirst(u))
 	if why == "" {
 		return objection{}
@@ -86,9 +86,13 @@ func (n *Node) stepVotersPolled(in VotersPolled) {
 func (n *Node) isFailover(u *unit) bool {
 	v := &u.view
 	isShutOut := v.of(v.holder).Flags.Has(medium.Drained | medium.JoinGate)
-	hasLostWeight := func(s formerHolder) bool {
+	return v.healthyHolder() == 0 || isShutOut || n.byPreference(u) && u.hasLostWeight()
+}
+
+// hasLostWeight reports whether the weights of the holder have fallen while it has had the unit.
+func (u *unit) hasLostWeight() bool {
+	v := &u.view
+	return u.weighted && slices.ContainsFunc(u.servers, func(s formerHolder) bool {
 		return s.node == v.holder && v.candidate(v.holder).Preference < s.topPreference
-	}
-	isByWeight := u.weighted && n.byPreference(u) && slices.ContainsFunc(u.servers, hasLostWeight)
-	return v.healthyHolder() == 0 || isShutOut || isByWeight
+	})
 }

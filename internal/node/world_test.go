@@ -15,6 +15,7 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/node"
+	"srr/internal/routing/uplink"
 	"srr/internal/service"
 	"srr/sim/event"
 )
@@ -562,6 +563,7 @@ func (h *host) applyRoutes(o node.Output) bool {
 		}
 		want.Unreached = h.unreached[name] || h.unplugged
 		if h.unplugged {
+			want.Path = uplink.No
 			want.Lost = medium.AllOf(h.w.specs[h.name][name].Addresses)
 		}
 		for _, next := range h.w.hosts {

@@ -179,3 +179,25 @@ func TestMoveToAStoppedSrrd(t *testing.T) {
 		p.expectOutput(p.member("n1"), "move web n2", exitRefused, "srrd on n2 does not respond")
 	})
 }
+
+// TestUndrainWhileRemovalWaits draws the moment, since srrctl repeats its request.
+func TestUndrainWhileRemovalWaits(t *testing.T) {
+	for seed := range seedtest.Count(6) {
+		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
+			p := operate(t, Features{Shared: true})
+			p.inject([]string{"wrong", "n2", "web"})
+			time.AfterFunc(time.Duration(4+seed)*time.Second/2, func() { p.member("n1").Srrctl("undrain") })
+			p.expectOutput(p.member("n2"), "node remove n1 --yes", exitDegraded, "was canceled")
+		})
+	}
+}
+
+func TestIdleStandbyIgnoresAServiceInMaintenance(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := operate(t, Features{})
+		p.inject([]string{"maintenance", "n1"})
+		p.inject([]string{"die", "n1", "web"})
+		time.Sleep(5 * time.Second)
+		p.expectOutput(p.member("n2"), "drain --for-reboot --timeout 20s", 0, "web was not served before")
+	})
+}

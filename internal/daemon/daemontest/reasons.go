@@ -45,11 +45,12 @@ var reasons = []*reason{
 		},
 	},
 	{
-		name:     "the lease of another node",
-		citation: citation{"strict.md", "It is stopped, or killed immediately if another node has the lease"},
+		name:     "a late change to strict",
+		citation: citation{"operating.md", "can still run twice in a partition until that restart"},
 		holds: func(_ *judge, o *observed, m *member) bool {
 			hasLease := func(start platformtest.Event) bool { return start.Guarded && start.Host != m.Host }
-			return slices.ContainsFunc(o.programs, hasLease)
+			lacksLease := func(start platformtest.Event) bool { return !start.Guarded && start.Host == m.Host }
+			return slices.ContainsFunc(o.programs, hasLease) && slices.ContainsFunc(o.programs, lacksLease)
 		},
 	},
 	{

@@ -81,7 +81,8 @@ var waitsForNodes = []*wait{
 			return !o.strict && j.anyOther(m, func(other *member) bool {
 				unseen := j.contact(m, other).unseen
 				hasMissedEnd := unseen.last.Add(joinTime).After(j.hosts[other].silent.began)
-				return j.hosts[other].silent.holds && !unseen.holds && hasMissedEnd && unseen.heldWithin(detachFor)
+				hasJoinedSince := j.hosts[other].silent.holds && !unseen.holds && j.hosts[m].down.heldWithin(detachFor+joinTime)
+				return (j.isSilentHolder(o, m, other) || hasJoinedSince) && hasMissedEnd && unseen.heldWithin(detachFor)
 			})
 		},
 		lingers: joinTime,

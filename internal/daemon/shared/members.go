@@ -68,8 +68,10 @@ func (s *Shared) changeMembers(ctx context.Context, q sharedconfig.Request, c *a
 	}
 	isRemoval := c.Do == api.SharedRemoveNode && !c.Compromised
 	hasBegun := v.Removed || v.Trust.Member(c.Node) == nil || isBeingRemoved(v.Trust, c.Node)
-	if isRemoval && hasBegun && c.Node == s.host.Config().Name {
-		var result api.SharedResult // The command is a repetition, and this server may no longer commit.
+	isOwn := hasBegun && c.Node == s.host.Config().Name // this server may no longer commit
+	wasCanceled := c.Continues && !hasBegun
+	if isRemoval && (isOwn || wasCanceled) {
+		var result api.SharedResult
 		s.awaitRemoval(ctx, c.Node, &result)
 		return result, nil
 	}

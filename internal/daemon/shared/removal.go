@@ -55,7 +55,7 @@ func (x *situation) planCanceled(name string) *plan {
 	return p
 }
 
-// checkPreflights refuses a removal whose drain would be refused only because of a preflight, which no wait mends.
+// checkPreflights refuses a removal whose drain would be refused only because of a preflight or a missing member, which no wait mends.
 func (s *Shared) checkPreflights(ctx context.Context, snapshot *api.Snapshot, name string) (err error) {
 	loopErr := s.host.InLoop(ctx, func() {
 		for k := range snapshot.Services {
@@ -65,7 +65,7 @@ func (s *Shared) checkPreflights(ctx context.Context, snapshot *api.Snapshot, na
 				continue
 			}
 			if why := core.WhyStays(svc.Unit(), selection.ForDeparture); why != "" {
-				advice := "repair the standby, or try it with srrctl drain " + name
+				advice := "repair the standby, or first run srrctl drain " + name + " --stop"
 				err = refuse("preflight", advice, "no other node could take %s (%s)", svc.Name, status.Named(snapshot, why))
 			}
 		}

@@ -26,6 +26,7 @@ const (
 	Maintained
 	HeldOff
 	LacksMember // the service in question is inactive or has failed there
+	LosesMember // the same holds for a member that runs on the holder
 	FailsPreflight
 	AwaitsPreflight
 	NotDurable
@@ -68,14 +69,16 @@ const (
 
 	// ForDrain accepts a successor after a delay. A preflight only warns, since the unit returns if its start fails.
 	ForDrain = Ineligible | ReachedLess | Drained | Maintained | HeldOff | LacksVotes | Blocked
+	// ForDrainCommand promises that every service arrives, also one without which its group would move.
+	ForDrainCommand = ForDrain | LosesMember
 	// ForHardDrain stops the unit otherwise, and so does not wait for a node that has yet to serve.
 	ForHardDrain = ForDrain | Awaited
 	// ForMove stays in force until its target has joined, or a hold has ended. A preflight only warns.
 	ForMove = Ineligible&^Joining | Unreached | Drained | Maintained | HeldOff
 	// ForDeparture is a drain after which the unit cannot return: for a shutdown, a reboot, or the removal of the node.
-	ForDeparture = ForDrain | FailsPreflight
+	ForDeparture = ForDrainCommand | FailsPreflight
 	// ForTransfer is a change of the definition that takes the unit from this node. Nobody watches it arrive.
-	ForTransfer = ForDeparture | AwaitsPreflight
+	ForTransfer = ForDrain | FailsPreflight | AwaitsPreflight
 	// ForRedefinition restarts the unit on its holder, where it has just worked.
 	ForRedefinition = Occupied
 	// ForFailback is decided by the node that ranks first. Nobody has asked for it, so it takes no risk.
@@ -141,7 +144,9 @@ func (f *Facts) isDisconnected() (found bool) {
 // WasUnreachable reports whether a node has given the service up so that another one can try.
 func WasUnreachable(m *medium.Instance) bool { return m.Failure.Code == service.FailNoResponse }
 
-func failsPreflight(m *medium.Instance) bool { return m.Evidence.Preflight >= medium.PreflightFailed }
+func failsPreflight(m *medium.Instance) bool {
+	return m.Evidence.Preflight >= medium.PreflightFailed && !m.Paused.Stopped()
+}
 
 func awaitsPreflight(m *medium.Instance) bool { return m.Evidence.Preflight == medium.PreflightPending }
 

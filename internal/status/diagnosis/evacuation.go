@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"srr/internal/api"
@@ -36,11 +37,12 @@ const (
 type evacuee struct {
 	mustArrive bool
 	// flaw is what its verdict lacked here. The new node need not do better.
-	flaw    api.Cause
-	hasLeft bool
-	stage   Arrival
-	since   time.Duration
-	isStuck bool
+	flaw        api.Cause
+	hasLeft     bool
+	wasOnItsWay bool // it had left before the command
+	stage       Arrival
+	since       time.Duration
+	isStuck     bool
 }
 
 // Progress is the state of an evacuation, which is complete once nothing is pending.
@@ -78,8 +80,8 @@ func NewEvacuation(before *api.Snapshot, purpose Purpose) *Evacuation {
 		case own == nil:
 		case works(own):
 			e.services[svc.Name] = &evacuee{mustArrive: true, flaw: flawOf(svc)}
-		case (isRepeated || purpose == Departure) && mayReturn(before, svc, own):
-			e.services[svc.Name] = &evacuee{mustArrive: true, hasLeft: !own.Occupies()}
+		case (isRepeated || purpose == Departure) && isDown(svc) && own.Offered():
+			e.services[svc.Name] = &evacuee{mustArrive: own.Failure == nil && isStarting(before, svc), wasOnItsWay: true}
 		}
 	}
 	return e
@@ -97,14 +99,29 @@ func flawOf(svc *api.Service) api.Cause {
 	return ""
 }
 
-// mayReturn reports whether a service is starting on another node, and this one is its fallback.
-func mayReturn(s *api.Snapshot, svc *api.Service, own *api.Instance) bool {
-	stage, _ := ArrivalOf(s, svc, func(routerid.ID) bool { return false })
-	return stage == InTransit && own.Offered() && own.Failure == nil
+func isDown(svc *api.Service) bool { return !slices.ContainsFunc(svc.Running(), works) }
+
+// longestStart tells a service that is still starting from one whose check has failed since.
+const longestStart = 5 * time.Minute
+
+// isStarting reports whether a start is in progress, after whose failure the service would need another node.
+func isStarting(s *api.Snapshot, svc *api.Service) bool {
+	return slices.ContainsFunc(svc.Select((*api.Instance).Occupies), func(i *api.Instance) bool {
+		n := s.NodeNamed(i.Node)
+		isManaged := n != nil && !n.Has(api.FlagMaintenance)
+		return isManaged && !i.Has(api.FlagAnnounced) && s.At.Sub(i.Since) < longestStart
+	})
 }
 
 // AwaitsArrival reports whether any service must be served elsewhere.
-func (e *Evacuation) AwaitsArrival() bool { return len(e.services) > 0 }
+func (e *Evacuation) AwaitsArrival() bool {
+	for _, x := range e.services {
+		if x.mustArrive {
+			return true
+		}
+	}
+	return false
+}
 
 // Observe takes the snapshot that is current at a time.
 func (e *Evacuation) Observe(now time.Duration, s *api.Snapshot) (p Progress) {
@@ -129,6 +146,9 @@ func (e *Evacuation) judge(p *Progress, now time.Duration, s *api.Snapshot, svc 
 	if own != nil && own.Occupies() {
 		pending = Pending{Service: svc.Name, IsHere: true, State: describeState(own), Stays: own.Stays}
 		isStuck = own.Stays != "" || own.State == service.FailedHeld.String()
+	}
+	if x.wasOnItsWay && stage == InTransit && !isStarting(s, svc) {
+		x.mustArrive = false
 	}
 	waited := x.note(now, stage, isStuck)
 	isOverdue := waited >= stalledAfter+s.Tolerance()

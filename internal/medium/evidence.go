@@ -28,7 +28,7 @@ type NodeEvidence struct {
 	SoleNeighbor routerid.ID
 	Voters       int // in the voter set; 0: the author knows none
 	// Inactive are services that the author has configured and not disabled, but that have no instance
-	// record: they were deactivated, or their activation has failed. By NameHash; at most MaxInactive.
+	// record: they were deactivated, their files are missing, or their activation has failed. By NameHash; at most MaxInactive.
 	Inactive         []uint32
 	ActivationFailed bool // of any service
 	// Usable are the voters that answer the author and can write, by NameHash. At most maxVoters.

@@ -182,7 +182,9 @@ func (n *Node) nodeEvidence() medium.NodeEvidence {
 	for _, i := range n.order {
 		failed := i.state == service.Refused
 		e.ActivationFailed = e.ActivationFailed || failed
-		if (failed || i.state == service.Inactive && !i.want.active && !i.want.disabled) && len(e.Inactive) < medium.MaxInactive {
+		isActivating := i.want.active && !n.opt.Awaited[i.spec.Name]
+		staysInactive := i.state == service.Inactive && !isActivating && !i.want.disabled
+		if (failed || staysInactive) && len(e.Inactive) < medium.MaxInactive {
 			e.Inactive = append(e.Inactive, medium.NameHash(i.spec.Name))
 		}
 	}

@@ -1,7 +1,8 @@
 # Process 1 of a machine's namespaces: makes a root of what the host has, in
 # memory, and becomes systemd. Arguments: a directory with another system that is
-# taken instead, or nothing; and host directories that are to be seen at the same
-# place. Nothing here is written to the host: the mounts end with the namespace.
+# taken instead, or nothing; a directory that keeps the changes to that system for
+# the next boot, or nothing; and host directories that are to be seen at the same
+# place. Nothing else is written to the host: the mounts end with the namespace.
 #
 # SRR_LAB_CGROUP_LAYOUT is hybrid or legacy for control groups v1. SRR_LAB_CGROUPS_V1
 # then lists the machine's own groups in the host's hierarchies devices and systemd.
@@ -14,10 +15,12 @@ mount --make-rprivate /
 root=/mnt
 mount -t tmpfs -o mode=755 machine $root
 other=$1
-shift
+disk=$2
+shift 2
 if [ -n "$other" ]; then
-	mkdir $root/changed $root/work $root/root
-	mount -t overlay -o "lowerdir=$other,upperdir=$root/changed,workdir=$root/work" machine $root/root
+	store=${disk:-$root}
+	mkdir -p "$store/changed" "$store/work" $root/root
+	mount -t overlay -o "lowerdir=$other,upperdir=$store/changed,workdir=$store/work" machine $root/root
 	root=$root/root
 fi
 for d in usr etc/systemd/system var/log var/lib var/tmp var/cache run tmp proc sys dev/pts dev/shm root home opt .host; do
@@ -48,7 +51,7 @@ host_system() {
 [ -n "$other" ] || host_system
 echo machine >$root/etc/hostname
 echo '127.0.0.1 localhost machine' >$root/etc/hosts
-od -An -N16 -tx1 /dev/urandom | tr -d ' \n' >$root/etc/machine-id
+[ -s $root/etc/machine-id ] || od -An -N16 -tx1 /dev/urandom | tr -d ' \n' >$root/etc/machine-id
 
 mount -t proc proc $root/proc
 mount -t sysfs -o ro sysfs $root/sys
@@ -67,6 +70,10 @@ else
 	mount -o remount,ro $cgroups # or systemd mounts the host's other hierarchies
 fi
 mount -t tmpfs -o mode=755 run $root/run
+if [ -n "$disk" ]; then
+	cat /proc/sys/kernel/random/uuid >$root/run/boot_id
+	mount --bind $root/run/boot_id $root/proc/sys/kernel/random/boot_id
+fi
 mount -t tmpfs -o mode=1777 tmp $root/tmp
 mount -t tmpfs -o mode=1777 shm $root/dev/shm
 for d in "$@"; do

@@ -39,12 +39,16 @@ func Boot(ctx context.Context, directories ...string) (*Machine, error) {
 
 // BootFrom is Boot with the root file system in a directory. The machine's changes to it stay in memory.
 func BootFrom(ctx context.Context, root string, directories ...string) (*Machine, error) {
+	return boot(ctx, &Hardware{Root: root, Directories: directories})
+}
+
+func boot(ctx context.Context, h *Hardware) (*Machine, error) {
 	g, err := newGroup()
 	if err != nil {
 		return nil, fmt.Errorf("boot machine: %w", err)
 	}
 	m := &Machine{group: g, ended: make(chan struct{}), log: &bytes.Buffer{}}
-	if err := m.start(root, directories); err != nil {
+	if err := m.start(h.command()); err != nil {
 		return nil, errors.Join(fmt.Errorf("boot machine: %w", err), m.Close())
 	}
 	ctx, cancel := context.WithTimeout(ctx, bootTimeout)
@@ -56,9 +60,8 @@ func BootFrom(ctx context.Context, root string, directories ...string) (*Machine
 	return m, nil
 }
 
-func (m *Machine) start(root string, directories []string) error {
-	argv := append([]string{"--cgroup", "sh", "-c", bootScript, "boot", root}, directories...)
-	cmd := exec.Command("unshare", argv...)
+func (m *Machine) start(argv []string) error {
+	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Stdout, cmd.Stderr = m.log, m.log
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWPID | syscall.CLONE_NEWNS | syscall.CLONE_NEWNET | syscall.CLONE_NEWUTS | syscall.CLONE_NEWIPC,

@@ -54,6 +54,7 @@ func TestInstallMatchesDeb(t *testing.T) {
 		"doc/srr/README.md": "README.md", "doc/srr/docs/runbook.md": "docs/runbook.md",
 		"doc/srr/docs/examples/srr.yaml": "docs/examples/srr.yaml", "doc/srr/examples/srr.yaml": "contrib/packages/srr.yaml",
 		"srr/ansible/roles/srr/tasks/main.yml": "contrib/ansible/roles/srr/tasks/main.yml",
+		"srr/ansible/patch.yml":                "contrib/ansible/patch.yml",
 	} {
 		tr.run("cmp", source, "root/usr/share/"+path)
 	}

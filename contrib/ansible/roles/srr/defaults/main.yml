@@ -7,3 +7,5 @@ srr_definitions: ""
 srr_prune: false
 srr_server_group: srr_servers
 srr_witness_group: srr_witnesses
+srr_patch_tasks: ""
+srr_patch_timeout: 600

@@ -54,3 +54,20 @@ argument_specs:
         description: The inventory group of the witnesses. It need not exist.
         type: str
         default: srr_witnesses
+  patch_plan:
+    short_description: Check a cluster, and plan the order in which patch.yml reboots its hosts
+    options:
+      srr_cluster:
+        description: The name of the cluster.
+        type: str
+        required: true
+      srr_patch_tasks:
+        description:
+          - A file of tasks on the control node, which replace the upgrade of all packages.
+          - A relative path starts at the playbook.
+        type: str
+        default: ""
+      srr_patch_timeout:
+        description: The seconds to wait for each drain, reboot and recovery.
+        type: int
+        default: 600

@@ -36,7 +36,7 @@ func TestAnsible(t *testing.T) {
 	if !*withAnsible {
 		t.Skip("make journey-ansible runs it")
 	}
-	f := newFleet(t)
+	f := newFleet(t, newRack(t, "ansible", nil))
 	f.stage("Check fresh hosts", func() {
 		f.install("n1", "n2", witness)
 		f.play("--check").succeeds().prints("would be founded on n1")
@@ -101,8 +101,8 @@ type fleet struct {
 	ctx context.Context // of the current stage
 }
 
-func newFleet(t *testing.T) *fleet {
-	f := &fleet{rack: newRack(t, "ansible", nil), ctx: t.Context()}
+func newFleet(t *testing.T, r *rack) *fleet {
+	f := &fleet{rack: r, ctx: t.Context()}
 	f.System, f.Files = labtest.Built("debian-postgres"), labtest.Built("journey")
 	keys, deb := filepath.Join(f.System, "root/root/.ssh"), filepath.Join(f.Files, firstVersion)
 	m, err := machine.Boot(t.Context(), keys, deb)
@@ -152,11 +152,9 @@ type playRun struct {
 // play runs the example playbook. No token and no definition may appear in its output or in a host's journal.
 func (f *fleet) play(flags string) playRun {
 	f.Helper()
-	const failed = "ansible-playbook has failed"
-	out, err := f.shell(f.ctx, controlNode,
-		fmt.Sprintf("LC_ALL=C.UTF-8 ANSIBLE_PIPELINING=1 ansible-playbook -i inventory.yml site.yml %s || echo %s", flags, failed))
+	run, err := f.runPlaybook("site.yml " + flags)
 	f.Must(err)
-	logs := map[string]string{"the output": out}
+	logs := map[string]string{"the output": run.out}
 	for name, c := range f.containers {
 		logs["the journal of "+name] = c.FullJournal()
 	}
@@ -165,7 +163,14 @@ func (f *fleet) play(flags string) playRun {
 			f.Fatalf("%s has a token or a password", where)
 		}
 	}
-	return playRun{f, out, strings.Contains(out, failed)}
+	return run
+}
+
+func (f *fleet) runPlaybook(arguments string) (playRun, error) {
+	const failed = "ansible-playbook has failed"
+	out, err := f.shell(f.ctx, controlNode,
+		fmt.Sprintf("LC_ALL=C.UTF-8 ANSIBLE_PIPELINING=1 ansible-playbook -i inventory.yml %s || echo %s", arguments, failed))
+	return playRun{f, out, strings.Contains(out, failed)}, err
 }
 
 func (r playRun) want(ok bool, what string) playRun {

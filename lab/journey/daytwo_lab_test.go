@@ -52,7 +52,7 @@ func TestDayTwo(t *testing.T) {
 	if !*dayTwo {
 		t.Skip("make journey-day-two runs it")
 	}
-	d := newDepot(t)
+	d := newDepot(t, "nodes")
 	sections, err := manual.Read(d.Page)
 	d.Must(err)
 	d.sections = sections
@@ -105,8 +105,8 @@ type depot struct {
 	followed []string
 }
 
-func newDepot(t *testing.T) *depot {
-	d := &depot{rack: newRack(t, "nodes", nil), network: "192.0.2.", load: newDiskLoad("disk")}
+func newDepot(t *testing.T, page string) *depot {
+	d := &depot{rack: newRack(t, page, nil), network: "192.0.2.", load: newDiskLoad("disk")}
 	d.System, d.Files = labtest.Built("debian-postgres"), labtest.Built("journey")
 	var err error
 	d.dir, err = os.MkdirTemp("/run", "srr-day-two") // srrd runs no program below a directory that all users can write

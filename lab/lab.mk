@@ -159,10 +159,11 @@ journey-day-two:
 	$(GO) test -tags lab -count 1 -timeout 20m -v -exec "$(LAB_SUDO)" -run TestDayTwo ./lab/journey -day-two
 
 # The packaged Ansible role, by ssh from a control node.
+journey-ansible: LAB_RUN = TestAnsible
 journey-ansible:
 	@$(MAKE) --no-print-directory deps PACKAGES="ansible-core openssh-client"
 	@$(MAKE) --no-print-directory journey-files JOURNEY=short
-	$(GO) test -tags lab -count 1 -timeout 20m -v -exec "$(LAB_SUDO)" -run TestAnsible ./lab/journey -ansible
+	$(GO) test -tags lab -count 1 -timeout 20m -v -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/journey -ansible
 
 # The guide in docs/fencing.md on two guests with two shared disks and a watchdog each. They have a system of their own, so
 # that the other journeys do not install its packages.

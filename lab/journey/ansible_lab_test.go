@@ -31,8 +31,8 @@ const (
 
 var fleetAddresses = map[string]string{"n1": "192.0.2.1", "n2": "192.0.2.2", "n3": "192.0.2.3", witness: "192.0.2.9"}
 
-// TestAnsible runs the role and the example of the package, by ssh from a control node.
-func TestAnsible(t *testing.T) {
+// TestAnsibleRole runs the role and the example of the package, by ssh from a control node.
+func TestAnsibleRole(t *testing.T) {
 	if !*withAnsible {
 		t.Skip("make journey-ansible runs it")
 	}

@@ -455,6 +455,12 @@ var (
 		Means:  "srrd was upgraded, and the mirror process of the previous version still runs, because replacing it now would cause I/O errors. The disks work, without the fixes of the new version.",
 		Do:     "The alarm says what srrd waits for. If that is a client of a `socket`, restart that program or move its service when it suits you. srrd then replaces the process by itself.",
 	})
+	Reboot = declare(Kind{
+		Code: "reboot", Severity: Notice,
+		Advice: "reboot that host, or end its turn with srrctl undrain",
+		Means:  "`srrctl drain --for-reboot` was run on this node, for itself or for a witness, and that host has not rebooted since. Other hosts may have to wait for it.",
+		Do:     "Reboot the host, or run `srrctl undrain` with its name on this node.",
+	})
 	MirrorHung = declare(Kind{
 		Code: "mirror-hung", Severity: Warning,
 		Advice: "journalctl -t srrd",

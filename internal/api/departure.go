@@ -1,6 +1,10 @@
 package api
 
-import "slices"
+import (
+	"slices"
+
+	"srr/internal/medium"
+)
 
 // ShutdownProgress is the state of the last shutdown command that had to wait for services to move.
 type ShutdownProgress struct {
@@ -28,6 +32,17 @@ func (s *Snapshot) RebootOf(host string) *Reboot {
 		return &s.Reboots[k]
 	}
 	return nil
+}
+
+// TurnHolder returns the server that has granted a host its turn to reboot, or "". It works only within srrd.
+func (s *Snapshot) TurnHolder(host string) string {
+	isGranted := func(q medium.RebootRequest) bool { return q.Granted && q.Host == medium.NameHash(host) }
+	for k := range s.Nodes {
+		if n := &s.Nodes[k]; slices.ContainsFunc(n.Evidence.Reboots.Requests, isGranted) {
+			return n.Title()
+		}
+	}
+	return ""
 }
 
 // Witnesses returns the hosts that vote or may do so, and are not known as servers.

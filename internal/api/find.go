@@ -81,7 +81,7 @@ func (s *Snapshot) FindNode(word string) (*Node, error) {
 		return found[0], nil
 	case 0:
 		if m := s.Shared.Member(word); m != nil && m.Witness {
-			return nil, fmt.Errorf("no server %q; it is a witness, which runs no services and takes no commands: %w", word, ErrNotFound)
+			return nil, fmt.Errorf("no server %q; it is a witness, which runs no services and takes no commands but drain --for-reboot: %w", word, ErrNotFound)
 		}
 		return nil, notFound("node", word, names)
 	}

@@ -20,6 +20,7 @@ import (
 func (a *app) drainWaits(spec *command.Spec, drain *cobra.Command) {
 	noWait := drain.Flags().Bool("no-wait", false, "return immediately, without waiting for the services to move")
 	timeout := timeoutFlag(drain)
+	drain.Flags().Lookup("timeout").Usage += "; 10m with --for-reboot"
 	send := drain.RunE
 	drain.RunE = func(cmd *cobra.Command, given []string) error {
 		limit, err := parseSpan(*timeout)
@@ -167,8 +168,8 @@ func (w *drainWait) printProgress(s *api.Snapshot, was *diagnosis.Progress) {
 	switch hasChanged := !w.begun || len(here) < len(before); {
 	case len(w.progress.Pending) == 0 && (hasChanged || len(was.Pending) > 0):
 		w.a.print.line(text("nothing is left on " + s.Node))
-	case hasChanged && len(here) == 0:
-		w.a.print.line(in(faint, "waiting until served: "+names(w.progress.Pending)))
+	case len(here) == 0 && (hasChanged || len(w.progress.Pending) < len(was.Pending)):
+		w.a.print.line(in(faint, "waiting until served: "+names(w.progress.Pending)+" ("+w.progress.Pending[0].State+")"))
 	case hasChanged:
 		w.a.print.line(in(faint, "still here: "+names(here)))
 	}

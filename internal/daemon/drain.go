@@ -49,5 +49,9 @@ func (d *Daemon) undrainNode(ctx context.Context, c api.Command) (api.Reply, err
 	case found:
 		return api.Reply{Text: "the request to reboot " + host + " is withdrawn"}, nil
 	}
+	if other := d.freshSnapshot().TurnHolder(host); other != "" && other != self {
+		text := "the request to reboot " + host + " was made on " + other
+		return api.Reply{}, &api.Refusal{Rule: "not-here", Text: text, Advice: "on " + other + ": srrctl undrain " + host}
+	}
 	return api.Reply{Text: self + " holds no request to reboot " + host}, nil
 }

@@ -35,7 +35,7 @@ func (d *Daemon) beginShutdown(c api.Command, s *api.Snapshot) (reply api.Reply,
 	if text := voteWarning(s); text != "" && c.StopRest {
 		reply.Warnings = []string{text}
 	} else if text != "" {
-		const advice = "bring the missing voter back (srrctl quorum), or accept that with --stop"
+		const advice = "bring the missing voter back (srrctl quorum), wait for one that reboots, or accept that with --stop"
 		return reply, &api.Refusal{Rule: "quorum", Text: text, Advice: advice}
 	}
 	e := cmp.Or(d.shutdown.evacuation, diagnosis.NewEvacuation(s, diagnosis.Drain))

@@ -70,6 +70,9 @@ func (e *NodeEvidence) QuorumWithout(name string) bool {
 	return left > e.Voters/2
 }
 
+// LacksVotes reports whether the author is known to have no majority of usable voters.
+func (e *NodeEvidence) LacksVotes() bool { return e.Voters > 0 && len(e.Usable) <= e.Voters/2 }
+
 func (e *NodeEvidence) same(o *NodeEvidence) bool {
 	return e.Report == o.Report && e.SoleNeighbor == o.SoleNeighbor && e.Voters == o.Voters && e.ActivationFailed == o.ActivationFailed &&
 		slices.Equal(e.Inactive, o.Inactive) && slices.Equal(e.Usable, o.Usable) && e.HostID == o.HostID && slices.Equal(e.Unfenceable, o.Unfenceable) &&

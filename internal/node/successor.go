@@ -38,11 +38,7 @@ func (n *Node) obstacles(u *unit, c *selection.Candidate) selection.Obstacles {
 
 func (n *Node) lacksVotes(id routerid.ID) bool {
 	p := n.peers.Node(id)
-	if p == nil || p.Record == nil {
-		return false
-	}
-	e := &p.Record.Node.Evidence
-	return e.Voters > 0 && len(e.Usable) <= e.Voters/2
+	return p != nil && p.Record != nil && p.Record.Node.Evidence.LacksVotes()
 }
 
 // successors returns the other nodes to which a decision would give the unit for the sake of one service.

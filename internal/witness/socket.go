@@ -69,7 +69,8 @@ func (w *witness) serve(ctx context.Context, l net.Listener) error {
 		}})
 	})
 	mux.HandleFunc("/", func(out http.ResponseWriter, _ *http.Request) {
-		text := "node " + w.config.Name + " is a witness: it only votes and has no information about services; query another node"
+		text := "node " + w.config.Name + " is a witness: it only votes and has no information about services; query another node" +
+			", and before a reboot run srrctl drain " + w.config.Name + " --for-reboot there"
 		if alarms := w.alarms(time.Now()); len(alarms) > 0 {
 			text += ". It has an alarm, see srrctl quorum: " + alarms[0].Text
 		}

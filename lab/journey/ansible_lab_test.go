@@ -21,7 +21,7 @@ import (
 	"srr/lab/machine"
 )
 
-var withAnsible = flag.Bool("ansible", false, "run TestAnsible, which needs Ansible and the files of make journey-files")
+var withAnsible = flag.Bool("ansible", false, "run the tests of Ansible, which need Ansible and the files of make journey-files")
 
 const (
 	controlNode = "control"

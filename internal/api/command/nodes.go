@@ -34,7 +34,7 @@ With --for-reboot, it first waits until the cluster needs neither the host's vot
 its replicas, by default for 10 minutes, and a failed preflight refuses it. NODE may be
 a witness. Until the host has rebooted or is undrained, the same command for another
 host counts it as absent.`,
-			Example: `  srrctl drain --for-reboot && apt full-upgrade && reboot
+			Example: `  srrctl drain --for-reboot && apt full-upgrade && srrctl drain --for-reboot && reboot
   srrctl drain n2 --timeout 5m || srrctl undrain n2
   srrctl drain --stop --reason "new mainboard"`,
 		},

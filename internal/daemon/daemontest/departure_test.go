@@ -136,6 +136,8 @@ func TestTurnLastsUntilTheReboot(t *testing.T) {
 			p.inject([]string{"upgrade", "n2"})
 			p.repair(p.inject([]string{"stop-srrd", "w"}))
 			p.expectOutput(p.member("n1"), second, exitDegraded, "it is the turn of "+first)
+			p.expectOutput(p.member("n1"), "status", 0, first+" has asked to reboot")
+			p.expectOutput(p.member("n1"), "shutdown", exitRefused, "the quorum needs the vote of n1")
 			p.inject([]string{"reboot", first})
 			p.expectOutput(p.member("n1"), second, 0)
 		})

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/atomicfile"
 	"srr/internal/daemon/subsystem"
@@ -90,6 +91,15 @@ func (r *Reboots) Run(context.Context) { r.host.Do(r.advance) }
 
 // Tick implements subsystem.Subsystem.
 func (r *Reboots) Tick(time.Duration) { r.advance() }
+
+// Alarms implements subsystem.Subsystem.
+func (r *Reboots) Alarms() (all []subsystem.Alarm) {
+	for _, q := range r.requests {
+		text := q.Host + " has asked to reboot"
+		all = append(all, subsystem.Alarm{Key: string(alarm.Reboot) + " " + q.Host, Alarm: api.NewAlarm(alarm.Reboot, api.Alarm{Text: text})})
+	}
+	return all
+}
 
 // View returns the requests for a snapshot.
 func (r *Reboots) View(s *api.Snapshot) (all []api.Reboot) {

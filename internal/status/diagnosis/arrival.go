@@ -58,7 +58,7 @@ func arrivalOn(svc *api.Service, i *api.Instance) (Arrival, string) {
 	case v != nil && v.Answer == api.AnswerUnknown:
 		return Unconfirmed, v.Reason
 	case v == nil, ComesUp(i) && !i.Has(api.FlagUnreached):
-		return InTransit, "it has started on " + i.Title() + ", and does not serve yet"
+		return InTransit, "it has started on " + i.Title() + ", and has not passed its health check or announced its address"
 	default:
 		return Unserved, v.Reason
 	}

@@ -20,7 +20,8 @@ func leaseRemedy(s *api.Snapshot, svc *api.Service) remedy {
 
 // StopWithoutOwnVote returns the running strict services that stop if the srrd of the responding node exits.
 func StopWithoutOwnVote(s *api.Snapshot) (names []string) {
-	if s.Quorum == nil || !needsVote(s.Quorum, s.Node, func(v *api.Voter) bool { return v.Fault == "" }) {
+	counts := func(v *api.Voter) bool { return v.Fault == "" && s.TurnHolder(v.Name) == "" }
+	if s.Quorum == nil || !needsVote(s.Quorum, s.Node, counts) {
 		return nil
 	}
 	for i := range s.Services {

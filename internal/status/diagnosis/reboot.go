@@ -59,7 +59,7 @@ func (a *absence) lacksVote(svc *api.Service) string {
 	}
 	var missing []string
 	counts := func(v *api.Voter) bool {
-		isUsable := v.Fault == "" && a.stays(v.Name) && a.isUsedByHolder(svc, v.Name)
+		isUsable := v.Fault == "" && a.stays(v.Name) && a.hasQuorum(v.Name) && a.isUsedByHolder(svc, v.Name)
 		if n := a.NodeNamed(v.Name); q.Storage() != nil && n != nil && n.Has(api.FlagDrained) {
 			isUsable = isUsable && q.Storage().Fault == "" // it is handed no vote, and must win the race
 		}
@@ -73,9 +73,15 @@ func (a *absence) lacksVote(svc *api.Service) string {
 	}
 	why := svc.Name + " needs the vote of " + a.host
 	if len(missing) > 0 {
-		why += ", since that of " + joinNames(missing, "and") + " does not count"
+		why += ", since that of " + joinNames(missing, "and") + " does not count (srrctl quorum)"
 	}
 	return why
+}
+
+// hasQuorum is false for a server that has not reached the voters yet, and so could take no strict service.
+func (a *absence) hasQuorum(name string) bool {
+	n := a.NodeNamed(name)
+	return n == nil || !n.Has(api.FlagNoQuorum) && !n.Evidence.LacksVotes()
 }
 
 // isUsedByHolder reports whether the node of a strict service reaches a voter, as far as it says.
@@ -97,7 +103,7 @@ func (a *absence) lacksReplica(svc *api.Service) string {
 	for k := range svc.Mirror.Copies {
 		switch c := &svc.Mirror.Copies[k]; {
 		case c.Node == a.host:
-		case c.UpToDate() && a.stays(c.Node):
+		case c.UpToDate() && a.stays(c.Node) && !slices.ContainsFunc(svc.Instances, isStaleOn(c.Node)):
 			return ""
 		case c.UpToDate():
 			why = cmp.Or(why, svc.Name+" needs its replica on "+a.host)
@@ -106,6 +112,11 @@ func (a *absence) lacksReplica(svc *api.Service) string {
 		}
 	}
 	return why
+}
+
+// isStaleOn matches the record of a node that has not learned of the end of its resync.
+func isStaleOn(node string) func(api.Instance) bool {
+	return func(i api.Instance) bool { return i.Node == node && i.Has(api.FlagOutOfDate) }
 }
 
 // lacksNode keeps the nodes of a service from all rebooting together. The drain decides whether one can leave.

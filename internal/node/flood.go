@@ -30,7 +30,7 @@ type ownRecord struct {
 // instanceRecord is the own record of an instance.
 type instanceRecord struct {
 	ownRecord
-	due     bool // the next output compares it with the instance
+	due     bool            // the next output compares it with the instance
 	body    medium.Instance // buffer for instanceBody
 	hash    uint32          // of the name, as in membership.Set
 	unknown []routerid.ID   // nodes that went silent while holding the service

@@ -40,8 +40,14 @@ var (
 	Unreached = declare(Kind{
 		Code: "cannot-announce", Severity: Critical,
 		Advice: "srrctl doctor",
-		Means:  "Clients could not reach some service addresses on this node: bgpd or ospf6d is down, has no neighbor or filters the addresses, or the interface on their LAN is missing, has no carrier, or is connected to a switch port that forwards nothing; or the host has lost its [default route or gateway](addresses.md#paths-to-the-clients), or `routing.check` fails. The affected services move to a node that can announce them, and run here only if there is no such node. Other services are not affected.",
+		Means:  "Clients could not reach some service addresses on this node: bgpd or ospf6d is down, has no neighbor or filters the addresses, or the interface on their LAN is missing, has no carrier, or is connected to a switch port that forwards nothing; or `routing.check` fails. The affected services move to a node that can announce them, and run here only if there is no such node. Other services are not affected.",
 		Do:     "`srrctl doctor` prints the configuration lines to enter. If a filter was the cause, srrd retries when the configuration of that routing daemon changes.",
+	})
+	Gateway = declare(Kind{
+		Code: "gateway", Severity: Warning,
+		Advice: "srrctl doctor",
+		Means:  "The default gateway of this node does not respond, or the node lacks a default route that it has had or that another node has. Clients behind the gateway may not reach it. Its services move only to a node that is [better off](addresses.md#paths-to-the-clients).",
+		Do:     "Repair the route or the gateway. If you have removed the route from all nodes on purpose, `systemctl restart srrd` ends the warning.",
 	})
 	Redistribution = declare(Kind{
 		Code: "redistribution", Severity: Warning,

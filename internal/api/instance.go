@@ -6,6 +6,7 @@ import (
 	"srr/internal/base/compat"
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
+	"srr/internal/service"
 )
 
 // Service is one service on all its nodes.
@@ -179,4 +180,9 @@ func (p *Pending) Call() (primitive string, ok bool) {
 		return p.Primitive, true
 	}
 	return compat.PendingPrimitive(p.Action)
+}
+
+// HasFailedTrial reports whether the service has left the node because its address was silent, or could not be published.
+func (i *Instance) HasFailedTrial() bool {
+	return i.Failure != nil && (i.Failure.Code == service.FailTrial.String() || i.Failure.Code == service.FailNoResponse.String())
 }

@@ -3,8 +3,6 @@ package daemon_test
 import (
 	"math/rand/v2"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -137,10 +135,10 @@ func TestStandbyWithoutDefaultRoute(t *testing.T) {
 		s := startServers(t, 2, vip)
 		s.servers[1].Host.SetGateway(netip.Addr{})
 		s.play(settleTime)
-		if output, _ := s.servers[0].Srrctl("show", "vip"); !strings.Contains(output, "the standby n2 cannot announce") {
+		if output, _ := s.servers[0].Srrctl("show", "vip"); !strings.Contains(output, "the standby n2 has no working default route") {
 			t.Errorf("show prints\n%s\nwant no protection by n2", output)
 		}
-		if output, _ := s.servers[1].Srrctl("doctor"); !strings.Contains(output, "lost its default route") {
+		if output, _ := s.servers[1].Srrctl("doctor"); !strings.Contains(output, "has no default route") {
 			t.Errorf("doctor prints\n%s\nwant the lost route", output)
 		}
 		s.servers[0].Host.PowerOff()
@@ -161,12 +159,10 @@ func TestFlappingDefaultRoute(t *testing.T) {
 	})
 }
 
-// TestHolderLearnsItsDefaultRoute: it has been upgraded in place, from a version that did not remember the route.
-func TestHolderLearnsItsDefaultRoute(t *testing.T) {
+func TestNewSrrdNoticesALostDefaultRoute(t *testing.T) {
 	daemontest.Run(t, func(t *testing.T) {
 		s := startServers(t, 2, vip)
 		n1 := s.servers[0]
-		s.must(os.Remove(filepath.Join(n1.Dir, "state", "uplinks.json")))
 		s.restart(n1)
 		s.play(settleTime)
 		n1.Host.SetGateway(netip.Addr{})

@@ -77,6 +77,7 @@ func (w *writer) instance(i *Instance) {
 		w.put(tagPaused, binary.BigEndian.AppendUint32(nil, uint32(i.Paused)))
 	}
 	w.lanReport(&i.LAN)
+	w.pathReport(&i.Path)
 	w.instanceEvidence(&i.Evidence)
 	w.probeResults(&i.ProbeResults)
 }
@@ -141,6 +142,8 @@ func (d *decoder) instanceField(t tag, v []byte) (known bool, err error) {
 		i.Anycast, err = parseAnycast(v)
 	case tagProbeResults:
 		i.ProbeResults, err = parseProbeResults(v)
+	case tagPath:
+		i.Path, err = parsePathReport(v)
 	case tagLAN:
 		i.LAN, err = parseLANReport(v)
 	case tagPaused:

@@ -114,6 +114,7 @@ func (m maker) instance() *Instance {
 		State: service.State(m.IntN(states)), Flags: InstanceFlags(m.Uint32()), Claim: m.Uint64N(MaxNumber + 1),
 		DeadAfter: m.duration(), CheckInterval: m.duration(), CheckedAt: m.time(),
 		Health: service.Health(m.IntN(3)), Evidence: m.instanceEvidence(),
+		Path:         PathReport{Gateway: [2]GatewayTest{1: GatewayTest(m.IntN(5))}, OnlyDoubt: m.IntN(2) == 0, Weight: -int32(m.IntN(2))},
 		ProbeResults: ProbeResults{Claim: uint64(m.IntN(2)), Silent: Probes{Check: AddressSet(m.IntN(2))}, Rival: routerid.ID(m.IntN(2))},
 	}
 	for k := range i.Digest {

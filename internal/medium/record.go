@@ -97,7 +97,10 @@ type Node struct {
 
 // CurrentLevel is the Level of this version. From level 1 on, a node counts a member that is WithoutOSPF as reachable by its
 // peer link, and waits for a rival that clients do not reach to yield.
-const CurrentLevel = 1
+const CurrentLevel = LevelOfDoubts
+
+// LevelOfDoubts is the Level from which a node floods a PathReport, and relieves an unhealthy holder despite a failed trial.
+const LevelOfDoubts = 2
 
 // AddToSet adds a service to the fingerprint of a set of services: the sum of the
 // FNV-1a hashes of their names, so that the order does not matter. A count alone
@@ -229,6 +232,7 @@ type Instance struct {
 	// bytes.
 	Attributes   string
 	Evidence     InstanceEvidence
+	Path         PathReport
 	ProbeResults ProbeResults
 	Anycast      Anycast
 	// Colocated is set if the author has lowered Preference because it runs a service that this one avoids.

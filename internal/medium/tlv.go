@@ -51,6 +51,8 @@ const (
 
 	tagCertificate tag = 48
 
+	tagPath tag = 49 // of an instance
+
 	// tagSignature is always the last: it covers everything before it.
 	tagSignature tag = 0x7fff
 )
@@ -69,6 +71,7 @@ var tagNames = map[tag]string{
 	tagProbeResults: "probe results",
 	tagTolerance:    "tolerance",
 	tagLevel:        "level",
+	tagPath:         "path",
 	tagReboots:      "reboots",
 	tagAlarms:       "alarms",
 	tagCertificate:  "certificate",

@@ -103,7 +103,7 @@ func (i *instance) failureText() string {
 		}
 	case service.FailedReleased, service.FailedHeld:
 	case service.Stopped:
-		if i.failure.Code != service.FailNoResponse && i.failure.Code != service.FailTrial {
+		if !i.failure.Code.IsOfTrial() {
 			return ""
 		}
 	default:

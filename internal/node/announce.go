@@ -71,13 +71,34 @@ type address struct {
 	// they were added or last withheld.
 	withheld []netip.Addr
 	// lapsed is set if they were not announced at the end of the latest stall, and have not returned since.
-	lapsed bool
-	lan    lanState
+	lapsed  bool
+	lan     lanState
+	gateway [2]gatewayDoubt // for IPv4 and IPv6
+}
+
+// gatewayDoubt is the state of an instance's gateway test in one address family; see gateway.go.
+type gatewayDoubt struct {
+	counts bool // another node is better off
+	warns  bool
+	// expectsRoute means that a missing route counts also on the holder: it has had one, or has lacked one as a standby.
+	expectsRoute bool
+	// isOfHost means that a node has had the route without the service, which therefore does not bring it.
+	isOfHost  bool
+	overruled bool // an operator has moved the unit here despite it
+}
+
+func (i *instance) isDoubted() bool {
+	return i.address.gateway[0].counts || i.address.gateway[1].counts
+}
+
+// lacksGateway reports whether a gateway test is worth a warning, also for a missing route that another node has had.
+func (i *instance) lacksGateway() bool {
+	return i.address.gateway[0].warns || i.address.gateway[1].warns
 }
 
 // linkState returns the part of the route that does not depend on the instance's state.
 func (a *address) linkState() Route {
-	return Route{Unreached: a.Unreached, Path: a.Path, NoUplink: a.NoUplink, NoSession: a.NoSession, LostLinks: a.LostLinks, Lost: a.Lost, Barred: a.Barred, Carried: a.Carried, LAN: a.LAN, Unconfirmed: a.Unconfirmed, Doubted: a.Doubted}
+	return Route{Path: a.Path, Barred: a.Barred, LAN: a.LAN}
 }
 
 // mayAnnounce reports whether the instance's addresses may be announced. A node withdraws when it is cut off and the
@@ -95,7 +116,7 @@ func (n *Node) mayAnnounce(i *instance) bool {
 		return n.inMediumGrace(i) || n.awaitsFirstMedium(i) && !i.allWithheld()
 	case i.allWithheld():
 		return false
-	case i.address.Carried && (i.address.Announced || i.unit.Anycast): // isolation elsewhere takes nothing away
+	case i.address.Path.IsCarried() && (i.address.Announced || i.unit.Anycast): // isolation elsewhere takes nothing away
 		return true
 	case n.offLAN(i.unit):
 		return false
@@ -265,5 +286,5 @@ func (i *instance) leftOut() medium.AddressSet {
 	if i.unit.yieldsUntil == 0 {
 		return 0
 	}
-	return i.address.Lost | i.address.LAN.Silent
+	return i.address.Path.Lost() | i.address.LAN.Silent
 }

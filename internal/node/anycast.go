@@ -33,7 +33,7 @@ func (i *instance) isAnycast() bool {
 // yield returns why the instance would withdraw if enough others served.
 func (n *Node) yield(i *instance) medium.Yield {
 	switch {
-	case i.anycast.failing || i.restart.died || i.address.NoUplink:
+	case i.anycast.failing || i.restart.died || i.address.Path.LacksSession() || i.isDoubted():
 		return medium.YieldUnhealthy
 	case (i.want.keep > 0 || n.baseFlags().Has(medium.Drained)) && !n.pinsServices():
 		return medium.YieldDrained

@@ -98,7 +98,7 @@ func (n *Node) giveUpClaim(u *unit) {
 
 // doubtsPath reports whether the latest tests do not confirm that clients reach the unit's addresses here.
 func (u *unit) doubtsPath() bool {
-	return slices.ContainsFunc(u.members, func(i *instance) bool { return !i.spec.Resource() && (i.address.Doubted || i.address.Unreached) })
+	return slices.ContainsFunc(u.members, func(i *instance) bool { return !i.spec.Resource() && (i.address.Path.InDoubt() || i.lacksGateway()) })
 }
 
 func (n *Node) setClaim(u *unit, claim uint64) {

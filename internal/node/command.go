@@ -288,7 +288,7 @@ func (n *Node) drain(c Command) (string, error) {
 	n.saveNode()
 	n.markAll()
 	n.event(Event{Kind: EventNode, Subject: n.opt.Name, Reason: service.ByOperator, Detail: "drain by " + c.Author})
-	return "the services of this node move away" + n.preflightWarnings(), nil
+	return "the services of this node move away" + n.drainWarnings(), nil
 }
 
 // checkAllCanLeave refuses a command if a drain, with these further demands, finds no other node for a local unit.
@@ -299,10 +299,10 @@ func (n *Node) checkAllCanLeave(decision selection.Obstacles) error {
 	return nil
 }
 
-// preflightWarnings is the end of the reply to a drain for which no standby passes the preflight.
-func (n *Node) preflightWarnings() string {
-	if stay := n.unitsThatStay(selection.ForDeparture); stay != "" && !n.admin.flags.Has(medium.DrainHard) {
-		return "; warning: the start may fail for " + stay
+// drainWarnings is the end of the reply to a drain for which no standby passes the preflight and the gateway test.
+func (n *Node) drainWarnings() string {
+	if stay := n.unitsThatStay(selection.ForDeparture | selection.Doubted); stay != "" && !n.admin.flags.Has(medium.DrainHard) {
+		return "; warning: the move may fail for " + stay
 	}
 	return ""
 }

@@ -149,13 +149,12 @@ func (n *Node) instanceEvidence(i *instance) medium.InstanceEvidence {
 	if n.condition.evidence.Report == 0 {
 		return medium.InstanceEvidence{}
 	}
-	hasLostAll := i.address.Lost != 0 && i.address.Lost == medium.AllOf(i.spec.Addresses)
 	e := medium.InstanceEvidence{
 		Preflight: max(i.preflight, medium.PreflightPending), Fault: i.preflightFault, Check: i.checkAge(),
 		NeedsNeighbor: n.needsNeighbor(i.unit), CheckDigest: i.spec.CheckDigest,
 		Unpublished:  i.spec.PublishEvery != 0 && i.serving.publish.fault != "",
-		Stranded:     i.address.NoUplink || hasLostAll,
-		Disconnected: i.address.NoSession || hasLostAll,
+		Stranded:     i.address.Path.IsDisconnected() || i.isDoubted(),
+		Disconnected: i.address.Path.IsDisconnected(),
 		ProbeFailed:  i.probeFault() != "",
 		Unfit:        i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
 	}

@@ -39,9 +39,6 @@ func notBetterOff(n *Node, u *unit) objection {
 	if v.holder == 0 {
 		return objection{}
 	}
-	hasPath := func(a uplink.Answer) bool {
-		return slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Path == a })
-	}
 	self, holder := &v.order[v.self], v.candidate(v.holder)
 	_, rule := selection.Compare(self, holder)
 	isByPath := rule == selection.RuleReached && holder.Unreached
@@ -51,14 +48,18 @@ func notBetterOff(n *Node, u *unit) objection {
 	switch {
 	case isNoBetter && self.Unhealthy:
 		return objection{detail: "its health check is down on this node, so it stays on " + v.holder.String()}
-	case isNoBetter && hasPath(uplink.No):
+	case isNoBetter && (u.anyPath(uplink.Path.IsDisconnected) || u.anyPath(uplink.Path.LacksSession)):
 		return objection{detail: "clients do not reach this node, so it stays on " + v.holder.String()}
-	case hasPath(uplink.Pending):
+	case u.anyPath(uplink.Path.AwaitsSession):
 		return objection{detail: "this node is still testing whether clients reach it"}
 	case isByPath && n.now.Boot < settledAt:
 		return objection{detail: "the network has just changed, and clients may reach " + v.holder.String() + " again", until: settledAt}
 	}
 	return objection{}
+}
+
+func (u *unit) anyPath(is func(uplink.Path) bool) bool {
+	return slices.ContainsFunc(u.members, func(i *instance) bool { return is(i.address.Path) })
 }
 
 // lanUnconfirmed keeps a node from displacing a holder by preference alone, unless it reaches all LANs of the unit.
@@ -67,11 +68,12 @@ func lanUnconfirmed(n *Node, u *unit) objection {
 		return objection{}
 	}
 	for _, i := range u.members {
-		if i.spec.OnLAN && (i.address.Unconfirmed || i.address.Unreached) {
+		isUnstable := !i.address.Path.MayFailBack() && !u.hasLostWeight()
+		if i.spec.OnLAN && (isUnstable || i.address.Path.HasFault()) {
 			return objection{detail: "it fails back when this node has reached the LAN of " + i.spec.Name + " for a few seconds"}
 		}
-		if i.address.Unconfirmed {
-			return objection{detail: "it fails back when the path of this node has worked for a minute"}
+		if isUnstable {
+			return objection{detail: "it fails back when the path of this node is stable"}
 		}
 	}
 	return objection{}

@@ -24,7 +24,7 @@ func (n *Node) Fitness() (units, able int) {
 
 func (n *Node) couldServe(u *unit) bool {
 	lacksPath := func(i *instance) bool {
-		return i.address.Unreached || i.address.Doubted || n.cutOff() && !i.address.Carried
+		return i.address.Path.InDoubt() || i.lacksGateway() || n.cutOff() && !i.address.Path.IsCarried()
 	}
 	if n.admin.leaving || n.admin.flags.Has(medium.DrainHard) || slices.ContainsFunc(u.members, lacksPath) {
 		return false

@@ -52,17 +52,7 @@ type Routed struct {
 type Route struct {
 	Owned     bool // every address
 	Announced bool // any address
-	// Unreached is set if one of the addresses cannot be announced. Other nodes are then preferred, but the service
-	// runs here if there are none, since its other addresses may work.
-	Unreached bool
-	// Path is whether clients can reach this node. No implies Unreached.
-	Path      uplink.Answer
-	NoUplink  bool              // the default route or routing.check has failed for all addresses
-	NoSession bool              // with NoUplink: the cause is routing.check, or the loss of ospfd
-	LostLinks LinkSet           // those that are the cause of Unreached
-	Lost      medium.AddressSet // the addresses on them
-	// Carried is set if the link or routing session of an address is known to be up, regardless of the medium.
-	Carried bool
+	Path      uplink.Path
 	// Awaited is set if the route of WantRoute.Successor for one of the addresses is known to be missing.
 	Awaited bool
 	Err     string
@@ -71,20 +61,9 @@ type Route struct {
 
 	// LAN is the result of probes on the LANs of the addresses.
 	LAN medium.LANReport
-	// Unconfirmed is set if the holder does not respond on one of those LANs, or has only just begun to respond again,
-	// or if the path of this node flaps.
-	Unconfirmed bool
-	// Doubted is set while the latest tests do not confirm the path.
-	Doubted bool
 	// Contended is set if another host is waiting to take one of the announced addresses, or has one that is to be announced.
 	Contended bool
 }
-
-// LinkSet has one bit for each interface or routing protocol of this node. Beyond MaxLinks, several share a bit.
-type LinkSet uint64
-
-// MaxLinks is the size of a LinkSet.
-const MaxLinks = 64
 
 // Idle reports that no connection is open to a unit's addresses in Output.Drains.
 type Idle struct{ Unit service.Unit }
@@ -232,7 +211,7 @@ func (n *Node) stepRouted(in Routed) {
 	if i == nil || i.address.Route == in.Route {
 		return
 	}
-	pathDiffers := in.Route.Unreached != i.address.Unreached || in.Route.LostLinks != i.address.LostLinks
+	pathDiffers := in.Route.Path.FaultyLinks() != i.address.Path.FaultyLinks()
 	if pathDiffers {
 		i.unit.pathChangedAt = n.now.Boot
 	}

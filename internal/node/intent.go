@@ -34,19 +34,20 @@ func (n *Node) learnIntents(r *medium.Record) {
 
 func (n *Node) setIntent(u *unit, in medium.Intent) {
 	u.intent = in
-	n.retryTrial(u)
+	n.overruleGuesses(u)
 	n.saveUnit(u)
 	n.event(Event{Kind: EventIntent, Subject: u.Key.String(), Detail: describeIntent(in)})
 	n.mark(u)
 }
 
-// retryTrial clears the failed trials of a unit when an operator moves it here again.
-func (n *Node) retryTrial(u *unit) {
-	if u.intent.Kind != medium.IntentPrefer || u.intent.Target != n.opt.RouterID {
-		return
-	}
+// overruleGuesses sets the failed trials and the present doubts aside when an operator moves a unit here.
+func (n *Node) overruleGuesses(u *unit) {
+	isTarget := u.intent.Kind == medium.IntentPrefer && u.intent.Target == n.opt.RouterID
 	for _, i := range u.members {
-		if i.failure.heldOff && i.failure.Code == service.FailTrial {
+		for family := range i.address.gateway {
+			i.address.gateway[family].overruled = isTarget
+		}
+		if isTarget && i.failure.heldOff && i.failure.Code.IsOfTrial() {
 			i.failure = failure{}
 			u.rankMoved = n.now.Boot
 			n.saveInstance(i)

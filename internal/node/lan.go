@@ -84,7 +84,7 @@ func (n *Node) describeSplit(i *instance) string {
 	v := &i.unit.view
 	holder, standby := i.address.lan.reports.Holder, n.opt.RouterID
 	addrs, both := i.address.LAN.Split.Select(i.spec.Addresses), i.address.lan.coAnnounces
-	if i.address.Unreached {
+	if i.address.Path.HasFault() {
 		return ""
 	}
 	if holder == 0 {
@@ -131,7 +131,7 @@ func (n *Node) noteYield(u *unit) {
 	impaired := slices.ContainsFunc(u.members, func(i *instance) bool {
 		lan := &i.address.LAN
 		severalLost := lan.Silent != 0 && lan.Neighbors[1].IsValid() // a single lost neighbor may be the other node
-		return i.spec.OnLAN && (i.address.Unreached || severalLost)
+		return i.spec.OnLAN && (i.address.Path.HasFault() || severalLost)
 	})
 	seen := slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool { return f.Reachable })
 	contended := slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Contended })

@@ -10,7 +10,6 @@ import (
 	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
-	"srr/internal/routing/uplink"
 	"srr/internal/service"
 )
 
@@ -127,7 +126,7 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 		}
 		w := WantLease{Services: n.leasedAliases(u), Free: len(u.view.blockers) == 0, Abandoned: u.fencing.abandons}
 		for _, i := range u.members {
-			w.Unreached = w.Unreached || i.address.Unreached || i.address.Path == uplink.Pending
+			w.Unreached = w.Unreached || i.address.Path.IsFailing()
 			w.Services = append(w.Services, i.spec.Name)
 		}
 		if next == nil {

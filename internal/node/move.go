@@ -9,7 +9,6 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/node/selection"
-	"srr/internal/service"
 )
 
 // finishMove ends a move. Only the target decides this: when it runs the unit and all preferences are equal, when the
@@ -108,6 +107,9 @@ func (n *Node) unitVerb(u *unit, c Command) (string, error) {
 		var err error
 		if when, err = n.acceptMove(u, c.Node); err != nil {
 			return "", err
+		}
+		if why := n.whyRefused(u, u.view.candidate(c.Node), selection.Doubted); why != "" {
+			when += "; warning: " + why
 		}
 		when += u.preflightWarning(c.Node)
 		in.Kind, in.Target = medium.IntentPrefer, c.Node
@@ -208,9 +210,9 @@ func (u *unit) preflightWarning(id routerid.ID) string {
 	return ""
 }
 
-// needsClear reports whether a hold-off keeps an operator's move away. That of a failed trial does not; see retryTrial.
+// needsClear reports whether a hold-off keeps an operator's move away. That of a failed trial does not; see overruleGuesses.
 func needsClear(m *medium.Instance) bool {
-	return m.Flags.Has(medium.HeldOff) && m.Failure.Code != service.FailTrial
+	return m.Flags.Has(medium.HeldOff) && !m.Failure.Code.IsOfTrial()
 }
 
 // failedOn names a service of the unit that is held off on a node.

@@ -251,6 +251,10 @@ func (n *Node) evaluate(u *unit) {
 	n.noteAliases(u)
 	n.noteColocation(u)
 	n.rankNodes(u)
+	if byDoubt, byTrial := n.weighDoubts(u), n.weighFailedTrial(u); byDoubt || byTrial {
+		u.rankMoved = n.now.Boot
+		n.rankNodes(u)
+	}
 	u.noteServer()
 	n.noteHolder(u)
 	n.noteLANs(u)
@@ -337,6 +341,7 @@ func (n *Node) Reconfigure(now Now, opt Options) {
 			fresh.state, fresh.want.active = i.state, i.want.active
 			n.succeed(fresh, i)
 			fresh.failure = i.failure
+			fresh.address.gateway = i.address.gateway
 			fresh.hostReports = i.hostReports
 			fresh.address.Route = i.address.linkState()
 			if s.Digest == i.spec.Digest {

@@ -7,12 +7,11 @@ import (
 
 	"srr/internal/medium"
 	"srr/internal/node/selection"
-	"srr/internal/routing/uplink"
 	"srr/internal/service"
 )
 
 // After a voluntary move, an instance is on probation until clients reach it. If they do not, it fails, so the unit
-// returns, and the failure holds the move off. A holder that falls silent for an unknown reason begins one such move by
+// returns, and the failure holds the move off. A holder on connected routes that falls silent begins one such move by
 // failing, too, but is a candidate again as soon as another node runs the unit (docs/decisions/paths.md).
 
 const (
@@ -38,9 +37,29 @@ func (n *Node) stepProbation(i *instance) {
 		n.watchResponses(i)
 		n.watchPublishing(i)
 	case i.state != service.FailedReleased || u.view.holder == 0:
-	case i.failure.Code == service.FailNoResponse, i.failure.Code == service.FailTrial && u.view.holder == u.relieved.node:
+	case i.failure.Code == service.FailNoResponse, i.failure.Code == service.FailTrial && (u.view.holder == u.relieved.node || u.othersAreWorse):
 		n.expire(i, service.FailureExpired) // its program works, so it is a standby again
 	}
+}
+
+// weighFailedTrial notes whether every other node has a fault, a failing check or a lower weight. A failed trial then holds
+// this one off no longer, since that would prevent a failover. It reports whether that has changed.
+func (n *Node) weighFailedTrial(u *unit) (changed bool) {
+	was := u.othersAreWorse
+	u.othersAreWorse = slices.ContainsFunc(u.members, func(i *instance) bool { return i.failure.Code.IsOfTrial() })
+	for k := 1; u.othersAreWorse && k < len(u.view.facts); k++ {
+		f := &u.view.facts[k]
+		if len(f.Members) == 0 {
+			u.othersAreWorse = !f.Reachable || f.Node != u.lastHolder // its srrd may be restarting
+			continue
+		}
+		lead := n.weightLead(u, f)
+		if f.Node == u.view.holder {
+			u.trialLead = min(max(u.trialLead, lead), 0)
+		}
+		u.othersAreWorse = lead < u.trialLead || n.obstacles(u, u.view.candidate(f.Node)).Any(selection.ForHoldOff)
+	}
+	return u.othersAreWorse != was
 }
 
 // watchResponses gives up an instance that passes its check, and that the standbys do not reach.
@@ -59,10 +78,10 @@ func (n *Node) watchResponses(i *instance) {
 	isNew := !i.serving.responded
 	isWatched := isNew && move == trialMove // the operator waits, and has chosen the moment
 	limit := silentFor
-	if i.address.Path == uplink.Yes && !i.spec.OnLAN && !isWatched {
+	if i.address.Path.IsVerified() && !i.spec.OnLAN && !isWatched {
 		limit = silentWithFRR
 	}
-	isUnexplained := works && !i.address.Unreached && results.Lost() != 0
+	isUnexplained := works && !i.isDoubted() && !i.address.Path.HasFault() && results.Lost() != 0
 	if !n.hasLasted(u, &i.serving.silentSince, isUnexplained, limit) {
 		return
 	}
@@ -74,10 +93,11 @@ func (n *Node) watchResponses(i *instance) {
 	onProbation := isNew && n.now.Boot < i.since+i.spec.Timeout[service.Start]+probationFor
 	wasNoWorse := !u.relieved.silent || slices.ContainsFunc(u.view.of(u.relieved.node).Members, selection.WasUnreachable)
 	if onProbation && wasNoWorse && n.mayGiveBack(i) {
+		u.trialLead = min(n.weightLead(u, u.view.of(u.relieved.node)), 0)
 		n.fail(i, service.FailTrial, service.Result{Text: noResponse}, service.NotReached)
 		return
 	}
-	if !u.Strict && i.address.Path == uplink.Unknown && n.mayStandBack(i) {
+	if !u.Strict && i.address.Path.IsOnlyProbed() && n.mayStandBack(i) {
 		n.standBack(i, noResponse)
 	}
 }

@@ -1,7 +1,7 @@
 package node
 
 import (
-	"math/bits"
+	"slices"
 
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
@@ -177,13 +177,8 @@ func (n *Node) ownFacts(u *unit) selection.Facts {
 
 // countFaults counts what keeps clients from reaching the unit here. All records of the unit carry the count.
 func (u *unit) countFaults() int {
-	var lost LinkSet
-	unhealthy := false
-	for _, i := range u.members {
-		lost |= i.address.LostLinks
-		unhealthy = unhealthy || i.unhealthy()
-	}
-	return min(bits.OnesCount64(uint64(lost))+bit(unhealthy), medium.MaxFaults)
+	isImpaired := func(i *instance) bool { return i.unhealthy() || i.isDoubted() }
+	return min(u.faultyLinks()+bit(slices.ContainsFunc(u.members, isImpaired)), medium.MaxFaults)
 }
 
 // noteHolder remembers the holder, and notes the wait for its return.

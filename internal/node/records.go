@@ -124,6 +124,7 @@ func (n *Node) instanceBody(i *instance) *medium.Instance {
 		Paused:       i.paused,
 		Faults:       i.unit.faults,
 		LAN:          i.lanReport(),
+		Path:         i.pathReport(),
 		ProbeResults: i.probeResults,
 		Confirmed:    n.peers.Confirmations(func(name string) bool { return name == s.Name }),
 	}
@@ -131,6 +132,23 @@ func (n *Node) instanceBody(i *instance) *medium.Instance {
 		b.State = service.Stopped
 	}
 	return b
+}
+
+func (i *instance) pathReport() medium.PathReport {
+	r := medium.PathReport{Gateway: i.address.Path.Gateway(), Weight: i.unit.weightSum()}
+	r.OnlyDoubt = i.isDoubted() && !i.address.Path.HasFault() && !i.unhealthy()
+	for family, d := range i.address.gateway {
+		if r.Gateway[family].HasRoute() && !d.isOfHost { // a standby needs no route that the service may bring
+			r.Gateway[family] = medium.GatewayPending
+		}
+	}
+	return r
+}
+
+// isHeldOff reports whether an expired failure lowers the rank. It does not while the other nodes are worse off.
+func (i *instance) isHeldOff() bool {
+	isNeeded := i.unit.othersStranded || i.failure.Code.IsOfTrial() && i.unit.othersAreWorse
+	return i.failure.heldOff && !isNeeded
 }
 
 // floodedHealth returns the health to publish. A service that died in maintenance is down, regardless of the last
@@ -162,15 +180,15 @@ func (n *Node) instanceFlags(i *instance) (f medium.InstanceFlags) {
 	}
 	set(i.released(), medium.Released)
 	set(i.restart.due, medium.Recovering)
-	set(i.failure.heldOff && !i.unit.othersStranded, medium.HeldOff)
+	set(i.isHeldOff(), medium.HeldOff)
 	set(i.state == service.Deactivated, medium.Leaving)
 	set(i.unit.lacking, medium.Lacking)
 	set(i.unit.Strict, medium.Strict)
 	set(i.staleReplica != "", medium.OutOfDate)
 	set(i.standby.why != "" || !i.state.Held() && i.unfit() != "", medium.Standby)
 	set(!i.state.Held() && n.needsOSPF(i), medium.Standby)
-	set(i.address.Unreached || i.unhealthy(), medium.Unreached) // so versions without standby checks rank alike
-	set(i.unit.Anycast && n.gate.refused, medium.Unreached)     // so no peer relies on it
+	set(i.address.Path.HasFault() || i.unhealthy() || i.isDoubted(), medium.Unreached) // so versions without standby checks rank alike
+	set(i.unit.Anycast && n.gate.refused, medium.Unreached)                            // so no peer relies on it
 	set(i.spec.OnLAN, medium.OnLAN)
 	set(i.attractsClients(), medium.Announced)
 	set(i.unit.mayOverlap(), medium.Overlap)

@@ -1,12 +1,14 @@
 package node
 
 import (
+	"math/bits"
 	"slices"
 	"time"
 
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/node/membership"
+	"srr/internal/routing/uplink"
 )
 
 // unit is a group, or a service without one, that is configured here.
@@ -49,8 +51,10 @@ type impairment struct {
 	faults  int  // see countFaults
 	yielded bool // see noteYield
 
-	pathChangedAt time.Duration // when this node last lost or regained a path to the clients
-	yieldsUntil   time.Duration // when it tries again; 0: it has not yielded, or has regained the addresses
+	othersAreWorse bool          // see weighFailedTrial
+	trialLead      int32         // the weightLead that does not count for that, since it has caused the trial; at most 0
+	pathChangedAt  time.Duration // when this node last lost or regained a path to the clients
+	yieldsUntil    time.Duration // when it tries again; 0: it has not yielded, or has regained the addresses
 }
 
 // waiting holds the timers and retry state of a unit.
@@ -129,4 +133,12 @@ func (u *unit) failbackDelay() (d time.Duration) {
 
 func (u *unit) mayRunTwice() bool {
 	return !slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() && !i.spec.MayRunTwice() })
+}
+
+func (u *unit) faultyLinks() int {
+	var links uplink.LinkSet
+	for _, i := range u.members {
+		links |= i.address.Path.FaultyLinks()
+	}
+	return bits.OnesCount64(uint64(links))
 }

@@ -53,3 +53,10 @@ func (i *instance) weightedPreference() int {
 	}
 	return min(max(p, 0), math.MaxUint16)
 }
+
+func (u *unit) weightSum() (sum int32) {
+	for k := 0; u.weighted && k < len(u.members); k++ {
+		sum += int32(u.members[k].weight.offset)
+	}
+	return sum
+}

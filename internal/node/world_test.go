@@ -561,10 +561,9 @@ func (h *host) applyRoutes(o node.Output) bool {
 				delete(h.expires, name)
 			}
 		}
-		want.Unreached = h.unreached[name] || h.unplugged
-		if h.unplugged {
-			want.Path = uplink.No
-			want.Lost = medium.AllOf(h.w.specs[h.name][name].Addresses)
+		if h.unreached[name] || h.unplugged {
+			want.Path.Add(uplink.Address{Lost: true, Link: 1})
+			want.Path.Add(uplink.Address{Lost: h.unplugged, Link: 1})
 		}
 		for _, next := range h.w.hosts {
 			want.Awaited = want.Awaited || next.unrouted && next.id == o.Routes[name].Successor

@@ -97,3 +97,6 @@ const (
 	Restarted          Reason = "restarted in place"
 	Cleared            Reason = "an operator cleared the failure"
 )
+
+// IsOfTrial reports whether the program has worked, and only the way to it was in doubt.
+func (c FailureCode) IsOfTrial() bool { return c == FailNoResponse || c == FailTrial }

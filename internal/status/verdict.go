@@ -214,6 +214,10 @@ func (a *assessor) assessSuccessor(svc *api.Service, holder *api.Instance, f *fa
 		return no(api.CauseUnhealthy, "its health check fails on the standby "+name)
 	case first.Any(selection.Ineligible) || !f.found:
 		return a.noStandby(svc, next, f.found)
+	case first == selection.Doubted:
+		return no(api.CauseNotAnnounced, "the standby "+name+" has no working default route")
+	case first == 0 && next.HeldOff && a.isHeldOffByTrial(svc, holder, next.Node):
+		return no(api.CauseNoStandby, "the standby "+name+" would not relieve an unhealthy holder until its failed trial is cleared")
 	case first != 0:
 		return no(api.CauseNotAnnounced, "the standby "+name+" cannot announce its address")
 	}
@@ -234,6 +238,17 @@ func (a *assessor) assessSuccessor(svc *api.Service, holder *api.Instance, f *fa
 		return no(api.CauseFencing, "the standby "+name+" cannot use the fence device of "+holder.Title()+", and would wait for the lease to expire")
 	}
 	return v
+}
+
+// isHeldOffByTrial reports whether a failed trial prevents a failover, as it does if either node has an earlier version.
+func (a *assessor) isHeldOffByTrial(svc *api.Service, holder *api.Instance, standby routerid.ID) bool {
+	isEarlier := func(id routerid.ID) bool {
+		h := a.peers[id]
+		return h != nil && h.Node != nil && h.Node.Node.Level < medium.LevelOfDoubts
+	}
+	hasFailedTrial := func(s *api.Service) bool { return s.On(standby) != nil && s.On(standby).HasFailedTrial() }
+	isOfTrial := hasFailedTrial(svc) || svc.Group != "" && slices.ContainsFunc(a.members[svc.Group], hasFailedTrial)
+	return isOfTrial && (isEarlier(standby) || isEarlier(holder.RouterID))
 }
 
 // quorumFault says why a standby with these usable voters would have no quorum without the holder.

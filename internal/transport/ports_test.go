@@ -189,7 +189,7 @@ func newNode(t *testing.T) *node {
 
 type noGateway struct{}
 
-func (noGateway) Ask()         {}
+func (noGateway) Ask(bool)     {}
 func (noGateway) Close() error { return nil }
 
 func (n *node) await(done func() bool) {

@@ -25,5 +25,6 @@ func (j *judge) isReadyForFailback(o *observed, m *member) bool {
 		worksFor += flapHoldOff
 	}
 	hasPath := !j.hosts[m].noPath.of(j.site.clients[0]).heldWithin(worksFor)
-	return hasPath && j.isUnhindered(o) && j.isWilling(o, m)
+	hasDoubt := j.site.Routed && !j.site.RoutingCheck && j.hosts[m].noGateway.heldWithin(worksFor)
+	return hasPath && !hasDoubt && j.isUnhindered(o) && j.isWilling(o, m)
 }

@@ -107,6 +107,8 @@ func (j *judge) showsOnlyInAttempt(s *step, o *observed) bool {
 	switch h := o.handover; s.name {
 	case "session-down":
 		return !j.site.RoutingCheck
+	case "no-default-route", "dead-port", "rack-uplink-down":
+		return j.hasOnlyDoubt(s.node)
 	case "false-alarm":
 		return s.node != h.from
 	case "preflight-fails": // It only warns, unless the service could not return.

@@ -64,6 +64,14 @@ var reasons = []*reason{
 		},
 	},
 	{
+		name:     "a doubt",
+		citation: citation{"addresses.md", "A doubt only hands a service to a node that is better off now"},
+		holds: func(j *judge, _ *observed, m *member) bool {
+			isTested := j.site.Routed && !j.site.RoutingCheck // on a LAN, a client needs the gateway that is tested
+			return isTested && j.hosts[m].noGateway.hasCounted(j.site.Tolerance) && j.anyOther(m, j.reachesGateway)
+		},
+	},
+	{
 		name:     "an expired address",
 		citation: citation{"placement.md", "which adopts them if their addresses have not expired"},
 		holds: func(j *judge, _ *observed, m *member) bool {

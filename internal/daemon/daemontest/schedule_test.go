@@ -71,12 +71,6 @@ func (k *knownFault) explains(j *judge, v *Violation) bool {
 	})
 }
 
-// knownAs returns the known fault whose name begins with a text; none if that is empty.
-func knownAs(text string) []knownFault {
-	isOther := func(k knownFault) bool { return text == "" || !strings.HasPrefix(k.name, text) }
-	return slices.DeleteFunc(slices.Clone(knownFaults), isOther)
-}
-
 // written returns a schedule whose steps are separated by semicolons.
 func written(f Features, steps string) func() Schedule {
 	return func() Schedule { return Schedule{Features: f, Steps: strings.Split(steps, "; ")} }

@@ -10,13 +10,14 @@ import (
 
 // hostState is the recent past of a member.
 type hostState struct {
-	down     period // srrd does not run
-	silent   period // srrd does not run, or has stalled
-	isolated period // it reaches neither a peer nor its gateway
-	noQuorum period // it could not renew a lease
-	lapsed   period // that has lasted until its services stop
-	worseOff period // more clients reach another server
-	noPath   periods[*serviceClient]
+	down      period // srrd does not run
+	silent    period // srrd does not run, or has stalled
+	isolated  period // it reaches neither a peer nor its gateway
+	noGateway period
+	noQuorum  period // it could not renew a lease
+	lapsed    period // that has lasted until its services stop
+	worseOff  period // more clients reach another server
+	noPath    periods[*serviceClient]
 }
 
 func (j *judge) noteHosts() {
@@ -32,6 +33,7 @@ func (j *judge) noteHosts() {
 	for _, m := range j.site.servers {
 		isBetter := func(other *member) bool { return j.isUp(other) && j.clientsOf(other) > j.clientsOf(m) }
 		j.hosts[m].worseOff.note(j.anyOther(m, isBetter))
+		j.hosts[m].noGateway.note(!j.reachesGateway(m))
 		j.hosts[m].isolated.note(j.hearsNoPeer(m) && !j.reachesGateway(m))
 		j.hosts[m].noQuorum.note(j.hosts[m].silent.holds || !j.hasMajority(m, j.isUp))
 		j.hosts[m].lapsed.note(j.hosts[m].noQuorum.hasHeldFor(leaseLapse(j.site.Features) - requestInterval))

@@ -23,22 +23,10 @@ func rareVerbs() []Schedule {
 	}
 }
 
-// shownByVerb names the known faults that a schedule with a rare verb may meet.
-var shownByVerb = map[string][]string{
-	"temporary-route": {"the loss of a default route that no client needs", "status misses a former default route"},
-}
-
 func TestRareVerbs(t *testing.T) {
 	all := rareVerbs()
 	for i, s := range all[:seedtest.Count(len(all))] {
-		var accepted []knownFault
-		for _, step := range s.Steps {
-			name, _, _ := strings.Cut(step, " ")
-			for _, fault := range shownByVerb[name] {
-				accepted = append(accepted, knownAs(fault)...)
-			}
-		}
-		runCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnly(t, accepted, s) })
+		runCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnly(t, nil, s) })
 	}
 }
 

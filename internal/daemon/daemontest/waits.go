@@ -98,9 +98,19 @@ var waitsForNodes = []*wait{
 		},
 	},
 	{
-		citation: citation{"addresses.md", "as with connected routes, and the service is not strict"},
+		citation: citation{"addresses.md", "on connected routes falls silent, and the service is not strict"},
 		holds:    func(j *judge, o *observed, _ *member) bool { return j.getsNoTrial(o) },
 		lingers:  reconnectTime,
+	},
+	{
+		citation: citation{"addresses.md", "A doubt never refuses a command or outweighs a failing check"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			return j.anyOther(m, func(holder *member) bool {
+				isOrdered := !j.isWilling(o, m) || j.had(o, holder, overhead, "move")
+				return isOrdered && o.ran.of(holder).heldWithin(overhead) && j.hasOnlyDoubt(holder)
+			})
+		},
+		lingers: reconnectTime,
 	},
 	{
 		citation: citation{"operating.md", "SRR starts, stops and restarts nothing on this node"},
@@ -198,6 +208,14 @@ var waitsForPrograms = []*wait{
 			})
 		},
 	},
+}
+
+// hasOnlyDoubt reports whether a server misses its gateway, and has nothing that the manual calls a fault.
+func (j *judge) hasOnlyDoubt(m *member) bool {
+	if !j.site.Routed {
+		return j.hasFault(m, "no-default-route")
+	}
+	return !j.site.RoutingCheck && j.hasFault(m, "dead-port", "rack-uplink-down")
 }
 
 // isJoining reports whether a server has no srrd, or may still listen after a start, a stall or its isolation.

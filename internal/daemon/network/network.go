@@ -72,7 +72,6 @@ type Network struct {
 	isolated    atomic.Bool                 // see medium.Links.LANOnly
 	withoutOSPF atomic.Bool                 // the peer links stand in for ospfd
 	gateway     atomic.Pointer[lan.Gateway] // nil unless the peers are the medium
-	heldAt      atomic.Int64                // when this node has last held a service that may set a route, on the boot clock; 0: never
 
 	// The loop owns these.
 	applied     applied
@@ -265,8 +264,7 @@ func (n *Network) followOSPFd(e medium.Event) {
 // Tick implements subsystem.Subsystem.
 func (n *Network) Tick(now time.Duration) {
 	n.Renew()
-	n.noteHeld()
-	n.noteIsolation(now)
+	n.reportDoubts()
 	n.judgeOSPFd(now)
 	n.lsdb.poll()
 	n.checkRemoteRoutes(now)

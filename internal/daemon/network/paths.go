@@ -1,46 +1,33 @@
 package network
 
 import (
+	"cmp"
 	"errors"
+	"iter"
 	"net/netip"
-	"path/filepath"
 	"slices"
 	"time"
 
+	"srr/internal/alarm"
+	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/doctor"
 	"srr/internal/medium"
-	"srr/internal/node"
 	"srr/internal/routing"
+	"srr/internal/routing/lan"
 	"srr/internal/routing/uplink"
 	"srr/internal/service"
 )
 
-// This file gives the one answer to "can clients reach this service on this node?", for all announcers. It runs in the loop.
+// This file collects the evidence on "can clients reach this service on this node?", for all announcers. It runs in the loop.
 
 // paths is the evidence that no announcer has.
 type paths struct {
-	uplinks     [len(families)]uplinkState
-	session     uplink.Verdict // of routing.check
-	ospfd       uplink.Verdict // No while the peer links stand in for it
+	gateways    map[lan.Origin]uplink.Gateway // immutable; nil before the first test
+	noRouter    [2]bool                       // see lacksRouter
+	session     uplink.Verdict                // of routing.check
+	ospfd       uplink.Verdict                // No while the peer links stand in for it
 	ospfdFilter uplink.Filter
-	// isolatedUntil is a moment after this node has last reached neither a peer nor its gateway.
-	isolatedUntil time.Duration
-}
-
-// noteIsolation is called each second. An isolated node has nobody to yield to, and its peers return before its next test of
-// the gateway, whose former result would then make it yield.
-func (n *Network) noteIsolation(now time.Duration) {
-	const retestWithin = 3 * time.Second
-	if links, _ := n.host.Core().Others().Links(); links.LANOnly {
-		n.paths.isolatedUntil = now + retestWithin
-	}
-	if n.paths.isolatedUntil != 0 { // pathTo depends on the time
-		n.opt.RouteAgain()
-	}
-	if now >= n.paths.isolatedUntil {
-		n.paths.isolatedUntil = 0
-	}
 }
 
 // noteOSPFd is called outside the loop, when the medium says whether the peer links stand in for ospfd.
@@ -66,138 +53,158 @@ func (n *Network) judgeOSPFd(now time.Duration) {
 	}
 }
 
-func (p *paths) uplinkFor(a netip.Addr) uplinkState {
-	if a.Is4() {
-		return p.uplinks[0]
-	}
-	return p.uplinks[1]
-}
-
-// pathTo judges the path to an address, apart from the faults that its announcer reports.
-func (n *Network) pathTo(a netip.Addr) uplink.Verdict {
-	state := n.applied.states[a]
-	up := n.paths.uplinkFor(a)
-	onLAN := state.By == routing.ARP || state.By == routing.NDP
-	var session uplink.Verdict
+// sessionOf judges the routing session of an address, apart from the faults that its announcer reports.
+func (n *Network) sessionOf(a netip.Addr, s *routing.State) uplink.Verdict {
 	switch {
-	case a.IsLinkLocalUnicast(), onLAN && state.Link.Name != up.link: // Its clients are on the link, or have other routes.
-		return uplink.Verdict{}
-	case onLAN && up.Answer == uplink.No && n.host.SinceBoot() < n.paths.isolatedUntil:
+	case s.By == routing.ARP || s.By == routing.NDP:
+	case n.paths.noRouter[lan.OriginOf("", a).Family]:
+		return uplink.Verdict{Answer: uplink.No, Reason: "this host has no route to any other network on an interface with a carrier"}
+	case s.By == routing.Connected && len(n.host.Config().Routing.Check) > 0 && n.paths.session.Reason == "":
 		return uplink.Verdict{Answer: uplink.Pending}
-	case onLAN:
-		return up.Verdict
-	case state.By == routing.Connected:
-		session = n.session()
-	case state.By == routing.OSPF && n.paths.ospfd.Answer >= uplink.Pending:
+	case s.By == routing.Connected:
+		return n.paths.session
+	case s.By == routing.OSPF && n.paths.ospfd.Answer >= uplink.Pending:
 		return n.paths.ospfd
-	case state.By == routing.OSPF, state.Carried:
-		session.Answer = uplink.Yes
+	case s.By == routing.OSPF, s.Carried:
+		return uplink.Verdict{Answer: uplink.Yes}
 	}
-	if up.Answer == uplink.Yes || up.bypassed { // A gateway that responds need not have the host route.
-		return session.And(uplink.Verdict{Flaps: up.Flaps})
-	}
-	return session.And(up.Verdict)
+	return uplink.Verdict{}
 }
 
-func (n *Network) session() uplink.Verdict {
-	if len(n.host.Config().Routing.Check) > 0 && n.paths.session.Reason == "" {
-		return uplink.Verdict{Answer: uplink.Pending}
+// hostOrigin is that of the host's own address, of IPv4 unless only IPv6 has a route.
+func (p *paths) hostOrigin() lan.Origin {
+	v4, v6 := lan.Origin{}, lan.Origin{Family: 1}
+	neverHadRoute := func(g uplink.Gateway) bool { return g.Test == medium.GatewayMissing && !g.WasLost }
+	if neverHadRoute(p.gateways[v4]) && !neverHadRoute(p.gateways[v6]) {
+		return v6
 	}
-	return n.paths.session
+	return v4
 }
 
-func (p *paths) isOfSession(v uplink.Verdict) bool {
-	return v.Reason == p.session.Reason || v.Reason == p.ospfd.Reason
+func (p *paths) hostLacksGateway() bool {
+	g := p.gateways[p.hostOrigin()]
+	return g.WasLost || g.Test == medium.GatewaySilent
 }
 
-// toHost judges the path to the host's own address, by IPv4 if it has that.
-func (p *paths) toHost() uplink.Verdict {
-	up := p.uplinks[0]
-	if up.link == "" {
-		up = p.uplinks[1]
+// originsOf returns the gateway tests that concern a service. None does where a routing session is tested.
+func (n *Network) originsOf(s *config.Service) iter.Seq[lan.Origin] {
+	return func(yield func(lan.Origin) bool) {
+		if len(s.Addresses) == 0 && s.Primitives[service.Publish] {
+			yield(n.paths.hostOrigin())
+		}
+		for _, a := range s.Addresses {
+			state := n.applied.states[a]
+			onLAN := (state.By == routing.ARP || state.By == routing.NDP) && !a.IsLinkLocalUnicast()
+			isUntested := state.By == routing.Connected && len(n.host.Config().Routing.Check) == 0
+			if (onLAN || isUntested) && !yield(lan.OriginOf(state.Link.Name, a)) {
+				return
+			}
+		}
 	}
-	if up.bypassed {
-		return uplink.Verdict{}
-	}
-	return up.Verdict
 }
 
-// pathOf judges the path to a service. One that only publishes is reached at an address of the host.
-func (n *Network) pathOf(s *config.Service) (v uplink.Verdict) {
-	if len(s.Addresses) == 0 && s.Primitives[service.Publish] {
-		v = n.paths.toHost()
-	}
+// pathOf returns the path to a service, and the fault of a session that no announcer reports.
+func (n *Network) pathOf(s *config.Service) (p uplink.Path, fault error) {
 	for _, a := range s.Addresses {
-		v = v.And(n.pathTo(a))
+		state := n.applied.states[a]
+		e := n.evidenceOf(a, &state)
+		p.Add(e)
+		if e.Session.Answer == uplink.No && !e.Lost {
+			fault = errors.New(e.Session.Reason)
+		}
 	}
-	return v
+	for o := range n.originsOf(s) {
+		g := n.paths.gateways[o]
+		if n.paths.gateways == nil {
+			g.Test = medium.GatewayPending
+		}
+		if g.Test != medium.GatewayMissing || !setsDefaultRoute(s) {
+			p.AddGateway(o.Family, g)
+		}
+	}
+	isOnHost := len(s.Addresses) == 0 && s.Group == "" // Nothing else is known of its clients.
+	if isRouted := len(s.Addresses) > 0 && !s.OnLAN; isRouted || isOnHost {
+		p.AddHint(n.paths.gateways[n.paths.hostOrigin()])
+	}
+	return p, fault
 }
 
-// addPath completes the route of a service, and returns the fault that counts against this node, if the path has one.
-// That counts as a further link, so a node that still reaches the hosts of its LAN ranks above one that does not.
-func (n *Network) addPath(s *config.Service, r *node.Route) (fault error) {
-	v := n.pathOf(s)
-	hasLostAll := r.Unreached && r.Lost == medium.AllOf(s.Addresses)
-	r.Path = v.Answer
-	r.Unconfirmed = r.Unconfirmed || v.Flaps
-	isOnHost := len(s.Addresses) == 0 && s.Group == "" // Nothing else is known of its clients.
-	r.Doubted = r.Doubted || v.Answer >= uplink.Pending || isOnHost && n.paths.toHost().Answer >= uplink.Pending
-	if v.Answer == uplink.No {
-		r.NoUplink = !slices.ContainsFunc(s.Addresses, func(a netip.Addr) bool { return n.pathTo(a).Answer != uplink.No })
-		r.NoSession = r.NoUplink && n.paths.isOfSession(v)
-		attractsInVain := r.NoUplink && !s.OnLAN // An isolated node must withdraw, or routers would keep choosing it.
-		r.Carried = r.Carried && !attractsInVain
-		r.Unreached = true
-		r.LostLinks |= n.linkIDs.named("default route")
-		fault = errors.New(v.Reason)
+func (n *Network) evidenceOf(a netip.Addr, s *routing.State) uplink.Address {
+	// A transient fault does not move a running service, but keeps others from starting here.
+	isUnable := s.By != routing.OSPF && s.Unable != nil && (s.Lost || !s.Announced)
+	e := uplink.Address{
+		Lost:        s.Unrouted || isUnable,
+		Session:     n.sessionOf(a, s),
+		Carried:     s.Carried,
+		Connected:   s.By == routing.Connected,
+		Unconfirmed: s.Link.Unconfirmed,
+		Unanswered:  s.Link.Doubted,
 	}
-	if hasLostAll { // The announcer knows the cause.
-		r.Path = uplink.No
-		return nil
+	if e.Lost || e.Session.Answer == uplink.No {
+		e.Link = n.linkIDs.named(cmp.Or(s.Link.Name, string(s.By)))
 	}
-	return fault
+	return e
 }
 
 func setsDefaultRoute(s *config.Service) bool {
 	return slices.ContainsFunc(s.Routes, func(r routing.Route) bool { return r.To.Bits() == 0 && r.Table == 0 })
 }
 
-// maySetRoute reports whether this node holds a service with a hook or a script, which may do anything.
-func (n *Network) maySetRoute(s *config.Service) bool {
-	if len(s.Hooks) == 0 && !s.Agent.Traits().Scripts {
-		return false
-	}
-	state, _ := n.host.Core().State(s.Name)
-	return state.Held()
+func (n *Network) doubtsGateway(s *config.Service) bool {
+	return n.host.Core().DoubtsGateway(s.Name, 0) || n.host.Core().DoubtsGateway(s.Name, 1)
 }
 
-func (n *Network) noteHeld() {
-	if slices.ContainsFunc(n.host.Config().ByPriority, n.maySetRoute) {
-		n.heldAt.Store(int64(n.host.SinceBoot()))
-	}
-}
-
-// pathFindings reports each verdict on which a service depends.
-func (n *Network) pathFindings() (all []doctor.Finding) {
-	c := n.host.Config()
-	for _, s := range c.ByPriority {
-		v := n.pathOf(s)
-		if v.Reason == "" || slices.ContainsFunc(all, func(f doctor.Finding) bool { return f.Is == v.Reason }) {
+// doubts returns the reasons of the failing gateway tests that the core finds worth a warning.
+func (n *Network) doubts() (all reasons) {
+	for _, s := range n.host.Config().ByPriority {
+		if !n.doubtsGateway(s) {
 			continue
 		}
-		f := doctor.Finding{Name: "path", Level: doctor.OK, Is: v.Reason}
-		if v.Answer == uplink.No {
-			f.Level = doctor.Fail
-			f.Gain = "clients reach the services on this node"
-			f.Want = "a working default route; if the host is to have none, delete " + filepath.Join(c.Paths.State, uplinksFile) + " and restart srrd"
-			if n.paths.isOfSession(v) {
-				f.Want = "an established routing session"
+		for o := range n.originsOf(s) {
+			if g := n.paths.gateways[o]; g.Test.Fails() && n.host.Core().DoubtsGateway(s.Name, o.Family) {
+				all.add(errors.New(g.Reason))
 			}
 		}
-		all = append(all, f)
+	}
+	return all
+}
+
+func (n *Network) reportDoubts() {
+	a := api.NewAlarm(alarm.Gateway, api.Alarm{RouterID: n.host.Config().RouterID, Text: n.doubts().String()})
+	if n.alarms.Set(string(alarm.Gateway), a) {
+		n.host.AlarmsChanged()
+	}
+}
+
+// pathFindings reports each test on which a service depends.
+func (n *Network) pathFindings() (all []doctor.Finding) {
+	add := func(level doctor.Level, is, want string) {
+		f := doctor.Finding{Name: "path", Level: level, Is: is, Want: want}
+		if level != doctor.OK {
+			f.Gain = "clients reach the services on this node"
+		}
+		if is != "" && !slices.ContainsFunc(all, func(other doctor.Finding) bool { return other.Is == is }) {
+			all = append(all, f)
+		}
+	}
+	for _, doubt := range n.doubts() {
+		add(doctor.Warn, doubt.Error(), "a working default route, if clients are behind it")
+	}
+	c := n.host.Config()
+	for _, s := range c.ByPriority {
+		for o := range n.originsOf(s) {
+			add(doctor.OK, n.paths.gateways[o].Reason, "")
+		}
+		for _, a := range s.Addresses {
+			if v := n.sessionOf(a, new(n.applied.states[a])); v.Answer == uplink.No {
+				add(doctor.Fail, v.Reason, "an established routing session")
+			} else {
+				add(doctor.OK, v.Reason, "")
+			}
+		}
 	}
 	if c.Routing.Connected && len(c.Routing.Check) == 0 {
-		all = append(all, doctor.Finding{Name: "path", Level: doctor.OK, Is: "the routing session is not tested: routing.check is not set"})
+		add(doctor.OK, "the routing session is not tested: routing.check is not set", "")
 	}
 	return all
 }

@@ -87,5 +87,5 @@ func splitPeers(c *config.Config) (self peers.Peer, others []peers.Peer) {
 // noGateway is a gateway that is not probed, and never responds.
 type noGateway struct{}
 
-func (noGateway) Ask()         {}
+func (noGateway) Ask(bool)     {}
 func (noGateway) Close() error { return nil }

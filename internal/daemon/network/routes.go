@@ -15,6 +15,7 @@ import (
 	"srr/internal/node"
 	"srr/internal/routing"
 	"srr/internal/routing/address"
+	"srr/internal/routing/uplink"
 )
 
 // applied is the state that the announcers and the core were given last.
@@ -35,7 +36,6 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 		return false
 	}
 	n.applied.shown = o.Shown
-	n.noteHeld()
 	ws := n.wants(o)
 	next := make(map[netip.Addr]routing.Want, len(ws))
 	for _, w := range ws {
@@ -57,9 +57,11 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 	routes := make(map[string]node.Route, len(n.host.Config().ByPriority))
 	faults := map[string]error{}
 	for _, s := range n.host.Config().ByPriority {
-		r := routeOf(s.Addresses, states, n.linkIDs)
+		r := routeOf(s.Addresses, states)
+		path, sessionFault := n.pathOf(s)
+		r.Path = path
 		r.Barred = subsystem.ErrorText(barred[s.Name])
-		if fault := cmp.Or(barred[s.Name], n.addPath(s, &r)); fault != nil {
+		if fault := cmp.Or(barred[s.Name], sessionFault); fault != nil {
 			faults[s.Name] = fault
 		}
 		routes[s.Name] = r
@@ -73,6 +75,7 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 	}
 	if len(events) > 0 {
 		n.host.Step(events...)
+		n.reportDoubts()
 		n.host.Changed() // An announcement is no event, but it completes a move that a client may be waiting for.
 		changed = true
 	}
@@ -80,31 +83,24 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 	return changed
 }
 
-// linkIDs numbers the interfaces and routing protocols, for node.LinkSet.
+// linkIDs numbers the interfaces and routing protocols, for uplink.LinkSet.
 type linkIDs map[string]int
 
-func (ids linkIDs) named(name string) node.LinkSet {
+func (ids linkIDs) named(name string) uplink.LinkSet {
 	if _, known := ids[name]; !known {
 		ids[name] = len(ids)
 	}
-	return 1 << (ids[name] % node.MaxLinks)
+	return 1 << (ids[name] % uplink.MaxLinks)
 }
 
 // routeOf aggregates the states of a service's addresses.
-func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State, links linkIDs) node.Route {
+func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State) node.Route {
 	r := node.Route{Owned: len(addrs) > 0}
 	for k, a := range addrs {
 		s := states[a]
 		r.Owned = r.Owned && s.Owned
 		r.Announced = r.Announced || s.Announced
 		r.Awaited = r.Awaited || s.Awaited
-		r.Carried = r.Carried || s.Carried
-		// A transient fault does not move a running service, but keeps others from starting here.
-		if s.Unrouted || s.By != routing.OSPF && s.Unable != nil && (s.Lost || !s.Announced) {
-			r.Unreached = true
-			r.LostLinks |= links.named(cmp.Or(s.Link.Name, string(s.By)))
-			r.Lost.Include(k, true)
-		}
 		if r.Err == "" {
 			r.Err = subsystem.ErrorText(s.Err)
 		}
@@ -114,8 +110,6 @@ func routeOf(addrs []netip.Addr, states map[netip.Addr]routing.State, links link
 		r.LAN.Split.Include(k, s.Link.Split)
 		r.LAN.WasConnected.Include(k, s.Link.WasConnected)
 		r.LAN.Neighbors.Add(s.Link.Neighbors[:]...)
-		r.Unconfirmed = r.Unconfirmed || s.Link.Unconfirmed
-		r.Doubted = r.Doubted || s.Link.Doubted
 		r.Contended = r.Contended || s.Link.Contended
 	}
 	return r

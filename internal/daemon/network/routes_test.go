@@ -223,7 +223,7 @@ func TestLastingFaultIsOneLine(t *testing.T) {
 // TestRouteFaultIsOneLine: an alarm with two causes shows no escaped line break.
 func TestRouteFaultIsOneLine(t *testing.T) {
 	states := map[netip.Addr]routing.State{vip: {Err: errors.Join(errors.New("ospfd had withdrawn it"), errors.New("lo is down"))}}
-	if got, want := routeOf([]netip.Addr{vip}, states, linkIDs{}).Err, "ospfd had withdrawn it; lo is down"; got != want {
+	if got, want := routeOf([]netip.Addr{vip}, states).Err, "ospfd had withdrawn it; lo is down"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -239,7 +239,7 @@ func TestUnreached(t *testing.T) {
 		{By: routing.BGP, Unable: why, Announced: true, Lost: true}: true,
 		{By: routing.OSPF, Unable: why, Lost: true}:                 false,
 	} {
-		if got := routeOf([]netip.Addr{vip}, map[netip.Addr]routing.State{vip: s}, linkIDs{}).Unreached; got != want {
+		if got := (&Network{linkIDs: linkIDs{}}).evidenceOf(vip, &s).Lost; got != want {
 			t.Errorf("%+v: %v", s, got)
 		}
 	}
@@ -296,19 +296,6 @@ func TestRelease(t *testing.T) {
 		r.want(true)
 		if err, k := r.Release(leave), r.kernel; err != nil || k.ours != (leave > 0) || !k.closed || k.ours && k.life != leave {
 			t.Errorf("leave %s: %v, kernel %+v", leave, err, k)
-		}
-	}
-}
-
-// TestEndOfIsolationIsRouted: the verdict on a path changes then, without any event.
-func TestEndOfIsolationIsRouted(t *testing.T) {
-	r := newRouted(t)
-	r.paths.isolatedUntil = time.Minute
-	for k, want := range []bool{true, false} {
-		r.again = false
-		r.noteIsolation(time.Minute + time.Duration(k)*time.Second)
-		if r.again != want {
-			t.Errorf("%d s after the isolation: routed again: %t, want %t", k, r.again, want)
 		}
 	}
 }

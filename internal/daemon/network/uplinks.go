@@ -1,98 +1,129 @@
 package network
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
-	"os"
-	"path/filepath"
+	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/vishvananda/netlink"
 
-	"srr/internal/base/atomicfile"
 	"srr/internal/base/clock"
 	"srr/internal/base/safepath"
+	"srr/internal/medium"
 	"srr/internal/routing/lan"
 	"srr/internal/routing/uplink"
 )
 
-// This file tests the default routes and the routing session. paths.go applies the verdicts.
+// This file tests the gateways and the routing session. paths.go applies the verdicts.
 
 const (
-	// uplinksFile has the uplinkMemories, in paths.state.
-	uplinksFile = "uplinks.json"
-	// tableShare limits the time that goes into reading a large routing table to one part in this many.
-	tableShare = 20
-	// hooksEndWithin is how long after a stop its hooks may still remove a route.
-	hooksEndWithin = time.Minute
+	// lookUpAllEvery is how often the links without a gateway of their own are looked up. There may be hundreds.
+	lookUpAllEvery = 10 * time.Second
 	sessionTimeout = 2 * time.Second
 	// After TestPath, the gateway is probed at hurryInterval for hurryFor.
 	hurryInterval = 200 * time.Millisecond
 	hurryFor      = 1500 * time.Millisecond
 )
 
-var families = [...]struct {
-	number int
-	name   string
-}{{number: netlink.FAMILY_V4, name: "IPv4"}, {number: netlink.FAMILY_V6, name: "IPv6"}}
+var familyNames = [...]string{"IPv4", "IPv6"}
 
-type uplinkMemories [len(families)]uplink.Memory
-
-// uplinkState is the verdict about the default routes of one family.
-type uplinkState struct {
-	uplink.Verdict
-	link     string // the interface that has the best one, or had it
-	bypassed bool   // with No: a routing daemon has installed other routes
+// uplinkWatch is the state of the gateway tests.
+type uplinkWatch struct {
+	testers  map[lan.Origin]*uplink.Tester
+	hops     map[lan.Origin][]uplink.Hop
+	routerAt [2]time.Duration // when the tables last showed a router
+	allAt    time.Duration    // when all links were last looked up
 }
 
-// watchUplinks judges the default routes once a second.
-func (n *Network) watchUplinks(ctx context.Context) {
-	dir := n.host.Config().Paths.State
-	var memories uplinkMemories
-	if saved, err := os.ReadFile(filepath.Join(dir, uplinksFile)); err == nil {
-		_ = json.Unmarshal(saved, &memories) // what is damaged is learned again
+// lookUp reads the next hops of the host, and of each link with a virtual IP. After an error the last ones stay.
+func (n *Network) lookUp(w *uplinkWatch) {
+	before := w.hops
+	w.hops = map[lan.Origin][]uplink.Hop{}
+	reader := lan.NewHopReader(n.host.Interfaces, n.gateway.Load())
+	read := func(o lan.Origin, from netip.Addr) {
+		w.hops[o] = before[o]
+		if hops, err := reader.Read(from); err == nil {
+			w.hops[o] = hops
+		}
 	}
-	saves := make(chan uplinkMemories, 1)
-	defer close(saves)
-	go n.saveUplinks(dir, saves)
-	if n.host.InLoop(ctx, n.noteHeld) != nil { // services may have been adopted
-		return
+	readsAll := n.host.SinceBoot() >= w.allAt+lookUpAllEvery
+	for _, unspecified := range []netip.Addr{netip.IPv4Unspecified(), netip.IPv6Unspecified()} {
+		o := lan.OriginOf("", unspecified)
+		read(o, unspecified)
+		readsAll = readsAll || !slices.Equal(w.hops[o], before[o])
 	}
-	saved := memories
-	var filters [len(families)]uplink.Filter
-	var states [len(families)]uplinkState
-	var hops [len(families)][]uplink.Hop
-	var tookBefore time.Duration
-	var hurryUntil time.Time
-	for {
-		began := time.Now()
-		next := states
-		for k, family := range families {
-			read, err := lan.DefaultHops(n.host.Interfaces, family.number, n.gateway.Load())
-			if err == nil { // otherwise the last state stays
-				hops[k] = read
-				next[k] = n.judgeUplink(k, read, &memories[k], &filters[k])
+	if readsAll {
+		w.allAt = n.host.SinceBoot()
+	}
+	for o, from := range n.lan.Origins() {
+		hops, isKnown := before[o]
+		w.hops[o] = hops
+		if readsAll || !isKnown || w.testers[o].HasHadRoute() {
+			read(o, from)
+		}
+	}
+}
+
+// test returns the result for each origin. A link is not tested if the route leaves by another one.
+func (w *uplinkWatch) test(now, tolerance time.Duration) map[lan.Origin]uplink.Gateway {
+	results := map[lan.Origin]uplink.Gateway{}
+	testers := map[lan.Origin]*uplink.Tester{}
+	for o, hops := range w.hops {
+		if len(hops) > 0 && !o.IsLeftBy(hops) {
+			continue
+		}
+		testers[o] = cmp.Or(w.testers[o], &uplink.Tester{})
+		g := testers[o].Step(now, tolerance, hops)
+		g.Reason += " (" + familyNames[o.Family] + ")"
+		results[o] = g
+	}
+	w.testers = testers
+	return results
+}
+
+// lacksRouter reports for each family whether the host could answer no client of a host route. It reads the tables only
+// after the default route has failed.
+func (n *Network) lacksRouter(w *uplinkWatch, gateways map[lan.Origin]uplink.Gateway) (lacks [2]bool) {
+	now := n.host.SinceBoot()
+	for family, number := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
+		g := gateways[lan.Origin{Family: family}]
+		if hasFailed := g.WasLost || g.Test == medium.GatewaySilent; hasFailed && now >= w.routerAt[family]+lookUpAllEvery {
+			lacks[family] = !n.host.Interfaces.HasRouter(number)
+			if !lacks[family] {
+				w.routerAt[family] = now
 			}
 		}
-		took := time.Since(began)
-		readTime := min(took, tookBefore) // a single long read may have been a stall
-		tookBefore = took
-		if n.lan.SetDefaultHops(slices.Concat(hops[:]...)) || next != states {
-			states = next
-			n.updatePaths(func(p *paths) { p.uplinks = next })
-		}
-		if memories != saved && len(saves) == 0 {
-			saved = memories
-			saves <- saved
+	}
+	return lacks
+}
+
+// watchUplinks tests the gateways once a second.
+func (n *Network) watchUplinks(ctx context.Context) {
+	var w uplinkWatch
+	var last paths
+	var hurryUntil time.Time
+	n.host.Do(func() {}) // by then the announcer has its links
+	for {
+		n.lookUp(&w)
+		next := paths{gateways: w.test(n.host.SinceBoot(), n.host.Config().Tolerance)}
+		next.noRouter = n.lacksRouter(&w, next.gateways)
+		if n.lan.SetHops(w.hops) || !maps.Equal(next.gateways, last.gateways) || next.noRouter != last.noRouter {
+			last = next
+			n.updatePaths(func(p *paths) {
+				p.gateways = next.gateways
+				p.noRouter = next.noRouter
+			})
 		}
 		pause := clock.Until(time.Second)
 		if g := n.gateway.Load(); g != nil && time.Now().Before(hurryUntil) {
-			g.Ask()
+			g.Ask(true)
 			pause = hurryInterval
 		}
 		select {
-		case <-time.After(max(pause, tableShare*readTime)):
+		case <-time.After(pause):
 		case <-n.pathDoubted:
 			hurryUntil = time.Now().Add(hurryFor)
 			n.lan.ProbeLinks()
@@ -107,39 +138,6 @@ func (n *Network) TestPath() {
 	select {
 	case n.pathDoubted <- struct{}{}:
 	default:
-	}
-}
-
-func (n *Network) judgeUplink(family int, hops []uplink.Hop, m *uplink.Memory, f *uplink.Filter) (state uplinkState) {
-	now := n.host.SinceBoot()
-	heldAt := time.Duration(n.heldAt.Load())
-	m.Learn(hops, heldAt != 0 && now < heldAt+hooksEndWithin)
-	if slices.ContainsFunc(n.host.Config().ByPriority, setsDefaultRoute) {
-		m.Interface = "" // it may have been learned while another program ran that service
-	}
-	state.link = m.Interface
-	if len(hops) > 0 {
-		state.link = hops[0].Interface
-	}
-	v := m.Judge(hops)
-	v.Reason += " (" + families[family].name + ")"
-	state.Verdict = f.Step(now, n.host.Config().Tolerance, v)
-	state.bypassed = state.Answer >= uplink.Pending && lan.HasLearnedRoutes(n.host.Interfaces, families[family].number)
-	return state
-}
-
-// saveUplinks has its own goroutine, so that a hung disk delays no verdict.
-func (n *Network) saveUplinks(dir string, saves <-chan uplinkMemories) {
-	for memories := range saves {
-		text, _ := json.Marshal(memories) // plain data
-		root, err := os.OpenRoot(dir)
-		if err == nil {
-			err = atomicfile.WriteFile(root, uplinksFile, text, 0o600)
-			root.Close()
-		}
-		if err != nil {
-			n.host.Log.Warn("the next srrd will not know that this host has had a default route", "err", err)
-		}
 	}
 }
 

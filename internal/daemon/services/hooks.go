@@ -86,7 +86,7 @@ func (sv *Services) hookFacts(s *hookedService, leaving bool) hooks.Facts {
 		state, _ := sv.host.Core().State(m.Name)
 		failed := state == service.FailedReleased || state == service.FailedHeld || state == service.Refused
 		verdict := sv.requiredVerdict(m)
-		f.Unfit = f.Unfit || failed || verdict == service.Down || sv.opt.Addresses.RouteOf(m.Name).Unreached
+		f.Unfit = f.Unfit || failed || verdict == service.Down || sv.opt.Addresses.RouteOf(m.Name).Path.HasFault()
 		f.Unchecked = f.Unchecked || verdict == service.Unknown
 		f.Arriving = f.Arriving || slices.ContainsFunc(m.Addresses, sv.opt.Addresses.Arriving)
 	}

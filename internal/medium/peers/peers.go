@@ -39,7 +39,7 @@ type Identity interface {
 
 // Gateway probes the default gateway.
 type Gateway interface {
-	Ask()
+	Ask(urgent bool)
 	Close() error
 }
 
@@ -306,7 +306,7 @@ func (s *session) do(a protocol.Action) {
 	case protocol.Disconnect:
 		s.streams[a.Peer]()
 	case protocol.ProbeGateway:
-		s.running.Go(s.gateway.Ask)
+		s.running.Go(func() { s.gateway.Ask(a.Urgent) })
 	case protocol.CheckLAN:
 		s.running.Go(s.checkLAN)
 	}

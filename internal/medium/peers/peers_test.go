@@ -106,7 +106,7 @@ func (n *network) fault(key string) string {
 
 type gateway func(netip.Addr)
 
-func (g gateway) Ask()       { g(netip.Addr{}) }
+func (g gateway) Ask(bool)   { g(netip.Addr{}) }
 func (gateway) Close() error { return nil }
 
 // host is the network as one node has it.

@@ -41,6 +41,7 @@ func Evaluate(u *Unit, f *Facts) Candidate {
 		c.Faults = max(c.Faults, m.Faults)
 		c.HeldOff = c.HeldOff || m.Flags.Has(medium.HeldOff)
 		c.Unreached = c.Unreached || m.Flags.Has(medium.Unreached)
+		c.HasFault = c.HasFault || m.Flags.Has(medium.Unreached) && !m.Path.OnlyDoubt
 		c.Unhealthy = c.Unhealthy || m.Flags.Has(medium.Unreached) && m.Health == service.Down
 		for _, ref := range u.Reference {
 			if ref.Service == m.Service && ref.Digest != m.Digest {

@@ -22,6 +22,7 @@ const (
 	Unreached    // clients would not reach one of its addresses, or its ranking check is down
 	ReachedLess  // than the node that it is compared with
 	Disconnected // clients reach none of its addresses, and that is no guess
+	Doubted      // its gateway test fails, and another node is better off
 	Drained
 	Maintained
 	HeldOff
@@ -54,7 +55,7 @@ const (
 	// ForHungService abandons a start or restart that may still succeed.
 	ForHungService = ForFailingCheck | ForReset
 	// ForSilence moves a healthy service on a guess, so the successor must be flawless.
-	ForSilence = ForReset | Unreached | Drained | HeldOff
+	ForSilence = ForReset | Unreached | Doubted | Drained | HeldOff
 	// ForTrial chooses the former holder to which a trial would return. It may be drained or stand back.
 	ForTrial = Ineligible&^StandsBack | Unreached | Maintained
 	// ForReturn undoes a trial that has failed.
@@ -65,7 +66,12 @@ const (
 	ForHungDisk = ForFaultyReplica | NotDurable
 	// ForProtection is the verdict of status on the loss of the holder, after which any eligible node takes over. Status
 	// then assesses the preflight and the holds for each service, since a group may start without one.
-	ForProtection = Ineligible | Unreached
+	ForProtection = Ineligible | Unreached | Doubted
+	// ForDoubt finds a node that is better off than one whose gateway test fails. A hold-off gives way to that,
+	// and other faults are compared by their number.
+	ForDoubt = Ineligible | Disconnected | Drained | Maintained
+	// ForHoldOff finds a node to which one with a failed trial leaves the unit. That may be the drained former holder.
+	ForHoldOff = Barred | NotLeader | Unreached | Doubted
 
 	// ForDrain accepts a successor after a delay. A preflight only warns, since the unit returns if its start fails.
 	ForDrain = Ineligible | ReachedLess | Drained | Maintained | HeldOff | LacksVotes | Blocked
@@ -101,7 +107,8 @@ func (o Obstacles) If(holds bool) Obstacles {
 
 // Obstacles returns those that follow from the ranking alone.
 func (c *Candidate) Obstacles() Obstacles {
-	o := Unreached.If(c.Unreached) | Drained.If(c.Drained) | Maintained.If(c.Maintained) | HeldOff.If(c.HeldOff)
+	o := Unreached.If(c.HasFault) | Doubted.If(c.Unreached && !c.HasFault)
+	o |= Drained.If(c.Drained) | Maintained.If(c.Maintained) | HeldOff.If(c.HeldOff)
 	switch c.Bar {
 	case NoBar:
 		return o
@@ -128,7 +135,7 @@ func ObstaclesOf(c *Candidate, f *Facts, holder *Candidate) Obstacles {
 }
 
 func (c *Candidate) isReachedLess(than *Candidate) bool {
-	return c.Unreached && (!than.Unreached || c.Faults > than.Faults)
+	return c.HasFault && (!than.HasFault || c.Faults > than.Faults)
 }
 
 func (f *Facts) isDisconnected() (found bool) {
@@ -170,6 +177,7 @@ var obstacleTexts = map[Obstacles]string{
 	Unreached:       unreachedText,
 	ReachedLess:     unreachedText,
 	Disconnected:    unreachedText,
+	Doubted:         "its default route or gateway fails there",
 	Drained:         "drained",
 	Maintained:      "in maintenance",
 	HeldOff:         "held off after a failure",

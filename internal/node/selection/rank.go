@@ -16,6 +16,7 @@ type Candidate struct {
 	HeldOff    bool
 	Unreached  bool // clients would not reach one of its addresses there
 	Unhealthy  bool // with Unreached: the cause is a check that is down
+	HasFault   bool // with Unreached: the cause is more than a doubt about the gateway
 	Faults     int  // with Unreached: see medium.Instance.Faults
 	Drained    bool
 	Maintained bool // in maintenance, and not holding a working unit

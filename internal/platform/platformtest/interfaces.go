@@ -2,6 +2,7 @@ package platformtest
 
 import (
 	"cmp"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -69,6 +70,26 @@ func (i interfaces) DefaultRoutes(family int) ([]netlink.Route, error) {
 		}
 	}
 	return nil, nil
+}
+
+func (i interfaces) OutsideRoute(from netip.Addr) ([]netlink.Route, error) {
+	if from.Is6() {
+		return nil, nil
+	}
+	return i.DefaultRoutes(netlink.FAMILY_V4)
+}
+
+func (i interfaces) HasRouter(int) bool {
+	defer i.process.lock()()
+	h := i.process.host
+	for _, router := range append(slices.Collect(maps.Values(h.policy)), h.gateway) {
+		for _, l := range h.links {
+			if _, onLink := l.addressFor(router); onLink && l.state != Unplugged {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Routes omits those without a gateway.

@@ -33,11 +33,12 @@ type Gateway struct {
 
 // gatewayProbes is the recent history of the probes.
 type gatewayProbes struct {
-	responded  bool
-	unanswered int       // since the last response
-	since      time.Time // of the first of those
-	missedAt   time.Time // when a probe was last found to be lost
-	missed     int       // each within lossyFor of the one before
+	responded   bool
+	unanswered  int       // since the last response
+	since       time.Time // of the first of those
+	missedAt    time.Time // when a probe was last found to be lost
+	overheardAt time.Time // of the last reply to a probe of the link watch
+	missed      int       // each within lossyFor of the one before
 }
 
 const (
@@ -79,6 +80,8 @@ func (g *Gateway) responds(index int, gateway netip.Addr) uplink.Answer {
 	defer g.mu.Unlock()
 	switch p := &g.probes; {
 	case g.hop.index != index || g.hop.gateway != gateway:
+		return uplink.Unknown
+	case !p.responded && (!g.hop.sender.IsValid() || p.unanswered == 0): // some routers ignore a probe without a sender
 		return uplink.Unknown
 	case p.unanswered >= silentProbes && time.Since(p.since) >= silentFor:
 		return uplink.No
@@ -126,12 +129,14 @@ func OpenGateway(k Kernel, own func() netip.Addr, routed bool, isService func(ne
 	return g, err
 }
 
-// Ask sends one probe without waiting for the reply.
-func (g *Gateway) Ask() {
+// Ask sends one probe without waiting for the reply. Unless it is urgent, a recent reply to the link watch takes its place.
+func (g *Gateway) Ask(urgent bool) {
 	w := g.find()
 	i, err := interfaceByIndex(g.kernel, w.index)
 	switch {
 	case err != nil || i.Flags&net.FlagRunning == 0:
+	case !urgent && g.isWatched():
+		g.answered(w.gateway)
 	case w.gateway.IsValid() && len(i.HardwareAddr) == len(mac{}):
 		if g.isService(w.sender) { // the interface has no other address, and this one may have moved since
 			w.sender = netip.Addr{}
@@ -143,11 +148,20 @@ func (g *Gateway) Ask() {
 	}
 }
 
+func (g *Gateway) isWatched() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.probes.unanswered == 0 && time.Since(g.probes.overheardAt) < time.Second+replyWithin
+}
+
 // handleAssertion is called with the lock held.
 func (g *Gateway) handleAssertion(w assertion) {
 	if w.addr == g.hop.gateway && w.index == g.hop.index && !g.isService(w.addr) {
 		if g.probes.unanswered > 0 && time.Since(g.probes.since) > deadAfter { // an outage is no loss of single frames
 			g.probes = gatewayProbes{}
+		}
+		if g.probes.unanswered == 0 && w.reply {
+			g.probes.overheardAt = time.Now()
 		}
 		g.probes.responded = true
 		g.probes.unanswered = 0
@@ -183,7 +197,11 @@ func findNextHop(k Kernel, own netip.Addr, routed bool) (nextHop, error) {
 	if own.Is6() {
 		family = netlink.FAMILY_V6
 	}
-	routes, err := k.DefaultRoutes(family)
+	routes, _ := k.OutsideRoute(own) // the table follows, also for a route of a service or a tunnel
+	if w, ok := firstGateway(k, routes, host); ok {
+		return w, nil
+	}
+	routes, err = k.DefaultRoutes(family)
 	if err != nil {
 		return nextHop{}, fmt.Errorf("read the default route: %w", err)
 	}

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"sync"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -13,13 +14,25 @@ import (
 	"srr/internal/routing/uplink"
 )
 
-// DefaultHops lists the next hops of the host's default routes, the best first. The prober may be nil.
-func DefaultHops(k Tables, family int, prober *Gateway) (hops []uplink.Hop, _ error) {
-	routes, err := k.DefaultRoutes(family)
+// HopReader asks the kernel for next hops. It reads the interfaces once.
+type HopReader struct {
+	kernel Tables
+	links  func() ([]net.Interface, error)
+	prober *Gateway
+}
+
+// NewHopReader returns a reader for one round of lookups. The prober may be nil.
+func NewHopReader(k Tables, prober *Gateway) *HopReader {
+	return &HopReader{kernel: k, links: sync.OnceValues(k.Interfaces), prober: prober}
+}
+
+// Read returns the next hops from an address of this host to a distant client.
+func (reader *HopReader) Read(from netip.Addr) (hops []uplink.Hop, _ error) {
+	routes, err := reader.kernel.OutsideRoute(from)
 	if err != nil || len(routes) == 0 {
 		return nil, err
 	}
-	links, err := k.Interfaces()
+	links, err := reader.links()
 	if err != nil {
 		return nil, fmt.Errorf("read interfaces: %w", err)
 	}
@@ -32,7 +45,7 @@ func DefaultHops(k Tables, family int, prober *Gateway) (hops []uplink.Hop, _ er
 			gateway, _ := netip.AddrFromSlice(next.Gw) // a point-to-point link has none
 			h := uplink.Hop{Gateway: gateway.Unmap(), Interface: links[at].Name, Carrier: links[at].Flags&net.FlagRunning != 0}
 			h.Sole = len(r.MultiPath) == 0 && r.Protocol != routing.KernelProtocol
-			h.Responds = prober.responds(next.LinkIndex, h.Gateway)
+			h.Responds = reader.prober.responds(next.LinkIndex, h.Gateway)
 			hops = append(hops, h)
 		}
 	}
@@ -44,13 +57,6 @@ func nextHopsOf(r netlink.Route) []*netlink.NexthopInfo {
 		return r.MultiPath
 	}
 	return []*netlink.NexthopInfo{{LinkIndex: r.LinkIndex, Gw: r.Gw}}
-}
-
-// HasLearnedRoutes reports whether a routing daemon has installed a route to a network. The clients may be there, and not
-// behind the default route. It reads the whole table.
-func HasLearnedRoutes(k Tables, family int) bool {
-	routes, err := k.Routes(family)
-	return err != nil || slices.ContainsFunc(routes, isLearned)
 }
 
 // IsRoutedWithoutOSPF reports whether one of the addresses has a route that OSPF has not installed. It reads the whole table.
@@ -66,13 +72,4 @@ func IsRoutedWithoutOSPF(k Tables, addrs []netip.Addr) bool {
 			return covers && r.Type == unix.RTN_UNICAST && r.Protocol != unix.RTPROT_OSPF
 		})
 	})
-}
-
-func isLearned(r netlink.Route) bool {
-	others := []netlink.RouteProtocol{unix.RTPROT_RA, unix.RTPROT_DHCP, routing.KernelProtocol}
-	if r.Dst == nil || r.Protocol <= unix.RTPROT_STATIC || slices.Contains(others, r.Protocol) {
-		return false
-	}
-	length, bits := r.Dst.Mask.Size()
-	return length > 0 && length < bits && r.Flags&unix.RTNH_F_LINKDOWN == 0
 }

@@ -26,9 +26,13 @@ type Kernel interface {
 // Tables reads the kernel's tables. A family is one of netlink's.
 type Tables interface {
 	Interfaces() ([]net.Interface, error)
-	// DefaultRoutes lists the best one first.
+	// OutsideRoute returns the route, if any, from an address to a distant one. The source may be unspecified.
+	OutsideRoute(from netip.Addr) ([]netlink.Route, error)
+	// DefaultRoutes lists those of the main table, the best one first.
 	DefaultRoutes(family int) ([]netlink.Route, error)
 	Routes(family int) ([]netlink.Route, error)
+	// HasRouter reports whether any table has a route beyond the host's own links, on an interface with a carrier.
+	HasRouter(family int) bool
 	// Neighbors lists those of one interface, or with the index 0 of all.
 	Neighbors(index, family int) ([]netlink.Neigh, error)
 }

@@ -282,7 +282,7 @@ func TestLabGatewayOfAService(t *testing.T) {
 	ask := func() {
 		g, err := lan.OpenGateway(lan.Linux{}, func() netip.Addr { return netip.MustParseAddr("192.0.2.1") }, false, n.Announcer.(*lan.Announcer).IsServiceAddr, func(netip.Addr) {})
 		n.must(err)
-		g.Ask()
+		g.Ask(true)
 		n.must(g.Close())
 	}
 	inside, outside := n.captureARP("port0"), n.captureARP("port1")

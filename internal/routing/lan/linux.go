@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,6 +24,35 @@ type Linux struct{ subnet.Host }
 // Interfaces implements Kernel.
 func (Linux) Interfaces() ([]net.Interface, error) { return net.Interfaces() }
 
+// These addresses of AS112 (RFC 7534) stand for a distant client. They are only looked up; nothing is sent there.
+var (
+	outsideIPv4 = net.ParseIP("192.175.48.1")
+	outsideIPv6 = net.ParseIP("2620:4f:8000::1")
+)
+
+// OutsideRoute implements Kernel. The lookup follows the policy rules, and does not read any table.
+func (Linux) OutsideRoute(from netip.Addr) ([]netlink.Route, error) {
+	to, options := outsideIPv4, &netlink.RouteGetOptions{FIBMatch: true}
+	if from.Is6() {
+		to = outsideIPv6
+	}
+	if from.IsGlobalUnicast() {
+		options.SrcAddr = from.AsSlice()
+	}
+	routes, err := netlink.RouteGetWithOptions(to, options)
+	if len(routes) > 0 && routes[0].LinkIndex == 0 && len(routes[0].MultiPath) == 0 { // it only names a nexthop object
+		options.FIBMatch = false
+		routes, err = netlink.RouteGetWithOptions(to, options)
+	}
+	// There is no route; it is unreachable, prohibit or blackhole; or the family is disabled.
+	for _, noRoute := range []error{unix.ENETUNREACH, unix.EHOSTUNREACH, unix.EACCES, unix.EINVAL, unix.EOPNOTSUPP} {
+		if errors.Is(err, noRoute) {
+			return nil, nil
+		}
+	}
+	return routes, err
+}
+
 // DefaultRoutes implements Kernel.
 func (Linux) DefaultRoutes(family int) ([]netlink.Route, error) {
 	return netlink.RouteListFiltered(family, &netlink.Route{}, netlink.RT_FILTER_DST)
@@ -30,6 +60,15 @@ func (Linux) DefaultRoutes(family int) ([]netlink.Route, error) {
 
 // Routes implements Kernel.
 func (Linux) Routes(family int) ([]netlink.Route, error) { return netlink.RouteList(nil, family) }
+
+// HasRouter implements Kernel.
+func (Linux) HasRouter(family int) (found bool) {
+	err := netlink.RouteListFilteredIter(family, &netlink.Route{}, netlink.RT_FILTER_TABLE, func(r netlink.Route) (more bool) {
+		found = found || r.Type == unix.RTN_UNICAST && r.Protocol != unix.RTPROT_KERNEL && r.Flags&unix.RTNH_F_LINKDOWN == 0
+		return !found
+	})
+	return found || err != nil
+}
 
 // Neighbors implements Kernel.
 func (Linux) Neighbors(index, family int) ([]netlink.Neigh, error) {

@@ -1,15 +1,12 @@
-// Package uplink decides whether clients beyond the gateway can reach this node. It is pure: package lan reads the routes
+// Package uplink describes whether clients can reach this node. It is pure: package lan reads the routes
 // and probes the gateway (docs/decisions/paths.md).
 package uplink
 
 import (
-	"fmt"
-	"net/netip"
-	"slices"
 	"time"
 )
 
-// Answer says whether clients can reach this node. Only No counts against it.
+// Answer says whether a gateway or a routing session works.
 type Answer uint8
 
 // The answers.
@@ -26,72 +23,6 @@ type Verdict struct {
 	Reason string
 	// Flaps means that the path has failed repeatedly, the last time within a minute.
 	Flaps bool
-}
-
-// And returns the verdict about a path that has both parts.
-func (v Verdict) And(other Verdict) Verdict {
-	flaps := v.Flaps || other.Flaps
-	if other.Answer > v.Answer || v == (Verdict{}) {
-		v = other
-	}
-	v.Flaps = flaps
-	return v
-}
-
-// Hop is a next hop of a default route.
-type Hop struct {
-	Gateway   netip.Addr // invalid on a point-to-point link
-	Interface string
-	Carrier   bool
-	// Sole means that it is the only next hop of a route that does not belong to a service.
-	Sole     bool
-	Responds Answer // Unknown: it is not probed
-}
-
-// Memory is what has worked on this host before, in one address family. Only its loss is a fault.
-type Memory struct {
-	Interface string     `json:"interface,omitempty"` // of the default route; empty: it has had none
-	Responder netip.Addr `json:"responder,omitzero"`  // the gateway that has last responded
-}
-
-// Learn notes what works now. The route of a service rightly goes away with it, and so may one over a tunnel or PPP.
-func (m *Memory) Learn(hops []Hop, mayBeOfService bool) {
-	if len(hops) > 0 && hops[0].Gateway.IsValid() && !mayBeOfService {
-		m.Interface = hops[0].Interface
-	}
-	if at := slices.IndexFunc(hops, func(h Hop) bool { return h.Responds == Yes }); at >= 0 {
-		m.Responder = hops[at].Gateway
-	}
-}
-
-// Judge returns No only if none of the next hops works.
-func (m *Memory) Judge(hops []Hop) Verdict {
-	if len(hops) == 0 && m.Interface != "" {
-		return Verdict{Answer: No, Reason: "this host has lost its default route"}
-	}
-	v := Verdict{Reason: "this host has no default route"}
-	for _, h := range hops {
-		v = m.judgeHop(h)
-		if v.Answer != No {
-			break
-		}
-	}
-	return v
-}
-
-func (m *Memory) judgeHop(h Hop) Verdict {
-	gateway := fmt.Sprintf("the default gateway %s on %s", h.Gateway, h.Interface)
-	switch {
-	case !h.Carrier:
-		return Verdict{Answer: No, Reason: h.Interface + ", which has the default route, has no carrier"}
-	case h.Responds == Unknown:
-		return Verdict{Reason: h.Interface + " has the default route and a carrier; its gateway is not probed"}
-	case h.Responds == Yes:
-		return Verdict{Answer: Yes, Reason: gateway + " responds"}
-	case h.Gateway != m.Responder:
-		return Verdict{Reason: gateway + " has never responded"}
-	}
-	return Verdict{Answer: h.Responds, Reason: gateway + " does not respond"}
 }
 
 const (

@@ -5,9 +5,11 @@ import (
 	"net/netip"
 	"testing"
 	"time"
+
+	"srr/internal/medium"
 )
 
-func TestJudge(t *testing.T) {
+func TestTester(t *testing.T) {
 	gateway := netip.MustParseAddr("192.0.2.254")
 	hop := func(responds Answer) Hop {
 		return Hop{Gateway: gateway, Interface: "eth0", Carrier: true, Responds: responds}
@@ -15,22 +17,21 @@ func TestJudge(t *testing.T) {
 	unplugged := Hop{Gateway: gateway, Interface: "eth1"}
 	for name, c := range map[string]struct {
 		before, now []Hop
-		servicesRun bool
-		want        Answer
+		want        medium.GatewayTest
 	}{
-		"it never had a route":            {want: Unknown},
-		"it has lost its route":           {before: []Hop{hop(Unknown)}, want: No},
-		"the route may be a service's":    {before: []Hop{hop(Yes)}, servicesRun: true, want: Unknown},
-		"no carrier":                      {now: []Hop{unplugged}, want: No},
-		"one of two next hops works":      {now: []Hop{unplugged, hop(Yes)}, want: Yes},
-		"the gateway has never responded": {now: []Hop{hop(No)}, want: Unknown},
-		"the gateway has fallen silent":   {before: []Hop{hop(Yes)}, now: []Hop{hop(No)}, want: No},
-		"its first probe is outstanding":  {before: []Hop{hop(Yes)}, now: []Hop{hop(Pending)}, want: Pending},
+		"it never had a route":           {want: medium.GatewayMissing},
+		"it has lost its route":          {before: []Hop{hop(Unknown)}, want: medium.GatewayMissing},
+		"no carrier":                     {now: []Hop{unplugged}, want: medium.GatewaySilent},
+		"one of two next hops works":     {now: []Hop{unplugged, hop(Yes)}, want: medium.GatewayPasses},
+		"the gateway is not probed":      {now: []Hop{hop(Unknown)}, want: medium.GatewayPasses},
+		"the gateway is silent":          {now: []Hop{hop(No)}, want: medium.GatewaySilent},
+		"its first probe is outstanding": {now: []Hop{hop(Pending)}, want: medium.GatewayPending},
 	} {
-		var m Memory
-		m.Learn(c.before, c.servicesRun)
-		if got := m.Judge(c.now); got.Answer != c.want {
-			t.Errorf("%s: Judge() = %+v, want the answer %d", name, got, c.want)
+		var tester Tester
+		tester.Step(time.Second, 0, c.before)
+		tester.Step(2*time.Second, 0, c.now)
+		if got := tester.Step(time.Minute, 0, c.now); got.Test != c.want {
+			t.Errorf("%s: Step() = %+v, want the result %d", name, got, c.want)
 		}
 	}
 }

@@ -67,7 +67,7 @@ func (i instance) failure() []finding {
 		return failed("; may still run there", i.confirmation())
 	case held:
 		return failed("; may still run there and blocks the others", i.confirmation())
-	case !i.Occupies() && i.wasUnreachable():
+	case !i.Occupies() && i.HasFailedTrial():
 		return failed("", actionRemedy(api.ClearAction(i.RouterID, name), "there: look for a filter or a missing route; "))
 	case i.State == service.FailedReleased.String():
 		return failed("", actionRemedy(api.ClearAction(i.RouterID, name), "there: srrctl output "+name+"; "))
@@ -76,11 +76,6 @@ func (i instance) failure() []finding {
 		return []finding{i.found(alarm.Refused, "could not be activated: "+FailureText(i.Failure)).with(activate)}
 	}
 	return nil
-}
-
-// wasUnreachable reports whether the service has left the node in a trial move. That stays a problem while it is held off.
-func (i instance) wasUnreachable() bool {
-	return i.Failure != nil && (i.Failure.Code == service.FailTrial.String() || i.Failure.Code == service.FailNoResponse.String())
 }
 
 func (i instance) confirmation() remedy {
@@ -142,7 +137,7 @@ func (i instance) restraints() (all []finding) {
 	if i.Runs() && i.Has(api.FlagDraining) {
 		all = append(all, i.found(alarm.Draining, "moves away when the next node is ready, and its open connections have closed or drain-for has expired"))
 	}
-	if i.Has(api.FlagHeldOff) && !i.anycast() && !i.wasUnreachable() {
+	if i.Has(api.FlagHeldOff) && !i.anycast() && !i.HasFailedTrial() {
 		f := i.found(alarm.HeldOff, "failed recently, so it does not take the service from another node")
 		all = append(all, f.with(actionRemedy(api.ClearAction(i.RouterID, i.svc.Name), "there: ")))
 	}

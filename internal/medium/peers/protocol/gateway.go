@@ -23,6 +23,7 @@ const Carrier = routerid.ID(1)
 
 // gateway lets a node that has lost all peers distinguish their failure from its own isolation.
 type gateway struct {
+	isUrgent        bool          // a peer is overdue
 	id              routerid.ID   // 0: it does not answer
 	unansweredSince time.Duration // time of the first unanswered probe; 0: none
 	probeAt         time.Duration
@@ -54,7 +55,8 @@ func (c *Core) watchGateway(now time.Duration, alone bool) {
 	if !along && !c.wakeAt(now, g.probeAt) {
 		return
 	}
-	c.act(Action{Do: ProbeGateway})
+	c.act(Action{Do: ProbeGateway, Urgent: g.isUrgent || g.unansweredSince != 0})
+	g.isUrgent = false
 	if !slices.ContainsFunc(c.peers, func(p *peer) bool { return p.connected() && p.unansweredSince == 0 }) {
 		c.act(Action{Do: CheckLAN})
 	}

@@ -309,6 +309,7 @@ func (c *Core) watchHost(now time.Duration, p *peer) (lost bool) {
 		}
 		if p.unansweredSince != now || p.stream == open { // not on every probe of a host without srrd
 			c.gateway.probeAt = now
+			c.gateway.isUrgent = true
 		}
 	}
 	c.wakeAt(now, p.probeAt)

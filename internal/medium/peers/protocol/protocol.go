@@ -30,9 +30,10 @@ type Options struct {
 
 // Action is an I/O operation that the caller must perform.
 type Action struct {
-	Do   ActionKind
-	Peer routerid.ID
-	Via  routerid.ID // of Subscribe: the relay; 0: direct
+	Urgent bool // ProbeGateway: an earlier response is no answer
+	Do     ActionKind
+	Peer   routerid.ID
+	Via    routerid.ID // of Subscribe: the relay; 0: direct
 }
 
 // ActionKind is the kind of an Action.

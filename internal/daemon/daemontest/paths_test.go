@@ -1,0 +1,46 @@
+package daemontest
+
+import "testing"
+
+var (
+	managed        = Features{Routed: true, ManagementGateway: true, ManagementPeers: true}
+	managedChecked = Features{Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true}
+	bareLAN        = Features{NoGateway: true, Proxy: true, Preferred: true}
+)
+
+// doubts are schedules in which a guess about the network could cause or prolong an outage.
+var doubts = map[string]func() Schedule{
+	"a route that the standby once had prevents no failover": drawn(
+		func(f Features) bool { return f.Voters == NoVoters && f.Preferred }, "temporary-route !proxy", "wrong @proxy proxy"),
+	"a route that the holder once had moves nothing": written(bareLAN,
+		"temporary-route @proxy; wait 10s"),
+	"a ping filter prevents no failover": written(bareLAN,
+		"filter-pings n1; wait 45s; repair filter-pings; wait 10s; wrong @proxy proxy; wait 15s"),
+	"a ping filter moves no virtual IP": written(Features{ManagementGateway: true},
+		"filter-pings @web; wait 35s"),
+	"a failed trial prevents no failover": written(Features{Routed: true, Proxy: true},
+		"filter-pings n1; wait 45s; repair filter-pings; wait 10s; wrong @proxy proxy; wait 15s"),
+	"a dead gateway prevents no failover": written(Features{Proxy: true, Preferred: true},
+		"gateway-down n1; wait 4s; wrong @proxy proxy; wait 15s"),
+	"the loss of the management network withdraws no host route": written(managed,
+		"management-off @web; wait 35s"),
+	"the loss of the management network says nothing against a session": written(managedChecked,
+		"management-off @web; wait 35s"),
+	"a standby without its default route relieves an unplugged holder": written(managedChecked,
+		"no-default-route !web; wait 10s; link-down @web; wait 20s"),
+	"a failed standby does not interrupt a holder that only lacks its gateway": written(Features{},
+		"break !web web; no-default-route @web; wait 40s"),
+	"a new srrd that is alone reports a silent gateway": written(Features{},
+		"power-off !web; wait 10s; upgrade @web; wait 2.6s; gateway-down @web; wait 20s"),
+	"a standby without its default route gets no failback while the holder's srrd restarts": written(
+		Features{Voters: WitnessHost, Preferred: true},
+		"no-default-route n1; wait 15s; upgrade n2; wait 15s; gateway-down n1; wait 15s; repair gateway-down; wait 15s"),
+	"a service leaves a node without a default route when a better one returns": written(Features{},
+		"no-default-route !web; wait 10s; reboot @web; wait 30s"),
+}
+
+func TestDoubts(t *testing.T) {
+	for name, schedule := range doubts {
+		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, schedule()) })
+	}
+}

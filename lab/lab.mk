@@ -73,10 +73,10 @@ lab-faults: lab-build
 	cd lab/faults && $(GO) test -tags lab -count 1 -timeout 90m -exec "$(LAB_SUDO)" -run 'TestScripts|TestOneVocabulary|TestFaults/$(FAULT)' -shard $(SHARD) -insider $(or $(INSIDER),0)
 
 # Debian's OCF resource agents with their real programs, through srrd and by ocf-tester; PostgreSQL
-# with replication, by its agent and by Patroni; a virtual MAC address: nine minutes.
+# with replication, by its agent and by Patroni; a virtual MAC address; a pair of routers: ten minutes.
 AGENT_PACKAGES := resource-agents libxml2-utils nginx-light apache2 postgresql mariadb-server redis-server bind9 bind9-host \
 	slapd ldap-utils rsync proftpd-core curl bridge-utils net-tools iproute2 kmod procps psmisc e2fsprogs patroni etcd-server python3-etcd \
-	busybox-static iputils-ping
+	busybox-static iputils-ping nftables conntrack conntrackd
 lab-agents: lab-build
 	@$(LAB_SUDO) lab/agents/install.sh $(MAKE) --no-print-directory deps PACKAGES="$(AGENT_PACKAGES)"
 	$(GO) test -tags lab -count 1 -timeout 30m -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/agents

@@ -257,4 +257,11 @@ var scenarios = []scenario{
 	manyVLANs(),
 	privateVLAN(),
 	rackWithoutUplink(),
+
+	// Harmless events.
+	gatewayOff(),
+	ipv6RouteWithdrawn(),
+	temporaryDefaultRoute(),
+	pingFilter(),
+	policyRouting(),
 }

@@ -107,7 +107,7 @@ func (j *judge) showsOnlyInAttempt(s *step, o *observed) bool {
 	switch h := o.handover; s.name {
 	case "session-down":
 		return !j.site.RoutingCheck
-	case "no-default-route", "dead-port", "rack-uplink-down":
+	case "no-default-route", "dead-port", "rack-uplink-down", "gateway-down":
 		return j.hasOnlyDoubt(s.node)
 	case "false-alarm":
 		return s.node != h.from

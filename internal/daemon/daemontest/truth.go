@@ -143,6 +143,8 @@ func (j *judge) failures(o *observed, m *member) (count int) {
 func (j *judge) mayHaveFailed(o *observed, m *member) bool {
 	return j.failures(o, m) > 1 || j.anyStep(func(s *step) bool {
 		causesFailure := s.is(illnesses...) || s.is("stop-fails", "session-down", "filter-pings")
-		return causesFailure && s.concerns(o) && s.hits(m) && s.sawOutage[o] && s.lastedUntil(j.recoveredAt)
+		isDoubt := j.site.Routed && !j.site.RoutingCheck && s.is(routedDoubts...)
+		hasFailedTrial := isDoubt && o.plannedAt.After(s.beganAt)
+		return (causesFailure || hasFailedTrial) && s.concerns(o) && s.hits(m) && s.sawOutage[o] && s.lastedUntil(j.recoveredAt)
 	})
 }

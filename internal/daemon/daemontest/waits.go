@@ -210,12 +210,15 @@ var waitsForPrograms = []*wait{
 	},
 }
 
+// routedDoubts show only as a silent gateway where no routing session is tested.
+var routedDoubts = []string{"dead-port", "rack-uplink-down", "gateway-down"}
+
 // hasOnlyDoubt reports whether a server misses its gateway, and has nothing that the manual calls a fault.
 func (j *judge) hasOnlyDoubt(m *member) bool {
 	if !j.site.Routed {
 		return j.hasFault(m, "no-default-route")
 	}
-	return !j.site.RoutingCheck && j.hasFault(m, "dead-port", "rack-uplink-down")
+	return !j.site.RoutingCheck && j.hasFault(m, routedDoubts...)
 }
 
 // isJoining reports whether a server has no srrd, or may still listen after a start, a stall or its isolation.

@@ -148,10 +148,22 @@ func (g *Gateway) Ask(urgent bool) {
 	}
 }
 
+// isWatched reports whether the link watch has just had a reply. If that is overdue, its lost probes count here, too.
 func (g *Gateway) isWatched() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.probes.unanswered == 0 && time.Since(g.probes.overheardAt) < time.Second+replyWithin
+	p := &g.probes
+	if p.unanswered > 0 || p.overheardAt.IsZero() {
+		return false
+	}
+	due := p.overheardAt.Add(time.Second)
+	if time.Since(due) < replyWithin {
+		return true
+	}
+	p.overheardAt = time.Time{}
+	p.since = due
+	p.unanswered = silentProbes / 2 // its probe, and the repetition
+	return false
 }
 
 // handleAssertion is called with the lock held.

@@ -139,6 +139,8 @@ func (i *Instance) Word() string {
 		return "no good copy"
 	case config == "active" && run == "stopped" && i.Has(FlagUnreached):
 		return "cannot announce"
+	case config == "active" && run == "stopped" && i.Has(FlagDoubted):
+		return FlagDoubted
 	case config == "active" && run == "stopped" && i.Preflight != nil && i.Preflight.Result == PreflightFailed:
 		return "preflight failed"
 	case config == "active" && run == "stopped":

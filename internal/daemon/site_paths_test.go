@@ -190,3 +190,21 @@ func TestPreferredHolderReturnsFromIsolation(t *testing.T) {
 		s.expectMoves(vip, settleTime, "[n1 n2] [n1]")
 	})
 }
+
+// TestServiceBringsTheDefaultRoute plays the hooks of a pair of routers, which lag behind the address.
+func TestServiceBringsTheDefaultRoute(t *testing.T) {
+	daemontest.Run(t, func(t *testing.T) {
+		s := startServers(t, 2, vip)
+		n1, n2 := s.servers[0], s.servers[1]
+		n2.Host.SetGateway(netip.Addr{})
+		s.play(settleTime)
+		s.command(0, "drain")
+		n1.Host.SetGateway(netip.Addr{})
+		n2.Host.SetGateway(onLAN(0, 254).Addr())
+		s.play(20 * time.Second)
+		s.restart(n2)
+		s.expectMoves(vip, 20*time.Second, "[n2]")
+		s.command(0, "undrain")
+		s.expectAfter(vip, 5*time.Second, n1)
+	})
+}

@@ -2,14 +2,17 @@ package node
 
 import (
 	"slices"
+	"time"
 
 	"srr/internal/medium"
 	"srr/internal/node/selection"
-	"srr/internal/service"
 )
 
 // A failing gateway test is a guess about the clients. It counts only while another node is better off, and this node then
 // floods Unreached, by which all versions rank (docs/decisions/paths.md).
+
+// hooksEndWithin is how long after a move the former holder may still have a route that the service has set.
+const hooksEndWithin = 10 * time.Second
 
 // DoubtsGateway reports whether an operator should know of a service's failing gateway test.
 func (n *Node) DoubtsGateway(name string, family int) bool {
@@ -39,17 +42,24 @@ func (n *Node) weighDoubt(i *instance, family int, test medium.GatewayTest) {
 	othersHaveRoute := slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool {
 		return i.recordOn(f.Node).Path.Gateway[family].HasRoute()
 	})
+	isShown := holds && othersHaveRoute || !holds && test.HasRoute()
+	hooksHaveEnded := !u.wasHeld && !holds || n.now.Boot >= i.since+hooksEndWithin
 	switch {
-	case holds:
-		d.isOfHost = d.isOfHost || othersHaveRoute || u.Anycast
-	case test != medium.GatewayPending:
-		d.isOfHost = test.HasRoute()
+	case test == medium.GatewayMissing && !holds:
+		d.isOfHost = false
+	case u.Anycast, isShown && hooksHaveEnded:
+		d.isOfHost = true
+	case isShown && !d.isOfHost:
+		n.wakeAt(u, i.since+hooksEndWithin)
 	}
 	switch {
 	case test.HasRoute():
 		d.expectsRoute = true
-	case test == medium.GatewayMissing && !holds && u.view.holder != 0:
+	case test != medium.GatewayMissing || holds:
+	case u.view.holder != 0:
 		d.expectsRoute = othersHaveRoute || d.counts
+	default:
+		d.expectsRoute = d.expectsRoute || othersHaveRoute || !i.placed && i.address.Path.HasLostRoute(family)
 	}
 	isBetterOff := func(f selection.Facts) bool { return n.isBetterOff(i, family, &f) }
 	d.overruled = d.overruled && test != medium.GatewayPasses
@@ -63,11 +73,15 @@ func (n *Node) weighDoubt(i *instance, family int, test medium.GatewayTest) {
 // isBetterOff reports whether another node passes a gateway test that fails here, and is no worse in any other respect.
 func (n *Node) isBetterOff(i *instance, family int, f *selection.Facts) bool {
 	u := i.unit
-	stillCounts := i.address.gateway[family].counts && i.state == service.Stopped
+	stillCounts := i.address.gateway[family].counts && !stillRuns(i)
 	if len(f.Members) == 0 || !f.Known { // a restart of its srrd must cause no failback
 		return stillCounts && f.Reachable && f.Node == u.lastHolder
 	}
 	c := u.view.candidate(f.Node)
+	if !n.reportsPath(f) { // It floods each loss of its gateway, so this node must, too, or a common one would move the unit.
+		hasLost := i.address.Path.Gateway()[family] == medium.GatewaySilent || i.address.Path.HasLostRoute(family)
+		return hasLost && c.Eligible() && !c.Unhealthy && !u.hasLostWeight()
+	}
 	hasMoreFaults := c.HasFault && (c.Unhealthy || max(c.Faults, 1) > u.faultyLinks())
 	if hasMoreFaults || n.obstacles(u, c).Any(selection.ForDoubt) || n.weightLead(u, f) < 0 {
 		return false
@@ -78,9 +92,7 @@ func (n *Node) isBetterOff(i *instance, family int, f *selection.Facts) bool {
 	}
 	own, theirs := i.address.Path.Gateway(), i.recordOn(f.Node).Path.Gateway
 	switch {
-	case !n.reportsPath(f): // it would be Unreached if it had the same doubt
-		return !u.weighted && (stillRuns(i) || stillCounts)
-	case own[1-family] == medium.GatewayPasses && theirs[1-family].Fails():
+	case own[0] == medium.GatewayPasses && theirs[0].Fails(): // of two nodes that each lack one family, IPv4 decides
 		return false
 	case theirs[family] == medium.GatewayPending:
 		return stillCounts

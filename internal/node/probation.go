@@ -92,8 +92,10 @@ func (n *Node) watchResponses(i *instance) {
 	}
 	onProbation := isNew && n.now.Boot < i.since+i.spec.Timeout[service.Start]+probationFor
 	wasNoWorse := !u.relieved.silent || slices.ContainsFunc(u.view.of(u.relieved.node).Members, selection.WasUnreachable)
-	if onProbation && wasNoWorse && n.mayGiveBack(i) {
-		u.trialLead = min(n.weightLead(u, u.view.of(u.relieved.node)), 0)
+	lead := n.weightLead(u, u.view.of(u.relieved.node))
+	isFailover := i.spec.OnLAN && lead < 0 // a filter for pings is likelier than one for a virtual IP, and the program there may be dead
+	if onProbation && wasNoWorse && !isFailover && n.mayGiveBack(i) {
+		u.trialLead = min(lead, 0)
 		n.fail(i, service.FailTrial, service.Result{Text: noResponse}, service.NotReached)
 		return
 	}

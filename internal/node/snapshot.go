@@ -57,7 +57,7 @@ type InstanceView struct {
 	Health    service.Health
 	CheckText string
 	CheckedAt time.Time
-	Route     Route
+	Route     RouteView
 	Flags     medium.InstanceFlags
 	Obstacles
 	Pending    string // the primitive that runs
@@ -68,6 +68,12 @@ type InstanceView struct {
 	Anycast    medium.Anycast
 }
 
+// RouteView is the part of a Route that is shown.
+type RouteView struct {
+	Owned, Announced bool
+	Err              string
+}
+
 // Obstacles say what keeps an instance from its next step.
 type Obstacles struct {
 	Waits  string
@@ -75,6 +81,7 @@ type Obstacles struct {
 	Stays  string // why it has not left, if the node is drained
 	Stray  bool   // it runs although srrd has not started it
 	Paused medium.Pause
+	Path   medium.PathReport
 }
 
 // instanceViews returns the local instances, dependencies first.
@@ -87,12 +94,14 @@ func (n *Node) instanceViews() []InstanceView {
 		v := InstanceView{
 			Spec: &spec, State: i.state, Since: i.wall, Reason: i.reason, Detail: i.detail,
 			Failure: i.failure.Failure, Claim: i.unit.claim, Epoch: i.lease.epoch, Health: i.floodedHealth(),
-			CheckText: i.checked.text, CheckedAt: i.checked.at, Route: i.address.Route,
+			CheckText: i.checked.text, CheckedAt: i.checked.at,
+			Route: RouteView{Owned: i.address.Owned, Announced: i.address.Announced, Err: i.address.Err},
 			Flags: n.instanceFlags(i), Restarts: len(i.restarts), Preference: i.preference(),
 			Obstacles: Obstacles{Waits: n.waits(i), Lacks: i.staleReplica, Stays: n.whyNotDrained(i), Stray: i.strayText() != "", Paused: i.paused},
 			Evidence:  n.instanceEvidence(i), Anycast: i.floodedAnycast(),
 			Outside: Outside{i.probeResults, i.address.LAN.Split != 0},
 		}
+		v.Path = i.pathReport()
 		if c, ok := n.calls.all[name]; ok {
 			v.Pending = c.Primitive.String()
 		}

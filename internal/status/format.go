@@ -69,6 +69,8 @@ func flagsOf(i *medium.Instance) []string {
 	words := InstanceFlags(i.Flags)
 	if i.Flags.Has(medium.Unreached) && i.Health == service.Down {
 		words = append(InstanceFlags(i.Flags&^medium.Unreached), api.FlagUnhealthy)
+	} else if i.Path.OnlyDoubt {
+		words = append(InstanceFlags(i.Flags&^medium.Unreached), api.FlagDoubted)
 	}
 	if i.Stray {
 		words = append(words, api.FlagStray)

@@ -23,7 +23,7 @@ func sumProbes(svc *api.Service, holder *api.Instance) (sum probeSum) {
 		if i.Digest != holder.Digest || i.Evidence.CheckDigest != holder.Evidence.CheckDigest {
 			continue
 		}
-		if !sum.AddFrom(i.ProbeResults, i.LastKnown.IsZero(), i.Has(api.FlagUnreached)) {
+		if !sum.AddFrom(i.ProbeResults, i.LastKnown.IsZero(), i.Has(api.FlagUnreached) || i.Has(api.FlagDoubted)) {
 			continue
 		}
 		if i != holder && i.Offered() {

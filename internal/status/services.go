@@ -179,6 +179,7 @@ func died(s service.State, h service.Health) bool { return s == service.Started 
 
 func (c *catalog) localInstance(i *node.InstanceView) api.Instance {
 	record := medium.Instance{State: i.State, Health: i.Health, Flags: i.Flags, Claim: i.Claim, Failure: i.Failure, Stray: i.Stray, Evidence: i.Evidence}
+	record.Path = i.Path
 	v := api.Instance{
 		RouterID: c.src.RouterID, Node: c.src.Name, State: i.State.String(), Since: i.Since,
 		Reason: string(i.Reason), Detail: i.Detail, Claim: i.Claim, Epoch: i.Epoch, Failure: failureView(i.Failure),

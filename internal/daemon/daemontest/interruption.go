@@ -108,7 +108,7 @@ func (j *judge) showsOnlyInAttempt(s *step, o *observed) bool {
 	case "session-down":
 		return !j.site.RoutingCheck
 	case "no-default-route", "dead-port", "rack-uplink-down", "gateway-down":
-		return j.hasOnlyDoubt(s.node)
+		return j.hasOnlyDoubt(s.node) && s.node != h.from && h.reason != failback
 	case "false-alarm":
 		return s.node != h.from
 	case "preflight-fails": // It only warns, unless the service could not return.

@@ -35,6 +35,9 @@ var doubts = map[string]func() Schedule{
 	"a standby without its default route gets no failback while the holder's srrd restarts": written(
 		Features{Voters: WitnessHost, Preferred: true},
 		"no-default-route n1; wait 15s; upgrade n2; wait 15s; gateway-down n1; wait 15s; repair gateway-down; wait 15s"),
+	"a standby without its default route takes nothing while the holder's srrd is killed": written(
+		Features{Preferred: true},
+		"no-default-route n1; wait 15s; kill n2; wait 15s"),
 	"a service leaves a node without a default route when a better one returns": written(Features{},
 		"no-default-route !web; wait 10s; reboot @web; wait 30s"),
 }

@@ -123,7 +123,7 @@ func (n *Network) pathOf(s *config.Service) (p uplink.Path, fault error) {
 		}
 	}
 	isOnHost := len(s.Addresses) == 0 && s.Group == "" // Nothing else is known of its clients.
-	if isRouted := len(s.Addresses) > 0 && !s.OnLAN; isRouted || isOnHost {
+	if isRouted(s) || isOnHost {
 		p.AddHint(n.paths.gateways[n.paths.hostOrigin()])
 	}
 	return p, fault
@@ -146,6 +146,8 @@ func (n *Network) evidenceOf(a netip.Addr, s *routing.State) uplink.Address {
 	return e
 }
 
+func isRouted(s *config.Service) bool { return len(s.Addresses) > 0 && !s.OnLAN }
+
 func setsDefaultRoute(s *config.Service) bool {
 	return slices.ContainsFunc(s.Routes, func(r routing.Route) bool { return r.To.Bits() == 0 && r.Table == 0 })
 }
@@ -154,8 +156,11 @@ func (n *Network) doubtsGateway(s *config.Service) bool {
 	return n.host.Core().DoubtsGateway(s.Name, 0) || n.host.Core().DoubtsGateway(s.Name, 1)
 }
 
-// doubts returns the reasons of the failing gateway tests that the core finds worth a warning.
+// doubts returns the reasons of the failing gateway tests that are worth a warning.
 func (n *Network) doubts() (all reasons) {
+	if n.paths.hostLacksGateway() && slices.ContainsFunc(n.host.Config().ByPriority, isRouted) { // whatever their sessions say
+		all.add(errors.New(n.paths.gateways[n.paths.hostOrigin()].Reason))
+	}
 	for _, s := range n.host.Config().ByPriority {
 		if !n.doubtsGateway(s) {
 			continue

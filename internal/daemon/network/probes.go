@@ -88,7 +88,8 @@ func (n *Network) subjects() map[string]subject {
 			one.every = max(probeEvery, s.Check.Interval)
 		}
 		state, _ := n.host.Core().State(s.Name)
-		lacksRoute := !s.OnLAN && (n.paths.hostLacksGateway() || n.doubtsGateway(s)) // its probes may fail for that reason alone
+		// Its probes may fail for that reason alone.
+		lacksRoute := !s.OnLAN && n.paths.hostLacksGateway() || here.Path.LacksRoute() && n.doubtsGateway(s)
 		fit := routed && !lacksRoute && !here.Path.HasFault() && here.LAN.Split == 0 && state.Active() && !state.Held()
 		if fit && s.OutsideProbes && p.holders == 1 && p.standbys < maxWitnesses {
 			one.holder = p.holder

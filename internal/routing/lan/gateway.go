@@ -206,14 +206,18 @@ func findNextHop(k Kernel, own netip.Addr, routed bool) (nextHop, error) {
 		return nextHop{}, err
 	}
 	family := netlink.FAMILY_V4
+	unspecified := netip.IPv4Unspecified()
 	if own.Is6() {
 		family = netlink.FAMILY_V6
+		unspecified = netip.IPv6Unspecified()
 	}
-	routes, _ := k.OutsideRoute(own) // the table follows, also for a route of a service or a tunnel
-	if w, ok := firstGateway(k, routes, host); ok {
-		return w, nil
+	for _, from := range []netip.Addr{unspecified, own} {
+		routes, _ := k.OutsideRoute(from) // the table follows, also for a route of a service or a tunnel
+		if w, ok := firstGateway(k, routes, host); ok {
+			return w, nil
+		}
 	}
-	routes, err = k.DefaultRoutes(family)
+	routes, err := k.DefaultRoutes(family)
 	if err != nil {
 		return nextHop{}, fmt.Errorf("read the default route: %w", err)
 	}

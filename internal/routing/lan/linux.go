@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -24,18 +25,32 @@ type Linux struct{ subnet.Host }
 // Interfaces implements Kernel.
 func (Linux) Interfaces() ([]net.Interface, error) { return net.Interfaces() }
 
-// These addresses of AS112 (RFC 7534) stand for a distant client. They are only looked up; nothing is sent there.
+// These addresses of AS112 (RFC 7534) and AMT (RFC 7450) stand for a distant client. They are only looked up; nothing is
+// sent there. There are two, since a host may have a route or a blackhole for one of the prefixes.
 var (
-	outsideIPv4 = net.ParseIP("192.175.48.1")
-	outsideIPv6 = net.ParseIP("2620:4f:8000::1")
+	outsideIPv4 = [2]net.IP{net.ParseIP("192.175.48.1"), net.ParseIP("192.52.193.1")}
+	outsideIPv6 = [2]net.IP{net.ParseIP("2620:4f:8000::1"), net.ParseIP("2001:3::1")}
 )
 
 // OutsideRoute implements Kernel. The lookup follows the policy rules, and does not read any table.
 func (Linux) OutsideRoute(from netip.Addr) ([]netlink.Route, error) {
-	to, options := outsideIPv4, &netlink.RouteGetOptions{FIBMatch: true}
+	to := outsideIPv4
 	if from.Is6() {
 		to = outsideIPv6
 	}
+	routes, err := lookUpRoute(from, to[0])
+	isDefault := func(r netlink.Route) bool { return r.Dst == nil || r.Dst.IP.IsUnspecified() }
+	if err != nil || slices.ContainsFunc(routes, isDefault) {
+		return routes, err
+	}
+	if others, err := lookUpRoute(from, to[1]); err != nil || len(others) > 0 {
+		return others, err
+	}
+	return routes, nil
+}
+
+func lookUpRoute(from netip.Addr, to net.IP) ([]netlink.Route, error) {
+	options := &netlink.RouteGetOptions{FIBMatch: true}
 	if from.IsGlobalUnicast() {
 		options.SrcAddr = from.AsSlice()
 	}

@@ -1,6 +1,10 @@
 package uplink
 
-import "srr/internal/medium"
+import (
+	"slices"
+
+	"srr/internal/medium"
+)
 
 // Path is all that a node knows about the way from the clients to one service. A fault needs no guess, and disqualifies the
 // node. A failing gateway test is a doubt, which counts only in comparison with another node. The zero value has neither.
@@ -11,6 +15,7 @@ type Path struct {
 	links   LinkSet
 	session Answer
 	gateway [2]medium.GatewayTest
+	wasLost [2]bool
 
 	carried, connected, unconfirmed, unanswered bool
 }
@@ -63,6 +68,7 @@ func (p *Path) AddGateway(family int, g Gateway) {
 		*was = max(*was, g.Test)
 	}
 	p.unconfirmed = p.unconfirmed || g.Flaps
+	p.wasLost[family] = p.wasLost[family] || g.WasLost
 }
 
 // AddHint includes a test that says too little about the clients to move the service. It counts only for InDoubt.
@@ -103,10 +109,17 @@ func (p Path) IsOnlyProbed() bool { return p.connected && p.session == Unknown }
 // Gateway returns the tests for IPv4 and IPv6.
 func (p Path) Gateway() [2]medium.GatewayTest { return p.gateway }
 
+// HasLostRoute reports whether a route that is missing has existed since srrd started.
+func (p Path) HasLostRoute(family int) bool { return p.wasLost[family] }
+
+// LacksRoute reports whether the host has no route in a family of the service.
+func (p Path) LacksRoute() bool { return slices.Contains(p.gateway[:], medium.GatewayMissing) }
+
+// AwaitsGateway reports whether the test of a gateway has no settled result.
+func (p Path) AwaitsGateway() bool { return slices.Contains(p.gateway[:], medium.GatewayPending) }
+
 // MayFailBack reports whether the path has been stable for long enough.
-func (p Path) MayFailBack() bool {
-	return !p.unconfirmed && p.gateway[0] != medium.GatewayPending && p.gateway[1] != medium.GatewayPending
-}
+func (p Path) MayFailBack() bool { return !p.unconfirmed && !p.AwaitsGateway() }
 
 // IsFailing reports whether the path has a fault, or a test of a session or a gateway has no positive result.
 func (p Path) IsFailing() bool {

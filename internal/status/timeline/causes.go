@@ -201,6 +201,8 @@ func faultOfInstance(svc *api.Service, n *api.Node, h *holder) string {
 		return n.Title() + " has lost the quorum"
 	case i == nil:
 	case i.Runs() && i.Claim != h.claim: // It has returned, and its state says nothing about why it had left.
+	case i.Has(api.FlagDoubted):
+		return n.Title() + " has no working default route"
 	case i.Has(api.FlagUnreached):
 		return "clients cannot reach " + n.Title()
 	case i.Has(api.FlagUnhealthy), i.Runs() && i.Health == service.Down.String():

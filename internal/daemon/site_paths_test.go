@@ -208,3 +208,16 @@ func TestServiceBringsTheDefaultRoute(t *testing.T) {
 		s.expectAfter(vip, 5*time.Second, n1)
 	})
 }
+
+func TestRollingRestartCausesNoFailbackWithoutDefaultRoute(t *testing.T) {
+	daemontest.Run(t, func(t *testing.T) {
+		s := startServers(t, 2, vip)
+		n1, n2 := s.servers[0], s.servers[1]
+		n1.Host.SetGateway(netip.Addr{})
+		s.expectAfter(vip, 20*time.Second, n2)
+		s.restart(n2)
+		s.expectMoves(vip, 20*time.Second, "[n2]")
+		s.restart(n1)
+		s.expectMoves(vip, 20*time.Second, "[n2]")
+	})
+}

@@ -84,6 +84,7 @@ type gatewayDoubt struct {
 	expectsRoute bool
 	// isOfHost means that a node has had the route without the service, which therefore does not bring it.
 	isOfHost  bool
+	wasTested bool // the test has had its first result
 	overruled bool // an operator has moved the unit here despite it
 }
 

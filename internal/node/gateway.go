@@ -42,12 +42,16 @@ func (n *Node) weighDoubt(i *instance, family int, test medium.GatewayTest) {
 	othersHaveRoute := slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool {
 		return i.recordOn(f.Node).Path.Gateway[family].HasRoute()
 	})
+	othersMissIt := slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool {
+		p := i.recordOn(f.Node).Path
+		return p.OnlyDoubt && p.Gateway[family] == medium.GatewayMissing // also from before this srrd's restart
+	})
 	isShown := holds && othersHaveRoute || !holds && test.HasRoute()
 	hooksHaveEnded := !u.wasHeld && !holds || n.now.Boot >= i.since+hooksEndWithin
 	switch {
 	case test == medium.GatewayMissing && !holds:
 		d.isOfHost = false
-	case u.Anycast, isShown && hooksHaveEnded:
+	case u.Anycast, othersMissIt, isShown && hooksHaveEnded:
 		d.isOfHost = true
 	case isShown && !d.isOfHost:
 		n.wakeAt(u, i.since+hooksEndWithin)
@@ -55,12 +59,15 @@ func (n *Node) weighDoubt(i *instance, family int, test medium.GatewayTest) {
 	switch {
 	case test.HasRoute():
 		d.expectsRoute = true
+	case !d.wasTested && i.address.Path.HasLostRoute(family):
+		d.expectsRoute = true
 	case test != medium.GatewayMissing || holds:
 	case u.view.holder != 0:
 		d.expectsRoute = othersHaveRoute || d.counts
 	default:
-		d.expectsRoute = d.expectsRoute || othersHaveRoute || !i.placed && i.address.Path.HasLostRoute(family)
+		d.expectsRoute = d.expectsRoute || othersHaveRoute
 	}
+	d.wasTested = d.wasTested || test != medium.GatewayPending
 	isBetterOff := func(f selection.Facts) bool { return n.isBetterOff(i, family, &f) }
 	d.overruled = d.overruled && test != medium.GatewayPasses
 	mayCount := test.Fails() && !d.overruled && (!holds || d.expectsRoute)

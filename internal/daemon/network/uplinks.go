@@ -64,6 +64,9 @@ func (n *Network) lookUp(w *uplinkWatch) {
 		if readsAll || !isKnown || w.testers[o].HasHadRoute() {
 			read(o, from)
 		}
+		if ofHost := w.testers[lan.Origin{Family: o.Family}]; !isKnown && len(w.hops[o]) == 0 && ofHost != nil {
+			w.testers[o] = new(*ofHost) // the route may have been lost before the link got its first virtual IP
+		}
 	}
 }
 

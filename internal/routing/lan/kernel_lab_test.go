@@ -394,3 +394,16 @@ func TestLabRouteFails(t *testing.T) {
 	n.serve(w)
 	n.expect("route get 198.51.100.1", "via 203.0.113.1")
 }
+
+func TestRouteForOnePrefixDoesNotHideTheDefaultRoute(t *testing.T) {
+	for _, route := range []string{"blackhole 192.175.48.0/24", "192.175.48.0/24 dev eth1", "blackhole 192.52.193.0/24"} {
+		t.Run(route, func(t *testing.T) {
+			n := newNode(t, ownAddress, "route add default via 192.0.2.254", "route add "+route)
+			routes, err := lan.Linux{}.OutsideRoute(netip.MustParseAddr("192.0.2.1"))
+			n.must(err)
+			if len(routes) != 1 || routes[0].Gw.String() != "192.0.2.254" {
+				t.Errorf("the routes are %v, want the default route", routes)
+			}
+		})
+	}
+}

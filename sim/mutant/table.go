@@ -140,7 +140,7 @@ var mutants = []mutant{
 		"if u == nil || !u.intent.Version.Less(in.Version) {", "if u == nil || u != nil {"),
 
 	bug("leave an address on a node whose check is down", "node/records.go",
-		"i.address.Unreached || i.unhealthy()", "i.address.Unreached"),
+		"i.address.Path.HasFault() || i.unhealthy()", "i.address.Path.HasFault()"),
 
 	// Release of services.
 	bug("treat absence as stopped", "node/membership/hold.go",

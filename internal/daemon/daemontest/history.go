@@ -86,11 +86,6 @@ func (j *judge) hasFault(m *member, names ...string) bool {
 	return j.anyStep(func(s *step) bool { return s.isOutstanding() && s.hits(m) && s.is(names...) })
 }
 
-// hasAnywhere reports whether one of the verbs is outstanding.
-func (j *judge) hasAnywhere(names ...string) bool {
-	return j.anyStep(func(s *step) bool { return s.isOutstanding() && s.is(names...) })
-}
-
 // had reports whether one of the verbs has concerned a service on a server within the time d.
 func (j *judge) had(o *observed, m *member, d time.Duration, names ...string) bool {
 	return j.anyStep(func(s *step) bool { return s.is(names...) && s.hits(m) && s.concerns(o) && s.lastedWithin(d) })

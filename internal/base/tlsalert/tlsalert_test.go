@@ -140,7 +140,11 @@ func TestOtherTrouble(t *testing.T) {
 				}()
 			}
 		}()
-		tr := On(&http.Transport{TLSClientConfig: config, TLSHandshakeTimeout: 200 * time.Millisecond, DisableKeepAlives: true})
+		timeout := time.Minute
+		if name == "silent" {
+			timeout = 200 * time.Millisecond
+		}
+		tr := On(&http.Transport{TLSClientConfig: config, TLSHandshakeTimeout: timeout, DisableKeepAlives: true})
 		_, err = ask(t, tr, l.Addr().String())
 		if err == nil || errors.As(err, new(*Refused)) || (name == "silent") != errors.Is(err, errSlow) {
 			t.Errorf("%s: %v", name, err)

@@ -83,8 +83,8 @@ func wantError(t *testing.T, err error, text string) {
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	for began := time.Now(); !holds(); time.Sleep(10 * time.Millisecond) {
-		if time.Since(began) > 30*time.Second {
-			t.Fatalf("not within 30 s: %s", what)
+		if time.Since(began) > 2*time.Minute { // all scenarios run at once, also under the race detector
+			t.Fatalf("not within 2 min: %s", what)
 		}
 	}
 }

@@ -134,8 +134,8 @@ func TestRunnerRunsEachCallOnce(t *testing.T) {
 		b.Set(want("web check 4"))
 		b.log.expect(t, "1000 web check 4 begins")
 		time.Sleep(time.Second)
-		b.Set(nil)
 		b.log.expect(t, "2000 web 4 done: ok, took 1s")
+		b.Set(nil)
 		if len(b.lanes) != 0 {
 			t.Errorf("%d lanes are left", len(b.lanes))
 		}

@@ -25,6 +25,9 @@ const (
 // HasRoute reports whether the host is known to have a route.
 func (t GatewayTest) HasRoute() bool { return t == GatewayPasses || t == GatewaySilent }
 
+// IsSettled reports whether the test has a result.
+func (t GatewayTest) IsSettled() bool { return t == GatewayPasses || t.Fails() }
+
 // Fails reports whether the result is a doubt.
 func (t GatewayTest) Fails() bool { return t == GatewaySilent || t == GatewayMissing }
 

@@ -83,9 +83,11 @@ type gatewayDoubt struct {
 	// expectsRoute means that a missing route counts also on the holder: it has had one, or has lacked one as a standby.
 	expectsRoute bool
 	// isOfHost means that a node has had the route without the service, which therefore does not bring it.
-	isOfHost  bool
-	wasTested bool // the test has had its first result
-	overruled bool // an operator has moved the unit here despite it
+	isOfHost bool
+	// awaitsPeer means that this srrd has started the service before it could compare its route with another node.
+	awaitsPeer bool
+	wasTested  bool // the test has had its first result
+	overruled  bool // an operator has moved the unit here despite it
 }
 
 func (i *instance) isDoubted() bool {

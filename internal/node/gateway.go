@@ -6,6 +6,7 @@ import (
 
 	"srr/internal/medium"
 	"srr/internal/node/selection"
+	"srr/internal/service"
 )
 
 // A failing gateway test is a guess about the clients. It counts only while another node is better off, and this node then
@@ -39,9 +40,7 @@ func (n *Node) weighDoubt(i *instance, family int, test medium.GatewayTest) {
 		return
 	}
 	holds := stillRuns(i)
-	othersHaveRoute := slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool {
-		return i.recordOn(f.Node).Path.Gateway[family].HasRoute()
-	})
+	othersHaveRoute := i.anyPeerTest(family, medium.GatewayTest.HasRoute)
 	othersMissIt := slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool {
 		p := i.recordOn(f.Node).Path
 		return p.OnlyDoubt && p.Gateway[family] == medium.GatewayMissing // also from before this srrd's restart
@@ -61,12 +60,16 @@ func (n *Node) weighDoubt(i *instance, family int, test medium.GatewayTest) {
 		d.expectsRoute = true
 	case !d.wasTested && i.address.Path.HasLostRoute(family):
 		d.expectsRoute = true
+	case test == medium.GatewayMissing && holds && d.awaitsPeer:
+		d.expectsRoute = d.expectsRoute || othersHaveRoute
 	case test != medium.GatewayMissing || holds:
 	case u.view.holder != 0:
 		d.expectsRoute = othersHaveRoute || d.counts
 	default:
 		d.expectsRoute = d.expectsRoute || othersHaveRoute
 	}
+	isCompared := test != medium.GatewayPending && i.anyPeerTest(family, medium.GatewayTest.IsSettled)
+	d.awaitsPeer = (d.awaitsPeer || i.state == service.Stopped) && !isCompared
 	d.wasTested = d.wasTested || test != medium.GatewayPending
 	isBetterOff := func(f selection.Facts) bool { return n.isBetterOff(i, family, &f) }
 	d.overruled = d.overruled && test != medium.GatewayPasses
@@ -75,6 +78,12 @@ func (n *Node) weighDoubt(i *instance, family int, test medium.GatewayTest) {
 	hasLostRoute := holds && d.expectsRoute && d.isOfHost
 	isNotable := d.counts || test == medium.GatewaySilent || hasLostRoute || othersHaveRoute
 	d.warns = test.Fails() && isNotable && i.state.Active()
+}
+
+func (i *instance) anyPeerTest(family int, is func(medium.GatewayTest) bool) bool {
+	return slices.ContainsFunc(i.unit.view.facts[1:], func(f selection.Facts) bool {
+		return is(i.recordOn(f.Node).Path.Gateway[family])
+	})
 }
 
 // isBetterOff reports whether another node passes a gateway test that fails here, and is no worse in any other respect.

@@ -38,6 +38,11 @@ var doubts = map[string]func() Schedule{
 	"a standby without its default route takes nothing while the holder's srrd is killed": written(
 		Features{Preferred: true},
 		"no-default-route n1; wait 15s; kill n2; wait 15s"),
+	"a service leaves a node that has booted first, without its default route": written(Features{},
+		"stop-srrd n2; wait 5s; no-default-route n1; reboot n1; wait 70s; repair stop-srrd; wait 30s"),
+	"a service leaves a node that has booted with the others, without its default route": written(
+		Features{Preferred: true},
+		"no-default-route n1; power-failure n1; wait 40s"),
 	"a service leaves a node without a default route when a better one returns": written(Features{},
 		"no-default-route !web; wait 10s; reboot @web; wait 30s"),
 }

@@ -80,9 +80,10 @@ type Claim struct {
 	taken     bool // the lease was granted
 	written   bool // a majority has accepted the proposal
 	releasing bool
-	overtakes bool          // spec.Stopped has the epochs of unreachable holders
-	yields    bool          // it sends nothing but its release; see Manager.Yield and Want.Abandoned
-	yielded   bool          // a renewal was left out for that reason, and none has succeeded since
+	overtakes bool // spec.Stopped has the epochs of unreachable holders
+	yields    bool // it sends nothing but its release; see Manager.Yield and Want.Abandoned
+	yielded   bool // a renewal was left out for that reason, and none has succeeded since
+	relief    reliefRole
 	until     time.Duration // end of the lease; 0: none yet
 
 	tally    tally
@@ -305,7 +306,7 @@ func (c *Claim) sendRound(k Kind, round uint64, entries []Entry) {
 		return
 	}
 	for _, m := range c.proposer.set.Members {
-		c.proposer.send(m, Request{Kind: k, Claim: c.number, Round: round, Ballot: c.ballot, Entries: entries})
+		c.proposer.send(m, Request{Kind: k, Claim: c.number, Round: round, Ballot: c.ballot, Entries: entries, Wait: c.reliefWait(k)})
 	}
 }
 

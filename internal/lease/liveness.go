@@ -22,8 +22,6 @@ type VoterStatus struct {
 	WriteFault string
 	// QuietUntil is when the voter grants new leases again, after its start or its admission.
 	QuietUntil time.Duration
-	// Heartbeat is the number of the heartbeat whose response has told QuietUntil.
-	Heartbeat uint64
 	// Absent means that the voter is left out while its peer votes alone.
 	Absent bool
 	// Fault says why a storage witness cannot be relied on, with the remedy.
@@ -42,7 +40,6 @@ type voterLiveness struct {
 	votingAs            StorageID // the identity under which it last responded as a voter; zero: it is not voting
 	writeFault          string
 	quietUntil          time.Duration
-	heartbeat           uint64
 }
 
 // excludeClaim is the claim number of Exclude requests, whose responses are ignored.
@@ -96,7 +93,6 @@ func (p *Proposer) recordResponse(now time.Duration, m *Member, resp *Response) 
 	}
 	if resp.Claim == 0 && resp.Verdict == Yes && resp.Round > p.learned {
 		live.quietUntil = now + resp.Wait
-		live.heartbeat = resp.Round
 	}
 }
 
@@ -112,7 +108,6 @@ func (p *Proposer) VoterStatuses(now time.Duration) []VoterStatus {
 		live := p.livenessOf(m.Node)
 		all[i] = VoterStatus{Member: m, Responding: live.lastResponse > 0 && live.missed <= maxMissed && !live.absent, Since: live.since, StorageLost: live.storageLost, RoundTrip: live.roundTrip, WriteFault: live.writeFault}
 		all[i].QuietUntil = live.quietUntil
-		all[i].Heartbeat = live.heartbeat
 		if p.change != nil {
 			all[i].QuietUntil = never
 		}

@@ -11,11 +11,12 @@ import (
 type Want struct {
 	Services []string // sorted by name
 	// Free means that no node advertises the services as held any more, so asking at once is worthwhile.
-	Free        bool
-	Fast        bool // as in ClaimSpec
-	Unreached   bool // clients would not reach the services here, so no node is fenced for them
-	NoReacquire bool // a lease that has ended is not acquired again
-	Abandoned   bool // the lease is neither renewed nor released, and so expires
+	Free         bool
+	Fast         bool // as in ClaimSpec
+	Unreached    bool // clients would not reach the services here, so no node is fenced for them
+	Disconnected bool // that is certain for all their addresses; see relief.go
+	NoReacquire  bool // a lease that has ended is not acquired again
+	Abandoned    bool // the lease is neither renewed nor released, and so expires
 }
 
 // Held describes a lease under which a previous srrd process of this boot has left services running.
@@ -200,6 +201,7 @@ func (m *Manager) step(now time.Duration) {
 		}
 		if u.claim != nil { // the claim may have been adopted, or predate a reload
 			u.claim.spec.Fast = u.want.Fast
+			u.claim.relief = u.want.reliefRole()
 			u.claim.yields = u.want.Abandoned || m.Yields() && m.yielding.units[u.unit]
 		}
 		switch {
@@ -227,11 +229,18 @@ func (m *Manager) heartbeatInterval() time.Duration {
 	return min(m.length/5, m.term().equivalent()/5, minQuietLease/2)
 }
 
-// PollVoters sends the next heartbeat now, and returns its number.
-func (m *Manager) PollVoters(now time.Duration) uint64 {
-	m.nextHeartbeat = now
-	m.maintainVoters(now)
-	return m.proposer.heartbeat
+// PollVoters acquires a lease for no service, and releases it. Call poll after each step of the Manager until it is done.
+func (m *Manager) PollVoters(now time.Duration) (poll func(now time.Duration) (isGranted, done bool)) {
+	c := m.proposer.Claim(now, ClaimSpec{Services: []string{writeTestKey(m.proposer.node)}, Length: m.length, Guard: true})
+	end := now + m.length
+	return func(now time.Duration) (isGranted, done bool) {
+		isGranted = c.Held(now)
+		done = isGranted || now >= end
+		if done {
+			c.Release(now)
+		}
+		return isGranted, done
+	}
 }
 
 // maintainVoters sends heartbeats, and bootstraps the voter set as long as this node knows none.

@@ -58,7 +58,7 @@ type Request struct {
 	// unreachable one that has not renewed at this voter for that long.
 	Entries []Entry
 	Next    Set           // Choose, Seal, Begin, Exclude
-	Wait    time.Duration // Begin: how long leases granted by the former voters may still run
+	Wait    time.Duration // Begin: how long leases granted by the former voters may still run; see also relief.go
 	// Reserved takes the place of Wait if the leases that may still run are those of the holders in Entries.
 	Reserved time.Duration
 	// Tested says that the sender can use the storage witness. Only a node's polls of its own voter have it.

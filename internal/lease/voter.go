@@ -71,7 +71,8 @@ type slot struct {
 	Entry
 	lastWrite time.Duration // the holder's last Write
 	until     time.Duration // when the reservation for the holder ends; not persisted
-	saved     uint64        // the write count of the last change of Entry
+	offer     offer
+	saved     uint64 // the write count of the last change of Entry
 }
 
 // NewVoter returns a voter with the given persistent state. The Head of a new voter has only a fresh StorageID. file
@@ -191,6 +192,12 @@ func (v *Voter) dispatch(now time.Duration, from string, req *Request, resp *Res
 		return Save{}
 	}
 	resp.Set = Set{}
+	if v.isRelieved(now, from, req) {
+		v.read(now, from, req.Entries, resp)
+		resp.Verdict = Wait
+		resp.Wait = max(resp.Wait, offerLasts)
+		return Save{}
+	}
 	switch req.Kind {
 	case Read:
 		v.read(now, from, req.Entries, resp)

@@ -27,6 +27,7 @@ func (n *Node) claim(u *unit, relieved formerHolder) {
 		return
 	}
 	u.superseded, u.relieved = u.view.maxClaim, relieved
+	u.claimedVacant = u.view.holder == 0
 	u.commanded = u.moveHere()
 	u.unservedInMaintenance = n.maintenance()
 	u.doubt = doubt{tookOver: n.peers.LostHolder(u.Unit)}

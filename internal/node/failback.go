@@ -102,7 +102,7 @@ func failbackDelayed(n *Node, u *unit) objection {
 	return objection{}
 }
 
-// holderReturned withdraws a claim that was made while srrd on the holder was absent, if the failback is still delayed.
+// holderReturned withdraws a claim that was made while srrd on the holder was absent, if it would not be made now.
 // The holder waits for that; see awaitsWithdrawal.
 func holderReturned(n *Node, i *instance) objection {
 	u := i.unit
@@ -110,6 +110,9 @@ func holderReturned(n *Node, i *instance) objection {
 		return objection{}
 	}
 	o := failbackDelayed(n, u)
+	if u.claimedVacant && !o.applies() {
+		o = holderKeepsServing(n, u)
+	}
 	if o.detail != "" {
 		o.reason = service.Outranked
 	}

@@ -10,6 +10,7 @@ import (
 	"srr/internal/medium"
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
+	"srr/internal/routing/uplink"
 	"srr/internal/service"
 )
 
@@ -48,6 +49,8 @@ type WantLease struct {
 	Free bool
 	// Unreached is set if clients would not reach the unit here, or its path is being tested after a fault. No node is fenced for it.
 	Unreached bool
+	// Disconnected is set if the voters are to leave the lease to a node that clients reach, and that this one does not hear.
+	Disconnected bool
 	// Kept is set if the unit cannot be started here. An expired lease is then not reacquired, which would only block
 	// the other nodes.
 	Kept bool
@@ -56,7 +59,8 @@ type WantLease struct {
 }
 
 func (w *WantLease) same(o *WantLease) bool {
-	return w.Free == o.Free && w.Unreached == o.Unreached && w.Kept == o.Kept && w.Abandoned == o.Abandoned && slices.Equal(w.Services, o.Services) && slices.Equal(w.Orphans, o.Orphans)
+	return w.Free == o.Free && w.Unreached == o.Unreached && w.Disconnected == o.Disconnected &&
+		w.Kept == o.Kept && w.Abandoned == o.Abandoned && slices.Equal(w.Services, o.Services) && slices.Equal(w.Orphans, o.Orphans)
 }
 
 // strict reports whether the unit runs only with a lease.
@@ -125,6 +129,7 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 			continue
 		}
 		w := WantLease{Services: n.leasedAliases(u), Free: len(u.view.blockers) == 0, Abandoned: u.fencing.abandons}
+		w.Disconnected = n.needsRelief(u)
 		for _, i := range u.members {
 			w.Unreached = w.Unreached || i.address.Path.IsFailing()
 			w.Services = append(w.Services, i.spec.Name)
@@ -155,6 +160,15 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 		return last
 	}
 	return next
+}
+
+// needsRelief reports whether every address of a unit has a fault. One that is being stopped keeps its lease for that.
+func (n *Node) needsRelief(u *unit) bool {
+	keepsLease := func(i *instance) bool {
+		isReached := !i.spec.Resource() && !i.address.Path.IsDisconnected()
+		return isReached || i.state == service.Stopping || i.state == service.FailedHeld
+	}
+	return u.anyPath(uplink.Path.IsDisconnected) && !slices.ContainsFunc(u.members, keepsLease) && !n.maintenance()
 }
 
 // Epoch returns the epoch of the lease under which a service runs or will start here, or 0.

@@ -146,15 +146,18 @@ func (n *Node) awaitsAnswer(u *unit, better *selection.Candidate) bool {
 	return true
 }
 
-// awaitsWithdrawal reports whether a preferred node may have claimed the unit only because this srrd was absent. With a
-// failback delay, it withdraws that claim as soon as it sees that the unit still runs here.
+// awaitsWithdrawal reports whether a better node may have claimed the unit only because this srrd was absent. That node
+// reconsiders its claim as soon as it sees that the unit still runs here; see holderReturned.
 func (n *Node) awaitsWithdrawal(u *unit, better *selection.Candidate) bool {
 	v := &u.view
-	if u.failbackDelay() == 0 || v.self < 0 || !holdsStarted(u) || startedIn(v.of(better.Node).Members) {
+	if v.self < 0 || !holdsStarted(u) || startedIn(v.of(better.Node).Members) {
 		return false
 	}
-	if _, rule := selection.Compare(better, &v.order[v.self]); rule < selection.RuleConfig {
-		return false
+	if _, rule := selection.Compare(better, &v.order[v.self]); rule < selection.RuleConfig || u.failbackDelay() == 0 {
+		isAdopted := slices.ContainsFunc(u.members, func(i *instance) bool { return i.reason == service.Adopted })
+		end := n.peers.Node(better.Node).UpSince + answerWithin
+		n.wakeAt(u, end)
+		return isAdopted && !n.gate.open && !v.unreached() && n.now.Boot < end
 	}
 	end := n.returnedAt(better.Node) + answerWithin
 	n.wakeAt(u, end)

@@ -37,7 +37,7 @@ func holderKeepsServing(n *Node, u *unit) objection {
 		return objection{}
 	}
 	decision := selection.ForFailback.If(n.byPreference(u) && !u.hasLostWeight())
-	why := n.whyHolderWaits(u, &v.order[v.self], decision, n.needsLeaseFirst(u))
+	why := n.whyHolderWaits(u, &v.order[v.self], decision, u.Strict && !n.isFailover(u))
 	if why == "" {
 		return objection{}
 	}
@@ -53,7 +53,7 @@ type VotersPolled struct {
 
 func (VotersPolled) isInput() {}
 
-// voterPoll is the last step through the gate, since the periodic Voters are up to a few seconds old.
+// voterPoll is the last step through the gate, since the periodic Voters may miss a restart or a full disk.
 type voterPoll struct {
 	isWanted, isRunning bool
 	validUntil          time.Duration
@@ -85,7 +85,7 @@ func (n *Node) stepVotersPolled(in VotersPolled) {
 // isFailover reports whether this node would take the unit from a holder that has a fault, or whose weight has fallen.
 func (n *Node) isFailover(u *unit) bool {
 	v := &u.view
-	isShutOut := v.of(v.holder).Flags.Has(medium.Drained | medium.JoinGate)
+	isShutOut := v.of(v.holder).Flags.Has(medium.Drained|medium.JoinGate) && isUnannounced(v.of(v.holder).Members)
 	return v.healthyHolder() == 0 || isShutOut || n.byPreference(u) && u.hasLostWeight()
 }
 

@@ -54,7 +54,7 @@ var (
 	// restartThenMove: a planned move meets voters that have just restarted.
 	restartThenMove = plot{
 		adapt:   withVoters,
-		first:   []string{"kill-all @", "rolling-upgrade @", "reboot !", "upgrade @"},
+		first:   []string{"kill-all @", "rolling-upgrade @", "reboot !", "upgrade @", "disk-full @, disk-full !"},
 		second:  []string{"drain @", "move !", "shutdown @", "edit !"},
 		pause:   briefly,
 		service: "db",

@@ -14,6 +14,21 @@ var handovers = map[string]func() Schedule{
 	"a drain waits for a voter that has restarted since the last heartbeat": written(
 		Features{Voters: WitnessHost, Tolerance: 10 * time.Second},
 		"upgrade !db; wait 5s; stop-srrd w; repair stop-srrd; wait 0.6s; drain @db; wait 5s"),
+	"a drain waits for voters whose disks have just filled up": written(
+		Features{Voters: WitnessHost},
+		"disk-full w; disk-full @db; drain @db; wait 20s"),
+	"a failback waits for the voters also while the holder's srrd restarts": written(
+		Features{Voters: WitnessHost, Preferred: true, Tolerance: 10 * time.Second},
+		"reboot n1; wait 1s; drain n1; wait 40s; kill w; kill n1; wait 6s; repair drain; wait 6s; upgrade n2; wait 40s"),
+	"a drain waits for the voters also while the holder's srrd restarts": written(
+		Features{Voters: WitnessHost, Preferred: true, Tolerance: 10 * time.Second},
+		"kill w; kill n2; wait 6s; after 3s upgrade n1; drain n1; wait 40s"),
+	"an unplugged holder yields its lease while the peer links are down": written(
+		Features{Voters: WitnessHost, Redundant: true},
+		"block-peers n1; wait 10s; link-down @db; wait 30s"),
+	"a reboot of the switch moves no lease while the peer links are down": written(
+		Features{Voters: WitnessHost, Redundant: true},
+		"block-peers n1; wait 10s; switch-reboot @db; wait 20s"),
 	"a holder whose check fails does not yield to an unplugged standby": written(
 		Features{Redundant: true},
 		"link-down !web; wait 10s; false-alarm @web web; wait 25s"),

@@ -111,6 +111,8 @@ func (j *judge) showsOnlyInAttempt(s *step, o *observed) bool {
 		return j.hasOnlyDoubt(s.node) && s.node != h.from && h.reason != failback
 	case "false-alarm":
 		return s.node != h.from
+	case "disk-full": // The voters grant a test lease before a move.
+		return h.reason.repeats || h.reason.name == "a restart"
 	case "preflight-fails": // It only warns, unless the service could not return.
 		isFinal := j.had(o, h.from, time.Since(h.at), "shutdown", "remove-node")
 		return !isFinal || h.at.Sub(s.beganAt) < preflightInterval

@@ -156,7 +156,7 @@ var waitsForLeases = []*wait{
 			return o.strict && j.anyOther(m, func(holder *member) bool {
 				isRace := j.site.Voters == StorageWitness && j.contact(m, holder).noRoute.holds
 				keepsLease := o.hasProgramOn(holder) && j.isUp(holder) && !j.hosts[holder].noQuorum.holds
-				return keepsLease && !isRace && !j.hears(holder, m, reconnectTime)
+				return keepsLease && !isRace && !j.hears(holder, m, reconnectTime) && !j.mustHaveYielded(holder)
 			})
 		},
 	},
@@ -208,6 +208,12 @@ var waitsForPrograms = []*wait{
 			})
 		},
 	},
+}
+
+// mustHaveYielded reports whether a fault of a server's path has outlasted its leases, while another server had none.
+func (j *judge) mustHaveYielded(m *member) bool {
+	limit := pathFault(j.site.Features) + leaseExpiry(j.site.Features)
+	return j.hasFault(m, "link-down") && !j.site.Routed && j.hosts[m].worseOff.hasHeldFor(limit)
 }
 
 // routedDoubts show only as a silent gateway where no routing session is tested.

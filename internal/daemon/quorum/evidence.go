@@ -45,7 +45,7 @@ func usableVoters(s *status, now time.Duration) node.Voters {
 			v.Usable = append(v.Usable, voters[i].Node)
 		}
 	}
-	v.Wait = !wouldGrant(voters, now, 0)
+	v.Wait = !wouldGrant(voters, now)
 	return v
 }
 
@@ -56,23 +56,20 @@ func votersThatCount(set *lease.Set, voters []lease.VoterStatus) []lease.VoterSt
 	return voters
 }
 
-// wouldGrant reports whether a majority would grant a new lease, by their responses from a heartbeat on.
-func wouldGrant(voters []lease.VoterStatus, now time.Duration, heartbeat uint64) bool {
+// wouldGrant reports whether a majority would grant a new lease, by their latest heartbeats.
+func wouldGrant(voters []lease.VoterStatus, now time.Duration) bool {
 	granting := 0
 	for i := range voters {
 		a := &voters[i]
-		if usable(a, now) && a.Responding && !a.IsStorage() && now >= a.QuietUntil && a.Heartbeat >= heartbeat {
+		if usable(a, now) && a.Responding && !a.IsStorage() && now >= a.QuietUntil {
 			granting++
 		}
 	}
 	return granting > len(voters)/2
 }
 
-// pollTimeout is how long PollVoters waits for a majority. The core then asks again.
-const pollTimeout = 2 * time.Second
-
 // PollVoters asks the voters anew when the core is about to stop a service for a new lease. One of them may have restarted
-// since the last heartbeat. It is called in the loop.
+// or filled its disk since the last heartbeat. It is called in the loop.
 func (q *Quorum) PollVoters() {
 	if !q.host.Core().TakeVoterPoll() {
 		return
@@ -81,20 +78,23 @@ func (q *Quorum) PollVoters() {
 	go func() { q.host.Send(node.VotersPolled{Grant: isIdle || q.poll()}) }()
 }
 
-func (q *Quorum) poll() (grant bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), pollTimeout)
+func (q *Quorum) poll() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*q.leases().timing.Length) // for when srrd exits
 	defer cancel()
+	isGranted := false
 	done, _ := q.Begin(ctx, func(now time.Duration, m *lease.Manager) (Poll, error) { // it fails only when ctx has ended
-		heartbeat := m.PollVoters(now)
-		return func(now time.Duration) bool {
-			return ctx.Err() != nil || wouldGrant(votersThatCount(new(m.Voters()), m.VoterStatuses(now)), now, heartbeat)
+		poll := m.PollVoters(now)
+		return func(now time.Duration) (done bool) {
+			isGranted, done = poll(now)
+			return done
 		}, nil
 	})
 	select {
 	case <-done:
+		return isGranted
 	case <-ctx.Done():
+		return false
 	}
-	return ctx.Err() == nil
 }
 
 // usable reports whether a voter counts towards protection. A storage witness needs recent evidence from both servers.

@@ -187,6 +187,7 @@ func (v *validator) service(name string) Service {
 				Restarts: s.Restarts.Max, RestartWindow: s.Restarts.Within,
 				FailureTimeout: s.FailureTimeout, FailureMax: v.failureMax(s),
 				OnMediumLoss: s.OnMediumLoss.Keep, NeedsMedium: v.has(&s.OnMediumLoss), FenceOnStopFailure: s.OnStopFailure == "fence",
+				RequiresFencing: s.Fencing == "required",
 			},
 			Distribution: s.distribution(),
 			Strict:       s.isStrict(),

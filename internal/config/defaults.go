@@ -88,6 +88,7 @@ func (s *ServiceSection) setDefaults() {
 		DeadAfter:         tolerance.DefaultDeadAfter,
 		Activate:          "auto",
 		Exclusion:         "convergent",
+		Fencing:           "optional",
 		OnStopFailure:     "block",
 	}
 	s.Keys = kinds.Defaults()

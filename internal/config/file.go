@@ -231,6 +231,8 @@ type ServiceSection struct {
 	OnMediumLoss MediumLoss `yaml:"on-medium-loss" pernode:"yes"`
 	// For a strict service that cannot be stopped: `block` starts it nowhere until an operator confirms the stop. With `fence`, the node is [fenced](fencing.md) or reset by its watchdog if a standby is ready; without either device, it blocks.
 	OnStopFailure string `yaml:"on-stop-failure" oneof:"block|fence" pernode:"yes"`
+	// With `required`, a strict service and its group start on another node only after [a proof](fencing.md#require-fencing) that the former node has stopped them, however long that takes. With `optional`, the end of the lease suffices.
+	Fencing string `yaml:"fencing" oneof:"optional|required"`
 	// When another node may start the service: after its address is withdrawn (`address`), or after its stop is verified (`verified`). Default: verified for a container that is not anycast, a resource and a service that depends on a resource; otherwise address.
 	Release string `yaml:"release" oneof:"address|verified" reload:"inactive"`
 	// Whether the service may run on two nodes during a planned move, so that no packet is lost: the next node starts and announces it before this node stops it. Only for host routes and for services without addresses that have `publish` or `dns-update`, and for all members of a group or none. Default: true for a service with addresses and without agent, group, publish or dns-update, and for one with dns-update and without addresses, unless another setting forbids it.

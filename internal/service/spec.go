@@ -86,6 +86,8 @@ type Recovery struct {
 	NeedsMedium  bool          // OnMediumLoss is explicit, and so also applies while peer links stand in for ospfd
 	// FenceOnStopFailure lets a strict service that cannot be stopped cost its node a reset.
 	FenceOnStopFailure bool
+	// RequiresFencing makes the strict unit of the service wait for a proof that its former holder has stopped.
+	RequiresFencing bool
 }
 
 // Distribution configures how a service is spread over the nodes.

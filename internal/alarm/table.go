@@ -386,8 +386,15 @@ var (
 		Code: "fencing-failed", Severity: Warning, About: "NODE", Common: true,
 		PublicText: "has failed to fence a node",
 		Advice:     "srrctl fence",
-		Means:      "This node tried to [fence](fencing.md) an unreachable node, and did not get a proof that it is off. Strict services waited for their leases to expire. The node may still have power.",
+		Means:      "This node tried to [fence](fencing.md) an unreachable node, and did not get a proof that it is off. Strict services waited for their leases to expire, or [still wait](#awaiting-fencing). The node may still have power.",
 		Do:         "Repair the device; a BMC that has lost power together with its server cannot respond. The alarm ends when the node is up again, or when `srrctl fence NODE` succeeds.",
+	})
+	AwaitingFencing = declare(Kind{
+		Code: "awaiting-fencing", Severity: Critical, About: "SERVICE", AnyNode: true,
+		PublicText: "it waits for a proof that its former node has stopped it; status on the waiting node has the reason",
+		Advice:     "srrctl fence",
+		Means:      "The service [requires fencing](fencing.md#require-fencing), and its former node is not proven to have stopped it. The lease has expired, but no node starts the service. The text has the error of the fence device, or the reason why it is not used.",
+		Do:         "Repair the device, which srrd keeps trying, or bring the former node back. Or make sure that the node is powered off, and run `srrctl confirm-stopped NODE SERVICE`, in a group for each member. A paused virtual machine is not off.",
 	})
 	Copies = declare(Kind{
 		Code: "copies", Severity: Warning, About: "SERVICE", AnyNode: true,

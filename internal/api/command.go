@@ -69,6 +69,8 @@ type Command struct {
 	Until    time.Time    // in the future, whole seconds; zero: the default of 8 h
 	Reason   string       // at most 64 bytes, printable
 	StopRest bool         // drain: stop the services that no other node can run
+	// Unproven replaces Node in a confirm-stopped, if only the voters know the node by that name.
+	Unproven string
 	Departure
 	// Named is the member of a group by whose name Unit was given, or "".
 	Named   string

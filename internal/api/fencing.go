@@ -23,7 +23,7 @@ type FenceDevice struct {
 	TookSeconds float64 `json:"took_seconds,omitempty"`
 	// WindowSeconds is how long the lease leaves for that in a failover.
 	WindowSeconds float64 `json:"window_seconds,omitempty"`
-	// TooSlow: the device needs longer than that. It is still tried.
+	// TooSlow: the device needs longer than that. It is still tried, and awaited only with fencing: required.
 	TooSlow bool `json:"too_slow,omitempty"`
 	// Parts lists the devices if the node has more than one.
 	Parts []FencePart `json:"parts,omitempty"`

@@ -23,7 +23,7 @@ type FenceSection struct {
 	Agent string `yaml:"agent" need:"required"`
 	// File with the options of the agent, one `NAME=VALUE` per line. It must exist on every other server, and only root may read it. It is read again at each reload and each test of the device.
 	OptionsFile string `yaml:"options-file" need:"required" is:"path"`
-	// How long each run of the agent may take in `srrctl fence`, in the periodic test and after a failed stop; 20s by default. The longest among the entries of a node applies to all of them. In a failover, [the lease](fencing.md#slow-devices) sets the limit.
+	// How long each run of the agent may take in `srrctl fence`, in the periodic test, after a failed stop, and for `fencing: required`; 20s by default. The longest among the entries of a node applies to all of them. In any other failover, [the lease](fencing.md#slow-devices) sets the limit.
 	Timeout time.Duration `yaml:"timeout" min:"1s" max:"10m"`
 }
 
@@ -33,7 +33,7 @@ const defaultFenceTimeout = 20 * time.Second
 type FenceDevice struct {
 	Node string
 	fenceagent.Device
-	Timeout time.Duration // of each run of the agent, except in a failover
+	Timeout time.Duration // of each run of the agent, except in a failover that does not wait for it
 }
 
 var fenceAgentName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)

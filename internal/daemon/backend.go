@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
+	"srr/internal/base/routerid"
 	"srr/internal/config"
 	"srr/internal/daemon/fencing"
 	"srr/internal/daemon/pki"
@@ -65,15 +67,27 @@ func (b *apiBackend) Do(ctx context.Context, c api.Command) (api.Reply, error) {
 func (d *Daemon) confirmStopped(ctx context.Context, c api.Command) (api.Reply, error) {
 	reply, err := d.execute(ctx, c)
 	s := d.snapshot.Load()
+	holder := cmp.Or(c.Unproven, s.NodeTitle(c.Node))
+	svc, _ := s.FindService(c.Service) // a reload may have removed it
+	requiresFencing := svc != nil && svc.RequiresFencing()
+	if requiresFencing && c.Node != s.RouterID && !isReportedBy(svc, c.Node) {
+		err = nil // the voters remember a holder of which the core may know nothing
+	}
 	if err != nil || !d.quorum.Enabled() || c.Node == s.RouterID || !s.Strict(c.Service) {
 		return reply, err
 	}
-	text, err := d.quorum.ConfirmStopped(ctx, c.Service, s.NodeTitle(c.Node))
+	text, err := d.quorum.ConfirmStopped(ctx, c.Service, holder, requiresFencing)
 	if err != nil {
 		return api.Reply{}, err
 	}
 	reply.Text = strings.TrimPrefix(reply.Text+"; "+text, "; ")
 	return reply, nil
+}
+
+// isReportedBy reports whether srrd on a node says that it may run a service.
+func isReportedBy(svc *api.Service, id routerid.ID) bool {
+	i := svc.On(id)
+	return i != nil && i.LastKnown.IsZero() && (i.Runs() || i.State == service.Stopping.String())
 }
 
 // execute runs a command in the loop.

@@ -39,6 +39,9 @@ func (d *Daemon) reload(ctx context.Context, pending bool) (api.Reply, error) {
 	if err != nil {
 		return api.Reply{}, err
 	}
+	if err := d.checkSupport(ctx, next); err != nil {
+		return api.Reply{}, err
+	}
 	p := deferBlocked
 	if !pending {
 		p = refuseBlocked
@@ -50,6 +53,14 @@ func (d *Daemon) reload(ctx context.Context, pending bool) (api.Reply, error) {
 	}
 	d.logWarnings()
 	return o.reply()
+}
+
+// checkSupport refuses a change that needs a later version on another member.
+func (d *Daemon) checkSupport(ctx context.Context, next *config.Config) (err error) {
+	if loopErr := d.inLoop(ctx, func() { err = d.quorum.CheckSupport(next) }); loopErr != nil {
+		return loopErr
+	}
+	return err
 }
 
 // readFiles loads the candidate of a reload. It keeps the errors for an alarm.

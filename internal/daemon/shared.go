@@ -31,6 +31,10 @@ func (s sharedDaemon) Plan(ctx context.Context, next *config.Config) (config.Pla
 	return s.d.preview(ctx, next)
 }
 
+func (s sharedDaemon) CheckSupport(ctx context.Context, next *config.Config) error {
+	return s.d.checkSupport(ctx, next)
+}
+
 func (s sharedDaemon) AwaitedChanged() { s.d.reconfigure() }
 
 // sharedQuorumAdmin passes the quorum commands through the history of a shared cluster.

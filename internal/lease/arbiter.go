@@ -25,8 +25,9 @@ type arbiter struct {
 	storages     []*storage
 	requests     []StorageRequest
 
-	restored time.Duration // when this node last began to restore the pair
-	pause    time.Duration // until it may do so again
+	restored    time.Duration // when this node last began to restore the pair
+	barredUntil time.Duration // the peer may be powered off until then, and so is not readmitted
+	pause       time.Duration // until it may do so again
 }
 
 // ownVoter is what the polls show of this node's voter.
@@ -314,7 +315,7 @@ func (a *arbiter) ask(kind Kind) {
 func (a *arbiter) restorePair(now time.Duration) {
 	p := a.proposer
 	steady := a.peerResponds(now) && now >= a.peer.since+a.timing.grace()
-	if !steady || a.leaving || a.rivalry.seenAt != 0 || p.change != nil || now < a.restored+a.pause {
+	if !steady || a.leaving || a.rivalry.seenAt != 0 || p.change != nil || now < max(a.restored+a.pause, a.barredUntil) {
 		return
 	}
 	mayBeCopy := a.own.conceded && !a.recent(now, a.storage(p.set.Storage.Device).confirmed[a.peer.node])

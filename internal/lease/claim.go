@@ -25,6 +25,13 @@ type ClaimSpec struct {
 	Watch bool
 	// Guard means that no service runs under the lease; see Manager.guardSilence.
 	Guard bool
+	// OfUnit means that the services are to run under the lease.
+	OfUnit bool
+	// Clears means that the claim only reads the record of a service that requires fencing, until that names a holder
+	// which this node knows to have stopped. Acquiring and releasing the lease then tells all nodes.
+	Clears bool
+	// NeedsProof treats the services as requiring fencing, although they are not configured on this node.
+	NeedsProof bool
 }
 
 // phase is the state of a claim.
@@ -73,6 +80,7 @@ type Claim struct {
 
 	newest   []Entry // merged from the responses of this phase
 	seen     []Entry // for Watch: newest, as of the last majority
+	unproven []Entry // those of the last majority that lack a proof; see proof.go
 	proposal []Entry // the entries that it writes
 	promises promises
 	ballot   Ballot // of the last Prepare

@@ -60,12 +60,18 @@ func (c *Claim) merge(resp *Response) {
 // succeed, because a failed Prepare can preempt the holder for nothing.
 func (c *Claim) evaluateRead(now time.Duration) {
 	free, known := c.tally.free(majority(c.proposer.set.Members))
+	if !known {
+		return
+	}
+	c.noteUnproven()
 	switch soon := c.renewInterval() / 2; {
-	case !known:
 	case c.spec.Watch:
 		c.seen, c.next = c.newest, now+watchInterval
 	case c.spec.Running != nil && !c.taken:
 		c.resume(now)
+	case c.spec.Clears && !c.hasRecordToClear():
+		c.next = now + watchInterval
+	case c.unproven != nil:
 	case free-now > soon:
 		c.next = min(c.next, free-soon)
 	case free > now:
@@ -150,6 +156,11 @@ func (c *Claim) impossible(resp *Response) bool {
 
 // take derives the new records from the newest that a majority has returned, and writes them.
 func (c *Claim) take(now time.Duration) {
+	if c.noteUnproven(); c.unproven != nil {
+		c.begin(reading)
+		c.next = now + c.backoff()
+		return
+	}
 	mine := c.newest
 	for i := range mine {
 		r := &mine[i].Record

@@ -35,6 +35,9 @@ type StopConfirmation struct {
 	Holder string   // the actual holder, after HeldElsewhere
 	Left   []string // other services of the unit that the node still holds, after Freed
 
+	// NeedsProof is as in ClaimSpec. Set it before the first Poll.
+	NeedsProof bool
+
 	manager       *Manager
 	service, node string
 	giveUp        time.Duration
@@ -74,7 +77,7 @@ func (s *StopConfirmation) Poll(now time.Duration) Outcome {
 		if own != nil {
 			s.claim = own.claim
 		} else {
-			s.claim = m.proposer.Claim(now, ClaimSpec{Services: []string{s.service}, Length: m.length})
+			s.claim = m.proposer.Claim(now, ClaimSpec{Services: []string{s.service}, Length: m.length, NeedsProof: s.NeedsProof})
 		}
 	}
 	s.outcome = s.evaluate(now)
@@ -117,7 +120,7 @@ func (s *StopConfirmation) evaluate(now time.Duration) Outcome {
 		return Freed
 	case c.End() != NotOver:
 		return NotHeld
-	case !known || wait == 0:
+	case !known, wait == 0 && c.unproven == nil:
 		return Pending
 	}
 	return s.evaluateHolder(now)
@@ -130,12 +133,12 @@ func (s *StopConfirmation) evaluateHolder(now time.Duration) Outcome {
 	entries := c.Entries()
 	s.Left = nil
 	for k := range entries {
-		if k != i && entries[k].Record.Holder == s.node {
+		if k != i && entries[k].Record.Holder == s.node && !c.proposer.isProven(&entries[k]) {
 			s.Left = append(s.Left, entries[k].Service)
 		}
 	}
 	switch r := &entries[i].Record; {
-	case s.proofSent && s.Left != nil:
+	case s.proofSent && s.Left != nil, r.Holder == "" && s.Left != nil:
 		return Freed
 	case s.proofSent || r.Holder == "":
 		return Pending
@@ -148,6 +151,7 @@ func (s *StopConfirmation) evaluateHolder(now time.Duration) Outcome {
 			stopped = make([]uint64, len(entries))
 		}
 		stopped[i], s.proofSent = r.Epoch, true
+		c.proposer.noteProof(s.service, r.Ballot)
 		c.Refresh(now, stopped)
 	}
 	return Pending

@@ -16,6 +16,8 @@ type FenceDevice struct {
 	// Host identifies the machine that has the node's name. It must stay the same across reboots and while the node
 	// is unreachable, and change when the machine is replaced. Empty: unknown, and the device counts as unverified.
 	Host string
+	// Timeout bounds each run of the agent for a service that requires fencing.
+	Timeout time.Duration
 }
 
 // Verification tells whether a manual fencing operation has shown that a device controls its node.
@@ -32,12 +34,13 @@ const (
 
 // FenceStatus describes a device for display and alarms.
 type FenceStatus struct {
-	Node         string
-	Verification Verification
-	Took         time.Duration // from "off" to the proof, in the verification; 0: not measured
-	Window       time.Duration // how long that may take in a failover
-	Active       bool          // this node is fencing the node now
-	Last         FenceResult   // of this process's last operation; At is 0 if there was none
+	Node          string
+	Verification  Verification
+	Took          time.Duration // from "off" to the proof, in the verification; 0: not measured
+	Window        time.Duration // how long that may take in a failover
+	Active        bool          // this node is fencing the node now
+	InMaintenance bool          // according to the node's HostFacts
+	Last          FenceResult   // of this process's last operation; At is 0 if there was none
 }
 
 // device is the state of one FenceDevice.
@@ -45,6 +48,7 @@ type device struct {
 	FenceDevice
 	watch     *Claim          // reads the verification record
 	timing    *Claim          // reads the timing record
+	host      *Claim          // reads the HostFacts; nil: they are not needed
 	operation *FenceOperation // nil: none
 	last      FenceResult
 	retry     time.Duration // earliest start of the next automatic operation
@@ -71,16 +75,29 @@ func (d *FenceDevice) fingerprint() string {
 	return fmt.Sprintf("%x %x", sha256.Sum256([]byte(d.Host)), sha256.Sum256([]byte(d.Config)))
 }
 
+// withRecordedHost completes the device of a node that has not been heard. Two different hosts count as unknown.
+func (d *device) withRecordedHost() FenceDevice {
+	known := d.FenceDevice
+	switch recorded := d.recordedHost().Host; {
+	case known.Host == "":
+		known.Host = recorded
+	case recorded != "" && recorded != known.Host:
+		known.Host = ""
+	}
+	return known
+}
+
 func (d *device) verification() Verification {
 	if d.watch.seen == nil {
 		return VerificationUnknown
 	}
-	stored, own := d.watch.seen[0].Record.Data, d.fingerprint()
+	known := d.withRecordedHost()
+	stored, own := d.watch.seen[0].Record.Data, known.fingerprint()
 	host, _, _ := strings.Cut(own, " ")
 	switch {
 	case stored == "":
 		return Unverified
-	case d.Host == "":
+	case known.Host == "":
 		return VerificationUnknown
 	case stored == own:
 		return Verified

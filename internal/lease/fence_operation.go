@@ -40,10 +40,11 @@ const (
 
 // FenceOperation is one attempt to power a node off and end its leases.
 type FenceOperation struct {
-	manager *Manager
-	device  *device
-	number  uint64
-	timeout time.Duration // of each agent run of a manual operation
+	manager     *Manager
+	device      *device
+	number      uint64
+	timeout     time.Duration // of each agent run of a manual or required operation
+	barredUntil time.Duration // while a required agent runs, when the lockout may end; otherwise never
 
 	step     fenceStep
 	next     time.Duration // when the next request is due
@@ -64,7 +65,7 @@ type FenceOperation struct {
 }
 
 func (m *Manager) newOperation(d *device) *FenceOperation {
-	d.operation = &FenceOperation{manager: m, device: d, number: m.proposer.number(), leases: map[string]Ballot{}}
+	d.operation = &FenceOperation{manager: m, device: d, number: m.proposer.number(), leases: map[string]Ballot{}, barredUntil: never}
 	return d.operation
 }
 
@@ -77,6 +78,8 @@ func (o *FenceOperation) active() bool { return o != nil && o.step != lockingOut
 func (o *FenceOperation) runsAgent() bool {
 	return o.step == readingPower || o.step == poweringOff || o.step == confirmingOff
 }
+
+func (o *FenceOperation) awaits(run uint64) bool { return o != nil && o.run == run && o.runsAgent() }
 
 // enter starts a step. Responses to earlier steps no longer count.
 func (o *FenceOperation) enter(now time.Duration, step fenceStep, deadline time.Duration) {
@@ -96,6 +99,9 @@ func (o *FenceOperation) finish(now time.Duration, err error) {
 		d.last = o.result
 	}
 	o.step, d.operation, d.retry = finished, nil, now+o.manager.length/10
+	if o.result.Required { // it may be repeated for hours
+		d.retry = now + o.manager.barTime()/2
+	}
 }
 
 func (o *FenceOperation) tick(now time.Duration) {
@@ -105,6 +111,10 @@ func (o *FenceOperation) tick(now time.Duration) {
 	}
 	if now >= o.deadline {
 		o.finish(now, o.timeoutError())
+		return
+	}
+	if now >= o.barredUntil {
+		o.finish(now, ErrLockoutLost)
 		return
 	}
 	p := o.manager.proposer
@@ -118,6 +128,14 @@ func (o *FenceOperation) tick(now time.Duration) {
 	interval := min(fenceInterval*time.Duration(1+len(o.leases)/100), slowFenceInterval)
 	o.next = now + interval
 	switch {
+	case o.result.Required && o.step != endingLeases:
+		req.Kind = Bar
+		req.Wait = o.manager.barTime()
+		o.next = now + max(interval, 5*fenceInterval)
+		if o.runsAgent() {
+			req.Kind = ExtendBar
+			p.arbiter.barredUntil = now + ReservedFor(req.Wait)
+		}
 	case o.step == lockingOut:
 		req.Kind = Lockout
 	case o.step == endingLeases:
@@ -160,16 +178,15 @@ func (o *FenceOperation) handleResponse(now time.Duration, from string, resp *Re
 	o.tally.agree(voter, resp.Round)
 	if o.step == lockingOut || o.step == observing {
 		for _, e := range resp.Entries {
-			if o.leases[e.Service].Compare(e.Record.Ballot) < 0 {
-				o.leases[e.Service] = e.Record.Ballot
-			}
+			o.addLease(&e)
 		}
 	}
 	if idle := resp.Ballot.Counter; idle > 0 && idle <= uint64(sent/time.Millisecond) {
 		o.heard = max(o.heard, sent-time.Duration(idle)*time.Millisecond)
 	}
-	if o.step == lockingOut {
-		o.tally.votes[voter].free, o.owners[voter] = sent+withinDrift(resp.Wait), resp.Ballot.Node
+	o.tally.votes[voter].free = sent + withinDrift(resp.Wait)
+	if o.step == lockingOut && !o.result.Required {
+		o.owners[voter] = resp.Ballot.Node
 		if len(resp.Entries) == 0 { // another node has delivered the proof
 			o.manager.pollWaiting(now, o.device.Node)
 		}
@@ -179,12 +196,38 @@ func (o *FenceOperation) handleResponse(now time.Duration, from string, resp *Re
 	}
 }
 
+func (o *FenceOperation) addLease(e *Entry) {
+	if o.leases[e.Service].Compare(e.Record.Ballot) < 0 {
+		o.leases[e.Service] = e.Record.Ballot
+	}
+}
+
+// lockoutEnd returns until when a majority has locked the node out.
+func (o *FenceOperation) lockoutEnd(quorum int) time.Duration {
+	return -o.tally.nth(quorum, func(v *vote) (time.Duration, bool) { return -v.free, v.yes })
+}
+
+// handleBarred starts the agent of a required operation, or lets it continue. Each waiting node runs it for itself,
+// since the voters pass no proof on.
+func (o *FenceOperation) handleBarred(now, until time.Duration) {
+	switch m := o.manager; {
+	case o.runsAgent():
+		o.barredUntil = max(o.barredUntil, until)
+	case until > now+m.barTime()/4 && now >= m.fenceAt(o.device):
+		o.barredUntil = until
+		o.runAgent(now, poweringOff, ActionOff, now+o.timeout)
+	}
+}
+
 func (o *FenceOperation) handleMajority(now time.Duration, quorum int) {
+	if o.result.Required && o.step != endingLeases {
+		o.handleBarred(now, o.lockoutEnd(quorum))
+		return
+	}
 	m := o.manager
 	switch o.step {
 	case lockingOut:
-		end := -o.tally.nth(quorum, func(v *vote) (time.Duration, bool) { return -v.free, v.yes })
-		end = min(end, m.leasesEnd(o.device.Node)) // the lockout also covers the lease of guardSilence
+		end := min(o.lockoutEnd(quorum), m.leasesEnd(o.device.Node)) // the lockout also covers the lease of guardSilence
 		o.agreed = cmp.Or(o.agreed, now)
 		if end > now+m.length/20 && len(o.leases) > 0 && o.chosen(now, quorum) && m.shouldFence(o.device) {
 			o.runAgent(now, poweringOff, ActionOff, end)
@@ -199,6 +242,9 @@ func (o *FenceOperation) handleMajority(now time.Duration, quorum int) {
 		o.checkSilence(now, o.tally.since(quorum))
 	case endingLeases:
 		o.result.LeasesEnded = true
+		for service, ballot := range o.leases {
+			m.proposer.noteProof(service, ballot)
+		}
 		m.pollWaiting(now, o.device.Node)
 		if o.verifies {
 			o.store(now, recordingTime, timingKey(o.device.Node), o.device.timingData(o.result.Took))
@@ -229,6 +275,7 @@ func (o *FenceOperation) runAgent(now time.Duration, step fenceStep, action Agen
 	o.enter(now, step, deadline)
 	if action == ActionOff {
 		o.switched = now
+		o.addUnproven()
 	}
 	o.run = o.manager.proposer.number()
 	f := &o.manager.fencing
@@ -245,7 +292,7 @@ func (o *FenceOperation) agentExited(now time.Duration, code int) {
 		o.verifies = code == ExitSuccess
 		o.enter(now, observing, now+confirmTimeout)
 	case o.step == poweringOff && code == ExitSuccess:
-		if o.result.Manual {
+		if o.result.Manual || o.result.Required {
 			o.deadline = now + o.timeout
 		}
 		o.runAgent(now, confirmingOff, ActionStatus, o.deadline)
@@ -262,6 +309,7 @@ func (o *FenceOperation) agentExited(now time.Duration, code int) {
 
 func (o *FenceOperation) handleProof(now time.Duration) {
 	o.result.Off, o.proven = true, now
+	o.barredUntil = never
 	o.result.Took = now - o.switched
 	switch {
 	case o.result.Manual:

@@ -43,7 +43,7 @@ const (
 )
 
 // AgentRun asks the caller to run the fence agent of a node. The agent must not be started after the deadline, and
-// must be killed at the deadline.
+// must be killed at the deadline, or when Manager.AwaitsAgent turns false.
 type AgentRun struct {
 	ID       uint64
 	Node     string
@@ -55,6 +55,7 @@ type AgentRun struct {
 type FenceResult struct {
 	At          time.Duration // when it ended
 	Manual      bool
+	Required    bool          // see fence_required.go
 	Err         error         // nil: success
 	Off         bool          // the device has reported "off"
 	Took        time.Duration // from the start of "off" until then
@@ -70,6 +71,7 @@ var (
 	ErrFenceBusy      = errors.New("the node is already being fenced")
 	ErrFenceRefused   = errors.New("no majority of the voters permits fencing: they are unreachable, have just restarted or run an older version, or this node is being fenced or is no longer one of them")
 	ErrDeviceChanged  = errors.New("the fence device was reconfigured during the operation")
+	ErrLockoutLost    = errors.New("the fence agent was stopped, because no majority of the voters has renewed the lockout")
 	ErrAgentFailed    = errors.New("the fence agent failed")
 	ErrAgentTimeout   = errors.New("the fence agent did not finish in time")
 	ErrStillOn        = errors.New("the fence agent reported success, but the device does not report the power as off")
@@ -80,6 +82,8 @@ var (
 type fencing struct {
 	devices []*device // sorted by node
 	peers   map[string]PeerState
+	exempt  map[string]bool // see SetExempt
+	own     hostRecord
 	runs    []AgentRun
 	guard   *Claim // see guardSilence; nil: none
 }
@@ -102,24 +106,24 @@ func (m *Manager) SetFenceDevices(now time.Duration, devices []FenceDevice) {
 		if i < 0 {
 			d.watch.Release(now)
 			d.timing.Release(now)
+			d.forgetHost(now)
 		}
 		return i < 0
 	})
-	watch := func(key string) *Claim {
-		return m.proposer.Claim(now, ClaimSpec{Services: []string{key}, Length: m.length, Watch: true})
-	}
 	for _, c := range devices {
 		if d := f.device(c.Node); d != nil {
 			d.FenceDevice = c
 			continue
 		}
-		f.devices = append(f.devices, &device{FenceDevice: c, watch: watch(verificationKey(c.Node)), timing: watch(timingKey(c.Node)), due: never})
+		f.devices = append(f.devices, &device{
+			FenceDevice: c, watch: m.watch(now, verificationKey(c.Node)), timing: m.watch(now, timingKey(c.Node)), due: never,
+		})
 	}
 	slices.SortFunc(f.devices, func(a, b *device) int { return strings.Compare(a.Node, b.Node) })
 }
 
 // SetPeers replaces the states of the other nodes, by name, and keeps the map. Only a PeerLost node is fenced
-// automatically. Call Tick afterwards.
+// before its lease has expired. Call Tick afterwards.
 func (m *Manager) SetPeers(peers map[string]PeerState) { m.fencing.peers = peers }
 
 // AgentRuns drains the agents to be run.
@@ -133,10 +137,15 @@ func (m *Manager) AgentRuns() []AgentRun {
 // Tick afterwards.
 func (m *Manager) AgentExited(now time.Duration, id uint64, code int) {
 	for _, d := range m.fencing.devices {
-		if o := d.operation; o != nil && o.run == id && o.runsAgent() {
+		if o := d.operation; o.awaits(id) {
 			o.agentExited(now, code)
 		}
 	}
+}
+
+// AwaitsAgent reports whether an operation still waits for a run.
+func (m *Manager) AwaitsAgent(id uint64) bool {
+	return slices.ContainsFunc(m.fencing.devices, func(d *device) bool { return d.operation.awaits(id) })
 }
 
 // FenceStatuses returns the status of each device, sorted by node.
@@ -145,7 +154,7 @@ func (m *Manager) FenceStatuses() []FenceStatus {
 	for _, d := range m.fencing.devices {
 		all = append(all, FenceStatus{
 			Node: d.Node, Verification: d.verification(), Took: d.took(), Window: m.term().fenceWindow(),
-			Active: d.operation.active(), Last: d.last,
+			Active: d.operation.active(), Last: d.last, InMaintenance: d.recordedHost().InMaintenance,
 		})
 	}
 	return all
@@ -190,8 +199,12 @@ func (m *Manager) stepFencing(now time.Duration) {
 		d.due = m.fenceAt(d)
 		switch o := d.operation; {
 		case o == nil && now >= max(d.retry, d.due):
-			m.newOperation(d).enter(now, lockingOut, never)
-		case o != nil && !o.active() && now < d.due:
+			o = m.newOperation(d)
+			o.result.Required = m.awaitsProof(d.Node, false)
+			o.timeout = d.Timeout
+			o.enter(now, lockingOut, never)
+		case o == nil || o.active():
+		case now < d.due || o.result.Required != m.awaitsProof(d.Node, false):
 			d.operation = nil
 		}
 		if now >= d.due {
@@ -203,14 +216,14 @@ func (m *Manager) stepFencing(now time.Duration) {
 	}
 }
 
-// shouldFence reports whether this node waits for a lease of a lost node, whose device is verified and would deliver its proof
-// before that lease expires.
+// shouldFence reports whether this node waits for a lease of a lost node, whose device is verified. A slow
+// device is tried too, since it often cuts the power long before it reports that.
 func (m *Manager) shouldFence(d *device) bool {
 	gainsByFencing := func(u *unitLease) bool { // A Fast unit is taken over sooner without.
 		return u.waitsFor(d.Node) && u.want.Free && !u.want.Fast && !u.want.Unreached
 	}
-	isLost := m.fencing.peers[d.Node] == PeerLost && d.Node != m.proposer.node
-	return isLost && slices.ContainsFunc(m.sorted, gainsByFencing) && d.verification() == Verified && d.took() <= m.term().fenceWindow()
+	isLost := m.fencing.peers[d.Node] == PeerLost && d.Node != m.proposer.node && d.Host != ""
+	return isLost && slices.ContainsFunc(m.sorted, gainsByFencing) && d.verification() == Verified
 }
 
 // silenceKey names the record of guardSilence.
@@ -246,6 +259,9 @@ func (m *Manager) leasesEnd(node string) (end time.Duration) {
 // fenceAt returns from when a node is to be fenced, according to the last renewal that the voters have reported. The
 // voters check that too, but those of 1.0.0 lock a node out after a quarter of its lease.
 func (m *Manager) fenceAt(d *device) time.Duration {
+	if m.mustFence(d) {
+		return 0
+	}
 	if !m.shouldFence(d) {
 		return never
 	}
@@ -269,7 +285,8 @@ func (u *unitLease) waitsFor(node string) bool { return u.wanted && u.last.Holde
 // pollWaiting makes the units that wait for a node poll the voters, because its leases have ended.
 func (m *Manager) pollWaiting(now time.Duration, node string) {
 	for _, u := range m.sorted {
-		if u.waitsFor(node) && u.claim != nil && u.nextPoll == never {
+		waits := u.waitsFor(node) || u.last.Unproven == node
+		if waits && u.claim != nil && u.nextPoll == never {
 			u.freeSince, u.nextPoll = now, now
 		}
 	}
@@ -281,7 +298,7 @@ func (m *Manager) fencingDeadline() time.Duration {
 	for _, d := range m.fencing.devices {
 		next = min(next, d.due)
 		if o := d.operation; o != nil {
-			next = min(next, o.next, o.deadline)
+			next = min(next, o.next, o.deadline, o.barredUntil)
 		}
 	}
 	return next

@@ -20,7 +20,7 @@ type fenceCluster struct {
 	lost     PeerState     // of n1 while it is cut off
 }
 
-var bmc = FenceDevice{Node: "n1", Config: "fence_ipmilan ip=192.0.2.101", Host: "machine-1"}
+var bmc = FenceDevice{Node: "n1", Config: "fence_ipmilan ip=192.0.2.101", Host: "machine-1", Timeout: time.Minute}
 
 func newFenceCluster(t *testing.T) *fenceCluster {
 	b := &fenceCluster{testCluster: newTestCluster(t), controls: true, lost: PeerLost}
@@ -104,7 +104,10 @@ func TestManualFencingVerifiesDevice(t *testing.T) {
 	b.expect("n2", "held 2")
 	b.run(watchInterval)
 	for want, d := range map[Verification]FenceDevice{
-		Verified: bmc, ConfigChanged: {"n1", "other", bmc.Host}, HostChanged: {"n1", bmc.Config, "other"}, VerificationUnknown: {"n1", bmc.Config, ""},
+		Verified:            bmc,
+		ConfigChanged:       {Node: "n1", Config: "other", Host: bmc.Host},
+		HostChanged:         {Node: "n1", Config: bmc.Config, Host: "other"},
+		VerificationUnknown: {Node: "n1", Config: bmc.Config},
 	} {
 		b.nodes["pi"].SetFenceDevices(b.now, []FenceDevice{d})
 		b.expectVerification("pi", want)
@@ -369,7 +372,7 @@ func TestVerificationIsTimed(t *testing.T) {
 		t.Errorf("the record is %q", got)
 	}
 
-	other := FenceDevice{"n1", "other", bmc.Host}
+	other := FenceDevice{Node: "n1", Config: "other", Host: bmc.Host}
 	pi.SetFenceDevices(b.now, []FenceDevice{other})
 	pi.fencing.devices[0].watch.seen = []Entry{{Record: Record{Data: other.fingerprint()}}}
 	if s := pi.FenceStatuses()[0]; s.Verification != Verified || s.Took != 0 {

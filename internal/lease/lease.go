@@ -38,7 +38,8 @@
 // When a majority is lost for good, an operator names the next voters: see Proposer.Recover. They continue with numbers
 // that the lost voters cannot have seen, and first wait out the longest lease that those may have granted.
 //
-// Fencing ends the reservations of a node that is proven to be powered off: see Manager.SetFenceDevices.
+// Fencing ends the reservations of a node that is proven to be powered off: see Manager.SetFenceDevices. A service
+// can also require such a proof after the lease: see Manager.RequireFencing.
 //
 // Package sim/leases simulates all this with seeded schedules.
 package lease

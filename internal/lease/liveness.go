@@ -22,6 +22,8 @@ type VoterStatus struct {
 	WriteFault string
 	// QuietUntil is when the voter grants new leases again, after its start or its admission.
 	QuietUntil time.Duration
+	// KnowsBar means that the voter has last responded with a version that supports required fencing.
+	KnowsBar bool
 	// Absent means that the voter is left out while its peer votes alone.
 	Absent bool
 	// Fault says why a storage witness cannot be relied on, with the remedy.
@@ -40,6 +42,7 @@ type voterLiveness struct {
 	votingAs            StorageID // the identity under which it last responded as a voter; zero: it is not voting
 	writeFault          string
 	quietUntil          time.Duration
+	knowsBar            bool
 }
 
 // excludeClaim is the claim number of Exclude requests, whose responses are ignored.
@@ -57,7 +60,7 @@ func (p *Proposer) Heartbeat(now time.Duration) {
 		if live.missed == maxMissed+1 {
 			live.since = live.lastResponse
 		}
-		p.send(m, Request{Kind: Read, Round: p.heartbeat})
+		p.send(m, Request{Kind: Read, Round: p.heartbeat, Wait: 1}) // see knowsBar
 	}
 	for _, m := range p.set.Lost {
 		p.send(m, Request{Kind: Exclude, Claim: excludeClaim, Next: p.set})
@@ -87,6 +90,7 @@ func (p *Proposer) recordResponse(now time.Duration, m *Member, resp *Response) 
 	}
 	if resp.Claim == 0 && p.heartbeat-resp.Round < rounds {
 		live.roundTrip = now - p.heartbeatSent[resp.Round%rounds]
+		live.knowsBar = resp.Ballot.Node == knowsBar || live.knowsBar && resp.Verdict != Yes
 	}
 	if resp.Claim == 0 {
 		live.writeFault = resp.WriteFault()
@@ -108,6 +112,7 @@ func (p *Proposer) VoterStatuses(now time.Duration) []VoterStatus {
 		live := p.livenessOf(m.Node)
 		all[i] = VoterStatus{Member: m, Responding: live.lastResponse > 0 && live.missed <= maxMissed && !live.absent, Since: live.since, StorageLost: live.storageLost, RoundTrip: live.roundTrip, WriteFault: live.writeFault}
 		all[i].QuietUntil = live.quietUntil
+		all[i].KnowsBar = live.knowsBar
 		if p.change != nil {
 			all[i].QuietUntil = never
 		}

@@ -54,7 +54,7 @@ func (m *Manager) acquire(now time.Duration, u *unitLease) {
 		}
 	}
 	if !m.lent(u.want.Services) {
-		m.claimed(u, m.proposer.Claim(now, ClaimSpec{Services: u.want.Services, Length: m.length, Fast: u.want.Fast}))
+		m.claimed(u, m.proposer.Claim(now, ClaimSpec{Services: u.want.Services, Length: m.length, Fast: u.want.Fast, OfUnit: true}))
 	}
 }
 
@@ -85,7 +85,7 @@ func (l *Loan) Epoch(now time.Duration) uint64 {
 // Lost reports whether the lease has ended, or another node holds it.
 func (l *Loan) Lost(now time.Duration) bool {
 	wait, known := l.claim.Wait(now)
-	return l.over() || known && wait > 0
+	return l.over() || known && wait > 0 || l.claim.unproven != nil
 }
 
 // Recalled reports whether a unit of this node waits for the return.

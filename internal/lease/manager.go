@@ -37,13 +37,17 @@ type Status struct {
 	// takeover. Both are zero if unknown.
 	Holder string
 	Free   time.Duration
+	// Unproven is the node whose stop must be proven first, and UnprovenService a service that it may still run.
+	Unproven, UnprovenService string
 
 	holderLength time.Duration // of the lease of Holder
 }
 
 // same reports whether two statuses are equal apart from the deadlines.
 func (s *Status) same(o *Status) bool {
-	return s.Held == o.Held && s.Ending == o.Ending && s.Holder == o.Holder && (s.Free == 0) == (o.Free == 0) && maps.Equal(s.Epochs, o.Epochs)
+	sameProof := s.Unproven == o.Unproven && s.UnprovenService == o.UnprovenService
+	return sameProof && s.Held == o.Held && s.Ending == o.Ending && s.Holder == o.Holder &&
+		(s.Free == 0) == (o.Free == 0) && maps.Equal(s.Epochs, o.Epochs)
 }
 
 // Change reports the new status of a unit.
@@ -72,6 +76,7 @@ type Manager struct {
 	claims        map[uint64]*unitLease
 	watched       map[string]*Claim
 	loans         []*Loan
+	required      []string // the services that require fencing, sorted
 	fencing       fencing
 	yielding      yielding
 	nextDeadline  time.Duration // the next deadline of any held lease
@@ -184,6 +189,7 @@ func (m *Manager) Tick(now time.Duration) {
 	m.proposer.Tick(now)
 	m.maintainVoters(now)
 	m.guardSilence(now)
+	m.stepHostRecords(now)
 	m.stepFencing(now)
 	m.stepYielding(now)
 	m.step(now)
@@ -221,6 +227,7 @@ func (m *Manager) step(now time.Duration) {
 			}
 		}
 	}
+	m.stepObligations(now)
 }
 
 func (m *Manager) term() term { return m.proposer.arbiter.timing.term }
@@ -344,6 +351,10 @@ func (u *unitLease) status(now time.Duration) (s Status) {
 		s.Ending = now >= s.Deadlines.Stop
 		s.Yielded = s.Ending && c.yielded && !u.want.Abandoned
 		return s
+	}
+	if c.unproven != nil {
+		s.Unproven = c.unproven[0].Record.Holder
+		s.UnprovenService = c.unproven[0].Service
 	}
 	switch wait, known := c.Wait(now); {
 	case !known && u.last.Free > now: // a new Read is in flight

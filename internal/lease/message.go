@@ -42,6 +42,10 @@ const (
 	Concede
 	// Win reports that the node has won that race. The response has the next set.
 	Win
+	// Bar is a Lockout of a silent node that needs no reservation, and lasts for at least Wait. Voters of 1.1.0 refuse it.
+	Bar
+	// ExtendBar renews that while the agent runs, even if the node has returned.
+	ExtendBar
 )
 
 // Request is a message from a proposer to one voter. The kind determines which fields are used.
@@ -52,7 +56,7 @@ type Request struct {
 	StorageID    StorageID // of the addressed voter; zero: unknown, and the response reports it
 	Saves        uint64    // the voter's last reported write count; a lower count means a restored backup
 	Set          uint64    // version of the proposer's voter set
-	Ballot       Ballot    // Prepare, Propose, Choose, Begin of the first set; Lockout, Announce, Fenced: Node is the target
+	Ballot       Ballot    // Prepare, Propose, Choose, Begin of the first set; in fencing, Node is the target
 	// Entries name the services. A Write carries their records, a Begin all entries. In a Read or Prepare, an epoch
 	// names a holder whose lease is not waited for: one that is proven to have stopped or, if a length is given, an
 	// unreachable one that has not renewed at this voter for that long.

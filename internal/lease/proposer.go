@@ -28,6 +28,9 @@ type Proposer struct {
 	outbox         []Envelope
 	spare          []Envelope // the buffer that Envelopes returned last
 
+	obligations map[string]*obligation // by service
+	proofs      map[proofKey]Ballot
+
 	arbiter       arbiter
 	liveness      map[string]*voterLiveness
 	probe         *probe // nil: no probe is running
@@ -51,6 +54,8 @@ func NewProposer(node string, first uint64, set Set) *Proposer {
 	}
 	p := &Proposer{node: node, set: set, last: first, saves: map[disk]uint64{}, lastResponse: map[string]time.Duration{}, reported: map[string]uint64{}, conflicts: map[string]string{}, liveness: map[string]*voterLiveness{}}
 	p.arbiter.proposer = p
+	p.obligations = map[string]*obligation{}
+	p.proofs = map[proofKey]Ballot{}
 	return p
 }
 

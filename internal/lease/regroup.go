@@ -63,7 +63,10 @@ func (m *Manager) regroup(now time.Duration, u *unitLease) {
 	switch {
 	case c.resumes(): // wait until the adopted lease is renewed
 		return
-	case !c.Held(now), len(gone) == len(c.spec.Services): // no service runs under the claim
+	case !c.Held(now):
+		c.abandon(now)
+		return
+	case len(gone) == len(c.spec.Services): // no service runs under the claim
 		c.Release(now)
 		return
 	case gone != nil:
@@ -76,7 +79,7 @@ func (m *Manager) regroup(now time.Duration, u *unitLease) {
 	switch {
 	case added == nil:
 	case u.added == nil:
-		u.added = m.proposer.Claim(now, ClaimSpec{Services: added, Length: m.length})
+		u.added = m.proposer.Claim(now, ClaimSpec{Services: added, Length: m.length, OfUnit: true})
 	case u.added.Held(now):
 		c.Join(now, u.added)
 		u.added, u.dirty = nil, true

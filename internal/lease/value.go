@@ -30,9 +30,13 @@ func (m *Manager) Watch(now time.Duration, services []string) {
 	}
 	for _, name := range services {
 		if m.watched[name] == nil {
-			m.watched[name] = m.proposer.Claim(now, ClaimSpec{Services: []string{name}, Length: m.length, Watch: true})
+			m.watched[name] = m.watch(now, name)
 		}
 	}
+}
+
+func (m *Manager) watch(now time.Duration, key string) *Claim {
+	return m.proposer.Claim(now, ClaimSpec{Services: []string{key}, Length: m.length, Watch: true})
 }
 
 // Value returns the value of a service that this node holds or watches; false: no majority has responded yet.
@@ -46,7 +50,7 @@ func (m *Manager) Value(now time.Duration, service string) (Value, bool) {
 // Read queries the value of any service once. Call poll after each step of the Manager until it is done; known is false if
 // no majority has responded in time.
 func (m *Manager) Read(now, timeout time.Duration, service string) (poll func(now time.Duration) (v Value, known, done bool)) {
-	c, end := m.proposer.Claim(now, ClaimSpec{Services: []string{service}, Length: m.length, Watch: true}), now+timeout
+	c, end := m.watch(now, service), now+timeout
 	return func(now time.Duration) (v Value, known, done bool) {
 		if c.seen == nil && now < end {
 			return Value{}, false, false
@@ -159,7 +163,7 @@ func (a *Amendment) Poll(now time.Duration) (done bool, err error) {
 		c.Release(now)
 	case now >= a.began+a.manager.commandTimeout(), known && wait > 0 && now >= a.began+confirmTimeout:
 		a.done, a.err = true, ErrNoQuorum
-		if known && wait > 0 {
+		if known && wait > 0 || c.unproven != nil {
 			a.err = ErrHeld
 		}
 		c.Release(now)

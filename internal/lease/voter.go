@@ -202,13 +202,14 @@ func (v *Voter) dispatch(now time.Duration, from string, req *Request, resp *Res
 	case Read:
 		v.read(now, from, req.Entries, resp)
 		v.relayTest(from, req, resp)
+		reportBar(req, resp)
 	case Prepare:
 		return v.prepare(now, from, req, resp)
 	case Write:
 		return v.write(now, from, req.Entries, resp)
 	case Renew:
 		return v.renew(now, from, req.Entries, resp)
-	case Lockout, Announce, Fenced:
+	case Lockout, Announce, Fenced, Bar, ExtendBar:
 		v.fence(now, from, req, resp)
 	case Bid, Concede, Win:
 		return v.race(from, req.Kind, resp)

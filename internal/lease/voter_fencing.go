@@ -28,7 +28,7 @@ func (v *Voter) lockedOut(now time.Duration, node string) time.Duration {
 	return max(v.lockouts[node].until-now, 0)
 }
 
-// fence handles Lockout, Announce and Fenced. The target is the node of the request's ballot.
+// fence handles the requests of a FenceOperation. The target is the node of the request's ballot.
 func (v *Voter) fence(now time.Duration, from string, req *Request, resp *Response) {
 	target := req.Ballot.Node
 	maps.DeleteFunc(v.lockouts, func(_ string, l lockout) bool { return now >= max(l.until, l.announced) })
@@ -40,8 +40,10 @@ func (v *Voter) fence(now time.Duration, from string, req *Request, resp *Respon
 	case req.Kind == Fenced:
 		v.endReservations(target, req.Entries)
 		resp.Verdict = Yes
-	case senderIsTarget || now < v.quiet:
+	case senderIsTarget, now < v.quiet && req.Kind != ExtendBar:
 		resp.Verdict = Wait
+	case req.Kind == Bar || req.Kind == ExtendBar:
+		v.bar(now, from, req, resp)
 	case req.Kind == Announce:
 		l := v.lockouts[target]
 		l.announced = max(l.announced, now+req.Wait)
@@ -60,13 +62,54 @@ func (v *Voter) fence(now time.Duration, from string, req *Request, resp *Respon
 // even if its clock is slow, so fencing ends no lease that would have survived.
 func fenceAfter(length time.Duration) time.Duration { return ReservedFor(length) / 2 }
 
-// lockOut locks a node out if it has a reservation here, and has sent no request for fenceAfter. Only the time in which
-// the requester was in contact counts: otherwise the voter or the whole network may have been down.
+// isSilent reports whether a node has sent no request for fenceAfter. Only the time in which the requester was in contact
+// counts: otherwise the voter or the whole network may have been down.
+func (v *Voter) isSilent(now time.Duration, from, target string, length time.Duration) bool {
+	return now >= max(v.lastRequest[target], v.reconnected[from])+fenceAfter(length)
+}
+
+// bar handles Bar and ExtendBar. Each new attempt needs silence, so a node that has returned can release its leases
+// while the device keeps failing. A restarted voter has forgotten the lockout that it is asked to extend.
+func (v *Voter) bar(now time.Duration, from string, req *Request, resp *Response) {
+	target := req.Ballot.Node
+	length := req.Wait
+	for _, s := range v.services {
+		if s.Record.Holder == target {
+			length = max(length, s.Record.Length)
+		}
+	}
+	l := v.lockouts[target]
+	continues := req.Kind == ExtendBar && now < max(l.until, v.quiet)
+	if !continues && !v.isSilent(now, from, target, length) {
+		resp.Verdict = Wait
+		return
+	}
+	if now >= l.until {
+		l.owner = from
+	}
+	entries, end, _ := v.reservations(now, target)
+	l.until = max(l.until, end, now+min(req.Wait, minQuietLease))
+	v.lockouts[target] = l
+	resp.Verdict = Yes
+	resp.Wait = l.until - now
+	resp.Entries = entries
+}
+
+// knowsBar is the Ballot.Node of the response to a heartbeat with a Wait. It is no valid name of a node.
+const knowsBar = "knows.bar"
+
+func reportBar(req *Request, resp *Response) {
+	if req.Claim == 0 && req.Wait > 0 {
+		resp.Ballot = Ballot{Node: knowsBar}
+	}
+}
+
+// lockOut locks a silent node out if it has a reservation here.
 func (v *Voter) lockOut(now time.Duration, from, target string, resp *Response) {
 	entries, end, length := v.reservations(now, target)
 	l := v.lockouts[target]
 	if now >= l.until {
-		if len(entries) == 0 || now < max(v.lastRequest[target], v.reconnected[from])+fenceAfter(length) {
+		if len(entries) == 0 || !v.isSilent(now, from, target, length) {
 			resp.Verdict = Wait
 			return
 		}

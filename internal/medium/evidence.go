@@ -98,7 +98,9 @@ type InstanceEvidence struct {
 	Stranded bool
 	// Disconnected: that is no guess, since the link or the routing session of each address is down.
 	Disconnected bool
-	CheckDigest  uint32 // of the definition of the health check; 0: there is none
+	// RequiresFencing: the author takes the unit only with a proof. CannotFence: it has no device to get one now.
+	RequiresFencing, CannotFence bool
+	CheckDigest                  uint32 // of the definition of the health check; 0: there is none
 }
 
 // Preflight is the result of the periodic test, without side effects, of the preconditions of a start.
@@ -139,6 +141,8 @@ const (
 	bitProbeFailed        = 1 << 3
 	bitStranded           = 1 << 4
 	bitDisconnected       = 1 << 5
+	bitRequiresFencing    = 1 << 6
+	bitCannotFence        = 1 << 7
 )
 
 // room is the longest value that still fits into the record. Evidence is written last and is truncated or omitted, so
@@ -233,6 +237,12 @@ func (w *writer) instanceEvidence(e *InstanceEvidence) {
 	if e.Disconnected {
 		b[2] |= bitDisconnected
 	}
+	if e.RequiresFencing {
+		b[2] |= bitRequiresFencing
+	}
+	if e.CannotFence {
+		b[2] |= bitCannotFence
+	}
 	if e.ProbeFailed {
 		b[2] |= bitProbeFailed
 	}
@@ -248,7 +258,8 @@ func parseInstanceEvidence(v []byte) (InstanceEvidence, error) {
 	return InstanceEvidence{
 		Preflight: Preflight(v[0]), Check: CheckAge(v[1]), NeedsNeighbor: v[2]&bitNeedsNeighbor != 0, Unfit: v[2]&bitUnfit != 0,
 		Unpublished: v[2]&bitUnpublished != 0, ProbeFailed: v[2]&bitProbeFailed != 0, Stranded: v[2]&bitStranded != 0,
-		Disconnected: v[2]&bitDisconnected != 0,
-		CheckDigest:  binary.BigEndian.Uint32(v[4:]), Fault: string(v[instanceEvidenceFixed:]),
+		Disconnected:    v[2]&bitDisconnected != 0,
+		RequiresFencing: v[2]&bitRequiresFencing != 0, CannotFence: v[2]&bitCannotFence != 0,
+		CheckDigest: binary.BigEndian.Uint32(v[4:]), Fault: string(v[instanceEvidenceFixed:]),
 	}, nil
 }

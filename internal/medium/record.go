@@ -97,7 +97,10 @@ type Node struct {
 
 // CurrentLevel is the Level of this version. From level 1 on, a node counts a member that is WithoutOSPF as reachable by its
 // peer link, and waits for a rival that clients do not reach to yield.
-const CurrentLevel = LevelOfDoubts
+const CurrentLevel = LevelOfProofs
+
+// LevelOfProofs is the Level from which a node knows fencing: required.
+const LevelOfProofs = 3
 
 // LevelOfDoubts is the Level from which a node floods a PathReport, and relieves an unhealthy holder despite a failed trial.
 const LevelOfDoubts = 2

@@ -35,6 +35,8 @@ type Voters struct {
 type Fencing struct {
 	HostID   uint64
 	Unusable []string
+	// Fenceable are the nodes that it would fence for a service that requires it.
+	Fenceable []string
 }
 
 // ProbedOutside reports what this node observes of a service from outside.
@@ -117,6 +119,10 @@ func (n *Node) stepFencing(in Fencing) {
 	for _, name := range in.Unusable[:min(len(in.Unusable), medium.MaxUnfenceable)] {
 		hashes = append(hashes, medium.NameHash(name))
 	}
+	if !slices.Equal(in.Fenceable, n.condition.fenceable) {
+		n.condition.fenceable = in.Fenceable
+		n.markAll()
+	}
 	if e := &n.condition.evidence; in.HostID != e.HostID || !slices.Equal(hashes, e.Unfenceable) {
 		e.HostID, e.Unfenceable, n.stale = in.HostID, hashes, true
 	}
@@ -158,6 +164,8 @@ func (n *Node) instanceEvidence(i *instance) medium.InstanceEvidence {
 		ProbeFailed:  i.probeFault() != "",
 		Unfit:        i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
 	}
+	e.RequiresFencing = i.unit.requiresFencing()
+	e.CannotFence = e.RequiresFencing && n.cannotFenceHolder(i.unit)
 	if why := cmp.Or(i.evidence.blocked, i.address.Barred); why != "" && i.state == service.Stopped {
 		e.Preflight = medium.PreflightFailed
 		e.Fault = why

@@ -26,6 +26,8 @@ type Lease struct {
 	// unknown.
 	Holder string
 	Free   time.Duration
+	// Unproven is the node that must be proven to have stopped the unit, which requires fencing.
+	Unproven string
 }
 
 // Leased reports the current state of a unit's lease.
@@ -215,6 +217,9 @@ func withoutLease(n *Node, i *instance) objection {
 }
 
 func (l *Lease) waits(now time.Duration) string {
+	if l.Unproven != "" && l.Free <= now {
+		return "a proof that " + l.Unproven + " has stopped it (fencing: required)"
+	}
 	if l.Holder == "" || l.Free <= now {
 		return "a lease from the voters"
 	}

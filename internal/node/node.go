@@ -128,6 +128,7 @@ type condition struct {
 	selfDoubtUntil   time.Duration // end of the SelfDoubt flag after a pause
 	notDurable       string        // why the state file cannot be written, or ""
 	noQuorum         bool          // it reaches no majority of the voters
+	fenceable        []string      // see Fencing
 	votersWait       bool          // no majority of them grants a new lease yet
 	voterPoll        voterPoll
 	watchdogFault    string // why its required watchdog does not work, or ""

@@ -234,6 +234,10 @@ func (a *assessor) assessSuccessor(svc *api.Service, holder *api.Instance, f *fa
 		return unknown(api.CauseStale, "the standby "+name+" has stopped confirming its state")
 	case holder.Has(api.FlagStrict) && r.Voters == 0:
 		return unknown(api.CausePending, "the standby "+name+" has not heard from all voters since its start")
+	case svc.On(next.Node).Evidence.CannotFence:
+		return no(api.CauseFencing, "it requires fencing, and the standby "+name+" could not fence "+holder.Title()+" now")
+	case v.Yes() && svc.On(next.Node).Evidence.RequiresFencing != holder.Evidence.RequiresFencing:
+		return no(api.CauseDiffers, "it requires fencing on only one of "+holder.Title()+" and "+name)
 	case v.Yes() && holder.Has(api.FlagStrict) && r.CannotFence(holder.Node): // last: the failover is only slower
 		return no(api.CauseFencing, "the standby "+name+" cannot use the fence device of "+holder.Title()+", and would wait for the lease to expire")
 	}

@@ -34,6 +34,7 @@ type fencingWorld struct {
 	restarted time.Duration    // when a voter last started
 	paranoid  bool             // all nodes consider all others lost
 	granted   map[string]grant // the last lease of each unit
+	mounts    *mounts          // nil: no unit requires fencing
 	shortened int              // leases that were taken over before their end
 }
 
@@ -162,7 +163,8 @@ func (h *host) startFencer() {
 	}
 	var devices []lease.FenceDevice
 	for _, i := range fenceable {
-		devices = append(devices, lease.FenceDevice{Node: w.hosts[i].name, Config: "bmc", Host: w.hosts[i].name})
+		name := w.hosts[i].name
+		devices = append(devices, lease.FenceDevice{Node: name, Config: "bmc", Host: name, Timeout: 3 * length})
 	}
 	m.SetFenceDevices(now, devices)
 	wants := map[string]lease.Want{}
@@ -178,6 +180,11 @@ func (h *host) startFencer() {
 			}
 			m.Adopt(now, name, u.services, left)
 		}
+	}
+	if w.fencing.mounts != nil {
+		h.requireFencing()
+		h.reportMounts()
+		return
 	}
 	m.Set(now, wants)
 }
@@ -195,6 +202,9 @@ func (f *fencer) afterStep() {
 	f.manager.SetPeers(peers)
 	for _, c := range f.manager.Changes(h.clock()) {
 		w.checkUnharmed(h, &c)
+		if w.fencing.mounts != nil {
+			h.followLease(&c)
+		}
 		if c.Status.Held {
 			f.held(c.Unit, &c.Status)
 		}
@@ -270,8 +280,13 @@ func (f *fencer) runAgent(r lease.AgentRun) {
 	target := w.hosts[slices.IndexFunc(w.hosts, func(o *host) bool { return o.name == r.Node })]
 	device, killed := w.fencing.devices[target.index], h.real(r.Deadline)
 	w.logf("%s runs %s for %s, behavior %d", h.name, r.Action, r.Node, device)
+	isRequired := w.fencing.mounts != nil
+	a := attempt{by: h, target: target, from: w.now(), set: h.proposer.Set().Version}
 	if r.Action == lease.ActionOff && f.manual[r.Node] == nil {
-		w.checkAttempt(attempt{h, target, w.now(), killed, h.proposer.Set().Version})
+		if !isRequired {
+			a.to = killed
+			w.checkAttempt(a)
+		}
 		if !w.calm && w.random.IntN(3) == 0 { // the partition turns around after the lockout
 			w.isolate(target, false, false)
 			w.isolateFor(h, length)
@@ -283,11 +298,17 @@ func (f *fencer) runAgent(r lease.AgentRun) {
 		return
 	case slow:
 		takes = length / 2
+		if isRequired {
+			takes = 3 * length / 2
+		}
 	case wrongHost:
 		target = w.hosts[2]
 	}
 	w.at(w.now()+w.between(0, takes), func() {
 		if w.now() >= killed || !h.on || h.boots != boots {
+			return
+		}
+		if isRequired && !f.mayOperate(&r, a) {
 			return
 		}
 		code := w.operateDevice(device, r.Action, target)

@@ -82,6 +82,7 @@ const (
 	fenced    // nodes have fence devices; TestFencingSchedules plays these
 	stalling  // only stalls that must have no consequence; TestStallSchedules plays these
 	surviving // one part of a pair fails for good; RunPaired plays these
+	proving   // the units require fencing; TestProofSchedules plays these
 	followed  // the mirrored disk has a follower; TestFollowerSchedules plays these
 )
 
@@ -106,6 +107,8 @@ func (w *world) planKind() {
 		w.planRecovery()
 	case fenced:
 		w.planFencing()
+	case proving:
+		w.planProofs()
 	case stalling:
 		w.planStalls()
 	default:

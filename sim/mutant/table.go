@@ -40,6 +40,12 @@ func followerBug(name, file, from, to string) mutant {
 	return leaseBug("follower: "+name, edit{"../mirror/" + file, from, to}, kind)
 }
 
+// proofBug is a mutant of the rules for units that require fencing.
+func proofBug(name string, edits ...edit) mutant {
+	kind := edit{"../../sim/leases/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = proving"}
+	return leaseBug("proof: "+name, append(edits, kind)...)
+}
+
 // fencingBug is a mutant of the fencing rules. It is hunted with the schedules of sim/leases that have fence devices.
 func fencingBug(name string, edits ...edit) mutant {
 	return leaseBug("fencing: "+name, append(edits, edit{"../../sim/leases/world.go", "w.kind = kind(seed % uint64(kinds))", "w.kind = fenced"})...)
@@ -83,11 +89,17 @@ var mutants = []mutant{
 	verdictBug("call a service served without its address", "func announced(i *api.Instance) bool {", "func announced(i *api.Instance) bool {\nif i != nil { return true }"),
 	verdictBug("name the last standby as the successor", "!found || order < 0", "!found || order > 0 && c.Eligible()"),
 
+	// Required fencing.
+	proofBug("do not wait", edit{"proof.go", "return !p.isProven(e)", "return false"}),
+	proofBug("let a proof cover a later ballot", edit{"proof.go", "e.Record.Ballot.Compare(upTo) <= 0", "upTo.Counter > 0"}),
+	proofBug("never clear a record", edit{"proof.go", `return e.Record.Holder != "" && c.unproven`, "return false && c.unproven"}),
+	proofBug("keep the agent running without a lockout", edit{"fence_operation.go", "o.barredUntil = until", "o.barredUntil = never"}),
+
 	// Fencing.
 	fencingBug("take the exit code as proof", edit{"fence_operation.go", "case o.step == confirmingOff && code == ExitOff:", "case o.step == confirmingOff && (code == ExitOff || code == ExitSuccess):"}),
 	fencingBug("ask for the status after a failed off", edit{"fence_operation.go", "o.step == poweringOff && code == ExitSuccess:", "o.step == poweringOff:"}),
 	fencingBug("let a proof end a later epoch", edit{"voter_fencing.go", " && s.Record.Ballot.Compare(e.Record.Ballot) <= 0", ""}),
-	fencingBug("lock out a node that renews", edit{"voter_fencing.go", " || now < max(v.lastRequest[target], v.reconnected[from])+fenceAfter(length)", " || length == 0"},
+	fencingBug("lock out a node that renews", edit{"voter_fencing.go", " || !v.isSilent(now, from, target, length)", " || length == 0"},
 		edit{"fencing.go", "renewed+fenceAfter(holder.equivalent())", "renewed"}),
 	fencingBug("fence a holder that has not begun to stop", edit{"voter_fencing.go", "return ReservedFor(length) / 2", "return length / 4"}),
 	fencingBug("renew during a lockout", edit{"voter.go", `case r.Holder != "" && v.lockedOut(now, from) > 0:`, "case false:"}),

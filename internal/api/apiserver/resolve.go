@@ -1,6 +1,7 @@
 package apiserver
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -61,14 +62,17 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 		return c, checkWitness(r, s)
 	}
 	if r.Node != "" {
-		n, err := s.FindNode(r.Node)
-		if err != nil {
+		switch n, err := s.FindNode(r.Node); {
+		case err == nil && (n.RouterID != 0 || r.Verb != api.ConfirmStopped):
+			c.Node = n.RouterID
+		case r.Verb == api.ConfirmStopped && s.AwaitsProof(r.Service, r.Node):
+			c.Unproven = r.Node
+		case err != nil:
 			return api.Command{}, err
 		}
-		c.Node = n.RouterID
 	}
 	if r.Verb == api.ConfirmStopped && !r.Confirmed {
-		return api.Command{}, confirmStoppedRisk(r.Service, s.NodeTitle(c.Node))
+		return api.Command{}, confirmStoppedRisk(r.Service, cmp.Or(c.Unproven, s.NodeTitle(c.Node)))
 	}
 	return c, nil
 }

@@ -112,6 +112,9 @@ func (f Features) definitions(services ...*service) string {
 		if svc.strict {
 			keys = append(keys, "exclusion: strict")
 		}
+		if svc.strict && f.RequiresFencing {
+			keys = append(keys, "fencing: required")
+		}
 		lines = append(lines, entry(svc.name, keys...))
 	}
 	if f.Groups {

@@ -22,7 +22,7 @@ const (
 type wiring struct {
 	Node    string
 	parts   []fenceagent.Device
-	timeout time.Duration // of each run of an agent in a test or a command; in a failover, the lease sets the limit
+	timeout time.Duration // of each run of an agent; in a failover that does not wait for it, the lease sets the limit
 }
 
 // wirings groups devices, which are sorted by node.
@@ -100,7 +100,7 @@ func (d *device) slowness() string {
 // problem returns why the device would not shorten a failover; "" if it would, or if that is not known yet.
 func (d *device) problem() string { return cmp.Or(d.obstacle(), d.slowness()) }
 
-// obstacle returns why the device cannot be used at all. A slow one still serves a node that asks to be fenced.
+// obstacle returns why the device cannot be used at all.
 func (d *device) obstacle() string {
 	verify := ": drain " + d.Node + ", then run srrctl fence " + d.Node
 	switch v := d.status.Verification; {
@@ -196,7 +196,7 @@ func (f *Fencing) tested(d *device, readings fenceagent.Readings, err error) {
 	switch {
 	case err != nil:
 		d.fault, d.due = err.Error(), min(d.due, now+retryInterval)
-	case readings.Off() != nil && d.peer == lease.PeerPresent:
+	case readings.Off() != nil && d.peer == lease.PeerPresent && !f.quorum.IsSilentVoter(d.Node):
 		d.offWhileUp, d.due = d.offWhileUp+1, now+retryInterval
 	}
 	f.publish()

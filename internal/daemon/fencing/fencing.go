@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -100,6 +101,7 @@ func (f *Fencing) Tick(now time.Duration) {
 	}
 	if s := f.host.Snapshot(); s != nil {
 		f.Observe(s)
+		f.noteOwnFacts(s)
 	}
 	f.fenceIfRequested(now)
 	f.report()
@@ -115,6 +117,7 @@ func (f *Fencing) Observe(s *api.Snapshot) {
 			id = n.Evidence.HostID // also if it is 0: this may be another host
 			d.noteHostID(s.At, id)
 		}
+		wasInMaintenance := d.maintenance
 		if n != nil { // the flags of a node that is not heard may be missing
 			d.maintenance = n.Has(api.FlagMaintenance) || d.maintenance && peer != lease.PeerPresent
 		}
@@ -129,7 +132,7 @@ func (f *Fencing) Observe(s *api.Snapshot) {
 			d.failure = ""
 		}
 		d.requested = requested
-		changed = changed || peer != d.peer || id != d.hostID
+		changed = changed || peer != d.peer || id != d.hostID || d.maintenance != wasInMaintenance
 		d.peer, d.hostID = peer, id
 	}
 	if changed {
@@ -167,15 +170,14 @@ func peerState(s *api.Snapshot, n *api.Node) lease.PeerState {
 
 // publish gives the lease goroutine the devices and the states of their nodes.
 func (f *Fencing) publish() {
-	in := &inputs{agents: agents{}, peers: map[string]lease.PeerState{}}
+	in := &inputs{agents: agents{}, peers: map[string]lease.PeerState{}, exempt: map[string]bool{}}
 	for _, d := range f.devices {
 		if d.agents == nil {
 			continue
 		}
-		l := lease.FenceDevice{Node: d.Node, Config: fmt.Sprintf("%x", d.agents.Digest())}
-		if d.hostID != 0 {
-			l.Host = fmt.Sprintf("%x", d.hostID)
-		}
+		l := lease.FenceDevice{Node: d.Node, Config: fmt.Sprintf("%x", d.agents.Digest()), Timeout: d.timeout}
+		l.Host = formatHostID(d.hostID)
+		in.exempt[d.Node] = d.maintenance || d.contradicted()
 		in.devices, in.agents[d.Node] = append(in.devices, l), d.agents
 		if !d.contradicted() { // otherwise its "off" proves nothing, and only a lost node is fenced
 			in.peers[d.Node] = d.peer
@@ -196,8 +198,11 @@ func (f *Fencing) report() {
 		if d.obstacle() != "" {
 			next.Unusable = append(next.Unusable, d.Node)
 		}
+		if f.whyUnfenceable(d.Node) == "" {
+			next.Fenceable = append(next.Fenceable, d.Node)
+		}
 	}
-	if next.HostID != f.reported.HostID || !slices.Equal(next.Unusable, f.reported.Unusable) {
+	if !reflect.DeepEqual(next, f.reported) {
 		f.reported = next
 		f.host.Step(next)
 	}
@@ -229,7 +234,7 @@ func (f *Fencing) recordOperation(d *device, s *status) {
 		return
 	}
 	text := "fencing of " + d.Node + " has failed: " + s.explain(s.Last.Err)
-	if text != d.failure { // the lease manager retries until the leases have expired
+	if text != d.failure { // the lease manager retries
 		f.host.Record(journal.Event{Reason: "fencing failed", Detail: text})
 	}
 	if !s.Last.Manual {

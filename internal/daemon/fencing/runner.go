@@ -19,6 +19,7 @@ type inputs struct {
 	devices []lease.FenceDevice
 	agents  agents
 	peers   map[string]lease.PeerState
+	exempt  map[string]bool
 }
 
 // status is the lease manager's status of a device.
@@ -32,7 +33,7 @@ func (s *status) explain(err error) string {
 	if errors.Is(err, lease.ErrAgentFailed) && s.agentFault != "" {
 		return s.agentFault
 	}
-	if errors.Is(err, lease.ErrAgentTimeout) && s.Last.Manual {
+	if errors.Is(err, lease.ErrAgentTimeout) && (s.Last.Manual || s.Last.Required) {
 		return err.Error() + "; if the device needs longer, raise timeout in its entry under fencing"
 	}
 	if errors.Is(err, lease.ErrDeviceChanged) {
@@ -57,17 +58,20 @@ type runner struct {
 	ctx       context.Context
 	wake      func() // schedules a Step
 	inputs    atomic.Pointer[inputs]
+	own       atomic.Pointer[lease.HostFacts] // nil: not known yet
 	statuses  atomic.Pointer[[]status]
 	changed   chan struct{} // capacity 1: there are new statuses
 	exits     chan exit
 
 	// The lease goroutine owns these.
 	applied *inputs
-	faults  map[string]string // see status.agentFault
+	running map[uint64]context.CancelFunc // by lease.AgentRun.ID
+	faults  map[string]string             // see status.agentFault
 }
 
 func newRunner(ctx context.Context, sinceBoot func() time.Duration, wake func()) *runner {
 	r := &runner{sinceBoot: sinceBoot, ctx: ctx, wake: wake, changed: make(chan struct{}, 1), exits: make(chan exit, 64), applied: &inputs{}, faults: map[string]string{}}
+	r.running = map[uint64]context.CancelFunc{}
 	r.inputs.Store(r.applied)
 	r.statuses.Store(new([]status))
 	return r
@@ -87,6 +91,15 @@ func (r *runner) Step(now time.Duration, m *lease.Manager, _ bool) {
 		r.faults[e.run.Node] = e.fault
 		m.AgentExited(now, e.run.ID, e.code)
 		r.wake()
+	}
+	for id, kill := range r.running {
+		if !m.AwaitsAgent(id) {
+			kill()
+			delete(r.running, id)
+		}
+	}
+	if own := r.own.Load(); own != nil {
+		m.SetHostFacts(*own)
 	}
 	var next []status
 	for _, s := range m.FenceStatuses() {
@@ -111,16 +124,19 @@ func (r *runner) apply(now time.Duration, m *lease.Manager) bool {
 	r.applied = in
 	m.SetFenceDevices(now, in.devices)
 	m.SetPeers(in.peers)
+	m.SetExempt(in.exempt)
 	return true
 }
 
 func (r *runner) startAgents(m *lease.Manager) {
 	for _, run := range m.AgentRuns() {
 		agent := r.applied.agents[run.Node]
+		ctx, kill := context.WithCancel(r.ctx)
+		r.running[run.ID] = kill
 		go func() {
 			e := exit{run: run}
 			var err error
-			e.code, err = runAgent(r.ctx, r.sinceBoot(), agent, run)
+			e.code, err = runAgent(ctx, r.sinceBoot(), agent, run)
 			if err != nil {
 				e.code, e.fault = -1, err.Error()
 			}

@@ -59,7 +59,7 @@ func (f *Fencing) Alarms() (all []subsystem.Alarm) {
 			raise(alarm.FencingFailed, d.Node, d.failure)
 		}
 	}
-	return all
+	return append(all, f.proofAlarms()...)
 }
 
 // Diagnose implements subsystem.Subsystem.

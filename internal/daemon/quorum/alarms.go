@@ -22,6 +22,7 @@ func (q *Quorum) Tick(now time.Duration) {
 	}
 	s := q.currentStatus()
 	q.reportVoters(s, now)
+	q.reportStops()
 	q.tickWatchdog(now)
 	if !s.hasQuorum && now > q.leases().started+q.leases().timing.Length/2 {
 		q.raise(alarm.Quorum, "", noQuorumAlarm(s))

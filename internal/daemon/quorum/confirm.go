@@ -13,11 +13,12 @@ import (
 
 // ConfirmStopped passes an operator's confirmation that a node does not run a strict service to the voters, who
 // then end its lease. It returns the outcome as text. The quorum must be Enabled.
-func (q *Quorum) ConfirmStopped(ctx context.Context, service, node string) (string, error) {
+func (q *Quorum) ConfirmStopped(ctx context.Context, service, node string, requiresFencing bool) (string, error) {
 	var c *lease.StopConfirmation
 	cfg := q.host.Config().Config
 	done, err := q.Begin(ctx, func(now time.Duration, m *lease.Manager) (Poll, error) {
 		c = m.ConfirmStop(now, cfg.ServiceID(service), node)
+		c.NeedsProof = requiresFencing
 		return func(now time.Duration) bool { return c.Poll(now) != lease.Pending }, nil
 	})
 	if err != nil {

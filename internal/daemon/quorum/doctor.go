@@ -29,6 +29,7 @@ func (q *Quorum) Diagnose(_ context.Context, r *subsystem.Report) error {
 		}
 	}
 	r.Add(watchdogFindings(q.host.Snapshot().Quorum)...)
+	r.Add(proofFindings(q.host.Config().Config)...)
 	r.Add(strictFindings(q.host.Snapshot().Alarms)...)
 	return nil
 }

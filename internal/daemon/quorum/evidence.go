@@ -105,3 +105,9 @@ func usable(a *lease.VoterStatus, now time.Duration) bool {
 	answers := a.Responding || a.Since > 0 && now < a.Since+unusableAfter
 	return answers && !a.StorageLost && a.WriteFault == ""
 }
+
+// IsSilentVoter reports whether a node has stopped responding as a voter. OSPF can take much longer to notice its loss.
+func (q *Quorum) IsSilentVoter(name string) bool {
+	isSilent := func(v lease.VoterStatus) bool { return v.Node == name && !v.Responding }
+	return !q.idle() && slices.ContainsFunc(q.leases().status.Load().voters, isSilent)
+}

@@ -38,6 +38,7 @@ type leases struct {
 	enforcer     platform.Enforcer
 	enforcerDown atomic.Bool  // it has not been running for a while
 	fitness      atomic.Value // lease.Fitness; see Quorum.ReportFitness
+	stopped      atomic.Value // map[string]bool; see Quorum.reportStops
 	mailbox
 
 	// The lease goroutine owns these.
@@ -64,6 +65,7 @@ func newLeases(host subsystem.Host, c *config.Config, disk func() journal.Status
 	l := &leases{host: host, configured: c.Quorum.Members(), disk: disk}
 	l.timing = lease.Timing{Length: c.Quorum.Lease, StopTime: c.Quorum.StopTime, Tolerance: c.Tolerance}
 	l.fitness.Store(lease.Fitness{})
+	l.stopped.Store(map[string]bool{})
 	l.wants, l.configs = make(chan map[service.Unit]node.WantLease, 1), make(chan configuration, 1)
 	l.requests, l.wake = make(chan func(time.Duration)), make(chan struct{}, 1)
 	return l
@@ -121,6 +123,7 @@ func (l *leases) run(ctx context.Context) {
 		}
 		l.manager.Yield(l.unitsToYield())
 		l.manager.SetFitness(l.fitness.Load().(lease.Fitness))
+		l.manager.SetStopped(l.stopped.Load().(map[string]bool))
 		l.renew(now)
 		l.prepareRace(now)
 		l.accessStorage(ctx)
@@ -181,6 +184,7 @@ func (l *leases) close() error {
 func (l *leases) configure(c configuration) {
 	l.configured, l.candidates, l.fast = c.Quorum.Members(), candidates(c.Config), fastUnits(c.Services)
 	l.manager.SetConfigured(l.host.SinceBoot(), l.configured)
+	l.requireFencing(c.Services)
 	l.storage.cluster = StorageCluster(c.Config)
 	if l.voter != nil {
 		l.voter.SetConfigured(l.configured)

@@ -29,6 +29,8 @@ type Daemon interface {
 	// other reload runs meanwhile. Plan tells which changes could be applied now.
 	Reconfigure(ctx context.Context, edit func(current *config.Config) (*config.Config, error)) error
 	Plan(ctx context.Context, next *config.Config) (config.Plan, error)
+	// CheckSupport refuses a configuration that needs a later version on another member.
+	CheckSupport(ctx context.Context, next *config.Config) error
 	// Do carries out an operator's command.
 	Do(ctx context.Context, c api.Command) (api.Reply, error)
 	// AwaitedChanged makes the core read Awaited and Changes again. It is called in the loop.

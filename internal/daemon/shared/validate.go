@@ -131,6 +131,9 @@ func (s *Shared) check(ctx context.Context, current *config.Config, v *sharedcon
 	if len(problems) > 0 {
 		return verdict, problems
 	}
+	if err := s.opt.Daemon.CheckSupport(ctx, next); err != nil {
+		return verdict, err
+	}
 	plan, err := s.opt.Daemon.Plan(ctx, next)
 	if err != nil {
 		return verdict, err

@@ -199,6 +199,7 @@ func (d *Driver) reportWhenArmed(c lease.Change) {
 func (d *Driver) report(c lease.Change) {
 	s := &c.Status
 	l := node.Lease{Held: s.Held, Ending: s.Ending, Yielded: s.Yielded, Epochs: s.Epochs, Holder: s.Holder, Free: s.Free}
+	l.Unproven = s.Unproven
 	if s.Ending {
 		l.Disown = s.Deadlines.Disown()
 	}

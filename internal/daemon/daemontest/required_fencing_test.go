@@ -1,0 +1,171 @@
+package daemontest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"srr/internal/base/seedtest"
+)
+
+// withRequiredFencing runs a test on drawn clusters with each kind of voters. The service db runs on n1.
+func withRequiredFencing(t *testing.T, seeds uint64, test func(p *player, seed uint64)) {
+	for seed := range seedtest.Count(seeds) {
+		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
+			r := rand.New(rand.NewPCG(seed, uint64(len(t.Name()))))
+			f := Features{
+				Voters:  []Voters{WitnessHost, StorageWitness, ThreeServers}[seed%3],
+				Fencing: true, RequiresFencing: true, Shared: r.IntN(2) == 0, Groups: r.IntN(2) == 0,
+				StopTime: r.IntN(2) == 0, Tolerance: pick(r, 0, 3*time.Second),
+			}
+			t.Log(f)
+			p := operate(t, f)
+			p.expectHolder("db", p.member("n1"))
+			test(p, seed/3)
+		})
+	}
+}
+
+func (p *player) do(step string) *step { return p.inject(strings.Fields(step)) }
+
+// expectTakeover waits, and then checks whether db runs on a standby.
+func (p *player) expectTakeover(after time.Duration, want bool) {
+	p.T.Helper()
+	time.Sleep(after)
+	got := false
+	for _, m := range p.servers[1:] {
+		got = got || m.Host.Runs("db") || m.Host.Runs("db"+dependencySuffix)
+	}
+	if got != want {
+		output, _ := p.member("n2").status()
+		p.T.Fatalf("db runs on a standby: %v, want %v\n%s", got, want, output)
+	}
+}
+
+func (p *player) expectPower(name string, want bool) {
+	p.T.Helper()
+	if got := p.member(name).Host.On(); got != want {
+		p.T.Errorf("%s has power: %v, want %v", name, got, want)
+	}
+}
+
+// waitingStandby returns the server that has claimed db.
+func (p *player) waitingStandby() *member {
+	for _, m := range p.servers[2:] {
+		if output, _ := m.Srrctl("quorum"); strings.Contains(output, "a proof that") {
+			return m
+		}
+	}
+	return p.servers[1]
+}
+
+func (p *player) rebootOthers() {
+	for _, m := range p.members()[1:] {
+		p.do("reboot " + m.name)
+	}
+	p.expectTakeover(aloneAfter+p.SettleTime(), false)
+}
+
+func TestRequiredFencingWaitsForTheDevice(t *testing.T) {
+	withRequiredFencing(t, 9, func(p *player, round uint64) {
+		broken := p.do("fence-down n1")
+		p.do("fence-slow n1")
+		switch round {
+		case 0:
+			p.do("dead-port n1")
+		case 1:
+			p.do("srrd-dead n1")
+		case 2:
+			p.must(p.member("n1").Daemon().Detach(p.T.Context()))
+		}
+		p.expectTakeover(p.SettleTime(), false)
+		p.expectOutput(p.waitingStandby(), "status", 0,
+			"critical", "[awaiting-fencing]", "Unable to connect", "srrctl confirm-stopped n1 db")
+		if round == 0 {
+			p.rebootOthers()
+		}
+		p.repair(broken)
+		p.expectTakeover(slowFencing, false)
+		p.expectTakeover(6*time.Second, true)
+		p.expectPower("n1", false)
+	})
+}
+
+func TestRequiredFencingAcceptsTheWordOfTheHolder(t *testing.T) {
+	withRequiredFencing(t, 6, func(p *player, round uint64) {
+		p.do("fence-down n1")
+		lost := p.do([]string{"dead-port n1", "power-off n1"}[round])
+		p.expectTakeover(p.SettleTime(), false)
+		p.expectOutput(p.member("n2"), "move db n2 --no-wait", 0) // so that n1 does not simply continue
+		p.repair(lost)
+		p.expectTakeover(p.SettleTime(), true)
+	})
+}
+
+func TestRequiredFencingAcceptsAConfirmation(t *testing.T) {
+	withRequiredFencing(t, 6, func(p *player, round uint64) {
+		p.do("fence-down n1")
+		p.do("power-off n1")
+		p.expectTakeover(p.SettleTime(), false)
+		if round == 1 {
+			p.rebootOthers()
+		}
+		desk := p.servers[1+int(round)%(len(p.servers)-1)]
+		p.expectOutput(desk, "confirm-stopped n1 db --yes", 0, "has ended")
+		if p.Groups {
+			p.expectTakeover(5*time.Second, false)
+			p.expectOutput(desk, "confirm-stopped n1 db-base --yes", 0, "may start it now")
+		}
+		p.expectTakeover(2*time.Second, true)
+	})
+}
+
+func TestRequiredFencingSparesANodeInMaintenance(t *testing.T) {
+	withRequiredFencing(t, 3, func(p *player, _ uint64) {
+		p.do("maintenance n1")
+		time.Sleep(time.Second)
+		p.do("dead-port n1")
+		p.expectTakeover(p.SettleTime(), false)
+		p.rebootOthers()
+		p.expectOutput(p.waitingStandby(), "status", 0, "n1 is in maintenance mode")
+		p.expectPower("n1", true)
+	})
+}
+
+func TestRequiredFencingIgnoresHarmlessEvents(t *testing.T) {
+	withRequiredFencing(t, 3, func(p *player, _ uint64) {
+		for _, event := range []string{"upgrade n1", "kill-all n1", "switch-reboot n1", "power-failure n1"} {
+			p.do(event)
+			time.Sleep(2 * p.SettleTime())
+			for _, m := range p.servers {
+				p.expectPower(m.name, true)
+			}
+			p.expectOutput(p.member("n2"), "status --exit-code", 0)
+		}
+		p.do("fence-down n1")
+		time.Sleep(time.Minute + 5*time.Second)
+		p.expectOutput(p.member("n1"), "show db", 0, "it requires fencing", "could not fence n1")
+		p.expectOutput(p.member("n1"), "move db n2 --no-wait", 0)
+		p.expectTakeover(time.Second, true)
+	})
+}
+
+func TestRequiredFencingNeedsAllMembers(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := operate(t, Features{Voters: WitnessHost})
+		n1 := p.member("n1")
+		p.RequiresFencing = true
+		off := p.do("power-off w")
+		p.do("upgrade n1")
+		time.Sleep(p.SettleTime())
+		p.write(n1.ConfigPath(), p.mainFile(n1))
+		p.expectOutput(n1, "reload-config", exitRefused, "w runs an older one or has not been heard")
+		p.repair(off)
+		time.Sleep(p.SettleTime())
+		p.expectOutput(n1, "reload-config", 0)
+		time.Sleep(time.Second)
+		p.expectOutput(n1, "show db", 0, "requires fencing on only one")
+	})
+}

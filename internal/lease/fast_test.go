@@ -56,3 +56,27 @@ func TestStaysFast(t *testing.T) {
 		})
 	}
 }
+
+// TestFastSparesReachableHolder: the holder's srrd is silent, and its host fails only later.
+func TestFastSparesReachableHolder(t *testing.T) {
+	b := newTestCluster(t)
+	want := func(node string, reachable bool) {
+		b.wants[node]["db"] = Want{Services: []string{"db"}, Free: true, Fast: true, HolderReachable: reachable}
+		b.nodes[node].Set(b.now, b.wants[node])
+	}
+	b.pass(time.Second)
+	want("n1", false)
+	b.pass(time.Second)
+	b.status["n1"]["db"] = Status{}
+	b.cut["n1"] = true
+	want("n2", true)
+	b.pass(2 * time.Second)
+	if b.status["n2"]["db"].Held {
+		t.Fatal("n2 has the lease, want it to wait while the holder's host is reachable")
+	}
+	want("n2", false)
+	b.pass(200 * time.Millisecond)
+	if !b.status["n2"]["db"].Held {
+		t.Error("n2 still waits, want it to overtake the unreachable holder")
+	}
+}

@@ -16,7 +16,11 @@ type Want struct {
 	Unreached   bool // clients would not reach the services here, so no node is fenced for them
 	NoReacquire bool // a lease that has ended is not acquired again
 	Abandoned   bool // the lease is neither renewed nor released, and so expires
+	// HolderReachable means that the holder's host responds although its srrd is silent, as during a restart.
+	HolderReachable bool
 }
+
+func (w *Want) mayOvertake() bool { return w.Fast && w.Free && !w.HolderReachable }
 
 // Held describes a lease under which a previous srrd process of this boot has left services running.
 type Held struct {
@@ -135,8 +139,9 @@ func (m *Manager) Set(now time.Duration, wants map[string]Want) {
 			continue
 		}
 		freed := w.Free && !u.want.Free
+		overtakingChanged := w.mayOvertake() != u.want.mayOvertake()
 		u.want, u.wanted = w, true
-		if freed {
+		if freed || overtakingChanged {
 			u.freeSince, u.nextPoll = now, now
 		}
 		u.dirty = true
@@ -207,7 +212,7 @@ func (m *Manager) step(now time.Duration) {
 			m.acquire(now, u)
 		case u.claim != nil && now >= u.nextPoll:
 			u.nextPoll = now + pollInterval
-			if u.want.Fast && u.want.Free && !u.claim.Held(now) {
+			if u.want.mayOvertake() && !u.claim.Held(now) {
 				u.nextPoll = now + overtakeInterval
 				u.claim.Overtake(now)
 				break

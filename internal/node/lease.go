@@ -46,6 +46,8 @@ type WantLease struct {
 	Orphans []string
 	// Free is set if no other node reports holding the services.
 	Free bool
+	// HolderReachable is set if the lease may belong to a reachable host whose srrd does not report the services.
+	HolderReachable bool
 	// Unreached is set if clients would not reach the unit here, or its path is being tested after a fault. No node is fenced for it.
 	Unreached bool
 	// Kept is set if the unit cannot be started here. An expired lease is then not reacquired, which would only block
@@ -56,6 +58,9 @@ type WantLease struct {
 }
 
 func (w *WantLease) same(o *WantLease) bool {
+	if w.HolderReachable != o.HolderReachable {
+		return false
+	}
 	return w.Free == o.Free && w.Unreached == o.Unreached && w.Kept == o.Kept && w.Abandoned == o.Abandoned && slices.Equal(w.Services, o.Services) && slices.Equal(w.Orphans, o.Orphans)
 }
 
@@ -125,6 +130,7 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 			continue
 		}
 		w := WantLease{Services: n.leasedAliases(u), Free: len(u.view.blockers) == 0, Abandoned: u.fencing.abandons}
+		w.HolderReachable = !u.lease.Held && n.peers.HasSilentHolder(u.Unit, u.lease.Holder)
 		for _, i := range u.members {
 			w.Unreached = w.Unreached || i.address.Path.IsFailing()
 			w.Services = append(w.Services, i.spec.Name)

@@ -92,7 +92,10 @@ func (d *Driver) Configure(strict []service.Unit) {
 func Wants(wanted map[service.Unit]node.WantLease, fast map[string]bool) map[string]lease.Want {
 	wants := make(map[string]lease.Want, len(wanted))
 	for u, w := range wanted {
-		wants[u.String()] = lease.Want{Services: w.Services, Free: w.Free, Unreached: w.Unreached, Fast: fast[u.String()], NoReacquire: w.Kept, Abandoned: w.Abandoned}
+		wants[u.String()] = lease.Want{
+			Services: w.Services, Free: w.Free, Unreached: w.Unreached, NoReacquire: w.Kept, Abandoned: w.Abandoned,
+			Fast: fast[u.String()], HolderReachable: w.HolderReachable,
+		}
 	}
 	return wants
 }

@@ -119,6 +119,18 @@ func suspects(routers map[routerid.ID]medium.Reach) (ids []routerid.ID) {
 	return ids[:min(len(ids), medium.MaxSuspects)]
 }
 
+// HasSilentHolder reports whether a unit may run on a reachable host that has no record of it. Holder is the name of the
+// node that has its lease. If no node is known by that name, any of them may be the holder.
+func (v *View) HasSilentHolder(u *Unit, holder string) bool {
+	isHolder := func(p *Node) bool { return holder != "" && p.name == holder }
+	isKnown := slices.ContainsFunc(v.all, isHolder)
+	return slices.ContainsFunc(v.all, func(p *Node) bool {
+		mayHaveLease := !isKnown || isHolder(p)
+		isUnreported := func(name string) bool { return p.Of(name).Record == nil && p.mayHold(name) }
+		return mayHaveLease && v.Up(p.ID) && slices.ContainsFunc(u.Services, isUnreported)
+	})
+}
+
 // Lost lists, for each configured service, the silent nodes that had it and have no record left. Routers keep the
 // records of a dead node for an hour.
 func (v *View) Lost() map[string][]routerid.ID {

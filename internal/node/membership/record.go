@@ -74,6 +74,7 @@ func (v *View) seenNode(p *Node, r medium.Record) {
 	v.identify(p, &r, fresh)
 	old := p.Flags
 	p.Record, p.Flags = &r, r.Node.Flags
+	p.name = r.Node.Name
 	if fresh {
 		v.newIncarnation(p, r)
 	}

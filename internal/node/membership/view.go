@@ -141,6 +141,7 @@ type Node struct {
 	Flags   medium.NodeFlags // of its last node record
 	UpSince time.Duration    // when it last became reachable
 
+	name      string // in its last node record; "": none was seen
 	identity  identity
 	newest    medium.Version // of the node record
 	instances map[string]*Instance

@@ -88,3 +88,14 @@ func TestSlowFenceDevicesAreShown(t *testing.T) {
 		}
 	}
 }
+
+// TestOnBeforeFence: in that position --on names the node that is to run a command.
+func TestOnBeforeFence(t *testing.T) {
+	s, f := newFencer(t)
+	if code, _, errOut := s.run(t.Context(), "--on", "n2", "fence"); code != exitUsage {
+		t.Errorf("exit %d, want %d: %s", code, exitUsage, errOut)
+	}
+	if len(f.switched) > 0 {
+		t.Errorf("switched %+v, want no request", f.switched)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,6 +36,17 @@ func (r *remote) add(f *pflag.FlagSet) {
 	f.StringVar(&r.cert, "cert", "", "`FILE` of your certificate (default $SRR_CERT or ~/.config/srr/user.crt)")
 	f.StringVar(&r.key, "key", "", "`FILE` of its key (default $SRR_KEY, ~/.config/srr/user.key, or the file of the certificate)")
 	f.StringVar(&r.on, "on", "", "send the command to this `NODE`, through a web console or, in a shared cluster, through the local daemon")
+}
+
+// checkOnPosition refuses --on before a command that has a flag of that name. Cobra would read "--on n1 fence" as
+// "fence n1 --on", which powers n1 on.
+func checkOnPosition(cmd *cobra.Command, args []string) error {
+	hasOwnFlag := cmd.LocalNonPersistentFlags().Lookup("on") != nil
+	before := args[:max(slices.Index(args, cmd.Name()), 0)]
+	if hasOwnFlag && slices.Contains(before, "--on") {
+		return fmt.Errorf("--on cannot send %s to another node: run the command there", cmd.Name())
+	}
+	return nil
 }
 
 // The annotations of commands; see the functions that set them.

@@ -194,6 +194,9 @@ func (a *app) begin(cmd *cobra.Command, _ []string) error {
 	if err := cmd.ValidateFlagGroups(); err != nil { // cobra checks them too late for a usage error.
 		return err
 	}
+	if err := checkOnPosition(cmd, a.Args); err != nil {
+		return err
+	}
 	a.began = true
 	a.print = printer{w: a.Out, color: a.OutTerminal && a.Getenv("NO_COLOR") == "" && a.Getenv("TERM") != "dumb", zone: a.Zone}
 	if err := a.initClient(cmd); err != nil {

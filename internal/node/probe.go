@@ -56,11 +56,14 @@ type probe struct {
 	first   bool      // the finding is that of the first probe
 	finding Finding
 	text    string
+	// atStartup is set if the first probe replaces one for which the start of srrd could not wait.
+	atStartup bool
 }
 
 // requireProbe makes the activation wait for a probe.
 func (i *instance) requireProbe() {
 	i.probe.want = ProbeWant{}
+	i.probe.atStartup = false
 	i.probe.due = hasProcesses(&i.spec)
 }
 
@@ -155,7 +158,8 @@ func (i *instance) mustStopStray() bool {
 	case p.finding == NotRunning || i.state == service.Deactivated:
 		return false
 	case p.first:
-		return i.exclusive()
+		ranAtStartup := p.atStartup && p.finding == Running
+		return ranAtStartup || i.exclusive()
 	}
 	return p.finding == Running && i.unit.Strict
 }

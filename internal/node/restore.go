@@ -38,6 +38,7 @@ func (s Saved) bounded() Saved {
 func (n *Node) startUp(i *instance) {
 	saved, was := n.opt.Saved[instanceKey(i.spec.Name)]
 	found := n.opt.Found[i.spec.Name]
+	i.probe.atStartup = found.Pending
 	if !found.Pending {
 		i.probe = probe{} // Found is its first probe
 	}
@@ -90,6 +91,16 @@ func (n *Node) mayAdopt(i *instance, f Found) bool {
 func WasStarted(saved map[string]Saved, name string, boot medium.BootID) bool {
 	s, ok := saved[instanceKey(name)]
 	return ok && s.State == service.Started && s.Boot == boot
+}
+
+// HeldAny reports whether the last process of this boot left a service that may run.
+func HeldAny(saved map[string]Saved, boot medium.BootID) bool {
+	for _, s := range saved {
+		if s.State.Held() && s.Boot == boot {
+			return true
+		}
+	}
+	return false
 }
 
 // firstIncarnation returns the lower bound for a new process's incarnation: the wall clock, so that incarnations rise

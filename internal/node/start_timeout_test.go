@@ -90,3 +90,15 @@ func TestPendingProbeAtStartup(t *testing.T) {
 		}
 	}
 }
+
+// TestSlowProbeFindsStrayAtStartup: the start of srrd stops any stray, however long its probe takes.
+func TestSlowProbeFindsStrayAtStartup(t *testing.T) {
+	w, _ := play("hosts n1; service web")
+	o := w.hosts["n1"].options()
+	o.Found = map[string]node.Found{"web": {Pending: true}}
+	core := node.New(w.time(), o)
+	core.Step(w.time(), node.Probed{Service: "web", ID: core.Output().Probes["web"].ID, Finding: node.Running})
+	if got := core.Output().Calls["web"].Primitive; got != service.Stop {
+		t.Errorf("the probe is followed by %v, want %v", got, service.Stop)
+	}
+}

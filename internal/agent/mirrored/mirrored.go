@@ -188,16 +188,31 @@ func (a *Agent) Kill(ctx context.Context) bool { return a.mirrors.Release(ctx, a
 // mirror process is replaced, their I/O only blocks. It also returns when the local replica has failed and another node
 // would take over; the disk then works until it is stopped.
 func (a *Agent) Watch(ctx context.Context) agent.Exit {
-	var exit agent.Exit
-	if a.mirrors.Wait(ctx, a.id, func(s *server.State) bool {
-		if s.Diskless && a.mirrors.HasStandby(a.id) {
-			exit = agent.Exit{Text: s.Problem}
-			return true
-		}
-		exit = agent.Exit{Text: s.Ended, Expired: s.EndedCode == mirror.FaultLease}
-		return s.Ended != "" && s.Serving == 0 && !s.Busy
-	}) != nil {
+	w := watch{Agent: a}
+	if a.mirrors.Wait(ctx, a.id, w.observe) != nil {
 		return agent.Exit{}
 	}
-	return exit
+	return w.exit
+}
+
+// watch is the state of one call of Watch.
+type watch struct {
+	*Agent
+	wasUsed bool
+	exit    agent.Exit
+}
+
+// observe reports whether the watch ends with this state.
+func (w *watch) observe(s *server.State) bool {
+	w.wasUsed = w.wasUsed || s.Used != 0 || s.Serving != 0 || s.Ended != ""
+	if !w.wasUsed { // It was adopted before the mirror process had responded.
+		w.exit = agent.Exit{Text: "the disk is not used here"}
+		return !s.Busy
+	}
+	if s.Diskless && w.mirrors.HasStandby(w.id) {
+		w.exit = agent.Exit{Text: s.Problem}
+		return true
+	}
+	w.exit = agent.Exit{Text: s.Ended, Expired: s.EndedCode == mirror.FaultLease}
+	return s.Ended != "" && s.Serving == 0 && !s.Busy
 }

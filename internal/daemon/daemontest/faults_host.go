@@ -11,7 +11,7 @@ const supervisorDelay = 200 * time.Millisecond
 // bootTime is that of a virtual machine, which can be shorter than the tolerance.
 const bootTime = 2 * time.Second
 
-// slowProbe, plus the tolerance, is just within the time that a new srrd gives the probe of a service.
+// slowProbe, plus the tolerance, is just within the longest time for which a new srrd waits for its probes.
 const slowProbe = 2800 * time.Millisecond
 
 // slowFencing is how long the agent of a hypervisor may take to confirm "off".

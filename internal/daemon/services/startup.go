@@ -14,9 +14,14 @@ import (
 	"srr/internal/service"
 )
 
-// startupProbeTimeout bounds a probe at startup. The addresses of the previous srrd live for five seconds, and their
-// services should be adopted before then.
-const startupProbeTimeout = 3 * time.Second
+// How long the start of srrd waits for all probes together.
+const (
+	// adoptionWait applies if the previous srrd has left services. Only the loop renews their addresses, which may have
+	// less than four seconds left.
+	adoptionWait = time.Second
+	// startupProbeTimeout, plus the tolerance, applies otherwise.
+	startupProbeTimeout = 3 * time.Second
+)
 
 // Probe finds the services that run, and the addresses that are announced, when srrd starts. Incomplete names the
 // services whose unit or program is missing.
@@ -25,6 +30,12 @@ func (sv *Services) Probe(ctx context.Context, saved map[string]node.Saved, inco
 	if err != nil {
 		sv.host.Log.Error("addresses could not be read, so none are adopted", "err", err)
 	}
+	wait := startupProbeTimeout + sv.tolerance
+	if node.HeldAny(saved, sv.host.Boot) {
+		wait = adoptionWait
+	}
+	ctx, cancel := clock.WithTimeout(ctx, wait)
+	defer cancel()
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	found := map[string]node.Found{}
@@ -49,14 +60,15 @@ func (sv *Services) Probe(ctx context.Context, saved map[string]node.Saved, inco
 // action.
 func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, incomplete bool) node.Found {
 	limit := startupProbeTimeout + sv.tolerance
-	ctx, cancel := clock.WithTimeout(ctx, limit)
-	defer cancel()
 	a := sv.agents.Load().byName[s.Name]
 	f, err := sv.probes.probe(ctx, s.Name, a, limit)
-	if errors.Is(err, errNoResponse) && !started { // the regular probe has more time
+	isUnanswered := errors.Is(err, errNoResponse) || err != nil && ctx.Err() != nil
+	switch {
+	case isUnanswered && started: // Its watch and its regular check decide.
+		return node.Found{Running: true, Assumed: true, Text: "it is assumed to be running: its probe has not responded yet"}
+	case isUnanswered: // The regular probe has more time.
 		return node.Found{Pending: true}
-	}
-	if err != nil {
+	case err != nil:
 		sv.host.Log.Error("service could not be probed and is assumed to be running", "service", s.Name, "err", err)
 		return node.Found{Running: true, Assumed: true, Text: err.Error()}
 	}
@@ -69,7 +81,7 @@ func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, in
 	case r.Outcome == service.OK:
 		return node.Found{Running: true, Text: "its health check reports that it is running"}
 	case r.Outcome == service.TimedOut, ctx.Err() != nil: // Its regular check decides.
-		return node.Found{Running: true, Assumed: true, Text: "it is assumed to be running: its health check timed out"}
+		return node.Found{Running: true, Assumed: true, Text: "it is assumed to be running: its health check is slow"}
 	case r.Outcome == service.CannotRun && s.Agent.Traits().Scripts && incomplete: // nor could it be stopped
 		return node.Found{Running: true, Text: "it is assumed to be running: " + r.Text}
 	}

@@ -153,7 +153,7 @@ type QuorumSection struct {
 	Voters Voters `yaml:"voters"`
 	// Lease duration: how long a node may run a strict service after its last renewal by a majority. If the node loses power, the others wait this long before they take over. With a `tolerance`, the lease is at least 10s plus twice the tolerance. `stop-time` gives a faster failover, and replaces this key.
 	Lease time.Duration `yaml:"lease" min:"2s" max:"5m" reload:"restart"`
-	// How long strict services may take to stop in order when their lease was not renewed, before they are killed. The lease is then the `tolerance` plus this time plus 4s; see [the deadlines](timers.md#leases). `srrd init` writes 5s. Without it, `lease` applies.
+	// How long strict services may take to stop in order when their lease was not renewed, before they are killed. The lease is then the `tolerance` plus this time plus 4s; see [the deadlines](timers.md#leases). `srrd init` writes 5s if there is a tolerance. Without this key, `lease` applies.
 	StopTime time.Duration `yaml:"stop-time" min:"1s" max:"2m" reload:"restart"`
 }
 

@@ -30,7 +30,7 @@ func TestPowerOff(t *testing.T) {
 		options Options
 		limit   time.Duration
 	}{
-		{"stop-time 5s", Options{StopTime: 5 * time.Second}, 10 * time.Second}, // as srrd init writes it: a lease of 9 s
+		{"stop-time 5s", Options{StopTime: 5 * time.Second}, 10 * time.Second}, // a lease of 9 s
 		{"lease 10s", Options{Lease: 10 * time.Second}, 11 * time.Second},
 		{"lease 3s", Options{Lease: 3 * time.Second}, 3700 * time.Millisecond},
 	} {

@@ -31,7 +31,8 @@ func (d *draft) text() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// StopTime is the value of quorum.stop-time.
+// StopTime is the value of quorum.stop-time. It is written only beside a tolerance, without which strict services would
+// stop after 2.5 s without network.
 func (*draft) StopTime() time.Duration { return tolerance.ProposedStopTime }
 
 // comment keeps external text on one line, so that it cannot escape a YAML comment.

@@ -1,6 +1,7 @@
 package wizard
 
 import (
+	"cmp"
 	"net/netip"
 	"path/filepath"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"srr/internal/base/subnet"
+	"srr/internal/base/tolerance"
 )
 
 func TestTolerance(t *testing.T) {
@@ -83,5 +85,24 @@ func TestJoinGetsNoProposal(t *testing.T) {
 	var d draft
 	if err := d.askTolerance(&prompter{yes: true}, Options{Join: "token"}, Env{Out: new(strings.Builder), Virtual: true}); err != nil || d.Tolerance != 0 {
 		t.Errorf("tolerance %s: %v", d.Tolerance, err)
+	}
+}
+
+// TestDefaultsOutlastShortOutage: a strict service survives 3 s without network, and the time to reconnect.
+func TestDefaultsOutlastShortOutage(t *testing.T) {
+	here := subnet.Connected{
+		Interface: "eth0", Addr: netip.MustParseAddr("192.0.2.1"), Subnet: netip.MustParsePrefix("192.0.2.0/24"),
+	}
+	for virtual, want := range map[bool]time.Duration{false: 5 * time.Second, true: 5500 * time.Millisecond} {
+		freshDir(t)
+		o := Options{File: "srr.yaml", Yes: true, Shared: true, Peers: "n1=192.0.2.1,n2=192.0.2.2,n3=192.0.2.3"}
+		env := Env{Out: new(strings.Builder), PKI: t.TempDir(), Subnets: []subnet.Connected{here}, Virtual: virtual}
+		if err := Run(t.Context(), o, env); err != nil {
+			t.Fatal(err)
+		}
+		q := mustLoad(t).Quorum
+		if got := tolerance.StopAfter(cmp.Or(q.Lease, tolerance.DefaultLease), q.StopTime); got != want {
+			t.Errorf("virtual %t: the services stop %s after the last renewal, want %s", virtual, got, want)
+		}
 	}
 }

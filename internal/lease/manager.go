@@ -17,7 +17,11 @@ type Want struct {
 	Disconnected bool // that is certain for all their addresses; see relief.go
 	NoReacquire  bool // a lease that has ended is not acquired again
 	Abandoned    bool // the lease is neither renewed nor released, and so expires
+	// HolderReachable means that the holder's host responds although its srrd is silent, as during a restart.
+	HolderReachable bool
 }
+
+func (w *Want) mayOvertake() bool { return w.Fast && w.Free && !w.HolderReachable }
 
 // Held describes a lease under which a previous srrd process of this boot has left services running.
 type Held struct {
@@ -141,8 +145,9 @@ func (m *Manager) Set(now time.Duration, wants map[string]Want) {
 			continue
 		}
 		freed := w.Free && !u.want.Free
+		overtakingChanged := w.mayOvertake() != u.want.mayOvertake()
 		u.want, u.wanted = w, true
-		if freed {
+		if freed || overtakingChanged {
 			u.freeSince, u.nextPoll = now, now
 		}
 		u.dirty = true
@@ -215,7 +220,7 @@ func (m *Manager) step(now time.Duration) {
 			m.acquire(now, u)
 		case u.claim != nil && now >= u.nextPoll:
 			u.nextPoll = now + pollInterval
-			if u.want.Fast && u.want.Free && !u.claim.Held(now) {
+			if u.want.mayOvertake() && !u.claim.Held(now) {
 				u.nextPoll = now + overtakeInterval
 				u.claim.Overtake(now)
 				break

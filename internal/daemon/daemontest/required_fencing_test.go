@@ -28,7 +28,14 @@ func withRequiredFencing(t *testing.T, seeds uint64, test func(p *player, seed u
 	}
 }
 
-func (p *player) do(step string) *step { return p.inject(strings.Fields(step)) }
+// do plays a verb on a member, also where a schedule would skip it, and returns its repair.
+func (p *player) do(line string) (repair func()) {
+	p.logf("%s", line)
+	name, node, _ := strings.Cut(line, " ")
+	s := &step{verb: named(name)[0], site: p.site, judge: p.judge, node: p.member(node)}
+	s.do(s)
+	return func() { s.repair(s) }
+}
 
 // expectTakeover waits, and then checks whether db runs on a standby.
 func (p *player) expectTakeover(after time.Duration, want bool) {
@@ -70,7 +77,7 @@ func (p *player) rebootOthers() {
 
 func TestRequiredFencingWaitsForTheDevice(t *testing.T) {
 	withRequiredFencing(t, 9, func(p *player, round uint64) {
-		broken := p.do("fence-down n1")
+		repair := p.do("fence-down n1")
 		p.do("fence-slow n1")
 		switch round {
 		case 0:
@@ -86,7 +93,7 @@ func TestRequiredFencingWaitsForTheDevice(t *testing.T) {
 		if round == 0 {
 			p.rebootOthers()
 		}
-		p.repair(broken)
+		repair()
 		p.expectTakeover(slowFencing, false)
 		p.expectTakeover(6*time.Second, true)
 		p.expectPower("n1", false)
@@ -96,10 +103,10 @@ func TestRequiredFencingWaitsForTheDevice(t *testing.T) {
 func TestRequiredFencingAcceptsTheWordOfTheHolder(t *testing.T) {
 	withRequiredFencing(t, 6, func(p *player, round uint64) {
 		p.do("fence-down n1")
-		lost := p.do([]string{"dead-port n1", "power-off n1"}[round])
+		repair := p.do([]string{"dead-port n1", "power-off n1"}[round])
 		p.expectTakeover(p.SettleTime(), false)
-		p.expectOutput(p.member("n2"), "move db n2 --no-wait", 0) // so that n1 does not simply continue
-		p.repair(lost)
+		p.member("n2").Srrctl("move", "db", "n2", "--timeout", "1s") // so that n1 does not simply continue
+		repair()
 		p.expectTakeover(p.SettleTime(), true)
 	})
 }
@@ -147,8 +154,9 @@ func TestRequiredFencingIgnoresHarmlessEvents(t *testing.T) {
 		p.do("fence-down n1")
 		time.Sleep(time.Minute + 5*time.Second)
 		p.expectOutput(p.member("n1"), "show db", 0, "it requires fencing", "could not fence n1")
-		p.expectOutput(p.member("n1"), "move db n2 --no-wait", 0)
+		go p.member("n1").Srrctl("move", "db", "n2")
 		p.expectTakeover(time.Second, true)
+		time.Sleep(p.SettleTime())
 	})
 }
 
@@ -157,12 +165,12 @@ func TestRequiredFencingNeedsAllMembers(t *testing.T) {
 		p := operate(t, Features{Voters: WitnessHost})
 		n1 := p.member("n1")
 		p.RequiresFencing = true
-		off := p.do("power-off w")
+		repair := p.do("power-off w")
 		p.do("upgrade n1")
 		time.Sleep(p.SettleTime())
 		p.write(n1.ConfigPath(), p.mainFile(n1))
 		p.expectOutput(n1, "reload-config", exitRefused, "w runs an older one or has not been heard")
-		p.repair(off)
+		repair()
 		time.Sleep(p.SettleTime())
 		p.expectOutput(n1, "reload-config", 0)
 		time.Sleep(time.Second)

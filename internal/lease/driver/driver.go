@@ -93,8 +93,8 @@ func Wants(wanted map[service.Unit]node.WantLease, fast map[string]bool) map[str
 	wants := make(map[string]lease.Want, len(wanted))
 	for u, w := range wanted {
 		wants[u.String()] = lease.Want{
-			Services: w.Services, Free: w.Free, Unreached: w.Unreached, Disconnected: w.Disconnected,
-			Fast: fast[u.String()], NoReacquire: w.Kept, Abandoned: w.Abandoned,
+			Services: w.Services, Free: w.Free, Unreached: w.Unreached, NoReacquire: w.Kept, Abandoned: w.Abandoned,
+			Fast: fast[u.String()], HolderReachable: w.HolderReachable, Disconnected: w.Disconnected,
 		}
 	}
 	return wants

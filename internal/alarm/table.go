@@ -379,7 +379,7 @@ var (
 		Code: "fence-device", Severity: Warning, About: "NODE", Common: true,
 		PublicText: "cannot use a fence device",
 		Advice:     "srrctl fence",
-		Means:      "This node cannot use the [fence device](fencing.md) of another node: its periodic test fails, it reports \"off\" for a node that is up, it is not verified, or it is [too slow](fencing.md#slow-devices) for the lease. If that node fails, its strict services start elsewhere only after their leases have expired.",
+		Means:      "This node cannot use the [fence device](fencing.md) of another node: its periodic test fails, it reports \"off\" for a node that is up, it is not verified, or it is [too slow](fencing.md#slow-devices) for the lease. If that node fails, its strict services start elsewhere only after their leases have expired, and those that require fencing only with a proof.",
 		Do:         "Repair the device, the agent or the options file; srrd keeps repeating the test. To verify a device, drain its node, run `srrctl fence NODE`, and then `srrctl fence NODE --on`.",
 	})
 	FencingFailed = declare(Kind{

@@ -2,6 +2,7 @@ package config
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -97,6 +98,19 @@ func TestFenceOptionsAreReviewed(t *testing.T) {
 	for _, want := range []string{"/a, line 1: delay slows", "/a, line 2: fence_dummy has no such option", "the options are not checked: agent metadata: exit code 1"} {
 		if !strings.Contains(c.Warnings.Error(), want) {
 			t.Errorf("%v, want %q", c.Warnings, want)
+		}
+	}
+}
+
+func TestRequiredFencingIsRefused(t *testing.T) {
+	const fast = "disk: {group: g, mirror: {device: /dev/vdb, mount: /srv, takeover: fast}}"
+	for services, want := range map[string]string{
+		"db: {group: g, exec: /bin/true, fencing: required}":          "needs a strict service",
+		"db: {group: g, exec: /bin/true, fencing: required}, " + fast: "contradicts takeover: fast of disk",
+	} {
+		inDir(t, strings.TrimSuffix(fencedCluster, "fencing:\n")+"groups: {g: {}}\nservices: {"+services+"}\n")
+		if _, err := Load(t.Context(), "srr.yaml", Source{}); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v, want %q", services, err, want)
 		}
 	}
 }

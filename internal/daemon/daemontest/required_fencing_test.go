@@ -33,6 +33,8 @@ func (p *player) do(line string) (repair func()) {
 	p.logf("%s", line)
 	name, node, _ := strings.Cut(line, " ")
 	s := &step{verb: named(name)[0], site: p.site, judge: p.judge, node: p.member(node)}
+	s.sawOutage = map[*observed]bool{}
+	p.judge.beginStep(s)
 	s.do(s)
 	return func() { s.repair(s) }
 }
@@ -175,5 +177,20 @@ func TestRequiredFencingNeedsAllMembers(t *testing.T) {
 		p.expectOutput(n1, "reload-config", 0)
 		time.Sleep(time.Second)
 		p.expectOutput(n1, "show db", 0, "requires fencing on only one")
+	})
+}
+
+// TestSlowDeviceIsTried: without the key it cuts the power in time, and its late "off" delays nothing.
+func TestSlowDeviceIsTried(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := operate(t, Features{Voters: WitnessHost, Fencing: true})
+		p.do("fence-slow n1")
+		p.expectOutput(p.member("n2"), "fence n1 --yes", 0, "too slow")
+		p.do("reboot n1")
+		time.Sleep(2 * p.SettleTime())
+		p.expectHolder("db", p.member("n1"))
+		p.do("dead-port n1")
+		p.expectTakeover(leaseExpiry(p.Features)+overhead, true)
+		p.expectPower("n1", false)
 	})
 }

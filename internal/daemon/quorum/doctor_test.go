@@ -45,3 +45,22 @@ func TestVoterFinding(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 }
+
+func TestDoctorSuggestsRequiredFencing(t *testing.T) {
+	c := &config.Config{Services: make([]config.Service, 1)}
+	mount := &c.Services[0]
+	mount.Name = "files"
+	mount.Strict = true
+	mount.Agent.Unit = "srv.mount"
+	if got := proofFindings(c); got != nil {
+		t.Errorf("without a device: %v, want no finding", got)
+	}
+	c.Fencing = []config.FenceDevice{{Node: "n2"}}
+	if got := proofFindings(c); len(got) != 1 {
+		t.Errorf("with a device: %v, want one finding", got)
+	}
+	mount.RequiresFencing = true
+	if got := proofFindings(c); got != nil {
+		t.Errorf("with the key: %v, want no finding", got)
+	}
+}

@@ -22,6 +22,8 @@ type Request struct {
 	// OwnTimeout means that the operator configured no Timeout. An agent that knows the service's own timeout uses
 	// that.
 	OwnTimeout bool
+	// StopTimeout is when a restart with OwnTimeout kills the former processes; 0: the service's own timeout decides.
+	StopTimeout time.Duration
 	// ByAddress means that the withdrawal of its addresses releases the service, so no node waits for its cleanup.
 	ByAddress bool
 	// Interval is the period of a check.

@@ -41,11 +41,12 @@ func (h *ShortTimeout) Hint() string {
 	return fmt.Sprintf("remove timeouts.%s to use the %s's own timeout", h.Primitive, h.kind())
 }
 
-// ShortTimeouts returns the configured timeouts that are too short; none if the service cannot be queried.
+// ShortTimeouts returns the configured timeouts that are too short; none if the service cannot be queried. Any
+// stop timeout is accepted, since nothing else ends a program that hangs in a unit without a limit.
 func (s *Service) ShortTimeouts(ctx context.Context, prober Prober) (all []*ShortTimeout) {
 	own := s.Agent.Traits().Timeouts != nil
 	var given []service.Primitive
-	for _, p := range []service.Primitive{service.Start, service.Stop, service.Restart} {
+	for _, p := range []service.Primitive{service.Start, service.Restart} {
 		if own && !s.OwnTimeout[p] {
 			given = append(given, p)
 		}

@@ -14,8 +14,8 @@ func TestShortTimeout(t *testing.T) {
 	for timeouts, want := range map[string][]string{
 		"":                          nil,
 		"{stop: 15m, reload: 1s}":   nil,
-		"{stop: 30s}":               {"srr.yaml:7:5: stop of unit mariadb.service times out after 30s, but the unit allows 15m0s"},
-		"{start: 24h, stop: 14m}":   {"start of unit mariadb.service times out after 24h0m0s", "stop of unit mariadb.service times out after 14m0s"},
+		"{stop: 30s}":               nil,
+		"{start: 24h, stop: 14m}":   {"srr.yaml:7:5: start of unit mariadb.service times out after 24h0m0s"},
 		"{activate: 1s, start: 2m}": {"unlimited time"},
 	} {
 		inDir(t, head+"services:\n  db:\n    unit: mariadb.service\n    timeouts: "+timeouts+"\n")

@@ -59,8 +59,17 @@ func (n *Node) request(i *instance, p service.Primitive, reason service.Reason) 
 		n.mark(i.unit)
 		return true
 	}
-	n.issueCall(i, Call{Primitive: p, Timeout: i.spec.Timeout[p], Reason: reason})
+	n.issueCall(i, Call{Primitive: p, Timeout: i.spec.Timeout[p], StopTimeout: n.recoveryStopTimeout(i, p), Reason: reason})
 	return false
+}
+
+// recoveryStopTimeout applies a configured stop timeout to the recovery of a systemd unit, which may have no limit itself.
+func (n *Node) recoveryStopTimeout(i *instance, p service.Primitive) time.Duration {
+	onlyStopIsLimited := i.spec.OwnTimeout[service.Restart] && !i.spec.OwnTimeout[service.Stop]
+	if p != service.Restart || !i.restart.needed || !onlyStopIsLimited {
+		return 0
+	}
+	return i.spec.Timeout[service.Stop] + n.allowance(service.Stop)
 }
 
 // done is the result of a primitive that the agent does not implement.

@@ -80,6 +80,8 @@ type Call struct {
 	Peer      string // of join and leave
 	// Kill replaces the primitive: kill the service's remaining processes, and verify that they are gone.
 	Kill bool
+	// StopTimeout limits the stop within a restart; 0: the agent decides.
+	StopTimeout time.Duration
 }
 
 // Output returns the desired state of the host after the last step.

@@ -97,7 +97,7 @@ func (a *Agent) call(ctx context.Context, req agent.Request) service.Result {
 		res = a.started(limit, a.job(limit, (*sd.Conn).StartUnitContext))
 	case service.Restart:
 		go a.follow(limit)
-		go a.reportStopped(limit, before.program(), req)
+		go a.superviseStop(limit, before.program(), req)
 		res = a.started(limit, a.job(limit, (*sd.Conn).RestartUnitContext))
 	case service.Reload:
 		res = a.job(limit, (*sd.Conn).ReloadUnitContext)

@@ -201,20 +201,3 @@ func (a *Agent) noteInvocations(program members) (before map[string]string) {
 	}
 	return before
 }
-
-// stoppedPoll is how often a restart is examined until it has stopped the former processes.
-const stoppedPoll = 250 * time.Millisecond
-
-// reportStopped tells the caller of a restart when no unit is left in the invocation that it had before.
-func (a *Agent) reportStopped(ctx context.Context, before members, req agent.Request) {
-	for _, old := range before {
-		for lingers := !old.down(); lingers; {
-			if !pause(ctx, stoppedPoll) {
-				return
-			}
-			s, err := a.bus.state(ctx, old.id)
-			lingers = err != nil || !s.down() && s.invocation == old.invocation
-		}
-	}
-	req.ReportStopped()
-}

@@ -100,6 +100,7 @@ func (sv *Services) request(c node.Call) agent.Request {
 		Node: sv.host.Config().Name, RouterID: sv.host.Config().RouterID.String(), Reason: string(c.Reason), Peer: c.Peer,
 		Peers: sv.host.Core().Partners(c.Service), Epoch: sv.host.Core().Epoch(c.Service),
 	}
+	r.StopTimeout = c.StopTimeout
 	r.Stopped = func() { sv.host.Send(node.Starting{Service: c.Service, Call: c.ID}) }
 	if s := sv.host.Config().Service(c.Service); s != nil {
 		r.Env.Addresses, r.Env.Group = s.Addresses, s.Group

@@ -1,0 +1,25 @@
+//go:build lab
+
+package systemd
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"srr/internal/agent"
+	"srr/internal/service"
+)
+
+func TestStopTimeoutEndsAHangInARestart(t *testing.T) {
+	b := newBench(t)
+	b.write("deadlock.service", deafUnit)
+	a := b.agent("deadlock.service")
+	b.call(a, service.Start, service.OK, false, "")
+	ctx, cancel := context.WithTimeout(t.Context(), b.timeout)
+	defer cancel()
+	req := agent.Request{Primitive: service.Restart, Timeout: b.timeout, OwnTimeout: true, StopTimeout: time.Millisecond}
+	if res := a.Call(ctx, req); res.Outcome != service.OK {
+		t.Errorf("the restart: %+v, want it to kill the program and succeed", res)
+	}
+}

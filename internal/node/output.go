@@ -53,6 +53,7 @@ type Output struct {
 type WantRoute struct {
 	Addresses []netip.Addr
 	Announce  bool
+	Early     bool         // the program should find the addresses on their interfaces before they are announced
 	Withheld  []netip.Addr // addresses that are never announced, regardless of Announce
 	// Inherited restricts Announce to the addresses that the previous daemon left, for their remaining lifetime.
 	Inherited bool
@@ -114,7 +115,7 @@ func (n *Node) Output() Output {
 // hostState is an instance's part of the last output, apart from its record and call.
 type hostState struct {
 	own, announce, inherited, watch, check, drains bool
-	barred                                         bool
+	barred, early                                  bool
 	want                                           CheckWant
 	probe                                          ProbeWant
 	successor                                      routerid.ID
@@ -137,6 +138,7 @@ func (n *Node) buildHostState(o *Output) {
 		s.barred = n.barred(i)
 		s.own, s.announce = n.wantRoute(i)
 		s.inherited = s.announce && i.serving.inherited
+		s.early = s.own && i.needsAddressesEarly(s.announce)
 		s.drains = s.announce && i.unit.overlap.awaitsIdle()
 		if s.announce {
 			s.successor = i.unit.overlap.to
@@ -165,6 +167,7 @@ func (n *Node) buildHostState(o *Output) {
 			o.Routes[name] = WantRoute{
 				Addresses: i.spec.Addresses, Announce: s.announce, Inherited: s.inherited, Successor: s.successor, Lifetime: s.lifetime,
 				Withheld: append(s.leftOut.Select(i.spec.Addresses), i.address.withheld...),
+				Early:    s.early,
 			}
 		}
 		if s.drains {
@@ -186,6 +189,13 @@ func (n *Node) buildHostState(o *Output) {
 			o.Checks[name] = s.want
 		}
 	}
+}
+
+// needsAddressesEarly reports whether a program is on its way from `start` to the announcement of its addresses.
+func (i *instance) needsAddressesEarly(announces bool) bool {
+	withdrawn := i.serving.ready && !announces
+	runs := i.state == service.Started && !withdrawn && !i.serving.inherited
+	return i.spec.OnLAN && hasProcesses(&i.spec) && (i.state == service.Starting || runs)
 }
 
 // wantRoute says whether the addresses of an instance should be owned, and announced.

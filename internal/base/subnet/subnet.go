@@ -141,5 +141,7 @@ func parse(m syscall.NetlinkMessage, links map[uint32]net.Interface) (c Connecte
 	}
 	c.HasLifetime = m.Data[2]&syscall.IFA_F_PERMANENT == 0
 	c.Subnet, err = end.Prefix(int(m.Data[1]))
-	return c, err == nil && end.IsValid()
+	// srrd shows such an address to a program that starts. It is neither the host's own, nor served.
+	isEarly := c.HasLifetime && c.Subnet.IsSingleIP() && m.Data[3] == syscall.RT_SCOPE_HOST
+	return c, err == nil && end.IsValid() && !isEarly
 }

@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"srr/internal/alarm"
 	"srr/internal/api"
@@ -159,12 +162,14 @@ func (n *Network) Adopt(places map[netip.Addr]address.Place) error { return n.dr
 
 // wants translates the core's routes for the announcer, and adds the addresses that it must prepare for.
 func (n *Network) wants(o *node.Output) (ws []routing.Want) {
+	mayExport := sync.OnceValue(n.mayExportAddresses)
 	for _, name := range slices.Sorted(maps.Keys(o.Routes)) {
 		r := o.Routes[name]
 		for k, a := range r.Addresses {
 			w := n.want(name, a)
 			w.Reports = linkReports(o.LANs[name], k)
 			w.Announce = r.Announce && !slices.Contains(r.Withheld, a)
+			w.Early = r.Early && !slices.Contains(r.Withheld, a) && !mayExport()
 			if w.Announce {
 				w.Inherited, w.Newest, w.Claim = r.Inherited, n.host.Core().NewestClaim(name), n.host.Core().Claim(name)
 				w.Successor, w.Lifetime = r.Successor, r.Lifetime
@@ -186,6 +191,17 @@ func (n *Network) wants(o *node.Output) (ws []routing.Want) {
 		}
 	}
 	return ws
+}
+
+// mayExportAddresses reports whether this host is known to have a routing daemon. That could announce an early address
+// as a connected route, in spite of its scope.
+func (n *Network) mayExportAddresses() bool {
+	c := n.host.Config()
+	if !c.Direct || c.Routing.BGP || c.Routing.Connected {
+		return true
+	}
+	_, err := os.Stat(filepath.Join(c.Routing.VTY, "zebra.vty"))
+	return err == nil
 }
 
 // want returns how an address of a service is announced. If the service is no longer configured, a host route is

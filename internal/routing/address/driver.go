@@ -29,22 +29,23 @@ type Options struct {
 
 // Driver implements routing.Announcer for any routing daemon that redistributes the addresses of lo.
 type Driver struct {
-	kernel    Kernel
-	now       func() time.Duration
-	hold      hold
-	want      map[netip.Addr]routing.Want
-	seen      Snapshot
-	known     bool // seen matches the kernel
-	announced map[netip.Addr]bool
-	since     map[netip.Addr]time.Duration // when each was put on lo; 0 for adopted ones
-	inherited map[netip.Addr]bool          // announced by a predecessor, as far as is known
-	lost      map[netip.Addr]loss          // addresses that vanished; reported until they are back
-	failed    map[netip.Addr]error         // of the last Set
-	renewed   time.Duration
-	shortest  time.Duration // of the lifetimes in want
-	deadline  time.Duration // when Set has something to do because a hold ends; 0: never
-	holds     chan time.Duration
-	down      time.Duration // when lo was found down; 0: it is up
+	kernel     Kernel
+	now        func() time.Duration
+	hold       hold
+	want       map[netip.Addr]routing.Want
+	seen       Snapshot
+	known      bool // seen matches the kernel
+	announced  map[netip.Addr]bool
+	since      map[netip.Addr]time.Duration // when each was put on lo; 0 for adopted ones
+	inherited  map[netip.Addr]bool          // announced by a predecessor, as far as is known
+	lost       map[netip.Addr]loss          // addresses that vanished; reported until they are back
+	failed     map[netip.Addr]error         // of the last Set
+	renewed    time.Duration
+	shortest   time.Duration // of the lifetimes in want
+	deadline   time.Duration // when Set has something to do because a hold ends; 0: never
+	holds      chan time.Duration
+	down       time.Duration // when lo was found down; 0: it is up
+	showsEarly bool          // an early address needs renewal
 	// settled: the last Set left nothing to do or to report, and nothing has changed since.
 	settled bool
 	renewal []Op // cached operations of Renew while settled; nil: not computed yet
@@ -146,6 +147,7 @@ func (d *Driver) Set(want []routing.Want) map[netip.Addr]routing.State {
 		}
 	} else {
 		d.step(d.announced, now)
+		d.stepEarly(false, now)
 	}
 	d.await(now)
 	all := d.states(err)
@@ -172,7 +174,7 @@ func (d *Driver) step(fresh map[netip.Addr]bool, now time.Duration) {
 		at = len(p.ops)
 	}
 	d.apply(p.ops[:at], now)
-	d.apply(slices.DeleteFunc(p.ops[at:], func(op Op) bool { return !d.seen.Routes[op.Addr] }), now)
+	d.apply(d.makeWay(slices.DeleteFunc(p.ops[at:], func(op Op) bool { return !d.seen.Routes[op.Addr] })), now)
 }
 
 func (d *Driver) apply(ops []Op, now time.Duration) {
@@ -198,6 +200,9 @@ func (d *Driver) placed(ops []Op) []Op {
 // record brings the cache in line with one result.
 func (d *Driver) record(op Op, err error, now time.Duration) {
 	d.settled = false
+	if err != nil && op.Action == Show { // most programs start without it
+		return
+	}
 	if err != nil {
 		d.failed[op.Addr] = errors.Join(d.failed[op.Addr], fmt.Errorf("%s %s: %w", op.Action, op.Addr, err))
 		d.known = false
@@ -206,11 +211,17 @@ func (d *Driver) record(op Op, err error, now time.Duration) {
 	there := d.seen.Addresses[op.Addr]
 	switch op.Action {
 	case Withdraw:
-		d.seen.Addresses[op.Addr] = Assigned{Foreign: there.Foreign}
+		d.seen.Addresses[op.Addr] = Assigned{Foreign: there.Foreign, Early: there.Early}
 		delete(d.announced, op.Addr)
 		delete(d.since, op.Addr)
 		delete(d.inherited, op.Addr)
 		d.hold.note(op.Addr, now)
+	case Hide:
+		there.Early = Place{}
+		d.seen.Addresses[op.Addr] = there
+	case Show:
+		there.Early = op.Place
+		d.seen.Addresses[op.Addr] = there
 	case Disown:
 		delete(d.seen.Routes, op.Addr)
 	case Own:

@@ -42,6 +42,7 @@ type Snapshot struct {
 type Assigned struct {
 	Ours  bool  // marked by Protocol, with a lifetime
 	Place Place // of ours
+	Early Place // of our early address, which does not count as Ours; the zero value: there is none
 	// Harmful: ours is an IPv4 address with a prefix, and the host's subnet depends on it or could: it is ahead
 	// of the host's own address there (Ahead), or would be a primary address without a route to the subnet.
 	Harmful, Ahead bool
@@ -83,10 +84,12 @@ const (
 	Disown                 // remove our local route
 	Own                    // add our local route
 	Announce               // add our address, or renew its lifetime
+	Hide                   // remove our early address
+	Show                   // add our early address, or renew its lifetime
 	Raise                  // set lo up; without an address
 )
 
-var actionNames = [...]string{"withdraw", "disown", "own", "announce", "set lo up for"}
+var actionNames = [...]string{"withdraw", "disown", "own", "announce", "hide", "show", "set lo up for"}
 
 // String names the action for messages.
 func (a Action) String() string { return actionNames[a] }
@@ -95,7 +98,7 @@ func (a Action) String() string { return actionNames[a] }
 type Op struct {
 	Action Action
 	Addr   netip.Addr
-	Place  Place // of Withdraw and Announce
+	Place  Place // of Withdraw, Announce, Hide and Show
 	// Promote, of Withdraw: set promote_secondaries first, or the kernel removes the host's own address, too.
 	Promote bool
 	// Life is the lifetime for Announce, in whole seconds; 0: the default.

@@ -34,6 +34,9 @@ func (d *Driver) CleanUp(keep []netip.Addr) error {
 	}
 	var ops []Op
 	for a, s := range d.seen.Addresses {
+		if s.isShown() {
+			ops = append(ops, s.hiding(a))
+		}
 		if s.Ours && !slices.Contains(keep, a) {
 			ops = append(ops, Op{Action: Withdraw, Addr: a})
 		}

@@ -43,13 +43,13 @@ func appendOp(b []byte, op Op, seq uint32, ack bool) []byte {
 	b = append(b, make([]byte, unix.SizeofNlMsghdr)...)
 	var kind, flags uint16 = 0, unix.NLM_F_REQUEST
 	switch op.Action {
-	case Withdraw:
+	case Withdraw, Hide:
 		kind = unix.RTM_DELADDR
 	case Disown:
 		kind = unix.RTM_DELROUTE
 	case Own:
 		kind, flags = unix.RTM_NEWROUTE, flags|unix.NLM_F_CREATE|unix.NLM_F_EXCL
-	case Announce:
+	case Announce, Show:
 		kind, flags = unix.RTM_NEWADDR, flags|unix.NLM_F_CREATE|unix.NLM_F_REPLACE
 	case Raise:
 		kind = unix.RTM_NEWLINK
@@ -113,11 +113,15 @@ func appendUp(b []byte) []byte {
 // appendAddress appends struct ifaddrmsg and its attributes (rtnetlink(7)).
 func appendAddress(b []byte, op Op) []byte {
 	at := cmp.Or(op.Place, Place{Index: loopbackIndex, Bits: op.Addr.BitLen()})
-	b = append(b, family(op.Addr), byte(at.Bits), 0, unix.RT_SCOPE_UNIVERSE)
+	scope := byte(unix.RT_SCOPE_UNIVERSE)
+	if op.Action == Show {
+		scope = unix.RT_SCOPE_HOST
+	}
+	b = append(b, family(op.Addr), byte(at.Bits), 0, scope)
 	b = native.AppendUint32(b, uint32(at.Index))
 	b = appendAttr(b, unix.IFA_LOCAL, op.Addr.AsSlice())
 	b = appendAttr(b, unix.IFA_ADDRESS, op.Addr.AsSlice())
-	if op.Action == Withdraw {
+	if op.Action == Withdraw || op.Action == Hide {
 		return b
 	}
 	seconds := uint32(cmp.Or(op.Life, tolerance.MinAddressLifetime) / time.Second)
@@ -196,6 +200,7 @@ type parsedAddress struct {
 	noProto       bool   // no IFA_PROTO: not set, or a kernel before 5.18
 	label         string // "": it is the name of the interface
 	noPrefixRoute bool
+	hostScope     bool
 }
 
 func parseAddress(b []byte) (parsedAddress, error) {
@@ -213,6 +218,7 @@ func parseAddress(b []byte) (parsedAddress, error) {
 	}
 	p.addr, _ = netip.AddrFromSlice(raw)
 	p.bits = int(b[1])
+	p.hostScope = b[3] == unix.RT_SCOPE_HOST
 	if c := attrs[unix.IFA_CACHEINFO]; len(c) >= 8 {
 		p.hasLifetime = native.Uint32(c[4:]) != ^uint32(0)
 	}

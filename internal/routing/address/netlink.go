@@ -137,6 +137,7 @@ func resultOf(a Action, errno unix.Errno) error {
 	switch {
 	case errno == 0,
 		a == Withdraw && errno == unix.EADDRNOTAVAIL,
+		a == Hide && errno == unix.EADDRNOTAVAIL,
 		a == Disown && errno == unix.ESRCH:
 		return nil
 	case a == Own && errno == unix.EEXIST:
@@ -208,6 +209,8 @@ func (s *Snapshot) add(p parsedAddress, interfaceName func(index int) string) {
 	marked := p.proto == Protocol || p.noProto && s.Routes[p.addr]
 	there := s.Addresses[p.addr]
 	switch ours := p.hasLifetime && marked; {
+	case ours && p.index != loopbackIndex && p.hostScope:
+		there.Early = Place{p.index, p.bits, p.label}
 	case ours && p.index != loopbackIndex:
 		there.Ours, there.Place = true, Place{p.index, p.bits, p.label}
 		there.Harmful = there.Place.prefixed(p.addr) && p.noPrefixRoute // as earlier releases set it

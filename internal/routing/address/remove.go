@@ -31,6 +31,9 @@ func remove(k Kernel, all []netip.Addr) error {
 		if seen.Addresses[a].Ours {
 			ops = append(ops, seen.Addresses[a].withdrawal(a))
 		}
+		if seen.Addresses[a].isShown() {
+			ops = append(ops, seen.Addresses[a].hiding(a))
+		}
 		if seen.Routes[a] {
 			ops = append(ops, Op{Action: Disown, Addr: a})
 		}

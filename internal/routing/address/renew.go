@@ -38,11 +38,12 @@ func (d *Driver) Renew() (news bool, err error) {
 	switch {
 	case err != nil:
 		d.renewBlind(now)
-	case d.settled && d.renewAgain():
+	case d.settled && !d.showsEarly && d.renewAgain():
 		d.renewed = now
 		return false, nil
 	default:
 		d.step(nil, now)
+		d.stepEarly(true, now)
 	}
 	d.settled = false
 	d.renewed = now

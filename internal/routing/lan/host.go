@@ -33,6 +33,7 @@ type host struct {
 	found   map[placement]finding
 	// lacksIPv6 has the answers of withoutIPv6.
 	lacksIPv6 map[string]bool
+	quiet     map[string]bool // the answers of keepsQuiet
 }
 
 // placement is an address as the configuration has it.
@@ -75,6 +76,7 @@ func (h *host) connect(all []subnet.Connected, want []routing.Want) {
 	}
 	h.serves = map[netip.Addr]string{}
 	h.lacksIPv6 = map[string]bool{}
+	h.quiet = map[string]bool{}
 	for _, c := range all {
 		if c.HasLifetime && (h.wanted[c.Addr] || c.Protocol == routing.KernelProtocol) {
 			h.serves[c.Addr] = c.Interface

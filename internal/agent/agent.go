@@ -24,6 +24,8 @@ type Request struct {
 	OwnTimeout bool
 	// StopTimeout is when a restart with OwnTimeout kills the former processes; 0: the service's own timeout decides.
 	StopTimeout time.Duration
+	// JobTimeout is how long a stop first waits for a scheduled job. Timeout begins afterwards.
+	JobTimeout time.Duration
 	// ByAddress means that the withdrawal of its addresses releases the service, so no node waits for its cleanup.
 	ByAddress bool
 	// Interval is the period of a check.
@@ -93,6 +95,8 @@ type Exit struct {
 	Text string // for operators
 	// Expired is set if it has terminated itself at its lease deadline, which is no fault of the service.
 	Expired bool
+	// Requested is set if somebody has asked systemd to stop it.
+	Requested bool
 }
 
 // Found is the result of a probe.

@@ -159,6 +159,12 @@ var (
 		Means:  "The active node no longer responds to a standby on the LAN of a virtual IP, although the two are connected by another network. No third host shows whose port is dead, so some or all clients may be unserved. Both nodes announce a [bare address](lan.md#a-lan-that-is-split); any other service stays where it is.",
 		Do:     "Repair the LAN. If the clients are on the side of the standby, run `srrctl move SERVICE NODE`.",
 	})
+	CrashLoop = declare(Kind{
+		Code: "crash-loop", Severity: Warning, About: "SERVICE",
+		Advice: "srrctl output SERVICE",
+		Means:  "The program has crashed at least three times within the period of `restarts`, and systemd has restarted it each time (`Restart=`). The service stays on this node.",
+		Do:     "Read `srrctl output SERVICE` on that node. If the cause is local, move the service. The alarm ends when the crashes are older than that period, or with `srrctl clear SERVICE`.",
+	})
 	Publish = declare(Kind{
 		Code: "publish", Severity: Warning, About: "SERVICE",
 		Advice: "srrctl output SERVICE publish",

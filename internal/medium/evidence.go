@@ -98,6 +98,8 @@ type InstanceEvidence struct {
 	Stranded bool
 	// Disconnected: that is no guess, since the link or the routing session of each address is down.
 	Disconnected bool
+	// RunsJob: a planned move is to wait for a scheduled job.
+	RunsJob bool
 	// RequiresFencing: the author takes the unit only with a proof. CannotFence: it has no device to get one now.
 	RequiresFencing, CannotFence bool
 	CheckDigest                  uint32 // of the definition of the health check; 0: there is none
@@ -133,7 +135,7 @@ const (
 	// then u32 for each of these, and for each usable voter.
 	nodeEvidenceFixed   = 16
 	bitActivationFailed = 1 << 0
-	// Instance evidence: preflight u8, check u8, bits u8, reserved u8, check digest u32, then the fault.
+	// Instance evidence: preflight u8, check u8, bits u8, more bits u8, check digest u32, then the fault.
 	instanceEvidenceFixed = 8
 	bitNeedsNeighbor      = 1 << 0
 	bitUnfit              = 1 << 1
@@ -143,6 +145,7 @@ const (
 	bitDisconnected       = 1 << 5
 	bitRequiresFencing    = 1 << 6
 	bitCannotFence        = 1 << 7
+	bitRunsJob            = 1 << 0 // of the second byte
 )
 
 // room is the longest value that still fits into the record. Evidence is written last and is truncated or omitted, so
@@ -243,6 +246,9 @@ func (w *writer) instanceEvidence(e *InstanceEvidence) {
 	if e.CannotFence {
 		b[2] |= bitCannotFence
 	}
+	if e.RunsJob {
+		b[3] |= bitRunsJob
+	}
 	if e.ProbeFailed {
 		b[2] |= bitProbeFailed
 	}
@@ -259,6 +265,7 @@ func parseInstanceEvidence(v []byte) (InstanceEvidence, error) {
 		Preflight: Preflight(v[0]), Check: CheckAge(v[1]), NeedsNeighbor: v[2]&bitNeedsNeighbor != 0, Unfit: v[2]&bitUnfit != 0,
 		Unpublished: v[2]&bitUnpublished != 0, ProbeFailed: v[2]&bitProbeFailed != 0, Stranded: v[2]&bitStranded != 0,
 		Disconnected:    v[2]&bitDisconnected != 0,
+		RunsJob:         v[3]&bitRunsJob != 0,
 		RequiresFencing: v[2]&bitRequiresFencing != 0, CannotFence: v[2]&bitCannotFence != 0,
 		CheckDigest: binary.BigEndian.Uint32(v[4:]), Fault: string(v[instanceEvidenceFixed:]),
 	}, nil

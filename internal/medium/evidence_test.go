@@ -41,6 +41,7 @@ func (m maker) instanceEvidence() InstanceEvidence {
 	return InstanceEvidence{
 		Preflight: Preflight(m.IntN(256)), Fault: m.text(maxFault), Check: CheckAge(m.IntN(256)),
 		NeedsNeighbor: m.IntN(2) == 0, Unfit: m.IntN(2) == 0, Unpublished: m.IntN(2) == 0, Stranded: m.IntN(2) == 0, CheckDigest: m.Uint32(),
+		RunsJob:      m.IntN(2) == 0,
 		Disconnected: m.IntN(2) == 0,
 	}
 }
@@ -76,7 +77,7 @@ func TestAlarmsAreTidiedWhenRead(t *testing.T) {
 }
 
 func TestEvidenceIgnoresUnknownBits(t *testing.T) {
-	e, err := parseInstanceEvidence([]byte{2, 0, 0xc0, 0xff, 0, 0, 0, 7})
+	e, err := parseInstanceEvidence([]byte{2, 0, 0, 0xfe, 0, 0, 0, 7})
 	if want := (InstanceEvidence{Preflight: PreflightPassed, CheckDigest: 7}); e != want || err != nil {
 		t.Errorf("got %+v, %v", e, err)
 	}

@@ -70,6 +70,7 @@ func (n *Node) alarmsOf(i *instance) []Alarm {
 		}
 	}
 	add(alarm.Failed, i.failureText())
+	add(alarm.CrashLoop, i.crashLoopText())
 	add(alarm.Refused, i.faults.refusal)
 	add(alarm.Differs, i.faults.differs)
 	add(alarm.Addresses, i.faults.otherAddresses)

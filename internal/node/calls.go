@@ -59,7 +59,11 @@ func (n *Node) request(i *instance, p service.Primitive, reason service.Reason) 
 		n.mark(i.unit)
 		return true
 	}
-	n.issueCall(i, Call{Primitive: p, Timeout: i.spec.Timeout[p], StopTimeout: n.recoveryStopTimeout(i, p), Reason: reason})
+	c := Call{Primitive: p, Timeout: i.spec.Timeout[p], StopTimeout: n.recoveryStopTimeout(i, p), Reason: reason}
+	if p == service.Stop {
+		c.JobTimeout = n.jobTimeout(i)
+	}
+	n.issueCall(i, c)
 	return false
 }
 

@@ -112,6 +112,9 @@ func (n *Node) keepsDefinition(i *instance, c Change) objection {
 	case c.Kind == Removed:
 		return objection{}
 	}
+	if why := n.whyJobIsAwaited(u); why != "" {
+		return objection{detail: why}
+	}
 	if id := n.switchingPeer(u); id != 0 {
 		return objection{detail: n.peers.NameOf(id) + " switches first"}
 	}

@@ -209,11 +209,12 @@ func (n *Node) clearVerb(i *instance) (string, error) {
 		i.want.active, i.reason = true, service.ByOperator
 	}
 	reply := "the failure of " + i.spec.Name + " is cleared"
-	if i.failure.Code == 0 && len(i.restarts) == 0 {
+	if i.failure.Code == 0 && len(i.restarts)+len(i.exits.crashes) == 0 {
 		reply = i.spec.Name + " has no failure on this node"
 	}
 	i.failure = failure{}
 	i.restarts = nil
+	i.exits = unitExits{}
 	i.unit.tries = 0
 	wasFenced := i.unit.fencing.last.node == n.opt.RouterID
 	n.setFenced(i.unit, fencedBoot{})

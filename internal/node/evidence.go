@@ -164,6 +164,7 @@ func (n *Node) instanceEvidence(i *instance) medium.InstanceEvidence {
 		ProbeFailed:  i.probeFault() != "",
 		Unfit:        i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
 	}
+	e.RunsJob = n.jobDelaysMove(i)
 	e.RequiresFencing = i.unit.requiresFencing()
 	e.CannotFence = e.RequiresFencing && n.cannotFenceHolder(i.unit)
 	if why := cmp.Or(i.evidence.blocked, i.address.Barred); why != "" && i.state == service.Stopped {

@@ -26,9 +26,10 @@ type Done struct {
 
 // Died reports that the main process or systemd unit of a service exited unexpectedly.
 type Died struct {
-	Service string
-	Text    string
-	Expired bool // it terminated itself at its lease deadline; the renewal may have arrived just afterwards
+	Service   string
+	Text      string
+	Expired   bool // it terminated itself at its lease deadline; the renewal may have arrived just afterwards
+	Requested bool // somebody has asked systemd to stop it
 }
 
 // Checked is the result of a check.
@@ -98,6 +99,10 @@ func (n *Node) handleInput(in Input) {
 		n.stepDone(in)
 	case Died:
 		n.stepDied(in)
+	case Crashed:
+		n.stepCrashed(in)
+	case JobChanged:
+		n.stepJobChanged(in)
 	case Starting:
 		n.stepStarting(in)
 	case Checked:

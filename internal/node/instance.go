@@ -31,6 +31,7 @@ type instance struct {
 	history
 	failure       failure
 	restarts      []time.Duration // times of recent restarts in place
+	job           scheduledJob
 	checked       checked
 	call          outstanding
 	notifications []notification       // queued `join`, `leave` and `failed` calls
@@ -74,8 +75,9 @@ type phase struct {
 		silentSince        time.Duration // since when one of them does not; 0: none is silent
 		unpublishableSince time.Duration // see isUnpublishable; 0: it is not
 	}
-	check    checking // started
-	restart  restart  // started
+	check    checking  // started
+	restart  restart   // started
+	exits    unitExits // started
 	anycast  anycast
 	stopping struct {
 		failing  bool          // the stop was caused by a failure
@@ -162,6 +164,7 @@ func (n *Node) set(i *instance, on service.Event, reason service.Reason, detail 
 		n.awaitCheck(i)
 	case to != service.Stopping:
 		i.restarts = nil
+		i.job = scheduledJob{}
 	}
 	if to.Held() {
 		i.probe = probe{}

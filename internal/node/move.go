@@ -172,6 +172,8 @@ func (n *Node) acceptMove(u *unit, id routerid.ID) (when string, err error) {
 		return fmt.Sprintf("; it waits for %s at most: %s", (b.hold.Until - n.now.Boot).Round(time.Second), b), nil
 	case o.Any(selection.Delayed):
 		return "; it waits: " + b.String(), nil
+	case n.whyJobIsAwaited(u) != "" && id != u.incumbent().Node:
+		return "; it waits: " + n.whyJobIsAwaited(u), nil
 	case u.Strict && n.condition.votersWait:
 		return "; it waits until the voters grant a new lease", nil
 	}

@@ -83,6 +83,8 @@ type Call struct {
 	Kill bool
 	// StopTimeout limits the stop within a restart; 0: the agent decides.
 	StopTimeout time.Duration
+	// JobTimeout is how long a stop first waits for a scheduled job.
+	JobTimeout time.Duration
 }
 
 // Output returns the desired state of the host after the last step.

@@ -16,6 +16,7 @@ func (n *Node) advanceStarted(i *instance) {
 	if !n.medium.up && n.inMediumGrace(i) || n.keptWhileJoining(i) {
 		n.wakeAt(i.unit, i.serving.lostAt+i.spec.OnMediumLoss)
 	}
+	n.expireExits(i)
 	n.checkUnknown(i)
 	if i.state != service.Started {
 		return
@@ -42,6 +43,9 @@ func (n *Node) advanceStarted(i *instance) {
 func (n *Node) stepDied(in Died) {
 	i := n.instances[in.Service]
 	if i == nil || i.state != service.Started || i.restart.due {
+		return
+	}
+	if in.Requested && n.restartAfterRequest(i, in.Text) {
 		return
 	}
 	n.handleFailure(i, service.FailDied, service.ProcessDied, in.Text)

@@ -71,6 +71,7 @@ func (n *Node) fail(i *instance, code service.FailureCode, r service.Result, rea
 // advanceStopping runs the stop sequence: await the echo, withdraw, await the dependents, stop, verify, disown.
 func (n *Node) advanceStopping(i *instance) {
 	n.killIfLeaseLost(i)
+	n.endWaitForJob(i)
 	n.disownBeforeKill(i)
 	i.stopping.retains = i.stopping.retains && n.neededByDependent(i)
 	n.withdrawn(i)

@@ -9,7 +9,7 @@ import (
 )
 
 // A holder stops voluntarily when a better node claims the unit, or for a change of its definition. Both wait for
-// whyHolderWaits. A failover, a restart in place and an operator's stop do not.
+// whyHolderWaits and whyJobIsAwaited. A failover, a restart in place and an operator's stop do not.
 
 const noLeaseYet = "the voters grant no new lease yet"
 
@@ -35,6 +35,9 @@ func holderKeepsServing(n *Node, u *unit) objection {
 	v := &u.view
 	if v.holder == 0 {
 		return objection{}
+	}
+	if why := n.whyJobIsAwaited(u); why != "" && !n.isFailover(u) {
+		return objection{detail: v.holder.String() + " keeps it: " + why}
 	}
 	decision := selection.ForFailback.If(n.byPreference(u) && !u.hasLostWeight())
 	why := n.whyHolderWaits(u, &v.order[v.self], decision, u.Strict && !n.isFailover(u))

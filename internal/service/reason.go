@@ -95,6 +95,8 @@ const (
 	DaemonStops        Reason = "the daemon stops"
 	Restarting         Reason = "restart in place"
 	Restarted          Reason = "restarted in place"
+	StopRequested      Reason = "its unit was stopped outside SRR"
+	Crashed            Reason = "systemd restarts it after a crash"
 	Cleared            Reason = "an operator cleared the failure"
 )
 

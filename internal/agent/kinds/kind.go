@@ -84,6 +84,8 @@ type Host struct {
 	Systemd         func() (*systemd.Bus, error) // connects with the first call
 	RegisterMembers systemd.RegisterFunc
 	Restarting      func(agent.Start) // see systemd.Agent
+	Crashed         func(text string)
+	JobChanged      func(service.Job)
 	Mirrors         *server.Client
 	Cluster         agent.Cluster
 	StateDir        string // for state that must survive a reboot

@@ -111,6 +111,8 @@ var All = []*Kind{
 			}
 			a.Register = h.RegisterMembers
 			a.Restarting = h.Restarting
+			a.Crashed = h.Crashed
+			a.JobChanged = h.JobChanged
 			a.KeepStateIn(filepath.Join(h.Processes.RunDir, s.Service))
 			return a, nil
 		},

@@ -34,7 +34,7 @@ var (
 // starves srrd's loop until its addresses expire, and a systemd that reloads restarts nothing.
 type signalFilter struct {
 	net.Conn
-	// changed gets the name of a unit whose properties have changed. It must not wait.
+	// changed gets the name of a unit whose properties have changed, or its jobDone. It must not wait.
 	changed func(unit string)
 
 	in      *bufio.Reader
@@ -97,7 +97,11 @@ func (f *signalFilter) next() ([]byte, error) {
 func (f *signalFilter) consume(fields, body []byte) bool {
 	_, path, ofUnit := bytes.Cut(fields, unitPathPrefix)
 	if !ofUnit {
-		return !bytes.Contains(fields, jobRemoved)
+		isJob := bytes.Contains(fields, jobRemoved)
+		if isJob && f.changed != nil {
+			f.reportJob(body)
+		}
+		return !isJob
 	}
 	name := body[min(4, len(body)):] // of the interface, after its length
 	if f.changed != nil && bytes.Contains(fields, propertiesChanged) && bytes.HasPrefix(name, unitInterface) {
@@ -107,4 +111,21 @@ func (f *signalFilter) consume(fields, body []byte) bool {
 		}
 	}
 	return true
+}
+
+// jobDone returns the name under which the successful jobs of a unit can be subscribed to.
+func jobDone(unit string) string { return "job of " + unit }
+
+// reportJob reads the body of JobRemoved: the ID, and then the path, the unit and the result. Each string follows its
+// length, which is below 256 and aligned to four bytes.
+func (f *signalFilter) reportJob(body []byte) {
+	var texts []string
+	for at := 4; at+4 <= len(body); {
+		end := min(at+4+int(body[at]|body[at+3]), len(body)) // in either byte order
+		texts = append(texts, string(body[at+4:end]))
+		at = (end + 4) &^ 3
+	}
+	if len(texts) == 3 && texts[2] == "done" {
+		f.changed(jobDone(texts[1]))
+	}
 }

@@ -92,7 +92,8 @@ func (s state) failedCleanup(seen observations) (c failedCommand, found bool) {
 // noteProcesses records what failedCleanup needs to know, and what the stop of a unit erases.
 func (a *Agent) noteProcesses(m members) {
 	for _, s := range m {
-		if s.settled() && !s.daemon() {
+		mayEnd := s.id == m[0].id && a.hasBackgroundTask(s) && !a.bus.listens(s) // which is no crash
+		if s.settled() && !s.daemon() && !mayEnd {
 			a.history.noteProcesses(s, a.bus.populated(s))
 		}
 	}

@@ -26,14 +26,23 @@ type jobMethod func(c *sd.Conn, ctx context.Context, unit, mode string, done cha
 // job queues a job for the unit and waits for its end. A retry joins the first job if that still runs, and is a no-op
 // if it is done; only a restart or a reload may then happen twice.
 func (a *Agent) job(ctx context.Context, method jobMethod) service.Result {
-	var result string
-	err := a.bus.query(ctx, func(conn *sd.Conn) (err error) {
+	result, err := a.runJob(ctx, method)
+	return a.jobResult(ctx, result, err)
+}
+
+// runJob returns systemd's result of the job.
+func (a *Agent) runJob(ctx context.Context, method jobMethod) (result string, err error) {
+	err = a.bus.query(ctx, func(conn *sd.Conn) (err error) {
 		result, err = a.bus.await(ctx, conn, a.unit, func(done chan<- string) error {
 			_, err := method(conn, ctx, a.unit, "replace", done)
 			return err
 		})
 		return err
 	})
+	return result, err
+}
+
+func (a *Agent) jobResult(ctx context.Context, result string, err error) service.Result {
 	switch {
 	case err != nil:
 		return errorResult(err)
@@ -164,7 +173,7 @@ func (a *Agent) awaitMembers(ctx context.Context) {
 	for first := true; ; first = false {
 		m, err := a.members(ctx)
 		if err == nil {
-			m = slices.DeleteFunc(m, state.down)
+			m = slices.DeleteFunc(m, state.idle)
 			if len(m) == 0 || !first && !m.busy() {
 				return
 			}

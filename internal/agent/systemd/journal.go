@@ -79,6 +79,9 @@ func lastLines(ctx context.Context, s state) string {
 	ctx, cancel := context.WithTimeout(ctx, lastLinesTime)
 	defer cancel()
 	out, err := journalctl(ctx, "--output=cat", "--lines=2", "_SYSTEMD_INVOCATION_ID="+s.invocation)
+	if err == nil && len(out) == 0 && s.restarts > 0 { // Restart= has replaced the invocation that failed
+		out, err = journalctl(ctx, "--output=cat", "--lines=2", "--boot", "_SYSTEMD_UNIT="+s.id)
+	}
 	text := process.OneLine(strings.ReplaceAll(strings.TrimSpace(string(out)), "\n", "; "))
 	if err != nil || text == "" {
 		return ""

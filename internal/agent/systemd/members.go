@@ -8,8 +8,8 @@ import (
 )
 
 // members are the units whose control groups hold the processes of a service: first the configured
-// unit, under its real name, then every unit that systemd stops with it. The configured unit may have
-// no process at all, like a target or Debian's postgresql.service.
+// unit, under its real name, then every unit that systemd stops with it or that it triggers. The configured unit
+// may have no process at all, like a target or Debian's postgresql.service.
 type members []state
 
 // dependencies reads from the properties of a unit which units it activates, and which stop with it
@@ -27,6 +27,16 @@ func dependencies(properties map[string]any) (pulls, parts []string) {
 	return pulls, append(list("ConsistsOf", "BoundBy", "PropagatesStopTo"), requiring...)
 }
 
+// triggeredServices returns the services that a socket, timer or path unit starts. Those of Accept=yes are left out:
+// each connection would add a member, and cost a strict service a reload of systemd.
+func triggeredServices(properties map[string]any) []string {
+	if accepts, _ := properties["Accept"].(bool); accepts {
+		return nil
+	}
+	units, _ := properties["Triggers"].([]string)
+	return slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return path.Ext(unit) != ".service" })
+}
+
 // members queries systemd for units and, transitively, for their parts.
 func (b *Bus) members(ctx context.Context, units ...string) (all members, err error) {
 	seen := map[string]bool{}
@@ -39,7 +49,8 @@ func (b *Bus) members(ctx context.Context, units ...string) (all members, err er
 			return nil, err
 		}
 		if !seen[s.id] {
-			all, queue = append(all, s), append(queue, s.parts...)
+			all = append(all, s)
+			queue = slices.Concat(queue, s.parts, s.triggered)
 		}
 		seen[queue[0]], seen[s.id] = true, true
 	}
@@ -146,16 +157,17 @@ func (a *Agent) report(ctx context.Context) (members, error) {
 const followPause = 500 * time.Millisecond
 
 // follow reports the members whenever a unit of the host changes, until ctx ends: a new instance of a template joins
-// its wrapper without a signal from the wrapper. A daemon without parts is reported once.
-func (a *Agent) follow(ctx context.Context) {
+// its wrapper without a signal from the wrapper. A daemon without parts is reported once. Jobs may be nil.
+func (a *Agent) follow(ctx context.Context, jobs *jobWatch) {
 	changed, cancel := a.bus.subscribe(anyUnit)
 	defer cancel()
 	for {
 		m, err := a.report(ctx)
+		looksAgain := err != nil || jobs.observe(m)
 		if err == nil && len(m) == 1 && !m[0].wrapper() || !pause(ctx, followPause) {
 			return
 		}
-		if err != nil {
+		if looksAgain {
 			continue
 		}
 		select {

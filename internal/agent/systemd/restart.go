@@ -2,6 +2,7 @@ package systemd
 
 import (
 	"context"
+	"path"
 	"slices"
 	"syscall"
 	"time"
@@ -9,7 +10,53 @@ import (
 	sd "github.com/coreos/go-systemd/v22/dbus"
 
 	"srr/internal/agent"
+	"srr/internal/service"
 )
+
+// restart restarts the unit. A stop that somebody requests meanwhile cancels the job, which is no fault of the program.
+// The start is then repeated.
+func (a *Agent) restart(ctx context.Context, before members, req agent.Request) service.Result {
+	socket := before[0]
+	listeners := before.socketServices()
+	go a.superviseStop(ctx, append(before.program(), listeners...), req)
+	if len(listeners) > 0 && !slices.Contains(socket.parts, listeners[0].id) { // a socket does not start beside its service
+		a.requestStop(ctx, members{socket})
+		a.requestStop(ctx, listeners)
+		a.awaitAll(ctx, listeners, state.hasNoJob)
+		if err := req.Leased(ctx); err != nil {
+			return cannotRun(err)
+		}
+	}
+	result, err := a.runJob(ctx, (*sd.Conn).RestartUnitContext)
+	for err == nil && result == "canceled" && a.awaitAll(ctx, before[:1], state.hasNoJob) {
+		if err = req.Leased(ctx); err == nil { // the enforcer may have requested that stop
+			result, err = a.runJob(ctx, (*sd.Conn).StartUnitContext)
+		}
+	}
+	return a.jobResult(ctx, result, err)
+}
+
+func (s state) hasNoJob() bool { return s.job == 0 }
+
+// socketServices returns the running service of the configured unit, if that is a socket.
+func (m members) socketServices() members {
+	if path.Ext(m[0].id) != ".socket" {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(m), func(s state) bool { return s.down() || !slices.Contains(m[0].triggered, s.id) })
+}
+
+// awaitAll reports whether each of the units has met the condition before ctx ended.
+func (a *Agent) awaitAll(ctx context.Context, units members, condition func(state) bool) bool {
+	for len(units) > 0 {
+		if s, err := a.bus.state(ctx, units[0].id); err == nil && condition(s) {
+			units = units[1:]
+		} else if !pause(ctx, stoppedPoll) {
+			return false
+		}
+	}
+	return true
+}
 
 // stoppedPoll is how often a restart is examined until it has stopped the former processes.
 const stoppedPoll = 250 * time.Millisecond

@@ -23,3 +23,10 @@ func TestStopTimeoutEndsAHangInARestart(t *testing.T) {
 		t.Errorf("the restart: %+v, want it to kill the program and succeed", res)
 	}
 }
+
+func TestStopByOthersDoesNotFailARestart(t *testing.T) {
+	b := newBench(t)
+	a := b.unit("upgraded.service", sleeps,
+		"ExecStartPre=sh -c 'mkdir /run/upgraded || exit 0; systemctl stop --no-block upgraded; sleep 1000'")
+	b.call(a, service.Restart, service.OK, false, "")
+}

@@ -29,6 +29,8 @@ type state struct {
 	// pulls are the units that its start activates; parts are those that systemd stops with it.
 	pulls, parts []string
 	triggers     []string // TriggeredBy: the sockets, timers and paths that start it
+	triggered    []string // see triggeredServices
+	bindsTo      []string // BindsTo
 	wholes       []string // its names, and the units with which it stops
 
 	invocation     string        // InvocationID, which changes with each start; empty: it has not run
@@ -55,6 +57,8 @@ func (b *Bus) state(ctx context.Context, unit string) (s state, err error) {
 	s.id = cmp.Or(text("Id"), unit)
 	s.pulls, s.parts = dependencies(p)
 	s.triggers, _ = p["TriggeredBy"].([]string)
+	s.triggered = triggeredServices(p)
+	s.bindsTo, _ = p["BindsTo"].([]string)
 	s.wholes = wholes(p)
 	invocation, _ := p["InvocationID"].([]byte)
 	s.invocation = hex.EncodeToString(invocation)
@@ -89,14 +93,24 @@ func (s state) up() bool {
 // down reports whether the unit is inactive or has failed.
 func (s state) down() bool { return s.active == "inactive" || s.active == "failed" }
 
+// idle reports whether the unit is down, and no start is queued.
+func (s state) idle() bool { return s.down() && s.job == 0 }
+
+// reloading reports whether the unit is reloading its configuration.
+func (s state) reloading() bool { return s.active == "reloading" }
+
 // settled reports whether the unit is active, and systemd runs no command for it.
 func (s state) settled() bool { return s.active == "active" && s.job == 0 }
 
 // autoRestarts reports whether systemd may be about to restart the unit by itself.
 func (s state) autoRestarts() bool { return s.restart != "" && s.restart != "no" && !s.down() }
 
-// working reports whether a job starts or stops the unit, or waits for other jobs.
+// working reports whether a job starts or stops the unit, or waits for other jobs. A reload counts once it has
+// outlasted a poll: most only send a signal, and a program that they break must not get a start timeout.
 func (s state) working() bool {
+	if s.reloading() {
+		return monotonic()-s.changedAt >= redialAfter
+	}
 	return s.job != 0 && !s.up() && !strings.HasPrefix(s.sub, "auto-restart")
 }
 
@@ -104,7 +118,7 @@ func (s state) working() bool {
 // other step of a job gets it once, since a stop may hang for an hour, and a oneshot or a wait for other jobs forever.
 func (s state) startedAgo() time.Duration {
 	switch {
-	case s.up():
+	case s.up() && !s.reloading():
 		return max(monotonic()-s.activeSince, 0)
 	case s.active == "activating" && !s.unbounded():
 		return 0
@@ -162,14 +176,17 @@ func (b *Bus) empty(s state) bool {
 	if s.cgroup == "" {
 		return true
 	}
+	dir, err := b.groupDir(s)
+	return err == nil && cgroup.Empty(dir)
+}
+
+// groupDir returns the directory of a unit that has a cgroup.
+func (b *Bus) groupDir(s state) (dir string, err error) {
 	root := b.cgroup
 	if root == "" {
-		var err error
-		if root, err = cgroup.Mount(); err != nil {
-			return false
-		}
+		root, err = cgroup.Mount()
 	}
-	return cgroup.Empty(filepath.Join(root, s.cgroup))
+	return filepath.Join(root, s.cgroup), err
 }
 
 // loaded returns an error if systemd knows no such unit, or cannot read its file.

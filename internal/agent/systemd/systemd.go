@@ -25,6 +25,10 @@ type Agent struct {
 	Register RegisterFunc
 	// Restarting is told of the starts that srrd has not asked for, during Watch. It may be nil.
 	Restarting func(agent.Start)
+	// Crashed is told of each crash after which systemd has restarted a unit, during Watch. It may be nil.
+	Crashed func(text string)
+	// JobChanged is told of the scheduled jobs, during Watch. It may be nil.
+	JobChanged func(service.Job)
 
 	bus         *Bus
 	name        string
@@ -88,17 +92,17 @@ func (a *Agent) call(ctx context.Context, req agent.Request) service.Result {
 	if err := req.Leased(ctx); err != nil {
 		return cannotRun(err)
 	}
+	a.finishJobs(ctx, req.JobTimeout)
 	limit, cancel := a.within(ctx, req)
 	defer cancel()
 	var res service.Result
 	switch req.Primitive {
 	case service.Start:
-		go a.follow(limit)
+		go a.follow(limit, nil)
 		res = a.started(limit, a.job(limit, (*sd.Conn).StartUnitContext))
 	case service.Restart:
-		go a.follow(limit)
-		go a.superviseStop(limit, before.program(), req)
-		res = a.started(limit, a.job(limit, (*sd.Conn).RestartUnitContext))
+		go a.follow(limit, nil)
+		res = a.started(limit, a.restart(limit, before, req))
 	case service.Reload:
 		res = a.job(limit, (*sd.Conn).ReloadUnitContext)
 	case service.Stop:
@@ -138,7 +142,7 @@ func (a *Agent) within(ctx context.Context, req agent.Request) (context.Context,
 			switch {
 			case err != nil && unanswered < maxUnanswered:
 				unanswered++
-			case err == nil && (req.Primitive == service.Stop && m.busy() || m[0].job != 0 && !m[0].unbounded()):
+			case err == nil && (req.Primitive == service.Stop && m.busy() || m.hasBoundedJob()):
 				unanswered = 0
 			default:
 				return
@@ -146,6 +150,11 @@ func (a *Agent) within(ctx context.Context, req agent.Request) (context.Context,
 		}
 	}()
 	return limit, cancel
+}
+
+// hasBoundedJob reports whether systemd applies a unit's own timeout to the start or restart.
+func (m members) hasBoundedJob() bool {
+	return m[0].job != 0 && !m[0].unbounded() || m.socketServices().busy()
 }
 
 // timeoutResult adjusts the result of a call that was cancelled or timed out.

@@ -169,7 +169,7 @@ func TestFailedStopCommands(t *testing.T) {
 // TestCrashOfAProcessThatSystemdIgnores: an init script has left a daemon behind, and its stop fails without it.
 func TestCrashOfAProcessThatSystemdIgnores(t *testing.T) {
 	b := newBench(t)
-	a := b.unit("script.service", "Type=oneshot", "RemainAfterExit=yes", "ExecStart=sh -c 'sleep 4712 &'", "ExecStop=pkill -xf 'sleep 4712'")
+	a := b.unit("script.service", "Type=forking", "GuessMainPID=no", "RemainAfterExit=yes", "ExecStart=sh -c 'sleep 4712 &'", "ExecStop=pkill -xf 'sleep 4712'")
 	b.call(a, service.Start, service.OK, false, "")
 	how := b.watch(a)
 	systemctl(t, "kill", "-s", "KILL", a.unit)

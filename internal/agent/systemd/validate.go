@@ -43,10 +43,15 @@ func validate(ctx context.Context, dial Dial, unit string, fenced bool, foreign 
 		err = bus.checkKillable(ctx, m)
 	}
 	if fenced && err == nil {
-		err = bus.triggered(ctx, m)
+		err = bus.triggered(ctx, m, true)
 	}
 	if foreign != nil && err == nil {
 		err = bus.pullsForeign(ctx, m, foreign)
+	}
+	if !fenced && err == nil {
+		if warning, found := errors.AsType[*agent.Warning](bus.triggered(ctx, m, false)); found {
+			return warning
+		}
 	}
 	return err
 }
@@ -58,7 +63,11 @@ func (b *Bus) checkKillable(ctx context.Context, m members) error {
 	if !root.wrapper() {
 		return nil
 	}
-	if !slices.ContainsFunc(m, state.daemon) {
+	hasProcesses := func(s state) bool {
+		isTriggeredTask := s.task() && slices.Contains(root.triggered, s.id)
+		return s.daemon() || s.kind == "forking" || isTriggeredTask
+	}
+	if !slices.ContainsFunc(m, hasProcesses) {
 		return &agent.Warning{
 			Why:  fmt.Sprintf("unit %s has no processes that srrd can find, so its stop cannot be verified or forced, and the strict service may run twice", root.id),
 			Hint: remedy + root.id,
@@ -89,7 +98,7 @@ func (b *Bus) checkKillable(ctx context.Context, m members) error {
 
 // triggered warns of a socket, timer or path unit that outlasts a stop. It starts a member after a boot, before srrd
 // has set the conditions, and fails by its trigger limit afterwards.
-func (b *Bus) triggered(ctx context.Context, m members) error {
+func (b *Bus) triggered(ctx context.Context, m members, strict bool) error {
 	for _, member := range m {
 		for _, unit := range member.triggers {
 			if slices.Contains(m.names(), unit) {
@@ -101,8 +110,9 @@ func (b *Bus) triggered(ctx context.Context, m members) error {
 			}
 			if !s.down() || s.file == "enabled" || slices.ContainsFunc(m, func(o state) bool { return slices.Contains(o.pulls, unit) }) {
 				return &agent.Warning{
-					Why:  fmt.Sprintf("%s does not stop with unit %s and can start %s again, so the strict service may run twice", unit, m[0].id, member.id),
-					Hint: fmt.Sprintf("systemctl disable --now %s; if the service needs it, also give it PartOf=%s", unit, m[0].id),
+					Why:      fmt.Sprintf("%s does not stop with unit %s and can start %s again, so the service may run twice", unit, m[0].id, member.id),
+					Hint:     fmt.Sprintf("systemctl disable --now %s; if the service needs it, also give it PartOf=%s", unit, m[0].id),
+					Advisory: !strict,
 				}
 			}
 		}

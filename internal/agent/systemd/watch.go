@@ -21,13 +21,13 @@ const autoRestartWindow = 5 * time.Second
 func (a *Agent) Watch(ctx context.Context) agent.Exit {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	go a.follow(ctx)
-	w := watch{Agent: a}
+	go a.follow(ctx, &jobWatch{report: a.JobChanged})
+	w := watch{Agent: a, crashes: map[string]crashes{}}
 	defer w.unsubscribe()
 	for {
 		if cause := w.observe(ctx); cause != "" {
 			a.markFailure(service.Start) // it may have failed right after a start that succeeded
-			return agent.Exit{Text: cause}
+			return agent.Exit{Text: cause, Requested: w.stopWasRequested()}
 		}
 		if !w.wait(ctx) {
 			return agent.Exit{}
@@ -45,6 +45,11 @@ type watch struct {
 	changed    chan struct{}
 	cancel     func()
 
+	lastAlive  members       // the program, when it last ran without a job
+	jobsDone   chan struct{} // has a value if a job has succeeded since then
+	cancelJobs func()
+	crashes    map[string]crashes // by unit
+
 	fell, rose time.Time // when systemd began to restart the unit, and when it was up again
 }
 
@@ -61,12 +66,14 @@ func (w *watch) observe(ctx context.Context) (cause string) {
 	if err != nil {
 		return ""
 	}
+	w.reportCrashes(program)
 	w.reportStarts(program)
 	s, alive := w.decisive(program)
 	now := time.Now()
 	switch {
 	case alive:
-		w.polls = false
+		w.noteAlive()
+		w.polls = slices.ContainsFunc(program, state.reloading)
 		if w.rose.IsZero() {
 			w.rose = now
 		}
@@ -115,12 +122,18 @@ func (w *watch) subscribe(units []string) bool {
 	w.unsubscribe()
 	w.subscribed = units
 	w.changed, w.cancel = w.bus.subscribe(units...)
+	var jobs []string
+	for _, unit := range units {
+		jobs = append(jobs, jobDone(unit))
+	}
+	w.jobsDone, w.cancelJobs = w.bus.subscribe(jobs...)
 	return true
 }
 
 func (w *watch) unsubscribe() {
 	if w.cancel != nil {
 		w.cancel()
+		w.cancelJobs()
 	}
 }
 
@@ -128,22 +141,29 @@ func (w *watch) unsubscribe() {
 // processes that a wrapper has left behind, so their control groups are polled.
 func (w *watch) wait(ctx context.Context) bool {
 	expectsProcesses := len(w.program) > 0 && w.program[0].wrapper() && w.history.of(w.program[0]).Program
+	mayListen := len(w.program) > 0 && w.hasBackgroundTask(w.program[0])
 	for {
 		var poll <-chan time.Time
-		if w.polls || expectsProcesses {
+		if w.polls || expectsProcesses || mayListen {
 			poll = time.After(redialAfter)
 		}
 		select {
 		case <-w.changed:
 			return true
 		case <-poll:
-			if w.polls || !slices.ContainsFunc(w.program, w.bus.populated) {
+			listens := mayListen && w.bus.listens(w.program[0])
+			if w.polls || listens || !slices.ContainsFunc(w.program, w.bus.populated) {
 				return true
 			}
 		case <-ctx.Done():
 			return false
 		}
 	}
+}
+
+// hasBackgroundTask reports whether the configured unit is a oneshot with processes that have never listened on a socket.
+func (a *Agent) hasBackgroundTask(root state) bool {
+	return root.kind == "oneshot" && !a.history.of(root).Processes && a.bus.populated(root)
 }
 
 // decisive returns the unit that decides whether the program lives, and whether it does. That is the configured unit,
@@ -155,7 +175,12 @@ func (a *Agent) decisive(program members) (s state, alive bool) {
 	}
 	a.noteProcesses(program)
 	// The control group is read later than the state, and a restart may have emptied it since.
-	runs := func(s state) bool { return s.settled() && (s.mainPID != 0 || a.bus.populated(s)) }
+	runs := func(s state) bool {
+		if s.id == root.id && s.kind == "oneshot" && !a.history.of(s).Processes {
+			return false
+		}
+		return s.settled() && (s.mainPID != 0 || a.bus.populated(s))
+	}
 	if slices.ContainsFunc(program, runs) {
 		a.history.noteProgram(root)
 		return root, true

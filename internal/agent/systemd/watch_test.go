@@ -45,3 +45,12 @@ func TestRestartAfterTheQueryIsNoDeath(t *testing.T) {
 		t.Error("the wrapper is dead, want it alive while systemd knows the main process of its part")
 	}
 }
+
+func TestLongReloadIsAJob(t *testing.T) {
+	for age, want := range map[time.Duration]bool{0: false, 5 * time.Second: true} {
+		s := state{active: "reloading", job: 1, changedAt: monotonic() - age}
+		if got := s.working(); got != want {
+			t.Errorf("after %v of a reload, working is %t, want %t", age, got, want)
+		}
+	}
+}

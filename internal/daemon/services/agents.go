@@ -38,6 +38,8 @@ func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 		made, err := sv.host.OpenAgent(&s.Agent, &kinds.Host{
 			Processes: sv.opt.Processes, Systemd: sv.host.Systemd.Connect, RegisterMembers: sv.opt.Leases.EnforceMembers, Mirrors: sv.opt.Mirrors,
 			Cluster: cluster{sv.host, cmp.Or(c.Name, c.RouterID.String())}, StateDir: c.Paths.State, ServiceID: s.ID,
+			Crashed:    func(text string) { sv.host.Send(node.Crashed{Service: s.Name, Text: text}) },
+			JobChanged: func(job service.Job) { sv.host.Send(node.JobChanged{Service: s.Name, Job: job}) },
 			Restarting: func(start agent.Start) {
 				sv.host.Send(node.Starting{Service: s.Name, Ago: start.Ago, Invocation: start.Invocation})
 			},
@@ -69,7 +71,7 @@ func (sv *Services) handleAgentEvent(e agent.Event) {
 		sv.host.Send(node.Done{Service: e.Service, ID: e.ID, Result: e.Result})
 	}
 	if e.Died {
-		sv.host.Send(node.Died{Service: e.Service, Text: e.Text, Expired: e.Expired})
+		sv.host.Send(node.Died{Service: e.Service, Text: e.Text, Expired: e.Expired, Requested: e.Requested})
 	}
 }
 
@@ -101,6 +103,7 @@ func (sv *Services) request(c node.Call) agent.Request {
 		Peers: sv.host.Core().Partners(c.Service), Epoch: sv.host.Core().Epoch(c.Service),
 	}
 	r.StopTimeout = c.StopTimeout
+	r.JobTimeout = c.JobTimeout
 	r.Stopped = func() { sv.host.Send(node.Starting{Service: c.Service, Call: c.ID}) }
 	if s := sv.host.Config().Service(c.Service); s != nil {
 		r.Env.Addresses, r.Env.Group = s.Addresses, s.Group

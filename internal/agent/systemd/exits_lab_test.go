@@ -1,0 +1,70 @@
+//go:build lab
+
+package systemd
+
+import (
+	"testing"
+
+	"srr/internal/service"
+)
+
+// observed starts the unit, and returns a watch that has seen it run.
+func (b *bench) observed(a *Agent) *watch {
+	b.t.Helper()
+	b.call(a, service.Start, service.OK, false, "")
+	w := &watch{Agent: a, crashes: map[string]crashes{}}
+	b.t.Cleanup(w.unsubscribe)
+	w.observe(b.t.Context())
+	return w
+}
+
+// TestRequestedStop: the unit is inactive after SIGTERM, whoever has sent it.
+func TestRequestedStop(t *testing.T) {
+	b := newBench(t)
+	a := b.unit("asked.service", sleeps)
+	for verb, want := range map[string]bool{"stop": true, "kill": false} {
+		w := b.observed(a)
+		systemctl(t, verb, a.unit)
+		eventually(t, "the end is not seen", func() bool { return w.observe(t.Context()) != "" })
+		if got := w.stopWasRequested(); got != want {
+			t.Errorf("systemctl %s: requested is %t, want %t", verb, got, want)
+		}
+	}
+}
+
+func TestHiddenCrashIsReported(t *testing.T) {
+	b := newBench(t)
+	a := b.unit("hidden.service", sleeps, "Restart=on-failure")
+	isReported := false
+	a.Crashed = func(string) { isReported = true }
+	w := b.observed(a)
+	systemctl(t, "kill", "-s", "KILL", a.unit)
+	eventually(t, "the crash is not reported", func() bool { return w.observe(t.Context()) == "" && isReported })
+}
+
+// TestProcessesOfAOneshot: only a listener can die, and only its death excuses a failure of ExecStop=.
+func TestProcessesOfAOneshot(t *testing.T) {
+	for name, command := range map[string]string{
+		"task": "sleep 1000",
+		"tcp":  "systemd-socket-activate -l 127.0.0.1:4713 true",
+		"udp":  "systemd-socket-activate -d -l 127.0.0.1:4713 true",
+		"unix": "systemd-socket-activate -l /run/left.sock true",
+	} {
+		b := newBench(t)
+		listens := name != "task"
+		a := b.unit("left-"+name+".service", "Type=oneshot", "RemainAfterExit=yes", "ExecStart=sh -c '"+command+" &'", "ExecStop=false")
+		w := b.observed(a)
+		eventually(t, name+": its sockets are misjudged", func() bool { return b.bus.listens(w.program[0]) == listens })
+		w.observe(t.Context())
+		systemctl(t, "kill", "-s", "KILL", a.unit)
+		eventually(t, name+": it does not end", func() bool { return b.bus.empty(w.program[0]) })
+		if cause := w.observe(t.Context()); (cause != "") != listens {
+			t.Errorf("%s: the watch reports %q, want a death: %t", name, cause, listens)
+		}
+		outcome := service.Failure
+		if listens {
+			outcome = service.OK
+		}
+		b.call(a, service.Stop, outcome, listens, "")
+	}
+}

@@ -1,0 +1,94 @@
+package systemd
+
+import (
+	"context"
+	"path"
+	"slices"
+	"time"
+
+	sd "github.com/coreos/go-systemd/v22/dbus"
+
+	"srr/internal/service"
+)
+
+// isScheduler reports whether the unit is of a kind that starts scheduled jobs.
+func isScheduler(unit string) bool { return path.Ext(unit) == ".timer" || path.Ext(unit) == ".path" }
+
+// scheduled returns the members that only a timer or path unit starts, and that can be expected to end by themselves.
+func (m members) scheduled() (jobs members) {
+	program := m.program().names()
+	for _, s := range m {
+		schedules := func(o state) bool { return isScheduler(o.id) && slices.Contains(o.triggered, s.id) }
+		ends := slices.Contains([]string{"oneshot", "simple", "exec", "idle"}, s.kind) && s.restart != "always"
+		if ends && slices.ContainsFunc(m, schedules) && !slices.Contains(program, s.id) {
+			jobs = append(jobs, s)
+		}
+	}
+	return jobs
+}
+
+// finished reports whether a scheduled job neither runs nor is queued.
+func (s state) finished() bool { return s.idle() || s.sub == "exited" || s.sub == "auto-restart" }
+
+// finishJobs stops the timers, and waits for the jobs that they have started.
+func (a *Agent) finishJobs(ctx context.Context, timeout time.Duration) {
+	a.mu.Lock()
+	hasScheduler := slices.ContainsFunc(a.known, isScheduler)
+	a.mu.Unlock()
+	if timeout == 0 || !hasScheduler {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	m, err := a.members(ctx)
+	if err != nil {
+		return // the stop reports it
+	}
+	for _, s := range m {
+		if isScheduler(s.id) {
+			_ = a.bus.query(ctx, func(conn *sd.Conn) error { // this mode spares a job with PartOf=
+				_, err := conn.StopUnitContext(ctx, s.id, "ignore-dependencies", nil)
+				return err
+			})
+		}
+	}
+	a.awaitAll(ctx, m.scheduled(), state.finished)
+}
+
+// jobWatch reports the scheduled jobs of a service.
+type jobWatch struct {
+	report      func(service.Job)
+	hasReported bool
+	job         service.Job
+	invocation  string // of the job that runs
+	pauses      bool   // the last observation was the first without that job
+}
+
+// observe reports a change. It asks for another observation when a job has ended, since an overdue one follows at once.
+func (w *jobWatch) observe(m members) (again bool) {
+	if w == nil || w.report == nil {
+		return false
+	}
+	before := w.job
+	running := slices.DeleteFunc(m.scheduled(), state.finished)
+	w.pauses = len(running) == 0 && before != service.NoJob && !w.pauses
+	switch {
+	case w.pauses:
+	case len(running) == 0:
+		w.job = service.NoJob
+		w.invocation = ""
+	case running[0].down(): // it is queued, and still has its former invocation
+		w.job = max(before, service.JobRuns)
+	case w.invocation == "":
+		w.job = service.JobRuns
+		w.invocation = running[0].invocation
+	case w.invocation != running[0].invocation:
+		w.job = service.JobRunsAgain
+	}
+	isFirst := !w.hasReported && len(m.scheduled()) > 0
+	if w.job != before || isFirst {
+		w.hasReported = true
+		w.report(w.job)
+	}
+	return w.pauses
+}

@@ -1,0 +1,63 @@
+package node_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/node"
+	"srr/internal/service"
+)
+
+func TestRequestedStopUsesNoRestart(t *testing.T) {
+	w, out := serving(func(s *service.Spec) { s.Restarts = 1 })
+	for range 6 {
+		w.hosts["n1"].step(node.Died{Service: "web", Requested: true})
+		w.commands("run 5s; check n1 web up")
+	}
+	w.commands("die n1 web; run 1s")
+	if got := stateOf(w.hosts["n1"], "web"); got != service.Started {
+		t.Errorf("web is %v, want it restarted in place:\n%s", got, out)
+	}
+}
+
+func TestCrashLoopRaisesAnAlarm(t *testing.T) {
+	w, out := serving(func(*service.Spec) {})
+	h := w.hosts["n1"]
+	isRaised := func() bool {
+		return slices.ContainsFunc(h.core.Alarms(), func(a node.Alarm) bool { return a.Code == alarm.CrashLoop })
+	}
+	for k, want := range []bool{false, false, true, true} {
+		h.step(node.Crashed{Service: "web"})
+		w.run(10 * time.Second)
+		if got := isRaised(); got != want {
+			t.Errorf("after crash %d the alarm is %t, want %t:\n%s", k+1, got, want, out)
+		}
+	}
+	w.run(11 * time.Minute)
+	if isRaised() {
+		t.Error("the alarm stays, want it to end with the window")
+	}
+}
+
+func TestOnlyAPlannedMoveWaitsForAJob(t *testing.T) {
+	for name, event := range map[string]func(*world){
+		"the job ends":     func(w *world) { w.hosts["n1"].step(node.JobChanged{Service: "web"}) },
+		"the program dies": func(w *world) { w.commands("die n1 web") },
+		"the host dies":    func(w *world) { w.commands("power-off n1") },
+	} {
+		w, out := serving(func(s *service.Spec) { s.Restarts = 0 })
+		w.hosts["n1"].step(node.Report{})
+		w.hosts["n1"].step(node.JobChanged{Service: "web", Job: service.JobRuns})
+		w.commands("run 1s; do n1 drain; run 1m")
+		if got := stateOf(w.hosts["n1"], "web"); got != service.Started {
+			t.Fatalf("web is %v on n1 during its job, want it started:\n%s", got, out)
+		}
+		event(w)
+		w.run(10 * time.Second)
+		if got := stateOf(w.hosts["n2"], "web"); got != service.Started {
+			t.Errorf("%s: web is %v on n2, want it started:\n%s", name, got, out)
+		}
+	}
+}

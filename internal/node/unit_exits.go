@@ -1,0 +1,71 @@
+package node
+
+import (
+	"fmt"
+	"time"
+
+	"srr/internal/service"
+)
+
+// Crashed reports that systemd has restarted the program after a crash (Restart=).
+type Crashed struct {
+	Service string
+	Text    string
+}
+
+func (Crashed) isInput() {}
+
+// crashLoopFrom is how many crashes within the restart window raise the alarm.
+const crashLoopFrom = 3
+
+// unitExits are the times of the latest exits of a systemd unit that use up no restart.
+type unitExits struct {
+	crashes, requests []time.Duration
+}
+
+func (n *Node) stepCrashed(in Crashed) {
+	if i := n.instances[in.Service]; i != nil && i.state == service.Started {
+		i.exits.crashes = n.appendNow(i.exits.crashes, crashLoopFrom)
+		n.emitCall(i, service.Crashed, in.Text)
+		n.mark(i.unit)
+	}
+}
+
+// appendNow adds the present time, and drops the oldest beyond the limit.
+func (n *Node) appendNow(times []time.Duration, limit int) []time.Duration {
+	times = append(times, n.now.Boot)
+	return times[max(len(times)-limit, 0):]
+}
+
+func (n *Node) expireExits(i *instance) {
+	recent := func(times []time.Duration) []time.Duration {
+		for k, at := range times {
+			if end := at + i.spec.RestartWindow; n.now.Boot < end {
+				n.wakeAt(i.unit, end)
+				return times[k:]
+			}
+		}
+		return nil
+	}
+	i.exits = unitExits{crashes: recent(i.exits.crashes), requests: recent(i.exits.requests)}
+}
+
+func (i *instance) crashLoopText() string {
+	if len(i.exits.crashes) < crashLoopFrom {
+		return ""
+	}
+	return fmt.Sprintf("its program keeps crashing: systemd has restarted it at least %d times within %v", crashLoopFrom, i.spec.RestartWindow)
+}
+
+// restartAfterRequest starts a unit that somebody has stopped, since a package does not start a disabled unit again.
+// It reports false where handleFailure would not restart at all.
+func (n *Node) restartAfterRequest(i *instance, text string) bool {
+	if n.maintenance() || i.unit.overlap.from != 0 || !canRestart(&i.spec) {
+		return false
+	}
+	i.exits.requests = n.appendNow(i.exits.requests, len(restartBackoff))
+	n.scheduleRestart(i, n.now.Boot+restartBackoff[len(i.exits.requests)-1], string(service.StopRequested)+": "+text)
+	i.restart.recovers = true
+	i.restart.needed = true
+	return true
+}

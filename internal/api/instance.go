@@ -22,7 +22,7 @@ type Service struct {
 	Runs Runs `json:"runs,omitempty"`
 	Why  Why  `json:"why,omitempty"`
 	// DownSince is when the responding node saw the service cease to run without an operator's stop. Starts that fail
-	// do not change it.
+	// do not change it. It is also set during a restart in place.
 	DownSince time.Time `json:"down_since,omitzero"`
 	// StoppedMember is the member of the group whose stop by an operator keeps this service from running: the service
 	// itself, or one that it depends on.

@@ -102,7 +102,8 @@ func (v *View) dateOutages(s *api.Snapshot) {
 	v.down = map[string]time.Time{}
 	for i := range s.Services {
 		svc := &s.Services[i]
-		if svc.Why != api.WhyChanging && svc.Why != api.WhyNowhere && svc.Why != api.WhyIneligible {
+		isDown := svc.Why == api.WhyChanging || svc.Why == api.WhyNowhere || svc.Why == api.WhyIneligible
+		if !isDown && !restartsInPlace(svc) {
 			continue
 		}
 		svc.DownSince = before[svc.Name]
@@ -111,6 +112,15 @@ func (v *View) dateOutages(s *api.Snapshot) {
 		}
 		v.down[svc.Name] = svc.DownSince
 	}
+}
+
+func restartsInPlace(svc *api.Service) bool {
+	for k := range svc.Instances {
+		if i := &svc.Instances[k]; i.Has(api.FlagRecovering) && i.Runs() {
+			return svc.Anycast == nil
+		}
+	}
+	return false
 }
 
 func mediumView(src *Source) api.Medium {

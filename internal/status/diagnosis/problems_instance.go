@@ -121,7 +121,8 @@ func (i instance) health() []finding {
 	case runs && down && i.anycast():
 		return []finding{checkFails(string(api.AnycastWithdrawn))}
 	case runs && i.Has(api.FlagRecovering):
-		return []finding{i.found(alarm.Failed, "is being restarted in place").advise("there: srrctl output " + i.svc.Name)}
+		f := i.found(alarm.Failed, "is being restarted in place").since(i.svc.DownSince)
+		return []finding{f.advise("there: srrctl output " + i.svc.Name)}
 	case runs && unknown && served != nil && served.Cause != api.CauseCheckError: // the verdict says more
 	case runs && (down || unknown) && i.Check != nil:
 		return []finding{checkFails("health is " + i.Health)}

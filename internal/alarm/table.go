@@ -121,6 +121,18 @@ var (
 		Do:         "Read `srrctl output SERVICE check`. *Unknown* means that the health check itself could not run.",
 		Explains:   []Code{"last", "not-confirmed", "not-protected"},
 	})
+	NotAccepting = declare(Kind{
+		Code: "not-accepting", Severity: Warning, About: "SERVICE",
+		Advice: "if it hangs: srrctl restart SERVICE",
+		Means:  "Connections to the port of a `tcp` check wait in the accept queue, and the program takes none. The check passes until the queue is full, because the kernel completes the handshake. The program hangs, or is at its connection limit, so srrd restarts nothing. A port that is forwarded by NAT is not watched.",
+		Do:     "`ss -ltnp` shows the queue and the program. Restart the program, or raise its limit. For an automatic recovery, use a check that needs a response.",
+	})
+	StopHangs = declare(Kind{
+		Code: "stop-hangs", Severity: Critical, About: "SERVICE",
+		Advice: "kill the program unless it is saving data; set timeouts.stop to limit this wait",
+		Means:  "The health check has failed, and the restart or failover waits for the program to stop. Without `timeouts.stop`, a systemd unit has its own `TimeoutStopSec=`, which may be unlimited.",
+		Do:     "Unless the program is saving its data, end it, such as with `systemctl kill -s KILL UNIT`. Set `timeouts.stop` to the longest time that a clean stop may take; srrd then kills the program itself.",
+	})
 	Last = declare(Kind{
 		Code: "last", Severity: Warning, About: "SERVICE",
 		Advice: "srrctl show SERVICE",

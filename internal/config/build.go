@@ -229,6 +229,9 @@ func (v *validator) service(name string) Service {
 	if out.HasCheck {
 		out.CheckInterval, out.Rise = out.Check.Interval, out.Check.Rise
 	}
+	if out.Check.Kind == CheckHTTP && !v.has(&s.Timeouts.Start) {
+		out.YieldAfter = out.Check.Fall
+	}
 	if !s.isAnycast() {
 		v.standby(s, &out)
 	}

@@ -16,6 +16,8 @@ type Result struct {
 	TimedOut bool
 	// NoRoute is set if the result is unknown because this host or a router has no route to the target.
 	NoRoute bool
+	// HTTPError is the status, 400 or higher, for which an HTTP check reports down; otherwise 0.
+	HTTPError int
 }
 
 // Check probes a service once. It must return soon after ctx ends; a check that could not run at all returns

@@ -98,7 +98,11 @@ func (a *pinnedTransport) port(u *url.URL) string {
 
 func (c *HTTP) evaluate(ctx context.Context, resp *http.Response) Result {
 	if !c.accepts(resp.StatusCode) {
-		return Downf("status %s", resp.Status)
+		r := Downf("status %s", resp.Status)
+		if resp.StatusCode >= http.StatusBadRequest {
+			r.HTTPError = resp.StatusCode
+		}
+		return r
 	}
 	if c.Body == nil {
 		return Upf("status %s", resp.Status)

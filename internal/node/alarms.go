@@ -56,6 +56,7 @@ type faults struct {
 	refusal        string  // why the medium rejects the record
 	stray          string  // set while a stray is being stopped
 	unproven       bool    // that stop is only a precaution after a failed probe
+	stopHangs      bool    // see noteHungStop
 	clash          string  // names the service that already announces one of its addresses
 	differs        string  // names a node with a different configuration
 	otherAddresses string  // names a node where only the addresses differ
@@ -85,6 +86,9 @@ func (n *Node) alarmsOf(i *instance) []Alarm {
 		if others := n.othersVerified(i, a.yield); others < i.spec.Anycast {
 			add(alarm.Last, "its health check fails, but it stays announced here: "+tooFew(i, others))
 		}
+	}
+	if i.faults.stopHangs {
+		add(alarm.StopHangs, "its health check has failed, and its program does not stop")
 	}
 	add(alarm.Address, i.address.Err)
 	add(alarm.LANSplit, i.address.lan.split)

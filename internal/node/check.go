@@ -24,6 +24,7 @@ type checking struct {
 	startupDeadline time.Duration // down is tolerated until then; 0 after the first other result
 	invocation      string        // of the start from outside that began the wait, see Starting
 	slow            slowness
+	relapse         relapse
 }
 
 // checked is the health check state that outlives a stop.
@@ -86,4 +87,5 @@ func (n *Node) resetCheck(i *instance) {
 	i.check.every, i.check.startupDeadline, i.check.health, i.check.unknownAt, i.checked.text = 0, 0, service.Unknown, 0, ""
 	i.check.fault, i.check.overruled, i.anycast.failing = "", false, false
 	i.check.slow = slowness{}
+	i.check.relapse = relapse{}
 }

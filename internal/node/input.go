@@ -39,6 +39,7 @@ type Checked struct {
 	Last    service.Health // of this check alone
 	// TimedOut is set if this check reports down for lack of a response, and Slow if the last `fall` checks all did.
 	TimedOut, Slow bool
+	HTTPError      int // the status for which this check reports down; 0: none
 	Took           time.Duration
 	Text           string
 }

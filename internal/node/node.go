@@ -278,6 +278,7 @@ func (n *Node) evaluate(u *unit) {
 		n.stepProbation(i)
 		n.advance(i)
 		n.planProbe(i)
+		n.noteHungStop(i)
 		n.updateAlarms(i)
 		i.record.due = true
 	}

@@ -86,6 +86,7 @@ func (n *Node) scheduleRestart(i *instance, at time.Duration, why string) {
 	i.restart.began = 0
 	i.restart.recovers = false
 	i.restart.stopped = false
+	i.check.relapse = relapse{}
 	n.cancel(i)
 	n.emitCall(i, service.Restarting, why)
 	n.mark(i.unit)

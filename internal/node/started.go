@@ -69,6 +69,7 @@ func (n *Node) stepStarting(in Starting) {
 		}
 		return
 	}
+	i.check.relapse = relapse{}
 	deadline := n.startupDeadline(i) - in.Ago
 	crashLoop := in.Invocation != "" && in.Invocation != i.check.invocation
 	switch {
@@ -124,6 +125,9 @@ func (n *Node) stepChecked(i *instance, in Checked) {
 		n.firstChecked(i, in)
 	case in.Health == service.Down:
 		n.handleFailure(i, i.checkFailure(), service.CheckDown, in.Text)
+		if i.restart.due {
+			i.check.relapse.status = in.HTTPError
+		}
 		n.mark(i.unit)
 	case in.Last != service.Down:
 		i.check.startupDeadline = 0
@@ -137,6 +141,12 @@ func (n *Node) firstChecked(i *instance, in Checked) {
 	n.mark(i.unit)
 	if in.Health != service.Down && in.Last != service.Down {
 		i.serving.ready, i.check.every, i.check.startupDeadline = true, 0, 0
+		i.check.relapse = relapse{}
+		return
+	}
+	n.noteRelapse(i, in)
+	if n.yieldsAfterRelapse(i) {
+		n.fail(i, service.FailCheck, service.Result{Text: in.Text}, service.CheckDown)
 		return
 	}
 	staysAnnounced := i.serving.ready && !i.unit.Anycast

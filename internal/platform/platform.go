@@ -27,6 +27,7 @@ import (
 	"srr/internal/lease/storagewitness"
 	"srr/internal/notify/hooks"
 	"srr/internal/routing/address"
+	"srr/internal/routing/connections"
 	"srr/internal/routing/lan"
 	"srr/internal/service"
 )
@@ -51,6 +52,8 @@ type Platform struct {
 	ForgetRedirect func(netip.Addr) error
 	// BusyAddresses returns the addresses of this host that have open TCP connections.
 	BusyAddresses func() (map[netip.Addr]bool, error)
+	// Listeners returns the listening TCP sockets of this host.
+	Listeners func() []connections.Listener
 
 	Systemd Systemd
 	// BeforeShutdown calls handOver when the host is about to go down, as systemd.BeforeShutdown does.

@@ -51,6 +51,8 @@ type Checking struct {
 	CheckDigest uint32
 	// Rise is how many checks in a row must succeed. The core counts only those of trials.
 	Rise int
+	// YieldAfter is how often the HTTP error that caused a restart may recur before a failover; 0: until the start timeout.
+	YieldAfter int
 	// Leader: the check runs on every node, and the service only where it says up.
 	Leader bool
 	// Promotable is like Leader, and `activate` starts a process that the check monitors meanwhile.

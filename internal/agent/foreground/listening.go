@@ -2,15 +2,13 @@ package foreground
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
 	"net/netip"
 	"os"
 	"slices"
-	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"srr/internal/routing/connections"
 )
 
 // listenPoll is the interval for polling the sockets of a starting process.
@@ -40,7 +38,12 @@ func listens(pid int, addresses []netip.Addr) bool {
 	if len(inodes) == 0 {
 		return false
 	}
-	bound := append(listeners(unix.AF_INET, inodes), listeners(unix.AF_INET6, inodes)...)
+	var bound []netip.Addr
+	for _, l := range connections.Listeners() {
+		if slices.Contains(inodes, l.Inode) {
+			bound = append(bound, l.At.Addr())
+		}
+	}
 	for _, a := range addresses {
 		if !slices.ContainsFunc(bound, func(b netip.Addr) bool { return b == a || b.IsUnspecified() && (b.Is6() || a.Is4()) }) {
 			return false
@@ -61,57 +64,4 @@ func socketInodes(pid int) (inodes []uint32) {
 		}
 	}
 	return inodes
-}
-
-// diagRequest is a netlink header and struct inet_diag_req_v2, see sock_diag(7).
-type diagRequest struct {
-	unix.NlMsghdr
-	Family, Protocol uint8
-	_                [2]byte
-	States           uint32
-	_                [48]byte
-}
-
-// Offsets in struct inet_diag_msg, and the state TCP_LISTEN.
-const (
-	diagSource, diagInode, diagSize = 8, 68, 72
-	tcpListen                       = 10
-)
-
-// listeners returns the local addresses of those sockets that are TCP listeners; none after an error.
-// Reading /proc/net/tcp instead would walk through all connections of the host.
-func listeners(family uint8, inodes []uint32) (bound []netip.Addr) {
-	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, unix.NETLINK_SOCK_DIAG)
-	if err != nil {
-		return nil
-	}
-	defer unix.Close(fd)
-	r := diagRequest{Family: family, Protocol: unix.IPPROTO_TCP, States: 1 << tcpListen}
-	r.NlMsghdr = unix.NlMsghdr{Len: uint32(binary.Size(r)), Type: unix.SOCK_DIAG_BY_FAMILY, Flags: unix.NLM_F_REQUEST | unix.NLM_F_DUMP}
-	request, err := binary.Append(nil, binary.NativeEndian, r)
-	if err == nil {
-		_, err = unix.Write(fd, request)
-	}
-	for buf := make([]byte, 32<<10); err == nil; {
-		var n int
-		if n, err = unix.Read(fd, buf); err != nil {
-			break
-		}
-		var messages []syscall.NetlinkMessage
-		messages, err = syscall.ParseNetlinkMessage(buf[:n])
-		for _, m := range messages {
-			if m.Header.Type != unix.SOCK_DIAG_BY_FAMILY || len(m.Data) < diagSize { // the end, or an error
-				return bound
-			}
-			if !slices.Contains(inodes, binary.NativeEndian.Uint32(m.Data[diagInode:])) {
-				continue
-			}
-			if source := m.Data[diagSource:]; family == unix.AF_INET {
-				bound = append(bound, netip.AddrFrom4([4]byte(source)))
-			} else {
-				bound = append(bound, netip.AddrFrom16([16]byte(source)).Unmap())
-			}
-		}
-	}
-	return nil
 }

@@ -200,11 +200,12 @@ func httpCheck(network sockets.Dialer, h *config.HTTPSpec, t netip.AddrPort) (he
 // handleCheckReport passes the result of a check to the loop.
 func (sv *Services) handleCheckReport(r health.Report) {
 	sv.history.keep(r)
+	sv.queues.checked.Store(true)
 	if r.Tolerated {
 		return
 	}
 	sv.host.Send(node.Checked{
 		Service: r.Service, Health: r.Health, Last: r.Last.Health, Took: r.Took, Text: r.Text,
-		TimedOut: r.Last.TimedOut && r.Last.Health == service.Down, Slow: r.Slow,
+		TimedOut: r.Last.TimedOut && r.Last.Health == service.Down, Slow: r.Slow, HTTPError: r.Last.HTTPError,
 	})
 }

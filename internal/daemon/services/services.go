@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -75,6 +76,7 @@ type Services struct {
 	checkers   checkerSet
 	applied    applied
 	unverified unverifiedAddrs
+	queues     acceptQueues
 	weights    weightState
 	hooks      hookState
 	timing     startTiming
@@ -162,11 +164,14 @@ func (sv *Services) Run(ctx context.Context) {
 }
 
 // Tick implements subsystem.Subsystem.
-func (sv *Services) Tick(time.Duration) { sv.checkUnverified() }
+func (sv *Services) Tick(now time.Duration) {
+	sv.checkUnverified()
+	sv.watchAcceptQueues(now)
+}
 
 // Alarms implements subsystem.Subsystem.
 func (sv *Services) Alarms() []subsystem.Alarm {
-	return append(sv.unverified.alarms.List(), sv.boot.alarms.List()...)
+	return slices.Concat(sv.unverified.alarms.List(), sv.queues.alarms.List(), sv.boot.alarms.List())
 }
 
 // Bar sets the strict services that nobody may start on this host. It is called in the loop, before Call.

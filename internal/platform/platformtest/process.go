@@ -12,6 +12,7 @@ import (
 	"srr/internal/agent/systemd"
 	"srr/internal/base/cgroup"
 	"srr/internal/platform"
+	"srr/internal/routing/connections"
 )
 
 // Process is one process of a host, such as srrd or srrctl. Goroutines cannot be killed, so those of a killed process run
@@ -103,6 +104,7 @@ func (p *Process) Platform(dir string) *platform.Platform {
 		Ping:            p.ping,
 		RunRoutingCheck: p.checkSession,
 		BusyAddresses:   p.busyAddresses,
+		Listeners:       func() []connections.Listener { return nil },
 
 		ForgetRedirect: forgetRedirect,
 

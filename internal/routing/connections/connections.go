@@ -1,4 +1,4 @@
-// Package connections reports which addresses of this host have open TCP connections.
+// Package connections reports which addresses of this host have open TCP connections or listeners.
 package connections
 
 import (

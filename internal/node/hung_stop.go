@@ -1,0 +1,28 @@
+package node
+
+import "srr/internal/service"
+
+// noteHungStop sets the condition of the alarm stop-hangs. It kills nothing, since the program may be saving its data.
+func (n *Node) noteHungStop(i *instance) {
+	i.faults.stopHangs = false
+	p, stops := i.stopAfterFailedCheck()
+	if !stops || i.unit.Anycast {
+		return
+	}
+	called := i.call.deadline - i.spec.Timeout[p]
+	end := called + stopWithin + n.allowance(service.Restart)
+	n.wakeAt(i.unit, end)
+	i.faults.stopHangs = n.now.Boot >= end
+}
+
+// stopAfterFailedCheck returns the call that is ending a program whose check has failed, if clients wait for that.
+func (i *instance) stopAfterFailedCheck() (_ service.Primitive, stops bool) {
+	if i.state == service.Stopping {
+		checkFailed := i.stopping.failing && i.reason == service.CheckDown
+		return service.Stop, checkFailed && i.stopping.called && !i.stopping.stopped && !i.stopping.released
+	}
+	// The `restart` of a script does not tell when its stop has ended, and is always bounded.
+	isUnit := i.spec.OwnTimeout[service.Restart] || i.spec.OwnTimeout[service.Stop]
+	checkFailed := i.restart.needed && i.check.health == service.Down
+	return service.Restart, isUnit && checkFailed && i.restart.due && i.call.id != 0 && !i.restart.stopped
+}

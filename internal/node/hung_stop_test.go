@@ -1,0 +1,37 @@
+package node_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"srr/internal/alarm"
+	"srr/internal/node"
+	"srr/internal/service"
+)
+
+func TestHungStopRaisesAnAlarm(t *testing.T) {
+	for _, c := range []struct {
+		restarts int
+		commands string
+		want     bool
+	}{
+		{1, "check n1 web down; run 6s", true},
+		{0, "check n1 web down; run 7s", true},
+		{1, "check n1 web down; run 4s", false},
+		{1, "check n1 web down; run 6s; stopped n1 web; run 10s", false},
+		{1, "die n1 web; run 10s", false},
+	} {
+		w, out := serving(func(s *service.Spec) {
+			s.Release = service.ReleaseVerified
+			s.Restarts = c.restarts
+			s.OwnTimeout[service.Restart] = true
+			s.Timeout[service.Restart] = time.Hour
+		})
+		w.commands("behave n1 web restart hang; behave n1 web stop hang;" + c.commands)
+		got := slices.ContainsFunc(w.hosts["n1"].core.Alarms(), func(a node.Alarm) bool { return a.Code == alarm.StopHangs })
+		if got != c.want {
+			t.Errorf("%d restarts, %q: the alarm is raised: %t, want %t:\n%s", c.restarts, c.commands, got, c.want, out)
+		}
+	}
+}

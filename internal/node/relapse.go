@@ -1,0 +1,55 @@
+package node
+
+import (
+	"time"
+
+	"srr/internal/service"
+)
+
+// A program that responds after a restart with the same HTTP error as before is not starting slowly, so it need not get
+// its whole start timeout (docs/decisions/placement.md).
+
+// statusUnavailable is how a program says that it is still loading.
+const statusUnavailable = 503
+
+// relapse follows the checks between a restart for an HTTP error and the next success.
+type relapse struct {
+	status int           // that has caused the restart; 0: there is nothing to follow
+	count  int           // of its repetitions in a row
+	next   time.Duration // when another one counts; 0: the last result was a different one
+}
+
+// noteRelapse counts one repetition for each configured interval, since checks run far more often during a start.
+func (n *Node) noteRelapse(i *instance, in Checked) {
+	r := &i.check.relapse
+	repeats := r.status != 0 && r.status != statusUnavailable && in.HTTPError == r.status
+	switch {
+	case !repeats:
+		*r = relapse{status: r.status}
+	case r.next == 0:
+		r.next = n.now.Boot + i.spec.CheckInterval
+	case n.now.Boot >= r.next:
+		r.count++
+		r.next = n.now.Boot + i.spec.CheckInterval
+	}
+}
+
+// yieldsAfterRelapse reports whether the service fails over before its start timeout has passed.
+func (n *Node) yieldsAfterRelapse(i *instance) bool {
+	relapsed := i.spec.YieldAfter > 0 && i.check.relapse.count >= i.spec.YieldAfter
+	return relapsed && i.unit.releasedByAddress() && !n.followsFailedCheck(i) && n.givesUpStart(i)
+}
+
+// followsFailedCheck reports whether the service has come here recently, after its check had failed on some node. The
+// cause is then likely to be one that the nodes share.
+func (n *Node) followsFailedCheck(i *instance) bool {
+	if n.now.Boot >= i.since+max(i.spec.RestartWindow, curedAfter) {
+		return false
+	}
+	for _, f := range i.unit.view.facts {
+		if i.recordOn(f.Node).Failure.Code == service.FailCheck {
+			return true
+		}
+	}
+	return false
+}

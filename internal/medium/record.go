@@ -278,6 +278,9 @@ func (i *Instance) Usable() bool {
 	return i.State.Active() && !i.GivenUp() && !i.Flags.Has(Leaving)
 }
 
+// Reserves reports whether a failed cleanup keeps the unit on the author.
+func (i *Instance) Reserves() bool { return i.State.Held() && i.Failure.Code == service.FailCleanup }
+
 // GivenUp reports whether another node should take over after a failure. A service that is released by its addresses
 // does not wait for the end of its stop, which may hang.
 func (i *Instance) GivenUp() bool {

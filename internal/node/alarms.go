@@ -99,6 +99,9 @@ func (n *Node) alarmsOf(i *instance) []Alarm {
 
 // failureText describes the instance's unresolved failure, if any.
 func (i *instance) failureText() string {
+	if i.hasResumed() {
+		return service.FailCleanup.String() + ": " + i.cleanup.unconfirmed
+	}
 	switch i.state {
 	case service.Started:
 		return i.restart.fault

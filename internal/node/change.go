@@ -107,6 +107,8 @@ func (n *Node) keepsDefinition(i *instance, c Change) objection {
 		return objection{detail: "this node is in maintenance mode"}
 	case i.state == service.FailedHeld:
 		return objection{detail: "it could not be stopped"}
+	case slices.ContainsFunc(u.members, (*instance).hasResumed):
+		return objection{detail: "a failed cleanup has not been confirmed"}
 	case n.now.Boot < n.admin.rollout.until:
 		return objection{detail: "other servers are still receiving the change", until: n.admin.rollout.until}
 	case c.Kind == Removed:

@@ -201,6 +201,9 @@ func (n *Node) clearVerb(i *instance) (string, error) {
 	if i.state == service.FailedHeld {
 		return "", n.notStopped(i)
 	}
+	if i.hasResumed() {
+		return "", refuse("a cleanup of %s has failed; finish it, then run `srrctl confirm-stopped %s %[1]s`", i.spec.Name, n.opt.RouterID)
+	}
 	if i.stopping.failing {
 		return "", refuse("%s is being stopped because it failed; `srrctl clear %s` when it has stopped", i.spec.Name, i.spec.Name)
 	}

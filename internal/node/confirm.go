@@ -14,6 +14,9 @@ func (n *Node) confirm(c Command) (string, error) {
 	if c.Node != n.opt.RouterID && n.peers.ConfirmFormerBoot(c.Node, c.Subject) {
 		return fmt.Sprintf("%s is now considered stopped on the former boot of %s; repeat this on each node that still waits for it", c.Subject, c.Node), nil
 	}
+	if i := n.instances[c.Subject]; c.Node == n.opt.RouterID && i != nil && i.hasResumed() {
+		return n.confirmCleanup(i), nil
+	}
 	conf, err := n.toConfirm(c)
 	if err != nil || conf.Node == 0 {
 		return "", err
@@ -34,6 +37,17 @@ func (n *Node) confirm(c Command) (string, error) {
 		text += fmt.Sprintf("; if srrctl explain on %s still waits for %s, confirm it there, too", others, c.Node)
 	}
 	return text, nil
+}
+
+// confirmCleanup lets the next stop of a resumed service count again. It releases nothing.
+func (n *Node) confirmCleanup(i *instance) string {
+	i.cleanup.unconfirmed = ""
+	if !i.stopping.failing {
+		i.failure = failure{}
+	}
+	n.saveInstance(i)
+	n.mark(i.unit)
+	return "the failed cleanup of " + i.spec.Name + " is now considered done; the service is not stopped, and may move again"
 }
 
 // toConfirm returns the confirmation for a command, or an error if none is needed. It returns neither if only the
@@ -59,6 +73,8 @@ func (n *Node) toConfirm(c Command) (conf medium.Confirmation, err error) {
 		return conf, nil
 	case !held:
 		return conf, refuse("%s is not known to run on %s: there is nothing to confirm", c.Subject, c.Node)
+	case reported && p.Of(c.Subject).Record.Instance.Reserves():
+		return conf, refuse("%s runs on %s again; to confirm its failed cleanup, run this command there", c.Subject, c.Node)
 	case reported:
 		return conf, refuse("srrd on %s reports that %s is %s; stop it on that node", c.Node, c.Subject, state)
 	}

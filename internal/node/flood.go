@@ -71,7 +71,8 @@ func (n *Node) uncarried(name string) bool {
 
 // guarantee returns how long an instance may be held after this srrd has gone silent; 0: indefinitely.
 func (n *Node) guarantee(i *instance) time.Duration {
-	if i.state == service.FailedHeld && i.spec.Release != service.ReleaseAddress {
+	hasRemains := i.state == service.FailedHeld || i.cleanup.unconfirmed != ""
+	if hasRemains && i.spec.Release != service.ReleaseAddress {
 		return 0
 	}
 	return tolerance.DeadAfter(n.opt.Tolerance, i.spec.DeadAfter)

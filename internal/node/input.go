@@ -242,9 +242,7 @@ func (n *Node) stepDone(in Done) {
 	n.drop(i)
 	n.mark(i.unit)
 	if i.state == service.FailedHeld && c.Primitive == service.Stop {
-		if in.Result.Outcome == service.OK && in.Result.Verified {
-			n.set(i, service.EvVerified, service.VerifiedLater, "")
-		}
+		n.verifyDone(i, c, in.Result)
 		return
 	}
 	if c.Kill {

@@ -16,7 +16,8 @@ import (
 //     the same state. entry and phase always belong to the current state.
 //   - starting.called implies starting.owns: the addresses are requested before `start` is called.
 //   - Once `start` was called or the service was adopted, the instance stays in a held state until it has passed
-//     through Stopping. From FailedHeld it leaves only when its stop is verified or confirmed.
+//     through Stopping. From FailedHeld it leaves only when its stop is verified or confirmed, or to resume.
+//   - With cleanup.unconfirmed, it is in a held state.
 //   - The start of a strict service stores the current epoch in lease.ranUnder, which stays when lease.epoch changes.
 //     If the two differ, the lease under which the service was started is over, even if this node has a newer one.
 type instance struct {
@@ -30,6 +31,7 @@ type instance struct {
 	switching switching
 	history
 	failure       failure
+	cleanup       cleanup
 	restarts      []time.Duration // times of recent restarts in place
 	job           scheduledJob
 	checked       checked
@@ -80,6 +82,8 @@ type phase struct {
 	exits    unitExits // started
 	anycast  anycast
 	stopping struct {
+		worked   bool          // it was started, and needed no restart
+		unclean  string        // see service.Result.Unclean
 		failing  bool          // the stop was caused by a failure
 		at       time.Duration // linger: do not call `stop` before
 		killed   bool          // because its lease was lost
@@ -91,8 +95,10 @@ type phase struct {
 		disown   bool          // the addresses should be disowned
 	}
 	verify struct { // failed held
-		next   time.Duration
-		killed bool // the last attempt was a kill rather than `stop`
+		next     time.Duration
+		killed   bool   // the last attempt was a kill rather than `stop`
+		unclean  string // how the cleanup has failed, if no process is left
+		reserves bool   // it is about to resume
 	}
 	leaving struct { // deactivated
 		deactivateAt time.Duration
@@ -116,6 +122,25 @@ type failure struct {
 	at      time.Duration
 	before  bool // it was restored from a previous run of srrd and is unresolved
 	heldOff bool // it has timed out, and the node displaces no holder
+}
+
+// cleanup is what an instance remembers for resume.go, as long as it is held.
+type cleanup struct {
+	ranLast     bool   // this srrd has run it, and no other node has since
+	unconfirmed string // how the cleanup before it resumed has failed; no later stop makes up for that
+}
+
+// reportedFailure tells the other nodes and the operator when a failed cleanup reserves the unit for this node.
+func (i *instance) reportedFailure() medium.Failure {
+	f := i.failure.Failure
+	if i.hasResumed() || i.verify.reserves {
+		f.Code = service.FailCleanup
+		f.Count = max(f.Count, 1)
+	}
+	if i.hasResumed() {
+		f.Text = i.cleanup.unconfirmed
+	}
+	return f
 }
 
 // epochs are the lease epochs of a strict service.
@@ -169,6 +194,7 @@ func (n *Node) set(i *instance, on service.Event, reason service.Reason, detail 
 	if to.Held() {
 		i.probe = probe{}
 	} else {
+		i.cleanup = cleanup{}
 		i.faults.stray, i.faults.unproven = "", false
 		i.lease.ranUnder, i.lease.inherited = 0, false
 	}

@@ -59,7 +59,7 @@ func (i *instance) released() bool {
 	if i.state == service.FailedHeld {
 		return !i.spec.Resource() && !i.exclusive()
 	}
-	return i.stopping.released
+	return i.stopping.released && i.cleanup.unconfirmed == ""
 }
 
 // findDependency returns a direct or indirect dependency that matches, or nil.
@@ -130,6 +130,9 @@ func dependsOn(d *instance, name string) bool {
 
 // stillRuns reports whether something of a dependent may use its dependency.
 func stillRuns(d *instance) bool {
+	if d.state == service.Stopping && d.cleanup.unconfirmed != "" {
+		return true
+	}
 	return d.state == service.Started || d.state == service.FailedHeld || d.state == service.Stopping && !d.stopping.verified || d.state == service.Starting && d.starting.called
 }
 
@@ -237,4 +240,17 @@ func (i *instance) exclusive() bool {
 // idle reports whether the instance is inactive, and thus invisible to the peers.
 func idle(i *instance) bool {
 	return i.state == service.Inactive || i.state == service.Disabled || i.state == service.Refused
+}
+
+// needsNoStop reports whether a starting instance has nothing on the host.
+func (i *instance) needsNoStop() bool {
+	return i.state == service.Starting && !i.starting.called && i.cleanup.unconfirmed == ""
+}
+
+// isSevered reports whether a stopping member is past the point of return, as at the end of its lease.
+func (i *instance) isSevered() bool { return i.stopping.disown || i.stopping.called }
+
+// hasResumed reports whether the instance has left FailedHeld without a confirmation; see resume.go.
+func (i *instance) hasResumed() bool {
+	return i.cleanup.unconfirmed != "" && i.state != service.FailedHeld
 }

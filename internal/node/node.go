@@ -271,6 +271,7 @@ func (n *Node) evaluate(u *unit) {
 	n.lastResort(u)
 	n.stopStrays(u)
 	n.stepStopFailure(u)
+	n.stepResume(u)
 	for _, i := range u.members {
 		n.notePlaced(i)
 		n.stepChange(i)

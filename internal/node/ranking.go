@@ -22,6 +22,7 @@ func (n *Node) rankNodes(u *unit) {
 		n.collectPeerFacts(u, n.peers.Node(id))
 	}
 	v.unit.Critical, v.unit.Intent, v.unit.Reference = n.critical(u, v.unit.Critical[:0]), u.intent, selection.Reference(v.facts)
+	v.unit.Reserved = slices.ContainsFunc(v.facts, func(f selection.Facts) bool { return f.Reserves })
 	for i := range v.facts {
 		f := &v.facts[i]
 		c := selection.Evaluate(&v.unit, f)
@@ -93,6 +94,9 @@ func (n *Node) collectPeerFacts(u *unit, p *membership.Node) {
 		}
 		if !h.Blocked() {
 			continue
+		}
+		if told && f.Reachable && r.Instance.Reserves() {
+			f.Reserves = true
 		}
 		if n.peers.Unclear(p, h) {
 			v.unclear = p.ID
@@ -172,6 +176,7 @@ func (n *Node) ownFacts(u *unit) selection.Facts {
 	}
 	v.members = append(v.members, n.orphansIn(u)...)
 	f.Members = v.members[:len(v.members):len(v.members)]
+	f.Reserves = slices.ContainsFunc(f.Members, (*medium.Instance).Reserves)
 	return f
 }
 

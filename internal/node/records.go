@@ -113,7 +113,7 @@ func (n *Node) instanceBody(i *instance) *medium.Instance {
 	*b = medium.Instance{
 		Service: s.Name, Group: s.Group, DependsOn: s.DependsOn, Addresses: i.offered(),
 		Critical: i.isCritical(), Preference: i.preference(), Scope: s.Scope, Digest: s.Digest,
-		State: i.state, Flags: n.instanceFlags(i), Failure: i.failure.Failure,
+		State: i.state, Flags: n.instanceFlags(i), Failure: i.reportedFailure(),
 		Claim: i.unit.claim, Epoch: i.lease.epoch, Intent: i.unit.intent, Attributes: i.attributes, Evidence: n.instanceEvidence(i),
 		DeadAfter: n.deadAfter(i), CheckInterval: s.CheckInterval, Health: i.floodedHealth(),
 		CheckedAt:    i.checked.at.Truncate(time.Second),

@@ -48,6 +48,9 @@ func (n *Node) startUp(i *instance) {
 		i.failure.at = n.now.Boot - max(0, n.now.Wall.Sub(saved.FailedAt))
 		i.failure.before = saved.State == service.FailedReleased || saved.State == service.FailedHeld
 	}
+	if sameBoot && saved.State.Held() {
+		i.cleanup.unconfirmed = saved.Unclean
+	}
 	i.lease.inherited = sameBoot && saved.Strict && saved.State.Held()
 	switch {
 	case sameBoot && saved.State == service.Started && i.state == service.Inactive && n.mayAdopt(i, found):

@@ -347,6 +347,9 @@ func ineligibleToStart(n *Node, i *instance) objection {
 	if i.state == service.Starting && n.needsWitness(i.unit) && !holdsStarted(i.unit) {
 		return objection{reason: service.NotEligible, detail: selection.BarCutOff.String()}
 	}
+	if v := &i.unit.view; i.starting.called && v.order[v.self].Bar == selection.BarReserved {
+		return objection{} // this node has taken over while that one was unreachable
+	}
 	if v := &i.unit.view; v.self >= 0 && !v.order[v.self].Eligible() && i.state == service.Starting {
 		return objection{reason: service.NotEligible, detail: v.order[v.self].Bar.String()}
 	}

@@ -71,6 +71,7 @@ type SavedFailure struct {
 	Failure  medium.Failure `json:"failure,omitzero"`
 	FailedAt time.Time      `json:"failedAt,omitzero"`
 	HeldOff  bool           `json:"heldOff,omitempty"`
+	Unclean  string         `json:"unclean,omitempty"` // see cleanup.unconfirmed
 }
 
 const nodeKey = "node"
@@ -174,7 +175,7 @@ func (n *Node) saveInstance(i *instance) {
 	n.store.save(instanceKey(i.spec.Name), Saved{
 		State: state, Boot: n.opt.Boot, SavedRequests: SavedRequests{Disabled: i.want.disabled, Paused: i.paused},
 		Unit: i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: n.guarantee(i), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
-		SavedFailure: SavedFailure{i.failure.Failure, n.wallOf(i.failure.at, i.failure.Count > 0), i.failure.heldOff},
+		SavedFailure: SavedFailure{i.failure.Failure, n.wallOf(i.failure.at, i.failure.Count > 0), i.failure.heldOff, i.cleanup.unconfirmed},
 	})
 }
 

@@ -93,7 +93,7 @@ func (n *Node) instanceViews() []InstanceView {
 		spec.DeadAfter = tolerance.DeadAfter(n.opt.Tolerance, spec.DeadAfter)
 		v := InstanceView{
 			Spec: &spec, State: i.state, Since: i.wall, Reason: i.reason, Detail: i.detail,
-			Failure: i.failure.Failure, Claim: i.unit.claim, Epoch: i.lease.epoch, Health: i.floodedHealth(),
+			Failure: i.reportedFailure(), Claim: i.unit.claim, Epoch: i.lease.epoch, Health: i.floodedHealth(),
 			CheckText: i.checked.text, CheckedAt: i.checked.at,
 			Route: RouteView{Owned: i.address.Owned, Announced: i.address.Announced, Err: i.address.Err},
 			Flags: n.instanceFlags(i), Restarts: len(i.restarts), Preference: i.preference(),

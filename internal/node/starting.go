@@ -72,7 +72,7 @@ func (n *Node) awaitStart(i *instance) {
 
 // cancelStart ends a start: at once if `start` was not called, else by a stop.
 func (n *Node) cancelStart(i *instance, reason service.Reason, detail string) {
-	if !i.starting.called {
+	if i.needsNoStop() {
 		n.cancel(i)
 		n.set(i, service.EvAbort, reason, detail)
 		return

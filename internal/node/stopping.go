@@ -20,9 +20,12 @@ func (n *Node) stop(i *instance, reason service.Reason, detail string) {
 	ran := i.state == service.Started || i.starting.called
 	announced := i.state == service.Started && i.address.Announced && !i.serving.inherited
 	linger := i.linger()
+	worked := i.state == service.Started && !i.restart.due && !i.restart.died
 	n.cancel(i)
 	n.set(i, service.EvStop, reason, detail)
 	i.stopping.retains = announced && n.neededByDependent(i)
+	i.stopping.worked = worked
+	i.cleanup.ranLast = i.cleanup.ranLast || ran
 	i.stopping.stopped = !ran
 	i.stopping.verified = !ran
 	n.stopUnmanagedMembers(i, i.isCritical() && !i.stopsAlone())
@@ -58,7 +61,7 @@ func (n *Node) fail(i *instance, code service.FailureCode, r service.Result, rea
 	i.failure.at = n.now.Boot
 	i.failure.heldOff = false
 	n.saveInstance(i)
-	if i.state == service.Starting && !i.starting.called {
+	if i.needsNoStop() {
 		n.cancel(i)
 		n.set(i, service.EvFailed, reason, r.Text)
 		n.failed(i)
@@ -133,6 +136,11 @@ func (n *Node) stopMayBegin(i *instance) bool {
 	if !i.spec.Resource() && i.address.Announced {
 		return false
 	}
+	if i.isSevered() { // a dependent can resume only after a new start of this member
+		return !slices.ContainsFunc(i.unit.members, func(d *instance) bool {
+			return stillRuns(d) && d.requires(i) && !d.verify.reserves
+		})
+	}
 	return i.runningDependent() == nil
 }
 
@@ -161,6 +169,7 @@ func (n *Node) callStop(i *instance) {
 func (n *Node) stopDone(i *instance, r service.Result) {
 	i.stopping.stopped = true
 	i.stopping.verified = r.Verified
+	i.stopping.unclean = r.Unclean
 	if r.Outcome == service.OK && r.Verified {
 		return
 	}
@@ -179,9 +188,15 @@ func (n *Node) stopDone(i *instance, r service.Result) {
 
 // stopEnded leaves Stopping for the state that matches the outcome of the stop.
 func (n *Node) stopEnded(i *instance) {
+	unclean := i.stopping.unclean
+	if i.stopping.verified && i.cleanup.unconfirmed != "" {
+		unclean = i.cleanup.unconfirmed
+		n.stopDone(i, service.Result{Outcome: service.Failure, Text: "an earlier cleanup has failed: " + unclean})
+	}
 	switch {
 	case !i.stopping.verified:
 		n.set(i, service.EvHeld, service.StopUnverified, i.failure.Text)
+		i.verify.unclean = unclean
 		i.verify.next = n.now.Boot + verifyEvery
 		n.failed(i)
 	case i.stopping.failing:
@@ -252,4 +267,17 @@ func (n *Node) verifyAgain(i *instance) {
 	// those alternate between a kill and `stop`.
 	i.verify.killed = !i.spec.Resource() && (i.spec.Release == service.ReleaseAddress || !i.verify.killed)
 	n.issueCall(i, Call{Kill: i.verify.killed, Primitive: service.Stop, Timeout: i.spec.Timeout[service.Stop], Reason: service.StopUnverified})
+}
+
+// verifyDone handles the result of verifyAgain.
+func (n *Node) verifyDone(i *instance, c Call, r service.Result) {
+	isVerified := r.Outcome == service.OK && r.Verified
+	switch {
+	case isVerified && i.cleanup.unconfirmed == "":
+		n.set(i, service.EvVerified, service.VerifiedLater, "")
+	case isVerified:
+		i.verify.unclean = i.cleanup.unconfirmed
+	case !c.Kill:
+		i.verify.unclean = r.Unclean
+	}
 }

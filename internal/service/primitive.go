@@ -87,6 +87,8 @@ type Result struct {
 	// Verified is set by Stop: nothing of the service is left (its cgroup is
 	// empty or its unit inactive; for a resource `stop` answered ok, too).
 	Verified bool
+	// Unclean is set by a Stop that has left no process, and whose cleanup has failed for good. It says how.
+	Unclean string
 }
 
 // Health is the result of a health check.

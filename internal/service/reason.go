@@ -21,6 +21,7 @@ const (
 	FailCheckTimeout             // checks time out, also after a restart
 	FailNoResponse               // it has stopped responding to the standbys, or can no longer be published
 	FailTrial                    // after a planned move, it has not responded to the standbys
+	FailCleanup                  // it runs here, or is about to, after a failed cleanup; no other node is eligible
 	numFailures
 )
 
@@ -28,6 +29,7 @@ var failureNames = [numFailures]string{
 	"none", "activate failed", "medium refused", "start failed", "start timed out",
 	"stop failed", "stop not verified", "process died", "check down", "check unknown",
 	"address failed", "stray", "restart failed", "check timed out", "unreachable", "trial move failed",
+	"cleanup failed",
 }
 
 func (c FailureCode) String() string {
@@ -69,6 +71,7 @@ const (
 	DependencyRestarts Reason = "a dependency is restarted"
 	MemberStopped      Reason = "an operator stopped this member or a dependency"
 	StopVerified       Reason = "the stop is verified"
+	Resumed            Reason = "a failed cleanup keeps it on this node"
 	StopUnverified     Reason = "the stop could not be verified"
 	VerifiedLater      Reason = "nothing is left of it any more"
 	ConfirmedStopped   Reason = "an operator confirmed that it does not run"

@@ -29,6 +29,7 @@ const (
 	EvDeactivate                  // operator, or the daemon stops
 	EvDeactivated                 // flushed, and `deactivate` returned
 	EvMediumLost                  // nothing runs any more and the medium is gone
+	EvResume                      // a failed cleanup keeps the unit on this node
 	numEvents
 )
 
@@ -36,7 +37,7 @@ var eventNames = [numEvents]string{
 	"enable", "disable", "activated", "activate failed", "echo", "refused", "reactivate",
 	"adopt", "stray", "rank first", "abort", "started", "stop", "released",
 	"released after an error", "held", "verified", "failed", "clear", "deactivate",
-	"deactivated", "medium lost",
+	"deactivated", "medium lost", "resume",
 }
 
 func (e Event) String() string {
@@ -87,6 +88,8 @@ var Table = []Transition{
 	{Stopping, EvHeld, FailedHeld},
 	{FailedHeld, EvVerified, FailedReleased},
 	{FailedReleased, EvClear, Stopped},
+	{FailedHeld, EvResume, Starting},
+	{Stopping, EvResume, Started}, // a dependency whose stop has not begun
 
 	{Stopped, EvDeactivate, Deactivated},
 	{FailedReleased, EvDeactivate, Deactivated},

@@ -171,17 +171,20 @@ func TestFailedUnmountBlocksTheMove(t *testing.T) {
 	n1.run("systemd-run", "--unit=backup", "--service-type=exec", "--working-directory=/srv/data", "sleep", "1000")
 	n2.awaitOutput("Nothing is wrong", srrctlPath, "status")
 	_, _ = n1.m.Run(t.Context(), srrctlPath, "move", "volume", "n2") // it may report the failure
-	n2.awaitOutput("systemctl reset-failed volume.service", srrctlPath, "status")
+	n2.awaitOutput("started there again", srrctlPath, "status")
 	n1.awaitOutput("target is busy", srrctlPath, "status")
 
-	n1.run("systemctl", "daemon-reload") // forgets the result of the command
+	n1.awaitState("volume", "active")
 	n1.run("systemctl", "restart", "srrd")
+	n1.awaitOutput("confirm-stopped", srrctlPath, "status")
+	_, _ = n1.m.Run(t.Context(), srrctlPath, "drain", "--stop", "--yes") // only the second mount is unmounted
 	n2.awaitOutput("failed held", srrctlPath, "show", "volume")
 	time.Sleep(6 * time.Second) // a retry of the stop
 	if at := n2.property("volume", "InactiveExitTimestampMonotonic"); at != "0" {
 		t.Fatalf("n2 has mounted the volume at %s, want it to wait for n1", at)
 	}
-	n1.run("sh", "-ec", "systemctl stop backup; umount /srv/data; systemctl reset-failed volume")
+	n1.run("sh", "-ec", "systemctl stop backup; umount /srv/data")
+	n1.run(srrctlPath, "confirm-stopped", "n1", "volume", "--yes")
 	n2.awaitState("volume", "active")
 }
 

@@ -15,6 +15,13 @@ var commandSettings = []string{"ExecStartPre", "ExecStart", "ExecStartPost", "Ex
 // exited is CLD_EXITED of waitid(2). Any other code means that the status is a signal.
 const exited = 1
 
+// The fields of a command; see failedCommands.
+const (
+	ignoredField = 2
+	codeField    = 8
+	statusField  = 9
+)
+
 // failedCommand is a command that has failed in the current invocation of its unit.
 type failedCommand struct {
 	setting      string
@@ -34,7 +41,6 @@ func (c failedCommand) String() string {
 // failedCommands reads the results of a unit's commands. Each is a structure of the path, the arguments, whether a
 // failure is ignored (the prefix "-"), four timestamps, the PID, the code and the status (org.freedesktop.systemd1(5)).
 func failedCommands(properties map[string]any) (failed []failedCommand) {
-	const ignoredField, codeField, statusField = 2, 8, 9
 	for _, setting := range commandSettings {
 		commands, _ := properties[setting].([][]any)
 		for _, fields := range commands {
@@ -52,25 +58,25 @@ func failedCommands(properties map[string]any) (failed []failedCommand) {
 	return failed
 }
 
-// failedStop returns why the stop is not verified although no process is left; "": it is. A stop job ends with "done"
+// noteFailedCleanups records why the stop is not verified even if no process is left. A stop job ends with "done"
 // whatever the commands return, and systemd does not run them again. A task that merely stops with the service, such
 // as a backup, holds nothing of it. Where no node waits for the cleanup, a failed ExecStopPost= would only bar this one.
-func (a *Agent) failedStop(ctx context.Context, m members, byAddress bool) string {
+func (a *Agent) noteFailedCleanups(ctx context.Context, m members, byAddress bool) {
 	for _, s := range m {
 		foreignTask := s.task() && s.id != m[0].id && !slices.ContainsFunc(m, func(o state) bool { return slices.Contains(o.pulls, s.id) })
 		seen := a.history.of(s)
-		if s.active != "failed" || foreignTask || seen.Unclean != "" {
+		if s.active != "failed" || foreignTask || seen.Unclean != "" || seen.Repeated {
 			continue
 		}
 		if c, found := s.failedCleanup(seen); found && !(byAddress && c.setting == "ExecStopPost") {
 			text := fmt.Sprintf("%s; clean up, then: systemctl reset-failed %s", c, s.id)
-			if lines := lastLines(ctx, s); lines != "" {
+			lines := lastLines(ctx, s)
+			if lines != "" {
 				text += "; its last output" + lines
 			}
-			a.history.noteFailedStop(s, clip(text))
+			a.history.noteFailedStop(s, clip(text), clip(s.id+": "+c.String()+lines), c.forced())
 		}
 	}
-	return a.history.failedStop(m)
 }
 
 // failedCleanup returns the first failed command that may have left something behind.

@@ -3,9 +3,12 @@
 package systemd
 
 import (
+	"os"
 	"os/exec"
 	"testing"
+	"time"
 
+	"srr/internal/agent"
 	"srr/internal/service"
 )
 
@@ -73,4 +76,36 @@ func TestFailedTaskBlocksNoStop(t *testing.T) {
 		t.Fatal("the backup has succeeded, want it to fail")
 	}
 	b.call(a, service.Stop, service.OK, true, "")
+}
+
+// TestKilledCleanupIsRepeated: the second command is killed in its first run, so systemd skips the third.
+func TestKilledCleanupIsRepeated(t *testing.T) {
+	for name, c := range map[string]struct {
+		setting           string
+		repeats, verified bool
+	}{
+		"succeeds":  {"ExecStop=-false", true, true},
+		"refails":   {"ExecStop=false", true, false},
+		"sandboxed": {"NoNewPrivileges=yes", false, false},
+	} {
+		b := newBench(t)
+		dir := t.TempDir()
+		a := b.unit(name+".service", "Type=oneshot", "RemainAfterExit=yes", "ExecStart=true",
+			"WorkingDirectory=-"+dir, "Environment=LAST=third", "EnvironmentFile=-/none", "User=root",
+			"ExecStop=mkdir first", "ExecStop=sh -c '! mkdir second || kill -9 0'", "ExecStop=mkdir $LAST", c.setting)
+		b.call(a, service.Start, service.OK, false, "")
+		for range 2 {
+			res := a.Call(t.Context(), agent.Request{Primitive: service.Stop, Timeout: time.Minute})
+			if res.Verified != c.verified {
+				t.Errorf("%s: %+v, want verified %v", name, res, c.verified)
+			}
+			if isUnclean := res.Unclean != ""; isUnclean == c.verified {
+				t.Errorf("%s: %+v, want unclean %v", name, res, !c.verified)
+			}
+		}
+		if _, err := os.Stat(dir + "/third"); (err == nil) != c.repeats {
+			t.Errorf("%s: the skipped command has run: %v, want %v", name, err == nil, c.repeats)
+		}
+		b.probe(a, !c.verified)
+	}
 }

@@ -25,6 +25,10 @@ type observations struct {
 	Main, Processes, Crashed bool
 	// Unclean says how a command of the stop has failed. systemd forgets the results of commands at a daemon-reload.
 	Unclean string
+	// Cause is the same without the advice.
+	Cause string
+	// Killed is set while that command is to be repeated, and Repeated once that has succeeded.
+	Killed, Repeated bool
 }
 
 // open reads what an earlier srrd has observed. A damaged file is as good as none.
@@ -80,8 +84,37 @@ func (h *history) noteProcesses(s state, populated bool) {
 	})
 }
 
-func (h *history) noteFailedStop(s state, cause string) {
-	h.change(s, func(o *observations) { o.Unclean = cause })
+func (h *history) noteFailedStop(s state, text, cause string, killed bool) {
+	h.change(s, func(o *observations) {
+		o.Unclean = text
+		o.Cause = cause
+		o.Killed = killed
+	})
+}
+
+func (h *history) noteRepeated(s state, succeeded bool) {
+	h.change(s, func(o *observations) {
+		o.Killed = false
+		o.Repeated = succeeded
+		if succeeded {
+			o.Unclean = ""
+			o.Cause = ""
+		}
+	})
+}
+
+// finalCause returns how a cleanup has failed; "": none has, or one is still being repeated.
+func (h *history) finalCause(m members) (cause string) {
+	for _, s := range m {
+		switch seen := h.of(s); {
+		case s.active != "failed":
+		case seen.Killed:
+			return ""
+		case cause == "":
+			cause = seen.Cause
+		}
+	}
+	return cause
 }
 
 // failedStop returns the cause of a stop that has failed, until its unit is reset or started again; "": there is none.

@@ -140,8 +140,22 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 			res = service.Result{Text: "killed: it did not exit by itself"}
 		}
 	}
-	if cause := a.failedStop(ctx, m, req.ByAddress); cause != "" {
-		return failure(cause)
+	a.noteFailedCleanups(ctx, m, req.ByAddress)
+	if gone {
+		wait := req.Timeout
+		if late {
+			wait = killGrace
+		}
+		repeatCtx, cancel := clock.WithTimeout(ctx, wait)
+		defer cancel()
+		a.repeatKilled(repeatCtx, m)
+	}
+	if text := a.history.failedStop(m); text != "" {
+		res = failure(text)
+		if gone {
+			res.Unclean = a.history.finalCause(m)
+		}
+		return res
 	}
 	switch {
 	case gone:

@@ -19,6 +19,8 @@ type Facts struct {
 	Members []*medium.Instance
 	// Unknown is set if the node may hold a member whose state is unknown.
 	Unknown bool
+	// Reserves is set if a failed cleanup keeps the unit on the node.
+	Reserves bool
 }
 
 // Unit holds the criteria that are common to all candidates.
@@ -29,6 +31,7 @@ type Unit struct {
 	Intent    medium.Intent
 	Reference []*medium.Instance // the instances to compare digests with; see Reference
 	Elsewhere []Elsewhere        // the unit's services in units of other names
+	Reserved  bool               // by any node; see Facts.Reserves
 }
 
 // Evaluate derives a candidate from a node's facts.
@@ -129,6 +132,8 @@ func (f *Facts) bar(u *Unit) Bar {
 	switch {
 	case f.Flags&(medium.DrainHard|medium.NodeLeaving) != 0:
 		return BarLeaving
+	case u.Reserved && !f.Reserves && !holdsStarted(f.Members):
+		return BarReserved
 	case u.barsElsewhere(f):
 		return BarElsewhere
 	case f.Flags.Has(medium.CutOff):

@@ -63,6 +63,7 @@ const (
 	BarOutOfDate
 	BarStandby
 	BarNoWatchdog
+	BarReserved
 )
 
 var barNames = [...]string{
@@ -70,6 +71,7 @@ var barNames = [...]string{
 	"cut off from the network", "still joining, or cannot announce addresses", "is leaving", "its router ID is used twice",
 	"another node has it in another group, and comes first", "it reaches no majority of the voters",
 	"it has no good copy of the disk", "it is not its turn", "it has no working watchdog",
+	"a failed cleanup on the active node has not been confirmed",
 }
 
 func (b Bar) String() string { return barNames[b] }

@@ -29,6 +29,8 @@ type Behavior struct {
 	PreflightFails bool
 	// StopFails makes each stop fail, and leaves processes that no longer respond.
 	StopFails bool
+	// CleanupFails makes each stop fail after the processes have ended.
+	CleanupFails bool
 	// Unmanaged means that it runs whenever the host does, like a proxy for which SRR only moves the address.
 	Unmanaged bool
 }
@@ -145,6 +147,8 @@ func (a *programAgent) Call(ctx context.Context, req agent.Request) service.Resu
 		err = a.call(limited, &req)
 	}
 	switch {
+	case err == nil && req.Primitive == service.Stop && a.process.host.behaviorOf(a.service).CleanupFails:
+		return service.Result{Outcome: service.Failure, Code: 1, Text: errStopFails.Error(), Unclean: errStopFails.Error()}
 	case err == nil:
 		return service.Result{Verified: req.Primitive == service.Stop}
 	case ctx.Err() != nil, errors.Is(err, errKilled), errors.Is(err, errNotLeased):
@@ -308,7 +312,7 @@ func (a *programAgent) Kill(context.Context) bool {
 	if !a.process.dead {
 		a.process.host.endProgram(a.service, "killed by srrd")
 	}
-	return true
+	return !a.process.host.behavior[a.service].CleanupFails
 }
 
 func (a *programAgent) Watch(ctx context.Context) agent.Exit {

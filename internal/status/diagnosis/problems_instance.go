@@ -67,6 +67,10 @@ func (i instance) failure() []finding {
 		return failed("; may still run there", i.confirmation())
 	case held:
 		return failed("; may still run there and blocks the others", i.confirmation())
+	case i.Failure != nil && i.Failure.Code == service.FailCleanup.String():
+		confirm := confirmStoppedAction(i.Title(), name)
+		confirm.On = i.RouterID
+		return failed("; it was started there again, and cannot move", actionRemedy(confirm, "there: remove what that stop has left, then: "))
 	case !i.Occupies() && i.HasFailedTrial():
 		return failed("", actionRemedy(api.ClearAction(i.RouterID, name), "there: look for a filter or a missing route; "))
 	case i.State == service.FailedReleased.String():

@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-storage-witness journey-from-pacemaker journey-nfs journey-follower journey-files journey-system journey-packages versus-keepalived lab-keepalived
+.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-storage-witness journey-from-pacemaker journey-nfs journey-applications journey-follower journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
 # The lab runs the programs of `make build`, so that they are compiled once.
 lab-build: build
@@ -187,6 +187,12 @@ journey-nfs:
 	@$(MAKE) --no-print-directory journey-files JOURNEY=short JOURNEY_SYSTEM="trixie build/debian-nfs lvm2 resource-agents psmisc nfs-kernel-server"
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w' -o build/journey/ ./lab/guest/nfsload
 	@$(LAB_SUDO) build/srr-lab journey-nfs $(JOURNEY_FLAGS)
+
+# Each definition of docs/applications.md on Debian in namespaces. ONLY=redis,bind selects services.
+journey-applications: build
+	@$(MAKE) --no-print-directory deps PACKAGES="iproute2 mmdebstrap"
+	$(LAB_SUDO) lab/applications/system.sh build/debian-applications
+	@$(LAB_SUDO) build/srr-lab journey-applications $(if $(ONLY),--only $(ONLY))
 
 # docs/follower.md at two sites with three guests.
 journey-follower:

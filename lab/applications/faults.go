@@ -1,0 +1,99 @@
+package applications
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// fault is a column of the table.
+type fault struct {
+	name   string
+	inject func(context.Context) error
+}
+
+func (j *journey) faults() []fault {
+	return []fault{
+		{"move", j.move},
+		{"power cut", j.cutPower},
+		{"kill -9", j.crash},
+		{"reinstall standby", func(ctx context.Context) error { return j.reinstall(ctx, j.standby) }},
+		{"reinstall active", func(ctx context.Context) error { return j.reinstall(ctx, j.active) }},
+		{"SIGSTOP", j.hang}, // last, since it may leave the applications on different nodes
+	}
+}
+
+func (j *journey) swapRoles() { j.active, j.standby = j.standby, j.active }
+
+func (j *journey) move(ctx context.Context) error {
+	j.swapRoles()
+	j.each(func(a *application) error { return j.active.run(ctx, "srrctl move "+a.service+" "+j.active.name) })
+	return nil
+}
+
+// cutPower keeps the active node off until the other one serves the clients.
+func (j *journey) cutPower(ctx context.Context) error {
+	victim := j.active
+	j.swapRoles()
+	// The link goes first, or the kernel would close the connections of the dying processes.
+	if err := errors.Join(victim.run(ctx, "ip link set eth0 down"), victim.powerOff()); err != nil {
+		return err
+	}
+	off := time.Now()
+	j.await(ctx, func(a *application) error { return a.client.steady(off) })
+	return victim.powerOn(ctx)
+}
+
+func (j *journey) crash(ctx context.Context) error {
+	j.signal(ctx, "KILL")
+	return nil
+}
+
+func (j *journey) hang(ctx context.Context) error {
+	began := time.Now()
+	j.signal(ctx, "STOP")
+	j.await(ctx, func(a *application) error {
+		if a.client.outage(began) == 0 {
+			return errors.New("the client has not noticed the hang")
+		}
+		return j.active.run(ctx, a.endHang)
+	})
+	j.await(ctx, func(a *application) error { return a.client.steady(began) })
+	j.each(func(a *application) error {
+		// A service that is released by its address does not wait for a stop that hangs.
+		a.failedOver = a.disk == "" && j.standby.runs(ctx, a) == nil
+		return nil
+	})
+	j.await(ctx, func(a *application) error {
+		if !a.failedOver {
+			return nil
+		}
+		return j.active.run(ctx, "srrctl status | grep '"+a.service+" .*\\[failed]'; srrctl clear "+a.service)
+	})
+	return nil
+}
+
+// signal sends a signal to all processes of each application. It waits for a scheduled job to have some.
+func (j *journey) signal(ctx context.Context, name string) {
+	j.await(ctx, func(a *application) error {
+		return j.active.run(ctx, findProcesses(a)+`test -n "$pids"; kill -`+name+" $pids")
+	})
+}
+
+// findProcesses returns shell commands that set $pids.
+func findProcesses(a *application) string {
+	return fmt.Sprintf(`group=$(systemctl show -P ControlGroup %s)
+		pids=${group:+$(cat "/sys/fs/cgroup$group/cgroup.procs")}
+		`, a.unit)
+}
+
+func (j *journey) reinstall(ctx context.Context, h *host) error {
+	j.each(func(a *application) error {
+		if a.deb == "" {
+			return nil
+		}
+		return h.run(ctx, "dpkg --install /debs/"+a.deb+"_*.deb")
+	})
+	return nil
+}

@@ -34,10 +34,10 @@ func (n *Node) noteRelapse(i *instance, in Checked) {
 	}
 }
 
-// yieldsAfterRelapse reports whether the service fails over before its start timeout has passed.
-func (n *Node) yieldsAfterRelapse(i *instance) bool {
+// mayYieldEarly reports whether the service may fail over before its start timeout has passed.
+func (n *Node) mayYieldEarly(i *instance) bool {
 	relapsed := i.spec.YieldAfter > 0 && i.check.relapse.count >= i.spec.YieldAfter
-	return relapsed && i.unit.releasedByAddress() && !n.followsFailedCheck(i) && n.givesUpStart(i)
+	return relapsed && i.unit.releasedByAddress() && !n.followsFailedCheck(i)
 }
 
 // followsFailedCheck reports whether the service has come here recently, after its check had failed on some node. The

@@ -145,7 +145,7 @@ func (n *Node) firstChecked(i *instance, in Checked) {
 		return
 	}
 	n.noteRelapse(i, in)
-	if n.yieldsAfterRelapse(i) {
+	if n.mayYieldEarly(i) && n.givesUpStart(i) {
 		n.fail(i, service.FailCheck, service.Result{Text: in.Text}, service.CheckDown)
 		return
 	}

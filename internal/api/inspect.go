@@ -21,7 +21,7 @@ type Event struct {
 	Reason      string    `json:"reason,omitempty"`
 	Detail      string    `json:"detail,omitempty"`
 	TookSeconds float64   `json:"took_seconds,omitempty"`
-	Kind        string    `json:"kind,omitempty"` // "alarm", "alarm-over", "command", "takeover", "failover", "move", "outage", "outage-over" or "outage-withdrawn"; absent in other entries, and in those of 1.0.0
+	Kind        string    `json:"kind,omitempty"` // "alarm", "alarm-over", "command", "crash", "takeover", "failover", "move", "outage", "outage-over" or "outage-withdrawn"; absent in other entries, and in those of 1.0.0
 	Peer        string    `json:"peer,omitempty"` // the other node that the entry is about; absent in entries of 1.0.0
 
 	// These describe a failover, a move or an outage. Detail is its cause, and TookSeconds how long the service was not served.
@@ -36,6 +36,7 @@ type Event struct {
 const (
 	EventAlarm     = "alarm"
 	EventAlarmOver = "alarm-over"
+	EventCrash     = "crash" // systemd has restarted the program by itself
 	EventCommand   = "command"
 	EventTakeover  = "takeover" // a start on this node has completed
 
@@ -52,7 +53,7 @@ const (
 // IsSummary reports whether the event is one of those from which the timeline of the cluster is made.
 func (e *Event) IsSummary() bool {
 	switch e.Kind {
-	case EventFailover, EventMove, EventOutage, EventOutageOver, EventOutageWithdrawn:
+	case EventFailover, EventMove, EventOutage, EventOutageOver, EventOutageWithdrawn, EventCrash:
 		return true
 	}
 	return e.Is(EventTakeover) || e.Is(EventCommand)

@@ -32,7 +32,10 @@ type entryView struct {
 	ID, Class string
 }
 
-var entryClass = map[string]string{api.EventFailover: "warn", api.EventOutage: "bad", api.EventMove: "ok", timeline.Start: "ok", api.EventCommand: "note"}
+var entryClass = map[string]string{
+	api.EventCrash: "warn", api.EventFailover: "warn", api.EventOutage: "bad", api.EventMove: "ok", timeline.Start: "ok",
+	api.EventCommand: "note",
+}
 
 // isClusterTimeline reports whether a URL is that of this form. The filters for one journal select the other.
 func isClusterTimeline(u *url.URL) bool {

@@ -5,6 +5,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/node"
+	"srr/internal/service"
 )
 
 var nodeVerbs = map[api.Verb]node.Verb{
@@ -40,6 +41,9 @@ func CoreEvent(e *node.Event, name string, configured func(string) bool) api.Eve
 	switch e.Kind {
 	case node.EventState, node.EventCall:
 		j.Service, j.From, j.To = e.Subject, e.From.String(), e.To.String()
+		if e.Reason == service.Crashed {
+			j.Kind = api.EventCrash
+		}
 	case node.EventPeer:
 		j.Peer, j.Reason = e.Subject, "node "+e.Subject
 	case node.EventIntent:

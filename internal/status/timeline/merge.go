@@ -12,7 +12,7 @@ import (
 
 // Entry is one incident, start or command.
 type Entry struct {
-	// Kind is api.EventFailover, api.EventMove, api.EventOutage, api.EventCommand, or Start.
+	// Kind is api.EventFailover, api.EventMove, api.EventOutage, api.EventCrash, api.EventCommand, or Start.
 	Kind     string
 	Began    time.Time
 	Ended    time.Time // zero: an outage whose end is not recorded
@@ -49,6 +49,9 @@ func Merge(events []api.Event) []Entry {
 		switch {
 		case e.Is(api.EventCommand):
 			all = append(all, Entry{Kind: api.EventCommand, Began: e.Time, Ended: e.Time, From: e.Node, Cause: e.Detail, Services: strings.Fields(e.Service)})
+		case e.Kind == api.EventCrash:
+			cause := "restarted by systemd on " + e.Node + ": " + e.Detail
+			all = append(all, Entry{Kind: e.Kind, Began: e.Time, Ended: e.Time, From: e.Node, Cause: cause, Services: []string{e.Service}})
 		case e.IsSummary():
 			byService[e.Service] = append(byService[e.Service], e)
 		}

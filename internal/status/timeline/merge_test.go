@@ -105,3 +105,16 @@ func TestEntries(t *testing.T) {
 		t.Errorf("entries\n%q, want\n%q", got, want)
 	}
 }
+
+func TestEachCrashIsAnEntry(t *testing.T) {
+	entries := Merge([]api.Event{
+		{Node: "n1", Time: at(1), Service: "web", Kind: api.EventCrash, Detail: "web.service"},
+		{Node: "n1", Time: at(8), Service: "web", Kind: api.EventCrash, Detail: "web.service"},
+	})
+	if len(entries) != 2 {
+		t.Fatalf("the entries are %+v, want two", entries)
+	}
+	if got, want := entries[0].Summary(), "restarted by systemd on n1: web.service"; got != want {
+		t.Errorf("the summary is %q, want %q", got, want)
+	}
+}

@@ -177,7 +177,7 @@ func TestFailedUnmountBlocksTheMove(t *testing.T) {
 	n1.awaitState("volume", "active")
 	n1.run("systemctl", "restart", "srrd")
 	n1.awaitOutput("confirm-stopped", srrctlPath, "status")
-	_, _ = n1.m.Run(t.Context(), srrctlPath, "drain", "--stop", "--yes") // only the second mount is unmounted
+	n1.run(srrctlPath, "drain", "--stop", "--yes", "--no-wait") // only the second mount is unmounted
 	n2.awaitOutput("failed held", srrctlPath, "show", "volume")
 	time.Sleep(6 * time.Second) // a retry of the stop
 	if at := n2.property("volume", "InactiveExitTimestampMonotonic"); at != "0" {

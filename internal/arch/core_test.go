@@ -32,7 +32,7 @@ var layers = map[string]string{
 		stall duplicate medium peer_events notify publish
 		records evidence intent gate watchdog lease alias orphan superseded replica announce
 		instance standby alarms without_ospf probe comeback rank_check weight unit anycast_state calls check
-		saved flood members rejection objection schedule journal medium_texts`,
+		scheduled_job unit_exits saved flood members rejection objection schedule journal medium_texts`,
 }
 
 // foundation are the packages that the core builds on. Their files are not layered.

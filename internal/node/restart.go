@@ -165,3 +165,16 @@ func (i *instance) runningDependent() *instance {
 func (u *unit) releasedByAddress() bool {
 	return !slices.ContainsFunc(u.members, func(i *instance) bool { return i.state.Held() && (i.spec.Resource() || i.exclusive()) })
 }
+
+// restartAfterRequest starts a unit that somebody has stopped, since a package does not start a disabled unit again.
+// It reports false where handleFailure would not restart at all.
+func (n *Node) restartAfterRequest(i *instance, text string) bool {
+	if n.maintenance() || i.unit.overlap.from != 0 || !canRestart(&i.spec) {
+		return false
+	}
+	i.exits.requests = n.appendNow(i.exits.requests, len(restartBackoff))
+	n.scheduleRestart(i, n.now.Boot+restartBackoff[len(i.exits.requests)-1], string(service.StopRequested)+": "+text)
+	i.restart.recovers = true
+	i.restart.needed = true
+	return true
+}

@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -40,32 +41,14 @@ func (n *Node) jobDelaysMove(i *instance) bool {
 	return i.state == service.Started && i.job.state != service.NoJob && !stopWaits && !n.admin.leaving
 }
 
-// whyJobIsAwaited names a job on the holder, which may be this node; "": there is none.
-func (n *Node) whyJobIsAwaited(u *unit) string {
-	name := ""
-	for _, m := range u.view.of(u.view.holder).Members {
-		if m.Evidence.RunsJob && !holdsAny(u) {
-			name = m.Service
-		}
-	}
-	for _, i := range u.members {
-		if n.jobDelaysMove(i) {
-			name = i.spec.Name
-		}
-	}
-	if name == "" {
-		return ""
-	}
-	return "a job of " + name + " is still running; `srrctl stop " + name + "` would end it"
-}
-
 // jobTimeout returns how long the stop waits for a job. A successor that has claimed the unit although it knew of the
 // job is failing it over.
 func (n *Node) jobTimeout(i *instance) time.Duration {
+	isStoppedByOperator := i.unit.intent.Kind == medium.IntentStopped || i.pausedBy() != nil
 	isMove := i.reason == service.Outranked
 	wasUnknown := i.job.state == service.NoJob || i.since < i.job.since+echoWait
 	switch {
-	case !i.job.isReported || n.mustEndJob(i):
+	case !i.job.isReported || isStoppedByOperator || i.unit.lease.Ending:
 		return 0
 	case isMove && i.hasNoClients() && !n.admin.leaving:
 		return math.MaxInt64
@@ -73,17 +56,4 @@ func (n *Node) jobTimeout(i *instance) time.Duration {
 		return i.spec.Timeout[service.Stop]
 	}
 	return 0
-}
-
-func (n *Node) mustEndJob(i *instance) bool {
-	byOperator := firstObjection(n, []rule[*instance]{mustStop, memberStopped}, i)
-	return byOperator.applies() || i.unit.lease.Ending
-}
-
-// endWaitForJob repeats a stop that may no longer wait so long for a running job.
-func (n *Node) endWaitForJob(i *instance) {
-	if n.calls.all[i.spec.Name].JobTimeout > n.jobTimeout(i) {
-		n.cancel(i)
-		i.stopping.called = false
-	}
 }

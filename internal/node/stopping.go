@@ -281,3 +281,11 @@ func (n *Node) verifyDone(i *instance, c Call, r service.Result) {
 		i.verify.unclean = r.Unclean
 	}
 }
+
+// endWaitForJob repeats a stop that may no longer wait so long for a running job.
+func (n *Node) endWaitForJob(i *instance) {
+	if n.calls.all[i.spec.Name].JobTimeout > n.jobTimeout(i) {
+		n.cancel(i)
+		i.stopping.called = false
+	}
+}

@@ -56,16 +56,3 @@ func (i *instance) crashLoopText() string {
 	}
 	return fmt.Sprintf("its program keeps crashing: systemd has restarted it at least %d times within %v", crashLoopFrom, i.spec.RestartWindow)
 }
-
-// restartAfterRequest starts a unit that somebody has stopped, since a package does not start a disabled unit again.
-// It reports false where handleFailure would not restart at all.
-func (n *Node) restartAfterRequest(i *instance, text string) bool {
-	if n.maintenance() || i.unit.overlap.from != 0 || !canRestart(&i.spec) {
-		return false
-	}
-	i.exits.requests = n.appendNow(i.exits.requests, len(restartBackoff))
-	n.scheduleRestart(i, n.now.Boot+restartBackoff[len(i.exits.requests)-1], string(service.StopRequested)+": "+text)
-	i.restart.recovers = true
-	i.restart.needed = true
-	return true
-}

@@ -99,3 +99,22 @@ func (u *unit) hasLostWeight() bool {
 		return s.node == v.holder && v.candidate(v.holder).Preference < s.topPreference
 	})
 }
+
+// whyJobIsAwaited names a job on the holder, which may be this node; "": there is none.
+func (n *Node) whyJobIsAwaited(u *unit) string {
+	name := ""
+	for _, m := range u.view.of(u.view.holder).Members {
+		if m.Evidence.RunsJob && !holdsAny(u) {
+			name = m.Service
+		}
+	}
+	for _, i := range u.members {
+		if n.jobDelaysMove(i) {
+			name = i.spec.Name
+		}
+	}
+	if name == "" {
+		return ""
+	}
+	return "a job of " + name + " is still running; `srrctl stop " + name + "` would end it"
+}

@@ -18,8 +18,8 @@ func (j *journey) faults() []fault {
 		{"move", j.move},
 		{"power cut", j.cutPower},
 		{"kill -9", j.crash},
-		{"reinstall standby", func(ctx context.Context) error { return j.reinstall(ctx, j.standby) }},
-		{"reinstall active", func(ctx context.Context) error { return j.reinstall(ctx, j.active) }},
+		{"reinstall standby", j.reinstallStandby},
+		{"reinstall active", j.reinstallActive},
 		{"SIGSTOP", j.hang}, // last, since it may leave the applications on different nodes
 	}
 }
@@ -77,7 +77,7 @@ func (j *journey) hang(ctx context.Context) error {
 // signal sends a signal to all processes of each application. It waits for a scheduled job to have some.
 func (j *journey) signal(ctx context.Context, name string) {
 	j.await(ctx, func(a *application) error {
-		return j.active.run(ctx, findProcesses(a)+`test -n "$pids"; kill -`+name+" $pids")
+		return j.active.run(ctx, findProcesses(a)+`test -n "$pids"; kill -`+name+" $pids || true") // some are short-lived
 	})
 }
 
@@ -88,12 +88,30 @@ func findProcesses(a *application) string {
 		`, a.unit)
 }
 
-func (j *journey) reinstall(ctx context.Context, h *host) error {
+// reinstallStandby requires that the programs on the active node keep running.
+func (j *journey) reinstallStandby(ctx context.Context) error {
 	j.each(func(a *application) error {
 		if a.deb == "" {
 			return nil
 		}
-		return h.run(ctx, "dpkg --install /debs/"+a.deb+"_*.deb")
+		invocation := "systemctl show -P InvocationID " + a.unit
+		return inOrder(ctx,
+			command{j.active, invocation + " >/run/invocation"},
+			command{j.standby, reinstall(a)},
+			command{j.active, invocation + " | cmp - /run/invocation"})
 	})
 	return nil
+}
+
+func (j *journey) reinstallActive(ctx context.Context) error {
+	j.each(func(a *application) error { return j.active.run(ctx, reinstall(a)) })
+	return nil
+}
+
+// reinstall returns the command that installs the application's package again, if it has one.
+func reinstall(a *application) string {
+	if a.deb == "" {
+		return ""
+	}
+	return "dpkg --install /debs/" + a.deb + "_*.deb"
 }

@@ -57,7 +57,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	defer func() {
-		for _, h := range j.hosts() {
+		for _, h := range slices.Backward(j.hosts()) { // the switch goes last
 			err = errors.Join(err, h.close())
 		}
 		err = errors.Join(err, os.RemoveAll(dir))

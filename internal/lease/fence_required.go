@@ -73,8 +73,11 @@ type hostRecord struct {
 	write   *Amendment // nil: none is pending
 }
 
-// SetHostFacts describes this node. Call Tick afterwards.
-func (m *Manager) SetHostFacts(h HostFacts) { m.fencing.own.wanted = &h }
+// SetHostFacts describes this node.
+func (m *Manager) SetHostFacts(now time.Duration, h HostFacts) {
+	m.fencing.own.wanted = &h
+	m.stepHostRecords(now)
+}
 
 // stepHostRecords writes the record of this node and reads those of the others, if any service requires fencing.
 func (m *Manager) stepHostRecords(now time.Duration) {

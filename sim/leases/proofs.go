@@ -69,7 +69,7 @@ func (h *host) requireFencing() {
 		}
 	}
 	h.fencer.manager.RequireFencing(h.clock(), services)
-	h.fencer.manager.SetHostFacts(lease.HostFacts{Host: h.name})
+	h.fencer.manager.SetHostFacts(h.clock(), lease.HostFacts{Host: h.name})
 }
 
 // reportMounts passes the wanted and the stopped units to the manager.

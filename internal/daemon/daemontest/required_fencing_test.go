@@ -107,8 +107,8 @@ func TestRequiredFencingAcceptsTheWordOfTheHolder(t *testing.T) {
 		p.do("fence-down n1")
 		repair := p.do([]string{"dead-port n1", "power-off n1"}[round])
 		p.expectTakeover(p.SettleTime(), false)
-		p.member("n2").Srrctl("move", "db", "n2", "--timeout", "1s") // so that n1 does not simply continue
 		repair()
+		p.expectOutput(p.member("n1"), "drain --stop --no-wait", 0) // so that it does not simply continue
 		p.expectTakeover(p.SettleTime(), true)
 	})
 }

@@ -101,7 +101,6 @@ func (f *Fencing) Tick(now time.Duration) {
 	}
 	if s := f.host.Snapshot(); s != nil {
 		f.Observe(s)
-		f.noteOwnFacts(s)
 	}
 	f.fenceIfRequested(now)
 	f.report()
@@ -109,6 +108,7 @@ func (f *Fencing) Tick(now time.Duration) {
 
 // Observe notes the states of the nodes in a snapshot. It is called in the loop.
 func (f *Fencing) Observe(s *api.Snapshot) {
+	f.noteOwnFacts(s)
 	changed := false
 	for _, d := range f.devices {
 		n := currentNode(s, d.Node)

@@ -23,7 +23,7 @@ func formatHostID(id uint64) string {
 
 // noteOwnFacts passes what this node stores at the voters to the lease goroutine.
 func (f *Fencing) noteOwnFacts(s *api.Snapshot) {
-	if len(f.host.Config().Fencing) > 0 && f.hostID == 0 && f.hostFault == "" {
+	if len(f.devices) > 0 && f.hostID == 0 && f.hostFault == "" {
 		return // it is being read
 	}
 	isInMaintenance := func(n api.Node) bool { return n.Self && n.Has(api.FlagMaintenance) }

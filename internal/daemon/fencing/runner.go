@@ -99,7 +99,7 @@ func (r *runner) Step(now time.Duration, m *lease.Manager, _ bool) {
 		}
 	}
 	if own := r.own.Load(); own != nil {
-		m.SetHostFacts(*own)
+		m.SetHostFacts(now, *own)
 	}
 	var next []status
 	for _, s := range m.FenceStatuses() {

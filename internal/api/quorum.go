@@ -117,8 +117,6 @@ type Lease struct {
 	Until time.Time `json:"until,omitzero"`
 	// Waits is the condition that the responding node is waiting for before it can start the unit.
 	Waits string `json:"waits,omitempty"`
-	// Unproven is the former holder of a unit that requires fencing, while the responding node waits for the proof.
-	Unproven string `json:"unproven,omitempty"`
 }
 
 // Strict reports whether a service runs only with a lease: its own, or that of its group.
@@ -141,14 +139,9 @@ func (s *Service) Strict() bool {
 }
 
 // RequiresFencing reports whether any node takes the service only with a proof.
-func (s *Service) RequiresFencing() bool {
-	return slices.ContainsFunc(s.Instances, func(i Instance) bool { return i.Evidence.RequiresFencing })
-}
-
-// AwaitsProof reports whether the responding node waits for a proof that a node has stopped a service.
-func (s *Snapshot) AwaitsProof(name, node string) bool {
+func (s *Snapshot) RequiresFencing(name string) bool {
 	svc, err := s.FindService(name)
-	return err == nil && s.LeaseOf(svc) != nil && s.LeaseOf(svc).Unproven == node
+	return err == nil && slices.ContainsFunc(svc.Instances, func(i Instance) bool { return i.Evidence.RequiresFencing })
 }
 
 // IsWitness reports whether a voter is none of the cluster's nodes.

@@ -30,7 +30,7 @@ var layers = map[string]string{
 		rules pause restart anycast avoid peer_link rollout failback lan overlap handover ranking position takeover claim config_mismatch former_holders
 		gateway voluntary_stop successor slow view
 		stall duplicate medium peer_events notify publish
-		records evidence intent gate watchdog lease alias orphan superseded replica announce
+		records evidence intent gate watchdog lease required_fencing alias orphan superseded replica announce
 		instance standby alarms without_ospf probe comeback rank_check weight unit anycast_state calls check
 		saved flood members rejection objection schedule journal medium_texts`,
 }

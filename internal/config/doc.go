@@ -70,6 +70,7 @@ type Config struct {
 	Shadowed map[string]Position
 
 	local      *localFiles       // what it was loaded from
+	foreign    []Service         // that are not for this node
 	foreignIDs map[string]string // of the services that are not for this node, by name
 	protocol   string            // routing.frr.protocol as written
 }

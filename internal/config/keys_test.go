@@ -58,6 +58,7 @@ var keyContexts = map[string]string{
 	"services.*.check.http":        withWeb(`check: {http: {url: "https://{address}/"}}`),
 	"services.*.check.dns":         withWeb("check: {dns: {name: example.org}}"),
 	"services.*.check.primitive":   withWeb("exec: /e"),
+	"services.*.fencing":           withVoters + withWeb("exclusion: strict"),
 	"services.*.on-stop-failure":   withVoters + withWeb("exclusion: strict"),
 	"services.*.exclusion":         withVoters,
 }

@@ -236,13 +236,20 @@ func (v *validator) ids() {
 
 // dropForeign removes the services that are not for this node.
 func (l *loader) dropForeign(f *File, c *Config) {
+	c.foreign = nil
 	c.foreignIDs = map[string]string{}
 	c.Services = slices.DeleteFunc(c.Services, func(s Service) bool {
 		if f.Services[s.Name].runsOn(c.Name) {
 			return false
 		}
 		c.foreignIDs[s.Name] = s.ID
+		c.foreign = append(c.foreign, s)
 		delete(f.Services, s.Name)
 		return true
 	})
+}
+
+// WithForeignServices returns the services including those whose key nodes leaves this node out. It is read-only.
+func (c *Config) WithForeignServices() []Service {
+	return append(slices.Clip(c.Services), c.foreign...)
 }

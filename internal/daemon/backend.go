@@ -68,10 +68,9 @@ func (d *Daemon) confirmStopped(ctx context.Context, c api.Command) (api.Reply, 
 	reply, err := d.execute(ctx, c)
 	s := d.snapshot.Load()
 	holder := cmp.Or(c.Unproven, s.NodeTitle(c.Node))
-	svc, _ := s.FindService(c.Service) // a reload may have removed it
-	requiresFencing := svc != nil && svc.RequiresFencing()
-	if requiresFencing && c.Node != s.RouterID && !isReportedBy(svc, c.Node) {
-		err = nil // the voters remember a holder of which the core may know nothing
+	requiresFencing := s.RequiresFencing(c.Service)
+	if requiresFencing && c.Node != s.RouterID && !isReportedBy(s, c.Service, c.Node) {
+		err = ctx.Err() // the voters remember a holder of which the core may know nothing
 	}
 	if err != nil || !d.quorum.Enabled() || c.Node == s.RouterID || !s.Strict(c.Service) {
 		return reply, err
@@ -85,9 +84,13 @@ func (d *Daemon) confirmStopped(ctx context.Context, c api.Command) (api.Reply, 
 }
 
 // isReportedBy reports whether srrd on a node says that it may run a service.
-func isReportedBy(svc *api.Service, id routerid.ID) bool {
-	i := svc.On(id)
-	return i != nil && i.LastKnown.IsZero() && (i.Runs() || i.State == service.Stopping.String())
+func isReportedBy(s *api.Snapshot, name string, id routerid.ID) bool {
+	svc, err := s.FindService(name)
+	if err != nil || svc.On(id) == nil || !svc.On(id).LastKnown.IsZero() {
+		return false
+	}
+	isInState := func(state service.State) bool { return svc.On(id).State == state.String() }
+	return slices.ContainsFunc([]service.State{service.Starting, service.Started, service.Stopping}, isInState)
 }
 
 // execute runs a command in the loop.

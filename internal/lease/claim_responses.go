@@ -156,7 +156,8 @@ func (c *Claim) impossible(resp *Response) bool {
 
 // take derives the new records from the newest that a majority has returned, and writes them.
 func (c *Claim) take(now time.Duration) {
-	if c.noteUnproven(); c.unproven != nil {
+	c.noteUnproven()
+	if c.unproven != nil {
 		c.begin(reading)
 		c.next = now + c.backoff()
 		return

@@ -151,7 +151,7 @@ func (s *StopConfirmation) evaluateHolder(now time.Duration) Outcome {
 			stopped = make([]uint64, len(entries))
 		}
 		stopped[i], s.proofSent = r.Epoch, true
-		c.proposer.noteProof(s.service, r.Ballot)
+		c.proposer.noteProof(now, s.service, r.Ballot)
 		c.Refresh(now, stopped)
 	}
 	return Pending

@@ -81,6 +81,12 @@ func (o *FenceOperation) runsAgent() bool {
 
 func (o *FenceOperation) awaits(run uint64) bool { return o != nil && o.run == run && o.runsAgent() }
 
+// continuesWith reports whether the operation outlasts an update of its device. A node that boots reports no host for a
+// moment, which must not end its lockout. The proof is checked against the host.
+func (o *FenceOperation) continuesWith(next *FenceDevice) bool {
+	return next.Config == o.device.Config && (next.Host == o.device.Host || !o.result.Manual)
+}
+
 // enter starts a step. Responses to earlier steps no longer count.
 func (o *FenceOperation) enter(now time.Duration, step fenceStep, deadline time.Duration) {
 	set := &o.manager.proposer.set
@@ -242,8 +248,8 @@ func (o *FenceOperation) handleMajority(now time.Duration, quorum int) {
 		o.checkSilence(now, o.tally.since(quorum))
 	case endingLeases:
 		o.result.LeasesEnded = true
-		for service, ballot := range o.leases {
-			m.proposer.noteProof(service, ballot)
+		for _, service := range slices.Sorted(maps.Keys(o.leases)) {
+			m.proposer.noteProof(now, service, o.leases[service])
 		}
 		m.pollWaiting(now, o.device.Node)
 		if o.verifies {

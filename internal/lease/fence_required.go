@@ -27,6 +27,19 @@ func (m *Manager) mustFence(d *device) bool {
 	return m.awaitsProof(d.Node, true) && !isExempt && d.verification() == Verified
 }
 
+// IsBarred reports whether the voters grant this node nothing, because another one is fencing it. It must then not keep
+// that node waiting.
+func (m *Manager) IsBarred() bool {
+	p := m.proposer
+	barring := 0
+	for _, voter := range p.set.Members {
+		if live := p.livenessOf(voter.Node); live.bars && live.missed <= maxMissed {
+			barring++
+		}
+	}
+	return barring > 0 && len(p.set.Members)-barring < majority(p.set.Members)
+}
+
 // SetExempt names the nodes that are not fenced even for a service that requires it, and keeps the map.
 func (m *Manager) SetExempt(nodes map[string]bool) { m.fencing.exempt = nodes }
 

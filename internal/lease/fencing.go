@@ -100,7 +100,7 @@ func (m *Manager) SetFenceDevices(now time.Duration, devices []FenceDevice) {
 	f := &m.fencing
 	f.devices = slices.DeleteFunc(f.devices, func(d *device) bool {
 		i := slices.IndexFunc(devices, func(o FenceDevice) bool { return o.Node == d.Node })
-		if d.operation != nil && (i < 0 || devices[i] != d.FenceDevice) {
+		if d.operation != nil && (i < 0 || !d.operation.continuesWith(&devices[i])) {
 			d.operation.finish(now, ErrDeviceChanged)
 		}
 		if i < 0 {

@@ -42,6 +42,7 @@ type voterLiveness struct {
 	votingAs            StorageID // the identity under which it last responded as a voter; zero: it is not voting
 	writeFault          string
 	quietUntil          time.Duration
+	bars                bool // this node is being fenced
 	knowsBar            bool
 }
 
@@ -90,6 +91,7 @@ func (p *Proposer) recordResponse(now time.Duration, m *Member, resp *Response) 
 	}
 	if resp.Claim == 0 && p.heartbeat-resp.Round < rounds {
 		live.roundTrip = now - p.heartbeatSent[resp.Round%rounds]
+		live.bars = resp.Ballot == Ballot{Counter: 1, Node: knowsBar}
 		live.knowsBar = resp.Ballot.Node == knowsBar || live.knowsBar && resp.Verdict != Yes
 	}
 	if resp.Claim == 0 {

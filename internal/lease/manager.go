@@ -293,7 +293,7 @@ func (m *Manager) Envelopes() []Envelope { return m.proposer.Envelopes() }
 
 // HasQuorum reports whether a majority of the voters has responded within the time for which services run without one.
 func (m *Manager) HasQuorum(now time.Duration) bool {
-	return m.proposer.Set().Version > 0 && m.proposer.HasQuorum(now-m.term().stopAfter())
+	return m.proposer.Set().Version > 0 && m.proposer.HasQuorum(now-m.term().stopAfter()) && !m.IsBarred()
 }
 
 // Changes returns the status changes since the last call. It reports the expiry of a lease even if the caller has

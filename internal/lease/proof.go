@@ -86,8 +86,11 @@ func (c *Claim) hasRecordToClear() bool {
 }
 
 // noteProof notes that a service no longer runs under the records that a node has written up to a ballot.
-func (p *Proposer) noteProof(service string, upTo Ballot) {
+func (p *Proposer) noteProof(now time.Duration, service string, upTo Ballot) {
 	p.proofs[proofKey{service: service, node: upTo.Node}] = upTo
+	if o := p.obligations[service]; o != nil {
+		o.clearing.Refresh(now, nil)
+	}
 }
 
 type proofKey struct{ service, node string }
@@ -97,13 +100,31 @@ func (p *Proposer) isProven(e *Entry) bool {
 	return has && e.Record.Ballot.Compare(upTo) <= 0
 }
 
+// requiresFencing holds for all services of a claim or for none, so that it covers the former name of a service.
+func (c *Claim) requiresFencing() bool {
+	isRequired := func(service string) bool { return c.proposer.obligations[service] != nil }
+	return c.spec.NeedsProof || slices.ContainsFunc(c.spec.Services, isRequired)
+}
+
+// Unproven returns the services that require fencing, and that a node may still run.
+func (m *Manager) Unproven(node string) (services []string) {
+	for _, service := range m.required {
+		for _, e := range m.proposer.obligations[service].clearing.unproven {
+			if e.Record.Holder == node && !m.proposer.isProven(&e) {
+				services = append(services, service)
+			}
+		}
+	}
+	return services
+}
+
 // lacksProof reports whether the claim must leave a record as it is. A unit may continue a record of its own node,
 // because it releases the lease only after a verified stop.
 func (c *Claim) lacksProof(e *Entry) bool {
 	p := c.proposer
 	o := p.obligations[e.Service]
 	switch {
-	case o == nil && !c.spec.NeedsProof, e.Record.Holder == "":
+	case e.Record.Holder == "":
 		return false
 	case e.Record.Holder == p.node:
 		isStopped := o != nil && o.isStopped
@@ -115,8 +136,11 @@ func (c *Claim) lacksProof(e *Entry) bool {
 // noteUnproven evaluates the records that a majority has returned.
 func (c *Claim) noteUnproven() {
 	c.unproven = nil
+	if c.spec.Running != nil || c.taken || !c.requiresFencing() {
+		return
+	}
 	for i := range c.newest {
-		if e := &c.newest[i]; c.spec.Running == nil && !c.taken && c.lacksProof(e) {
+		if e := &c.newest[i]; c.lacksProof(e) {
 			c.unproven = append(c.unproven, *e)
 		}
 	}
@@ -124,8 +148,7 @@ func (c *Claim) noteUnproven() {
 
 // abandon ends a claim that is not held, although the services may still run under an earlier lease of this node.
 func (c *Claim) abandon(now time.Duration) {
-	isRequired := func(service string) bool { return c.proposer.obligations[service] != nil }
-	if slices.ContainsFunc(c.spec.Services, isRequired) {
+	if c.requiresFencing() {
 		c.finish(Released) // a release would be a proof
 		return
 	}

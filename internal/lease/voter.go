@@ -202,7 +202,7 @@ func (v *Voter) dispatch(now time.Duration, from string, req *Request, resp *Res
 	case Read:
 		v.read(now, from, req.Entries, resp)
 		v.relayTest(from, req, resp)
-		reportBar(req, resp)
+		v.reportBar(now, from, req, resp)
 	case Prepare:
 		return v.prepare(now, from, req, resp)
 	case Write:

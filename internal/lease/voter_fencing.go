@@ -12,6 +12,7 @@ import (
 type lockout struct {
 	owner     string        // the node that asked first, and is to run the agent
 	until     time.Duration // the node's renewals and acquisitions are rejected until then
+	isBar     bool          // until may be extended
 	announced time.Duration // an operator is fencing the node until then
 }
 
@@ -80,7 +81,8 @@ func (v *Voter) bar(now time.Duration, from string, req *Request, resp *Response
 	}
 	l := v.lockouts[target]
 	continues := req.Kind == ExtendBar && now < max(l.until, v.quiet)
-	if !continues && !v.isSilent(now, from, target, length) {
+	begins := v.isSilent(now, from, target, length) && now >= l.announced // an operator may power it on again at once
+	if !continues && !begins {
 		resp.Verdict = Wait
 		return
 	}
@@ -88,6 +90,7 @@ func (v *Voter) bar(now time.Duration, from string, req *Request, resp *Response
 		l.owner = from
 	}
 	entries, end, _ := v.reservations(now, target)
+	l.isBar = true
 	l.until = max(l.until, end, now+min(req.Wait, minQuietLease))
 	v.lockouts[target] = l
 	resp.Verdict = Yes
@@ -98,9 +101,14 @@ func (v *Voter) bar(now time.Duration, from string, req *Request, resp *Response
 // knowsBar is the Ballot.Node of the response to a heartbeat with a Wait. It is no valid name of a node.
 const knowsBar = "knows.bar"
 
-func reportBar(req *Request, resp *Response) {
-	if req.Claim == 0 && req.Wait > 0 {
-		resp.Ballot = Ballot{Node: knowsBar}
+// reportBar adds that, and in Ballot.Counter whether the sender is barred.
+func (v *Voter) reportBar(now time.Duration, from string, req *Request, resp *Response) {
+	if req.Claim != 0 || req.Wait == 0 {
+		return
+	}
+	resp.Ballot = Ballot{Node: knowsBar}
+	if v.lockouts[from].isBar && v.lockedOut(now, from) > 0 {
+		resp.Ballot.Counter = 1
 	}
 }
 

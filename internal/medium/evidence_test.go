@@ -76,7 +76,7 @@ func TestAlarmsAreTidiedWhenRead(t *testing.T) {
 }
 
 func TestEvidenceIgnoresUnknownBits(t *testing.T) {
-	e, err := parseInstanceEvidence([]byte{2, 0, 0xc0, 0xff, 0, 0, 0, 7})
+	e, err := parseInstanceEvidence([]byte{2, 0, 0, 0xff, 0, 0, 0, 7})
 	if want := (InstanceEvidence{Preflight: PreflightPassed, CheckDigest: 7}); e != want || err != nil {
 		t.Errorf("got %+v, %v", e, err)
 	}

@@ -17,6 +17,7 @@ type checking struct {
 	health    service.Health
 	unknownAt time.Duration // when the health became unknown
 	fault     string        // the problem that the last check reported
+	isProbe   bool          // see Found.ByCheck
 	overruled bool          // the check reports down, but no other node could run the service
 	// every is the check interval while the first result after a start or restart is pending, and otherwise 0. since
 	// is when that wait began.

@@ -58,10 +58,6 @@ func notBetterOff(n *Node, u *unit) objection {
 	return objection{}
 }
 
-func (u *unit) anyPath(is func(uplink.Path) bool) bool {
-	return slices.ContainsFunc(u.members, func(i *instance) bool { return is(i.address.Path) })
-}
-
 // lanUnconfirmed keeps a node from displacing a holder by preference alone, unless it reaches all LANs of the unit.
 func lanUnconfirmed(n *Node, u *unit) objection {
 	if u.view.holder == 0 || !n.byPreference(u) {

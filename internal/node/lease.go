@@ -135,10 +135,10 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 			continue
 		}
 		w := WantLease{Services: n.leasedAliases(u), Free: len(u.view.blockers) == 0, Abandoned: u.fencing.abandons}
+		w.Unreached = u.cannotServe()
 		w.Disconnected = n.needsRelief(u)
 		w.HolderReachable = !u.lease.Held && n.peers.HasSilentHolder(u.Unit, u.lease.Holder)
 		for _, i := range u.members {
-			w.Unreached = w.Unreached || i.address.Path.IsFailing()
 			w.Services = append(w.Services, i.spec.Name)
 		}
 		if next == nil {
@@ -222,8 +222,8 @@ func withoutLease(n *Node, i *instance) objection {
 }
 
 func (l *Lease) waits(now time.Duration) string {
-	if l.Unproven != "" && l.Free <= now {
-		return "a proof that " + l.Unproven + " has stopped it (fencing: required)"
+	if l.Unproven != "" && l.Free == 0 {
+		return "a proof that " + l.Unproven + " has stopped it (fencing: required; see srrctl status)"
 	}
 	if l.Holder == "" || l.Free <= now {
 		return "a lease from the voters"

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/medium"
+	"srr/internal/routing/uplink"
 	"srr/internal/service"
 )
 
@@ -237,4 +238,8 @@ func (i *instance) exclusive() bool {
 // idle reports whether the instance is inactive, and thus invisible to the peers.
 func idle(i *instance) bool {
 	return i.state == service.Inactive || i.state == service.Disabled || i.state == service.Refused
+}
+
+func (u *unit) anyPath(is func(uplink.Path) bool) bool {
+	return slices.ContainsFunc(u.members, func(i *instance) bool { return is(i.address.Path) })
 }

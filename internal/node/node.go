@@ -70,6 +70,7 @@ type Options struct {
 type Found struct {
 	Running   bool         // its processes or systemd unit
 	Assumed   bool         // Running is assumed, because the probe has failed
+	ByCheck   bool         // with Assumed: the health check is the agent's own, so its first result replaces the probe
 	Pending   bool         // the probe needs more time, and there is nothing to adopt; see Output.Probes
 	Announced []netip.Addr // the addresses that are still announced
 	Text      string

@@ -189,6 +189,9 @@ func (n *Node) noteHolder(u *unit) {
 		u.wasHeld = true
 	case u.view.holder != 0:
 		u.lastHolder = u.view.holder
+		u.holderLacksGateway = slices.ContainsFunc(u.view.of(u.view.holder).Members, func(m *medium.Instance) bool {
+			return slices.ContainsFunc(m.Path.Gateway[:], medium.GatewayTest.Fails)
+		})
 	}
 	u.comeback.of = n.switchingHolder(u)
 	n.noteSince(&u.comeback.since, u.comeback.of != 0 && u.view.first() && u.view.blocked() == "")

@@ -57,6 +57,7 @@ func (n *Node) startUp(i *instance) {
 		i.anycast.failing = i.unit.Anycast && i.spec.HasCheck && len(found.Announced) == 0 // until its check succeeds
 		i.address.withheld = without(i.spec.Addresses, found.Announced)
 		i.check.every, i.check.startupDeadline = 0, 0
+		i.check.isProbe = found.ByCheck
 		i.unit.rankMoved = n.now.Boot
 		i.unit.adopted = i.unit.Strict
 		if hasProcesses(&i.spec) && !found.Running {

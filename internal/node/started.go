@@ -98,6 +98,10 @@ func (n *Node) stepChecked(i *instance, in Checked) {
 	if in.Health == service.Unknown && in.Last == service.Up {
 		in.Health = service.Up // rise applies only to recovery from down, and the service has not been down yet
 	}
+	if i.check.isProbe && in.Last == service.Down && !in.TimedOut {
+		in.Health = service.Down
+	}
+	i.check.isProbe = false
 	comesUp := i.check.every != 0 && in.Health == service.Unknown && in.Last == service.Down // too few downs to count
 	switch {
 	case in.Health == service.Up:

@@ -115,13 +115,6 @@ func (n *Node) holderAwaitsYield(u *unit) bool {
 	return waits && anyHasFlag(v.of(v.holder), medium.Announced)
 }
 
-// isUnannounced reports whether instances have addresses, and announce none of them.
-func isUnannounced(members []*medium.Instance) bool {
-	hasAddresses := func(m *medium.Instance) bool { return len(m.Addresses) > 0 }
-	isAnnounced := func(m *medium.Instance) bool { return m.Flags.Has(medium.Announced) }
-	return slices.ContainsFunc(members, hasAddresses) && !slices.ContainsFunc(members, isAnnounced)
-}
-
 // yieldsIfUnreached reports whether the better of two holders would stay a standby for a while, had it not started the unit.
 func (u *unit) yieldsIfUnreached(better, worse *selection.Candidate) bool {
 	_, rule := selection.Compare(better, worse)

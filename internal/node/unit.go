@@ -59,20 +59,21 @@ type impairment struct {
 
 // waiting holds the timers and retry state of a unit.
 type waiting struct {
-	addedAt       time.Duration  // when the unit was configured on this node
-	onTrial       bool           // a member is in a trial, for which all members own their addresses
-	highestClaim  uint64         // of any node so far, also of one whose records have gone since
-	superseded    uint64         // the newest claim of any node when this node last claimed the unit
-	relieved      formerHolder   // the healthy holder from which this node last took the unit; zero: there was none
-	servers       []formerHolder // other nodes that have been healthy holders, the latest last
-	claimedVacant bool           // no holder was known at the latest claim
-	lastHolder    routerid.ID    // the other node that has held it last; 0: none since this one
-	comeback      comeback
-	doubt         doubt
-	wasHeld       bool          // this node has run it
-	commanded     moveKind      // the operator's move as whose target this node last took the unit
-	yieldedAt     time.Duration // when this node last yielded after a stall
-	aheadSince    time.Duration // since when this node has ranked above the holder; 0: it does not
+	addedAt            time.Duration  // when the unit was configured on this node
+	onTrial            bool           // a member is in a trial, for which all members own their addresses
+	highestClaim       uint64         // of any node so far, also of one whose records have gone since
+	superseded         uint64         // the newest claim of any node when this node last claimed the unit
+	relieved           formerHolder   // the healthy holder from which this node last took the unit; zero: there was none
+	servers            []formerHolder // other nodes that have been healthy holders, the latest last
+	claimedVacant      bool           // no holder was known at the latest claim
+	holderLacksGateway bool           // the gateway test of lastHolder has failed, as last heard
+	lastHolder         routerid.ID    // the other node that has held it last; 0: none since this one
+	comeback           comeback
+	doubt              doubt
+	wasHeld            bool          // this node has run it
+	commanded          moveKind      // the operator's move as whose target this node last took the unit
+	yieldedAt          time.Duration // when this node last yielded after a stall
+	aheadSince         time.Duration // since when this node has ranked above the holder; 0: it does not
 
 	unservedInMaintenance bool // it was claimed in maintenance, and has not been announced since
 	heldSinceLinkFailure  bool // see peer_link.go

@@ -205,3 +205,10 @@ func (i *instance) recordOn(node routerid.ID) *medium.Instance {
 	}
 	return &medium.Instance{}
 }
+
+// isUnannounced reports whether instances have addresses, and announce none of them.
+func isUnannounced(members []*medium.Instance) bool {
+	hasAddresses := func(m *medium.Instance) bool { return len(m.Addresses) > 0 }
+	isAnnounced := func(m *medium.Instance) bool { return m.Flags.Has(medium.Announced) }
+	return slices.ContainsFunc(members, hasAddresses) && !slices.ContainsFunc(members, isAnnounced)
+}

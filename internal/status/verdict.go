@@ -235,7 +235,7 @@ func (a *assessor) assessSuccessor(svc *api.Service, holder *api.Instance, f *fa
 	case holder.Has(api.FlagStrict) && r.Voters == 0:
 		return unknown(api.CausePending, "the standby "+name+" has not heard from all voters since its start")
 	case svc.On(next.Node).Evidence.CannotFence:
-		return no(api.CauseFencing, "it requires fencing, and the standby "+name+" could not fence "+holder.Title()+" now")
+		return no(api.CauseFencing, "it requires fencing, and the standby "+name+" could not fence "+holder.Title()+" now (srrctl fence there)")
 	case v.Yes() && svc.On(next.Node).Evidence.RequiresFencing != holder.Evidence.RequiresFencing:
 		return no(api.CauseDiffers, "it requires fencing on only one of "+holder.Title()+" and "+name)
 	case v.Yes() && holder.Has(api.FlagStrict) && r.CannotFence(holder.Node): // last: the failover is only slower

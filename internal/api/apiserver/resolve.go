@@ -65,7 +65,7 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 		switch n, err := s.FindNode(r.Node); {
 		case err == nil && (n.RouterID != 0 || r.Verb != api.ConfirmStopped):
 			c.Node = n.RouterID
-		case r.Verb == api.ConfirmStopped && s.AwaitsProof(r.Service, r.Node):
+		case r.Verb == api.ConfirmStopped && s.RequiresFencing(r.Service):
 			c.Unproven = r.Node
 		case err != nil:
 			return api.Command{}, err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/base/seedtest"
+	"srr/internal/platform/platformtest"
 )
 
 // withRequiredFencing runs a test on drawn clusters with each kind of voters. The service db runs on n1.
@@ -192,5 +193,72 @@ func TestSlowDeviceIsTried(t *testing.T) {
 		p.do("dead-port n1")
 		p.expectTakeover(leaseExpiry(p.Features)+overhead, true)
 		p.expectPower("n1", false)
+	})
+}
+
+// TestRequiredFencingBarsAReturningHolder: the preferred node returns while the agent still runs.
+func TestRequiredFencingBarsAReturningHolder(t *testing.T) {
+	withRequiredFencing(t, 3, func(p *player, _ uint64) {
+		const agentTime = 19 * time.Second
+		n1 := p.member("n1")
+		n1.Host.SetFenceDelay(agentTime)
+		repair := p.do("dead-port n1")
+		for end := time.Now().Add(p.SettleTime()); n1.Host.On() && time.Now().Before(end); {
+			time.Sleep(requestInterval)
+		}
+		repair()
+		p.do("reboot n1")
+		time.Sleep(agentTime - bootTime - 2*time.Second)
+		p.expectOutput(n1, "status", 0, "has returned while it is being fenced")
+		if n1.Host.Runs("db") {
+			p.T.Error("db runs on n1 while that is being fenced, want it barred")
+		}
+		time.Sleep(2 * p.SettleTime())
+		p.expectHolder("db", n1)
+	})
+}
+
+func TestRequiredFencingIgnoresAGatewayThatIsDeadForAll(t *testing.T) {
+	withRequiredFencing(t, 3, func(p *player, _ uint64) {
+		p.do("gateway-down n1")
+		time.Sleep(p.SettleTime())
+		p.do("power-off n1")
+		p.expectTakeover(p.SettleTime(), true)
+	})
+}
+
+// TestRequiredFencingOutlastsEdits changes the local files while the standby waits.
+func TestRequiredFencingOutlastsEdits(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := operate(t, Features{Voters: WitnessHost, Fencing: true, RequiresFencing: true})
+		n1 := p.member("n1")
+		n2 := p.member("n2")
+		p.do("fence-down n1")
+		repair := p.do("power-off n1")
+		p.expectTakeover(p.SettleTime(), false)
+
+		p.write(n2.ConfigPath(), strings.Replace(p.mainFile(n2), "  db:", "  db-renamed:", 1))
+		p.expectOutput(n2, "reload-config --pending", 0)
+		p.expectOutput(n2, "deactivate db", 0)
+		time.Sleep(p.SettleTime())
+		if n2.Host.Runs("db-renamed") {
+			t.Fatal("db runs under a new name, want it to wait for a proof")
+		}
+
+		p.Preferred = false
+		p.write(n1.ConfigPath(), strings.Replace(p.mainFile(n1), "  db: {", "  db: {nodes: [n2], ", 1))
+		repair()
+		time.Sleep(p.SettleTime())
+		p.expectHolder("db", n2)
+	})
+}
+
+func TestConfirmationIsRefusedForAStartingHolder(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := operate(t, Features{Voters: WitnessHost, Fencing: true, RequiresFencing: true})
+		p.service("db").setBehavior(p.member("n2").Host, platformtest.Behavior{StartTime: 7 * time.Second})
+		p.expectOutput(p.member("n1"), "drain --no-wait", 0)
+		time.Sleep(3 * time.Second)
+		p.expectOutput(p.member("n1"), "confirm-stopped n2 db --yes", exitRefused, "reports that db is")
 	})
 }

@@ -50,6 +50,7 @@ type device struct {
 	maintenance bool   // the node was in maintenance mode when it was last heard
 	hostID      uint64 // as the node last reported it; 0: unknown
 	status      status
+	isAwaited   bool // all strict services require fencing, so no lease limits it
 
 	withoutID    time.Time // since when the node has been up without a host ID; zero: it has one
 	unidentified bool      // that has lasted longer than a start takes
@@ -87,7 +88,7 @@ func (d *device) testFault() string {
 // delay tells even where the verification has measured nothing.
 func (d *device) slowness() string {
 	needs, window := max(d.status.Took, d.agents.Delay()), d.status.Window
-	if window == 0 || needs <= window {
+	if window == 0 || needs <= window || d.isAwaited {
 		return ""
 	}
 	remedy := "raise quorum.stop-time or quorum.lease, whichever is set, or make the device faster and verify it again"

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/config"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/fencing/fenceagent"
@@ -59,6 +60,8 @@ func (f *Fencing) device(name string) *device {
 func (f *Fencing) Reconfigured() {
 	c := f.host.Config()
 	var next []*device
+	fenced := len(config.FencedUnits(c.Services))
+	isAwaited := fenced > 0 && fenced == len(config.StrictUnits(c.Services))
 	for _, configured := range wirings(c.Fencing) {
 		if configured.Node == c.Name {
 			continue
@@ -69,6 +72,7 @@ func (f *Fencing) Reconfigured() {
 		} else if old != nil {
 			d.peer, d.maintenance, d.hostID, d.status = old.peer, old.maintenance, old.hostID, old.status
 		}
+		d.isAwaited = isAwaited
 		next = append(next, d)
 	}
 	f.devices = next

@@ -173,7 +173,7 @@ func TestLateFailure(t *testing.T) {
 			"has returned":      {device{peer: lease.PeerPresent}, 0},
 		} {
 			host, _ := subsystemtest.New(t, &config.Config{})
-			f := &Fencing{host: host, devices: []*device{&c.device}}
+			f := &Fencing{host: host, quorum: &quorum.Quorum{}, devices: []*device{&c.device}}
 			fail(f, &c.device)
 			if got := len(f.Alarms()); got != c.alarms {
 				t.Errorf("%s: %d alarms about a node that %s, want %d", name, got, state, c.alarms)

@@ -40,10 +40,12 @@ func (f *Fencing) whyUnfenceable(node string) string {
 		return node + " has no fence device"
 	case d.maintenance || d.status.InMaintenance:
 		return node + " is in maintenance mode, and is not fenced"
-	case d.obstacle() != "":
-		return "the fence device of " + node + " " + d.obstacle()
-	case d.status.Verification != lease.Verified:
-		return "the fence device of " + node + " is not known to be verified"
+	case d.testFault() != "":
+		return "the fence device of " + node + " fails its test: " + d.testFault()
+	case f.quorum.OlderVoter(false) != "":
+		return "the voter " + f.quorum.OlderVoter(false) + " runs a version without required fencing"
+	case d.status.Verification != lease.Verified || d.unidentified:
+		return "the fence device of " + node + " is not verified"
 	}
 	return ""
 }
@@ -54,16 +56,14 @@ func (f *Fencing) whyNoProof(p *quorum.AwaitedProof) string {
 	switch {
 	case d == nil:
 		return f.whyUnfenceable(p.Node)
+	case d.peer == lease.PeerPresent && !d.status.Active:
+		return p.Node + " is up, but has not verified the stop"
 	case d.failure != "" || f.whyUnfenceable(p.Node) != "":
 		return cmp.Or(d.failure, f.whyUnfenceable(p.Node))
-	case d.status.Active:
-		return p.Node + " is being fenced"
-	case p.IsUnreached:
+	case p.IsUnreached && !d.status.Active:
 		return "clients do not reach this node, so it fences no other"
-	case d.peer == lease.PeerPresent:
-		return p.Node + " is up, but has not verified the stop"
 	}
-	return "the voters permit no fencing yet: they still hear " + p.Node + ", or run an older version"
+	return p.Node + " is being fenced, unless the voters still hear it"
 }
 
 func (f *Fencing) proofAlarms() []subsystem.Alarm {
@@ -73,7 +73,7 @@ func (f *Fencing) proofAlarms() []subsystem.Alarm {
 		all.Set(string(alarm.AwaitingFencing)+" "+p.Service, api.NewAlarm(alarm.AwaitingFencing, api.Alarm{
 			Service: p.Service,
 			Text:    "it waits for a proof that " + p.Node + " has stopped it: " + f.whyNoProof(&p),
-			Advice:  "repair the fence device; or power " + p.Node + " off yourself, and then run " + confirm.Command(),
+			Advice:  "if that does not end, power " + p.Node + " off yourself, and then run " + confirm.Command(),
 			Action:  confirm,
 		}))
 	}

@@ -72,7 +72,7 @@ func (f *Fencing) Diagnose(ctx context.Context, r *subsystem.Report) error {
 			}
 			if !v.Ready() {
 				finding.Level, finding.Want = doctor.Warn, "a verified device that passes its test, and is fast enough for the lease"
-				finding.Gain = "strict services fail over before their leases expire"
+				finding.Gain = "strict services fail over as soon as the node is off"
 			}
 			r.Add(finding)
 		}

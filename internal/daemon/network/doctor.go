@@ -85,7 +85,7 @@ func peerFindings(s *api.Snapshot, c *config.Config) (all []doctor.Finding) {
 		})
 		all = append(all, peerFinding(p, answers, connected))
 	}
-	f := doctor.Finding{Name: "gateway", Level: doctor.OK, Is: "it responds, or the carrier of a link is used instead"}
+	f := doctor.Finding{Name: "gateway", Level: doctor.OK, Is: "the test for isolation can use it, or the carrier of a link"}
 	if others == 0 && !needed {
 		f.Is = "it does not respond, or is a peer or a service address; without peers, the carrier is enough to keep virtual IPs"
 	} else if others == 0 && !c.Join.StartWhenCutOff && (len(c.Peers) < 3 || len(s.Medium.Neighbors) == 0) {

@@ -106,6 +106,11 @@ func noQuorumAlarm(s *status) api.Alarm {
 	}
 	storage := s.storage()
 	switch {
+	case s.isBarred:
+		return api.Alarm{
+			Text:   "this node has returned while it is being fenced, and may lose its power" + effect,
+			Advice: "wait for the fence agent; if the node is then off, power it on with srrctl fence NODE --on",
+		}
 	case s.bootstrapConflict != "":
 		return api.Alarm{Text: "the voters have not formed a quorum, so strict services cannot run: " + s.bootstrapConflict}
 	case s.pair.outbidBy != "" && s.pair.peerRuns:

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/config"
 	"srr/internal/lease"
 )
 
@@ -19,7 +21,13 @@ func (q *Quorum) ConfirmStopped(ctx context.Context, service, node string, requi
 	done, err := q.Begin(ctx, func(now time.Duration, m *lease.Manager) (Poll, error) {
 		c = m.ConfirmStop(now, cfg.ServiceID(service), node)
 		c.NeedsProof = requiresFencing
-		return func(now time.Duration) bool { return c.Poll(now) != lease.Pending }, nil
+		return func(now time.Duration) bool {
+			isDone := c.Poll(now) != lease.Pending
+			if isDone && c.Left == nil { // this node may not be the one that waits
+				c.Left = otherMembers(cfg, service, m.Unproven(node))
+			}
+			return isDone
+		}, nil
 	})
 	if err != nil {
 		return "", err
@@ -33,6 +41,18 @@ func (q *Quorum) ConfirmStopped(ctx context.Context, service, node string, requi
 	case <-ctx.Done():
 		return "", errors.New("the voters did not respond in time; see srrctl quorum")
 	}
+}
+
+// otherMembers returns those of some IDs that are in the group of a service.
+func otherMembers(c *config.Config, name string, ids []string) (members []string) {
+	all := c.WithForeignServices()
+	own := slices.IndexFunc(all, func(s config.Service) bool { return s.Name == name })
+	for i := range all {
+		if own >= 0 && i != own && all[i].Unit() == all[own].Unit() && slices.Contains(ids, all[i].ID) {
+			members = append(members, all[i].ID)
+		}
+	}
+	return members
 }
 
 func confirmationOutcome(w *lease.StopConfirmation, service, node string) (string, error) {

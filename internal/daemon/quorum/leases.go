@@ -38,6 +38,7 @@ type leases struct {
 	enforcer     platform.Enforcer
 	enforcerDown atomic.Bool  // it has not been running for a while
 	fitness      atomic.Value // lease.Fitness; see Quorum.ReportFitness
+	fenced       atomic.Value // []*config.Service; see fencedServices
 	stopped      atomic.Value // map[string]bool; see Quorum.reportStops
 	mailbox
 
@@ -184,7 +185,7 @@ func (l *leases) close() error {
 func (l *leases) configure(c configuration) {
 	l.configured, l.candidates, l.fast = c.Quorum.Members(), candidates(c.Config), fastUnits(c.Services)
 	l.manager.SetConfigured(l.host.SinceBoot(), l.configured)
-	l.requireFencing(c.Services)
+	l.requireFencing(c.Config)
 	l.storage.cluster = StorageCluster(c.Config)
 	if l.voter != nil {
 		l.voter.SetConfigured(l.configured)

@@ -105,6 +105,7 @@ type status struct {
 	set               lease.Set
 	voters            []lease.VoterStatus
 	hasQuorum         bool
+	isBarred          bool   // another node is fencing this one
 	yields            bool   // the disk hangs, and the node leaves its leases to others
 	changing          bool   // a change of the voters is pending
 	awaits            string // what that change waits for
@@ -125,6 +126,7 @@ func (l *leases) storeStatus(now time.Duration) {
 	s := &status{
 		set: l.manager.Voters(), voters: l.manager.VoterStatuses(now), hasQuorum: l.manager.HasQuorum(now), yields: l.manager.Yields(),
 		units: l.manager.Statuses(), unenforced: l.armFault, bootstrapConflict: l.manager.BootstrapConflict(),
+		isBarred: l.manager.IsBarred(),
 	}
 	if l.enforcerDown.Load() {
 		s.unenforced = "the enforcer, which stops them if srrd fails, keeps exiting"

@@ -110,7 +110,7 @@ func (q *Quorum) startLeases(l *leases, c *config.Config) {
 	if v != nil {
 		l.useVoter(v)
 	}
-	l.requireFencing(c.Services)
+	l.requireFencing(c)
 	l.start(l.started, newKillList(c.Services, q.opt.Groups))
 }
 

@@ -1,39 +1,44 @@
 package quorum
 
 import (
-	"maps"
 	"slices"
 
 	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/doctor"
-	"srr/internal/service"
 )
 
-// memberIDs returns the IDs of the services in some units.
-func memberIDs(services []config.Service, units map[service.Unit]bool) map[string]bool {
-	ids := map[string]bool{}
-	for i := range services {
-		if s := &services[i]; len(units) > 0 && units[s.Unit()] {
-			ids[s.ID] = true
+// fencedServices returns the members of the units that require fencing. Those of other nodes count too, since this one
+// may have run them last.
+func fencedServices(c *config.Config) (members []*config.Service) {
+	all := c.WithForeignServices()
+	units := config.FencedUnits(all)
+	for i := range all {
+		if units[all[i].Unit()] {
+			members = append(members, &all[i])
 		}
 	}
-	return ids
+	return members
 }
 
-func (l *leases) requireFencing(services []config.Service) {
-	ids := memberIDs(services, config.FencedUnits(services))
-	l.manager.RequireFencing(l.host.SinceBoot(), slices.Collect(maps.Keys(ids)))
-}
-
-// reportStops tells the lease goroutine which services that require fencing do not run here.
-func (q *Quorum) reportStops() {
-	services := q.host.Config().Services
-	units := config.FencedUnits(services)
-	for unit := range units {
-		units[unit] = q.host.Core().IsVerifiedStopped(unit)
+func (l *leases) requireFencing(c *config.Config) {
+	var ids []string
+	members := fencedServices(c)
+	for _, s := range members {
+		ids = append(ids, s.ID)
 	}
-	q.leases().stopped.Store(memberIDs(services, units))
+	l.fenced.Store(members)
+	l.manager.RequireFencing(l.host.SinceBoot(), ids)
+}
+
+// reportStops tells the lease goroutine which of them do not run here.
+func (q *Quorum) reportStops() {
+	stopped := map[string]bool{}
+	members, _ := q.leases().fenced.Load().([]*config.Service)
+	for _, s := range members {
+		stopped[s.ID] = q.host.Core().IsVerifiedStopped(s.Name)
+	}
+	q.leases().stopped.Store(stopped)
 }
 
 // AwaitedProof is a service whose lease has expired, and which its former holder may still run.
@@ -44,28 +49,29 @@ type AwaitedProof struct {
 
 // AwaitedProofs returns one for each unit that waits on this node. It is called in the loop.
 func (q *Quorum) AwaitedProofs() (all []AwaitedProof) {
-	if q.idle() {
+	if q.idle() || len(config.FencedUnits(q.host.Config().Services)) == 0 {
 		return nil
 	}
 	c := q.host.Config()
-	for _, s := range q.currentStatus().units {
-		if s.Unproven == "" || s.Free != 0 {
-			continue
-		}
-		if svc := c.Service(serviceName(c.Config, s.UnprovenService)); svc != nil {
-			all = append(all, AwaitedProof{Service: svc.Name, Node: s.Unproven, IsUnreached: q.wanted[svc.Unit()].Unreached})
+	statuses := q.currentStatus().units
+	for unit, w := range q.wanted {
+		if s := statuses[unit.String()]; s.Unproven != "" && s.Free == 0 {
+			name := serviceName(c.Config, s.UnprovenService)
+			all = append(all, AwaitedProof{Service: name, Node: s.Unproven, IsUnreached: w.Unreached})
 		}
 	}
 	return all
 }
 
-// olderVoter returns a voter that is not known to support required fencing, or "".
-func (q *Quorum) olderVoter() string {
+// OlderVoter returns a voter that does not support required fencing, or "". With orUnheard, one counts of which that is
+// not known.
+func (q *Quorum) OlderVoter(orUnheard bool) string {
 	if q.idle() {
 		return ""
 	}
 	for _, v := range q.leases().status.Load().voters {
-		if !v.IsStorage() && !v.KnowsBar {
+		votes := v.Responding && !v.Absent && !v.StorageLost
+		if !v.IsStorage() && !v.KnowsBar && (votes || orUnheard) {
 			return v.Node
 		}
 	}
@@ -78,7 +84,7 @@ func (q *Quorum) CheckSupport(next *config.Config) error {
 	if len(config.FencedUnits(next.Services)) == 0 || len(config.FencedUnits(q.host.Config().Services)) > 0 {
 		return nil
 	}
-	older := q.olderVoter()
+	older := q.OlderVoter(true)
 	for _, n := range q.host.Snapshot().Nodes {
 		if !n.Self && !q.host.Core().SupportsRequiredFencing(n.RouterID) {
 			older = n.Title()
@@ -94,12 +100,18 @@ func (q *Quorum) CheckSupport(next *config.Config) error {
 	return nil
 }
 
-// proofFindings suggests the key for shared storage in a cluster with fence devices.
+// proofFindings suggests the key for shared storage in a cluster with fence devices, and devices for the key.
 func proofFindings(c *config.Config) (all []doctor.Finding) {
 	storage := strictStorage(c.Services)
 	isCovered := config.FencedUnits(c.Services)
 	for i := range c.Services {
 		s := &c.Services[i]
+		if s.RequiresFencing && len(c.Fencing) == 0 {
+			all = append(all, doctor.Finding{
+				Name: "fencing-required", On: s.Name, Level: doctor.Warn, Is: "there are no fence devices",
+				Want: "a verified device for each server", Gain: "it fails over without srrctl confirm-stopped",
+			})
+		}
 		if len(c.Fencing) == 0 || isCovered[s.Unit()] || !slices.Contains(storage, s.Name) {
 			continue
 		}

@@ -220,8 +220,6 @@ func leaseViews(at node.Now, self string, units []strictUnit, statuses map[strin
 			l.Holder, l.Until = self, boot.Add(known.Deadlines.End.Truncate(time.Millisecond))
 		case known.Holder != "" && known.Free > now:
 			l.Holder, l.Until = known.Holder, boot.Add(known.Free.Truncate(time.Millisecond))
-		default:
-			l.Unproven = known.Unproven
 		}
 		out[i] = l
 	}

@@ -63,9 +63,13 @@ func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, in
 	a := sv.agents.Load().byName[s.Name]
 	f, err := sv.probes.probe(ctx, s.Name, a, limit)
 	isUnanswered := errors.Is(err, errNoResponse) || err != nil && ctx.Err() != nil
+	assume := func(why string) node.Found {
+		byCheck := s.Check.Kind == config.CheckPrimitive
+		return node.Found{Running: true, Assumed: true, ByCheck: byCheck, Text: "it is assumed to be running: " + why}
+	}
 	switch {
 	case isUnanswered && started: // Its watch and its regular check decide.
-		return node.Found{Running: true, Assumed: true, Text: "it is assumed to be running: its probe has not responded yet"}
+		return assume("its probe has not responded yet")
 	case isUnanswered: // The regular probe has more time.
 		return node.Found{Pending: true}
 	case err != nil:
@@ -81,7 +85,7 @@ func (sv *Services) probeOne(ctx context.Context, s *config.Service, started, in
 	case r.Outcome == service.OK:
 		return node.Found{Running: true, Text: "its health check reports that it is running"}
 	case r.Outcome == service.TimedOut, ctx.Err() != nil: // Its regular check decides.
-		return node.Found{Running: true, Assumed: true, Text: "it is assumed to be running: its health check is slow"}
+		return assume("its health check is slow")
 	case r.Outcome == service.CannotRun && s.Agent.Traits().Scripts && incomplete: // nor could it be stopped
 		return node.Found{Running: true, Text: "it is assumed to be running: " + r.Text}
 	}

@@ -133,7 +133,7 @@ func (a *Agent) Review(m *Metadata) (all []Objection) {
 		}
 	}
 	if why := withoutPower[a.name()]; why != "" {
-		all = append(all, Objection{a.name() + " " + why + ", so it cannot prove that a node is off", "use an agent that switches the power, or remove the device: a failover needs none"})
+		all = append(all, Objection{a.name() + " " + why + ", so it cannot prove that a node is off", "use an agent that switches the power, or remove the device unless a service requires fencing"})
 	}
 	hasAddress := func(o option) bool { return slices.Contains([]string{"ip", "ipaddr", "port", "plug"}, o.name) }
 	if slices.Contains(ipmiAgents, a.name()) && !slices.ContainsFunc(a.options, hasAddress) {

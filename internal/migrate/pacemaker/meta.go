@@ -51,7 +51,8 @@ func (c *cluster) readMeta(r *resource) {
 		case v.name == "multiple-active":
 			u.leftOut(v.Place, "meta attribute multiple-active: srrd stops the instances that it did not start, and then runs one")
 		case v.name == "requires":
-			u.leftOut(v.Place, "meta attribute requires: a strict service needs a quorum, and any other needs nothing")
+			u.leftOut(v.Place, "meta attribute requires: a strict service needs a quorum, any other needs nothing, "+
+				"and only shared storage can wait for fencing")
 		default:
 			u.leftOut(v.Place, "meta attribute %s: srrd has no equivalent, or its value is not understood; agents do not see it", clip(v.name))
 		}

@@ -82,6 +82,7 @@ func (c *cluster) translate(u *unit) {
 	c.applyOptionalOrders(u)
 	c.linkServices(u)
 	c.chooseExclusion(u)
+	c.requireFencing(u)
 	u.markManual()
 	u.markOptional()
 	c.rankNodes(u)
@@ -220,12 +221,18 @@ func (s *service) passwordFile() string { return "passwords/" + s.name + ".yaml"
 func (c *cluster) chooseExclusion(u *unit) {
 	u.strict = c.fencingEnabled() || c.stopsWithoutQuorum()
 	for _, s := range u.services {
-		storage := s.ocf.Storage() || strings.HasSuffix(s.systemdUnit, ".mount")
-		u.strict = u.strict || storage || s.mirror != nil || s.from.promotable()
-		if storage && !among(s.parameters["fstype"], "nfs nfs4 cifs smbfs glusterfs ceph tmpfs none") && !s.onMirror() {
-			u.sharedDisk = true
-		}
+		u.strict = u.strict || s.isStorage() || s.mirror != nil || s.from.promotable()
 	}
+	u.sharedDisk = slices.ContainsFunc(u.services, (*service).isSharedDisk)
+}
+
+func (s *service) isStorage() bool {
+	return s.ocf.Storage() || strings.HasSuffix(s.systemdUnit, ".mount")
+}
+
+func (s *service) isSharedDisk() bool {
+	diskless := among(s.parameters["fstype"], "nfs nfs4 cifs smbfs glusterfs ceph tmpfs none")
+	return s.isStorage() && !diskless && !s.onMirror()
 }
 
 func (s *service) onMirror() bool {

@@ -42,10 +42,7 @@ func (c *cluster) steps(dir string) []step {
 		steps = append(steps, newStep("Copy "+path(fenceDir)+" to /etc/srr/fence on each node, with mode 600 for its files. Then, on one node:",
 			"srrctl config apply "+path(settingsFile)))
 	}
-	steps = append(steps, newStep("Stop the resources on all nodes at once. Then stop Pacemaker, Corosync, and any SBD or DRBD, and mask their units. What was refused stays down."))
-	if c.needsVoter() {
-		steps = slices.Insert(steps, c.voterPosition(steps), c.voterStep())
-	}
+	steps = append(steps, c.cutoverSteps()...)
 	steps = append(steps, c.cloneSteps()...)
 	steps = append(steps, newStep("On one node:", "srrctl config apply "+path(servicesDir)))
 	if slices.ContainsFunc(c.imported(), (*unit).hasManualService) {
@@ -100,12 +97,20 @@ func (c *cluster) holdsData(disk string) (named bool) {
 	})
 }
 
-// voterPosition puts the step before the outage, unless it needs the disk of SBD.
-func (c *cluster) voterPosition(steps []step) int {
-	if c.sbdDevice() != "" {
-		return len(steps)
+// cutoverSteps complete the quorum and verify the fence devices before the outage, unless that needs the disk of SBD.
+func (c *cluster) cutoverSteps() []step {
+	stop := newStep("Stop the resources on all nodes at once. Then stop Pacemaker, Corosync, and any SBD or DRBD, " +
+		"and mask their units. What was refused stays down.")
+	needsSBDDisk := c.needsVoter() && c.sbdDevice() != ""
+	var steps []step
+	if c.needsVoter() {
+		steps = append(steps, c.voterStep())
 	}
-	return len(steps) - 1
+	steps = append(steps, c.verificationSteps(!needsSBDDisk)...)
+	if needsSBDDisk {
+		return slices.Insert(steps, 0, stop)
+	}
+	return append(steps, stop)
 }
 
 func (c *cluster) voterStep() step {

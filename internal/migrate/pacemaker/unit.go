@@ -27,6 +27,7 @@ type unit struct {
 	sticky     bool          // no failback in spite of them
 	strict     bool
 	sharedDisk bool
+	fenced     *service // the member that has fencing: required; nil: none
 	avoid      []*unit
 }
 

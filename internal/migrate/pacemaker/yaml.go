@@ -110,6 +110,9 @@ func (c *cluster) writePlacement(y *yamlText, u *unit, s *service) {
 	if u.strict {
 		y.line(2, "exclusion: strict")
 	}
+	if s == u.fenced {
+		y.line(2, "fencing: required")
+	}
 	if s.optional {
 		y.line(2, "critical: false")
 	}

@@ -73,9 +73,10 @@ func journeySharedDisk() *cobra.Command {
 		Use:   "journey-shared-disk",
 		Short: "Run the guide for shared disks on Debian guests with a watchdog",
 		Long: `journey-shared-disk boots two Debian guests that share a data disk and a witness disk, and runs the
-commands and files of the guide on them. The active guest then suffers a kernel panic, a partition
-with a busy mount, and the death of all SRR processes. It fails if the file system is mounted twice,
-loses a write or is damaged. "make journey-shared-disk" first builds what the guests need.`,
+commands and files of the guide on them. The active guest then suffers a kernel panic, a pause with
+a slow fence device, a partition with a busy mount, and the death of all SRR processes. It fails if
+the file system is mounted twice, loses a write or is damaged.
+"make journey-shared-disk" first builds what the guests need.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := errors.Join(absolute(&o.System), absolute(&o.Files)); err != nil {

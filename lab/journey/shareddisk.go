@@ -43,7 +43,8 @@ kill -KILL $(systemctl show --value -p MainPID srrd) $enforcer`
 // sharedDisk is the journey of the guide for shared disks.
 type sharedDisk struct {
 	*site
-	appender appender
+	appender   appender
+	hypervisor *hypervisor
 	// stopWriting ends the appender on a guest.
 	stopWriting map[string]func()
 	// lifetime ends with the journey.
@@ -76,15 +77,21 @@ func SharedDisk(ctx context.Context, o Options) (err error) {
 // hooks by the titles of the page's sections.
 func (d *sharedDisk) hooks() map[string]hook {
 	return map[string]hook{
-		"Move the disk":     {after: d.startAppenders},
-		"Test the watchdog": {before: d.resetBy("n2", d.on("n2", panicKernel)), after: d.recovered("n2", "n1")},
+		"Move the disk":          {after: d.startAppenders},
+		"Test the watchdog":      {before: d.resetBy("n2", d.on("n2", panicKernel)), after: d.recovered("n2", "n1")},
+		"Fence virtual machines": {before: d.installFencing},
 	}
 }
 
-func (d *sharedDisk) travel(ctx context.Context, sections []manual.Section) error {
+func (d *sharedDisk) travel(ctx context.Context, sections []manual.Section) (err error) {
 	if err := d.phase(ctx, "Boot", d.boot); err != nil {
 		return err
 	}
+	d.hypervisor, err = startHypervisor(ctx, d.site)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, d.hypervisor.close()) }()
 	if err := d.follow(ctx, sections, d.hooks()); err != nil {
 		return err
 	}
@@ -93,6 +100,11 @@ func (d *sharedDisk) travel(ctx context.Context, sections []manual.Section) erro
 		title string
 		work  []task
 	}{
+		{"Pause the active guest, with a slow fence device that fails at first", []task{
+			d.restartAppenders, d.activeOn("n2"), d.protected("n1"), d.paired(sharedServers),
+			d.pauseHolder("n2", "n1"), d.unfence("n2", "n1"),
+		}},
+		{"Remove the fence devices", []task{d.on("n1", removeFencing), d.protected("n2")}},
 		{"Partition with a busy mount", []task{
 			d.on("n1", pinMount), d.resetBy("n1", d.isolate("n1")), d.recovered("n1", "n2", d.clearFailedStop("n1")),
 		}},
@@ -239,6 +251,11 @@ func (d *sharedDisk) resume(ctx context.Context) error {
 			return err
 		}
 	}
+	return d.restartAppenders(ctx)
+}
+
+// restartAppenders undoes stopAppenders, once a guest has mounted the file system.
+func (d *sharedDisk) restartAppenders(ctx context.Context) error {
 	if err := d.awaitMounts(ctx, 1); err != nil {
 		return err
 	}

@@ -17,7 +17,11 @@ type Want struct {
 	Disconnected bool // that is certain for all their addresses; see relief.go
 	NoReacquire  bool // a lease that has ended is not acquired again
 	Abandoned    bool // the lease is neither renewed nor released, and so expires
+	// HolderReachable means that the holder's host responds although its srrd is silent, as during a restart.
+	HolderReachable bool
 }
+
+func (w *Want) mayOvertake() bool { return w.Fast && w.Free && !w.HolderReachable }
 
 // Held describes a lease under which a previous srrd process of this boot has left services running.
 type Held struct {
@@ -37,13 +41,17 @@ type Status struct {
 	// takeover. Both are zero if unknown.
 	Holder string
 	Free   time.Duration
+	// Unproven is the node whose stop must be proven first, and UnprovenService a service that it may still run.
+	Unproven, UnprovenService string
 
 	holderLength time.Duration // of the lease of Holder
 }
 
 // same reports whether two statuses are equal apart from the deadlines.
 func (s *Status) same(o *Status) bool {
-	return s.Held == o.Held && s.Ending == o.Ending && s.Holder == o.Holder && (s.Free == 0) == (o.Free == 0) && maps.Equal(s.Epochs, o.Epochs)
+	sameProof := s.Unproven == o.Unproven && s.UnprovenService == o.UnprovenService
+	return sameProof && s.Held == o.Held && s.Ending == o.Ending && s.Holder == o.Holder &&
+		(s.Free == 0) == (o.Free == 0) && maps.Equal(s.Epochs, o.Epochs)
 }
 
 // Change reports the new status of a unit.
@@ -72,6 +80,7 @@ type Manager struct {
 	claims        map[uint64]*unitLease
 	watched       map[string]*Claim
 	loans         []*Loan
+	required      []string // the services that require fencing, sorted
 	fencing       fencing
 	yielding      yielding
 	nextDeadline  time.Duration // the next deadline of any held lease
@@ -136,8 +145,9 @@ func (m *Manager) Set(now time.Duration, wants map[string]Want) {
 			continue
 		}
 		freed := w.Free && !u.want.Free
+		overtakingChanged := w.mayOvertake() != u.want.mayOvertake()
 		u.want, u.wanted = w, true
-		if freed {
+		if freed || overtakingChanged {
 			u.freeSince, u.nextPoll = now, now
 		}
 		u.dirty = true
@@ -184,6 +194,7 @@ func (m *Manager) Tick(now time.Duration) {
 	m.proposer.Tick(now)
 	m.maintainVoters(now)
 	m.guardSilence(now)
+	m.stepHostRecords(now)
 	m.stepFencing(now)
 	m.stepYielding(now)
 	m.step(now)
@@ -209,7 +220,7 @@ func (m *Manager) step(now time.Duration) {
 			m.acquire(now, u)
 		case u.claim != nil && now >= u.nextPoll:
 			u.nextPoll = now + pollInterval
-			if u.want.Fast && u.want.Free && !u.claim.Held(now) {
+			if u.want.mayOvertake() && !u.claim.Held(now) {
 				u.nextPoll = now + overtakeInterval
 				u.claim.Overtake(now)
 				break
@@ -221,6 +232,7 @@ func (m *Manager) step(now time.Duration) {
 			}
 		}
 	}
+	m.stepObligations(now)
 }
 
 func (m *Manager) term() term { return m.proposer.arbiter.timing.term }
@@ -344,6 +356,10 @@ func (u *unitLease) status(now time.Duration) (s Status) {
 		s.Ending = now >= s.Deadlines.Stop
 		s.Yielded = s.Ending && c.yielded && !u.want.Abandoned
 		return s
+	}
+	if c.unproven != nil {
+		s.Unproven = c.unproven[0].Record.Holder
+		s.UnprovenService = c.unproven[0].Service
 	}
 	switch wait, known := c.Wait(now); {
 	case !known && u.last.Free > now: // a new Read is in flight

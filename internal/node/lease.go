@@ -26,6 +26,8 @@ type Lease struct {
 	// unknown.
 	Holder string
 	Free   time.Duration
+	// Unproven is the node that must be proven to have stopped the unit, which requires fencing.
+	Unproven string
 }
 
 // Leased reports the current state of a unit's lease.
@@ -47,6 +49,8 @@ type WantLease struct {
 	Orphans []string
 	// Free is set if no other node reports holding the services.
 	Free bool
+	// HolderReachable is set if the lease may belong to a reachable host whose srrd does not report the services.
+	HolderReachable bool
 	// Unreached is set if clients would not reach the unit here, or its path is being tested after a fault. No node is fenced for it.
 	Unreached bool
 	// Disconnected is set if the voters are to leave the lease to a node that clients reach, and that this one does not hear.
@@ -59,8 +63,10 @@ type WantLease struct {
 }
 
 func (w *WantLease) same(o *WantLease) bool {
-	return w.Free == o.Free && w.Unreached == o.Unreached && w.Disconnected == o.Disconnected &&
-		w.Kept == o.Kept && w.Abandoned == o.Abandoned && slices.Equal(w.Services, o.Services) && slices.Equal(w.Orphans, o.Orphans)
+	sameHolder := w.Free == o.Free && w.HolderReachable == o.HolderReachable
+	samePath := w.Unreached == o.Unreached && w.Disconnected == o.Disconnected
+	sameMembers := slices.Equal(w.Services, o.Services) && slices.Equal(w.Orphans, o.Orphans)
+	return sameHolder && samePath && sameMembers && w.Kept == o.Kept && w.Abandoned == o.Abandoned
 }
 
 // strict reports whether the unit runs only with a lease.
@@ -130,6 +136,7 @@ func (n *Node) wantLeases(last map[service.Unit]WantLease) map[service.Unit]Want
 		}
 		w := WantLease{Services: n.leasedAliases(u), Free: len(u.view.blockers) == 0, Abandoned: u.fencing.abandons}
 		w.Disconnected = n.needsRelief(u)
+		w.HolderReachable = !u.lease.Held && n.peers.HasSilentHolder(u.Unit, u.lease.Holder)
 		for _, i := range u.members {
 			w.Unreached = w.Unreached || i.address.Path.IsFailing()
 			w.Services = append(w.Services, i.spec.Name)
@@ -215,6 +222,9 @@ func withoutLease(n *Node, i *instance) objection {
 }
 
 func (l *Lease) waits(now time.Duration) string {
+	if l.Unproven != "" && l.Free <= now {
+		return "a proof that " + l.Unproven + " has stopped it (fencing: required)"
+	}
 	if l.Holder == "" || l.Free <= now {
 		return "a lease from the voters"
 	}

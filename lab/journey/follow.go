@@ -186,9 +186,10 @@ func (s *site) await(ctx context.Context, name, command, text string) error {
 
 // awaitOutput rests for as long as the last attempt took, which leaves a slow guest the CPU time for what is awaited.
 func (s *site) awaitOutput(ctx context.Context, name, command, text string, present bool) error {
+	const longestRest = 30 * time.Second
 	var took time.Duration
 	return poll.Until(ctx, time.Second, func() error {
-		if err := poll.Sleep(ctx, took); err != nil {
+		if err := poll.Sleep(ctx, min(took, longestRest)); err != nil {
 			return err
 		}
 		began := time.Now()

@@ -171,6 +171,8 @@ func (h *hypervisor) switchOn(name string) {
 	o.switching.Lock()
 	go func() {
 		defer o.switching.Unlock()
-		o.bootErr = h.site.powerOn(h.lifetime, name)
+		ctx, cancel := context.WithTimeout(h.lifetime, phaseLimit)
+		defer cancel()
+		o.bootErr = h.site.powerOn(ctx, name)
 	}()
 }

@@ -102,3 +102,23 @@ func TestSlowProbeFindsStrayAtStartup(t *testing.T) {
 		t.Errorf("the probe is followed by %v, want %v", got, service.Stop)
 	}
 }
+
+// TestFirstCheckReplacesSlowProbe: a service that has ended during a restart of srrd does not get `fall` checks.
+func TestFirstCheckReplacesSlowProbe(t *testing.T) {
+	for _, byCheck := range []bool{false, true} {
+		w, _ := play("hosts n1 n2; service web pref=n1:200; boot; run 10s")
+		h := w.hosts["n1"]
+		o := h.options()
+		saved, err := node.Decode(h.saved)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.Saved = saved
+		o.Found = map[string]node.Found{"web": {Running: true, Assumed: true, ByCheck: byCheck, Announced: h.announced["web"]}}
+		core := node.New(w.time(), o)
+		core.Step(w.time(), node.Checked{Service: "web", Health: service.Unknown, Last: service.Down})
+		if recovers := !core.Output().Watch["web"]; recovers != byCheck {
+			t.Errorf("ByCheck is %t: the service is recovered: %t, want the same", byCheck, recovers)
+		}
+	}
+}

@@ -69,10 +69,10 @@ type Config struct {
 	// the first section that the main file overrides; the other sections still apply.
 	Shadowed map[string]Position
 
-	local      *localFiles       // what it was loaded from
-	foreign    []Service         // that are not for this node
-	foreignIDs map[string]string // of the services that are not for this node, by name
-	protocol   string            // routing.frr.protocol as written
+	local   *localFiles // what it was loaded from
+	foreign []Service   // that are not for this node
+
+	protocol string // routing.frr.protocol as written
 }
 
 // Medium is FRR's ospfd, reached through its OSPF API.

@@ -237,12 +237,10 @@ func (v *validator) ids() {
 // dropForeign removes the services that are not for this node.
 func (l *loader) dropForeign(f *File, c *Config) {
 	c.foreign = nil
-	c.foreignIDs = map[string]string{}
 	c.Services = slices.DeleteFunc(c.Services, func(s Service) bool {
 		if f.Services[s.Name].runsOn(c.Name) {
 			return false
 		}
-		c.foreignIDs[s.Name] = s.ID
 		c.foreign = append(c.foreign, s)
 		delete(f.Services, s.Name)
 		return true
@@ -252,4 +250,14 @@ func (l *loader) dropForeign(f *File, c *Config) {
 // WithForeignServices returns the services including those whose key nodes leaves this node out. It is read-only.
 func (c *Config) WithForeignServices() []Service {
 	return append(slices.Clip(c.Services), c.foreign...)
+}
+
+// foreignID returns the ID of a service that is not for this node, or "".
+func (c *Config) foreignID(name string) string {
+	for i := range c.foreign {
+		if c.foreign[i].Name == name {
+			return c.foreign[i].ID
+		}
+	}
+	return ""
 }

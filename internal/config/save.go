@@ -42,7 +42,7 @@ func (e Edit) Load(ctx context.Context, prober Prober) (*Config, error) {
 
 // definesOnly checks that a file defines one service of this node, and no other.
 func (c *Config) definesOnly(file, name string) error {
-	if _, foreign := c.foreignIDs[name]; foreign {
+	if c.foreignID(name) != "" {
 		return fmt.Errorf("its nodes do not include this node, %s", c.Name)
 	}
 	if s := c.Service(name); s == nil || s.Where.File != file {

@@ -196,5 +196,5 @@ func (c *Config) ServiceID(name string) string {
 	if s := c.Service(name); s != nil && s.ID != "" {
 		return s.ID
 	}
-	return cmp.Or(c.foreignIDs[name], name)
+	return cmp.Or(c.foreignID(name), name)
 }

@@ -227,29 +227,37 @@ func TestRequiredFencingIgnoresAGatewayThatIsDeadForAll(t *testing.T) {
 	})
 }
 
-// TestRequiredFencingOutlastsEdits changes the local files while the standby waits.
-func TestRequiredFencingOutlastsEdits(t *testing.T) {
-	Run(t, func(t *testing.T) {
-		p := operate(t, Features{Voters: WitnessHost, Fencing: true, RequiresFencing: true})
-		n1 := p.member("n1")
-		n2 := p.member("n2")
-		p.do("fence-down n1")
-		repair := p.do("power-off n1")
-		p.expectTakeover(p.SettleTime(), false)
+// blockedCluster has lost n1 together with its fence device.
+func blockedCluster(t *testing.T) (p *player, powerOn func()) {
+	p = operate(t, Features{Voters: WitnessHost, Fencing: true, RequiresFencing: true})
+	p.do("fence-down n1")
+	powerOn = p.do("power-off n1")
+	p.expectTakeover(p.SettleTime(), false)
+	return p, powerOn
+}
 
+func TestRequiredFencingCoversAnAlias(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p, _ := blockedCluster(t)
+		n2 := p.member("n2")
 		p.write(n2.ConfigPath(), strings.Replace(p.mainFile(n2), "  db:", "  db-renamed:", 1))
 		p.expectOutput(n2, "reload-config --pending", 0)
 		p.expectOutput(n2, "deactivate db", 0)
 		time.Sleep(p.SettleTime())
 		if n2.Host.Runs("db-renamed") {
-			t.Fatal("db runs under a new name, want it to wait for a proof")
+			t.Error("db runs under a new name, want it to wait for a proof")
 		}
+	})
+}
 
+func TestRequiredFencingAcceptsTheBootOfAnExcludedNode(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p, powerOn := blockedCluster(t)
+		n1 := p.member("n1")
 		p.Preferred = false
 		p.write(n1.ConfigPath(), strings.Replace(p.mainFile(n1), "  db: {", "  db: {nodes: [n2], ", 1))
-		repair()
-		time.Sleep(p.SettleTime())
-		p.expectHolder("db", n2)
+		powerOn()
+		p.expectTakeover(p.SettleTime(), true)
 	})
 }
 

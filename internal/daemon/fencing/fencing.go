@@ -76,6 +76,7 @@ func (f *Fencing) Reconfigured() {
 		next = append(next, d)
 	}
 	f.devices = next
+	f.identify() // an operator may verify the device at once
 	f.publish()
 }
 
@@ -97,9 +98,7 @@ func (f *Fencing) Tick(now time.Duration) {
 	if !f.quorum.Enabled() {
 		return
 	}
-	if len(f.host.Config().Fencing) > 0 && f.hostID == 0 && !f.identifying {
-		f.identify()
-	}
+	f.identify()
 	for _, d := range f.devices {
 		f.testIfDue(now, d)
 	}

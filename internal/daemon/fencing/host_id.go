@@ -16,8 +16,11 @@ const (
 	hardwareUUID = "/sys/class/dmi/id/product_uuid"
 )
 
-// identify reads the host ID outside the loop.
+// identify reads the host ID outside the loop, if it is needed and still unknown.
 func (f *Fencing) identify() {
+	if len(f.host.Config().Fencing) == 0 || f.hostID != 0 || f.identifying {
+		return
+	}
 	f.identifying = true
 	dir := f.host.Config().Paths.State
 	go func() {

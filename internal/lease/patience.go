@@ -200,5 +200,12 @@ func (a *arbiter) bidAt(now time.Duration) time.Duration {
 	case own.holds && own.able > 0 && peer.able >= own.able: // it may yet find that its own path has failed
 		wait = min(deadAt, heard+pathTestedAfter, inTime)
 	}
+	if own.holds && servesNothing { // Haste gains it nothing, and the storage of its peer may just have become slow.
+		wait = max(wait, inTime-t.pollInterval())
+		isAlive := s.peerMarkedAt > suspectedAt+t.pollInterval()+2*own.accessTime // the first read may find an old mark
+		if isAlive && peer.able > 0 {
+			wait = latest
+		}
+	}
 	return max(earliest, wait)
 }

@@ -2,11 +2,13 @@ package daemontest
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
 	"srr/internal/base/seedtest"
+	"srr/internal/platform/platformtest"
 )
 
 // singleFaults lists the loss of each link and part, on the active server and on the standby.
@@ -47,5 +49,20 @@ func TestSingleFaultsOfAPair(t *testing.T) {
 	stride := len(all) / int(seedtest.Count(uint64(len(all))))
 	for i := 0; i < len(all); i += stride {
 		runCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnly(t, nil, all[i]) })
+	}
+}
+
+// TestUnpluggedHolderLosesToASlowPeer: the storage of the standby has become slow, which the holder has yet to learn.
+func TestUnpluggedHolderLosesToASlowPeer(t *testing.T) {
+	for seed := range seedtest.Count(uint64(6)) {
+		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
+			r := rand.New(rand.NewPCG(seed, 0))
+			p := operate(t, Features{Voters: StorageWitness, ManagementGateway: true})
+			time.Sleep(upTo(r, 3*time.Second))
+			slow := platformtest.Fault{Delay: 400*time.Millisecond + upTo(r, 200*time.Millisecond)}
+			p.member("n2").Host.SetStorage(platformtest.Storage{Fault: slow})
+			p.do("link-down n1")
+			p.expectTakeover(p.SettleTime(), true)
+		})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"srr/internal/medium"
+	"srr/internal/routing/uplink"
 	"srr/internal/service"
 )
 
@@ -253,4 +254,8 @@ func (i *instance) isSevered() bool { return i.stopping.disown || i.stopping.cal
 // hasResumed reports whether the instance has left FailedHeld without a confirmation; see resume.go.
 func (i *instance) hasResumed() bool {
 	return i.cleanup.unconfirmed != "" && i.state != service.FailedHeld
+}
+
+func (u *unit) anyPath(is func(uplink.Path) bool) bool {
+	return slices.ContainsFunc(u.members, func(i *instance) bool { return is(i.address.Path) })
 }

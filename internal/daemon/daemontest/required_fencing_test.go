@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"srr/internal/base/seedtest"
+	"srr/internal/platform/platformtest"
 )
 
 // withRequiredFencing runs a test on drawn clusters with each kind of voters. The service db runs on n1.
@@ -107,8 +108,8 @@ func TestRequiredFencingAcceptsTheWordOfTheHolder(t *testing.T) {
 		p.do("fence-down n1")
 		repair := p.do([]string{"dead-port n1", "power-off n1"}[round])
 		p.expectTakeover(p.SettleTime(), false)
-		p.member("n2").Srrctl("move", "db", "n2", "--timeout", "1s") // so that n1 does not simply continue
 		repair()
+		p.expectOutput(p.member("n1"), "drain --stop --no-wait", 0) // so that it does not simply continue
 		p.expectTakeover(p.SettleTime(), true)
 	})
 }
@@ -192,5 +193,80 @@ func TestSlowDeviceIsTried(t *testing.T) {
 		p.do("dead-port n1")
 		p.expectTakeover(leaseExpiry(p.Features)+overhead, true)
 		p.expectPower("n1", false)
+	})
+}
+
+// TestRequiredFencingBarsAReturningHolder: the preferred node returns while the agent still runs.
+func TestRequiredFencingBarsAReturningHolder(t *testing.T) {
+	withRequiredFencing(t, 3, func(p *player, _ uint64) {
+		const agentTime = 19 * time.Second
+		n1 := p.member("n1")
+		n1.Host.SetFenceDelay(agentTime)
+		repair := p.do("dead-port n1")
+		for end := time.Now().Add(p.SettleTime()); n1.Host.On() && time.Now().Before(end); {
+			time.Sleep(requestInterval)
+		}
+		repair()
+		p.do("reboot n1")
+		time.Sleep(agentTime - bootTime - 2*time.Second)
+		p.expectOutput(n1, "status", 0, "has returned while it is being fenced")
+		if n1.Host.Runs("db") {
+			p.T.Error("db runs on n1 while that is being fenced, want it barred")
+		}
+		time.Sleep(2 * p.SettleTime())
+		p.expectHolder("db", n1)
+	})
+}
+
+func TestRequiredFencingIgnoresAGatewayThatIsDeadForAll(t *testing.T) {
+	withRequiredFencing(t, 3, func(p *player, _ uint64) {
+		p.do("gateway-down n1")
+		time.Sleep(p.SettleTime())
+		p.do("power-off n1")
+		p.expectTakeover(p.SettleTime(), true)
+	})
+}
+
+// blockedCluster has lost n1 together with its fence device.
+func blockedCluster(t *testing.T) (p *player, powerOn func()) {
+	p = operate(t, Features{Voters: WitnessHost, Fencing: true, RequiresFencing: true})
+	p.do("fence-down n1")
+	powerOn = p.do("power-off n1")
+	p.expectTakeover(p.SettleTime(), false)
+	return p, powerOn
+}
+
+func TestRequiredFencingCoversAnAlias(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p, _ := blockedCluster(t)
+		n2 := p.member("n2")
+		p.write(n2.ConfigPath(), strings.Replace(p.mainFile(n2), "  db:", "  db-renamed:", 1))
+		p.expectOutput(n2, "reload-config --pending", 0)
+		p.expectOutput(n2, "deactivate db", 0)
+		time.Sleep(p.SettleTime())
+		if n2.Host.Runs("db-renamed") {
+			t.Error("db runs under a new name, want it to wait for a proof")
+		}
+	})
+}
+
+func TestRequiredFencingAcceptsTheBootOfAnExcludedNode(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p, powerOn := blockedCluster(t)
+		n1 := p.member("n1")
+		p.Preferred = false
+		p.write(n1.ConfigPath(), strings.Replace(p.mainFile(n1), "  db: {", "  db: {nodes: [n2], ", 1))
+		powerOn()
+		p.expectTakeover(p.SettleTime(), true)
+	})
+}
+
+func TestConfirmationIsRefusedForAStartingHolder(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := operate(t, Features{Voters: WitnessHost, Fencing: true, RequiresFencing: true})
+		p.service("db").setBehavior(p.member("n2").Host, platformtest.Behavior{StartTime: 7 * time.Second})
+		p.expectOutput(p.member("n1"), "drain --no-wait", 0)
+		time.Sleep(3 * time.Second)
+		p.expectOutput(p.member("n1"), "confirm-stopped n2 db --yes", exitRefused, "reports that db is")
 	})
 }

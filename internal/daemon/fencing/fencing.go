@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/config"
 	"srr/internal/daemon/quorum"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/fencing/fenceagent"
@@ -59,6 +60,8 @@ func (f *Fencing) device(name string) *device {
 func (f *Fencing) Reconfigured() {
 	c := f.host.Config()
 	var next []*device
+	fenced := len(config.FencedUnits(c.Services))
+	isAwaited := fenced > 0 && fenced == len(config.StrictUnits(c.Services))
 	for _, configured := range wirings(c.Fencing) {
 		if configured.Node == c.Name {
 			continue
@@ -69,9 +72,11 @@ func (f *Fencing) Reconfigured() {
 		} else if old != nil {
 			d.peer, d.maintenance, d.hostID, d.status = old.peer, old.maintenance, old.hostID, old.status
 		}
+		d.isAwaited = isAwaited
 		next = append(next, d)
 	}
 	f.devices = next
+	f.identify() // an operator may verify the device at once
 	f.publish()
 }
 
@@ -93,15 +98,12 @@ func (f *Fencing) Tick(now time.Duration) {
 	if !f.quorum.Enabled() {
 		return
 	}
-	if len(f.host.Config().Fencing) > 0 && f.hostID == 0 && !f.identifying {
-		f.identify()
-	}
+	f.identify()
 	for _, d := range f.devices {
 		f.testIfDue(now, d)
 	}
 	if s := f.host.Snapshot(); s != nil {
 		f.Observe(s)
-		f.noteOwnFacts(s)
 	}
 	f.fenceIfRequested(now)
 	f.report()
@@ -109,6 +111,7 @@ func (f *Fencing) Tick(now time.Duration) {
 
 // Observe notes the states of the nodes in a snapshot. It is called in the loop.
 func (f *Fencing) Observe(s *api.Snapshot) {
+	f.noteOwnFacts(s)
 	changed := false
 	for _, d := range f.devices {
 		n := currentNode(s, d.Node)

@@ -27,3 +27,19 @@ func TestDissolvedSetStaysForgotten(t *testing.T) {
 		t.Errorf("the voters are %+v", got)
 	}
 }
+
+// TestProofEndsWithItsVoters: a new quorum issues the same ballots again.
+func TestProofEndsWithItsVoters(t *testing.T) {
+	b := newTestCluster(t)
+	b.nodes["n2"].proposer.noteProof(b.now, "db", Ballot{Counter: 9, Node: "n1"}) // under voters that were dissolved
+	b.nodes["n2"].proposer.noteProof(b.now, "disk", Ballot{Counter: 9, Node: "n1"})
+	b.nodes["n2"].RequireFencing(b.now, []string{"db", "disk"})
+	b.want("n1", true)
+	b.pass(time.Second)
+	b.cut["n1"] = true
+	b.want("n2", true)
+	b.pass(15 * time.Second)
+	if got := b.status["n2"]["db"]; got.Unproven != "n1" {
+		t.Errorf("the status on n2 is %+v, want it to wait for a proof of n1", got)
+	}
+}

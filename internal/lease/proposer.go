@@ -193,6 +193,7 @@ func (p *Proposer) Learn(now time.Duration, s Set) {
 	}
 	p.arbiter.noteMerge(&s)
 	p.abandonHistory(&s)
+	clear(p.proofs) // a new quorum, or another history, may issue the same ballots again
 	p.set, p.learned = s, p.heartbeat
 	for _, live := range p.liveness { // the new set may begin with a quiet period; the next heartbeat tells
 		live.quietUntil = never

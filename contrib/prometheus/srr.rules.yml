@@ -34,17 +34,22 @@ groups:
 
   - name: srr
     rules:
+      # The second part is for members that are not critical, and for earlier versions.
       - alert: SRRServiceDown
         expr: |
-          max by (job, cluster, service) (srr_service_running) == 0
-            unless on (job, cluster, service) (srr_service_stopped == 1 or srr_service_served{answer="not applicable"})
+          max by (job, cluster, service) (srr_service_down)
+            or max by (job, cluster, service) (srr_service_running) == 0 unless on (job, cluster, service) (
+              srr_service_stopped == 1 or srr_service_served{answer="not applicable"} or srr_service_planned_interruption
+            )
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.service }} runs nowhere"
-          description: "No node runs it. On any node: srrctl explain {{ $labels.service }}"
+          summary: "{{ $labels.service }} is down"
+          description: "Nobody has ordered that. On any node: srrctl explain {{ $labels.service }}"
       - alert: SRRServiceNotKnown
-        expr: max by (job, cluster, service) (srr_service_running) unless max by (job, cluster, service) (srr_service_running) >= 0
+        expr: |
+          max by (job, cluster, service) (srr_service_running) unless max by (job, cluster, service) (srr_service_running) >= 0
+            unless on (job, cluster, service) srr_service_planned_interruption
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -68,7 +73,9 @@ groups:
           summary: "{{ $labels.service }} runs on {{ $value }} nodes at once"
       # The causes not-running and not-seen are left to SRRServiceDown and SRRServiceNotKnown.
       - alert: SRRServiceNotServed
-        expr: max by (job, cluster, service) (srr_service_served{answer="no", cause!="not-running"})
+        expr: |
+          max by (job, cluster, service) (srr_service_served{answer="no", cause!="not-running"})
+            unless on (job, cluster, service) (srr_service_down or srr_service_planned_interruption)
         for: 30s
         labels: {severity: critical}
         annotations:

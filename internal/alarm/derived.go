@@ -14,7 +14,7 @@ var (
 	})
 	Unreachable = declare(Kind{
 		Code: "unreachable", Severity: Warning, Derived: true,
-		Means: "The node cannot be reached.",
+		Means: "The node cannot be reached, or has shut down.",
 		Do:    "Check its power, its links and the [firewall](install.md#open-the-firewall). Ask another node whether it sees the same. If the node is lost, [replace it](nodes.md#replace-a-failed-server).",
 	})
 	Suspect = declare(Kind{
@@ -25,7 +25,7 @@ var (
 	Silent = declare(Kind{
 		Code: "silent", Severity: Warning, Derived: true,
 		Advice: "there: systemctl status srrd",
-		Means:  "The host is reachable, but its srrd does not respond.",
+		Means:  "The host is reachable, but its srrd does not respond, or has shut down.",
 		Do:     "Run `systemctl status srrd` on that node, and start srrd. For its services, see [the state of a service is unknown](runbook.md#the-state-of-a-service-is-unknown).",
 	})
 	Stalled = declare(Kind{
@@ -109,7 +109,7 @@ var (
 	})
 	NotRunning = declare(Kind{
 		Code: "not-running", Severity: Critical, Derived: true,
-		Means: "The service runs nowhere, or is starting or stopping.",
+		Means: "The service runs nowhere, or is starting or stopping. It is a warning during a [planned interruption](monitoring.md#interruptions).",
 		Do: "Run `srrctl explain SERVICE` on a node that has the service, and then the first command under *What would change it* that applies. These are the usual causes:\n\n" +
 			"- `it failed there`: see [`failed`](#failed).\n" +
 			"- `inactive there`: run `srrctl activate SERVICE` on that node.\n" +
@@ -124,8 +124,9 @@ var (
 	})
 	NotServed = declare(Kind{
 		Code: "not-served", Severity: Critical, Derived: true,
-		Means: "The service runs, but clients do not reach it.",
+		Means: "The service runs, but fails its health check, or clients do not reach it. It is a warning during a [planned interruption](monitoring.md#interruptions).",
 		Do: "`srrctl show SERVICE` prints the cause, and the node that it concerns:\n\n" +
+			"- `unhealthy`: the health check fails, or the service is being restarted. Read `srrctl output SERVICE check`.\n" +
 			"- `not-announced`: the service runs without its address or its [path](addresses.md#paths-to-the-clients), or its first health check has not passed yet. Run `srrctl doctor` on that node. If a [DNS update or `publish`](dns.md#errors) fails, run `srrctl status` there.\n" +
 			"- `no-answer`: an address no longer responds to the standbys. See [clients cannot reach a running service](runbook.md#clients-cannot-reach-a-running-service).\n" +
 			"- `foreign-route`: a router outside the cluster announces the address. Remove it from that router.\n" +
@@ -133,7 +134,7 @@ var (
 	})
 	NotConfirmed = declare(Kind{
 		Code: "not-confirmed", Severity: Warning, Derived: true,
-		Means: "The service runs, but fails its health check or lacks recent evidence that it is served.",
+		Means: "The service runs, but lacks recent evidence that it is served. This also reports a failing check in maintenance mode, or of a member that is not critical.",
 		Do: "`srrctl show SERVICE` prints the cause, and the node that it concerns:\n\n" +
 			"- `unhealthy`, `check-error`: the health check fails or cannot run, or the service is being restarted. Read `srrctl output SERVICE check` on that node.\n" +
 			"- `pending`: the first health check has not finished. Wait.\n" +

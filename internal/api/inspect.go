@@ -21,7 +21,7 @@ type Event struct {
 	Reason      string    `json:"reason,omitempty"`
 	Detail      string    `json:"detail,omitempty"`
 	TookSeconds float64   `json:"took_seconds,omitempty"`
-	Kind        string    `json:"kind,omitempty"` // "alarm", "alarm-over", "command", "crash", "takeover", "failover", "move", "outage", "outage-over" or "outage-withdrawn"; absent in other entries, and in those of 1.0.0
+	Kind        string    `json:"kind,omitempty"` // "alarm", "alarm-over", "command", "crash", "server", "takeover", "failover", "move", "outage", "outage-over" or "outage-withdrawn"; absent in other entries, and in those of 1.0.0
 	Peer        string    `json:"peer,omitempty"` // the other node that the entry is about; absent in entries of 1.0.0
 
 	// These describe a failover, a move or an outage. Detail is its cause, and TookSeconds how long the service was not served.
@@ -30,6 +30,8 @@ type Event struct {
 	Target      string  `json:"target,omitempty"`       // the other node that serves it now
 	StopSeconds float64 `json:"stop_seconds,omitempty"` // how long the stop on Origin took
 	Claim       uint64  `json:"claim,omitempty"`        // of Target; the same in the journals of all nodes
+	Planned     bool    `json:"planned,omitempty"`      // as in Interruption
+	Uncertain   bool    `json:"uncertain,omitempty"`    // likewise
 }
 
 // The values of Event.Kind. They are stored in the journal.
@@ -38,6 +40,7 @@ const (
 	EventAlarmOver = "alarm-over"
 	EventCrash     = "crash" // systemd has restarted the program by itself
 	EventCommand   = "command"
+	EventServer    = "server"   // Origin has stopped or started
 	EventTakeover  = "takeover" // a start on this node has completed
 
 	// Every node records these for all services.
@@ -53,7 +56,7 @@ const (
 // IsSummary reports whether the event is one of those from which the timeline of the cluster is made.
 func (e *Event) IsSummary() bool {
 	switch e.Kind {
-	case EventFailover, EventMove, EventOutage, EventOutageOver, EventOutageWithdrawn, EventCrash:
+	case EventFailover, EventMove, EventOutage, EventOutageOver, EventOutageWithdrawn, EventCrash, EventServer:
 		return true
 	}
 	return e.Is(EventTakeover) || e.Is(EventCommand)

@@ -21,9 +21,12 @@ type Service struct {
 	// Runs is running, not running or not known. Why is the reason if the service is not known to be running.
 	Runs Runs `json:"runs,omitempty"`
 	Why  Why  `json:"why,omitempty"`
-	// DownSince is when the responding node saw the service cease to run without an operator's stop. Starts that fail
-	// do not change it. It is also set during a restart in place.
+	// DownSince is the beginning of the present interruption, unless the responding node cannot see the service.
 	DownSince time.Time `json:"down_since,omitzero"`
+	// Interruption is the present one, or else the last one that this srrd has seen.
+	Interruption *Interruption `json:"interruption,omitempty"`
+	// Wanted: no node offers the service, although no command or key has stopped it.
+	Wanted bool `json:"wanted,omitempty"`
 	// StoppedMember is the member of the group whose stop by an operator keeps this service from running: the service
 	// itself, or one that it depends on.
 	StoppedMember string `json:"stopped_member,omitempty"`
@@ -110,6 +113,10 @@ type Instance struct {
 	// Evidence is the input to the verdicts.
 	Evidence     medium.InstanceEvidence `json:"-"`
 	ProbeResults medium.ProbeResults     `json:"-"`
+	// Undetected is how long its check had not passed when that interrupted the service.
+	Undetected time.Duration `json:"-"`
+	// Activating: the responding node is to offer the service.
+	Activating bool `json:"-"`
 	// Split: the active node does not respond to this one on a LAN of the service.
 	Split bool `json:"-"`
 	// CheckDiffers: its health check differs from the responding node's.
@@ -153,6 +160,8 @@ type Address struct {
 	Owned     bool   `json:"owned,omitempty"`
 	Announced bool   `json:"announced,omitempty"`
 	Error     string `json:"error,omitempty"`
+	// Taken: the error is that another host answers for the address.
+	Taken bool `json:"-"`
 	// Unable is the reason why the responding node cannot announce the address; an alarm reports it too.
 	Unable string `json:"unable,omitempty"`
 }

@@ -26,6 +26,8 @@ type Problem struct {
 	Absent string `json:"absent,omitempty"`
 	// CausedBy is set if the problem is only a consequence. It lists the values of Absent of its causes.
 	CausedBy []string `json:"caused_by,omitempty"`
+	// Planned: it belongs to a planned interruption, and is not notified.
+	Planned bool `json:"planned,omitempty"`
 	// Protection: the service is not affected yet, but a failover would be.
 	Protection bool `json:"protection,omitempty"`
 	// Subjects lists the subjects of the problems that diagnosis.Condense has merged into this one. About then has only

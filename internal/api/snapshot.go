@@ -155,6 +155,8 @@ type Node struct {
 	Incarnation uint64    `json:"incarnation,omitempty"`
 	// Evidence is the content of that confirmation.
 	Evidence medium.NodeEvidence `json:"-"`
+	// ReportsDisruptions: its version sets medium.InstanceEvidence.Disrupted.
+	ReportsDisruptions bool `json:"-"`
 	// Expected is the configuration key that names the node: peers or voters. Missing: it was only discovered.
 	Expected string `json:"expected,omitempty"`
 	// LastSeen is when its srrd was last heard, also before a restart; missing: it is heard now, or never was.

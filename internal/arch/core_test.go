@@ -28,7 +28,7 @@ var layers = map[string]string{
 		resume last_resort probation stop_failure move
 		activate starting started relapse hung_stop stopping configure restore stray change
 		rules pause restart anycast avoid peer_link rollout failback lan overlap handover ranking position takeover claim config_mismatch former_holders
-		gateway voluntary_stop successor slow view
+		gateway voluntary_stop successor slow disruption view
 		stall duplicate medium peer_events notify publish
 		records evidence intent gate watchdog lease required_fencing alias orphan superseded replica announce
 		instance standby alarms without_ospf probe comeback rank_check weight unit anycast_state calls check

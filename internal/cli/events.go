@@ -19,18 +19,18 @@ const defaultEventLimit = 50
 func (a *app) events() *cobra.Command {
 	var q api.EventQuery
 	var since string
-	var all bool
+	var all, merged bool
 	cmd := &cobra.Command{
 		Use: "events [--since TIME] [--follow] [flags]", Short: "Show what happened to the cluster",
 		Long: `Prints one entry for each failover, move, outage, start and command, oldest first: the
 latest 50, or all since the time given with --since. An entry has the cause, the nodes, and
 the duration of each phase. It is merged from the journals of all nodes that can be asked.
-The time for which a service was not served counts from the detection of the fault, so
-clients have waited longer.
+The time for which a service was not served counts from its last sign of service.
+Servers that stop and start appear too.
 
 --all prints every event in the journal of this node instead, including each change of
-state and each alarm. --node does so for another node. With -o json, the command always
-prints those events, one per line.
+state and each alarm. --node does so for another node. With -o json, the command
+prints those events, one per line, or with --timeline the merged entries.
 
 User commands are kept for a year, even after they have left the journal. --commands
 prints them, and --by prints those of one user.
@@ -45,6 +45,7 @@ RFC 3339 timestamp.`,
 	}
 	f := cmd.Flags()
 	f.BoolVar(&all, "all", false, "print every event of this node")
+	f.BoolVar(&merged, "timeline", false, "print the merged entries also with -o json")
 	f.StringVar(&since, "since", "", "only events at or after `TIME`")
 	f.BoolVarP(&q.Follow, "follow", "f", false, "keep printing new events")
 	f.StringVar(&q.Service, "service", "", "only events of this `SERVICE`")
@@ -56,6 +57,9 @@ RFC 3339 timestamp.`,
 	_ = cmd.RegisterFlagCompletionFunc("node", a.completeNodes)
 	cmd.MarkFlagsMutuallyExclusive("follow", "commands")
 	cmd.MarkFlagsMutuallyExclusive("follow", "by")
+	for _, journal := range []string{"all", "node", "commands", "by"} {
+		cmd.MarkFlagsMutuallyExclusive("timeline", journal)
+	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		q.Commands = q.Commands || q.By != ""
 		if since != "" {
@@ -67,7 +71,7 @@ RFC 3339 timestamp.`,
 		} else if q.Limit == 0 {
 			q.Limit = defaultEventLimit
 		}
-		if wantsJournal := all || q.Commands || q.Node != "" || a.format == formatJSON; !wantsJournal {
+		if wantsJournal := all || q.Commands || q.Node != "" || a.format == formatJSON && !merged; !wantsJournal {
 			return a.printTimeline(cmd.Context(), q)
 		}
 		if err := a.redirectToNode(cmd.Context(), &q); err != nil {

@@ -132,6 +132,9 @@ func (p *printer) printUnverified(u *diagnosis.Unverified) {
 }
 
 func (p *printer) printProblems(s *api.Snapshot, problems []api.Problem) {
+	if down := diagnosis.Headline(s); down != "" {
+		p.line(in(red, down+"."))
+	}
 	if u := diagnosis.FindUnverified(s, nil); u != nil {
 		p.printUnverified(u)
 		if len(problems) == 0 {

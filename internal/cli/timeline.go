@@ -38,12 +38,14 @@ func (a *app) printTimeline(ctx context.Context, q api.EventQuery) error {
 		shown = entries[max(len(entries)-q.Limit, 0):]
 	}
 	for i := range shown {
-		a.print.printEntry(&shown[i], a.Now())
+		if err := a.printEntry(&shown[i]); err != nil {
+			return err
+		}
 	}
 	switch {
 	case q.Follow:
 		return a.followTimeline(ctx, api.EventQuery{Service: q.Service, Since: began}, entries)
-	case len(entries) == 0:
+	case len(entries) == 0 && a.format != formatJSON:
 		a.print.line(in(faint, "no failover, move or outage is recorded; --all shows every event of this node"))
 	}
 	return nil
@@ -118,15 +120,29 @@ func (a *app) followTimeline(ctx context.Context, q api.EventQuery, printed []ti
 			return err
 		}
 		for i := range entries {
-			if !slices.ContainsFunc(printed, entries[i].Repeats) {
-				a.print.printEntry(&entries[i], a.Now())
+			if slices.ContainsFunc(printed, entries[i].Repeats) {
+				continue
+			}
+			if err := a.printEntry(&entries[i]); err != nil {
+				return err
 			}
 		}
 		printed = entries
 	}
 }
 
-var entryStyle = map[string]style{api.EventFailover: yellow, api.EventOutage: red, api.EventMove: green, timeline.Start: green, api.EventCommand: faint}
+var entryStyle = map[string]style{
+	api.EventFailover: yellow, api.EventOutage: red, api.EventMove: green, timeline.Start: green, timeline.Planned: green,
+	api.EventCrash: yellow, api.EventCommand: faint,
+}
+
+func (a *app) printEntry(e *timeline.Entry) error {
+	if a.format == formatJSON {
+		return writeJSON(a.Out, e, "")
+	}
+	a.print.printEntry(e, a.Now())
+	return nil
+}
 
 func (p *printer) printEntry(e *timeline.Entry, now time.Time) {
 	const kindWidth = len(api.EventFailover)

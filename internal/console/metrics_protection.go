@@ -19,6 +19,16 @@ func verdictMetrics(e *exposition, s *api.Snapshot) {
 	}
 	verdict("srr_service_served", "Whether a service runs, passes its check and is announced", func(svc *api.Service) *api.Verdict { return svc.Served })
 	verdict("srr_service_protected", "Whether a standby would take over a service", func(svc *api.Service) *api.Verdict { return svc.Protected })
+	e.family("srr_service_down", "gauge", "A service is not served, nobody has ordered that, and it is critical; always 1.")
+	for _, name := range diagnosis.Down(s) {
+		e.sample("srr_service_down", 1, "service", name)
+	}
+	e.family("srr_service_planned_interruption", "gauge", "A service is interrupted by an order, such as a move; always 1.")
+	for i := range s.Services {
+		if svc := &s.Services[i]; svc.HasPlannedInterruption() {
+			e.sample("srr_service_planned_interruption", 1, "service", svc.Name)
+		}
+	}
 	e.family("srr_service_successor", "gauge", "The node that would take over a protected service; always 1.")
 	for i := range s.Services {
 		if svc := &s.Services[i]; svc.Protected.Yes() && svc.Anycast == nil {

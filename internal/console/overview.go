@@ -14,6 +14,7 @@ type banner struct {
 	diagnosis.Tally
 	Critical, Warning, Notice int
 	Class                     string
+	Down                      string // names the services that are down
 	Alone                     string // why this node sees none of the others
 	Unverified                *diagnosis.Unverified
 }
@@ -28,6 +29,7 @@ func (b banner) Verdicts() string { return b.Tally.Verdicts() }
 // countUp gives the class "note" to a cluster without a warning that lacks the evidence for "ok".
 func countUp(s *api.Snapshot, problems []api.Problem) banner {
 	b := banner{Tally: diagnosis.Count(s), Alone: diagnosis.Alone(s), Class: "ok", Unverified: diagnosis.FindUnverified(s, nil)}
+	b.Down = diagnosis.Headline(s)
 	for i := range problems {
 		switch problems[i].Severity {
 		case api.Critical:

@@ -34,7 +34,7 @@ type entryView struct {
 
 var entryClass = map[string]string{
 	api.EventCrash: "warn", api.EventFailover: "warn", api.EventOutage: "bad", api.EventMove: "ok", timeline.Start: "ok",
-	api.EventCommand: "note",
+	api.EventCommand: "note", api.EventServer: "note", timeline.Planned: "ok",
 }
 
 // isClusterTimeline reports whether a URL is that of this form. The filters for one journal select the other.

@@ -52,6 +52,9 @@ func (d *Daemon) Run(ctx context.Context) error {
 	waits = append(waits, start(background, d.meter.Run, meterGrace))
 
 	err := d.loop(ctx)
+	if !d.exit.detach {
+		d.publish() // for the last notices and records
+	}
 	close(d.ended)
 	d.quorum.Flush()
 	if !d.exit.detach { // After a detach, systemd is to start the next srrd soon, whatever this one waits for.

@@ -109,6 +109,7 @@ func (d *Daemon) openState(c *config.Config) (_ map[string]node.Saved, err error
 	d.auditor.trail = journal.OpenTrail(filepath.Join(c.Paths.State, "commands"), d.log)
 	d.closers.addContext("trail of commands", d.auditor.trail.Close)
 	d.openRoster()
+	d.openInterruptions(c.Paths.State)
 	saved, err := node.Decode(state.Values)
 	if err != nil {
 		d.log.Error("a saved value is ignored", "err", err)

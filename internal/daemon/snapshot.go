@@ -9,7 +9,6 @@ import (
 	"srr/internal/api"
 	"srr/internal/journal"
 	"srr/internal/status"
-	"srr/internal/status/timeline"
 )
 
 // publisher schedules snapshots, at most one per publishEvery and for about a tenth of the loop's time, so that they do
@@ -21,7 +20,7 @@ type publisher struct {
 	took     time.Duration // to make the last snapshot
 	builder  status.View
 	alarms   status.AlarmPublisher
-	timeline timeline.Recorder
+	served   servedFile
 	// core is the core's part of the last full snapshot, built at coreAt from the output version coreVersion.
 	core        api.Snapshot
 	coreAt      time.Duration
@@ -160,6 +159,7 @@ func (d *Daemon) publishWith(build func() api.Snapshot) {
 	d.server.Changed()
 	d.notices.Changed()
 	d.meter.Changed()
+	d.saveInterruptionsIfDue()
 	v.took = d.host.SinceBoot() - v.last
 }
 
@@ -173,12 +173,12 @@ func (d *Daemon) build() api.Snapshot {
 		Core: d.core.Snapshot(), Cluster: d.config.Load().Cluster, RouterID: d.config.Load().RouterID, Name: d.config.Load().Name,
 		Software: d.opt.Software, Console: d.config.Load().Console.Advertised, Now: time.Now(), Boot: v.coreAt,
 		Addresses: d.network.States(), Describe: d.describe, Disk: d.storage.Disk, Expected: d.expectedNodes(),
-		Probing: d.network.Probing,
-		Pair:    status.Pair{Storage: storage, Alone: alone},
+		Probing: d.network.Probing, LastResponse: d.network.LastResponse,
+		Pair: status.Pair{Storage: storage, Alone: alone},
 	})
 	d.saveRoster()
 	d.services.ObserveHolders(&v.core)
-	for _, e := range v.timeline.Observe(&v.core) {
+	for _, e := range v.builder.Events() {
 		d.record(journal.Event(e))
 	}
 	d.quorum.Observe(&v.core)

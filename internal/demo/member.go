@@ -21,7 +21,6 @@ import (
 	"srr/internal/status"
 	"srr/internal/status/availability"
 	"srr/internal/status/diagnosis"
-	"srr/internal/status/timeline"
 	"srr/sim/host"
 )
 
@@ -38,11 +37,10 @@ type member struct {
 	changed  func() // tells the console of a new snapshot
 
 	// The state of the running srrd.
-	core     *node.Node
-	view     status.View
-	recorder timeline.Recorder
-	lacks    string // what its core was last told of the replica
-	voters   map[string]api.Voter
+	core   *node.Node
+	view   status.View
+	lacks  string // what its core was last told of the replica
+	voters map[string]api.Voter
 }
 
 func newMember(c *cluster, h *host.Host) *member {
@@ -77,7 +75,6 @@ func (m *member) publish() {
 	}
 	if m.core != h.Core() {
 		m.core, m.view, m.lacks, m.voters = h.Core(), status.View{}, "", map[string]api.Voter{}
-		m.recorder = timeline.Recorder{}
 	}
 	now := h.Now()
 	var facts []node.Input
@@ -103,7 +100,7 @@ func (m *member) publish() {
 	s.Sequence, s.Quorum = m.snapshot.Load().Sequence+1, m.quorum(&s)
 	s.Alarms = append(s.Alarms, silentVoters(s.Quorum)...)
 	m.snapshot.Store(&s)
-	for _, e := range m.recorder.Observe(&s) {
+	for _, e := range m.view.Events() {
 		m.add(e)
 	}
 	m.meter.Observe(c.world.Queue.Now(), &s)

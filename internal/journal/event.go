@@ -28,6 +28,8 @@ type Event struct {
 	Target      string    `json:"target,omitempty"`
 	StopSeconds float64   `json:"stop_seconds,omitempty"`
 	Claim       uint64    `json:"claim,omitempty"`
+	Planned     bool      `json:"planned,omitempty"`
+	Uncertain   bool      `json:"uncertain,omitempty"`
 }
 
 // maxText bounds each text of an event, in bytes, and so the length of a line.

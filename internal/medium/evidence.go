@@ -31,6 +31,8 @@ type NodeEvidence struct {
 	// record: they were deactivated, their files are missing, or their activation has failed. By NameHash; at most MaxInactive.
 	Inactive         []uint32
 	ActivationFailed bool // of any service
+	// AcceptsOutage: an operator has shut the author down with --stop.
+	AcceptsOutage bool
 	// Usable are the voters that answer the author and can write, by NameHash. At most maxVoters.
 	Usable []uint32
 	// Unfenceable are the nodes whose fence device the author cannot use, by NameHash. At most MaxUnfenceable.
@@ -76,7 +78,7 @@ func (e *NodeEvidence) LacksVotes() bool { return e.Voters > 0 && len(e.Usable) 
 func (e *NodeEvidence) same(o *NodeEvidence) bool {
 	return e.Report == o.Report && e.SoleNeighbor == o.SoleNeighbor && e.Voters == o.Voters && e.ActivationFailed == o.ActivationFailed &&
 		slices.Equal(e.Inactive, o.Inactive) && slices.Equal(e.Usable, o.Usable) && e.HostID == o.HostID && slices.Equal(e.Unfenceable, o.Unfenceable) &&
-		slices.Equal(e.Alarms, o.Alarms) && e.Reboots.Same(&o.Reboots)
+		slices.Equal(e.Alarms, o.Alarms) && e.Reboots.Same(&o.Reboots) && e.AcceptsOutage == o.AcceptsOutage
 }
 
 // InstanceEvidence is the evidence in an instance record. The zero value: the author reports none.
@@ -100,10 +102,17 @@ type InstanceEvidence struct {
 	Disconnected bool
 	// RunsJob: a planned move is to wait for a scheduled job.
 	RunsJob bool
+	// Disrupted: a fault has interrupted the service on the author, rather than an order, and no node has served it since.
+	Disrupted bool
+	// MissedChecks is for how many whole intervals its check had not passed by then, up to MaxMissedChecks.
+	MissedChecks uint8
 	// RequiresFencing: the author takes the unit only with a proof. CannotFence: it has no device to get one now.
 	RequiresFencing, CannotFence bool
 	CheckDigest                  uint32 // of the definition of the health check; 0: there is none
 }
+
+// MaxMissedChecks is what the record has room for.
+const MaxMissedChecks = 63
 
 // Preflight is the result of the periodic test, without side effects, of the preconditions of a start.
 type Preflight uint8
@@ -135,6 +144,7 @@ const (
 	// then u32 for each of these, and for each usable voter.
 	nodeEvidenceFixed   = 16
 	bitActivationFailed = 1 << 0
+	bitAcceptsOutage    = 1 << 1
 	// Instance evidence: preflight u8, check u8, bits u8, more bits u8, check digest u32, then the fault.
 	instanceEvidenceFixed = 8
 	bitNeedsNeighbor      = 1 << 0
@@ -146,6 +156,8 @@ const (
 	bitRequiresFencing    = 1 << 6
 	bitCannotFence        = 1 << 7
 	bitRunsJob            = 1 << 0 // of the second byte
+	bitDisrupted          = 1 << 1
+	missedChecksShift     = 2
 )
 
 // room is the longest value that still fits into the record. Evidence is written last and is truncated or omitted, so
@@ -159,6 +171,9 @@ func (w *writer) nodeEvidence(e *NodeEvidence) {
 	word := uint32(len(e.Inactive))
 	if e.ActivationFailed {
 		word |= bitActivationFailed << 16
+	}
+	if e.AcceptsOutage {
+		word |= bitAcceptsOutage << 16
 	}
 	var b []byte
 	for _, n := range slices.Concat([]uint32{e.Report, uint32(e.SoleNeighbor), uint32(e.Voters), word}, e.Inactive, e.Usable) {
@@ -195,6 +210,7 @@ func parseNodeEvidence(v []byte) (NodeEvidence, error) {
 	u32 := binary.BigEndian.Uint32
 	e := NodeEvidence{Report: u32(v), SoleNeighbor: routerid.ID(u32(v[4:])), Voters: int(u32(v[8:]))}
 	e.ActivationFailed = binary.BigEndian.Uint16(v[12:])&bitActivationFailed != 0
+	e.AcceptsOutage = binary.BigEndian.Uint16(v[12:])&bitAcceptsOutage != 0
 	inactive := int(binary.BigEndian.Uint16(v[14:]))
 	for v = v[nodeEvidenceFixed:]; len(v) > 0; v = v[4:] {
 		if len(e.Inactive) < inactive {
@@ -224,7 +240,7 @@ func (w *writer) instanceEvidence(e *InstanceEvidence) {
 	if *e == (InstanceEvidence{}) || room < 0 {
 		return
 	}
-	b := []byte{byte(e.Preflight), byte(e.Check), 0, 0}
+	b := []byte{byte(e.Preflight), byte(e.Check), 0, e.MissedChecks << missedChecksShift}
 	if e.NeedsNeighbor {
 		b[2] |= bitNeedsNeighbor
 	}
@@ -246,6 +262,9 @@ func (w *writer) instanceEvidence(e *InstanceEvidence) {
 	if e.CannotFence {
 		b[2] |= bitCannotFence
 	}
+	if e.Disrupted {
+		b[3] |= bitDisrupted
+	}
 	if e.RunsJob {
 		b[3] |= bitRunsJob
 	}
@@ -265,6 +284,8 @@ func parseInstanceEvidence(v []byte) (InstanceEvidence, error) {
 		Preflight: Preflight(v[0]), Check: CheckAge(v[1]), NeedsNeighbor: v[2]&bitNeedsNeighbor != 0, Unfit: v[2]&bitUnfit != 0,
 		Unpublished: v[2]&bitUnpublished != 0, ProbeFailed: v[2]&bitProbeFailed != 0, Stranded: v[2]&bitStranded != 0,
 		Disconnected:    v[2]&bitDisconnected != 0,
+		Disrupted:       v[3]&bitDisrupted != 0,
+		MissedChecks:    v[3] >> missedChecksShift,
 		RunsJob:         v[3]&bitRunsJob != 0,
 		RequiresFencing: v[2]&bitRequiresFencing != 0, CannotFence: v[2]&bitCannotFence != 0,
 		CheckDigest: binary.BigEndian.Uint32(v[4:]), Fault: string(v[instanceEvidenceFixed:]),

@@ -99,6 +99,9 @@ type Node struct {
 // peer link, and waits for a rival that clients do not reach to yield.
 const CurrentLevel = LevelOfProofs
 
+// LevelOfDisruptions is the Level from which a node sets InstanceEvidence.Disrupted.
+const LevelOfDisruptions = 3
+
 // LevelOfProofs is the Level from which a node knows fencing: required.
 const LevelOfProofs = 3
 

@@ -54,6 +54,7 @@ type Command struct {
 	Author  string
 	Reason  string
 	Stop    bool // for drain and shutdown: stop the services that cannot move
+	Accepts bool // for a shutdown: an operator has asked for Stop
 	Departs bool // for a drain: the services will not be able to return
 	Trial   bool // for a move: the unit returns if clients do not reach it on the target
 }
@@ -256,6 +257,7 @@ func (n *Node) nodeVerb(c Command) (string, error) {
 			return "", err
 		}
 		if c.Verb == Shutdown {
+			n.condition.evidence.AcceptsOutage = n.condition.evidence.AcceptsOutage || c.Accepts
 			n.leave()
 		} else {
 			n.admin.evacuates = true

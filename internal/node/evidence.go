@@ -61,10 +61,11 @@ func (Voters) isInput()        {}
 
 // evidence is the status evidence of one instance.
 type evidence struct {
-	blocked   string        // a hold that needs an operator, and of which only this node may know
-	checkedAt time.Duration // time of the last health check result; 0: none yet
-	failing   bool          // that result was neither up nor standby
-	overdue   bool          // as of the last report
+	blocked    string        // a hold that needs an operator, and of which only this node may know
+	checkedAt  time.Duration // time of the last health check result; 0: none yet
+	failing    bool          // that result was neither up nor standby
+	overdue    bool          // as of the last report
+	disruption disruption
 }
 
 func (n *Node) stepReport() {
@@ -164,6 +165,8 @@ func (n *Node) instanceEvidence(i *instance) medium.InstanceEvidence {
 		ProbeFailed:  i.probeFault() != "",
 		Unfit:        i.state == service.Stopped && i.checksRole() && i.standby.why != "" && i.evidence.failing,
 	}
+	e.Disrupted = i.evidence.disruption.is
+	e.MissedChecks = i.evidence.disruption.missedChecks
 	e.RunsJob = n.jobDelaysMove(i)
 	e.RequiresFencing = i.unit.requiresFencing()
 	e.CannotFence = e.RequiresFencing && n.cannotFenceHolder(i.unit)

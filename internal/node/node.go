@@ -281,6 +281,7 @@ func (n *Node) evaluate(u *unit) {
 		n.advance(i)
 		n.planProbe(i)
 		n.noteHungStop(i)
+		n.stepDisruption(i)
 		n.updateAlarms(i)
 		i.record.due = true
 	}

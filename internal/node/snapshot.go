@@ -76,12 +76,19 @@ type RouteView struct {
 
 // Obstacles say what keeps an instance from its next step.
 type Obstacles struct {
-	Waits  string
-	Lacks  string // why its replica of a mirrored disk is out of date
-	Stays  string // why it has not left, if the node is drained
-	Stray  bool   // it runs although srrd has not started it
-	Paused medium.Pause
-	Path   medium.PathReport
+	Waits      string
+	Lacks      string // why its replica of a mirrored disk is out of date
+	Stays      string // why it has not left, if the node is drained
+	Stray      bool   // it runs although srrd has not started it
+	Paused     medium.Pause
+	Path       medium.PathReport
+	Activation Activation
+}
+
+// Activation is the progress of an instance that is not offered.
+type Activation struct {
+	IsWanted bool
+	IsHeldUp bool // it is wanted, but waits for a file or a definition
 }
 
 // instanceViews returns the local instances, dependencies first.
@@ -102,6 +109,8 @@ func (n *Node) instanceViews() []InstanceView {
 			Outside: Outside{i.probeResults, i.address.LAN.Split != 0},
 		}
 		v.Path = i.pathReport()
+		v.Activation.IsWanted = i.want.active || i.want.again
+		v.Activation.IsHeldUp = v.Activation.IsWanted && n.opt.Awaited[name] && n.opt.Changes[name].Kind != Removed
 		if c, ok := n.calls.all[name]; ok {
 			v.Pending = c.Primitive.String()
 		}

@@ -70,6 +70,9 @@ func (n *Node) stepStarting(in Starting) {
 		return
 	}
 	i.check.relapse = relapse{}
+	if in.Invocation != "" {
+		n.disrupt(i)
+	}
 	deadline := n.startupDeadline(i) - in.Ago
 	crashLoop := in.Invocation != "" && in.Invocation != i.check.invocation
 	switch {
@@ -90,6 +93,7 @@ func (n *Node) stepStarting(in Starting) {
 
 // stepChecked handles the result of a check.
 func (n *Node) stepChecked(i *instance, in Checked) {
+	n.noteSignOfService(i, in)
 	if i.spec.Ranked {
 		n.rankChecked(i, in, i.unit.view.served())
 		n.updateAlarms(i)
@@ -205,6 +209,7 @@ func (n *Node) checkUnknown(i *instance) {
 
 // handleFailure tries a restart in place before it fails the service over.
 func (n *Node) handleFailure(i *instance, code service.FailureCode, reason service.Reason, text string) {
+	n.disrupt(i)
 	checkFailed := code == service.FailCheck || code == service.FailCheckTimeout || code == service.FailCheckUnknown
 	if checkFailed && i.unit.Anycast { // see restartWithdrawn
 		i.anycast.failing = true

@@ -19,6 +19,7 @@ const (
 func (n *Node) stop(i *instance, reason service.Reason, detail string) {
 	ran := i.state == service.Started || i.starting.called
 	announced := i.state == service.Started && i.address.Announced && !i.serving.inherited
+	n.noteStopReason(i, reason)
 	linger := i.linger()
 	worked := i.state == service.Started && !i.restart.due && !i.restart.died
 	n.cancel(i)

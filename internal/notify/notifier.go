@@ -86,23 +86,28 @@ func (n *Notifier) Run(ctx context.Context) {
 		}
 		clock.Pause(ctx, time.Until(rested))
 		rested = time.Now().Add(evaluateInterval)
-		n.evaluate(time.Since(begin))
+		n.evaluate(time.Since(begin), false)
 		timer.Reset(time.Hour)
 		if next := n.watcher.Deadline(); next > 0 {
 			timer.Reset(next - time.Since(begin))
 		}
 	}
+	n.evaluate(time.Since(begin), true)
 	n.Set(nil)
 	n.closing.Wait()
 }
 
 // evaluate queues the notices for the current snapshot. A node without sinks tracks nothing.
-func (n *Notifier) evaluate(now time.Duration) {
+func (n *Notifier) evaluate(now time.Duration, isLast bool) {
 	if !n.hasRoutes() {
 		return
 	}
 	s := n.snapshot()
-	for _, notice := range n.watcher.Step(now, &s) {
+	notices := n.watcher.Step(now, &s)
+	if isLast {
+		notices = append(notices, n.watcher.Leave(&s)...)
+	}
+	for _, notice := range notices {
 		n.log.Info("notice", "event", notice.Event, "subject", notice.Subject, "text", notice.Text)
 		n.enqueue(notice, &s)
 	}

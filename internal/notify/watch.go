@@ -53,6 +53,7 @@ type Watcher struct {
 	speaks   map[routerid.ID]time.Duration // candidates for speaker, and since when
 	unsure   []unsure                      // recent notices that another speaker was to send, oldest first
 	exposed  map[string]time.Duration      // services that lack protection, and from when that counts
+	past     map[string]bool               // the services that pastOutages has handled
 	now      time.Duration                 // of the last step
 }
 
@@ -70,6 +71,7 @@ type subject struct {
 	since    time.Duration // when the current level began
 	at       time.Time     // the same as wall-clock time
 	worst    api.Problem   // of the current level; if that is fine, the previous one
+	outage   string        // the text of its failure, if that was an outage whose end has not been reported
 }
 
 // draft is a notice before those that are alike are merged.
@@ -90,7 +92,7 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 		return nil
 	}
 	w.now = now
-	var out []draft
+	out := w.pastOutages(s)
 	for _, n := range w.failovers(s) {
 		out = append(out, draft{Notice: n})
 	}
@@ -110,12 +112,12 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 		if w.due(x) > now {
 			continue
 		}
-		n := x.notice(incidents())
-		x.reported = x.now
-		if k.own || w.speaker == s.RouterID {
-			out = append(out, n)
-		} else {
-			w.unsure = append(w.unsure, unsure{n, now})
+		for _, n := range x.report(incidents()) {
+			if k.own || w.speaker == s.RouterID {
+				out = append(out, n)
+			} else {
+				w.unsure = append(w.unsure, unsure{n, now})
+			}
 		}
 	}
 	return condense(out)
@@ -168,6 +170,7 @@ func (w *Watcher) due(x *subject) time.Duration {
 func (w *Watcher) join(now time.Duration, s *api.Snapshot) bool {
 	if !w.joined && s.Gate.State == api.GateOpen {
 		w.joined, w.joinedAt = true, now
+		w.past = map[string]bool{}
 		w.subjects, w.holders, w.speaks = map[key]*subject{}, map[string]holder{}, map[routerid.ID]time.Duration{}
 	}
 	return w.joined
@@ -176,7 +179,13 @@ func (w *Watcher) join(now time.Duration, s *api.Snapshot) bool {
 // follow updates the level of each subject.
 func (w *Watcher) follow(now time.Duration, s *api.Snapshot, own, cluster []api.Problem) {
 	worst := map[key]api.Problem{}
+	down := outagesOf(s)
+	expected := map[key]bool{} // these neither begin nor end a warning
 	note := func(k key, p api.Problem) {
+		if p.Planned || followsShutdown(&p, s) || w.isCovered(&p, down) {
+			expected[k] = true
+			return
+		}
 		if was, ok := worst[k]; levels[p.Severity] > fine && (!ok || levels[p.Severity] > levels[was.Severity]) {
 			worst[k] = p
 		}
@@ -198,7 +207,12 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot, own, cluster []api.
 	}
 	for k, x := range w.subjects {
 		p, bad := worst[k]
-		if !bad && !k.own && (diagnosis.Blind(s) || unknown[k.name] || unsettled[k.name] && !k.belowMin && x.now == degraded) { // the problem may persist
+		isDown := down[k.name] != nil && !k.belowMin
+		mayPersist := !k.own && (diagnosis.Blind(s) || unknown[k.name] || unsettled[k.name] && !k.belowMin && x.now == degraded)
+		if isDown && x.now == failed && p.Severity != api.Critical && (x.reported == failed || !mayPersist) {
+			continue // an outage is one failure, through all its phases
+		}
+		if !bad && (mayPersist || expected[k] && x.reported == degraded && x.now == degraded) {
 			if x.now != x.reported {
 				x.since = now
 			}
@@ -210,6 +224,12 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot, own, cluster []api.
 		p.Subject = k.name
 		if bad {
 			x.worst = p
+		}
+		if x.reported != failed {
+			x.outage = ""
+			if isDown {
+				x.outage = p.Text
+			}
 		}
 	}
 }
@@ -254,6 +274,20 @@ func ownSubject(about api.Subject, s *api.Snapshot) string {
 		return node
 	}
 	return about.Title() + " on " + node
+}
+
+// report returns the notices for a new level. The end of an outage has its own, also if a warning remains.
+func (x *subject) report(incidents []diagnosis.Incident) (out []draft) {
+	endsOutage := x.reported == failed && x.outage != ""
+	x.reported = x.now
+	if endsOutage {
+		n := Notice{Event: Return, Subject: x.worst.Subject, At: x.at, Text: "resolved: " + x.outage}
+		out = append(out, draft{cleaned(n), x.worst.Code, x.worst.About})
+	}
+	if !endsOutage || x.now != fine {
+		out = append(out, x.notice(incidents))
+	}
+	return out
 }
 
 func (x *subject) notice(incidents []diagnosis.Incident) draft {

@@ -192,7 +192,7 @@ func TestOneSpeaks(t *testing.T) {
 	low.want(time.Second)
 	low.node(n3).State = api.NodeDown
 	low.node(n2).Flags = []string{api.FlagJoinGate}
-	low.want(3*time.Second, "degraded: node n3: cannot be reached")
+	low.want(3*time.Second, "degraded: node n3: has shut down")
 	low.run(n1)
 	low.want(3*time.Second, "return: web: resolved: runs nowhere")
 }

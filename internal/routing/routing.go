@@ -4,6 +4,7 @@ package routing
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"time"
@@ -180,6 +181,9 @@ type State struct {
 	Carried bool
 	Link    LinkState
 }
+
+// ErrTaken is in State.Err while another host answers for an address that is to be announced.
+var ErrTaken = errors.New("this node takes over the address as soon as that host releases it")
 
 // Announcer owns and announces addresses. It is declarative: the driver computes the difference.
 // Run has a goroutine of its own; the rest is not safe for concurrent use.

@@ -22,6 +22,7 @@ func CoreCommand(c api.Command) node.Command {
 		Verb: nodeVerbs[c.Verb], Subject: cmp.Or(c.Service, c.Named), Unit: c.Unit, Node: c.Node, Until: c.Until,
 		Author: c.Author, Reason: c.Reason, Stop: c.StopRest, Trial: c.OrBack, Departs: c.ForReboot || c.ForRemoval,
 	}
+	nc.Accepts = c.StopRest && c.Verb == api.Shutdown
 	if c.Member {
 		nc.Verb = node.StopMember
 	}

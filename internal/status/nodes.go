@@ -18,7 +18,7 @@ func (v *View) nodeViews(src *Source) []api.Node {
 	out := []api.Node{{
 		RouterID: src.RouterID, Name: src.Name, Self: true, State: api.NodeUp, GateSince: v.gate.at,
 		Software: src.Software, Flags: NodeFlags(self.Flags), Incarnation: self.Incarnation, ConfirmedAt: v.report.at,
-		Evidence: v.report.NodeEvidence, ActivationFailed: v.report.ActivationFailed,
+		Evidence: v.report.NodeEvidence, ActivationFailed: v.report.ActivationFailed, ReportsDisruptions: true,
 	}}
 	out[0].NoServices = atRest(self.Flags) && !slices.ContainsFunc(src.Core.Instances, func(i node.InstanceView) bool { return offered(i.State) })
 	if src.Console.IsValid() {
@@ -52,6 +52,10 @@ func (h *peer) view() api.Node {
 	} else {
 		n.Suspects = b.Suspects
 	}
+	if h.hasLeft {
+		flags |= medium.NodeLeaving
+	}
+	n.ReportsDisruptions = b.Level >= medium.LevelOfDisruptions
 	n.NoServices = h.alive() && atRest(b.Flags) && len(h.Instances) >= b.Instances &&
 		!slices.ContainsFunc(h.Instances, func(r medium.Record) bool { return offered(r.Instance.State) })
 	n.ActivationFailed = h.alive() && n.Evidence.ActivationFailed

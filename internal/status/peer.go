@@ -28,6 +28,7 @@ type peer struct {
 	known    Member // from the roster, or the configuration
 	expected string // see api.Node
 	awaited  bool
+	hasLeft  bool // it has shut down; its last record may not have lasted until a snapshot
 	wasAlive bool // it was alive in the previous snapshot
 
 	alarmsSince map[string]time.Time // by code
@@ -75,6 +76,7 @@ func (v *View) updatePeers(src *Source) {
 
 func (h *peer) update(p *membership.NodeView, src *Source) {
 	h.NodeView = p
+	h.hasLeft = p.Flags.Has(medium.NodeLeaving) || h.hasLeft && p.Node == nil
 	if p.Node == nil {
 		return
 	}

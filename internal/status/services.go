@@ -2,9 +2,11 @@ package status
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"net/netip"
 	"slices"
+	"time"
 
 	"srr/internal/api"
 	"srr/internal/base/routerid"
@@ -12,6 +14,7 @@ import (
 	"srr/internal/node"
 	"srr/internal/node/membership"
 	"srr/internal/node/selection"
+	"srr/internal/routing"
 	"srr/internal/service"
 )
 
@@ -155,6 +158,7 @@ func (h *peer) instance(r *medium.Record) api.Instance {
 		Digest: hexDigest(b.Digest), DeadAfterSeconds: b.DeadAfter.Seconds(), Attributes: b.Attributes,
 		Evidence: b.Evidence, Preflight: preflightView(&b.Evidence), ProbeResults: b.ProbeResults, Split: b.LAN.Split != 0,
 	}
+	v.Undetected = time.Duration(b.Evidence.MissedChecks) * b.CheckInterval
 	markAnycast(&v, b.Anycast)
 	switch {
 	case h.state.state == api.NodeDown, h.Node == nil:
@@ -187,6 +191,8 @@ func (c *catalog) localInstance(i *node.InstanceView) api.Instance {
 		Digest: hexDigest(i.Spec.Digest), DeadAfterSeconds: i.Spec.DeadAfter.Seconds(), Stays: i.Stays, Lacks: i.Lacks,
 		Evidence: i.Evidence, Preflight: preflightView(&i.Evidence), ProbeResults: i.Outside.ProbeResults, Split: i.Outside.Split,
 	}
+	v.Undetected = time.Duration(i.Evidence.MissedChecks) * i.Spec.CheckInterval
+	v.Activating = i.Activation.IsWanted
 	markAnycast(&v, i.Anycast)
 	if record.Holds() {
 		v.Hold = api.Held
@@ -205,6 +211,7 @@ func (c *catalog) localInstance(i *node.InstanceView) api.Instance {
 		}
 		if s.Err != nil {
 			av.Error = s.Err.Error()
+			av.Taken = errors.Is(s.Err, routing.ErrTaken)
 		} else if s.Unable != nil {
 			av.Unable = s.Unable.Error()
 		}

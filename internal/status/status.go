@@ -1,7 +1,7 @@
 // Package status converts the core's snapshot to the API's types. It reads no clock and does no I/O, so it serves the
 // simulator as well as srrd.
 //
-// The packages below it track alarms, derive problems from a snapshot (diagnosis), measure availability, and answer
+// The packages below it track alarms and interruptions, derive problems from a snapshot (diagnosis), measure availability, and answer
 // what-if queries (simulation).
 package status
 
@@ -15,6 +15,8 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/node"
 	"srr/internal/routing"
+	"srr/internal/status/interruption"
+	"srr/internal/status/timeline"
 )
 
 // Source is the input for a snapshot.
@@ -34,6 +36,9 @@ type Source struct {
 	Disk func(service string) *Disk
 	// Probing describes the probes of a service of this node; nil: none is probed.
 	Probing func(service string) Probing
+	// LastResponse returns when a service or its holder last responded to this node, on the core's clock; 0: it has not
+	// fallen silent. It may be nil.
+	LastResponse func(service string, holder routerid.ID) time.Duration
 	// Expected are the nodes that the configuration names, whether they are heard or not.
 	Expected []Expected
 	Pair     Pair
@@ -53,7 +58,10 @@ type View struct {
 	report report               // of this node
 	peers  map[routerid.ID]*peer
 	roster roster
-	down   map[string]time.Time // api.Service.DownSince, by service
+
+	interruptions interruption.Tracker
+	servers       timeline.Servers
+	events        []api.Event
 }
 
 // since is a state and the time at which it began, which is zero if that was not observed.
@@ -91,36 +99,10 @@ func (v *View) Snapshot(src *Source) api.Snapshot {
 	dropOldReasons(&s)
 	pauseVerifications(&s)
 	completeFollowers(&s)
+	v.markWanted(&s, c)
 	(&assessor{c, &s, &v.report, &v.roster, map[heldGroup]*failover{}}).assess()
-	v.dateOutages(&s)
+	v.events = append(v.servers.Observe(&s), v.interruptions.Observe(&s, c)...)
 	return s
-}
-
-// dateOutages sets DownSince.
-func (v *View) dateOutages(s *api.Snapshot) {
-	before := v.down
-	v.down = map[string]time.Time{}
-	for i := range s.Services {
-		svc := &s.Services[i]
-		isDown := svc.Why == api.WhyChanging || svc.Why == api.WhyNowhere || svc.Why == api.WhyIneligible
-		if !isDown && !restartsInPlace(svc) {
-			continue
-		}
-		svc.DownSince = before[svc.Name]
-		if svc.DownSince.IsZero() {
-			svc.DownSince = s.At
-		}
-		v.down[svc.Name] = svc.DownSince
-	}
-}
-
-func restartsInPlace(svc *api.Service) bool {
-	for k := range svc.Instances {
-		if i := &svc.Instances[k]; i.Has(api.FlagRecovering) && i.Runs() {
-			return svc.Anycast == nil
-		}
-	}
-	return false
 }
 
 func mediumView(src *Source) api.Medium {

@@ -54,6 +54,9 @@ func (a *assessor) assess() {
 		if w.Runs == api.Running {
 			probes := sumProbes(svc, w.On[0])
 			*svc.Served = probes.amend(a.served(w.On[0]), svc, w.On[0])
+			if lostHolderAnswers(svc, w.On[0]) {
+				*svc.Served = unknown(api.CauseNotSeen, "its former node cannot be reached, but its address still responds")
+			}
 			a.assessResponse(svc, w.On, outside{standbys: probes.ProbeResults, hasStandbys: probes.standbys > 0})
 			*svc.Protected = a.protected(svc, w.On[0])
 			continue
@@ -118,6 +121,12 @@ func (a *assessor) served(i *api.Instance) api.Verdict {
 	}
 	v.Node, v.ConfirmedAt = on, a.report(i.RouterID).at
 	return v
+}
+
+// lostHolderAnswers reports whether an instance lacks an address that an unreachable node seems to have kept.
+func lostHolderAnswers(svc *api.Service, i *api.Instance) bool {
+	isLostHolder := func(o *api.Instance) bool { return !o.LastKnown.IsZero() && o.Has(api.FlagAnnounced) }
+	return slices.ContainsFunc(i.Addresses, func(a api.Address) bool { return a.Taken }) && len(svc.Select(isLostHolder)) > 0
 }
 
 func (a *assessor) inMaintenance(id routerid.ID) bool {

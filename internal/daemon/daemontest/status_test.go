@@ -295,7 +295,7 @@ func TestTimeline(t *testing.T) {
 			"move      web  from n1 to n2: moved by root", "to stop on n1", "to start",
 			"move      web  from n2 to n1: n1 ranks higher",
 			"failover  web  from n1 to ", ": web failed on n1: ",
-			"failover  db  from n1 to ", ": n1 cannot be reached; not served for ", " after detection", "to decide after the loss of n1")
+			"failover  db  from n1 to ", ": n1 cannot be reached; not served for ", "to decide after the loss of n1")
 		t.Log(output)
 		if n := strings.Count(output, "failover "); n != 2 {
 			t.Errorf("%d failovers, want 2:\n%s", n, output)

@@ -64,6 +64,7 @@ type observed struct {
 	inFlight bool
 	failures [2][medium.MaxAddresses]int // consecutive, of the ping and the check of each address
 	suspect  bool                        // a probe has failed, and not yet often enough
+	answer   lastAnswer
 }
 
 // roundResult is the outcome of all probes of a service. One that could not be carried out is in neither set.
@@ -107,7 +108,13 @@ func (o *observed) follow(s subject) {
 		if s.definition != o.definition {
 			proven = medium.Probes{}
 		}
-		*o = observed{published: o.published, inFlight: o.inFlight, current: medium.ProbeResults{Claim: s.claim, Proven: proven}}
+		*o = observed{
+			published: o.published, inFlight: o.inFlight, answer: o.answer,
+			current: medium.ProbeResults{Claim: s.claim, Proven: proven},
+		}
+		if s.holder != 0 {
+			o.answer = lastAnswer{}
+		}
 	}
 	o.subject, o.current.Rival = s, s.rival
 	o.current.Proven = o.current.Proven.Or(s.proven)
@@ -171,6 +178,7 @@ func (t *prober) record(r roundResult) {
 	if r.subject.starting || o.starting {
 		r.failed = medium.Probes{}
 	}
+	o.noteAnswer(r)
 	c := &o.current
 	c.Proven = c.Proven.Or(r.up)
 	pings := count(&o.failures[0], 1, r.up.Ping, r.failed.Ping, &c.Answered.Ping, &c.Silent.Ping)

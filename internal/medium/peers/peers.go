@@ -82,6 +82,7 @@ type Medium struct {
 	inbox     chan func(now time.Duration)
 	wanted    chan []medium.Record // the latest argument of Set
 	published atomic.Pointer[publication]
+	lost      atomic.Pointer[map[routerid.ID]time.Duration] // see protocol.Core.LostHosts
 
 	core      *protocol.Core
 	streams   map[routerid.ID]context.CancelFunc
@@ -114,6 +115,14 @@ func New(o Options) *Medium {
 
 // Set implements medium.Medium.
 func (m *Medium) Set(records []medium.Record) { replace(m.wanted, records) }
+
+// LastResponse returns the boot time of the last sign of life from a host that is lost, and 0 for any other.
+func (m *Medium) LastResponse(id routerid.ID) time.Duration {
+	if lost := m.lost.Load(); lost != nil {
+		return (*lost)[id]
+	}
+	return 0
+}
 
 // retryEvery is the interval between attempts to start a session.
 const retryEvery = 500 * time.Millisecond
@@ -288,6 +297,9 @@ func (m *Medium) step(ctx context.Context, do func(protocol.Action), sink func(m
 	}
 	m.pruneRemoved()
 	for _, e := range events {
+		if _, is := e.(medium.Reachable); is {
+			m.lost.Store(new(m.core.LostHosts()))
+		}
 		if ctx.Err() == nil {
 			sink(e)
 		}

@@ -14,7 +14,8 @@ import (
 type NodeView struct {
 	ID        routerid.ID
 	Reach     medium.Reach
-	Node      *medium.Record // nil: srrd there is silent
+	Node      *medium.Record   // nil: srrd there is silent
+	Flags     medium.NodeFlags // of its last node record
 	Duplicate bool
 	Instances []medium.Record    // sorted by service
 	Unknown   map[string]Unclear // services that it may hold
@@ -36,7 +37,7 @@ func (v *View) Show() []NodeView {
 	var vs []NodeView
 	var said []named
 	for _, p := range v.all {
-		w := NodeView{ID: p.ID, Reach: v.net.reach[p.ID], Node: p.Record, Duplicate: p.Shared(), Unknown: map[string]Unclear{}}
+		w := NodeView{ID: p.ID, Reach: v.net.reach[p.ID], Node: p.Record, Flags: p.Flags, Duplicate: p.Shared(), Unknown: map[string]Unclear{}}
 		said = said[:0]
 		for name, s := range p.instances {
 			if s.Record != nil {

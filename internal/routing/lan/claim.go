@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"srr/internal/routing"
 )
 
 const (
@@ -278,5 +280,5 @@ func (c *claim) conflict(now time.Duration, a netip.Addr) error {
 	case c.phase == announced:
 		return fmt.Errorf("%s on %s answers for %s, too: clients may reach either host; remove the address from the other host", c.rival, c.link.name, a)
 	}
-	return fmt.Errorf("%s on %s answers for %s: this node takes over the address as soon as that host releases it", c.rival, c.link.name, a)
+	return fmt.Errorf("%s on %s answers for %s: %w", c.rival, c.link.name, a, routing.ErrTaken)
 }

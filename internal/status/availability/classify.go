@@ -6,7 +6,6 @@ package availability
 import (
 	"srr/internal/api"
 	"srr/internal/base/routerid"
-	"srr/internal/status/diagnosis"
 )
 
 // Kind is the availability state of a service.
@@ -29,11 +28,11 @@ func classify(s *api.Snapshot) map[string]Kind {
 	for i := range s.Nodes {
 		nodes[s.Nodes[i].RouterID] = &s.Nodes[i]
 	}
-	for i, w := range diagnosis.LocateAll(s) {
+	for i := range s.Services {
 		svc := &s.Services[i]
 		out[svc.Name] = Unknown
 		if !blind {
-			out[svc.Name] = kindOf(svc, &w, nodes)
+			out[svc.Name] = kindOf(svc, nodes)
 		}
 	}
 	return out
@@ -41,29 +40,28 @@ func classify(s *api.Snapshot) map[string]Kind {
 
 // kindOf classifies one service. A service that exists only on silent nodes counts as not served, even if it runs
 // there.
-func kindOf(svc *api.Service, w *diagnosis.Where, nodes map[routerid.ID]*api.Node) Kind {
-	switch {
-	case w.Runs == api.Running && svc.Served.Yes():
+func kindOf(svc *api.Service, nodes map[routerid.ID]*api.Node) Kind {
+	switch x := svc.Interruption; {
+	case svc.Served.Yes():
 		return Up
-	case w.Why == api.WhyStopped, w.Why == api.WhyNotOffered, allNodesServiced(svc, nodes):
+	case svc.Served.Cause == api.CauseStopped, x.Lasts() && x.Accepted, isInMaintenance(svc, nodes):
 		return Planned
-	case w.Runs == api.NotKnown && w.Why != api.WhyNotHeard:
+	case !x.Lasts(), x.Uncertain && svc.Served.Answer != api.AnswerNo && svc.Why != api.WhyNotHeard:
 		return Unknown
-	case w.Runs == api.Running && (svc.Served == nil || svc.Served.Answer == api.AnswerUnknown):
+	case svc.Why == api.WhyNoQuorum: // the others may have taken over
 		return Unknown
 	}
 	return Down
 }
 
-// allNodesServiced reports whether all nodes that offer the service are drained or in maintenance. If only some are, the outage
-// is not planned, since the others could have run it.
-func allNodesServiced(svc *api.Service, nodes map[routerid.ID]*api.Node) bool {
-	for i := range svc.Instances {
-		inst := &svc.Instances[i]
-		n := nodes[inst.RouterID]
-		if inst.Offered() && (n == nil || !n.Has(api.FlagMaintenance) && !n.Has(api.FlagDrained)) {
+// isInMaintenance reports whether a node that offers the service is in maintenance mode, and no other one could run it.
+func isInMaintenance(svc *api.Service, nodes map[routerid.ID]*api.Node) (is bool) {
+	for _, i := range svc.Select((*api.Instance).Offered) {
+		n := nodes[i.RouterID]
+		if n == nil || !n.Has(api.FlagMaintenance) && !n.Has(api.FlagDrained) {
 			return false
 		}
+		is = is || n.Has(api.FlagMaintenance)
 	}
-	return true
+	return is
 }

@@ -18,44 +18,50 @@ func two() api.Snapshot {
 	}
 }
 
-// TestClassify covers the kinds up, down, planned and unknown.
+// interrupted is two without service.
+func interrupted(x api.Interruption) api.Snapshot {
+	s := two()
+	s.Services[0].Served = &api.Verdict{Answer: api.AnswerNo}
+	s.Services[0].Interruption = &x
+	return s
+}
+
 func TestClassify(t *testing.T) {
-	first := func(state, hold string) func(*api.Snapshot) {
-		return func(s *api.Snapshot) { s.Services[0].Instances[0].State, s.Services[0].Instances[0].Hold = state, hold }
+	flags := func(first, second string) func(*api.Snapshot, *api.Service) {
+		return func(s *api.Snapshot, _ *api.Service) {
+			s.Nodes[0].Flags = []string{first}
+			s.Nodes[1].Flags = []string{second}
+		}
 	}
-	both := func(flag string) func(*api.Snapshot) {
-		return func(s *api.Snapshot) { s.Nodes[0].Flags, s.Nodes[1].Flags = []string{flag}, []string{flag} }
-	}
-	served := func(a api.Answer) func(*api.Snapshot) {
-		return func(s *api.Snapshot) { s.Services[0].Served.Answer = a }
+	unseen := func(why api.Why) func(*api.Snapshot, *api.Service) {
+		return func(_ *api.Snapshot, web *api.Service) {
+			web.Why = why
+			web.Served.Answer = api.AnswerUnknown
+			web.Interruption.Uncertain = true
+		}
 	}
 	for name, c := range map[string]struct {
 		want   Kind
-		change []func(*api.Snapshot)
+		change func(*api.Snapshot, *api.Service)
 	}{
-		"it runs":                      {Up, nil},
-		"it is stopping":               {Down, []func(*api.Snapshot){first("active/stopping", api.Held)}},
-		"it has failed":                {Down, []func(*api.Snapshot){first("active/failed", api.Released)}},
-		"its node is down":             {Down, []func(*api.Snapshot){first("active/started", api.Released)}},
-		"its node is silent":           {Unknown, []func(*api.Snapshot){first("active/started", api.Unknown)}},
-		"it runs, but is not served":   {Down, []func(*api.Snapshot){served(api.AnswerNo)}},
-		"it runs without evidence":     {Unknown, []func(*api.Snapshot){served(api.AnswerUnknown)}},
-		"an operator stopped it":       {Planned, []func(*api.Snapshot){first("active/stopped", api.Released), func(s *api.Snapshot) { s.Units[0].Intent = &api.Intent{Kind: api.IntentStopped} }}},
-		"all is drained":               {Planned, []func(*api.Snapshot){first("active/stopped", api.Released), both(api.FlagDrained)}},
-		"all is in maintenance":        {Planned, []func(*api.Snapshot){first("active/failed", api.Released), both(api.FlagMaintenance)}},
-		"it runs in maintenance":       {Up, []func(*api.Snapshot){both(api.FlagMaintenance)}},
-		"one of two is drained":        {Down, []func(*api.Snapshot){first("active/failed", api.Released), func(s *api.Snapshot) { s.Nodes[1].Flags = []string{api.FlagDrained} }}},
-		"it is offered nowhere":        {Planned, []func(*api.Snapshot){first("inactive/stopped", api.Released), func(s *api.Snapshot) { s.Services[0].Instances[1].State = "disabled/stopped" }}},
-		"it is refused where it is":    {Down, []func(*api.Snapshot){first("failed/stopped", api.Released)}},
-		"this node is cut off":         {Unknown, []func(*api.Snapshot){func(s *api.Snapshot) { s.Gate.State = api.GateCutOff }}},
-		"this node joins":              {Unknown, []func(*api.Snapshot){func(s *api.Snapshot) { s.Gate.State = api.GateJoining }}},
-		"this node's medium is lost":   {Unknown, []func(*api.Snapshot){func(s *api.Snapshot) { s.Medium.State = api.MediumDown }}},
-		"a node that nobody knows has": {Down, []func(*api.Snapshot){first("active/stopped", api.Released), func(s *api.Snapshot) { s.Nodes = nil }}},
+		"it is served":               {Up, func(s *api.Snapshot, _ *api.Service) { *s = two() }},
+		"it has an outage":           {Down, func(*api.Snapshot, *api.Service) {}},
+		"it moves":                   {Down, func(_ *api.Snapshot, web *api.Service) { web.Interruption.Planned = true }},
+		"it lacks evidence":          {Unknown, func(_ *api.Snapshot, web *api.Service) { web.Interruption = nil }},
+		"an operator stopped it":     {Planned, func(_ *api.Snapshot, web *api.Service) { web.Served.Cause = api.CauseStopped }},
+		"a drain stopped it":         {Planned, func(_ *api.Snapshot, web *api.Service) { web.Interruption.Accepted = true }},
+		"its nodes are not heard":    {Down, unseen(api.WhyNotHeard)},
+		"this node has no quorum":    {Unknown, unseen(api.WhyNoQuorum)},
+		"all is in maintenance":      {Planned, flags(api.FlagMaintenance, api.FlagMaintenance)},
+		"the standby is drained":     {Planned, flags(api.FlagMaintenance, api.FlagDrained)},
+		"the standby could run it":   {Down, flags(api.FlagMaintenance, "")},
+		"this node is cut off":       {Unknown, func(s *api.Snapshot, _ *api.Service) { s.Gate.State = api.GateCutOff }},
+		"this node joins":            {Unknown, func(s *api.Snapshot, _ *api.Service) { s.Gate.State = api.GateJoining }},
+		"this node's medium is lost": {Unknown, func(s *api.Snapshot, _ *api.Service) { s.Medium.State = api.MediumDown }},
+		"its nodes are unknown":      {Down, func(s *api.Snapshot, _ *api.Service) { s.Nodes = nil }},
 	} {
-		s := two()
-		for _, change := range c.change {
-			change(&s)
-		}
+		s := interrupted(api.Interruption{})
+		c.change(&s, &s.Services[0])
 		if got := classify(&s)["web"]; got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}

@@ -37,6 +37,8 @@ type Meter struct {
 	today *tally
 	past  [len(spans)]map[string]*Sum // without today
 	seen  chronicle
+	// backdated has the beginning of each service's outage that is counted in full.
+	backdated map[string]time.Time
 }
 
 // Open returns a meter that keeps its sums in dir. The caller must call Run. snapshot returns the current state and
@@ -61,6 +63,7 @@ func (m *Meter) Observe(now time.Duration, s *api.Snapshot) {
 	defer m.mu.Unlock()
 	m.today.sample(now, s)
 	m.seen.sample(s, m.today.now)
+	m.backdate(s)
 }
 
 // Changed says that there is a new snapshot. It never blocks.
@@ -77,6 +80,7 @@ func (m *Meter) Run(ctx context.Context) {
 	begin := time.Now()
 	m.begin(dayOf(begin))
 	m.warn(m.loadPeriods())
+	m.countAbsence(begin)
 	m.sample(0)
 	write := time.NewTicker(writeEvery)
 	defer write.Stop()

@@ -19,8 +19,7 @@ import (
 
 // TestTally: a service keeps its kind between samples, except across long gaps.
 func TestTally(t *testing.T) {
-	s, down := two(), two()
-	down.Services[0].Instances[0].State = "active/failed"
+	s, down := two(), interrupted(api.Interruption{})
 	tally := newTally("2026-11-26")
 	tally.sample(time.Second, &s)
 	tally.sample(3*time.Second, &s)
@@ -44,7 +43,7 @@ func TestNamesAreBounded(t *testing.T) {
 	for round := range 4 {
 		s := two()
 		for i := range maxServices - 1 {
-			s.Services = append(s.Services, api.Service{Name: fmt.Sprint(round, i)})
+			s.Services = append(s.Services, api.Service{Name: fmt.Sprint(round, i), Served: s.Services[0].Served})
 		}
 		tally.sample(time.Duration(2*round)*time.Second, &s)
 		tally.sample(time.Duration(2*round+1)*time.Second, &s)
@@ -75,11 +74,11 @@ func TestMeter(t *testing.T) {
 	}
 	all := run(t, dir, &log, 26*time.Hour, time.Hour)
 	percent, class := 100*27/28.0, 1
-	want = api.ServedShare{Days: 30, UpSeconds: 27 * 3600, DownSeconds: 3600, Percent: &percent, Class: &class}
+	want = api.ServedShare{Days: 30, UpSeconds: 27 * 3600, DownSeconds: 3600, UnknownSeconds: 3600, Percent: &percent, Class: &class}
 	if diff := cmp.Diff(want, all["web"].Month, nearly); diff != "" {
 		t.Error(diff)
 	}
-	if y := all["web"].Year; y.DownSeconds != 4500 || y.PlannedSeconds != 60 || y.UnknownSeconds != 5 || int(y.UpSeconds/60) != 27*60 {
+	if y := all["web"].Year; y.DownSeconds != 4500 || y.PlannedSeconds != 60 || y.UnknownSeconds != 5+all["web"].Month.UnknownSeconds || int(y.UpSeconds/60) != 27*60 {
 		t.Errorf("%+v", y)
 	}
 	if g := all["gone"]; g.Year.UpSeconds != 7 || g.Month.Percent != nil || len(all) != 3 {

@@ -1,7 +1,6 @@
 package availability
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -23,9 +22,8 @@ var periodStates = [numKinds]string{Unknown: api.PeriodUnknown, Up: api.PeriodUp
 
 // chronicle holds the periods of each service, oldest first. It reads no clock.
 type chronicle struct {
-	periods   map[string][]api.Period
-	last      time.Time            // of the latest sample of this process
-	downSince map[string]time.Time // of the services that were down then
+	periods map[string][]api.Period
+	last    time.Time // of the latest sample of this process
 }
 
 // sample extends the latest period of each service to the time of the snapshot, and begins another where the service
@@ -33,7 +31,6 @@ type chronicle struct {
 func (c *chronicle) sample(s *api.Snapshot, kinds map[string]Kind) {
 	at := s.At.UTC()
 	continuous := !at.Before(c.last) && at.Sub(c.last) <= maxGap
-	downSince := map[string]time.Time{}
 	for i := range s.Services {
 		svc := &s.Services[i]
 		kind, counted := kinds[svc.Name]
@@ -41,12 +38,8 @@ func (c *chronicle) sample(s *api.Snapshot, kinds map[string]Kind) {
 		if !counted || !known && len(c.periods) >= 2*maxServices {
 			continue
 		}
-		if kind == Down {
-			since := cmp.Or(c.downSince[svc.Name], at)
-			downSince[svc.Name] = since
-			if at.Sub(since) < maxTransition && plannedTransition(s, svc, all) {
-				kind = Planned
-			}
+		if kind == Down && svc.HasPlannedInterruption() { // the sums do not make this distinction
+			kind = Planned
 		}
 		next := api.Period{From: at, Until: at, State: periodStates[kind]}
 		if kind == Up && svc.Anycast == nil {
@@ -62,7 +55,6 @@ func (c *chronicle) sample(s *api.Snapshot, kinds map[string]Kind) {
 		c.periods[svc.Name] = c.newest(append(all, next))
 	}
 	c.last = at
-	c.downSince = downSince
 }
 
 // newest returns as many periods as one service may keep.

@@ -93,21 +93,21 @@ func TestPeriodsSurviveAReadError(t *testing.T) {
 	}
 }
 
-// TestFirstStart is planned downtime, until it fails or takes too long.
-func TestFirstStart(t *testing.T) {
-	for name, later := range map[string]func(*api.Snapshot){
-		"fails": func(s *api.Snapshot) { s.Services[0].Instances[0].Failure = &api.Failure{} },
-		"hangs": func(s *api.Snapshot) { s.At = s.At.Add(maxTransition) },
-	} {
-		m, s := InMemory(), two()
-		s.At = time.Unix(100, 0)
-		s.Services[0].Instances[0].State = "active/starting"
-		s.Services[0].Served = &api.Verdict{Answer: api.AnswerNo, Cause: api.CauseNotRunning}
-		m.Observe(0, &s)
-		later(&s)
-		m.Observe(time.Second, &s)
-		if got := m.Periods("web"); len(got) != 2 || got[0].State != api.PeriodPlanned || got[1].State != api.PeriodDown {
-			t.Errorf("it %s: %+v", name, got)
-		}
+func TestOutageCountsFromItsBeginning(t *testing.T) {
+	outage := api.Interruption{Began: time.Unix(103, 0)}
+	m := InMemory()
+	for k, s := range []api.Snapshot{two(), two(), interrupted(outage), interrupted(outage), two(), interrupted(api.Interruption{Planned: true})} {
+		s.At = time.Unix(100+5*int64(k), 0)
+		m.Observe(time.Duration(k)*5*time.Second, &s)
+	}
+	if got, want := *m.today.sums["web"], (Sum{Up: 8, Down: 17}); got != want {
+		t.Errorf("the sums are %v, want %v", got, want)
+	}
+	var got []string
+	for _, p := range m.Periods("web") {
+		got = append(got, fmt.Sprintf("%d-%d %s", p.From.Unix(), p.Until.Unix(), p.State))
+	}
+	if diff := cmp.Diff([]string{"100-103 up", "103-120 down", "120-125 up", "125-125 planned"}, got); diff != "" {
+		t.Errorf("the periods, -want +got:\n%s", diff)
 	}
 }

@@ -178,7 +178,7 @@ func (v *view) locate(svc *api.Service) Where {
 		return Where{Runs: api.NotRunning, Why: api.WhyChanging}
 	case v.stopped(svc):
 		return Where{Runs: api.NotRunning, Why: api.WhyStopped}
-	case len(offers) == 0 && v.isRedefined(svc):
+	case len(offers) == 0 && (svc.Wanted && !v.Shared.Withholds(svc.Name) || v.isRedefined(svc)):
 		return Where{Runs: api.NotRunning, Why: api.WhyNowhere}
 	case len(offers) == 0:
 		return Where{Runs: api.NotRunning, Why: api.WhyNotOffered}

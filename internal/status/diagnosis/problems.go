@@ -64,7 +64,7 @@ func (v *view) findings() []finding {
 	for i := range v.Alarms {
 		all = append(all, v.alarmFinding(&v.Alarms[i]))
 	}
-	return all
+	return v.markPlanned(all)
 }
 
 // Degraded reports whether one of the problems is more than a notice.

@@ -14,6 +14,8 @@ func (v *view) nodeProblems(n *api.Node) (all []finding) {
 	switch {
 	case n.State == api.NodeDown && isVacant(v.Snapshot, n):
 		return nil // reported as a vacancy
+	case n.State == api.NodeSilent && n.Has(api.FlagLeaving):
+		all = append(all, found(alarm.Silent, about, hasShutDown).since(n.Since).absence(n.Title()))
 	case n.State == api.NodeDown && !v.blind:
 		all = append(all, v.unreachable(n).since(n.Since))
 	case n.State == api.NodeSuspect:
@@ -35,6 +37,8 @@ func (v *view) nodeProblems(n *api.Node) (all []finding) {
 	return append(all, v.idleProblems(n)...)
 }
 
+const hasShutDown = "has shut down"
+
 // checkHost begins the advice for a host that cannot be reached.
 const checkHost = "check its power and its links; if it is up, "
 
@@ -47,7 +51,9 @@ func (v *view) unreachable(n *api.Node) finding {
 	if n.Source == api.SourceNotHeard {
 		f.Text += ", or srrd does not run there"
 	}
-	if v.mayRunTwice(n) {
+	if n.Has(api.FlagLeaving) {
+		f.Text = hasShutDown
+	} else if v.mayRunTwice(n) {
 		f.Text += " (non-strict services may run twice)"
 	}
 	advice := checkHost + "there: " + v.neighborsCommand()

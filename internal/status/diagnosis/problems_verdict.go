@@ -13,10 +13,10 @@ func (v *view) verdictProblems(svc *api.Service) (all []finding) {
 	switch s := svc.Served; {
 	case s == nil, svc.Protected == nil: // an older srrd has answered
 	case !v.blind:
-		all = slices.Concat(servedProblems(svc), protectedProblems(svc), v.readinessProblems(svc))
+		all = slices.Concat(v.servedProblems(svc), protectedProblems(svc), v.readinessProblems(svc))
 	// A lost medium and isolation are critical by themselves. Joining is only a notice.
 	case s.Cause == api.CauseNotAnnounced && s.Node == v.Node && v.Medium.State == api.MediumUp && v.Gate.State == api.GateJoining:
-		all = servedProblems(svc)
+		all = v.servedProblems(svc)
 	}
 	for k := range all {
 		all[k] = all[k].with(v.inspect("show", svc))
@@ -29,7 +29,7 @@ func needsFinding(v *api.Verdict) bool {
 	return !v.Green() && v.Cause != api.CauseNotRunning && v.Cause != api.CauseNotSeen && v.Cause != api.CauseReplicasDiffer
 }
 
-func servedProblems(svc *api.Service) []finding {
+func (v *view) servedProblems(svc *api.Service) []finding {
 	s, about := svc.Served, aboutService(svc.Name)
 	unconfirmed := func(text string) []finding {
 		f := found(alarm.NotConfirmed, about, text+s.Reason).rated(s.Severity())
@@ -38,9 +38,9 @@ func servedProblems(svc *api.Service) []finding {
 	}
 	switch {
 	case !needsFinding(s):
-	case s.Cause == api.CauseNotAnnounced, s.Cause == api.CauseForeignRoute,
+	case v.isDown(svc), s.Cause == api.CauseNotAnnounced, s.Cause == api.CauseForeignRoute,
 		s.Answer == api.AnswerNo && (s.Cause == api.CauseNoAnswer || svc.Anycast != nil):
-		return []finding{found(alarm.NotServed, about, "not served: "+s.Reason).rated(outageSeverity(svc))}
+		return []finding{found(alarm.NotServed, about, "not served: "+s.Reason).rated(outageSeverity(svc)).since(svc.DownSince)}
 	case s.Answer == api.AnswerNo:
 		return unconfirmed("not served: ")
 	case s.Answer == api.AnswerUnknown:

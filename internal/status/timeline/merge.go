@@ -1,8 +1,11 @@
+// Package timeline tells what happened to a cluster. It merges the journals of the nodes into one entry for each
+// incident. It reads no clock and does no I/O.
 package timeline
 
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,16 +15,19 @@ import (
 
 // Entry is one incident, start or command.
 type Entry struct {
-	// Kind is api.EventFailover, api.EventMove, api.EventOutage, api.EventCrash, api.EventCommand, or Start.
-	Kind     string
-	Began    time.Time
-	Ended    time.Time // zero: an outage whose end is not recorded
-	Services []string  // sorted; a command may have none
-	From, To string    // nodes; either may be empty
-	Cause    string    // or the text of a command
-	Phases   string    // how long each took; of the service that ended last
-	// Down is how long the services were not served, from when the observer noticed it.
-	Down time.Duration
+	// Kind is Start, Planned, or that of an event: failover, move, outage, crash, server or command.
+	Kind     string    `json:"kind"`
+	Began    time.Time `json:"began"`
+	Ended    time.Time `json:"ended,omitzero"`     // zero: an outage whose end is not recorded
+	Services []string  `json:"services,omitempty"` // sorted
+	From     string    `json:"from,omitempty"`
+	To       string    `json:"to,omitempty"`
+	Cause    string    `json:"cause,omitempty"`  // or the text of a command
+	Phases   string    `json:"phases,omitempty"` // how long each took; of the service that ended last
+	// Down is how many seconds each service was not served.
+	Down        map[string]float64 `json:"down_seconds,omitempty"`
+	IsPlanned   bool               `json:"planned,omitempty"`
+	IsUncertain bool               `json:"uncertain,omitempty"` // Down is an upper bound
 
 	observer string
 	claim    uint64 // of To
@@ -31,6 +37,9 @@ type Entry struct {
 
 // Start is the kind of an entry for a service that did not run before.
 const Start = "start"
+
+// Planned is the kind of an entry for an ordered interruption after which the service has stayed on its node.
+const Planned = "planned"
 
 // sameIncident is how far apart the accounts of two nodes may be, by their clocks and their delays. It is also how far
 // apart the services of one entry may have begun.
@@ -43,7 +52,7 @@ const sameClaim = 24 * time.Hour
 func Merge(events []api.Event) []Entry {
 	events = slices.Clone(events)
 	slices.SortStableFunc(events, func(a, b api.Event) int { return a.Time.Compare(b.Time) })
-	var all []Entry
+	all := serverEntries(events)
 	byService := map[string][]api.Event{}
 	for _, e := range events {
 		switch {
@@ -52,7 +61,7 @@ func Merge(events []api.Event) []Entry {
 		case e.Kind == api.EventCrash:
 			cause := "restarted by systemd on " + e.Node + ": " + e.Detail
 			all = append(all, Entry{Kind: e.Kind, Began: e.Time, Ended: e.Time, From: e.Node, Cause: cause, Services: []string{e.Service}})
-		case e.IsSummary():
+		case e.IsSummary() && e.Kind != api.EventServer:
 			byService[e.Service] = append(byService[e.Service], e)
 		}
 	}
@@ -78,6 +87,7 @@ func entriesOf(name string, events []api.Event) (all []Entry) {
 			all = append(all, next)
 		}
 	}
+	all = joinFlaps(all)
 	for _, e := range takeovers {
 		if known := startedBy(all, &e); known != nil {
 			known.Phases = e.Detail
@@ -87,10 +97,31 @@ func entriesOf(name string, events []api.Event) (all []Entry) {
 	}
 	for i := range all {
 		if e := &all[i]; e.stop > 0 {
-			e.Phases = strings.TrimSuffix(fmt.Sprintf("%v to stop on %s, %s", e.stop, e.From, e.Phases), ", ")
+			start, _, _ := strings.Cut(e.Phases, ";") // its total lacks the stop
+			e.Phases = strings.TrimSuffix(fmt.Sprintf("%v to stop on %s, %s", e.stop, e.From, start), ", ")
 		}
 	}
 	return all
+}
+
+// joinFlaps makes one entry of an outage and the next incident, if the service has worked only for a moment between them.
+func joinFlaps(entries []Entry) (all []Entry) {
+	for _, e := range entries {
+		if k := len(all) - 1; k >= 0 && e.continues(&all[k]) {
+			e.Began = all[k].Began
+			for name := range e.Down {
+				e.Down[name] += all[k].Down[name]
+			}
+			all = all[:k]
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+func (e *Entry) continues(earlier *Entry) bool {
+	isAlike := earlier.Kind == api.EventOutage && !e.IsPlanned && e.IsUncertain == earlier.IsUncertain
+	return isAlike && e.Began.Sub(earlier.Ended).Abs() < time.Second
 }
 
 // withoutSuperseded omits each outage that its own node has ended or withdrawn later, and the withdrawals.
@@ -123,14 +154,18 @@ func began(e *api.Event) time.Time { return e.Time.Add(-seconds(e.TookSeconds)) 
 func entryOf(name string, e *api.Event) Entry {
 	entry := Entry{
 		Kind: e.Kind, Began: began(e), Ended: e.Time, Services: []string{name}, From: e.Origin, To: e.Target, Cause: e.Detail,
-		Down: seconds(e.TookSeconds), observer: e.Node, claim: e.Claim, stop: seconds(e.StopSeconds), accounts: []string{e.Node},
+		Down: map[string]float64{name: e.TookSeconds}, IsPlanned: e.Planned, IsUncertain: e.Uncertain,
+		observer: e.Node, claim: e.Claim, stop: seconds(e.StopSeconds), accounts: []string{e.Node},
 	}
 	switch e.Kind {
 	case api.EventOutage:
 		entry.Ended = time.Time{}
-		entry.Down = 0
+		entry.Down = nil
 	case api.EventOutageOver:
 		entry.Kind = api.EventOutage
+		if e.Planned {
+			entry.Kind = Planned
+		}
 	}
 	return entry
 }
@@ -145,9 +180,10 @@ func accountOf(all []Entry, next *Entry) *Entry {
 		e := &all[i]
 		beganTogether := e.Began.Sub(next.Began).Abs() <= sameIncident
 		isOpen := e.Ended.IsZero() || next.Ended.IsZero()
-		endedTogether := !isOpen && e.To == next.To && e.Ended.Sub(next.Ended).Abs() <= e.tolerance(next)
+		lacksNodes := e.From == "" || next.From == "" // srrd has started during the outage
+		endedTogether := !isOpen && (e.To == next.To || lacksNodes) && e.Ended.Sub(next.Ended).Abs() <= e.tolerance(next)
 		isRepeated := !e.Ended.IsZero() && slices.Contains(e.accounts, next.observer)
-		if e.From == next.From && !isRepeated && (isOpen && beganTogether || endedTogether) {
+		if (e.From == next.From || lacksNodes) && !isRepeated && (isOpen && beganTogether || endedTogether) {
 			return e
 		}
 	}
@@ -162,7 +198,7 @@ func (e *Entry) tolerance(other *Entry) time.Duration {
 	return sameIncident
 }
 
-// complete adds another account. That of the node that has taken over is preferred.
+// complete adds another account.
 func (e *Entry) complete(next Entry) {
 	if next.Ended.IsZero() {
 		return
@@ -172,11 +208,26 @@ func (e *Entry) complete(next Entry) {
 		accounts = append(accounts, e.accounts...)
 	}
 	stop := max(e.stop, next.stop)
-	if e.Ended.IsZero() || next.observer == next.To {
+	if e.Ended.IsZero() || next.isBetterThan(e) {
 		*e = next
 	}
 	e.accounts = accounts
 	e.stop = stop
+}
+
+// isBetterThan prefers the account of a node that has seen more, and then that of the node that has taken over.
+func (e *Entry) isBetterThan(other *Entry) bool {
+	switch {
+	case e.IsUncertain != other.IsUncertain:
+		return other.IsUncertain
+	case (e.From == "") != (other.From == ""):
+		return other.From == ""
+	case e.IsUncertain:
+		return e.Began.After(other.Began)
+	case e.To == "": // only a standby knows when an address fell silent
+		return e.Began.Before(other.Began)
+	}
+	return e.observer == e.To
 }
 
 // startedBy returns the entry that a takeover has ended; nil if there is none.
@@ -184,7 +235,7 @@ func startedBy(all []Entry, takeover *api.Event) (nearest *Entry) {
 	distance := func(e *Entry) time.Duration { return e.Ended.Sub(takeover.Time).Abs() }
 	for i := range all {
 		e := &all[i]
-		isThere := e.Kind != Start && cmp.Or(e.To, e.From) == takeover.Node && e.Phases == ""
+		isThere := e.Kind != Start && cmp.Or(e.To, e.From, takeover.Node) == takeover.Node && e.Phases == ""
 		if isThere && !e.Ended.IsZero() && distance(e) <= sameIncident && (nearest == nil || distance(e) < distance(nearest)) {
 			nearest = e
 		}
@@ -195,21 +246,22 @@ func startedBy(all []Entry, takeover *api.Event) (nearest *Entry) {
 // condense makes one entry of the services that had the same fate at the same time.
 func condense(entries []Entry) (all []Entry) {
 	type fate struct {
-		kind, from, to, cause string
-		isOpen                bool
+		kind, from, to, cause          string
+		isOpen, isPlanned, isUncertain bool
 	}
 	latest := map[fate]int{}
 	for _, e := range entries {
-		f := fate{e.Kind, e.From, e.To, e.Cause, e.Ended.IsZero()}
+		f := fate{e.Kind, e.From, e.To, e.Cause, e.Ended.IsZero(), e.IsPlanned, e.IsUncertain}
 		i, isKnown := latest[f]
-		if !isKnown || e.Kind == api.EventCommand || e.Began.Sub(all[i].Began) > sameIncident || slices.Contains(all[i].Services, e.Services[0]) {
+		isOfServices := e.Kind != api.EventCommand && e.Kind != api.EventServer
+		if !isKnown || !isOfServices || e.Began.Sub(all[i].Began) > sameIncident || slices.Contains(all[i].Services, e.Services[0]) {
 			latest[f] = len(all)
 			all = append(all, e)
 			continue
 		}
 		sum := &all[i]
 		sum.Services = append(sum.Services, e.Services[0])
-		sum.Down = max(sum.Down, e.Down)
+		maps.Copy(sum.Down, e.Down)
 		if e.Ended.After(sum.Ended) {
 			sum.Ended = e.Ended
 			sum.Phases = e.Phases
@@ -221,9 +273,11 @@ func condense(entries []Entry) (all []Entry) {
 	return all
 }
 
+// shown is how many services a line names.
+const shown = 3
+
 // Subject names the services, or the node of a command that has none.
 func (e *Entry) Subject() string {
-	const shown = 3
 	if more := len(e.Services) - shown; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(e.Services[:shown], ", "), more)
 	}
@@ -243,15 +297,39 @@ func (e *Entry) Summary() string {
 	default:
 		text = e.Cause
 	}
-	switch {
+	switch times := e.downTimes(); {
+	case e.Ended.IsZero() && e.IsUncertain:
+		return text + "; possibly not served since then"
 	case e.Ended.IsZero():
 		return text + "; no end is recorded"
-	case e.Down > 0 && e.Kind == api.EventFailover:
-		return fmt.Sprintf("%s; not served for %v after detection", text, e.Down.Round(10*time.Millisecond))
-	case e.Down > 0:
-		return fmt.Sprintf("%s; not served for %v", text, e.Down.Round(10*time.Millisecond))
+	case times == "":
+		return text
+	case e.IsUncertain:
+		return text + "; not served for at most " + times
+	default:
+		return text + "; not served for " + times
 	}
-	return text
+}
+
+// downTimes gives the time of each service, or the range for many; "": none was interrupted.
+func (e *Entry) downTimes() string {
+	format := func(s float64) string { return seconds(s).Round(10 * time.Millisecond).String() }
+	sorted := slices.Sorted(maps.Values(e.Down))
+	if len(sorted) == 0 || sorted[len(sorted)-1] == 0 {
+		return ""
+	}
+	shortest, longest := format(sorted[0]), format(sorted[len(sorted)-1])
+	switch {
+	case shortest == longest:
+		return longest
+	case len(sorted) > shown:
+		return shortest + " to " + longest
+	}
+	var each []string
+	for _, name := range e.Services {
+		each = append(each, format(e.Down[name])+" ("+name+")")
+	}
+	return strings.Join(each, ", ")
 }
 
 // Repeats reports whether an entry says nothing new after one from an earlier Merge.

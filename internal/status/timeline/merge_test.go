@@ -10,6 +10,8 @@ import (
 	"srr/internal/api"
 )
 
+const outageAfter = 5 * time.Second
+
 var epoch = time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func at(seconds float64) time.Time { return epoch.Add(time.Duration(seconds * float64(time.Second))) }
@@ -76,7 +78,7 @@ func TestAccountsWithWrongClocks(t *testing.T) {
 			events = append(events, e)
 		}
 	}
-	const failover = "failover web from n1 to n2: cause; not served for 8s after detection ()"
+	const failover = "failover web from n1 to n2: cause; not served for 8s ()"
 	if got := summaries(Merge(events)); !slices.Equal(got, []string{failover, failover}) {
 		t.Errorf("entries %q, want two failovers", got)
 	}
@@ -116,5 +118,29 @@ func TestEachCrashIsAnEntry(t *testing.T) {
 	}
 	if got, want := entries[0].Summary(), "restarted by systemd on n1: web.service"; got != want {
 		t.Errorf("the summary is %q, want %q", got, want)
+	}
+}
+
+func TestSummaries(t *testing.T) {
+	over := func(node, service, origin string, end, took float64) api.Event {
+		return api.Event{
+			Node: node, Time: at(end), Service: service, Kind: api.EventOutageOver, Origin: origin, Detail: "why", TookSeconds: took,
+		}
+	}
+	guessed := over("n2", "web", "", 100, 90)
+	guessed.Uncertain = true
+	shutdown := func(node string) api.Event {
+		return api.Event{Node: node, Time: at(1), Kind: api.EventServer, Origin: "n1", Detail: "has shut down"}
+	}
+	for want, events := range map[string][]api.Event{
+		"outage db, web why; not served for 17s (db), 4s (web) ()": {over("n1", "web", "n1", 4, 4), over("n1", "db", "n1", 17, 17)},
+		"outage web why; not served for 30s ()":                    {over("n1", "web", "n1", 10, 10), over("n1", "web", "n1", 30.1, 20)},
+		"outage web why; not served for at most 1m30s ()":          {guessed},
+		"outage web why; not served for 42s ()":                    {guessed, over("n1", "web", "", 100, 42)},
+		"server n1 has shut down ()":                               {shutdown("n1"), shutdown("n2")},
+	} {
+		if got := summaries(Merge(events)); !slices.Equal(got, []string{want}) {
+			t.Errorf("entries %q, want only %q", got, want)
+		}
 	}
 }

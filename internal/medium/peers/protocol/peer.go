@@ -46,6 +46,7 @@ type peer struct {
 	alive           bool          // answers directly
 	reachable       bool          // alive, or reached by another peer
 	unansweredSince time.Duration // time of the first unanswered probe; 0: none
+	respondedAt     time.Duration
 	probeAt         time.Duration
 	listens         bool          // according to the last probe
 	denied          time.Duration // when a refused probe was attributed to a firewall; 0: not the latest result
@@ -116,6 +117,18 @@ func (p *peer) hostResponded(now time.Duration) {
 	}
 	p.alive, p.unansweredSince, p.denied = true, 0, 0
 	p.probeAt = now + p.grace()
+	p.respondedAt = now
+}
+
+// LostHosts returns when each host that has been declared dead last responded.
+func (c *Core) LostHosts() map[routerid.ID]time.Duration {
+	lost := map[routerid.ID]time.Duration{}
+	for _, p := range c.peers {
+		if !p.alive {
+			lost[p.id] = p.respondedAt
+		}
+	}
+	return lost
 }
 
 // HandleProbeResult handles a probe that the peer's kernel has accepted (listens) or refused.

@@ -1,4 +1,4 @@
-package timeline
+package interruption
 
 import (
 	"slices"
@@ -24,13 +24,12 @@ const (
 
 // afterMove adds what is known only when another node serves. Old is the instance of the former holder, or nil.
 func (c cause) afterMove(old *api.Instance, from, to *holder) cause {
-	isWithdrawn := old == nil || !old.Offered() || old.Has(api.FlagLeaving)
 	switch {
-	case c == drained(from.name) && isWithdrawn: // A node whose srrd stops reports itself as drained.
+	case c == drained(from.name) && isWithdrawn(old): // A node whose srrd stops reports itself as drained.
 		return cause{rankPlanned, "srrd on " + from.name + " stops"}
 	case c.rank > rankSymptom:
 		return c
-	case isWithdrawn:
+	case isWithdrawn(old):
 		return cause{rankPlanned, "it is deactivated on " + from.name}
 	}
 	return cause{rankPlanned, to.name + " ranks higher"}
@@ -41,14 +40,17 @@ func drained(node string) cause { return cause{rankPlanned, node + " is drained"
 // causes finds causes in one snapshot.
 type causes struct {
 	snapshot *api.Snapshot
+	facts    Facts
+	isBlind  bool
 	nodes    map[routerid.ID]*api.Node
 	// These are built on demand.
-	units   map[service.Unit]*api.Unit
-	members map[service.Unit][]*api.Service
+	units    map[service.Unit]*api.Unit
+	members  map[service.Unit][]*api.Service
+	progress map[service.Unit]progress
 }
 
-func newCauses(s *api.Snapshot) *causes {
-	c := &causes{snapshot: s, nodes: map[routerid.ID]*api.Node{}}
+func newCauses(s *api.Snapshot, facts Facts) *causes {
+	c := &causes{snapshot: s, facts: facts, isBlind: diagnosis.Blind(s), nodes: map[routerid.ID]*api.Node{}}
 	for i := range s.Nodes {
 		c.nodes[s.Nodes[i].RouterID] = &s.Nodes[i]
 	}
@@ -56,21 +58,20 @@ func newCauses(s *api.Snapshot) *causes {
 }
 
 // holderOf takes a service that is served.
-func (c *causes) holderOf(svc *api.Service) (h holder) {
-	if svc.Anycast != nil {
-		return h
-	}
+func (c *causes) holderOf(svc *api.Service) holder {
 	for k := range svc.Instances {
-		i := &svc.Instances[k]
-		if i.Title() != svc.Served.Node {
-			continue
-		}
-		h = holder{id: i.RouterID, name: i.Title(), claim: i.Claim}
-		if n := c.nodes[i.RouterID]; n != nil {
-			h.incarnation = n.Incarnation
+		if i := &svc.Instances[k]; svc.Anycast == nil && i.Title() == svc.Served.Node {
+			return c.asHolder(svc, i)
 		}
 	}
-	h.failures = failuresOf(svc)
+	return holder{}
+}
+
+func (c *causes) asHolder(svc *api.Service, i *api.Instance) holder {
+	h := holder{id: i.RouterID, name: i.Title(), claim: i.Claim, failures: failuresOf(svc)}
+	if n := c.nodes[i.RouterID]; n != nil {
+		h.incarnation = n.Incarnation
+	}
 	return h
 }
 
@@ -111,6 +112,7 @@ func (c *causes) index() {
 	if c.units != nil {
 		return
 	}
+	c.progress = map[service.Unit]progress{}
 	c.units = map[service.Unit]*api.Unit{}
 	c.members = map[service.Unit][]*api.Service{}
 	for i := range c.snapshot.Units {
@@ -144,7 +146,15 @@ func (c *causes) of(svc *api.Service, h *holder) cause {
 	if text := faultOfInstance(svc, n, h); text != "" {
 		return cause{rankFault, text}
 	}
+	if i := svc.On(h.id); i != nil && n.ReportsDisruptions && isRestarting(i, h) {
+		return cause{rankPlanned, "it is restarted on " + h.name + " on request"}
+	}
 	return symptom
+}
+
+// isRestarting takes an instance that has no fault, so that its check can only be down after a restart.
+func isRestarting(i *api.Instance, h *holder) bool {
+	return i.Runs() && i.Claim == h.claim && (i.Has(api.FlagRecovering) || i.Health == service.Down.String())
 }
 
 // failure describes a new failure of the service on its holder, or one that has stopped another member of its group.
@@ -196,7 +206,9 @@ func faultOfNode(n *api.Node, h *holder) string {
 }
 
 func faultOfInstance(svc *api.Service, n *api.Node, h *holder) string {
-	switch i := svc.On(n.RouterID); {
+	i := svc.On(n.RouterID)
+	mayBeFault := !n.ReportsDisruptions || i != nil && i.Evidence.Disrupted
+	switch {
 	case svc.Strict() && n.Has(api.FlagNoQuorum):
 		return n.Title() + " has lost the quorum"
 	case i == nil:
@@ -205,8 +217,12 @@ func faultOfInstance(svc *api.Service, n *api.Node, h *holder) string {
 		return n.Title() + " has no working default route"
 	case i.Has(api.FlagUnreached):
 		return "clients cannot reach " + n.Title()
-	case i.Has(api.FlagUnhealthy), i.Runs() && i.Health == service.Down.String():
+	case i.Has(api.FlagUnhealthy), i.Runs() && i.Health == service.Down.String() && mayBeFault:
 		return "its health check fails on " + n.Title()
+	case i.Evidence.Disrupted && i.Runs():
+		return "its program has died on " + n.Title()
+	case i.Evidence.Disrupted:
+		return "a fault has stopped it on " + n.Title()
 	}
 	return ""
 }

@@ -1,0 +1,29 @@
+package api
+
+import "time"
+
+// Interruption is a time in which a service was not served, other than after an operator's stop.
+type Interruption struct {
+	Began time.Time `json:"began"`          // the last sign of service
+	Ended time.Time `json:"ended,omitzero"` // missing: it lasts
+	Cause string    `json:"cause,omitempty"`
+	// Planned: an operator's command or a failback has caused it, and has neither failed nor overrun its timeouts.
+	Planned bool `json:"planned,omitempty"`
+	// Accepted: the operator has allowed with --stop that it lasts.
+	Accepted bool `json:"accepted,omitempty"`
+	// Uncertain: the responding node could not see the service for some of that time, in which it may have been served.
+	Uncertain bool `json:"uncertain,omitempty"`
+	// Restored: it began before srrd on the responding node started.
+	Restored bool `json:"restored,omitempty"`
+}
+
+// Lasts reports whether there is an interruption that has not ended.
+func (x *Interruption) Lasts() bool { return x != nil && x.Ended.IsZero() }
+
+// HasOutage reports whether the service is interrupted although nobody has ordered that.
+func (s *Service) HasOutage() bool { return s.Interruption.Lasts() && !s.Interruption.Planned }
+
+// HasPlannedInterruption reports whether the service is interrupted as ordered.
+func (s *Service) HasPlannedInterruption() bool {
+	return s.Interruption.Lasts() && s.Interruption.Planned
+}

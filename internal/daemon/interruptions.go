@@ -1,0 +1,66 @@
+package daemon
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"srr/internal/base/atomicfile"
+	"srr/internal/status/interruption"
+)
+
+const (
+	// servedName is the file from which srrd learns since when no server may have run.
+	servedName = "served.json"
+	// saveServedEvery is by how much that time may be too long after a power loss.
+	saveServedEvery = time.Minute
+	// saveServedFirst is when it is first written after a start.
+	saveServedFirst = 10 * time.Second
+)
+
+// servedFile is written without making the loop wait for the disk.
+type servedFile struct {
+	atomicfile.Background
+	due time.Duration
+}
+
+func (d *Daemon) openInterruptions(dir string) {
+	f := &d.view.served
+	f.Path = filepath.Join(dir, servedName)
+	f.Log = d.log
+	f.due = d.host.SinceBoot() + saveServedFirst
+	var saved interruption.Saved
+	b, err := os.ReadFile(f.Path)
+	if err == nil {
+		err = json.Unmarshal(b, &saved)
+	}
+	if err == nil {
+		d.view.builder.RestoreInterruptions(saved, time.Now())
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		d.log.Warn("the time before this start is missing from the timeline", "path", f.Path, "err", err)
+	}
+	d.closers.addContext("served services", func(ctx context.Context) error {
+		if d.view.sequence > 0 && !d.exit.detach { // leases run out while a restart waits for the disk
+			d.saveInterruptions()
+		}
+		return f.Wait(ctx)
+	})
+}
+
+// saveInterruptionsIfDue runs in the loop.
+func (d *Daemon) saveInterruptionsIfDue() {
+	if now := d.host.SinceBoot(); now >= d.view.served.due {
+		d.view.served.due = now + saveServedEvery
+		d.saveInterruptions()
+	}
+}
+
+func (d *Daemon) saveInterruptions() {
+	if b, err := json.Marshal(interruption.Save(d.snapshot.Load())); err == nil { // it fails after the year 9999
+		d.view.served.Put(append(b, '\n'))
+	}
+}

@@ -1,0 +1,74 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"srr/internal/alarm"
+	"srr/internal/api"
+	"srr/internal/service"
+)
+
+// ReportsOutage reports whether problems with this code say that a service is not served.
+func ReportsOutage(code alarm.Code) bool {
+	return code == alarm.NotRunning || code == alarm.Ineligible || code == alarm.NotServed || code == alarm.NotSeen
+}
+
+// Down returns the services whose outage is known and critical.
+func Down(s *api.Snapshot) (names []string) {
+	v := newView(s)
+	for i := range s.Services {
+		if svc := &s.Services[i]; v.isDown(svc) {
+			names = append(names, svc.Name)
+		}
+	}
+	return names
+}
+
+// Headline names those services, as in "web is down"; "": there are none.
+func Headline(s *api.Snapshot) string {
+	switch names := Down(s); len(names) {
+	case 0:
+		return ""
+	case 1:
+		return names[0] + " is down"
+	default:
+		return someOf(names) + " are down"
+	}
+}
+
+func (v *view) isDown(svc *api.Service) bool {
+	if !svc.HasOutage() || v.blind || outageSeverity(svc) != api.Critical {
+		return false
+	}
+	isMaintained := func(i *api.Instance) bool { return v.nodes[i.RouterID].Has(api.FlagMaintenance) }
+	// The first check after a restart in place belongs to the outage. That after a restart of srrd may disprove it.
+	isRecovering := svc.Runs == api.Running && !svc.Interruption.Uncertain
+	isKnown := svc.Served.Answer == api.AnswerNo && svc.Why != api.WhyJoining || isRecovering
+	return isKnown && !slices.ContainsFunc(svc.Running(), isMaintained)
+}
+
+// markPlanned marks the findings that belong to a planned interruption. They remain warnings, so that a script does not
+// take the cluster for healthy.
+func (v *view) markPlanned(all []finding) []finding {
+	for k := range all {
+		f := &all[k]
+		if !v.isPlanned(f.About) {
+			continue
+		}
+		if ReportsOutage(f.Code) {
+			f.Severity = api.Warning
+		}
+		f.Planned = f.Severity == api.Warning
+	}
+	return all
+}
+
+func (v *view) isPlanned(about api.Subject) bool {
+	if about.Kind == api.SubjectGroup {
+		members := v.members[service.Unit{Name: about.Group, Group: true}]
+		return slices.ContainsFunc(members, (*api.Service).HasPlannedInterruption) &&
+			!slices.ContainsFunc(members, (*api.Service).HasOutage)
+	}
+	svc := v.services[about.Service]
+	return svc != nil && svc.HasPlannedInterruption()
+}

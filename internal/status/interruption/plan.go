@@ -1,0 +1,95 @@
+package interruption
+
+import (
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/service"
+)
+
+// maxIdle is how long a planned interruption may last while no node starts or stops the unit.
+const maxIdle = 10 * time.Second
+
+// isOrdered reports whether an interruption that begins now has a sign of an order. See hasPlanFailed for the faults.
+func (t *tracked) isOrdered(c *causes, svc *api.Service) bool {
+	n, old := c.nodes[t.holder.id], svc.On(t.holder.id)
+	switch {
+	case t.servedSince.IsZero(), t.cause.rank == rankPlanned:
+		return true
+	case svc.Anycast != nil:
+		return len(svc.Select(func(i *api.Instance) bool { return i.Has(api.FlagRecovering) })) > 0
+	case n == nil:
+		return false
+	case isWithdrawn(old):
+		return true
+	}
+	staysAsItWas := old.Runs() && old.Claim == t.holder.claim && len(svc.Select((*api.Instance).Runs)) == 1
+	return n.ReportsDisruptions && !staysAsItWas
+}
+
+// hasPlanFailed reports whether an ordered interruption has become an outage.
+func (t *tracked) hasPlanFailed(c *causes, svc *api.Service) bool {
+	now := c.snapshot.At
+	u := c.progressOf(svc.Unit())
+	n := c.nodes[t.holder.id]
+	if t.isRestored {
+		n = c.nodes[c.snapshot.RouterID]
+	}
+	if t.noteAcceptance(n) && !u.isBusy {
+		t.noticed = now // the timeouts apply to the start that follows
+		t.idleSince = now
+		return t.cause.rank > rankPlanned && !t.isRestored
+	}
+	if u.isBusy || c.isBlind && t.holder.id == 0 || t.idleSince.IsZero() {
+		t.idleSince = now
+	}
+	hasFault := t.cause.rank > rankPlanned && !t.isRestored || t.setback != "" || isObstructed(svc)
+	isAbandoned := n != nil && n.Has(api.FlagLeaving) && !t.isAccepted && !hasStandby(svc)
+	return hasFault || isAbandoned || now.Sub(t.idleSince) >= maxIdle || now.Sub(t.noticed) >= u.timeout
+}
+
+// noteAcceptance follows the --stop of a drain or shutdown of the holder, which stays in force while that is away.
+func (t *tracked) noteAcceptance(n *api.Node) bool {
+	if n != nil && (n.State == api.NodeUp || !t.isAccepted) {
+		t.isAccepted = n.Has(api.FlagDrainedHard) || n.Evidence.AcceptsOutage
+	}
+	return t.isAccepted
+}
+
+// isObstructed reports whether the service has a fault on its way to the next holder.
+func isObstructed(svc *api.Service) bool {
+	v := svc.Served
+	if v.Answer == api.AnswerNo && (v.Cause == api.CauseNoAnswer || v.Cause == api.CauseForeignRoute) {
+		return true
+	}
+	return len(svc.Select(func(i *api.Instance) bool {
+		return i.Runs() && (i.Evidence.Disrupted || i.Has(api.FlagUnreached) || i.Has(api.FlagUnhealthy))
+	})) > 0
+}
+
+// hasStandby reports whether any reachable node still offers the service.
+func hasStandby(svc *api.Service) bool {
+	return len(svc.Select(func(i *api.Instance) bool { return !isWithdrawn(i) && i.LastKnown.IsZero() })) > 0
+}
+
+func isWithdrawn(i *api.Instance) bool { return i == nil || !i.Offered() || i.Has(api.FlagLeaving) }
+
+// progress sums up the members of a unit, which may be thousands.
+type progress struct {
+	isBusy  bool // a member starts or stops, or waits for its first check
+	timeout time.Duration
+}
+
+func (c *causes) progressOf(u service.Unit) progress {
+	c.index()
+	p, isKnown := c.progress[u]
+	if isKnown {
+		return p
+	}
+	for _, m := range c.members[u] {
+		p.isBusy = p.isBusy || m.Why == api.WhyChanging || m.Runs == api.Running && !m.Served.Yes()
+		p.timeout += c.facts.MoveTimeout(m.Name)
+	}
+	c.progress[u] = p
+	return p
+}

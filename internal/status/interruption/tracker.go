@@ -1,0 +1,113 @@
+// Package interruption keeps one record for each interruption of a service, from the snapshots of one node. Severity,
+// notifications and availability read it from the snapshot, and the timeline from the journal. Every node records all that
+// it sees, so a dead one leaves no gap. The package reads no clock and does no I/O.
+package interruption
+
+import (
+	"cmp"
+	"time"
+
+	"srr/internal/api"
+	"srr/internal/base/routerid"
+)
+
+// Facts are what a node knows beyond its snapshot.
+type Facts interface {
+	// LastResponse returns when a service or its holder last responded, if it has fallen silent since; otherwise zero.
+	LastResponse(service string, holder routerid.ID) time.Time
+	// MoveTimeout returns how long the stop and the start of a service may take together.
+	MoveTimeout(service string) time.Duration
+}
+
+// Tracker follows all services. The zero value is ready to use.
+type Tracker struct {
+	services map[string]*tracked
+}
+
+// Observe sets the interruption of each service of a snapshot, and returns the events for the journal.
+func (r *Tracker) Observe(s *api.Snapshot, facts Facts) (events []api.Event) {
+	before := r.services
+	r.services = make(map[string]*tracked, len(s.Services))
+	c := newCauses(s, facts)
+	for i := range s.Services {
+		svc := &s.Services[i]
+		t := before[svc.Name]
+		if t == nil {
+			t = &tracked{}
+		}
+		r.services[svc.Name] = t
+		if e := t.follow(c, svc); e.Kind != "" {
+			e.Time = s.At
+			e.Node = s.Node
+			e.Service = svc.Name
+			events = append(events, e)
+		}
+		svc.Interruption = t.last
+		if t.isOpen() {
+			svc.Interruption = t.view()
+		}
+		if t.isOpen() && svc.Served.Cause != api.CauseNotSeen {
+			svc.DownSince = t.began
+		}
+	}
+	return events
+}
+
+// LastHolder returns the node that has last served a service that no operator has stopped since, or 0.
+func (r *Tracker) LastHolder(service string) routerid.ID {
+	if t := r.services[service]; t != nil {
+		return t.holder.id
+	}
+	return 0
+}
+
+// Saved is what the next srrd needs to record the time in which no server ran.
+type Saved struct {
+	At     time.Time                   `json:"at"`
+	Served []string                    `json:"served,omitempty"` // at that time
+	Open   map[string]api.Interruption `json:"open,omitempty"`
+}
+
+// Save extracts that from a snapshot.
+func Save(s *api.Snapshot) Saved {
+	saved := Saved{At: s.At, Open: map[string]api.Interruption{}}
+	for i := range s.Services {
+		switch svc := &s.Services[i]; {
+		case !svc.Local, svc.Served.Cause == api.CauseStopped:
+		case svc.Interruption.Lasts():
+			saved.Open[svc.Name] = *svc.Interruption
+		case svc.Runs == api.Running:
+			saved.Served = append(saved.Served, svc.Name)
+		}
+	}
+	return saved
+}
+
+// Restore presumes that each service has been down since it was saved. That is withdrawn if it is found running.
+func (r *Tracker) Restore(saved Saved, now time.Time) {
+	r.services = map[string]*tracked{}
+	restore := func(name string, x api.Interruption) {
+		if x.Began.IsZero() || x.Began.After(now) { // the clock was set back
+			return
+		}
+		r.services[name] = &tracked{record: record{
+			began: x.Began, noticed: now, cause: cause{rankFailure, api.Truncate(x.Cause, maxCause)},
+			isOutage: !x.Accepted, isAccepted: x.Accepted,
+			sight: sight{isRestored: true, isUnseen: true, isUncertain: x.Uncertain},
+		}}
+	}
+	const unobserved = "no running server has seen it served"
+	for _, name := range saved.Served {
+		restore(name, api.Interruption{Began: saved.At, Cause: unobserved, Uncertain: true})
+	}
+	for name, x := range saved.Open {
+		if x.Planned && !x.Accepted { // another node was about to serve it
+			x = api.Interruption{Began: x.Began, Uncertain: true}
+		}
+		x.Cause = cmp.Or(x.Cause, unobserved)
+		restore(name, x)
+	}
+}
+
+// maxCause bounds a text from the disk.
+const maxCause = 500

@@ -134,6 +134,32 @@ tests:
         exp_samples:
           - {labels: '{alertname="SRRServiceDown", cluster="a", service="web"}', value: 1}
 
+  - name: an outage is one alert while the service alternates between failing and starting
+    interval: 30s
+    input_series:
+      - *scraped
+      - {series: 'srr_service_down{job="srr", instance="n1", service="web"}', values: 1x14}
+      - {series: 'srr_service_running{job="srr", instance="n1", service="web"}', values: 1 1 0 1 1 1 0}
+      - {series: 'srr_service_served{job="srr", instance="n1", service="web", answer="no", cause="unhealthy"}', values: 1 1 stale 1 1 1 stale}
+    promql_expr_test:
+      - expr: sum by (alertname) (count_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="SRRServiceDown"}', value: 6}
+
+  - name: slow planned moves
+    interval: 30s
+    input_series:
+      - *scraped
+      - {series: 'srr_service_planned_interruption{job="srr", instance="n1", service="db"}', values: 1x14}
+      - {series: 'srr_service_running{job="srr", instance="n1", service="db"}', values: 0x14}
+      - {series: 'srr_service_planned_interruption{job="srr", instance="n1", service="web"}', values: 1x14}
+      - {series: 'srr_service_served{job="srr", instance="n1", service="web", answer="no", cause="not-announced"}', values: 1x14}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS[3m])
+        eval_time: 3m
+        exp_samples: []
+
   - name: no node can tell whether a service runs
     interval: 30s
     input_series:

@@ -20,6 +20,7 @@ var (
 	orderedStops = []service.Reason{
 		service.ByOperator, service.IntentIsStop, service.MemberStopped, service.Reconfigured, service.Outranked,
 		service.Drained, service.DaemonStops,
+		service.NotEligible, // for a started instance, that is drain --stop
 	}
 	consequentStops = []service.Reason{service.CriticalLost, service.DependencyLost, service.DependencyRestarts}
 )

@@ -37,6 +37,8 @@ func (c cause) afterMove(old *api.Instance, from, to *holder) cause {
 
 func drained(node string) cause { return cause{rankPlanned, node + " is drained"} }
 
+func shutsDown(node string) cause { return cause{rankPlanned, node + " shuts down"} }
+
 // causes finds causes in one snapshot.
 type causes struct {
 	snapshot *api.Snapshot
@@ -178,7 +180,7 @@ func (c *causes) command(svc *api.Service, n *api.Node, h *holder) string {
 	u := c.units[svc.Unit()]
 	switch {
 	case n.Has(api.FlagLeaving):
-		return n.Title() + " shuts down"
+		return shutsDown(n.Title()).text
 	case n.Has(api.FlagDrained):
 		return drained(n.Title()).text
 	case u == nil || u.Intent == nil || u.Intent.Kind != api.IntentPrefer || u.Intent.Node == n.RouterID:

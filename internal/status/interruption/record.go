@@ -170,7 +170,8 @@ func (t *tracked) noteLeaving(c *causes, svc *api.Service) {
 	isLatestSymptom := t.cause.rank == rankSymptom && !t.isOpen()
 	hasLeftInOrder := t.cause.rank == rankPlanned && !t.gone.IsZero() // so its node may reboot
 	found := c.of(svc, &t.holder)
-	if isLatestSymptom || found.rank > t.cause.rank && (!hasLeftInOrder || found.rank == rankFailure) {
+	isShutdown := t.cause == drained(t.holder.name) && found == shutsDown(t.holder.name) // which begins as a drain
+	if isLatestSymptom || isShutdown || found.rank > t.cause.rank && (!hasLeftInOrder || found.rank == rankFailure) {
 		t.cause = found
 	}
 	if t.setback == "" && svc.Anycast == nil && !t.isRestored {
@@ -195,6 +196,8 @@ func (r *record) view() *api.Interruption {
 	}
 	if r.setback != "" {
 		x.Cause += "; " + r.setback
+	} else if r.isOutage && r.cause.rank == rankPlanned {
+		x.Cause += ", and no node has served it in time"
 	}
 	return x
 }

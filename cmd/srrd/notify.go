@@ -13,7 +13,8 @@ func notifyTest(path *string) *cobra.Command {
 		Long: `notify-test sends one notification with the event "test" through every command, webhook
 and mail entry of the notify section, regardless of their event filters, and prints each
 result. It reads the configuration file and does not contact the daemon, so you can test
-a change before "srrctl reload-config".`,
+a change before "srrctl reload-config". A success ends this node's alarm "undelivered"
+for that recipient.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return daemon.TestNotices(cmd.Context(), *path, cmd.OutOrStdout())

@@ -486,6 +486,13 @@ var (
 		Means:  "srrd was upgraded, and the mirror process of the previous version still runs, because replacing it now would cause I/O errors. The disks work, without the fixes of the new version.",
 		Do:     "The alarm says what srrd waits for. If that is a client of a `socket`, restart that program or move its service when it suits you. srrd then replaces the process by itself.",
 	})
+	Undelivered = declare(Kind{
+		Code: "undelivered", Severity: Warning, Doctor: true,
+		PublicText: "its notifications are not delivered",
+		Advice:     "srrd notify-test",
+		Means:      "A destination has rejected a [notification](monitoring.md#notifications) from this node, or the retries have failed for a minute. You may have missed a failure.",
+		Do:         "Run `srrd notify-test` as root on that node, and fix the error that it prints. The original error is in `journalctl -u srrd`. A successful test or delivery ends the alarm. `srrctl events` shows what has happened meanwhile.",
+	})
 	Reboot = declare(Kind{
 		Code: "reboot", Severity: Notice,
 		Advice: "reboot that host, or end its turn with srrctl undrain",

@@ -30,7 +30,11 @@ type Route struct {
 	Name string // "mail to ops@example.org"
 	Sink Sink
 	On   []Event // empty: all of Events
+	// To is shared by the routes with the same recipient, also across calls of Set; nil: a new one, without a mark.
+	To *Destination
 }
+
+func (r *Route) wants(e Event) bool { return len(r.On) == 0 || slices.Contains(r.On, e) }
 
 // Notifier watches the snapshots of one node and delivers notices. It is asynchronous and blocks no caller.
 type Notifier struct {
@@ -103,6 +107,8 @@ func (n *Notifier) evaluate(now time.Duration, isLast bool) {
 		return
 	}
 	s := n.snapshot()
+	s.Alarms = withoutUndelivered(s.Alarms)
+	n.reportDestinations(&s)
 	notices := n.watcher.Step(now, &s)
 	if isLast {
 		notices = append(notices, n.watcher.Leave(&s)...)
@@ -124,7 +130,7 @@ func (n *Notifier) enqueue(notice Notice, s *api.Snapshot) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, w := range n.workers {
-		if len(w.route.On) == 0 || slices.Contains(w.route.On, notice.Event) {
+		if w.route.wants(notice.Event) {
 			w.queue(notice, s.RouterID.String(), s.Cluster, s.Node)
 		}
 	}

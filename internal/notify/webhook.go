@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -28,6 +29,18 @@ type Webhook struct {
 // chatEscaper keeps chat services, which show the field text, from taking a part of it for a link or a mention.
 var chatEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
+// markup matches what a chat service may turn into a mention, a link or formatting.
+var markup = regexp.MustCompile("(?i)[@[<*_~`]|://|www\\.")
+
+// chatText returns the field text. It may contain a program's output, so any markup makes it a quotation in code.
+func chatText(m *Message) string {
+	summary := m.Summary()
+	if event, rest, _ := strings.Cut(summary, ": "); markup.MatchString(rest) {
+		summary = event + ": `" + strings.ReplaceAll(rest, "`", "'") + "`"
+	}
+	return chatEscaper.Replace(m.Cluster + ": " + summary)
+}
+
 // Send posts the message. Any status but 2xx is an error.
 func (h *Webhook) Send(ctx context.Context, m Message) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
@@ -35,7 +48,7 @@ func (h *Webhook) Send(ctx context.Context, m Message) (string, error) {
 	text, err := json.Marshal(struct {
 		Message
 		Text string `json:"text"`
-	}{m, chatEscaper.Replace(m.Cluster + ": " + m.Summary())})
+	}{m, chatText(&m)})
 	if err != nil {
 		return "", permanent(fmt.Errorf("encode the message: %w", err))
 	}

@@ -52,6 +52,9 @@ type worker struct {
 }
 
 func startWorker(r Route, log *slog.Logger) *worker {
+	if r.To == nil {
+		r.To = &Destination{name: r.Name}
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &worker{route: r, log: log, wake: make(chan struct{}, 1), ctx: ctx, cancel: cancel, ended: make(chan struct{})}
 	go w.run()
@@ -130,7 +133,10 @@ func (w *worker) deliver(m Message) bool {
 			return false
 		case errors.As(err, new(permanentError)), time.Since(begin)+wait > retryFor:
 			w.log.Error("notices were dropped", "to", w.route.Name, "notices", len(m.Notices), "first", m.Notices[0].String(), "err", err)
+			w.route.To.fail()
 			return true
+		case time.Since(begin) >= retryMax: // A shorter fault, as during a failover, needs no operator.
+			w.route.To.fail()
 		}
 		var later retryAfterError
 		errors.As(err, &later)
@@ -148,7 +154,11 @@ func (w *worker) drain(m Message) {
 		m = w.take()
 	}
 	for ; len(m.Notices) > 0; m = w.take() {
+		wasBroken := w.broken // A sink that works may just be too slow for drainTimeout.
 		if err := w.attempt(ctx, m); err != nil {
+			if wasBroken {
+				w.route.To.fail()
+			}
 			w.log.Error("notices were dropped: the deadline has passed", "to", w.route.Name, "notices", len(m.Notices), "err", err)
 			return
 		}
@@ -167,6 +177,7 @@ func (w *worker) attempt(ctx context.Context, m Message) error {
 		w.broken = false
 	}
 	if err == nil {
+		w.route.To.Clear()
 		w.log.Info("notices were delivered", "to", w.route.Name, "notices", len(m.Notices), "answer", said)
 	}
 	return err

@@ -4,10 +4,12 @@ package notices
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"reflect"
 	"time"
 
@@ -15,13 +17,15 @@ import (
 	"srr/internal/config"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/notify"
+	"srr/internal/status/tracking"
 )
 
 // Notices is the subsystem.
 type Notices struct {
 	subsystem.Base
-	notifier *notify.Notifier
-	current  []config.Notify
+	notifier     *notify.Notifier
+	current      []config.Notify
+	destinations destinations
 }
 
 // New returns the subsystem, without any route until Prepare.
@@ -36,7 +40,14 @@ func (n *Notices) Prepare(next *config.Config) (commit func(), err error) {
 	}
 	return func() {
 		n.current = next.Notify
-		n.notifier.Set(noticeRoutes(next))
+		routes, used := noticeRoutes(next, n.destinations)
+		for mark, d := range n.destinations {
+			if used[mark] == nil {
+				d.Clear()
+			}
+		}
+		n.destinations = used
+		n.notifier.Set(routes)
 	}, nil
 }
 
@@ -46,27 +57,40 @@ func (n *Notices) Run(ctx context.Context) { n.notifier.Run(ctx) }
 // Changed reports a new snapshot.
 func (n *Notices) Changed() { n.notifier.Changed() }
 
-func noticeRoutes(c *config.Config) []notify.Route {
-	var out []notify.Route
+// Alarms implements subsystem.Subsystem.
+func (n *Notices) Alarms() []subsystem.Alarm { return tracking.ByCode(n.notifier.Alarms()...) }
+
+// destinations has the recipients by the paths of their marks.
+type destinations map[string]*notify.Destination
+
+// noticeRoutes returns the routes and their destinations. Those that were there before keep their alarms.
+func noticeRoutes(c *config.Config, before destinations) (routes []notify.Route, used destinations) {
+	used = destinations{}
 	for i := range c.Notify {
 		n := &c.Notify[i]
 		var on []notify.Event
 		for _, e := range n.On {
 			on = append(on, notify.Event(e))
 		}
+		add := func(name string, sink notify.Sink, recipient ...string) {
+			id := sha256.Sum224(fmt.Appendf(nil, "%q", recipient))
+			mark := filepath.Join(c.Paths.Run, fmt.Sprintf("undelivered-%.8x", id))
+			used[mark] = cmp.Or(used[mark], before[mark], notify.OpenDestination(name, mark))
+			routes = append(routes, notify.Route{Name: name, Sink: sink, On: on, To: used[mark]})
+		}
 		switch {
 		case n.Mail != nil:
 			for _, to := range n.Mail.To {
-				out = append(out, notify.Route{Name: "mail to " + to + " by " + n.Mail.Server, Sink: mailSink(n.Mail, to, c.Name), On: on})
+				add("mail to "+to+" by "+n.Mail.Server, mailSink(n.Mail, to, c.Name), to, n.Mail.Server)
 			}
 		case n.Webhook != nil:
 			h := &notify.Webhook{URL: n.Webhook.URL, TokenFile: n.Webhook.TokenFile, CAFile: n.Webhook.CAFile}
-			out = append(out, notify.Route{Name: n.String(), Sink: h, On: on})
+			add(n.String(), h, h.URL)
 		default:
-			out = append(out, notify.Route{Name: n.String(), Sink: &notify.Command{Argv: n.Command}, On: on})
+			add(n.String(), &notify.Command{Argv: n.Command}, n.Command...)
 		}
 	}
-	return out
+	return routes, used
 }
 
 func mailSink(m *config.Mail, to, name string) notify.Sink {
@@ -78,9 +102,9 @@ func mailSink(m *config.Mail, to, name string) notify.Sink {
 }
 
 // SendTest sends a test notice through every sink of a configuration and prints each result. The error counts the
-// failures.
+// failures. A success ends the alarm that srrd has for that destination.
 func SendTest(ctx context.Context, c *config.Config, out io.Writer) error {
-	routes := noticeRoutes(c)
+	routes, _ := noticeRoutes(c, nil)
 	if len(routes) == 0 {
 		return errors.New("send a test notice: the configuration has no notify section")
 	}
@@ -90,6 +114,8 @@ func SendTest(ctx context.Context, c *config.Config, out io.Writer) error {
 		if err != nil {
 			failed++
 			result = "FAILED: " + err.Error()
+		} else {
+			r.To.Clear()
 		}
 		fmt.Fprintf(out, "%s: %s\n", r.Name, result)
 	}

@@ -46,6 +46,7 @@ notify:
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.Paths.Run = dir
 	err = SendTest(t.Context(), c, &out)
 	if err == nil || err.Error() != "send a test notice: 1 of 2 failed" {
 		t.Errorf("got %v", err)
@@ -54,11 +55,12 @@ notify:
 	if out.String() != want || <-hooks != "Bearer abc" {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}
-	if r := noticeRoutes(c); len(r[0].On) != 1 || r[0].On[0] != notify.Return || r[1].On != nil {
+	if r, _ := noticeRoutes(c, nil); len(r[0].On) != 1 || r[0].On[0] != notify.Return || r[1].On != nil {
 		t.Errorf("routes %+v", r)
 	}
 	c.Notify = []config.Notify{{Mail: &config.Mail{Server: "mail.example:25", To: []string{"a@shop.example", "b@shop.example"}}}}
-	for i, r := range noticeRoutes(c) { // each recipient has its own route, and fails independently
+	routes, _ := noticeRoutes(c, nil)
+	for i, r := range routes { // each recipient has its own route, and fails independently
 		m := r.Sink.(*notify.Mail)
 		if m.For != m.To[i] || len(m.To) != 2 || r.Name != "mail to "+m.For+" by mail.example:25" {
 			t.Errorf("route %d: %s, %+v", i, r.Name, m)

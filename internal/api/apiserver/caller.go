@@ -67,7 +67,7 @@ const accepted = "accepted: "
 // Accepted reports whether the change was neither refused nor failed.
 func (d *AuditEntry) Accepted() bool { return strings.HasPrefix(d.Result, accepted) }
 
-// String formats the entry as one line.
+// String formats the entry as one line. The format is stored, and compat.ParseCommand reads it.
 func (d *AuditEntry) String() string {
 	return fmt.Sprintf("%s (%s) from %s: %s: %s", d.Caller.Name, d.Caller.Via, d.Caller.From, d.What, d.Result)
 }

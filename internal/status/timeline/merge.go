@@ -57,7 +57,7 @@ func Merge(events []api.Event) []Entry {
 	for _, e := range events {
 		switch {
 		case e.Is(api.EventCommand):
-			all = append(all, Entry{Kind: api.EventCommand, Began: e.Time, Ended: e.Time, From: e.Node, Cause: e.Detail, Services: strings.Fields(e.Service)})
+			all = append(all, commandEntry(&e))
 		case e.Kind == api.EventCrash:
 			cause := "restarted by systemd on " + e.Node + ": " + e.Detail
 			all = append(all, Entry{Kind: e.Kind, Began: e.Time, Ended: e.Time, From: e.Node, Cause: cause, Services: []string{e.Service}})

@@ -176,8 +176,8 @@ func (d *mapData) choices(v *visit, survey *api.Survey) {
 	}
 }
 
-// draw computes the links and points of the map.
-func (d *mapData) draw(s *Server, v *visit, survey api.Survey) {
+// positions returns where the points of a survey are drawn.
+func (s *Server) positions(survey *api.Survey) []spot {
 	keys := make([]string, len(survey.Points))
 	for i, p := range survey.Points {
 		keys[i] = p.ID
@@ -185,7 +185,15 @@ func (d *mapData) draw(s *Server, v *visit, survey api.Survey) {
 			keys[i] = strings.Join(p.Areas, " ") + " " + p.Network // its ID changes with the designated router
 		}
 	}
-	at := s.mapLayout.places(keys, survey.Lines)
+	return s.mapLayout.places(keys, survey.Lines)
+}
+
+// LayOutMap assigns the positions in advance, so that a machine that fails before the first visit has one.
+func (s *Server) LayOutMap(survey *api.Survey) { s.positions(survey) }
+
+// draw computes the links and points of the map.
+func (d *mapData) draw(s *Server, v *visit, survey api.Survey) {
+	at := s.positions(&survey)
 	at, d.Width, d.Height = onCanvas(at)
 	d.Regions = regions(survey.Points, at)
 	var path []int // the highlighted path

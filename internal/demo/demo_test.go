@@ -133,6 +133,24 @@ func TestFailoverAndRepair(t *testing.T) {
 	s.green()
 }
 
+func TestDeadServerKeepsItsPlaceOnAnUnvisitedMap(t *testing.T) {
+	position := regexp.MustCompile(`x="\d+" y="\d+">n1<`)
+	afterPowerCut := func(isVisited bool) []string {
+		s := newStage(t)
+		s.page("/simulation/console?node=n2")
+		if isVisited {
+			s.page("/map?from=")
+		}
+		s.press("cut", "n1")
+		s.pass(20 * time.Second)
+		return position.FindStringSubmatch(s.page("/map?from="))
+	}
+	want := afterPowerCut(true)[0]
+	if got := afterPowerCut(false)[0]; got != want {
+		t.Errorf("n1 is at %s, want %s", got, want)
+	}
+}
+
 func TestStaleReplicaDoesNotStart(t *testing.T) {
 	s := newStage(t)
 	s.press("cut", "n2")

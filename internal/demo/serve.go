@@ -59,6 +59,9 @@ func (c *cluster) consoles(ctx context.Context, log *slog.Logger) http.Handler {
 	handlers := map[*member]http.Handler{}
 	for _, m := range c.members {
 		s := console.New(console.Options{Srrd: inMemory(ctx, m.handler()), Snapshot: m.Snapshot, Settings: settings, Log: log})
+		if survey, err := c.survey(m, backend.Ways{}); err == nil {
+			s.LayOutMap(&survey)
+		}
 		m.changed, handlers[m] = s.Changed, s.Simulate(ctx, c)
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

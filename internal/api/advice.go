@@ -51,3 +51,13 @@ func (c Clause) Arguments(i int) string {
 	arguments, _, _ := strings.Cut(c.Commands[i], ",")
 	return arguments
 }
+
+// AdviceAt returns the advice as the node of a snapshot shows it, for which it is not itself "there". It names the node,
+// since the reader may be on another host.
+func (p *Problem) AdviceAt(s *Snapshot) string {
+	const there = "there: "
+	if p.About.RouterID != s.RouterID {
+		return p.Advice
+	}
+	return strings.ReplaceAll(p.Advice, there, "on "+s.NodeTitle(s.RouterID)+": ")
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/client"
 	"srr/internal/api/command"
 	"srr/internal/service"
 )
@@ -90,6 +91,20 @@ func (a *app) serviceElsewhere(ctx context.Context, name string) (*api.Snapshot,
 func (a *app) relaysTo(s *api.Snapshot, node string) bool {
 	member := s.Shared.Member(node)
 	return a.isLocal() && member != nil && member.Relays
+}
+
+// clientOf returns a client for queries to a node of a snapshot, or why there is none.
+func (a *app) clientOf(s *api.Snapshot, n *api.Node) (*client.Client, error) {
+	hasConsole := !a.isLocal() && n.Console != ""
+	switch {
+	case n.Self:
+		return a.client, nil
+	case n.State != api.NodeUp:
+		return nil, errors.New("it is " + n.State)
+	case !hasConsole && !a.relaysTo(s, n.Name):
+		return nil, errors.New("it cannot be queried from here; run the command on " + n.Title())
+	}
+	return a.client.Via(n.RouterID.String()), nil
 }
 
 // followsService sends a command to the node that runs the service, unless this one has it. An anycast service has no
@@ -217,7 +232,7 @@ func adviceFromHere(s *api.Snapshot, p *api.Problem) string {
 	n := s.NodeNamed(p.About.Node)
 	isRelayed := member != nil && member.Relays && !member.Self && n != nil && n.State == api.NodeUp
 	if !found || !isRelayed {
-		return p.Advice
+		return p.AdviceAt(s)
 	}
 	advice := api.ParseAdvice(rest)
 	for _, clause := range advice {

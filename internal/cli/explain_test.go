@@ -10,7 +10,7 @@ import (
 // TestExplainObjections: both text and JSON list all objections in order.
 func TestExplainObjections(t *testing.T) {
 	s := newShell(t)
-	want := []string{"group shop is not claimed: an operator stopped it (anna)", "group shop is not claimed: this node is drained"}
+	want := []string{"group shop does not start here: an operator stopped it (anna)", "group shop does not start here: this node is drained"}
 	s.fake.Answer.Objections = want
 	code, out, _ := s.run(t.Context(), "explain", "web")
 	if code != exitOK || !strings.Contains(out, "Rules against running it on n1, the deciding one first\n  - "+strings.Join(want, "\n  - ")+"\n") {

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,9 +18,13 @@ func (a *app) output() *cobra.Command {
 		Use: "output SERVICE [ACTION]", Short: "Show the output of a service's actions",
 		Long: `Prints the output and the result of a service's actions (start, stop, check and so on)
 on this node, newest last. It shows the last call of each action or, with ACTION, all
-retained calls of that action. Terminal control characters are escaped.`,
+retained calls of that action. Terminal control characters are escaped.
+
+The last results of the health check follow, except in JSON. The action "check" shows
+those of all reachable servers, unless --on names one.`,
 		Example: `  srrctl output web
-  srrctl output web start`,
+  srrctl output web start
+  srrctl output web check`,
 		Args: args("SERVICE", "[ACTION]"),
 		ValidArgsFunction: func(cmd *cobra.Command, given []string, word string) ([]string, cobra.ShellCompDirective) {
 			if len(given) == 1 {
@@ -34,26 +40,46 @@ retained calls of that action. Terminal control characters are escaped.`,
 			if primitive != "" && !slices.Contains(primitives, primitive) {
 				return a.usage(fmt.Errorf("no action %q: there are %s", primitive, strings.Join(primitives, ", ")))
 			}
-			outputs, err := a.client.Outputs(cmd.Context(), given[0], primitive)
-			if err != nil {
-				return err
-			}
-			if primitive == "" {
-				outputs = lastOfEach(outputs)
-			}
-			slices.Reverse(outputs)
-			if a.format == formatJSON {
-				return writeJSON(a.Out, outputs, "  ")
-			}
-			for i := range outputs {
-				if i > 0 {
-					fmt.Fprintln(a.Out)
-				}
-				a.print.printOutput(&outputs[i], a.Now())
-			}
-			return nil
+			return a.showOutput(cmd.Context(), given[0], primitive)
 		},
 	}
+}
+
+// showOutput prints the calls of one action, or the last of each if primitive is empty.
+func (a *app) showOutput(ctx context.Context, name, primitive string) error {
+	var results []checkResults
+	concernsCheck := primitive == "" || primitive == "check"
+	outputs, err := a.client.Outputs(ctx, name, primitive)
+	hasResponded := err == nil || errors.Is(err, api.ErrNotFound) // Other servers may have the service.
+	if hasResponded && concernsCheck && a.format != formatJSON {
+		results = a.readCheckResults(ctx, name, primitive == "check")
+	}
+	if err != nil && len(results) == 0 {
+		return err
+	}
+	if primitive == "" {
+		outputs = lastOfEach(outputs)
+	}
+	slices.Reverse(outputs)
+	if a.format == formatJSON {
+		return writeJSON(a.Out, outputs, "  ")
+	}
+	for i := range outputs {
+		if i > 0 {
+			fmt.Fprintln(a.Out)
+		}
+		a.print.printOutput(&outputs[i], a.Now())
+	}
+	for i, r := range results {
+		if len(outputs)+i > 0 {
+			fmt.Fprintln(a.Out)
+		}
+		a.print.printCheckResults(name, r, a.Now())
+	}
+	if len(outputs)+len(results) == 0 {
+		a.printError("note: nothing is recorded for %s", strings.TrimSpace(name+" "+primitive))
+	}
+	return nil
 }
 
 var primitives = []string{

@@ -6,6 +6,7 @@ import (
 	"compress/gzip"
 	"context"
 	"errors"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
+	"srr/internal/api/client"
 	"srr/internal/base/redact"
 	"srr/internal/base/version"
 	"srr/internal/status/diagnosis"
@@ -24,12 +26,15 @@ func (a *app) support() *cobra.Command {
 	var path string
 	cmd := &cobra.Command{
 		Use: "support [FILE]", Short: "Write an archive for a bug report",
-		Long: `Collects diagnostic data about this node: versions, state, events, the findings of
-doctor, the configuration, the daemon's log, and the neighbors, addresses and routes
-known to FRR and the kernel. Command arguments and all parts of URLs except the host are
-removed from the configuration, and keys and passwords from FRR's. The archive contains
-the names and addresses of your hosts, so review it before you send it. It contains no
-shared definitions. The command also works when srrd is not running.`,
+		Long: `Collects the versions, state, events, check results and findings of doctor from all
+reachable servers, and the shared definitions. From this host, it adds the configuration,
+the daemon's log, and the neighbors, addresses and routes known to FRR and the kernel.
+If srrd is not running, the archive has only the data of this host.
+
+Command arguments, the values of parameters and all parts of URLs except the host are
+removed from the configuration and the definitions, and keys and passwords from FRR's
+configuration. The archive contains the names and addresses of your hosts, so review it
+before you send it.`,
 		Example: `  srrctl support`,
 		Args:    args("[FILE]"),
 		RunE: func(cmd *cobra.Command, given []string) error {
@@ -102,32 +107,9 @@ func (r *supportArchive) json(name string, value any, err error) {
 const collectTimeout = 20 * time.Second
 
 func (a *app) collect(ctx context.Context, r *supportArchive, path string) {
-	ask := func(name string, get func(ctx context.Context) (any, error)) {
-		ctx, cancel := context.WithTimeout(ctx, collectTimeout)
-		defer cancel()
-		value, err := get(ctx)
-		r.json(name, value, err)
-	}
 	r.add("srrctl.txt", []byte(version.Version()+"\n"), nil)
-	ask("about", func(ctx context.Context) (any, error) { return a.client.About(ctx) })
-	ask("snapshot", func(ctx context.Context) (any, error) { return a.client.Snapshot(ctx) })
-	status, err := a.statusText(ctx)
-	r.add("status.txt", status, err)
-	ask("doctor", func(ctx context.Context) (any, error) { return a.client.Doctor(ctx) })
-	ask("lsdb", func(ctx context.Context) (any, error) { return a.client.LSDB(ctx, api.LSDBQuery{}) })
-	ask("quorum", func(ctx context.Context) (any, error) { return a.client.Quorum(ctx) })
-	ask("checks", func(ctx context.Context) (any, error) { return a.allCheckRuns(ctx) })
-	ask("availability", func(ctx context.Context) (any, error) { return a.client.Served(ctx) })
-	ask("events", func(ctx context.Context) (any, error) {
-		all := []api.Event{}
-		for e, err := range a.client.Events(ctx, api.EventQuery{Limit: 20000}) {
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, e)
-		}
-		return all, nil
-	})
+	a.collectServer(ctx, r, "", a.client)
+	a.collectCluster(ctx, r)
 	more, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "conf.d", "*.yaml")) // the pattern is valid
 	for _, file := range append([]string{path}, more...) {
 		text, err := os.ReadFile(file)
@@ -144,11 +126,86 @@ func (a *app) collect(ctx context.Context, r *supportArchive, path string) {
 	}
 }
 
-// statusText returns the output of srrctl status.
-func (a *app) statusText(ctx context.Context) ([]byte, error) {
+// collectCluster adds the shared definitions and the other servers.
+func (a *app) collectCluster(ctx context.Context, r *supportArchive) {
+	s, err := snapshotInTime(ctx, a.client)
+	if err != nil {
+		r.add("servers", nil, err)
+		return
+	}
+	if s.Shared != nil {
+		a.collectDefinitions(ctx, r)
+	}
+	for i := range s.Nodes {
+		n := &s.Nodes[i]
+		if n.Self {
+			continue
+		}
+		dir := "servers/" + url.PathEscape(n.Title())
+		c, err := a.clientOf(&s, n)
+		if err == nil {
+			_, err = snapshotInTime(ctx, c) // A server that hangs costs one timeout, not one for each item.
+		}
+		if err != nil {
+			r.add(dir, nil, err)
+			continue
+		}
+		a.collectServer(ctx, r, dir+"/", c)
+	}
+}
+
+func (a *app) collectDefinitions(ctx context.Context, r *supportArchive) {
 	ctx, cancel := context.WithTimeout(ctx, collectTimeout)
 	defer cancel()
-	s, err := a.client.Snapshot(ctx)
+	all, err := a.client.SharedDocuments(ctx, "")
+	if err != nil {
+		r.add("definitions", nil, err)
+		return
+	}
+	for _, d := range all.Documents {
+		text, err := redact.File([]byte(d.Text))
+		r.add("definitions/"+d.Name+".yaml", text, err)
+	}
+}
+
+// collectServer adds the responses of one srrd.
+func (a *app) collectServer(ctx context.Context, r *supportArchive, dir string, c *client.Client) {
+	ask := func(name string, get func(ctx context.Context) (any, error)) {
+		ctx, cancel := context.WithTimeout(ctx, collectTimeout)
+		defer cancel()
+		value, err := get(ctx)
+		r.json(dir+name, value, err)
+	}
+	ask("about", func(ctx context.Context) (any, error) { return c.About(ctx) })
+	ask("snapshot", func(ctx context.Context) (any, error) { return c.Snapshot(ctx) })
+	status, err := a.statusText(ctx, c)
+	r.add(dir+"status.txt", status, err)
+	ask("doctor", func(ctx context.Context) (any, error) { return c.Doctor(ctx) })
+	ask("lsdb", func(ctx context.Context) (any, error) { return c.LSDB(ctx, api.LSDBQuery{}) })
+	ask("quorum", func(ctx context.Context) (any, error) { return c.Quorum(ctx) })
+	ask("checks", func(ctx context.Context) (any, error) { return allCheckRuns(ctx, c) })
+	ask("availability", func(ctx context.Context) (any, error) { return c.Served(ctx) })
+	ask("events", func(ctx context.Context) (any, error) {
+		all := []api.Event{}
+		for e, err := range c.Events(ctx, api.EventQuery{Limit: 20000}) {
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, e)
+		}
+		return all, nil
+	})
+}
+
+func snapshotInTime(ctx context.Context, c *client.Client) (api.Snapshot, error) {
+	ctx, cancel := context.WithTimeout(ctx, collectTimeout)
+	defer cancel()
+	return c.Snapshot(ctx)
+}
+
+// statusText returns the output of srrctl status.
+func (a *app) statusText(ctx context.Context, c *client.Client) ([]byte, error) {
+	s, err := snapshotInTime(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -159,8 +216,8 @@ func (a *app) statusText(ctx context.Context) ([]byte, error) {
 }
 
 // allCheckRuns returns the recent check results of each local service, by name.
-func (a *app) allCheckRuns(ctx context.Context) (map[string][]api.CheckRun, error) {
-	now, err := a.client.Snapshot(ctx)
+func allCheckRuns(ctx context.Context, c *client.Client) (map[string][]api.CheckRun, error) {
+	now, err := c.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +226,7 @@ func (a *app) allCheckRuns(ctx context.Context) (map[string][]api.CheckRun, erro
 		if !s.Local {
 			continue
 		}
-		all[s.Name], err = a.client.CheckRuns(ctx, s.Name)
+		all[s.Name], err = c.CheckRuns(ctx, s.Name)
 		if err != nil {
 			return nil, err
 		}

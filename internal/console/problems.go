@@ -71,7 +71,7 @@ func (s *Server) steps(v *visit, p *api.Problem) (all []step) {
 	actions := slices.DeleteFunc(append([]*api.Action{p.Action}, p.Alternatives...), func(a *api.Action) bool {
 		return a == nil || a.Change() == nil || a.Shared != nil && !s.mayEdit(v)
 	})
-	for _, clause := range api.ParseAdvice(p.Advice) {
+	for _, clause := range api.ParseAdvice(p.AdviceAt(&v.snap)) {
 		args := clause.Arguments(0)
 		st := step{Text: clause.Text, Command: clause.CommandText()}
 		if i := slices.IndexFunc(actions, func(a *api.Action) bool { return a.Change().CommandLine() == args }); i >= 0 {

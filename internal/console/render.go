@@ -26,7 +26,7 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"when": when, "clock": timestamp, "seconds": secondsText, "segment": url.PathEscape, "article": article,
 	"plural": plural, "titled": titled, "eventClass": eventClass,
 	"iso": iso, "took": took, "timeOfDay": timeOfDay, "icon": func() string { return assetPath("srr.svg") },
-	"stateWords": service.StateWords, "reasonWords": service.ReasonWords,
+	"stateWords": service.ShortState, "reasonWords": service.ReasonWords,
 	"activity": activity, "strict": (*api.Service).Strict,
 	"health": healthOf, "flags": flagLabels, "ownership": ownership, "bytes": api.ByteSize, "estimate": api.Estimate,
 	"healthClass": classBy(diagnosis.HealthLevel),

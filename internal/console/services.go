@@ -51,6 +51,7 @@ func (s *Server) services(v *visit) (page, error) {
 	byUnit := map[string][]problemRow{}
 	for _, p := range diagnosis.Problems(&v.snap) {
 		link := subjectPath(&v.snap, p.About)
+		p.Advice = p.AdviceAt(&v.snap)
 		byUnit[link] = append(byUnit[link], problemRow{Problem: p, Class: severityClass[p.Severity], Do: actionLink(v, p.Action)})
 	}
 	where, groups := whereByName(&v.snap), groupMarks(&v.snap)

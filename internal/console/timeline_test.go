@@ -16,11 +16,11 @@ func TestTimeLineIsFiltered(t *testing.T) {
 	for query, want := range map[string]struct{ has, hasNot string }{
 		"":                   {"anna asked", "an operator stopped"},
 		"?all=true":          {"an operator stopped the unit", "nothing-of-it"},
-		"?all&service=dns":   {"active/starting", "an operator stopped"},
+		"?all&service=dns":   {"<b>starting</b>", "an operator stopped"},
 		"?cause=OPERATOR":    {"an operator stopped", "ranks first"},
 		"?node=n1":           {"an operator stopped", "No event matches"},
-		"?node=n2":           {"n2: it has no console", "active/"},
-		"?node=n9":           {"no node", "active/"},
+		"?node=n2":           {"n2: it has no console", "<b>starting</b>"},
+		"?node=n9":           {"no node", "<b>starting</b>"},
 		"?hours=1":           {"anna asked", "an operator stopped"},
 		"?hours=1&cause=bfd": {"No event matches", "anna asked"},
 	} {

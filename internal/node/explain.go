@@ -64,7 +64,7 @@ func (n *Node) Explain(now Now, key service.Unit) (Explanation, bool) {
 	}
 	if !mayRunAny(u) {
 		e.Here = firstObjection(n, claimRules, u).detail
-		e.object(key.String()+" is not claimed", allObjections(n, claimRules, u))
+		e.object(key.String()+" does not start here", allObjections(n, claimRules, u))
 	}
 	for _, i := range u.members {
 		e.Members = append(e.Members, MemberView{i.spec.Name, i.state, n.waits(i)})
@@ -89,9 +89,9 @@ func (n *Node) explainMember(e *Explanation, i *instance) {
 	switch i.state {
 	case service.Injected, service.Stopped, service.FailedReleased, service.FailedHeld:
 		if mayRunAny(i.unit) {
-			e.object(name+" is not claimed", allObjections(n, claimRules, i.unit))
+			e.object(name+" does not start here", allObjections(n, claimRules, i.unit))
 		}
-		e.object(name+" is not claimed", allObjections(n, memberRules, i))
+		e.object(name+" does not start here", allObjections(n, memberRules, i))
 	case service.Starting, service.Started:
 		if n.exemptByMaintenance(i) {
 			e.object(name+" would be stopped without the maintenance", allObjections(n, stopRules, i))

@@ -12,7 +12,7 @@ import (
 // That includes the rules after the deciding one, which only Explain evaluates.
 func TestAskingChangesNothing(t *testing.T) {
 	const spared = " would be stopped without the maintenance" // then none of them decides
-	unasked := []string{" is not claimed", " waits to be started", " is being stopped", spared}
+	unasked := []string{" does not start here", " waits to be started", " is being stopped", spared}
 	objected := func(lines []string) {
 		before := ""
 		for _, line := range lines {

@@ -1,6 +1,9 @@
 package service
 
-import "cmp"
+import (
+	"cmp"
+	"strings"
+)
 
 // The states and reasons keep their values in JSON, in the journal and in the environment of agents, where scripts
 // compare them. This file has the words that operators read instead.
@@ -12,6 +15,9 @@ func StateWords(state string) string {
 	}
 	return state
 }
+
+// ShortState is StateWords without the usual first half, "active", which readers mistake for the active node.
+func ShortState(state string) string { return strings.TrimPrefix(StateWords(state), "active/") }
 
 var reasonWords = map[Reason]string{
 	OwnEcho:         "it is offered to the cluster",

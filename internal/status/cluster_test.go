@@ -317,7 +317,7 @@ func TestExplainTellsAllObjections(t *testing.T) {
 	s, h := c.see("n1"), c.world.Host("n1")
 	e, _ := h.Core().Explain(h.Now(), s.Units[0].Key())
 	v := status.Explain(s, e)
-	want := []string{"web is not claimed: " + e.Here, "web is not claimed: another node ranks better", "web is not claimed: this node is in maintenance"}
+	want := []string{"web does not start here: " + e.Here, "web does not start here: another node ranks better", "web does not start here: this node is in maintenance"}
 	if !strings.HasPrefix(e.Here, "an operator stopped it") || !slices.Equal(v.Objections, want) {
 		t.Errorf("objections %q, want %q", v.Objections, want)
 	}

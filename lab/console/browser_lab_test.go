@@ -97,7 +97,7 @@ func (f *fixture) browseOtherNodes() {
 	b.Run(chromedp.Navigate(b.URL+"/login?to=/past"), chromedp.WaitVisible("form"), chromedp.KeyEvent(token.Token+"\r"), chromedp.WaitVisible("footer"))
 	b.Wait(`location.pathname === "/past" && document.body.textContent.includes("olga") && document.body.textContent.includes("3 of 3 nodes")`)
 	b.Picture("lab-past")
-	for path, want := range map[string]string{"/availability": " observed", "/nodes/n1/about": "a failure is detected after", "/services/web/n1?outputs=now": "active/started", "/services/web/n1": "refreshed while this page is open"} {
+	for path, want := range map[string]string{"/availability": " observed", "/nodes/n1/about": "a failure is detected after", "/services/web/n1?outputs=now": "started", "/services/web/n1": "refreshed while this page is open"} {
 		b.Goto(path)
 		b.Wait(`document.body.textContent.includes("` + want + `")`)
 	}

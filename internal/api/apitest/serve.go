@@ -39,6 +39,9 @@ func Serve(t testing.TB, b apiserver.Backend, i apiserver.Inspector) (*apiserver
 	if a, ok := b.(apiserver.SharedAdmin); ok {
 		s.SetShared(a)
 	}
+	if r, ok := b.(apiserver.Relay); ok {
+		s.SetRelay(r)
+	}
 	t.Cleanup(func() { // runs after the server has stopped
 		if err := os.RemoveAll(base); err != nil {
 			t.Error(err)

@@ -47,6 +47,8 @@ func TestAlertsAskForMetricsThatExist(t *testing.T) {
 	disk.Mirror.Verification = &api.Verification{State: api.VerifyComplete}
 	snap.Quorum.Watchdog, snap.Quorum.Fencing = &api.Watchdog{}, []api.FenceDevice{{Node: "n2"}}
 	snap.Services[1].Anycast = &api.Anycast{Min: 1}
+	snap.Services[1].Interruption = &api.Interruption{Planned: true}
+	disk.Interruption = &api.Interruption{}
 	s.fake.SetSnapshot(snap)
 	s.server.latestEvents.add(api.Event{Service: "dns", From: "active/stopped", To: "active/starting"})
 	exported := map[string]string{} // the labels of a sample, by metric

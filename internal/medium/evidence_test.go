@@ -76,10 +76,11 @@ func TestAlarmsAreTidiedWhenRead(t *testing.T) {
 	}
 }
 
-func TestEvidenceIgnoresUnknownBits(t *testing.T) {
+func TestEvidenceOfADisruption(t *testing.T) {
 	e, err := parseInstanceEvidence([]byte{2, 0, 0, 0xfe, 0, 0, 0, 7})
-	if want := (InstanceEvidence{Preflight: PreflightPassed, CheckDigest: 7}); e != want || err != nil {
-		t.Errorf("got %+v, %v", e, err)
+	want := InstanceEvidence{Preflight: PreflightPassed, CheckDigest: 7, Disrupted: true, MissedChecks: MaxMissedChecks}
+	if e != want || err != nil {
+		t.Errorf("got %+v, %v, want %+v", e, err, want)
 	}
 }
 

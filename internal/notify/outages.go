@@ -63,23 +63,17 @@ func (w *Watcher) pastOutages(s *api.Snapshot) (out []draft) {
 			continue
 		}
 		w.past[svc.Name] = true
-		isReported := func(name string) bool {
-			subject := w.subjects[key{name: name}]
-			return subject != nil && subject.reported == failed
-		}
-		isMinor := svc.Group != "" && !svc.Critical
-		if isReported(svc.Name) || isReported(groupTitle(svc)) || isMinor || svc.Served.Node != s.Node {
+		if !w.owesFailure(svc) || svc.Served.Node != s.Node {
 			continue
 		}
 		text := fmt.Sprintf("not served for %v: %s", x.Ended.Sub(x.Began).Round(time.Second), x.Cause)
-		about := api.Subject{Kind: api.SubjectService, Service: svc.Name}
 		if x.Uncertain {
 			text = strings.Replace(text, "for ", "for at most ", 1)
 			n := Notice{Event: Failure, Subject: svc.Name, At: x.Began, Text: text, Advice: "srrctl events"}
-			out = append(out, draft{cleaned(n), alarm.NotRunning, about})
+			out = append(out, outageDraft(n))
 		}
 		n := Notice{Event: Return, Subject: svc.Name, At: x.Ended, Text: "resolved: " + text}
-		out = append(out, draft{cleaned(n), alarm.NotRunning, about})
+		out = append(out, outageDraft(n))
 	}
 	return out
 }
@@ -92,12 +86,25 @@ func (w *Watcher) Leave(s *api.Snapshot) []Notice {
 	var out []draft
 	for i := range s.Services {
 		svc := &s.Services[i]
-		x := w.subjects[key{name: svc.Name}]
-		isUnreported := x != nil && x.now == failed && x.reported != failed && svc.HasOutage()
-		if isUnreported && (w.speaker == s.RouterID || len(svc.Instances) == 1) {
-			x.worst.Text += ": " + svc.Interruption.Cause
-			out = append(out, x.notice(nil))
+		isLastWitness := w.speaker == s.RouterID || len(svc.Instances) == 1
+		if x := svc.Interruption; svc.HasOutage() && !x.Uncertain && isLastWitness && w.owesFailure(svc) {
+			n := Notice{Event: Failure, Subject: svc.Name, At: x.Began, Text: "not served: " + x.Cause}
+			out = append(out, outageDraft(n))
 		}
 	}
 	return condense(out)
+}
+
+// owesFailure reports whether an outage of the service is critical, and has not been reported as such.
+func (w *Watcher) owesFailure(svc *api.Service) bool {
+	isReported := func(name string) bool {
+		x := w.subjects[key{name: name}]
+		return x != nil && x.reported == failed
+	}
+	isCritical := svc.Group == "" || svc.Critical
+	return isCritical && !isReported(svc.Name) && !isReported(groupTitle(svc))
+}
+
+func outageDraft(n Notice) draft {
+	return draft{cleaned(n), alarm.NotRunning, api.Subject{Kind: api.SubjectService, Service: n.Subject}}
 }

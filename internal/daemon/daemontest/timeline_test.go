@@ -37,6 +37,10 @@ func TestTimeWithoutServersIsRecorded(t *testing.T) {
 		excess time.Duration
 	}{
 		{"shutdown", func(s *site) { s.shutDownInOrder(s.servers...) }, 20 * time.Second},
+		{"shutdown at once", func(s *site) {
+			s.servers[1].Signal()
+			s.shutDownInOrder(s.servers...)
+		}, 20 * time.Second},
 		{"power loss", func(s *site) {
 			for _, m := range s.servers {
 				m.Host.PowerOff()
@@ -58,6 +62,9 @@ func TestTimeWithoutServersIsRecorded(t *testing.T) {
 			outages := s.outagesOf(s.servers[1], "web")
 			if len(outages) != 1 {
 				t.Fatalf("want one outage:\n%s", text)
+			}
+			if want := c.name == "power loss"; outages[0].IsUncertain != want {
+				t.Errorf("want the time as an upper bound: %t\n%s", want, text)
 			}
 			if excess := outages[0].Down["web"] - absence.Seconds(); excess < 0 || excess > c.excess.Seconds() {
 				t.Errorf("want an outage of %v, and at most %v more:\n%s", absence, c.excess, text)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 
@@ -44,7 +45,7 @@ func (t *tracked) hasPlanFailed(c *causes, svc *api.Service) bool {
 		t.idleSince = now
 	}
 	hasFault := t.cause.rank > rankPlanned && !t.isRestored || t.setback != "" || isObstructed(svc)
-	isAbandoned := n != nil && n.Has(api.FlagLeaving) && !t.isAccepted && !hasStandby(svc)
+	isAbandoned := (c.isLeaving(t.holder.id) || c.isLeaving(c.snapshot.RouterID)) && !t.isAccepted && !c.hasStandby(svc)
 	return hasFault || isAbandoned || now.Sub(t.idleSince) >= maxIdle || now.Sub(t.noticed) >= u.timeout
 }
 
@@ -68,8 +69,14 @@ func isObstructed(svc *api.Service) bool {
 }
 
 // hasStandby reports whether any reachable node still offers the service.
-func hasStandby(svc *api.Service) bool {
-	return len(svc.Select(func(i *api.Instance) bool { return !isWithdrawn(i) && i.LastKnown.IsZero() })) > 0
+func (c *causes) hasStandby(svc *api.Service) bool {
+	return len(svc.Select(func(i *api.Instance) bool {
+		return !isWithdrawn(i) && i.LastKnown.IsZero() && !c.isLeaving(i.RouterID)
+	})) > 0
+}
+
+func (c *causes) isLeaving(id routerid.ID) bool {
+	return c.nodes[id] != nil && c.nodes[id].Has(api.FlagLeaving)
 }
 
 func isWithdrawn(i *api.Instance) bool { return i == nil || !i.Offered() || i.Has(api.FlagLeaving) }

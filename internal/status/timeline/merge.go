@@ -235,7 +235,8 @@ func startedBy(all []Entry, takeover *api.Event) (nearest *Entry) {
 	distance := func(e *Entry) time.Duration { return e.Ended.Sub(takeover.Time).Abs() }
 	for i := range all {
 		e := &all[i]
-		isThere := e.Kind != Start && cmp.Or(e.To, e.From, takeover.Node) == takeover.Node && e.Phases == ""
+		isAnywhere := e.From == "" && takeover.Time.After(e.Began) // no server has seen it begin
+		isThere := e.Kind != Start && (isAnywhere || cmp.Or(e.To, e.From) == takeover.Node) && e.Phases == ""
 		if isThere && !e.Ended.IsZero() && distance(e) <= sameIncident && (nearest == nil || distance(e) < distance(nearest)) {
 			nearest = e
 		}

@@ -70,7 +70,7 @@ func (p *printer) printCandidate(rank int, c *api.Candidate) {
 	if name == "" {
 		name = c.RouterID.String()
 	}
-	state := service.ShortState(c.State)
+	state := service.StateWords(c.State)
 	if c.Holds && state != "" {
 		state += ", holds it"
 	}

@@ -124,7 +124,7 @@ func (p *printer) printService(s *api.Snapshot, svc *api.Service) {
 	for i := range svc.Instances {
 		inst := &svc.Instances[i]
 		rows = append(rows, []cell{
-			text(inst.Title()), rated(diagnosis.InstanceBadge(svc, inst).Level, service.ShortState(inst.State)), text(age(inst.Since, s.At)), text(inst.Hold),
+			text(inst.Title()), rated(diagnosis.InstanceBadge(svc, inst).Level, service.StateWords(inst.State)), text(age(inst.Since, s.At)), text(inst.Hold),
 			text(strconv.Itoa(inst.Preference)), text(strconv.FormatUint(inst.Claim, 10)), rated(healthLevel(inst), healthWord(inst)),
 			text(strings.Join(visibleFlags(inst.Flags), ", ")),
 		})

@@ -3,7 +3,6 @@ package notify
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"srr/internal/alarm"
@@ -63,19 +62,59 @@ func (w *Watcher) pastOutages(s *api.Snapshot) (out []draft) {
 			continue
 		}
 		w.past[svc.Name] = true
-		if !w.owesFailure(svc) || svc.Served.Node != s.Node {
+		if !w.owesFailure(svc) || svc.Served.Node != s.Node || diagnosis.IsMaintained(s, svc) {
 			continue
 		}
-		text := fmt.Sprintf("not served for %v: %s", x.Ended.Sub(x.Began).Round(time.Second), x.Cause)
 		if x.Uncertain {
-			text = strings.Replace(text, "for ", "for at most ", 1)
-			n := Notice{Event: Failure, Subject: svc.Name, At: x.Began, Text: text, Advice: "srrctl events"}
-			out = append(out, outageDraft(n))
+			out = append(out, pastFailure(svc))
 		}
-		n := Notice{Event: Return, Subject: svc.Name, At: x.Ended, Text: "resolved: " + text}
-		out = append(out, outageDraft(n))
+		out = append(out, pastReturn(svc))
 	}
 	return out
+}
+
+// failedPlans reports the planned interruptions that have failed and then ended before their level had settled. That
+// happens when a start times out, and the former node starts the service quickly.
+func (w *Watcher) failedPlans(s *api.Snapshot) (out []draft) {
+	before := w.plans
+	w.plans = map[string]time.Time{}
+	for i := range s.Services {
+		svc := &s.Services[i]
+		x := svc.Interruption
+		if x == nil || x.Restored {
+			continue
+		}
+		began, isKnown := before[svc.Name]
+		wasPlanned := isKnown && began.Equal(x.Began)
+		switch {
+		case svc.HasPlannedInterruption():
+			w.plans[svc.Name] = x.Began
+		case !wasPlanned, x.Planned, !w.owesFailure(svc):
+		case x.Lasts():
+			w.plans[svc.Name] = x.Began
+		case x.Ended.Sub(x.Began) >= settle && w.speaker == s.RouterID && !diagnosis.IsMaintained(s, svc):
+			out = append(out, pastFailure(svc), pastReturn(svc))
+		}
+	}
+	return out
+}
+
+func pastFailure(svc *api.Service) draft {
+	x := svc.Interruption
+	return outageDraft(Notice{Event: Failure, Subject: svc.Name, At: x.Began, Text: pastText(x), Advice: "srrctl events"})
+}
+
+func pastReturn(svc *api.Service) draft {
+	x := svc.Interruption
+	return outageDraft(Notice{Event: Return, Subject: svc.Name, At: x.Ended, Text: "resolved: " + pastText(x)})
+}
+
+func pastText(x *api.Interruption) string {
+	took := x.Ended.Sub(x.Began).Round(time.Second)
+	if x.Uncertain {
+		return fmt.Sprintf("not served for at most %v: %s", took, x.Cause)
+	}
+	return fmt.Sprintf("not served for %v: %s", took, x.Cause)
 }
 
 // Leave returns the failures that no other node will report after this one has shut down. It follows the last Step.

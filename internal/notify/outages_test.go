@@ -56,3 +56,13 @@ func TestPowerLossOfAllServersIsReportedOnce(t *testing.T) {
 	web.Interruption = &api.Interruption{Began: time.Unix(0, 0), Ended: time.Unix(42, 0), Cause: "why", Restored: true, Uncertain: true}
 	x.want(time.Minute, "failure: web: not served for at most 42s: why", "return: web: resolved: not served for at most 42s: why")
 }
+
+func TestFailedPlanIsReportedAlthoughTheServiceReturnsAtOnce(t *testing.T) {
+	x, web := settledWorld(t)
+	web.Interruption = &api.Interruption{Began: time.Unix(0, 0), Planned: true}
+	x.run(0)
+	x.want(time.Minute)
+	web.Interruption = &api.Interruption{Began: time.Unix(0, 0), Ended: time.Unix(60, 0), Cause: "why"}
+	x.run(n1)
+	x.want(time.Minute, "failure: web: not served for 1m0s: why", "return: web: resolved: not served for 1m0s: why")
+}

@@ -54,6 +54,7 @@ type Watcher struct {
 	unsure   []unsure                      // recent notices that another speaker was to send, oldest first
 	exposed  map[string]time.Duration      // services that lack protection, and from when that counts
 	past     map[string]bool               // the services that pastOutages has handled
+	plans    map[string]time.Time          // the beginnings of the interruptions that failedPlans follows
 	now      time.Duration                 // of the last step
 }
 
@@ -92,7 +93,7 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 		return nil
 	}
 	w.now = now
-	out := w.pastOutages(s)
+	out := append(w.pastOutages(s), w.failedPlans(s)...)
 	for _, n := range w.failovers(s) {
 		out = append(out, draft{Notice: n})
 	}

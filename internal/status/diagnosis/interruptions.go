@@ -40,11 +40,18 @@ func (v *view) isDown(svc *api.Service) bool {
 	if !svc.HasOutage() || v.blind || outageSeverity(svc) != api.Critical {
 		return false
 	}
-	isMaintained := func(i *api.Instance) bool { return v.nodes[i.RouterID].Has(api.FlagMaintenance) }
 	// The first check after a restart in place belongs to the outage. That after a restart of srrd may disprove it.
 	isRecovering := svc.Runs == api.Running && !svc.Interruption.Uncertain
 	isKnown := svc.Served.Answer == api.AnswerNo && svc.Why != api.WhyJoining || isRecovering
-	return isKnown && !slices.ContainsFunc(svc.Running(), isMaintained)
+	return isKnown && !IsMaintained(v.Snapshot, svc)
+}
+
+// IsMaintained reports whether the service runs on a node that is in maintenance mode.
+func IsMaintained(s *api.Snapshot, svc *api.Service) bool {
+	return slices.ContainsFunc(s.Nodes, func(n api.Node) bool {
+		i := svc.On(n.RouterID)
+		return n.Has(api.FlagMaintenance) && i != nil && i.Runs()
+	})
 }
 
 // markPlanned marks the findings that belong to a planned interruption. They remain warnings, so that a script does not

@@ -14,6 +14,8 @@ import (
 )
 
 const (
+	// saveServedGrace is how long a restart waits for a pending write. Leases run out meanwhile.
+	saveServedGrace = 200 * time.Millisecond
 	// servedName is the file from which srrd learns since when no server may have run.
 	servedName = "served.json"
 	// saveServedEvery is by how much that time may be too long after a power loss.
@@ -44,7 +46,12 @@ func (d *Daemon) openInterruptions(dir string) {
 		d.log.Warn("the time before this start is missing from the timeline", "path", f.Path, "err", err)
 	}
 	d.closers.addContext("served services", func(ctx context.Context) error {
-		if d.view.sequence > 0 && !d.exit.detach { // leases run out while a restart waits for the disk
+		if d.exit.detach {
+			ctx, cancel := context.WithTimeout(ctx, saveServedGrace)
+			defer cancel()
+			return f.Wait(ctx)
+		}
+		if d.view.sequence > 0 {
 			d.saveInterruptions()
 		}
 		return f.Wait(ctx)

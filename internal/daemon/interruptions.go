@@ -20,21 +20,22 @@ const (
 	servedName = "served.json"
 	// saveServedEvery is by how much that time may be too long after a power loss.
 	saveServedEvery = time.Minute
-	// saveServedFirst is when it is first written after a start.
-	saveServedFirst = 10 * time.Second
+	// compareServedEvery is how soon it follows a change. Until then, the next srrd takes a new service for a first start.
+	compareServedEvery = 3 * time.Second
 )
 
 // servedFile is written without making the loop wait for the disk.
 type servedFile struct {
 	atomicfile.Background
-	due time.Duration
+	saved               interruption.Saved
+	savedAt, comparedAt time.Duration
 }
 
 func (d *Daemon) openInterruptions(dir string) {
 	f := &d.view.served
 	f.Path = filepath.Join(dir, servedName)
 	f.Log = d.log
-	f.due = d.host.SinceBoot() + saveServedFirst
+	f.comparedAt = d.host.SinceBoot()
 	var saved interruption.Saved
 	b, err := os.ReadFile(f.Path)
 	if err == nil {
@@ -60,14 +61,21 @@ func (d *Daemon) openInterruptions(dir string) {
 
 // saveInterruptionsIfDue runs in the loop.
 func (d *Daemon) saveInterruptionsIfDue() {
-	if now := d.host.SinceBoot(); now >= d.view.served.due {
-		d.view.served.due = now + saveServedEvery
+	f := &d.view.served
+	now := d.host.SinceBoot()
+	if now < f.comparedAt+compareServedEvery {
+		return
+	}
+	f.comparedAt = now
+	if f.savedAt == 0 || now >= f.savedAt+saveServedEvery || f.saved.IsOutdated(d.snapshot.Load()) {
+		f.savedAt = now
 		d.saveInterruptions()
 	}
 }
 
 func (d *Daemon) saveInterruptions() {
-	if b, err := json.Marshal(interruption.Save(d.snapshot.Load())); err == nil { // it fails after the year 9999
+	d.view.served.saved = interruption.Save(d.snapshot.Load())
+	if b, err := json.Marshal(d.view.served.saved); err == nil { // it fails after the year 9999
 		d.view.served.Put(append(b, '\n'))
 	}
 }

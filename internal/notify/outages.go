@@ -42,6 +42,19 @@ func (w *Watcher) isCovered(p *api.Problem, down outages) bool {
 	})
 }
 
+// preferMembers drops the outage of a group if that of a member begins with it, so that isCovered knows of neither.
+func (down outages) preferMembers(worst map[key]api.Problem) {
+	for subject, members := range down {
+		isFailedMember := func(svc *api.Service) bool {
+			p := worst[key{name: svc.Name}]
+			return svc.Name != subject && p.Severity == api.Critical && diagnosis.ReportsOutage(p.Code)
+		}
+		if k := (key{name: subject}); diagnosis.ReportsOutage(worst[k].Code) && slices.ContainsFunc(members, isFailedMember) {
+			delete(worst, k)
+		}
+	}
+}
+
 // followsShutdown reports whether a warning only restates that nodes have shut down cleanly.
 func followsShutdown(p *api.Problem, s *api.Snapshot) bool {
 	hasFailed := func(name string) bool {

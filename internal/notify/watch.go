@@ -200,6 +200,7 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot, own, cluster []api.
 	for _, p := range own {
 		note(key{own: true, name: ownSubject(p.About, s)}, p)
 	}
+	down.preferMembers(worst)
 	unknown := notKnown(s)
 	for k := range worst {
 		if w.subjects[k] == nil {

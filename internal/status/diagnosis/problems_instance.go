@@ -102,6 +102,9 @@ func (i instance) uncertainty() []finding {
 	default:
 		f = i.found(alarm.MayRun, join("it is not known whether it is running", i.HoldReason))
 	}
+	if i.svc.HasOutage() && !i.runsSomewhere && !i.view.blind {
+		f = f.rated(outageSeverity(i.svc))
+	}
 	if !i.NeedsWord { // the state will be known shortly
 		return []finding{f}
 	}

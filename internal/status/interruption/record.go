@@ -51,6 +51,7 @@ func (r *record) isOpen() bool { return !r.began.IsZero() }
 // follow returns an event if the kind of that is set.
 func (t *tracked) follow(c *causes, svc *api.Service) (e api.Event) {
 	now := c.snapshot.At
+	t.reviewProbes(c, svc)
 	switch {
 	case svc.Served.Cause == api.CauseStopped && !c.isActivating(svc):
 		return t.stopped(svc, now)
@@ -58,8 +59,12 @@ func (t *tracked) follow(c *causes, svc *api.Service) (e api.Event) {
 		return t.served(c, svc)
 	case t.isUnseen && t.otherHolder(svc, c.snapshot.RouterID) != nil:
 		other := t.otherHolder(svc, c.snapshot.RouterID)
+		lastSeen := cmp.Or(t.began, t.unknownSince)
 		e = t.withdraw(other.Title())
 		*t = tracked{holder: c.asHolder(svc, other), servedSince: now, last: t.last}
+		if other.Evidence.Disrupted {
+			t.unknownSince = lastSeen
+		}
 	}
 	t.noteLeaving(c, svc)
 	t.noteSight(c, svc)
@@ -67,8 +72,8 @@ func (t *tracked) follow(c *causes, svc *api.Service) (e api.Event) {
 	isDown := svc.Served.Answer == api.AnswerNo || svc.Why == api.WhyNotHeard || svc.Why == api.WhyNoQuorum
 	if isDown && !t.isOpen() {
 		t.noticed = now
-		t.began = t.lastSign(c, svc)
 		t.isOutage = !t.isOrdered(c, svc)
+		t.noteBeginning(c, svc)
 	}
 	if t.isOpen() && !t.isOutage {
 		t.isOutage = t.hasPlanFailed(c, svc)
@@ -115,6 +120,7 @@ func (t *tracked) stopped(svc *api.Service, now time.Time) (e api.Event) {
 func (t *tracked) served(c *causes, svc *api.Service) (e api.Event) {
 	now := c.snapshot.At
 	next := c.holderOf(svc)
+	t.isUncertain = t.isUncertain || t.hasMissedEnd(&next)
 	switch old := svc.On(t.holder.id); {
 	case t.wasOutOfSight(c, svc, &next):
 		e = t.withdraw(next.name)
@@ -136,8 +142,8 @@ func (t *tracked) served(c *causes, svc *api.Service) (e api.Event) {
 			kind = api.EventFailover
 		}
 		if kind == api.EventFailover && !t.isOpen() { // it was faster than a snapshot
-			t.began = t.lastSign(c, svc)
 			t.isOutage = true
+			t.noteBeginning(c, svc)
 		}
 		e = t.event(kind, now)
 		e.Target = next.name

@@ -1,8 +1,12 @@
 package interruption
 
 import (
+	"slices"
+	"time"
+
 	"srr/internal/api"
 	"srr/internal/base/routerid"
+	"srr/internal/medium"
 	"srr/internal/service"
 )
 
@@ -13,6 +17,63 @@ type sight struct {
 	isUncertain  bool // see api.Interruption
 	holderSilent bool // the holder's host responds, but its srrd has reported no stop
 	holderLost   bool // the holder could not be reached when the interruption began
+	isUnclear    bool // in the last snapshot, a reachable node may have run it
+	// unknownSince is the last sign of service before this node lost sight of it; zero: it has not.
+	unknownSince time.Time
+	// probers are the standbys whose probes were the only evidence when the interruption began.
+	probers []routerid.ID
+	// hidden are the nodes that could not be reached, and have not been seen without the service since.
+	hidden []routerid.ID
+}
+
+// noteBeginning dates an interruption that has just been noticed.
+func (t *tracked) noteBeginning(c *causes, svc *api.Service) {
+	t.began = t.lastSign(c, svc)
+	isUnordered := t.isOutage || t.cause.rank > rankPlanned
+	if isUnordered && !t.unknownSince.IsZero() && t.began.Sub(t.unknownSince) >= shortestOutage {
+		t.began = t.unknownSince
+		t.isUncertain = true
+	}
+	if svc.Served.Cause != api.CauseNoAnswer {
+		return
+	}
+	for _, i := range svc.Select(func(i *api.Instance) bool { return i.ProbeResults.Silent != medium.Probes{} }) {
+		t.probers = append(t.probers, i.RouterID)
+	}
+}
+
+// reviewProbes corrects an interruption that the probes have found before its cause was detected.
+func (t *tracked) reviewProbes(c *causes, svc *api.Service) {
+	hasPath := func(id routerid.ID) bool {
+		i := svc.On(id)
+		return !c.isBlind && i != nil && i.LastKnown.IsZero() && !i.Has(api.FlagUnreached) && !i.Has(api.FlagDoubted)
+	}
+	switch n := c.nodes[t.holder.id]; {
+	case len(t.probers) == 0:
+	case !slices.ContainsFunc(t.probers, hasPath):
+		t.isUncertain = true
+	case n != nil && n.State == api.NodeDown && !t.isWritten:
+		if heard := c.facts.LastResponse(svc.Name, t.holder.id); heard.After(t.began) && heard.Before(t.noticed) {
+			t.began = heard
+		}
+	}
+}
+
+func (t *tracked) noteHidden(svc *api.Service) {
+	for k := range svc.Instances {
+		i := &svc.Instances[k]
+		switch at := slices.Index(t.hidden, i.RouterID); {
+		case at < 0 && !i.LastKnown.IsZero():
+			t.hidden = append(t.hidden, i.RouterID)
+		case at >= 0 && i.LastKnown.IsZero() && i.State != service.Started.String():
+			t.hidden = slices.Delete(t.hidden, at, at+1)
+		}
+	}
+}
+
+// hasMissedEnd reports whether next may have served for some time before this node could see that.
+func (t *tracked) hasMissedEnd(next *holder) bool {
+	return t.isOpen() && (t.isUnclear || slices.Contains(t.hidden, next.id))
 }
 
 func (t *tracked) noteSight(c *causes, svc *api.Service) {
@@ -23,9 +84,17 @@ func (t *tracked) noteSight(c *causes, svc *api.Service) {
 	n, old := c.nodes[t.holder.id], svc.On(t.holder.id)
 	if !t.isOpen() {
 		isOwn := t.holder.id == c.snapshot.RouterID
-		t.isUncertain = !isOwn && (t.isUnseen || svc.Why == api.WhyNotHeard)
+		mayStillServe := n != nil && n.State == api.NodeSilent && t.cause.rank == rankFault
+		t.isUncertain = !isOwn && (t.isUnseen || mayStillServe || svc.Why == api.WhyNotHeard)
 		t.holderLost = n != nil && n.State == api.NodeDown
 	}
+	if svc.Runs == api.NotKnown && t.unknownSince.IsZero() && !t.servedSince.IsZero() {
+		t.unknownSince = t.lastSign(c, svc)
+	} else if svc.Runs == api.Running && svc.Served.Answer != api.AnswerNo {
+		t.unknownSince = time.Time{}
+	}
+	t.isUnclear = svc.Why == api.WhyUnclear
+	t.noteHidden(svc)
 	stillAnswers := svc.Runs == api.Running && svc.Served.Cause == api.CauseNotSeen
 	switch {
 	case n == nil:
@@ -42,7 +111,7 @@ func (t *tracked) noteSight(c *causes, svc *api.Service) {
 // noteReturn settles what the return of a lost holder proves. One that has kept running may have served its clients.
 func (t *tracked) noteReturn(next *holder) {
 	if t.holderLost {
-		t.isUncertain = t.hasContinued(next)
+		t.isUncertain = t.hasContinued(next) || t.hasMissedEnd(next)
 	}
 }
 
@@ -61,7 +130,8 @@ func (t *tracked) otherHolder(svc *api.Service, self routerid.ID) *api.Instance 
 	for k := range svc.Instances {
 		i := &svc.Instances[k]
 		isNew := i.RouterID != t.holder.id || i.Claim != t.holder.claim
-		hasRun := i.Word() == "stopping" || i.Runs() && i.Has(api.FlagAnnounced)
+		isHandingOver := i.Word() == "stopping" && !t.isUnclear
+		hasRun := isHandingOver || i.Runs() && i.Has(api.FlagAnnounced)
 		if i.RouterID != self && i.LastKnown.IsZero() && hasRun && isNew && svc.Anycast == nil {
 			return i
 		}

@@ -5,6 +5,8 @@ package interruption
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"time"
 
 	"srr/internal/api"
@@ -76,11 +78,18 @@ func Save(s *api.Snapshot) Saved {
 		case !svc.Local, svc.Served.Cause == api.CauseStopped:
 		case svc.Interruption.Lasts():
 			saved.Open[svc.Name] = *svc.Interruption
-		case svc.Runs == api.Running:
+		case svc.Runs != api.NotRunning: // One that is not known must not count as a first start.
 			saved.Served = append(saved.Served, svc.Name)
 		}
 	}
 	return saved
+}
+
+// IsOutdated reports whether a snapshot has other services that are served, or other interruptions.
+func (saved *Saved) IsOutdated(s *api.Snapshot) bool {
+	next := Save(s)
+	isSame := func(a, b api.Interruption) bool { return a.Began.Equal(b.Began) && a.Planned == b.Planned }
+	return !slices.Equal(saved.Served, next.Served) || !maps.EqualFunc(saved.Open, next.Open, isSame)
 }
 
 // Restore presumes that each service has been down since it was saved. That is withdrawn if it is found running.

@@ -27,6 +27,7 @@ import (
 	"srr/internal/journal"
 	"srr/internal/node"
 	"srr/internal/node/apply"
+	"srr/internal/notify"
 	"srr/internal/platform"
 	"srr/internal/status/availability"
 	"srr/internal/status/tracking"
@@ -44,6 +45,8 @@ type Options struct {
 	Inspect, InspectKernel hostcheck.Inspector
 	// Extensions construct further subsystems.
 	Extensions []func(subsystem.Host, *network.Network) subsystem.Subsystem
+	// OnNotice sees each notice, whether or not a destination is configured. It must not block, and may be nil.
+	OnNotice func(notify.Notice)
 }
 
 // Daemon is one srrd. Its loop owns the core; other goroutines send events and requests to it.

@@ -157,6 +157,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	})
 	d.closers.addContext("services", d.services.Close)
 	d.notices = notices.New(d.host)
+	d.notices.Observe(d.opt.OnNotice)
 	d.shared = shared.New(d.host, shared.Options{Daemon: sharedDaemon{&apiBackend{d}}, Admin: admin{d.quorum, d.storage, d.fencing}, Identity: store, Prober: d.prober()})
 	d.shared.Register(peerPort)
 	d.pki.SetAdmit(d.shared.Admit)

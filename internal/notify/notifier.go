@@ -42,6 +42,7 @@ type Notifier struct {
 	snapshot func() api.Snapshot
 	changed  chan struct{}
 	watcher  Watcher
+	observer func(Notice)
 	closing  sync.WaitGroup // workers that are draining their queues
 
 	mu      sync.Mutex
@@ -53,6 +54,9 @@ type Notifier struct {
 func New(snapshot func() api.Snapshot, log *slog.Logger) *Notifier {
 	return &Notifier{log: log, snapshot: snapshot, changed: make(chan struct{}, 1)}
 }
+
+// Observe has a function called with each notice, also without any route. It must be called before Run.
+func (n *Notifier) Observe(observer func(Notice)) { n.observer = observer }
 
 // Changed signals a new snapshot. It never blocks.
 func (n *Notifier) Changed() {
@@ -103,7 +107,7 @@ func (n *Notifier) Run(ctx context.Context) {
 
 // evaluate queues the notices for the current snapshot. A node without sinks tracks nothing.
 func (n *Notifier) evaluate(now time.Duration, isLast bool) {
-	if !n.hasRoutes() {
+	if !n.hasRoutes() && n.observer == nil {
 		return
 	}
 	s := n.snapshot()
@@ -116,6 +120,9 @@ func (n *Notifier) evaluate(now time.Duration, isLast bool) {
 	for _, notice := range notices {
 		n.log.Info("notice", "event", notice.Event, "subject", notice.Subject, "text", notice.Text)
 		n.enqueue(notice, &s)
+		if n.observer != nil {
+			n.observer(notice)
+		}
 	}
 }
 

@@ -53,6 +53,15 @@ var daemonMutants = []mutant{
 		{"lease/fencing.go", "at = max(at, renewed+fenceAfter(holder.equivalent()))", "at = max(at, renewed)"},
 		{"lease/voter_fencing.go", "v.reconnected[from])+fenceAfter(length)", "v.reconnected[from])-length"},
 	}},
+
+	bug("pager: a failing check is only a warning", "status/diagnosis/problems_verdict.go",
+		"case v.isDown(svc), ", "case "),
+	bug("pager: a critical problem is sent as a warning", "notify/watch.go",
+		"api.Critical: failed}", "api.Critical: degraded}"),
+	bug("pager: no interruption is planned", "status/interruption/record.go",
+		"t.isOutage = !t.isOrdered(c, svc)", "t.isOutage = true"),
+	bug("pager: an outage begins at its detection", "status/interruption/sight.go",
+		"t.began = t.lastSign(c, svc)", "t.began = c.snapshot.At"),
 }
 
 const virtualCluster = "./internal/daemon/daemontest"
@@ -67,7 +76,7 @@ func huntInVirtualCluster(ctx context.Context, overlay, bin string) (string, err
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build: %w\n%s", err, out)
 	}
-	if found, err := playUntilFailed(ctx, bin, "TestSchedules"); found != "" || err != nil {
+	if found, err := playUntilFailed(ctx, bin, "TestSchedules.*"); found != "" || err != nil {
 		return found, err
 	}
 	return playUntilFailed(ctx, bin, "TestFixedFaults")

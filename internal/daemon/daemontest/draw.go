@@ -60,6 +60,19 @@ func drawWalk(r *rand.Rand, f Features) Schedule {
 	return s
 }
 
+// DrawPatchDay returns a schedule of planned operations without any fault.
+func DrawPatchDay(seed uint64) Schedule {
+	const operations = 4
+	r := rand.New(rand.NewPCG(seed, 1))
+	f := drawFeatures(r)
+	f.LongStart = true
+	s := Schedule{Features: f}
+	for _, name := range shuffled(r, f, plannedVerbs)[:operations] {
+		s.Steps = append(s.Steps, drawStep(r, f, named(name)[0]), "wait "+f.SettleTime().String(), "recover")
+	}
+	return s
+}
+
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
 func drawFeatures(r *rand.Rand) Features {

@@ -165,6 +165,7 @@ func (j *judge) awaitsArrival(s *step, o *observed, since time.Time) bool {
 
 // noteStop lets the end of a stop spread among the servers.
 func (j *judge) noteStop(o *observed) {
+	o.unmanaged.note(j.isUnmanaged(o))
 	for m := range o.stoppedOn {
 		if j.anyOther(m, func(other *member) bool { return !o.stoppedOn[other] && j.hears(m, other, reconnectTime) }) {
 			delete(o.stoppedOn, m)

@@ -85,7 +85,7 @@ func respondWrongly(b *platformtest.Behavior) { b.Wrong = true }
 func updatePrograms(s *step) {
 	defer s.judge.lock()()
 	for _, m := range s.site.servers {
-		b := usualBehavior
+		b := s.site.healthyBehavior()
 		for _, fault := range s.judge.steps {
 			if fault.behavior != nil && fault.service == s.service && fault.hits(m) && fault.isOutstanding() {
 				fault.behavior(&b)

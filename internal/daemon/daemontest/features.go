@@ -31,6 +31,8 @@ type Features struct {
 	StopTime bool
 	// Proxy adds a virtual IP without an agent, for a program that runs on every server.
 	Proxy bool
+	// LongStart makes the programs take longStart to start, although they are healthy.
+	LongStart bool
 	// RequiresFencing gives the strict services that key.
 	RequiresFencing bool
 	// Groups puts each other service into a group, with a program on which it depends.

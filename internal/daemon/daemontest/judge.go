@@ -24,6 +24,7 @@ type judge struct {
 
 	eventsMu sync.Mutex
 	events   []platformtest.Event
+	pager    pager
 
 	mu        sync.Mutex
 	violation *Violation
@@ -35,6 +36,10 @@ type judge struct {
 	race        race
 	services    map[string]*observed
 	hooks       map[instanceKey]*hookHistory // in this boot
+	// unexplained has the failures that were sent during a step whose result is still open.
+	unexplained []page
+	// leftDownAt is when an outage has last outlasted a stop and a start.
+	leftDownAt time.Time
 }
 
 // observed is what the judge knows of a service.
@@ -60,10 +65,19 @@ type observed struct {
 	misplaced period // it could fail back
 	// stoppedOn has the servers that may still obey an operator's stop.
 	stoppedOn map[*member]bool
+	unmanaged period
 	// outdated means that its definition has changed since its last start.
 	outdated bool
 	// knownAt is when it has last suffered from a known fault.
-	knownAt time.Time
+	knownAt  time.Time
+	failures []page          // oldest first
+	paged    map[string]page // the failures whose end has not been reported, by subject
+	// unpaged means that the last notice does not tell of an outage, and unresolved that it tells of one that is over.
+	unpaged, unresolved period
+	// incident is an outage that the servers can see, and that no operator has taken in hand.
+	incident  period
+	downtimes spans                   // all outages
+	limited   map[*recordLimit]*spans // when each has applied
 }
 
 func newJudge(s *site, isKnown func(*judge, *Violation) bool) *judge {
@@ -77,6 +91,7 @@ func newJudge(s *site, isKnown func(*judge, *Violation) bool) *judge {
 		hooks:    map[instanceKey]*hookHistory{},
 	}
 	for _, m := range s.members() {
+		m.pager = &j.pager
 		j.hosts[m] = &hostState{noPath: periods[*serviceClient]{}}
 	}
 	for _, svc := range s.services {
@@ -88,6 +103,8 @@ func newJudge(s *site, isKnown func(*judge, *Violation) bool) *judge {
 			spent:     map[reasonKey]bool{},
 			waits:     periods[waitKey]{},
 			able:      periods[pathKey]{},
+			limited:   map[*recordLimit]*spans{},
+			paged:     map[string]page{},
 			stoppedOn: map[*member]bool{},
 		}
 	}
@@ -115,6 +132,7 @@ func (j *judge) begin() (end func()) {
 			}
 		})
 	}
+	j.pager.take() // those of the setup
 	j.request()
 	repeat(requestInterval, j.request)
 	repeat(requestInterval, func() { j.checkStatus(ctx) })
@@ -146,6 +164,7 @@ func (j *judge) request() {
 	for _, e := range events {
 		j.handle(e)
 	}
+	j.checkNotices()
 	for _, svc := range j.site.services {
 		o := j.services[svc.id]
 		j.noteStop(o)
@@ -154,6 +173,8 @@ func (j *judge) request() {
 		j.checkSplitBrain(o)
 		j.checkEffects(o)
 		j.checkFailback(o)
+		j.checkPaged(o)
+		j.noteDowntime(o)
 	}
 }
 

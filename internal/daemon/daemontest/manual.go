@@ -31,7 +31,12 @@ const (
 	gatewaySilence    = 3 * time.Second
 	pathRepair        = 5 * time.Second
 	slowestRenewal    = time.Second
+	probeInterval     = 3 * time.Second
 	preflightInterval = 30 * time.Second
+
+	// noticeDelay is how long a problem lasts before it is notified, and quietAfterJoin how long a new srrd notifies none.
+	noticeDelay    = 2 * time.Second
+	quietAfterJoin = 10 * time.Second
 
 	checkTimeout  = 3 * time.Second
 	checkFall     = 2

@@ -33,6 +33,8 @@ type Node struct {
 	Extensions []func(subsystem.Host, *network.Network) subsystem.Subsystem
 
 	cluster *Cluster
+	// pager receives the notices of a server; nil: it derives none.
+	pager *pager
 
 	mu    sync.Mutex
 	srrd  *srrd // the latest one; nil: none was started
@@ -130,6 +132,7 @@ func (n *Node) open(ctx context.Context, s *srrd, host *platform.Platform) (run 
 	d, err := daemon.New(ctx, daemon.Options{
 		Config: n.ConfigPath(), Software: "test", Platform: host, Log: log,
 		Extensions: append([]func(subsystem.Host, *network.Network) subsystem.Subsystem{keepLoop}, n.Extensions...),
+		OnNotice:   n.pager.receiver(n, s),
 	})
 	if only, isWitness := errors.AsType[*daemon.WitnessConfig](err); isWitness {
 		return func(ctx context.Context) error { return witness.Run(ctx, only.Config, host, log) }, nil

@@ -131,7 +131,8 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 
 // stopAndStart is how long the programs take to move, with the faults that they have had since a time.
 func (j *judge) stopAndStart(o *observed, since time.Time) time.Duration {
-	d := usualBehavior.StopTime + usualBehavior.StartTime + overhead
+	healthy := j.site.healthyBehavior()
+	d := healthy.StopTime + healthy.StartTime + overhead
 	for _, s := range j.steps {
 		hasCost := s.cost != nil && !(s.ofService && o.isProxy()) // SRR does not restart that program
 		if hasCost && s.concerns(o) && s.lastedUntil(since.Add(-requestInterval)) {
@@ -141,18 +142,22 @@ func (j *judge) stopAndStart(o *observed, since time.Time) time.Duration {
 	return d
 }
 
-// detectedOutage returns a service whose outage status on a server must show by now; nil if there is none. By
-// its help, status excuses an operator's command, and evidence that is missing during a start.
+// isDetected reports whether status must show an outage of a service by now. By its help, status excuses an operator's
+// command, and evidence that is missing during a start.
+func (j *judge) isDetected(o *observed) bool {
+	outage := o.outages.of(j.site.observableClient())
+	if !outage.holds || j.isUnmanaged(o) || o.unmanaged.heldWithin(requestInterval) {
+		return false
+	}
+	mayBeCause := func(s *step) bool { return s.isFault() || s.is("gateway-down") }
+	return time.Since(latest(outage.began, j.detectedAt(o, mayBeCause))) > j.stopAndStart(o, outage.began)
+}
+
+// detectedOutage returns a service whose outage status on a server must show by now; nil if there is none.
 func (j *judge) detectedOutage(m *member) *observed {
 	defer j.lock()()
 	for _, svc := range j.site.services {
-		o := j.services[svc.id]
-		outage := o.outages.of(j.site.observableClient())
-		if !outage.holds || j.isJoining(m) || j.isUnmanaged(o) {
-			continue
-		}
-		mayBeCause := func(s *step) bool { return s.isFault() || s.is("gateway-down") }
-		if time.Since(latest(outage.began, j.detectedAt(o, mayBeCause))) > j.stopAndStart(o, outage.began) {
+		if o := j.services[svc.id]; j.isDetected(o) && !j.isJoining(m) {
 			return o
 		}
 	}
@@ -170,6 +175,7 @@ func (j *judge) checkStatus(ctx context.Context) {
 		hasRead = true
 		output, code := m.status()
 		if code != 0 {
+			j.checkSeverity(m)
 			continue
 		}
 		time.Sleep(overhead) // the outage may just be ending

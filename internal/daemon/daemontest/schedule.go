@@ -115,6 +115,7 @@ func Play(t testing.TB, s Schedule) *Violation {
 	}
 	p.judge = newJudge(p.site, s.isKnown)
 	p.setUp()
+	began := time.Now()
 	defer p.judge.begin()()
 	for _, line := range s.Steps {
 		if p.judge.verdict() == nil {
@@ -122,6 +123,7 @@ func Play(t testing.TB, s Schedule) *Violation {
 		}
 	}
 	p.recover()
+	p.judge.checkJournals(began)
 	v := p.judge.verdict()
 	if v != nil && v.Service != "" {
 		p.explain(p.service(v.Service))

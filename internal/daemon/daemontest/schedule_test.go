@@ -31,6 +31,15 @@ func TestSchedules(t *testing.T) {
 	}
 }
 
+// TestSchedulesOfPatchDays plays planned operations on programs with a long start, for a tenth of the seeds.
+func TestSchedulesOfPatchDays(t *testing.T) {
+	for seed := *from; seed < *from+seedtest.Count(*seeds); seed++ {
+		if seed%10 == 0 {
+			runCase(t, fmt.Sprint(seed), func(t *testing.T) { expectOnly(t, knownFaults, DrawPatchDay(seed)) })
+		}
+	}
+}
+
 // expectOnly plays a schedule, in which only the accepted faults may violate a rule.
 func expectOnly(t *testing.T, accepted []knownFault, s Schedule) {
 	if *untilFailed && hasFailed.Load() {

@@ -45,6 +45,17 @@ var programs = [2]string{"/bin/true", "/bin/echo"}
 // usualBehavior is that of a healthy program.
 var usualBehavior = platformtest.Behavior{StartTime: 300 * time.Millisecond, StopTime: 200 * time.Millisecond}
 
+// longStart is within the timeout, but longer than a problem must last to be notified.
+const longStart = 5 * time.Second
+
+func (f Features) healthyBehavior() platformtest.Behavior {
+	b := usualBehavior
+	if f.LongStart {
+		b.StartTime = longStart
+	}
+	return b
+}
+
 func (svc *service) dependency() string { return svc.id + dependencySuffix }
 
 // nameOn returns the name under which a host runs the service, if it does.

@@ -102,7 +102,7 @@ func (s *site) addMember(name string, number byte, management Network) *member {
 		m.Host.AddPolicyRoute(s.clientAddress, on.Router())
 	}
 	for _, svc := range s.services {
-		svc.setBehavior(m.Host, usualBehavior)
+		svc.setBehavior(m.Host, s.healthyBehavior())
 	}
 	return m
 }

@@ -23,6 +23,14 @@ const (
 	NoFailback Rule = "no failback"
 	// Green: an outage has outlasted its detection, and status on a server exits with 0.
 	Green Rule = "green"
+	// NotCritical: an outage that nobody has ordered has outlasted its detection, and a server has no critical problem.
+	NotCritical Rule = "not critical"
+	// NoPage: no server has sent failure for such an outage, or none has told of its end.
+	NoPage Rule = "no page"
+	// NeedlessPage: a server has sent failure for a planned operation that has succeeded, or twice for one outage.
+	NeedlessPage Rule = "needless page"
+	// WrongRecord: the journals miss an outage, or one has another duration than the client has seen.
+	WrongRecord Rule = "wrong record"
 	// Disagree: servers that hear each other report different worst severities for longer than a moment.
 	Disagree Rule = "servers disagree"
 	// AdviceFails: all is repaired, and the advice of status does not lead to green.

@@ -33,6 +33,9 @@ func New(host subsystem.Host) *Notices {
 	return &Notices{notifier: notify.New(func() api.Snapshot { return *host.Snapshot() }, host.Log)}
 }
 
+// Observe is notify.Notifier.Observe.
+func (n *Notices) Observe(observer func(notify.Notice)) { n.notifier.Observe(observer) }
+
 // Prepare implements subsystem.Subsystem. Unchanged sinks are kept, so that their deliveries go on.
 func (n *Notices) Prepare(next *config.Config) (commit func(), err error) {
 	if reflect.DeepEqual(n.current, next.Notify) {

@@ -1,0 +1,125 @@
+package daemontest
+
+import (
+	"slices"
+	"time"
+
+	"srr/internal/api"
+)
+
+// limit is a condition under which the manual lets the servers see an interruption differently than the client.
+type limit struct {
+	citation
+	holds func(*judge, *observed) bool
+}
+
+func (j *judge) meetsAny(limits []*limit, o *observed) bool {
+	return slices.ContainsFunc(limits, func(l *limit) bool { return l.holds(j, o) })
+}
+
+// during returns the condition that one of the verbs concerns a service, or has just ended.
+func during(names ...string) func(*judge, *observed) bool {
+	return func(j *judge, o *observed) bool {
+		return j.anyStep(func(s *step) bool { return s.is(names...) && s.concerns(o) && s.lastedWithin(pathRepair) })
+	}
+}
+
+var (
+	beyondGateway = &limit{
+		citation: citation{"addresses.md", "do not see a fault at or behind the gateway"},
+		holds: func(j *judge, o *observed) bool {
+			return !j.site.Routed && during("gateway-down", "rack-uplink-down", "no-default-route")(j, o)
+		},
+	}
+	falseEvidence = &limit{
+		citation: citation{"monitoring.md", "A failing check or probe counts, even if clients are served"},
+		holds: func(j *judge, o *observed) bool {
+			isRelayed := j.site.Voters == ThreeServers && during("partial-partition")(j, o)
+			return isRelayed || during("false-alarm", "filter-pings")(j, o)
+		},
+	}
+	// twoSides: servers that are apart both run the service.
+	twoSides = &limit{
+		citation: citation{"monitoring.md", "In a partition, each side reports its own instance"},
+		holds: func(j *judge, o *observed) bool {
+			runs := func(m *member) bool { return o.ran.of(m).heldWithin(overhead) && j.isUp(m) }
+			return j.anyServer(func(m *member) bool {
+				isRival := func(other *member) bool { return runs(other) && !j.hears(m, other, reconnectTime) }
+				return runs(m) && j.anyOther(m, isRival)
+			})
+		},
+	}
+	lastServer = &limit{
+		citation: citation{"monitoring.md", "A node that hears no other may not notice that clients cannot reach it"},
+		holds: func(j *judge, o *observed) bool {
+			return j.anyServer(func(m *member) bool { return j.runsAlone(o, m) && !j.anyOther(m, j.isUp) })
+		},
+	}
+	afterReboot = &limit{
+		citation: citation{"monitoring.md", "only a warning while a host that has just rebooted may still run the service"},
+		holds: func(j *judge, o *observed) bool {
+			return j.anyStep(func(s *step) bool {
+				hasBooted := s.is("reboot", "power-off") && !s.isOutstanding() && s.lastedWithin(rebootHold+joinTime)
+				return hasBooted && slices.Contains(s.active, o)
+			})
+		},
+	}
+)
+
+// runsAlone reports whether the program works on a server that no standby probes; see lastServer.
+func (j *judge) runsAlone(o *observed, m *member) bool {
+	return j.isUp(m) && o.runsOn(m.Host) && o.worksOn(m.Host) && j.hearsNoPeer(m)
+}
+
+// pageLimits suspend the rules NotCritical and NoPage.
+var pageLimits = []*limit{beyondGateway, falseEvidence, twoSides, lastServer, afterReboot}
+
+// recordLimit lets a recorded duration be shorter or longer than the client's.
+type recordLimit struct {
+	*limit
+	shorter, longer time.Duration
+	kind            string // of the events to which it applies; empty: all
+}
+
+const anyLength = testTimeout
+
+// pathFaults are the verbs that only probes may notice.
+var pathFaults = []string{
+	"link-down", "dead-port", "short-outage", "switch-reboot", "session-down", "no-default-route", "gateway-down",
+	"short-pause", "reboot",
+}
+
+var recordLimits = []*recordLimit{
+	{limit: beyondGateway, shorter: anyLength, longer: anyLength},
+	{shorter: anyLength, limit: &limit{
+		citation: lastServer.citation,
+		holds:    func(j *judge, o *observed) bool { return lastServer.holds(j, o) && o.isDown() },
+	}},
+	{limit: falseEvidence, longer: anyLength},
+	{longer: anyLength, kind: api.EventFailover, limit: &limit{
+		citation: citation{"monitoring.md", "A node that takes over counts the former one as down from its last heartbeat"},
+		holds: func(j *judge, o *observed) bool {
+			holder := j.server(o.service, j.site.observableClient())
+			isApart := func(m *member) bool { return j.isUp(m) && j.contact(m, holder).unheard.holds }
+			return holder != nil && j.anyOther(holder, isApart)
+		},
+	}},
+	{shorter: anyLength, limit: &limit{
+		citation: citation{"monitoring.md", "A service that a command or a key has stopped has none"},
+		holds:    func(_ *judge, o *observed) bool { return len(o.stoppedOn) > 0 },
+	}},
+	{shorter: anyLength, limit: &limit{
+		citation: citation{"monitoring.md", "A renamed service counts as a new one"},
+		holds: func(j *judge, o *observed) bool {
+			return j.anyStep(func(s *step) bool { return s.is("rename") && s.concerns(o) && (o.outdated || s.isOutstanding()) })
+		},
+	}},
+	{shorter: probeInterval, longer: 2 * probeInterval, limit: &limit{
+		citation: citation{"monitoring.md", "Its duration is exact to the interval of that sign"},
+		holds:    during(pathFaults...),
+	}},
+	{shorter: anyLength, limit: &limit{
+		citation: citation{"monitoring.md", "it counts from the detection"},
+		holds:    during("stall-all", "switch-reboot"),
+	}},
+}

@@ -95,6 +95,8 @@ func (t *tracked) noteSight(c *causes, svc *api.Service) {
 	}
 	t.isUnclear = svc.Why == api.WhyUnclear
 	t.noteHidden(svc)
+	mayBeReplaced := len(t.hidden) > 0 && old != nil && old.Runs() && old.Has(api.FlagUnreached)
+	t.isUncertain = t.isUncertain || mayBeReplaced
 	stillAnswers := svc.Runs == api.Running && svc.Served.Cause == api.CauseNotSeen
 	switch {
 	case n == nil:

@@ -85,9 +85,15 @@ func Save(s *api.Snapshot) Saved {
 	return saved
 }
 
-// IsOutdated reports whether a snapshot has other services that are served, or other interruptions.
+// IsOutdated reports whether a snapshot has other services that are served, or other interruptions. It waits while
+// one has just begun, so that the write does not compete with those of a failover.
 func (saved *Saved) IsOutdated(s *api.Snapshot) bool {
 	next := Save(s)
+	for _, x := range next.Open {
+		if s.At.Sub(x.Began) < shortestOutage {
+			return false
+		}
+	}
 	isSame := func(a, b api.Interruption) bool { return a.Began.Equal(b.Began) && a.Planned == b.Planned }
 	return !slices.Equal(saved.Served, next.Served) || !maps.EqualFunc(saved.Open, next.Open, isSame)
 }

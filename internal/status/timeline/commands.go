@@ -48,6 +48,12 @@ func commandEntry(e *api.Event) Entry {
 	}
 }
 
+// isOneRebootRequest reports whether two entries stem from one drain --for-reboot, which srrctl repeats when it is granted.
+func isOneRebootRequest(a, b Entry) bool {
+	isRequest := a.Kind == api.EventCommand && strings.Contains(a.Cause, "--for-reboot")
+	return isRequest && a.From == b.From && a.Cause == b.Cause && a.Began.Sub(b.Began).Abs() <= sameIncident
+}
+
 // commandText says who did what, as in "root drained n1". The event itself also has the user's address and credential.
 func commandText(e *api.Event) string {
 	c, ok := compat.ParseCommand(e.Detail)

@@ -34,3 +34,16 @@ func TestCommandsReadAsSentences(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedRebootRequestIsOneEntry(t *testing.T) {
+	for line, want := range map[string]int{"drain --for-reboot": 2, "restart web": 3} {
+		var events []api.Event
+		for _, now := range []float64{0, 3, 3600} {
+			detail := "root (socket) from socket: " + line + ": accepted: done"
+			events = append(events, api.Event{Node: "n1", Time: at(now), Kind: api.EventCommand, Detail: detail})
+		}
+		if got := summaries(Merge(events)); len(got) != want {
+			t.Errorf("entries %q, want %d", got, want)
+		}
+	}
+}

@@ -30,7 +30,8 @@ type Entry struct {
 	IsUncertain bool               `json:"uncertain,omitempty"` // Down is an upper bound
 
 	observer string
-	claim    uint64 // of To
+	written  time.Time // by the observer, for which it has lasted until then
+	claim    uint64    // of To
 	stop     time.Duration
 	accounts []string // the nodes that have reported it
 }
@@ -69,7 +70,7 @@ func Merge(events []api.Event) []Entry {
 		all = append(all, entriesOf(name, of)...)
 	}
 	slices.SortFunc(all, func(a, b Entry) int { return cmp.Or(a.Began.Compare(b.Began), slices.Compare(a.Services, b.Services)) })
-	return condense(all)
+	return condense(slices.CompactFunc(all, isOneRebootRequest))
 }
 
 // entriesOf merges the events of one service.
@@ -155,7 +156,7 @@ func entryOf(name string, e *api.Event) Entry {
 	entry := Entry{
 		Kind: e.Kind, Began: began(e), Ended: e.Time, Services: []string{name}, From: e.Origin, To: e.Target, Cause: e.Detail,
 		Down: map[string]float64{name: e.TookSeconds}, IsPlanned: e.Planned, IsUncertain: e.Uncertain,
-		observer: e.Node, claim: e.Claim, stop: seconds(e.StopSeconds), accounts: []string{e.Node},
+		observer: e.Node, written: e.Time, claim: e.Claim, stop: seconds(e.StopSeconds), accounts: []string{e.Node},
 	}
 	switch e.Kind {
 	case api.EventOutage:
@@ -179,11 +180,13 @@ func accountOf(all []Entry, next *Entry) *Entry {
 	for i := range slices.Backward(all) {
 		e := &all[i]
 		beganTogether := e.Began.Sub(next.Began).Abs() <= sameIncident
+		overlaps := e.Began.Before(next.written) && next.Began.Before(e.written)
 		isOpen := e.Ended.IsZero() || next.Ended.IsZero()
+		lastedTogether := isOpen && (beganTogether || overlaps)
 		lacksNodes := e.From == "" || next.From == "" // srrd has started during the outage
 		endedTogether := !isOpen && (e.To == next.To || lacksNodes) && e.Ended.Sub(next.Ended).Abs() <= e.tolerance(next)
 		isRepeated := !e.Ended.IsZero() && slices.Contains(e.accounts, next.observer)
-		if (e.From == next.From || lacksNodes) && !isRepeated && (isOpen && beganTogether || endedTogether) {
+		if (e.From == next.From || lacksNodes) && !isRepeated && (lastedTogether || endedTogether) {
 			return e
 		}
 	}
@@ -201,6 +204,9 @@ func (e *Entry) tolerance(other *Entry) time.Duration {
 // complete adds another account.
 func (e *Entry) complete(next Entry) {
 	if next.Ended.IsZero() {
+		if e.Ended.IsZero() && next.isBetterThan(e) {
+			*e = next
+		}
 		return
 	}
 	accounts := []string{next.observer}

@@ -144,3 +144,25 @@ func TestSummaries(t *testing.T) {
 		}
 	}
 }
+
+// The last signs of service that two nodes have seen can be several check intervals apart.
+func TestOutageWithDifferentBeginningsIsOneEntry(t *testing.T) {
+	account := func(node, kind string, began, now float64) api.Event {
+		return api.Event{Node: node, Time: at(now), Service: "web", Kind: kind, Origin: "n1", TookSeconds: now - began}
+	}
+	for seed := range uint64(100) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		began := 100 * r.Float64()
+		events := []api.Event{
+			account("n1", api.EventOutage, 100*r.Float64(), 105+r.Float64()),
+			account("n2", api.EventOutage, began, 105+r.Float64()),
+			account("n2", api.EventOutageOver, began, 200), // n1 has died meanwhile
+			account("n2", api.EventOutage, 300, 305),
+		}
+		for known, want := range map[int]int{2: 1, 3: 1, 4: 2} {
+			if got := summaries(Merge(events[:known])); len(got) != want {
+				t.Fatalf("seed %d: %d events make the entries %q, want %d", seed, known, got, want)
+			}
+		}
+	}
+}

@@ -64,7 +64,7 @@ func (p *printer) printServices(s *api.Snapshot) {
 			runsOn = a.Summary()
 			since, health, elsewhere = nil, slices.Compact(slices.Sorted(slices.Values(health))), []string{a.NotServing()}
 		}
-		if !svc.DownSince.IsZero() {
+		if !svc.DownSince.IsZero() && w.Runs != api.Running {
 			since = []string{age(svc.DownSince, s.At)}
 		}
 		healthCell := text("")

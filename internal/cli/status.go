@@ -135,6 +135,9 @@ func (p *printer) printProblems(s *api.Snapshot, problems []api.Problem) {
 	if down := diagnosis.Headline(s); down != "" {
 		p.line(in(red, down+"."))
 	}
+	if planned := diagnosis.PlannedHeadline(s); planned != "" {
+		p.line(in(yellow, planned+"."))
+	}
 	if u := diagnosis.FindUnverified(s, nil); u != nil {
 		p.printUnverified(u)
 		if len(problems) == 0 {

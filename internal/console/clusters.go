@@ -26,6 +26,7 @@ func summarize(s *api.Snapshot) *clusterSummary {
 	problems := headlines(diagnosis.Fold(diagnosis.Problems(s)))
 	sum := &clusterSummary{Banner: countUp(s, problems), Node: short(s.Node, 64), Software: short(s.Software, 32)}
 	sum.Banner.Unverified = nil // its size is not bounded
+	sum.Banner.Down = short(sum.Banner.Down, maxProblemText)
 	sum.Banner.Alone = short(sum.Banner.Alone, maxProblemText)
 	if n := sum.Banner.Critical + sum.Banner.Warning; n > 0 { // A notice is no problem.
 		sum.Subject, sum.Worst, sum.More = short(problems[0].Subject, 64), short(problems[0].Text, maxProblemText), n-1

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"runtime"
+	"strings"
 	"time"
 
 	"srr/internal/api"
@@ -27,7 +28,8 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"plural": plural, "titled": titled, "eventClass": eventClass,
 	"iso": iso, "took": took, "timeOfDay": timeOfDay, "icon": func() string { return assetPath("srr.svg") },
 	"stateWords": service.ShortState, "reasonWords": service.ReasonWords,
-	"activity": activity, "strict": (*api.Service).Strict,
+	"shortStates": strings.NewReplacer(" is active/", " is ").Replace, // in a sentence of srrctl explain
+	"activity":    activity, "strict": (*api.Service).Strict,
 	"health": healthOf, "flags": flagLabels, "ownership": ownership, "bytes": api.ByteSize, "estimate": api.Estimate,
 	"healthClass": classBy(diagnosis.HealthLevel),
 	"servedClass": classBy(diagnosis.ServedLevel), "protectedClass": classBy(diagnosis.ProtectedLevel),

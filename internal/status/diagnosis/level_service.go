@@ -12,6 +12,9 @@ func ServiceLevel(svc *api.Service, w *Where) Level {
 	if level != LevelGood {
 		return level
 	}
+	if svc.HasPlannedInterruption() { // it waits for its first check
+		return LevelBusy
+	}
 	if worst := max(ServedLevel(svc.Served), ProtectedLevel(svc.Protected)); worst > LevelOff {
 		return worst
 	}

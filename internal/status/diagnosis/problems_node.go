@@ -15,7 +15,7 @@ func (v *view) nodeProblems(n *api.Node) (all []finding) {
 	case n.State == api.NodeDown && isVacant(v.Snapshot, n):
 		return nil // reported as a vacancy
 	case n.State == api.NodeSilent && n.Has(api.FlagLeaving):
-		all = append(all, found(alarm.Silent, about, hasShutDown).since(n.Since).absence(n.Title()))
+		all = append(all, found(alarm.Silent, about, hasShutDown).advise(startHost).since(n.Since).absence(n.Title()))
 	case n.State == api.NodeDown && !v.blind:
 		all = append(all, v.unreachable(n).since(n.Since))
 	case n.State == api.NodeSuspect:
@@ -37,7 +37,10 @@ func (v *view) nodeProblems(n *api.Node) (all []finding) {
 	return append(all, v.idleProblems(n)...)
 }
 
-const hasShutDown = "has shut down"
+const (
+	hasShutDown = "has shut down"
+	startHost   = "wait for its reboot, or start it; if it is up, there: systemctl start srrd"
+)
 
 // checkHost begins the advice for a host that cannot be reached.
 const checkHost = "check its power and its links; if it is up, "
@@ -51,12 +54,13 @@ func (v *view) unreachable(n *api.Node) finding {
 	if n.Source == api.SourceNotHeard {
 		f.Text += ", or srrd does not run there"
 	}
+	advice := checkHost + "there: " + v.neighborsCommand()
 	if n.Has(api.FlagLeaving) {
 		f.Text = hasShutDown
+		advice = startHost
 	} else if v.mayRunTwice(n) {
 		f.Text += " (non-strict services may run twice)"
 	}
-	advice := checkHost + "there: " + v.neighborsCommand()
 	if m := v.Shared.Member(n.Name); m != nil && !m.Witness {
 		return f.advise(advice).orLost(n.Name)
 	}

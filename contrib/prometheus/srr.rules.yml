@@ -213,8 +213,9 @@ groups:
         annotations:
           summary: "the replicas of the disk {{ $labels.service }} differ in {{ $value }} bytes"
           description: "srrctl show {{ $labels.service }} lists the ranges"
+      # The alarm "reboot" only says whose turn it is to be patched.
       - alert: SRRAlarm
-        expr: srr_alarms > 0
+        expr: srr_alarms{code!="reboot"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:

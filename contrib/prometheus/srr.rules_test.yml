@@ -151,6 +151,7 @@ tests:
     interval: 30s
     input_series:
       - *scraped
+      - {series: 'srr_alarms{job="srr", instance="n1", code="reboot"}', values: 1x14}
       - {series: 'srr_service_planned_interruption{job="srr", instance="n1", service="db"}', values: 1x14}
       - {series: 'srr_service_running{job="srr", instance="n1", service="db"}', values: 0x14}
       - {series: 'srr_service_planned_interruption{job="srr", instance="n1", service="web"}', values: 1x14}

@@ -46,6 +46,18 @@ groups:
         annotations:
           summary: "{{ $labels.service }} is down"
           description: "Nobody has ordered that. On any node: srrctl explain {{ $labels.service }}"
+      # If the former node takes the service back at once, no scrape sees srr_service_down.
+      - alert: SRRPlannedOperationFailed
+        expr: |
+          max by (job, cluster, service) (
+            srr_instance_state{state=~"active/failed.*"} and on (job, instance, service) max_over_time((
+              srr_service_planned_interruption unless on (job, instance, service) srr_instance_state{state=~"active/failed.*"}
+            )[2m:5s])
+          )
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.service }} has failed after a planned move, start or restart"
+          description: "On any node: srrctl events --service {{ $labels.service }}"
       - alert: SRRServiceNotKnown
         expr: |
           max by (job, cluster, service) (srr_service_running) unless max by (job, cluster, service) (srr_service_running) >= 0

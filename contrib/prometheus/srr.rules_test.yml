@@ -161,6 +161,23 @@ tests:
         eval_time: 3m
         exp_samples: []
 
+  - name: the move of web fails, and db moves beside an earlier failure
+    interval: 30s
+    input_series:
+      - *scraped
+      - {series: 'srr_service_planned_interruption{job="srr", instance="n1", service="web"}', values: _ 1 1 stale}
+      - {series: 'srr_instance_state{job="srr", instance="n1", service="web", state="active/failed"}', values: _ _ _ 1x10}
+      - {series: 'srr_service_planned_interruption{job="srr", instance="n1", service="db"}', values: _ 1 1 stale}
+      - {series: 'srr_instance_state{job="srr", instance="n1", service="db", state="active/failed"}', values: 1x14}
+    promql_expr_test:
+      - expr: sum by (alertname, service) (ALERTS{severity="critical"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="SRRPlannedOperationFailed", service="web"}', value: 1}
+      - expr: ALERTS{severity="critical"}
+        eval_time: 5m
+        exp_samples: []
+
   - name: no node can tell whether a service runs
     interval: 30s
     input_series:

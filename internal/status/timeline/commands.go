@@ -87,6 +87,9 @@ func phraseOf(line, node string) (p phrase, isQuoted bool) {
 	if !isKnown {
 		return phrase{"run", "ran", `"` + line + `" on ` + node}, true
 	}
+	if p.verb == "undrain" && options == "for-reboot" { // The node stays drained.
+		return phrase{"withdraw", "withdrew", "the request to reboot " + cmp.Or(arguments, node)}, false
+	}
 	p.object = strings.NewReplacer(values...).Replace(p.object)
 	if hasOptions {
 		p.object += " (--" + options + ")"

@@ -16,6 +16,7 @@ func TestCommandsReadAsSentences(t *testing.T) {
 	for _, c := range []struct{ stored, want string }{
 		{root + "drain: accepted: 1 service leaves", "root drained n1"},
 		{root + "drain w --for-reboot: accepted: ", "root asked to drain w (--for-reboot)"},
+		{root + "undrain --for-reboot: accepted: ", "root withdrew the request to reboot n1"},
 		{root + "drain: refused: web: no standby", "root tried to drain n1; refused: web: no standby"},
 		{root + "stop wbe: not found: no such service", "root tried to stop wbe; not found: no such service"},
 		{"bert as " + root + "maintenance off: accepted: done", "bert as root turned maintenance mode off for n1"},

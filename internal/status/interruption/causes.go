@@ -39,6 +39,10 @@ func drained(node string) cause { return cause{rankPlanned, node + " is drained"
 
 func shutsDown(node string) cause { return cause{rankPlanned, node + " shuts down"} }
 
+func restarted(node string) cause {
+	return cause{rankPlanned, "it is restarted on " + node + " on request"}
+}
+
 // causes finds causes in one snapshot.
 type causes struct {
 	snapshot *api.Snapshot
@@ -149,7 +153,7 @@ func (c *causes) of(svc *api.Service, h *holder) cause {
 		return cause{rankFault, text}
 	}
 	if i := svc.On(h.id); i != nil && n.ReportsDisruptions && isRestarting(i, h) {
-		return cause{rankPlanned, "it is restarted on " + h.name + " on request"}
+		return restarted(h.name)
 	}
 	return symptom
 }

@@ -36,15 +36,16 @@ func (t *tracked) hasPlanFailed(c *causes, svc *api.Service) bool {
 	if t.isRestored {
 		n = c.nodes[c.snapshot.RouterID]
 	}
+	hasFault := t.cause.rank > rankPlanned && !t.isRestored || t.setback != ""
 	if t.noteAcceptance(n) && !u.isBusy {
 		t.noticed = now // the timeouts apply to the start that follows
 		t.idleSince = now
-		return t.cause.rank > rankPlanned && !t.isRestored
+		return hasFault
 	}
 	if u.isBusy || c.isBlind && t.holder.id == 0 || t.idleSince.IsZero() {
 		t.idleSince = now
 	}
-	hasFault := t.cause.rank > rankPlanned && !t.isRestored || t.setback != "" || isObstructed(svc)
+	hasFault = hasFault || t.isObstructed(svc)
 	isAbandoned := (c.isLeaving(t.holder.id) || c.isLeaving(c.snapshot.RouterID)) && !t.isAccepted && !c.hasStandby(svc)
 	return hasFault || isAbandoned || now.Sub(t.idleSince) >= maxIdle || now.Sub(t.noticed) >= u.timeout
 }
@@ -58,14 +59,40 @@ func (t *tracked) noteAcceptance(n *api.Node) bool {
 }
 
 // isObstructed reports whether the service has a fault on its way to the next holder.
-func isObstructed(svc *api.Service) bool {
+func (t *tracked) isObstructed(svc *api.Service) bool {
 	v := svc.Served
-	if v.Answer == api.AnswerNo && (v.Cause == api.CauseNoAnswer || v.Cause == api.CauseForeignRoute) {
+	// A restart keeps its address, so the probes fail until their next round after it.
+	isSilent := v.Cause == api.CauseNoAnswer && t.cause != restarted(t.holder.name)
+	if v.Answer == api.AnswerNo && (isSilent || v.Cause == api.CauseForeignRoute) {
 		return true
 	}
 	return len(svc.Select(func(i *api.Instance) bool {
-		return i.Runs() && (i.Evidence.Disrupted || i.Has(api.FlagUnreached) || i.Has(api.FlagUnhealthy))
+		return i.Runs() && (i.Evidence.Disrupted || i.Evidence.Unpublished || i.Has(api.FlagUnreached) || i.Has(api.FlagUnhealthy))
 	})) > 0
+}
+
+// noteSetback keeps the first failure or loss of a node that was to take over.
+func (t *tracked) noteSetback(c *causes, svc *api.Service) {
+	hasNoHolder := svc.Anycast != nil || t.isRestored
+	isStuckPlan := t.isOpen() && !t.isOutage && svc.Why == api.WhyIneligible
+	if t.setback != "" || hasNoHolder && !isStuckPlan {
+		return
+	}
+	t.setback = setback(svc, &t.holder)
+	for k := range svc.Instances {
+		i := &svc.Instances[k]
+		if t.setback == "" && i.RouterID == t.successor && c.isLost(i.RouterID) {
+			t.setback = "then " + i.Title() + " was lost"
+		}
+		if !t.isOutage && i.RouterID != t.holder.id && i.Word() == "starting" {
+			t.successor = i.RouterID
+		}
+	}
+}
+
+func (c *causes) isLost(id routerid.ID) bool {
+	n := c.nodes[id]
+	return !c.isBlind && n != nil && n.State == api.NodeDown && !n.Has(api.FlagLeaving) && !n.Has(api.FlagDrained)
 }
 
 // hasStandby reports whether any reachable node still offers the service.

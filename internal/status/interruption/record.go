@@ -35,6 +35,8 @@ type record struct {
 	isAccepted     bool      // see api.Interruption
 	isWritten      bool      // the journal has its beginning
 	sight
+
+	successor routerid.ID // the node that was last seen starting it as ordered
 }
 
 // holder is the node that serves a service. It is zero for an anycast service, and before a start.
@@ -89,7 +91,9 @@ func (t *tracked) follow(c *causes, svc *api.Service) (e api.Event) {
 // worksUnconfirmed reports whether a service runs, and lacks only evidence that may stay away for good.
 func worksUnconfirmed(svc *api.Service) bool {
 	v := svc.Served
-	return v.Answer == api.AnswerUnknown && (v.Cause == api.CauseStale || v.Cause == api.CauseNoAnswer)
+	isDisrupted := func(i *api.Instance) bool { return i.Runs() && i.Evidence.Disrupted }
+	cannotCheck := v.Cause == api.CauseCheckError && len(svc.Select(isDisrupted)) == 0
+	return v.Answer == api.AnswerUnknown && (cannotCheck || v.Cause == api.CauseStale || v.Cause == api.CauseNoAnswer)
 }
 
 // lastSign returns when a service that has just been found down was last known to work.
@@ -119,6 +123,10 @@ func (t *tracked) stopped(svc *api.Service, now time.Time) (e api.Event) {
 // served ends an interruption, if there was one.
 func (t *tracked) served(c *causes, svc *api.Service) (e api.Event) {
 	now := c.snapshot.At
+	if t.isOpen() && !t.isOutage { // The failure and the return may arrive in one snapshot.
+		t.noteSetback(c, svc)
+		t.isOutage = t.setback != ""
+	}
 	next := c.holderOf(svc)
 	t.isUncertain = t.isUncertain || t.hasMissedEnd(&next)
 	switch old := svc.On(t.holder.id); {
@@ -180,9 +188,7 @@ func (t *tracked) noteLeaving(c *causes, svc *api.Service) {
 	if isLatestSymptom || isShutdown || found.rank > t.cause.rank && (!hasLeftInOrder || found.rank == rankFailure) {
 		t.cause = found
 	}
-	if t.setback == "" && svc.Anycast == nil && !t.isRestored {
-		t.setback = setback(svc, &t.holder)
-	}
+	t.noteSetback(c, svc)
 	switch old := svc.On(t.holder.id); {
 	case old == nil:
 		t.gone = cmp.Or(t.gone, c.snapshot.At)

@@ -28,7 +28,8 @@ type peer struct {
 	known    Member // from the roster, or the configuration
 	expected string // see api.Node
 	awaited  bool
-	hasLeft  bool // it has shut down; its last record may not have lasted until a snapshot
+	hasLeft  bool // it has shut down
+	isGoing  bool // it is drained and has withdrawn all instances, as in the last second of a shutdown
 	wasAlive bool // it was alive in the previous snapshot
 
 	alarmsSince map[string]time.Time // by code
@@ -76,7 +77,7 @@ func (v *View) updatePeers(src *Source) {
 
 func (h *peer) update(p *membership.NodeView, src *Source) {
 	h.NodeView = p
-	h.hasLeft = p.Flags.Has(medium.NodeLeaving) || h.hasLeft && p.Node == nil
+	h.noteShutdown()
 	if p.Node == nil {
 		return
 	}
@@ -105,6 +106,17 @@ func (h *peer) update(p *membership.NodeView, src *Source) {
 	if b := p.Node.Node; atRest(b.Flags) && len(p.Instances) >= b.Instances {
 		h.offered, h.settled = p.Instances, true
 	}
+}
+
+// noteShutdown does not rely on the last record alone, which srrd sends only as it exits.
+func (h *peer) noteShutdown() {
+	if h.Node != nil && len(h.Instances) > 0 {
+		stays := func(r medium.Record) bool { return !r.Instance.Flags.Has(medium.Leaving) }
+		h.isGoing = !slices.ContainsFunc(h.Instances, stays)
+	}
+	h.isGoing = h.isGoing && h.Flags.Has(medium.Drained)
+	hasGone := (h.hasLeft || h.isGoing) && h.Node == nil
+	h.hasLeft = hasGone || h.Flags.Has(medium.NodeLeaving)
 }
 
 // atRest reports whether a node has published all its instances, and is not about to withdraw them.

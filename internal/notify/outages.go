@@ -78,13 +78,15 @@ func (w *Watcher) pastOutages(s *api.Snapshot) (out []draft) {
 		if !w.owesFailure(svc) || svc.Served.Node != s.Node || diagnosis.IsMaintained(s, svc) {
 			continue
 		}
-		if x.Uncertain {
+		if !wasReportedAtShutdown(x) {
 			out = append(out, pastFailure(svc))
 		}
 		out = append(out, pastReturn(svc))
 	}
 	return out
 }
+
+func wasReportedAtShutdown(x *api.Interruption) bool { return x.Restored && !x.Uncertain }
 
 // failedPlans reports the planned interruptions that have failed and then ended before their level had settled. That
 // happens when a start times out, and the former node starts the service quickly.

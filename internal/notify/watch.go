@@ -73,6 +73,7 @@ type subject struct {
 	at       time.Time     // the same as wall-clock time
 	worst    api.Problem   // of the current level; if that is fine, the previous one
 	outage   string        // the text of its failure, if that was an outage whose end has not been reported
+	isRepeat bool          // that outage was reported before this srrd started
 }
 
 // draft is a notice before those that are alike are merged.
@@ -163,6 +164,9 @@ func (w *Watcher) Deadline() time.Duration {
 
 // due is when the present level has lasted for long enough.
 func (w *Watcher) due(x *subject) time.Duration {
+	if x.isRepeat && x.now == failed { // a strict service waits for its lease
+		return max(x.since+settle, w.joinedAt+detectionDelay)
+	}
 	return max(x.since+settle, w.joinedAt+settleJoined)
 }
 
@@ -229,6 +233,7 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot, own, cluster []api.
 		}
 		if x.reported != failed {
 			x.outage = ""
+			x.isRepeat = isDown && wasReportedAtShutdown(down[k.name][0].Interruption)
 			if isDown {
 				x.outage = p.Text
 			}
@@ -260,8 +265,9 @@ func (w *Watcher) expose(now time.Duration, s *api.Snapshot, problems []api.Prob
 func notKnown(s *api.Snapshot) map[string]bool {
 	out := map[string]bool{}
 	for i, w := range diagnosis.LocateAll(s) {
-		if w.Runs == api.NotKnown {
-			svc := &s.Services[i]
+		svc := &s.Services[i]
+		isUnseen := svc.Served != nil && svc.Served.Cause == api.CauseNotSeen
+		if w.Runs == api.NotKnown || isUnseen {
 			u := api.Unit{Name: svc.Group, Group: true}
 			out[svc.Name], out[u.Title()] = true, true
 		}

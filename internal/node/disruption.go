@@ -69,7 +69,11 @@ func (n *Node) stepDisruption(i *instance) {
 		isOver = isHealthy && !i.restart.due && !i.restart.died
 	}
 	if isOver {
-		i.evidence.disruption.is = false
-		i.evidence.disruption.missedChecks = 0
+		i.endDisruption()
 	}
+}
+
+func (i *instance) endDisruption() {
+	i.evidence.disruption.is = false
+	i.evidence.disruption.missedChecks = 0
 }

@@ -24,6 +24,9 @@ func (n *Node) advanceStarted(i *instance) {
 	if i.restart.died && !i.restart.due && !n.maintenance() {
 		i.restart.died = false
 		n.handleFailure(i, service.FailDied, service.ProcessDied, "during the maintenance")
+		if i.restart.due { // the end of the maintenance has ordered it
+			i.endDisruption()
+		}
 		return
 	}
 	n.restartWithdrawn(i)

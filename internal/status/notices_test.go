@@ -40,6 +40,9 @@ func TestOrdersSendFailureOnlyIfTheyFail(t *testing.T) {
 		"the check cannot run on the target": {
 			pair, []string{"check n2 web cannot", "behave n2 web start slow", "do n1 drain"}, 100 * time.Second, 0,
 		},
+		"maintenance ends with a slow restart": {
+			pair, []string{"behave n1 web restart hang", "do n1 maintenance on", "die n1 web", "do n1 maintenance off"}, 3 * time.Second, 0,
+		},
 		"anycast fails to start": {
 			anycast, []string{"do n3 stop web", "address n3 web refused", "do n3 run web"}, 5 * time.Second, 1,
 		},

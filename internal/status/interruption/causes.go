@@ -227,6 +227,8 @@ func faultOfInstance(svc *api.Service, n *api.Node, h *holder) string {
 		return "its health check fails on " + n.Title()
 	case i.Evidence.Disrupted && i.Runs():
 		return "its program has died on " + n.Title()
+	case i.Evidence.Disrupted && i.Has(api.FlagStandby):
+		return "it is no longer the turn of " + n.Title()
 	case i.Evidence.Disrupted:
 		return "a fault has stopped it on " + n.Title()
 	}

@@ -50,6 +50,18 @@ func (t *tracked) hasPlanFailed(c *causes, svc *api.Service) bool {
 	return hasFault || isAbandoned || now.Sub(t.idleSince) >= maxIdle || now.Sub(t.noticed) >= u.timeout
 }
 
+// noteMaintenance makes a planned restart of what the operator has stopped by hand in maintenance mode.
+func (t *tracked) noteMaintenance(c *causes, svc *api.Service) {
+	n, old := c.nodes[t.holder.id], svc.On(t.holder.id)
+	switch {
+	case !t.isOpen(), n == nil, old == nil:
+	case n.Has(api.FlagMaintenance):
+		t.isMaintained = true
+	case t.isMaintained && n.ReportsDisruptions && !old.Evidence.Disrupted && isRestarting(old, &t.holder):
+		t.record = record{began: t.began, noticed: c.snapshot.At, cause: restarted(t.holder.name), isWritten: t.isWritten}
+	}
+}
+
 // noteAcceptance follows the --stop of a drain or shutdown of the holder, which stays in force while that is away.
 func (t *tracked) noteAcceptance(n *api.Node) bool {
 	if n != nil && (n.State == api.NodeUp || !t.isAccepted) {

@@ -31,8 +31,9 @@ type record struct {
 	setback        string    // the first failure on another node
 	stopping, gone time.Time // when the holder was first seen stopping, and stopped
 	idleSince      time.Time // since when no node starts or stops the unit
-	isOutage       bool      // nobody has ordered it, or the order has failed; that is final
+	isOutage       bool      // nobody has ordered it, or the order has failed
 	isAccepted     bool      // see api.Interruption
+	isMaintained   bool      // the holder has been in maintenance mode
 	isWritten      bool      // the journal has its beginning
 	sight
 
@@ -77,6 +78,7 @@ func (t *tracked) follow(c *causes, svc *api.Service) (e api.Event) {
 		t.isOutage = !t.isOrdered(c, svc)
 		t.noteBeginning(c, svc)
 	}
+	t.noteMaintenance(c, svc)
 	if t.isOpen() && !t.isOutage {
 		t.isOutage = t.hasPlanFailed(c, svc)
 	}

@@ -200,8 +200,11 @@ func (n *Network) mayExportAddresses() bool {
 	if !c.Direct || c.Routing.BGP || c.Routing.Connected {
 		return true
 	}
-	_, err := os.Stat(filepath.Join(c.Routing.VTY, "zebra.vty"))
-	return err == nil
+	sockets := []string{filepath.Join(c.Routing.VTY, "zebra.vty"), "/run/bird/bird.ctl", "/run/bird.ctl"}
+	return slices.ContainsFunc(sockets, func(path string) bool {
+		_, err := os.Stat(path)
+		return err == nil
+	})
 }
 
 // want returns how an address of a service is announced. If the service is no longer configured, a host route is

@@ -100,10 +100,13 @@ func (c *editor) Save(ctx context.Context, name, text string) (api.Reply, error)
 }
 
 // newWarnings returns the warnings about the file of a service, and any others that are new. A newly written definition
-// must be free of warnings, although srrd would start with them.
+// must be free of all but advisory warnings, although srrd would start with them.
 func newWarnings(next *config.Config, name string, known config.Problems) (list []string) {
 	s := next.Service(name)
 	for _, p := range next.Warnings {
+		if p.Advisory {
+			continue
+		}
 		if s != nil && (p.File == s.Where.File || !slices.ContainsFunc(known, func(k config.Problem) bool { return k.Message == p.Message })) {
 			list = append(list, p.Error())
 		}

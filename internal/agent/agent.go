@@ -26,6 +26,8 @@ type Request struct {
 	StopTimeout time.Duration
 	// JobTimeout is how long a stop first waits for a scheduled job. Timeout begins afterwards.
 	JobTimeout time.Duration
+	// EndsJob makes a stop end a scheduled job that could outlast the service.
+	EndsJob bool
 	// ByAddress means that the withdrawal of its addresses releases the service, so no node waits for its cleanup.
 	ByAddress bool
 	// Interval is the period of a check.

@@ -62,6 +62,7 @@ func (n *Node) request(i *instance, p service.Primitive, reason service.Reason) 
 	c := Call{Primitive: p, Timeout: i.spec.Timeout[p], StopTimeout: n.recoveryStopTimeout(i, p), Reason: reason}
 	if p == service.Stop {
 		c.JobTimeout = n.jobTimeout(i)
+		c.EndsJob = i.isStoppedByOperator()
 	}
 	n.issueCall(i, c)
 	return false

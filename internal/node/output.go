@@ -85,6 +85,8 @@ type Call struct {
 	StopTimeout time.Duration
 	// JobTimeout is how long a stop first waits for a scheduled job.
 	JobTimeout time.Duration
+	// EndsJob makes a stop end a scheduled job that could outlast the service.
+	EndsJob bool
 }
 
 // Output returns the desired state of the host after the last step.

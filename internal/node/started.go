@@ -7,8 +7,13 @@ import (
 
 func (n *Node) advanceStarted(i *instance) {
 	if o := n.mustEnd(i); o.applies() {
-		n.stop(i, o.reason, o.detail)
+		if o.reason != service.Outranked || !n.servesDuringJob(i) {
+			n.stop(i, o.reason, o.detail)
+		}
 		return
+	}
+	if at := i.job.delaysFrom(); n.now.Boot < at {
+		n.wakeAt(i.unit, at)
 	}
 	if n.medium.up && n.gate.open {
 		i.serving.lostAt = 0

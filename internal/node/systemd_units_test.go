@@ -61,3 +61,41 @@ func TestOnlyAPlannedMoveWaitsForAJob(t *testing.T) {
 		}
 	}
 }
+
+func TestJobsWithoutAPauseLetTheirGroupMove(t *testing.T) {
+	w, out := serving(func(*service.Spec) {})
+	h := w.hosts["n1"]
+	h.step(node.Report{})
+	for _, job := range []service.Job{service.JobRuns, service.JobRunsAgain, service.JobRunsAgain} {
+		h.step(node.JobChanged{Service: "web", Job: job})
+	}
+	w.commands("run 20s; do n1 drain; run 1m")
+	if got := stateOf(h, "web"); got != service.Started {
+		t.Fatalf("web is %v on n1 in the middle of a run, want it started:\n%s", got, out)
+	}
+	h.step(node.JobChanged{Service: "web", Job: service.JobRunsAgain})
+	w.run(10 * time.Second)
+	if got := stateOf(w.hosts["n2"], "web"); got != service.Started {
+		t.Errorf("web is %v on n2 after that run, want it started:\n%s", got, out)
+	}
+}
+
+func TestStrictGroupServesDuringALateJob(t *testing.T) {
+	for _, end := range []string{"lease n1 web,job ending 1", "die n1 web", "do n1 stop g"} {
+		w, out := play("hosts n1 n2; service web group=g strict pref=n1:200; service job group=g strict resource deps=web pref=n1:200")
+		w.commands("boot; run 5s; lease n1 web,job held 1; run 5s; behave n1 job stop hang")
+		h := w.hosts["n1"]
+		h.step(node.JobChanged{Service: "job"})
+		w.commands("do n1 drain; run 3s")
+		if h.core.Output().Calls["job"].JobTimeout == 0 {
+			t.Fatalf("no stop waits for the job, want one:\n%s", out)
+		}
+		if !h.core.Output().Routes["web"].Announce {
+			t.Fatalf("web is withdrawn during the job, want it announced:\n%s", out)
+		}
+		w.commands(end + "; run 1s")
+		if got := stateOf(h, "web"); got == service.Started {
+			t.Errorf("%s: web is still started, want it to stop:\n%s", end, out)
+		}
+	}
+}

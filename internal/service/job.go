@@ -7,5 +7,5 @@ type Job uint8
 const (
 	NoJob Job = iota
 	JobRuns
-	JobRunsAgain // it has followed the previous one without a pause
+	JobRunsAgain // a run has just followed the previous one without a pause
 )

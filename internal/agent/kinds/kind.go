@@ -86,6 +86,7 @@ type Host struct {
 	Restarting      func(agent.Start) // see systemd.Agent
 	Crashed         func(text string)
 	JobChanged      func(service.Job)
+	SparesJobs      func() bool
 	Mirrors         *server.Client
 	Cluster         agent.Cluster
 	StateDir        string // for state that must survive a reboot

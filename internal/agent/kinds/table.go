@@ -113,6 +113,7 @@ var All = []*Kind{
 			a.Restarting = h.Restarting
 			a.Crashed = h.Crashed
 			a.JobChanged = h.JobChanged
+			a.SparesJobs = h.SparesJobs
 			a.KeepStateIn(filepath.Join(h.Processes.RunDir, s.Service))
 			return a, nil
 		},

@@ -65,7 +65,7 @@ func (a *Agent) noteFailedCleanups(ctx context.Context, m members, byAddress boo
 	for _, s := range m {
 		foreignTask := s.task() && s.id != m[0].id && !slices.ContainsFunc(m, func(o state) bool { return slices.Contains(o.pulls, s.id) })
 		seen := a.history.of(s)
-		if s.active != "failed" || foreignTask || seen.Unclean != "" || seen.Repeated {
+		if s.active != "failed" || foreignTask || m.isLooseJob(s.id) || seen.Unclean != "" || seen.Repeated {
 			continue
 		}
 		if c, found := s.failedCleanup(seen); found && !(byAddress && c.setting == "ExecStopPost") {

@@ -1,6 +1,7 @@
 package systemd
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -22,6 +23,10 @@ func (w *watch) noteAlive() {
 // stopWasRequested reports whether a stop job has ended the program. Its state cannot tell that from an exit with 0.
 // A unit with BindsTo= also gets such a job when another one crashes.
 func (w *watch) stopWasRequested() (requested bool) {
+	// A socket never closes by itself without failing. Its restart ends like this if its service runs.
+	if s := w.program[0]; path.Ext(s.id) == ".socket" && s.active == "inactive" {
+		return len(s.bindsTo) == 0
+	}
 	if len(w.jobsDone) == 0 {
 		return false
 	}

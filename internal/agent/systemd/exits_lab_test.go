@@ -3,6 +3,7 @@
 package systemd
 
 import (
+	"strings"
 	"testing"
 
 	"srr/internal/service"
@@ -67,4 +68,28 @@ func TestProcessesOfAOneshot(t *testing.T) {
 		}
 		b.call(a, service.Stop, outcome, listens, "")
 	}
+}
+
+// TestRefusedRestartOfASocket: the package of OpenSSH restarts its socket while the service runs.
+func TestRefusedRestartOfASocket(t *testing.T) {
+	b := newBench(t)
+	program := b.unit("refused.service", sleeps)
+	b.write("refused.socket", "[Socket]\nListenStream=/run/refused.sock\n")
+	w := b.observed(b.agent("refused.socket"))
+	systemctl(t, "start", program.unit)
+	systemctl(t, "restart", "--no-block", w.unit)
+	eventually(t, "the end is not seen", func() bool { return w.observe(t.Context()) != "" })
+	if !w.stopWasRequested() {
+		t.Error("it counts as a death, want a requested stop")
+	}
+}
+
+// TestErrorSurvivesRestarts: systemd gives a new invocation to the start that its limit refuses.
+func TestErrorSurvivesRestarts(t *testing.T) {
+	b := newBench(t)
+	a := b.unit("typo.service", "ExecStart=sh -c 'echo bad line; exec sleep 1000'")
+	s := b.observed(a).program[0]
+	s.invocation = strings.Repeat("1", 32)
+	s.restarts = 5
+	eventually(t, "the error is missing", func() bool { return strings.Contains(lastLines(t.Context(), s), "bad line") })
 }

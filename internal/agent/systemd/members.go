@@ -80,7 +80,9 @@ func (m members) program() members {
 	for k := 0; k < len(found); k++ {
 		from := found[k]
 		for _, s := range m {
-			activated := slices.Contains(from.pulls, s.id) && !slices.Contains(s.triggers, from.id)
+			// TriggeredBy lacks a stopped timer, which systemd unloads between the queries.
+			onDemand := slices.Contains(s.triggers, from.id) || slices.Contains(from.triggered, s.id)
+			activated := slices.Contains(from.pulls, s.id) && !onDemand
 			if activated && !slices.Contains(found.names(), s.id) {
 				found = append(found, s)
 			}
@@ -129,10 +131,14 @@ func (a *Agent) members(ctx context.Context) (members, error) {
 	if err == nil && len(units) == 1 && m[0].load != "loaded" { // systemd no longer knows the unit's parts
 		m, err = a.bus.members(ctx, append(units, a.savedMembers()...)...)
 	}
-	if err == nil {
-		a.remember(m.names())
+	if err != nil {
+		return nil, err
 	}
-	return m, err
+	if a.sparesJobs() {
+		m = m.withoutLooseJobs(units)
+	}
+	a.remember(m.names())
+	return m, nil
 }
 
 func (a *Agent) remember(names []string) {
@@ -163,6 +169,9 @@ func (a *Agent) follow(ctx context.Context, jobs *jobWatch) {
 	defer cancel()
 	for {
 		m, err := a.report(ctx)
+		if err == nil {
+			m, err = a.withJobs(ctx, m)
+		}
 		looksAgain := err != nil || jobs.observe(m)
 		if err == nil && len(m) == 1 && !m[0].wrapper() || !pause(ctx, followPause) {
 			return

@@ -27,6 +27,39 @@ func (m members) scheduled() (jobs members) {
 	return jobs
 }
 
+// isLooseJob reports whether a unit is a scheduled job that systemd would not stop with any member.
+func (m members) isLooseJob(unit string) bool {
+	isTied := slices.ContainsFunc(m, func(s state) bool { return slices.Contains(s.parts, unit) })
+	return !isTied && slices.Contains(m.scheduled().names(), unit)
+}
+
+func (a *Agent) sparesJobs() bool { return a.SparesJobs != nil && a.SparesJobs() && !a.endsJobs.Load() }
+
+// withoutLooseJobs leaves out the loose jobs and their parts, other than the given units. Without a lease to give up,
+// a failover or a restart need neither end such a job nor wait for it.
+func (m members) withoutLooseJobs(units []string) members {
+	if len(m.scheduled()) == 0 {
+		return m
+	}
+	var kept members
+	for queue := append([]string{m[0].id}, units...); len(queue) > 0; queue = queue[1:] {
+		isNext := func(s state) bool { return s.id == queue[0] }
+		if k := slices.IndexFunc(m, isNext); k >= 0 && !slices.ContainsFunc(kept, isNext) {
+			kept = append(kept, m[k])
+			queue = slices.Concat(queue, m[k].parts, slices.DeleteFunc(slices.Clone(m[k].triggered), m.isLooseJob))
+		}
+	}
+	return kept
+}
+
+// withJobs adds the jobs that Agent.members has left out.
+func (a *Agent) withJobs(ctx context.Context, m members) (members, error) {
+	if !a.sparesJobs() || !slices.ContainsFunc(m.names(), isScheduler) {
+		return m, nil
+	}
+	return a.bus.members(ctx, a.unit)
+}
+
 // finished reports whether a scheduled job neither runs nor is queued.
 func (s state) finished() bool { return s.idle() || s.sub == "exited" || s.sub == "auto-restart" }
 
@@ -40,7 +73,7 @@ func (a *Agent) finishJobs(ctx context.Context, timeout time.Duration) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	m, err := a.members(ctx)
+	m, err := a.bus.members(ctx, a.unit)
 	if err != nil {
 		return // the stop reports it
 	}
@@ -60,8 +93,8 @@ type jobWatch struct {
 	report      func(service.Job)
 	hasReported bool
 	job         service.Job
-	invocation  string // of the job that runs
-	pauses      bool   // the last observation was the first without that job
+	last        state // the job that runs
+	pauses      bool  // the last observation was the first without that job
 }
 
 // observe reports a change. It asks for another observation when a job has ended, since an overdue one follows at once.
@@ -72,21 +105,24 @@ func (w *jobWatch) observe(m members) (again bool) {
 	before := w.job
 	running := slices.DeleteFunc(m.scheduled(), state.finished)
 	w.pauses = len(running) == 0 && before != service.NoJob && !w.pauses
+	repeats := false
 	switch {
 	case w.pauses:
 	case len(running) == 0:
 		w.job = service.NoJob
-		w.invocation = ""
+		w.last = state{}
 	case running[0].down(): // it is queued, and still has its former invocation
 		w.job = max(before, service.JobRuns)
-	case w.invocation == "":
+	case len(running) > 1 || w.last.id != running[0].id:
 		w.job = service.JobRuns
-		w.invocation = running[0].invocation
-	case w.invocation != running[0].invocation:
+		w.last = running[0]
+	case w.last.invocation != running[0].invocation:
 		w.job = service.JobRunsAgain
+		w.last = running[0]
+		repeats = true
 	}
 	isFirst := !w.hasReported && len(m.scheduled()) > 0
-	if w.job != before || isFirst {
+	if w.job != before || isFirst || repeats {
 		w.hasReported = true
 		w.report(w.job)
 	}

@@ -3,8 +3,8 @@
 package systemd
 
 import (
+	"context"
 	"os"
-	"sync/atomic"
 	"testing"
 
 	"srr/internal/agent"
@@ -24,33 +24,56 @@ func TestServiceOfASocketIsAPart(t *testing.T) {
 	}
 }
 
-func TestStopWaitsForAJobOnlyIfAsked(t *testing.T) {
-	for name, c := range map[string]struct {
-		tie, seconds string
-		waits        bool
-	}{"awaited": {"PartOf=awaited.timer", "2", true}, "ended": {"", "1000", false}} {
+// runningJob starts a timer, and returns when its job is reported to run.
+func (b *bench) runningJob(name string, isStrict bool, lines ...string) (timer, job *Agent) {
+	b.t.Helper()
+	job = b.unit(name+".service", append([]string{"Type=oneshot"}, lines...)...)
+	b.write(name+".timer", "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n")
+	timer = b.agent(name + ".timer")
+	timer.SparesJobs = func() bool { return !isStrict }
+	b.call(timer, service.Start, service.OK, false, "")
+	eventually(b.t, "the job does not begin", func() bool {
+		s, _ := b.bus.state(b.t.Context(), job.unit)
+		return s.mainPID != 0
+	})
+	ctx, cancel := context.WithTimeout(b.t.Context(), b.timeout)
+	defer cancel()
+	jobs := &jobWatch{report: func(service.Job) { cancel() }}
+	timer.follow(ctx, jobs)
+	if jobs.job != service.JobRuns {
+		b.t.Fatalf("%s: the job is reported as %v, want it running", name, jobs.job)
+	}
+	return timer, job
+}
+
+func TestStopWaitsForAJob(t *testing.T) {
+	b := newBench(t)
+	timer, _ := b.runningJob("awaited", true, "ExecStart=sh -c 'while systemctl -q is-active awaited.timer; do sleep .1; done'",
+		"ExecStart=sleep .3", "ExecStart=touch /run/awaited", "[Unit]", "PartOf=awaited.timer")
+	if err := Validate(t.Context(), timer.unit, true, nil); err != nil {
+		t.Errorf("%v, want a strict timer to be accepted", err)
+	}
+	if res := timer.Call(t.Context(), agent.Request{Primitive: service.Stop, Timeout: b.timeout, JobTimeout: b.timeout}); !res.Verified {
+		t.Errorf("%+v, want a verified stop", res)
+	}
+	if _, err := os.Stat("/run/awaited"); err != nil {
+		t.Errorf("%v, want the job to have finished", err)
+	}
+}
+
+// TestWhichStopEndsAJob: the job's ExecStopPost= fails, which is no cleanup of the service.
+func TestWhichStopEndsAJob(t *testing.T) {
+	for name, c := range map[string]struct{ isStrict, byOperator, survives bool }{
+		"failover": {survives: true},
+		"operator": {byOperator: true},
+		"strict":   {isStrict: true},
+	} {
 		b := newBench(t)
-		job := b.unit(name+".service", "Type=oneshot", "ExecStart=sleep "+c.seconds, "ExecStart=touch /run/"+name, "[Unit]", c.tie)
-		b.write(name+".timer", "[Timer]\nOnActiveSec=1ms\nOnUnitInactiveSec=1ms\nAccuracySec=1ms\n")
-		a := b.agent(name + ".timer")
-		if err := Validate(t.Context(), a.unit, true, nil); err != nil {
-			t.Errorf("%s: %v, want a strict timer to be accepted", name, err)
-		}
-		var runs atomic.Bool
-		a.JobChanged = func(j service.Job) { runs.Store(j != service.NoJob) }
-		b.call(a, service.Start, service.OK, false, "")
-		b.watch(a)
-		eventually(t, "the job is not reported", runs.Load)
-		req := agent.Request{Primitive: service.Stop, Timeout: b.timeout}
-		if c.waits {
-			req.JobTimeout = b.timeout
-		}
-		if res := a.Call(t.Context(), req); !res.Verified {
+		timer, job := b.runningJob("job-"+name, c.isStrict, sleeps, "ExecStopPost=false")
+		if res := timer.Call(t.Context(), agent.Request{Primitive: service.Stop, Timeout: b.timeout, EndsJob: c.byOperator}); !res.Verified {
 			t.Errorf("%s: %+v, want a verified stop", name, res)
 		}
-		b.probe(job, false)
-		if _, err := os.Stat("/run/" + name); (err == nil) != c.waits {
-			t.Errorf("%s: the result of the job: %v, want it to exist: %t", name, err, c.waits)
-		}
+		b.probe(job, c.survives)
+		b.probe(timer, false)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	sd "github.com/coreos/go-systemd/v22/dbus"
@@ -29,12 +30,15 @@ type Agent struct {
 	Crashed func(text string)
 	// JobChanged is told of the scheduled jobs, during Watch. It may be nil.
 	JobChanged func(service.Job)
+	// SparesJobs reports whether a scheduled job may outlast the service; see withoutLooseJobs. It may be nil.
+	SparesJobs func() bool
 
 	bus         *Bus
 	name        string
 	unit        string
 	membersFile string // "": the members are not kept for the next srrd
 	history     history
+	endsJobs    atomic.Bool // see agent.Request.EndsJob
 
 	mu          sync.Mutex
 	status      agent.Output
@@ -91,6 +95,10 @@ func (a *Agent) call(ctx context.Context, req agent.Request) service.Result {
 	}
 	if err := req.Leased(ctx); err != nil {
 		return cannotRun(err)
+	}
+	if req.EndsJob {
+		a.endsJobs.Store(true)
+		defer a.endsJobs.Store(false)
 	}
 	a.finishJobs(ctx, req.JobTimeout)
 	limit, cancel := a.within(ctx, req)

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -65,7 +66,7 @@ func (b *Bus) checkKillable(ctx context.Context, m members) error {
 	}
 	hasProcesses := func(s state) bool {
 		isTriggeredTask := s.task() && slices.Contains(root.triggered, s.id)
-		return s.daemon() || s.kind == "forking" || isTriggeredTask
+		return s.daemon() || s.isScriptOfDaemon() || isTriggeredTask
 	}
 	if !slices.ContainsFunc(m, hasProcesses) {
 		return &agent.Warning{
@@ -94,6 +95,19 @@ func (b *Bus) checkKillable(ctx context.Context, m members) error {
 		Why:  fmt.Sprintf("unit %s starts %s but does not stop it, so that part of the strict service may run twice", root.id, strings.Join(outside, ", ")),
 		Hint: remedy + root.id,
 	}
+}
+
+// daemonLauncher matches a call of the helpers with which the init scripts of Debian, the LSB and Red Hat start a daemon.
+var daemonLauncher = regexp.MustCompile(`(?m)^[^#\n]*\b(start-stop-daemon|start_daemon)\s|^\s*daemon\s`)
+
+// isScriptOfDaemon reports whether the unit stands for an init script that leaves processes. systemd generates the same
+// unit for a script that only mounts something, or starts a container.
+func (s state) isScriptOfDaemon() bool {
+	if s.kind != "forking" {
+		return false
+	}
+	script, err := os.ReadFile(s.source)
+	return err == nil && daemonLauncher.Match(script)
 }
 
 // triggered warns of a socket, timer or path unit that outlasts a stop. It starts a member after a boot, before srrd

@@ -46,11 +46,34 @@ func TestRestartAfterTheQueryIsNoDeath(t *testing.T) {
 	}
 }
 
+// TestLongReloadIsAJob: the short one begins in the future, so that no stall of the test makes it long.
 func TestLongReloadIsAJob(t *testing.T) {
-	for age, want := range map[time.Duration]bool{0: false, 5 * time.Second: true} {
+	for age, want := range map[time.Duration]bool{-time.Hour: false, 5 * time.Second: true} {
 		s := state{active: "reloading", job: 1, changedAt: monotonic() - age}
 		if got := s.working(); got != want {
 			t.Errorf("after %v of a reload, working is %t, want %t", age, got, want)
+		}
+	}
+}
+
+// TestOneCrashIsNoLoop: systemd is still waiting to restart the unit just after the window.
+func TestOneCrashIsNoLoop(t *testing.T) {
+	for name, c := range map[string]struct {
+		delay      time.Duration
+		invocation string
+		isDead     bool
+	}{
+		"one crash":      {5 * time.Second, "first", false},
+		"a second crash": {5 * time.Second, "second", true},
+		"a long delay":   {time.Minute, "first", true},
+	} {
+		var w watch
+		now := time.Now()
+		s := state{sub: "auto-restart", invocation: "first", restartDelay: c.delay}
+		w.keepsFailing(s, now)
+		s.invocation = c.invocation
+		if got := w.keepsFailing(s, now.Add(5200*time.Millisecond)); got != c.isDead {
+			t.Errorf("%s: dead is %t, want %t", name, got, c.isDead)
 		}
 	}
 }

@@ -40,6 +40,7 @@ func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 			Cluster: cluster{sv.host, cmp.Or(c.Name, c.RouterID.String())}, StateDir: c.Paths.State, ServiceID: s.ID,
 			Crashed:    func(text string) { sv.host.Send(node.Crashed{Service: s.Name, Text: text}) },
 			JobChanged: func(job service.Job) { sv.host.Send(node.JobChanged{Service: s.Name, Job: job}) },
+			SparesJobs: func() bool { return sv.needsNoLease(s.Name) },
 			Restarting: func(start agent.Start) {
 				sv.host.Send(node.Starting{Service: s.Name, Ago: start.Ago, Invocation: start.Invocation})
 			},
@@ -51,6 +52,12 @@ func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 		next.byName[s.Name], next.specs[s.Name] = made, spec
 	}
 	return next, errors.Join(errs...)
+}
+
+// needsNoLease reads the configuration in force, since an agent outlasts a change of `exclusion`.
+func (sv *Services) needsNoLease(name string) bool {
+	s := sv.host.Config().Service(name)
+	return s != nil && !s.Agent.Fenced
 }
 
 // withProcesses returns the services for which srrd runs programs itself.
@@ -104,6 +111,7 @@ func (sv *Services) request(c node.Call) agent.Request {
 	}
 	r.StopTimeout = c.StopTimeout
 	r.JobTimeout = c.JobTimeout
+	r.EndsJob = c.EndsJob
 	r.Stopped = func() { sv.host.Send(node.Starting{Service: c.Service, Call: c.ID}) }
 	if s := sv.host.Config().Service(c.Service); s != nil {
 		r.Env.Addresses, r.Env.Group = s.Addresses, s.Group

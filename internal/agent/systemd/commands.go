@@ -70,7 +70,7 @@ func (a *Agent) noteFailedCleanups(ctx context.Context, m members, byAddress boo
 		}
 		if c, found := s.failedCleanup(seen); found && !(byAddress && c.setting == "ExecStopPost") {
 			text := fmt.Sprintf("%s; clean up, then: systemctl reset-failed %s", c, s.id)
-			lines := lastLines(ctx, s)
+			lines := lastLinesOfStop(ctx, s)
 			if lines != "" {
 				text += "; its last output" + lines
 			}

@@ -82,7 +82,24 @@ func lastLines(ctx context.Context, s state) string {
 	if err == nil && len(out) == 0 && s.restarts > 0 { // Restart= has replaced the invocation that failed
 		out, err = journalctl(ctx, "--output=cat", "--lines=2", "--boot", "_SYSTEMD_UNIT="+s.id)
 	}
-	text := process.OneLine(strings.ReplaceAll(strings.TrimSpace(string(out)), "\n", "; "))
+	return asSuffix(out, err)
+}
+
+// lastLinesOfStop is lastLines after a failed cleanup, which no failover waits for. A busy journald reads the output of
+// a short command only after the invocation has ended, and then knows just its unit.
+func lastLinesOfStop(ctx context.Context, s state) string {
+	ctx, cancel := context.WithTimeout(ctx, journalTime)
+	defer cancel()
+	_, _ = journalctl(ctx, "--sync") // the lines may be there anyway
+	since := fmt.Sprintf("--since=@%d", time.Now().Add(s.activeSince-monotonic()).Unix())
+	// Without --reverse, some versions print the first lines after that time.
+	out, err := journalctl(ctx, "--output=cat", "--reverse", "--lines=2", since, "_SYSTEMD_UNIT="+s.id)
+	last, previous, _ := bytes.Cut(out, []byte("\n"))
+	return asSuffix(slices.Concat(previous, last), err)
+}
+
+func asSuffix(lines []byte, err error) string {
+	text := process.OneLine(strings.ReplaceAll(strings.TrimSpace(string(lines)), "\n", "; "))
 	if err != nil || text == "" {
 		return ""
 	}

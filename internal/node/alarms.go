@@ -88,7 +88,7 @@ func (n *Node) alarmsOf(i *instance) []Alarm {
 		}
 	}
 	if i.faults.stopHangs {
-		add(alarm.StopHangs, "its health check has failed, and its program does not stop")
+		add(alarm.StopHangs, "its program does not stop after a failed health check")
 	}
 	add(alarm.Address, i.address.Err)
 	add(alarm.LANSplit, i.address.lan.split)

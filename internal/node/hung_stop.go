@@ -15,14 +15,21 @@ func (n *Node) noteHungStop(i *instance) {
 	i.faults.stopHangs = n.now.Boot >= end
 }
 
-// stopAfterFailedCheck returns the call that is ending a program whose check has failed, if clients wait for that.
+// stopAfterFailedCheck returns the call that is ending a program after a failed check, if clients wait for that.
 func (i *instance) stopAfterFailedCheck() (_ service.Primitive, stops bool) {
 	if i.state == service.Stopping {
-		checkFailed := i.stopping.failing && i.reason == service.CheckDown
+		checkFailed := i.recoversFromCheck() || i.findDependency((*instance).recoversFromCheck) != nil
 		return service.Stop, checkFailed && i.stopping.called && !i.stopping.stopped && !i.stopping.released
 	}
 	// The `restart` of a script does not tell when its stop has ended, and is always bounded.
 	isUnit := i.spec.OwnTimeout[service.Restart] || i.spec.OwnTimeout[service.Stop]
-	checkFailed := i.restart.needed && i.check.health == service.Down
-	return service.Restart, isUnit && checkFailed && i.restart.due && i.call.id != 0 && !i.restart.stopped
+	return service.Restart, isUnit && i.recoversFromCheck() && i.call.id != 0 && !i.restart.stopped
+}
+
+// recoversFromCheck reports whether the instance is to be stopped or restarted because its check has failed.
+func (i *instance) recoversFromCheck() bool {
+	if i.state == service.Stopping {
+		return i.stopping.failing && i.reason == service.CheckDown
+	}
+	return i.restart.due && i.restart.needed && i.check.health == service.Down
 }

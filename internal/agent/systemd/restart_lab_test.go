@@ -30,3 +30,14 @@ func TestStopByOthersDoesNotFailARestart(t *testing.T) {
 		"ExecStartPre=sh -c 'mkdir /run/upgraded || exit 0; systemctl stop --no-block upgraded; sleep 1000'")
 	b.call(a, service.Restart, service.OK, false, "")
 }
+
+func TestRestartKeepsTheDefaultStopTimeout(t *testing.T) {
+	b := newBench(t)
+	a := b.unit("saving.service", sleeps,
+		"ExecStartPre=mkdir /run/unsaved", "ExecStop=sh -c 'sleep 1 && rmdir /run/unsaved'")
+	b.call(a, service.Start, service.OK, false, "")
+	req := agent.Request{Primitive: service.Restart, Timeout: b.timeout, OwnTimeout: true, StopTimeout: time.Millisecond}
+	if res := a.Call(t.Context(), req); res.Outcome != service.OK {
+		t.Errorf("the restart: %+v, want it to let the program save its data", res)
+	}
+}

@@ -20,17 +20,22 @@ func (m members) scheduled() (jobs members) {
 	for _, s := range m {
 		schedules := func(o state) bool { return isScheduler(o.id) && slices.Contains(o.triggered, s.id) }
 		ends := slices.Contains([]string{"oneshot", "simple", "exec", "idle"}, s.kind) && s.restart != "always"
-		if ends && slices.ContainsFunc(m, schedules) && !slices.Contains(program, s.id) {
+		isDelayedDaemon := s.kind != "oneshot" && s.restart != "no" && m.hasPart(s.id)
+		if ends && !isDelayedDaemon && slices.ContainsFunc(m, schedules) && !slices.Contains(program, s.id) {
 			jobs = append(jobs, s)
 		}
 	}
 	return jobs
 }
 
+// hasPart reports whether systemd stops a unit with some member.
+func (m members) hasPart(unit string) bool {
+	return slices.ContainsFunc(m, func(s state) bool { return slices.Contains(s.parts, unit) })
+}
+
 // isLooseJob reports whether a unit is a scheduled job that systemd would not stop with any member.
 func (m members) isLooseJob(unit string) bool {
-	isTied := slices.ContainsFunc(m, func(s state) bool { return slices.Contains(s.parts, unit) })
-	return !isTied && slices.Contains(m.scheduled().names(), unit)
+	return !m.hasPart(unit) && slices.Contains(m.scheduled().names(), unit)
 }
 
 func (a *Agent) sparesJobs() bool { return a.SparesJobs != nil && a.SparesJobs() && !a.endsJobs.Load() }

@@ -77,3 +77,14 @@ func TestOneCrashIsNoLoop(t *testing.T) {
 		}
 	}
 }
+
+// TestDaemonOfAPathUnitIsNoJob: a move would wait for it for ever.
+func TestDaemonOfAPathUnitIsNoJob(t *testing.T) {
+	units := []string{"a.service"}
+	for restart, want := range map[string]int{"no": 1, "on-failure": 0} {
+		m := members{{id: "a.path", parts: units, triggered: units}, {id: units[0], kind: "simple", restart: restart}}
+		if got := len(m.scheduled()); got != want {
+			t.Errorf("Restart=%s: %d jobs, want %d", restart, got, want)
+		}
+	}
+}

@@ -153,6 +153,7 @@ func TestLabEarlyAddressIsAnnounced(t *testing.T) {
 			w.Announce = true
 			n.serve(w)
 			n.expect("address show dev eth0 scope host to 192.0.2.80", "")
+			n.ip("address replace " + prefix + " dev eth0") // that keeps its scope, and ends its expiry
 			if !n.reveals(w.Addr) {
 				t.Error("the announced address is silent, want a reply")
 			}

@@ -168,9 +168,19 @@ func TestLabEarlyAddressIsRenewed(t *testing.T) {
 	n.tick(w)
 	updates := make(chan netlink.AddrUpdate, 100)
 	n.must(netlink.AddrSubscribe(updates, t.Context().Done()))
-	n.tick(w)
+	isPresent := true
 	n.until("a renewal", func() bool {
-		return len(updates) > 0 && (<-updates).LinkAddress.IP.Equal(w.Addr.AsSlice())
+		if len(updates) == 0 {
+			n.tick(w)
+			return false
+		}
+		u := <-updates
+		if !u.LinkAddress.IP.Equal(w.Addr.AsSlice()) {
+			return false
+		}
+		isRenewal := isPresent && u.NewAddr
+		isPresent = u.NewAddr
+		return isRenewal
 	})
 }
 

@@ -175,7 +175,7 @@ var (
 		Code: "crash-loop", Severity: Warning, About: "SERVICE",
 		Advice: "srrctl output SERVICE",
 		Means:  "The program has crashed at least three times within the period of `restarts`, and systemd has restarted it each time (`Restart=`). The service stays on this node.",
-		Do:     "Read `srrctl output SERVICE` on that node. If the cause is local, move the service. The alarm ends when the crashes are older than that period, or with `srrctl clear SERVICE`.",
+		Do:     "Read `srrctl output SERVICE` on that node. If the cause is local, move the service. The alarm ends when the crashes are older than that period, or with `srrctl --on NODE clear SERVICE`.",
 	})
 	Publish = declare(Kind{
 		Code: "publish", Severity: Warning, About: "SERVICE",

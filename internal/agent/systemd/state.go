@@ -37,7 +37,6 @@ type state struct {
 	restarts       uint32        // NRestarts: how often systemd has restarted it by itself since it was last asked to start it
 	activeSince    time.Duration // ActiveEnterTimestampMonotonic
 	changedAt      time.Duration // StateChangeTimestampMonotonic
-	restartDelay   time.Duration // RestartUSec
 	source         string        // SourcePath, such as an init script
 	failedCommands []failedCommand
 }
@@ -69,8 +68,6 @@ func (b *Bus) state(ctx context.Context, unit string) (s state, err error) {
 	s.activeSince = duration(activeSince)
 	changedAt, _ := p["StateChangeTimestampMonotonic"].(uint64)
 	s.changedAt = duration(changedAt)
-	restartDelay, _ := p["RestartUSec"].(uint64)
-	s.restartDelay = duration(restartDelay)
 	s.source = text("SourcePath")
 	s.failedCommands = failedCommands(p)
 	s.remains, _ = p["RemainAfterExit"].(bool)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"srr/internal/agent"
@@ -52,7 +51,6 @@ type watch struct {
 	crashes    map[string]crashes // by unit
 
 	fell, rose time.Time // when systemd began to restart the unit, and when it was up again
-	fellIn     string    // the invocation that ended then
 }
 
 // observe queries the units of the program, and returns why it is dead; "": it is not known to be.
@@ -83,7 +81,7 @@ func (w *watch) observe(ctx context.Context) (cause string) {
 	case s.working():
 		return ""
 	case s.autoRestarts():
-		if w.keepsFailing(s, now) {
+		if w.keepsFailing(now) {
 			cause = ", and systemd keeps restarting it"
 			break
 		}
@@ -96,17 +94,12 @@ func (w *watch) observe(ctx context.Context) (cause string) {
 }
 
 // keepsFailing notes that systemd restarts the unit by itself, and reports whether it has done so for too long.
-func (w *watch) keepsFailing(s state, now time.Time) bool {
+func (w *watch) keepsFailing(now time.Time) bool {
 	recovered := !w.rose.IsZero() && now.Sub(w.rose) > autoRestartWindow
 	if w.fell.IsZero() || recovered {
 		w.fell = now
-		w.fellIn = s.invocation
 	}
 	w.rose = time.Time{}
-	awaitsFirstRestart := s.invocation == w.fellIn && strings.HasPrefix(s.sub, "auto-restart")
-	if awaitsFirstRestart && s.restartDelay <= autoRestartWindow { // the common RestartSec=5s ends just after the window
-		return now.Sub(w.fell) > autoRestartWindow+s.restartDelay
-	}
 	return now.Sub(w.fell) > autoRestartWindow
 }
 

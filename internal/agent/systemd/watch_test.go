@@ -56,28 +56,6 @@ func TestLongReloadIsAJob(t *testing.T) {
 	}
 }
 
-// TestOneCrashIsNoLoop: systemd is still waiting to restart the unit just after the window.
-func TestOneCrashIsNoLoop(t *testing.T) {
-	for name, c := range map[string]struct {
-		delay      time.Duration
-		invocation string
-		isDead     bool
-	}{
-		"one crash":      {5 * time.Second, "first", false},
-		"a second crash": {5 * time.Second, "second", true},
-		"a long delay":   {time.Minute, "first", true},
-	} {
-		var w watch
-		now := time.Now()
-		s := state{sub: "auto-restart", invocation: "first", restartDelay: c.delay}
-		w.keepsFailing(s, now)
-		s.invocation = c.invocation
-		if got := w.keepsFailing(s, now.Add(5200*time.Millisecond)); got != c.isDead {
-			t.Errorf("%s: dead is %t, want %t", name, got, c.isDead)
-		}
-	}
-}
-
 // TestDaemonOfAPathUnitIsNoJob: a move would wait for it for ever.
 func TestDaemonOfAPathUnitIsNoJob(t *testing.T) {
 	units := []string{"a.service"}

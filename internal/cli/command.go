@@ -15,19 +15,20 @@ import (
 
 // extensions add to a command of the table what only srrctl does, such as a wait for the outcome.
 var extensions = map[string][]func(*app, *command.Spec, *cobra.Command){
-	"move":           {(*app).moveWaits},
-	"restart":        {(*app).followsService},
-	"reload":         {(*app).followsService},
-	"clear":          {(*app).clearsEverywhere},
-	"drain":          {(*app).drainWaits, (*app).takesNode},
-	"shutdown":       {(*app).shutdownWaits},
-	"undrain":        {(*app).takesNode},
-	"maintenance":    {(*app).takesNode},
-	"fence":          {(*app).fenceLists},
-	"mirror create":  {(*app).resyncWaits},
-	"mirror add":     {(*app).resyncWaits},
-	"mirror discard": {(*app).resyncWaits},
-	"mirror verify":  {(*app).verifyWaits},
+	"move":            {(*app).moveWaits},
+	"restart":         {(*app).followsService},
+	"reload":          {(*app).followsService},
+	"clear":           {(*app).clearsEverywhere},
+	"confirm-stopped": {(*app).confirmsCleanupThere},
+	"drain":           {(*app).drainWaits, (*app).takesNode},
+	"shutdown":        {(*app).shutdownWaits},
+	"undrain":         {(*app).takesNode},
+	"maintenance":     {(*app).takesNode},
+	"fence":           {(*app).fenceLists},
+	"mirror create":   {(*app).resyncWaits},
+	"mirror add":      {(*app).resyncWaits},
+	"mirror discard":  {(*app).resyncWaits},
+	"mirror verify":   {(*app).verifyWaits},
 }
 
 // declared returns the commands of the table that are below a parent. The parent of the top level is "".

@@ -120,6 +120,33 @@ func (a *app) followsService(spec *command.Spec, cmd *cobra.Command) {
 	}
 }
 
+// confirmsCleanupThere sends the confirmation of a failed cleanup to the node that runs the service again. On any other
+// node it would mean that the service may start.
+func (a *app) confirmsCleanupThere(_ *command.Spec, cmd *cobra.Command) {
+	send := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, given []string) error {
+		s, svc := a.serviceElsewhere(cmd.Context(), given[1])
+		if svc == nil {
+			return send(cmd, given)
+		}
+		node, err := s.FindNode(given[0])
+		if err != nil || node.RouterID == s.RouterID {
+			return send(cmd, given)
+		}
+		if i := svc.On(node.RouterID); i != nil && hasResumed(i) && a.relaysTo(s, i.Title()) {
+			if err := a.switchTo(i.Title()); err != nil {
+				return err
+			}
+		}
+		return send(cmd, given)
+	}
+}
+
+// hasResumed reports whether a node that is still heard has started an instance again after a failed cleanup.
+func hasResumed(i *api.Instance) bool {
+	return hasFailed(i) && i.Failure != nil && i.Failure.Code == service.FailCleanup.String()
+}
+
 // clearsEverywhere also clears the failures of a service on the other nodes, or else says where they are.
 func (a *app) clearsEverywhere(_ *command.Spec, cmd *cobra.Command) {
 	send := cmd.RunE

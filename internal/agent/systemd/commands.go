@@ -69,7 +69,7 @@ func (a *Agent) noteFailedCleanups(ctx context.Context, m members, byAddress boo
 			continue
 		}
 		if c, found := s.failedCleanup(seen); found && !(byAddress && c.setting == "ExecStopPost") {
-			text := fmt.Sprintf("%s; clean up, then: systemctl reset-failed %s", c, s.id)
+			text := fmt.Sprintf("%s; clean up, then: systemctl reset-failed %s and srrctl confirm-stopped", c, s.id)
 			lines := lastLinesOfStop(ctx, s)
 			if lines != "" {
 				text += "; its last output" + lines

@@ -159,7 +159,10 @@ database that both write to is corrupted.
 For a strict service, the command ends NODE's lease, so the next node starts the service
 immediately.
 
-You can run the command on any node. It applies to the current boot of NODE, as last
+If NODE has started the service again after a failed cleanup, the command only confirms
+that cleanup, and the service keeps running. Unless the cluster is shared, run it on NODE.
+
+Otherwise you can run it on any node. It applies to the current boot of NODE, as last
 seen by the node where you run it. Another node that has seen a later start of srrd on
 NODE keeps waiting, and explain reports that; repeat the command on that node.`,
 			Example: `  srrctl confirm-stopped n3 web

@@ -170,16 +170,16 @@ func TestFailedUnmountBlocksTheMove(t *testing.T) {
 	n1.awaitState("volume", "active")
 	n1.run("systemd-run", "--unit=backup", "--service-type=exec", "--working-directory=/srv/data", "sleep", "1000")
 	n2.awaitOutput("Nothing is wrong", srrctlPath, "status")
+	n1.awaitOutput("1 protected", srrctlPath, "status")
 	_, _ = n1.m.Run(t.Context(), srrctlPath, "move", "volume", "n2") // it may report the failure
 	n2.awaitOutput("started there again", srrctlPath, "status")
 	n1.awaitOutput("target is busy", srrctlPath, "status")
 
-	n1.awaitState("volume", "active")
+	n2.awaitOutput("1 of 1 services run", srrctlPath, "status") // the next srrd adopts no unfinished start
 	n1.run("systemctl", "restart", "srrd")
 	n1.awaitOutput("confirm-stopped", srrctlPath, "status")
 	n1.run(srrctlPath, "drain", "--stop", "--yes", "--no-wait") // only the second mount is unmounted
-	n2.awaitOutput("failed held", srrctlPath, "show", "volume")
-	time.Sleep(6 * time.Second) // a retry of the stop
+	n2.awaitOutput("waits: volume is active/failed held on n1", srrctlPath, "status")
 	if at := n2.property("volume", "InactiveExitTimestampMonotonic"); at != "0" {
 		t.Fatalf("n2 has mounted the volume at %s, want it to wait for n1", at)
 	}

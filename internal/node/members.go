@@ -193,6 +193,16 @@ func (n *Node) allGone() bool {
 	return true
 }
 
+// unstoppable returns a member with on-stop-failure: fence whose stop has failed, or nil.
+func (u *unit) unstoppable() *instance {
+	for _, i := range u.members {
+		if u.Strict && i.spec.FenceOnStopFailure && i.state == service.FailedHeld {
+			return i
+		}
+	}
+	return nil
+}
+
 // unstoppableDependent returns a direct or indirect dependent that could not be stopped, or nil.
 func (i *instance) unstoppableDependent() *instance {
 	for _, d := range i.unit.members {

@@ -22,7 +22,8 @@ func (n *Node) rankNodes(u *unit) {
 		n.collectPeerFacts(u, n.peers.Node(id))
 	}
 	v.unit.Critical, v.unit.Intent, v.unit.Reference = n.critical(u, v.unit.Critical[:0]), u.intent, selection.Reference(v.facts)
-	v.unit.Reserved = slices.ContainsFunc(v.facts, func(f selection.Facts) bool { return f.Reserves })
+	mayBeFenced := u.unstoppable() != nil // which needs an eligible successor, and ends the reservation
+	v.unit.Reserved = !mayBeFenced && slices.ContainsFunc(v.facts, func(f selection.Facts) bool { return f.Reserves })
 	for i := range v.facts {
 		f := &v.facts[i]
 		c := selection.Evaluate(&v.unit, f)

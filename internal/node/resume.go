@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"srr/internal/medium"
+	"srr/internal/node/selection"
 	"srr/internal/service"
 )
 
@@ -19,14 +20,14 @@ var resumeRules = []rule[*unit]{routerIDShared, joinGateClosed, notAnnounced, is
 
 // stepResume reserves the unit, so that the other nodes withdraw their claims, and then starts it.
 func (n *Node) stepResume(u *unit) {
+	for _, i := range u.members {
+		i.cleanup.ranLast = i.cleanup.ranLast && !n.mayRunElsewhere(i)
+	}
 	if !slices.ContainsFunc(u.members, (*instance).isUnclean) {
 		return
 	}
 	wanted := n.wantsToResume(u)
 	for _, i := range u.members {
-		if u.view.rival > u.claim || i.hasMissedEpoch() {
-			i.cleanup.ranLast = false
-		}
 		if reserves := wanted && i.isUnclean(); reserves != i.verify.reserves {
 			i.verify.reserves = reserves
 			n.mark(u)
@@ -40,12 +41,21 @@ func (n *Node) stepResume(u *unit) {
 // isUnclean reports whether only a failed cleanup keeps the instance in FailedHeld, where it blocks the other nodes.
 func (i *instance) isUnclean() bool { return i.verify.unclean != "" && !i.released() }
 
-// hasMissedEpoch reports whether another node may have had the lease since the service was started here.
-func (i *instance) hasMissedEpoch() bool { return i.lease.epoch > i.lease.ranUnder+1 }
+// mayRunElsewhere reports whether another node may have taken over. The epochs of a lease show that afterwards. Without
+// them, only uninterrupted contact rules it out.
+func (n *Node) mayRunElsewhere(i *instance) bool {
+	u := i.unit
+	if u.Strict {
+		return u.view.rival > u.claim || i.lease.epoch > i.lease.ranUnder+1
+	}
+	isUnreachable := func(f selection.Facts) bool { return !f.Reachable }
+	isInContact := n.medium.up && n.gate.open && !slices.ContainsFunc(u.view.facts, isUnreachable)
+	return u.view.rival != 0 || !isInContact
+}
 
 func (n *Node) wantsToResume(u *unit) bool {
 	departs := n.admin.leaving || n.admin.evacuates || n.admin.flags&(medium.DrainHard|medium.Detached) != 0
-	if departs || n.maintenance() || u.intent.Kind == medium.IntentStopped || u.Anycast || u.view.rival > u.claim {
+	if departs || n.maintenance() || u.intent.Kind == medium.IntentStopped || u.Anycast {
 		return false
 	}
 	if i := u.unstoppable(); i != nil {
@@ -64,7 +74,7 @@ func (n *Node) preventsResume(i *instance) bool {
 		return true
 	case i.state == service.FailedHeld:
 		isConfirmed := n.peers.IsConfirmed(n.opt.RouterID, i.spec.Name, n.opt.Boot, n.flood.incarnation)
-		return !i.isUnclean() || !i.cleanup.ranLast || i.hasMissedEpoch() || i.pausedBy() != nil || isConfirmed
+		return !i.isUnclean() || !i.cleanup.ranLast || i.pausedBy() != nil || isConfirmed
 	case i.state == service.Stopping && i.unstoppableDependent() != nil:
 		return !i.isIntact() && !i.isSevered()
 	}

@@ -38,7 +38,7 @@ var startRules = []rule[*instance]{
 var stopRules = []rule[*instance]{
 	leaseEnds, deactivated, mediumGone, ospfGone, addressRanOut, handedOver, mustStop, ofUnit(becameStandby), outranked, yieldsToRival,
 	holderReturned, otherMemberFailed, ineligibleToStart, unfitToStart, drainedAnycast, mustDrain, outrankedBeforeStart, memberGone,
-	memberStopped, dependencyRestarts, dependencyLost,
+	memberStopped, dependencyRestarts, dependencyLost, leftoverIsStale,
 }
 
 // maintenanceStopRules are those that apply in maintenance: another node may hold the lease, and an operator may restart
@@ -352,6 +352,15 @@ func ineligibleToStart(n *Node, i *instance) objection {
 	}
 	if v := &i.unit.view; v.self >= 0 && !v.order[v.self].Eligible() && i.state == service.Starting {
 		return objection{reason: service.NotEligible, detail: v.order[v.self].Bar.String()}
+	}
+	return objection{}
+}
+
+// leftoverIsStale ends a resumption that still waits for its start; see resume.go.
+func leftoverIsStale(_ *Node, i *instance) objection {
+	awaitsStart := i.state == service.Starting && !i.starting.called
+	if awaitsStart && i.hasResumed() && !i.cleanup.ranLast {
+		return objection{reason: service.NotEligible, detail: "another node may have run it since its cleanup failed"}
 	}
 	return objection{}
 }

@@ -54,16 +54,6 @@ func (n *Node) stepStopFailure(u *unit) {
 	}
 }
 
-// unstoppable returns a member with on-stop-failure: fence whose stop has failed, or nil.
-func (u *unit) unstoppable() *instance {
-	for _, i := range u.members {
-		if u.Strict && i.spec.FenceOnStopFailure && i.state == service.FailedHeld {
-			return i
-		}
-	}
-	return nil
-}
-
 func (n *Node) planFencing(i *instance) stopFencing {
 	u := i.unit
 	f := stopFencing{last: u.fencing.last}

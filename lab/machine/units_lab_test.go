@@ -160,7 +160,8 @@ func TestConditionsAreLifted(t *testing.T) {
 
 // TestFailedUnmountBlocksTheMove: ExecStop= of a resource fails, and systemd reports the stop job as done.
 func TestFailedUnmountBlocksTheMove(t *testing.T) {
-	all := bootVoters(t, 2, twoServers+"services:\n  volume: {unit: volume.service, per-node: {n1: {preference: 200}}}\n")
+	const servers = twoServers + "tolerance: 5s\n" // a stall must not count as a loss of contact
+	all := bootVoters(t, 2, servers+"services:\n  volume: {unit: volume.service, per-node: {n1: {preference: 200}}}\n")
 	n1, n2 := all[0], all[1]
 	for _, n := range all[:2] {
 		n.run("mkdir", "-p", "/srv/data")

@@ -186,3 +186,8 @@ func (p *Pending) Call() (primitive string, ok bool) {
 func (i *Instance) HasFailedTrial() bool {
 	return i.Failure != nil && (i.Failure.Code == service.FailTrial.String() || i.Failure.Code == service.FailNoResponse.String())
 }
+
+// HasFailedCleanup reports whether a failed cleanup keeps the service on the node.
+func (i *Instance) HasFailedCleanup() bool {
+	return i.Failure != nil && i.Failure.Code == service.FailCleanup.String()
+}

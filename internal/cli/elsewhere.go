@@ -144,7 +144,7 @@ func (a *app) confirmsCleanupThere(_ *command.Spec, cmd *cobra.Command) {
 
 // hasResumed reports whether a node that is still heard has started an instance again after a failed cleanup.
 func hasResumed(i *api.Instance) bool {
-	return hasFailed(i) && i.Failure != nil && i.Failure.Code == service.FailCleanup.String()
+	return hasFailed(i) && i.HasFailedCleanup()
 }
 
 // clearsEverywhere also clears the failures of a service on the other nodes, or else says where they are.

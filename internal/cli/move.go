@@ -277,7 +277,7 @@ const restartGrace = 5 * time.Second
 // obstacle returns the reason why the move cannot complete without an operator, or "" while it still can.
 func (m *moveWait) obstacle(s *api.Snapshot, u *api.Unit, there, elsewhere []member) string {
 	for _, x := range elsewhere {
-		if x.Failure != nil && x.Failure.Code == service.FailCleanup.String() {
+		if x.HasFailedCleanup() {
 			return fmt.Sprintf("%s stays on %s, where its cleanup has failed: %s", x.name, x.Title(), x.Failure.Text)
 		}
 		if x.NeedsWord || x.State == service.FailedHeld.String() && !x.leftBehind() {

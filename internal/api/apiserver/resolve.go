@@ -9,6 +9,7 @@ import (
 
 	"srr/internal/api"
 	"srr/internal/api/command"
+	"srr/internal/base/routerid"
 	"srr/internal/service"
 )
 
@@ -72,7 +73,8 @@ func resolve(r *api.Request, s *api.Snapshot, now time.Time, author string) (api
 		}
 	}
 	if r.Verb == api.ConfirmStopped && !r.Confirmed {
-		return api.Command{}, confirmStoppedRisk(r.Service, cmp.Or(c.Unproven, s.NodeTitle(c.Node)))
+		node := cmp.Or(c.Unproven, s.NodeTitle(c.Node))
+		return api.Command{}, cmp.Or(confirmCleanupRisk(s, r.Service, c.Node), confirmStoppedRisk(r.Service, node))
 	}
 	return c, nil
 }
@@ -86,6 +88,25 @@ func checkWitness(r *api.Request, s *api.Snapshot) error {
 		return &api.Refusal{Rule: "witness", Text: r.Node + " is a witness, and runs no services", Advice: "srrctl drain " + r.Node + " --for-reboot"}
 	}
 	return nil
+}
+
+// confirmCleanupRisk is confirmStoppedRisk for a service that runs again after a failed cleanup; otherwise nil.
+func confirmCleanupRisk(s *api.Snapshot, name string, node routerid.ID) error {
+	svc, err := s.FindService(name)
+	if err != nil {
+		return nil
+	}
+	i := svc.On(node)
+	if i == nil || !i.Runs() || !i.HasFailedCleanup() {
+		return nil
+	}
+	return &api.Refusal{
+		Rule: "needs-confirmation",
+		Text: fmt.Sprintf("you are about to state that the failed cleanup of %s has left nothing on %s; it keeps running, and may "+
+			"move again; a disk that stays mounted there is then corrupted", name, i.Title()),
+		Advice:   "remove what that stop has left, such as a second mount; then confirm with --yes",
+		NeedsYes: true,
+	}
 }
 
 // confirmStoppedRisk returns the refusal that explains the risk of a false confirmation.

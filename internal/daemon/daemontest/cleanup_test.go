@@ -65,6 +65,17 @@ func TestFailedCleanupEndsTheMove(t *testing.T) {
 	})
 }
 
+func TestFailedCleanupEndsADrain(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := operate(t, Features{Voters: WitnessHost})
+		n1 := p.member("n1")
+		p.failCleanup()
+		p.expectOutput(n1, "drain", 1, "srrctl confirm-stopped n1 db")
+		p.expectResumed(true)
+		p.expectOutput(n1, "confirm-stopped n1 db", exitRefused, "it keeps running")
+	})
+}
+
 func TestFailedCleanupResumesUnderTheNextLease(t *testing.T) {
 	aloneAndInGroup(t, func(p *player) {
 		p.failCleanup()

@@ -171,6 +171,8 @@ func (e *Evacuation) judge(p *Progress, now time.Duration, s *api.Snapshot, svc 
 	case stage == Unconfirmed && svc.Served.Yes() && waited >= ProbedWithin+s.Tolerance():
 		p.Warnings = append(p.Warnings, svc.Name+" has not responded to a standby yet, so the move is not verified from outside")
 		return
+	case pending.IsHere && own.HasFailedCleanup():
+		p.Err = fmt.Errorf("%s stays on %s, where its cleanup has failed; finish that, then: srrctl confirm-stopped %[2]s %[1]s", svc.Name, s.Node)
 	case stage == Failed, isDoubtful && isOverdue:
 		p.Err = fmt.Errorf("%s is not served on another node: %s", svc.Name, why)
 	case isStuck && len(svc.Select(hasGivenUp)) > 0 && x.hasLeft:

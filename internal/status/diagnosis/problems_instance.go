@@ -67,7 +67,7 @@ func (i instance) failure() []finding {
 		return failed("; may still run there", i.confirmation())
 	case held:
 		return failed("; may still run there and blocks the others", i.confirmation())
-	case i.Failure != nil && i.Failure.Code == service.FailCleanup.String():
+	case i.HasFailedCleanup():
 		confirm := confirmStoppedAction(i.Title(), name)
 		confirm.On = i.RouterID
 		return failed("; it was started there again, and cannot move", actionRemedy(confirm, "there: remove what that stop has left, then: "))

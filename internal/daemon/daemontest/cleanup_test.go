@@ -65,17 +65,6 @@ func TestFailedCleanupEndsTheMove(t *testing.T) {
 	})
 }
 
-func TestFailedCleanupEndsADrain(t *testing.T) {
-	Run(t, func(t *testing.T) {
-		p := operate(t, Features{Voters: WitnessHost})
-		n1 := p.member("n1")
-		p.failCleanup()
-		p.expectOutput(n1, "drain", 1, "srrctl confirm-stopped n1 db")
-		p.expectResumed(true)
-		p.expectOutput(n1, "confirm-stopped n1 db", exitRefused, "it keeps running")
-	})
-}
-
 func TestFailedCleanupResumesUnderTheNextLease(t *testing.T) {
 	aloneAndInGroup(t, func(p *player) {
 		p.failCleanup()
@@ -151,12 +140,13 @@ func TestFailedCleanupDoesNotResumeAfterAPartition(t *testing.T) {
 }
 
 func TestFailedCleanupEndsADeparture(t *testing.T) {
-	for command, code := range map[string]int{"drain --timeout 20s": exitDegraded, "shutdown": 1} {
+	for command, want := range map[string]string{"drain": "srrctl confirm-stopped n1 db", "shutdown": "is canceled"} {
 		runCase(t, command, func(t *testing.T) {
 			p := operate(t, Features{Voters: WitnessHost})
 			p.failCleanup()
-			p.expectOutput(p.member("n1"), command, code)
+			p.expectOutput(p.member("n1"), command, 1, want)
 			p.expectResumed(true)
+			p.expectOutput(p.member("n1"), "confirm-stopped n1 db", exitRefused, "it keeps running")
 			p.expectOutput(p.member("n1"), "shutdown", exitRefused, "failed cleanup")
 			p.do("power-off n1")
 			p.expectTakeover(p.SettleTime(), true)

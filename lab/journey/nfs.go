@@ -34,7 +34,6 @@ const defineLocalWriter = `cat >/etc/systemd/system/local-writer.service <<END
 [Service]
 ExecStart=/usr/local/bin/nfsload signals /srv/nfs/share/local
 END
-systemctl daemon-reload
 sync`
 
 // killNFSHelpers waits until systemd has replaced each of them.
@@ -60,6 +59,7 @@ func NFS(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
+	slowDownMonitors(sections)
 	n.site, err = newSite(ctx, o, topology("nfs", nfsServers, witnesses, nfsClientHost))
 	if err != nil {
 		return err
@@ -73,6 +73,16 @@ func NFS(ctx context.Context, o Options) (err error) {
 	}
 	fmt.Fprintln(n.Out, n.result)
 	return n.result.err()
+}
+
+// slowDownMonitors keeps the three resource agents from using up an emulated CPU.
+func slowDownMonitors(sections []manual.Section) {
+	const key = "    ocf: "
+	for _, section := range sections {
+		for i, step := range section.Steps {
+			section.Steps[i].Text = strings.ReplaceAll(step.Text, key, "    check: {interval: 5m}\n"+key)
+		}
+	}
 }
 
 func (n *nfs) travel(ctx context.Context, sections []manual.Section) error {
@@ -127,7 +137,8 @@ func (n *nfs) startLoad(ctx context.Context) error {
 	if err := n.step(ctx, manual.Step{Hosts: nfsServers, Text: defineLocalWriter}); err != nil {
 		return err
 	}
-	return inOrder(ctx, n.on("nfs1", addLocalWriter), n.on(nfsClientHost, startNFSWriter), n.servedBy("nfs1"))
+	return inOrder(ctx, n.on("nfs1", addLocalWriter), n.localWriterProceeds("nfs1"),
+		n.on(nfsClientHost, startNFSWriter), n.servedBy("nfs1"))
 }
 
 func (n *nfs) cutPower(context.Context) error { return n.guests["nfs1"].PowerOff() }

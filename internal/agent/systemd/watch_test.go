@@ -46,11 +46,23 @@ func TestRestartAfterTheQueryIsNoDeath(t *testing.T) {
 	}
 }
 
+// TestLongReloadIsAJob: the short one begins in the future, so that no stall of the test makes it long.
 func TestLongReloadIsAJob(t *testing.T) {
-	for age, want := range map[time.Duration]bool{0: false, 5 * time.Second: true} {
+	for age, want := range map[time.Duration]bool{-time.Hour: false, 5 * time.Second: true} {
 		s := state{active: "reloading", job: 1, changedAt: monotonic() - age}
 		if got := s.working(); got != want {
 			t.Errorf("after %v of a reload, working is %t, want %t", age, got, want)
+		}
+	}
+}
+
+// TestDaemonOfAPathUnitIsNoJob: a move would wait for it for ever.
+func TestDaemonOfAPathUnitIsNoJob(t *testing.T) {
+	units := []string{"a.service"}
+	for restart, want := range map[string]int{"no": 1, "on-failure": 0} {
+		m := members{{id: "a.path", parts: units, triggered: units}, {id: units[0], kind: "simple", restart: restart}}
+		if got := len(m.scheduled()); got != want {
+			t.Errorf("Restart=%s: %d jobs, want %d", restart, got, want)
 		}
 	}
 }

@@ -173,7 +173,7 @@ func (d *Daemon) build() api.Snapshot {
 		Core: d.core.Snapshot(), Cluster: d.config.Load().Cluster, RouterID: d.config.Load().RouterID, Name: d.config.Load().Name,
 		Software: d.opt.Software, Console: d.config.Load().Console.Advertised, Now: time.Now(), Boot: v.coreAt,
 		Addresses: d.network.States(), Describe: d.describe, Disk: d.storage.Disk, Expected: d.expectedNodes(),
-		Probing: d.network.Probing, LastResponse: d.network.LastResponse,
+		Probing: d.network.Probing, LastResponse: d.network.LastResponse, Incomplete: d.incomplete(),
 		Pair: status.Pair{Storage: storage, Alone: alone},
 	})
 	d.saveRoster()

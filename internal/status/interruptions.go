@@ -32,7 +32,9 @@ func (v *View) markWanted(s *api.Snapshot, c *catalog) {
 		last := v.interruptions.LastHolder(svc.Name)
 		h := v.peers[last]
 		holderHasLeft := h != nil && (!h.alive() || h.Flags.Has(medium.Drained))
-		svc.Wanted = own.Activation.IsHeldUp || own.Reason == service.DaemonStops || holderHasLeft
+		// A service that has never been served may wait while its former name still serves.
+		isHeldUp := own.Activation.IsHeldUp && (last != 0 || c.src.Incomplete[svc.Name])
+		svc.Wanted = isHeldUp || own.Reason == service.DaemonStops || holderHasLeft
 	}
 }
 

@@ -106,7 +106,7 @@ func (n *nfs) hooks() map[string]hook {
 		"Move the server":               {after: n.servedBy("nfs2")},
 		"Test a partition":              {after: n.servedBy("nfs1")},
 		"Test a power failure":          {before: n.cutPower, after: n.servedBy("nfs2")},
-		"Bring the server back":         {before: func(ctx context.Context) error { return n.powerOn(ctx, "nfs1") }},
+		"Bring the server back":         {before: n.restorePower},
 		"When the primary's disk fails": {before: n.failDevice, after: n.servedBy("nfs1")},
 		"Replace the disk":              {before: n.replaceDevice, after: n.servedBy("nfs1")},
 	}
@@ -142,6 +142,14 @@ func (n *nfs) startLoad(ctx context.Context) error {
 }
 
 func (n *nfs) cutPower(context.Context) error { return n.guests["nfs1"].PowerOff() }
+
+// restorePower also applies the guide's kernel setting, since the guests boot without systemd-sysctl.
+func (n *nfs) restorePower(ctx context.Context) error {
+	if err := n.powerOn(ctx, "nfs1"); err != nil {
+		return err
+	}
+	return n.on("nfs1", "/usr/lib/systemd/systemd-sysctl /etc/sysctl.d/nfs-delegations.conf")(ctx)
+}
 
 func (n *nfs) failDevice(context.Context) error {
 	n.guests["nfs2"].Disks[1].Fail()

@@ -120,3 +120,19 @@ func TestOnlyStopExcusesALastingInterruption(t *testing.T) {
 		})
 	}
 }
+
+func TestRestartedStandbyPresumesNoOutageOfADetachedHolder(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		s := newSite(t, Features{Shared: true, Preferred: true})
+		s.setUp()
+		for _, m := range s.servers {
+			s.must(m.Daemon().Detach(t.Context()))
+			s.must(m.Wait())
+		}
+		s.must(s.servers[1].Start())
+		time.Sleep(20 * time.Second)
+		if status := s.expectOutput(s.servers[1], "status", 0, "not known"); strings.Contains(status, "critical") {
+			t.Errorf("want no critical problem:\n%s", status)
+		}
+	})
+}

@@ -102,8 +102,7 @@ func (i instance) uncertainty() []finding {
 	default:
 		f = i.found(alarm.MayRun, join("it is not known whether it is running", i.HoldReason))
 	}
-	isPresumed := i.svc.HasOutage() && i.svc.Interruption.Restored && i.svc.Interruption.Uncertain // by a restarted srrd
-	if i.svc.HasOutage() && !isPresumed && !i.runsSomewhere && !i.view.blind {
+	if i.svc.HasOutage() && !i.runsSomewhere && !i.view.blind {
 		f = f.rated(outageSeverity(i.svc))
 	}
 	if !i.NeedsWord { // the state will be known shortly

@@ -13,6 +13,7 @@ import (
 // sight is whether this node can tell that a service is down.
 type sight struct {
 	isRestored   bool // see api.Interruption
+	wasElsewhere bool // it is restored, and another node was serving
 	isUnseen     bool // this node was off, cut off or without quorum, and has seen no start since
 	isUncertain  bool // see api.Interruption
 	holderSilent bool // the holder's host responds, but its srrd has reported no stop

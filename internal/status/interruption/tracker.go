@@ -45,7 +45,8 @@ func (r *Tracker) Observe(s *api.Snapshot, facts Facts) (events []api.Event) {
 			events = append(events, e)
 		}
 		svc.Interruption = t.last
-		if t.isOpen() {
+		mayStillRunThere := t.wasElsewhere && t.isUnseen && svc.Why == api.WhyUnclear
+		if t.isOpen() && !mayStillRunThere {
 			svc.Interruption = t.view()
 		}
 		if t.isOpen() && svc.Served.Cause != api.CauseNotSeen {
@@ -65,9 +66,10 @@ func (r *Tracker) LastHolder(service string) routerid.ID {
 
 // Saved is what the next srrd needs to record the time in which no server ran.
 type Saved struct {
-	At     time.Time                   `json:"at"`
-	Served []string                    `json:"served,omitempty"` // at that time
-	Open   map[string]api.Interruption `json:"open,omitempty"`
+	At        time.Time                   `json:"at"`
+	Served    []string                    `json:"served,omitempty"`    // at that time
+	Elsewhere []string                    `json:"elsewhere,omitempty"` // those of them that another node ran
+	Open      map[string]api.Interruption `json:"open,omitempty"`
 }
 
 // Save extracts that from a snapshot.
@@ -80,6 +82,9 @@ func Save(s *api.Snapshot) Saved {
 			saved.Open[svc.Name] = *svc.Interruption
 		case svc.Runs != api.NotRunning: // One that is not known must not count as a first start.
 			saved.Served = append(saved.Served, svc.Name)
+			if !svc.On(s.RouterID).Runs() {
+				saved.Elsewhere = append(saved.Elsewhere, svc.Name)
+			}
 		}
 	}
 	return saved
@@ -95,7 +100,8 @@ func (saved *Saved) IsOutdated(s *api.Snapshot) bool {
 		}
 	}
 	isSame := func(a, b api.Interruption) bool { return a.Began.Equal(b.Began) && a.Planned == b.Planned }
-	return !slices.Equal(saved.Served, next.Served) || !maps.EqualFunc(saved.Open, next.Open, isSame)
+	isInPlace := slices.Equal(saved.Served, next.Served) && slices.Equal(saved.Elsewhere, next.Elsewhere)
+	return !isInPlace || !maps.EqualFunc(saved.Open, next.Open, isSame)
 }
 
 // Restore presumes that each service has been down since it was saved. That is withdrawn if it is found running.
@@ -114,6 +120,11 @@ func (r *Tracker) Restore(saved Saved, now time.Time) {
 	const unobserved = "no running server has seen it served"
 	for _, name := range saved.Served {
 		restore(name, api.Interruption{Began: saved.At, Cause: unobserved, Uncertain: true})
+	}
+	for _, name := range saved.Elsewhere {
+		if t := r.services[name]; t != nil {
+			t.wasElsewhere = true
+		}
 	}
 	for name, x := range saved.Open {
 		if x.Planned && !x.Accepted { // another node was about to serve it

@@ -208,12 +208,18 @@ func (b *bench) service(name string, argv ...string) *cgroup.Group {
 
 func (b *bench) runIn(g *cgroup.Group, argv ...string) *cgroup.Group {
 	b.t.Helper()
-	cmd := exec.Command(argv[0], argv[1:]...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if err := g.Start(cmd); err != nil {
-		b.t.Fatal(err)
-	}
-	go cmd.Wait()
+	eventually(b.t, "the control group keeps vanishing", func() bool {
+		cmd := exec.Command(argv[0], argv[1:]...)
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+		switch err := g.Start(cmd); {
+		case errors.Is(err, syscall.ENOENT), errors.Is(err, syscall.ENODEV): // the enforcer removes a group after its kill
+			return false
+		case err != nil:
+			b.t.Fatal(err)
+		}
+		go cmd.Wait()
+		return true
+	})
 	return g
 }
 

@@ -64,6 +64,7 @@ func (a *Announcer) admit(w routing.Want, c *claim) (routing.Want, routing.State
 		c = a.claim(w, l, c)
 		c.strandedAt = strandedAt
 		w.Announce = c.phase >= free || w.Inherited
+		w.Early = w.Early && c.conflict(a.now(), w.Addr) == nil // another host may keep it for long
 	}
 	return w, fault
 }

@@ -109,3 +109,13 @@ func TestKilledCleanupIsRepeated(t *testing.T) {
 		b.probe(a, !c.verified)
 	}
 }
+
+func TestReloadDuringARepeatedCleanupHidesNoFailure(t *testing.T) {
+	b := newBench(t)
+	a := b.unit("reloads.service", "Type=oneshot", "RemainAfterExit=yes", "ExecStart=true", "WorkingDirectory="+t.TempDir(),
+		"ExecStop=sh -c '! mkdir killed || kill -9 0; systemctl daemon-reload'", "ExecStop=false")
+	b.call(a, service.Start, service.OK, false, "")
+	if res := a.Call(t.Context(), agent.Request{Primitive: service.Stop, Timeout: time.Minute}); res.Verified {
+		t.Errorf("%+v, want no verified stop, since the last command cannot have succeeded", res)
+	}
+}

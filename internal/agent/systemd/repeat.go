@@ -51,13 +51,28 @@ func (b *Bus) repeat(ctx context.Context, of state) (succeeded bool, err error) 
 			if err := b.query(ctx, func(conn *sd.Conn) error { return startRepetition(ctx, conn, of) }); err != nil {
 				return false, err
 			}
+		case s.job == 0 && s.up():
+			return b.hasRunLastCommand(ctx, s.id)
 		case s.job == 0:
-			return s.up(), nil
+			return false, nil
 		}
 		if !pause(ctx, awaitEvery) {
 			return false, ctx.Err()
 		}
 	}
+}
+
+// hasRunLastCommand is needed because a reload can make systemd skip the remaining commands, and still report success.
+func (b *Bus) hasRunLastCommand(ctx context.Context, unit string) (hasRun bool, err error) {
+	err = b.query(ctx, func(conn *sd.Conn) error {
+		p, err := conn.GetAllPropertiesContext(ctx, unit)
+		if commands, _ := p["ExecStart"].([][]any); len(commands) > 0 {
+			last := commands[len(commands)-1]
+			hasRun = len(last) > codeField && last[codeField] != int32(0)
+		}
+		return err
+	})
+	return hasRun, err
 }
 
 // discard unloads a transient unit that has ended. One that remains does no harm.
@@ -74,7 +89,8 @@ func startRepetition(ctx context.Context, conn *sd.Conn, of state) error {
 		return err
 	}
 	commands := append(unfinished(p["ExecStopEx"]), unfinished(p["ExecStopPostEx"])...)
-	if len(commands) == 0 || !hasPlainContext(p) {
+	plain := asExecStart(commands)
+	if len(plain) == 0 || !hasPlainContext(p) {
 		return errCannotRepeat
 	}
 	settings := append(copyContext(p),
@@ -85,7 +101,7 @@ func startRepetition(ctx context.Context, conn *sd.Conn, of state) error {
 		sd.PropBefore(of.id),
 		newProperty("DefaultDependencies", false),
 		newProperty("TimeoutStartUSec", of.stops),
-		newProperty("ExecStartEx", commands),
+		newProperty("ExecStart", plain),
 	)
 	_, err = conn.StartTransientUnitContext(ctx, repetitionOf(of), "fail", settings, nil)
 	return err
@@ -95,10 +111,30 @@ func newProperty(name string, value any) sd.Property {
 	return sd.Property{Name: name, Value: dbus.MakeVariant(value)}
 }
 
-// commandLine is an element of ExecStartEx.
+// commandLine is an element of ExecStopEx.
 type commandLine struct {
 	Path             string
 	Arguments, Flags []string
+}
+
+// plainCommand is an element of ExecStart.
+type plainCommand struct {
+	Path           string
+	Arguments      []string
+	IgnoresFailure bool
+}
+
+// asExecStart returns nil if a command has another prefix than "-". That would need ExecStartEx, whose commands
+// systemd 252 drops from a transient unit when it reloads.
+func asExecStart(commands []commandLine) (all []plainCommand) {
+	for _, c := range commands {
+		ignoresFailure := slices.Equal(c.Flags, []string{"ignore-failure"})
+		if len(c.Flags) > 0 && !ignoresFailure {
+			return nil
+		}
+		all = append(all, plainCommand{c.Path, c.Arguments, ignoresFailure})
+	}
+	return all
 }
 
 // unfinished returns the first command of a setting that has failed, and those that systemd has skipped after it.

@@ -33,8 +33,8 @@ func TestStopByOthersDoesNotFailARestart(t *testing.T) {
 
 func TestRestartKeepsTheDefaultStopTimeout(t *testing.T) {
 	b := newBench(t)
-	a := b.unit("saving.service", sleeps,
-		"ExecStartPre=mkdir /run/unsaved", "ExecStop=sh -c 'sleep 1 && rmdir /run/unsaved'")
+	a := b.unit("saving.service", sleeps, "WorkingDirectory="+t.TempDir(),
+		"ExecStartPre=mkdir unsaved", "ExecStop=sh -c 'sleep 1 && rmdir unsaved'")
 	b.call(a, service.Start, service.OK, false, "")
 	req := agent.Request{Primitive: service.Restart, Timeout: b.timeout, OwnTimeout: true, StopTimeout: time.Millisecond}
 	if res := a.Call(t.Context(), req); res.Outcome != service.OK {

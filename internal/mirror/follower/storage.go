@@ -240,6 +240,14 @@ func (st *store) close() {
 	st.image.Close()
 }
 
+// drop removes a point. Only with force does it remove the only one.
+func (st *store) drop(id string, force bool) error {
+	if force && len(st.Points()) == 1 {
+		return st.DropOnly(id)
+	}
+	return st.Drop(id)
+}
+
 // fit prepares the image for the disk of the source.
 func (st *store) fit(shape *mirror.Head) error {
 	h := st.image.Head()

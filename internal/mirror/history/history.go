@@ -116,12 +116,13 @@ func Open(files Files, image Image, id string) (*History, error) {
 	return h, h.removeUnlisted()
 }
 
-// Points returns the points, the oldest first. An abandoned one counts as damaged.
+// Points returns the points, the oldest first. An abandoned or suspect one counts as damaged.
 func (h *History) Points() []Point {
 	points := make([]Point, len(h.catalog.Points))
 	for i, p := range h.catalog.Points {
 		points[i] = *p
-		points[i].Damaged = !p.isIntact()
+		points[i].Damaged = !p.isIntact() || p.Suspect
+		points[i].Suspect = p.isIntact() && p.Suspect
 	}
 	return points
 }
@@ -355,7 +356,12 @@ type Point struct {
 	Damaged  bool      `json:"damaged,omitempty"` // its undo file, or a later one, is unreadable
 	// Abandoned: a rollback without room has overwritten its blocks. Earlier points still need its undo file.
 	Abandoned bool `json:"abandoned,omitempty"`
+	// Suspect: a verification has found that some of its blocks differ from the source. It can still be read.
+	Suspect bool `json:"suspect,omitempty"`
 }
+
+// IsReadable reports whether a point that Points has returned can be opened and rolled back to.
+func (p *Point) IsReadable() bool { return !p.Damaged || p.Suspect }
 
 func (p *Point) isIntact() bool { return !p.Damaged && !p.Abandoned }
 

@@ -22,6 +22,8 @@ type merge struct {
 	chunks []int64 // that are left
 }
 
+var errOpen = errors.New("that point is open")
+
 // Drop has the next calls of Prune remove a point.
 func (h *History) Drop(id string) error {
 	i := h.position(id)
@@ -29,12 +31,31 @@ func (h *History) Drop(id string) error {
 	case i < 0:
 		return errUnknown(id)
 	case id == h.viewed:
-		return errors.New("that point is open")
+		return errOpen
 	}
 	p := h.catalog.Points[i]
 	p.Pinned = ""
 	p.Dropped = p != h.last() // which only loses its pin
 	return h.catalog.store(h.files)
+}
+
+// DropOnly removes the only point at once. The image then takes writes without any room, as during the first copy, and
+// has no valid state until the next point.
+func (h *History) DropOnly(id string) error {
+	switch {
+	case h.position(id) < 0:
+		return errUnknown(id)
+	case id == h.viewed:
+		return errOpen
+	case len(h.catalog.Points) > 1:
+		return errors.New("that is not the only point")
+	}
+	h.catalog.Points = nil
+	clear(h.indexes)
+	if err := h.advance(); err != nil { // A restored catalog would still list the point.
+		return err
+	}
+	return h.removeUnlisted()
 }
 
 // expired returns the position of the oldest point that need not be kept, or -1. Ages count from the last point, so nothing

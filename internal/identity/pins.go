@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto"
 	"crypto/ed25519"
+	"crypto/sha256"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -139,3 +140,18 @@ func (s *Store) OwnPin() (Pin, bool) {
 	}
 	return p, true
 }
+
+// KeyHash returns the SHA-256 of a current member's TLS key, in hexadecimal; empty: it has none. p may be nil.
+func (p *Pins) KeyHash(name string) string {
+	if p == nil {
+		return ""
+	}
+	for _, m := range p.Members {
+		if m.Name == name && len(m.TLSKey) > 0 {
+			return keyHash(m.TLSKey)
+		}
+	}
+	return ""
+}
+
+func keyHash(der []byte) string { return fmt.Sprintf("%x", sha256.Sum256(der)) }

@@ -145,6 +145,9 @@ type FeedState struct {
 	Unsent, Uncompared int64
 	Spoiled            bool   // the last round has ended without a point
 	Unreadable         string // the error of the local replica that has caused that
+	// Corrected are the bytes in which the last verification has found the follower's copy different, and Unverified
+	// those that it still has to compare there.
+	Corrected, Unverified int64 `json:",omitempty"`
 }
 
 // Feed returns the state of the follower.

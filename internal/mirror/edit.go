@@ -54,6 +54,9 @@ func (r *Record) Accept(node string, now time.Time) error {
 	case own.Good:
 		return fmt.Errorf("the replica of %s is up to date: nothing has to be accepted", node)
 	}
+	if r.HasYielded(r.History) { // Otherwise the operator may not know of a promotion, whose request must still apply.
+		r.BeginHistory()
+	}
 	for i := range r.Copies {
 		// The dirty bitmaps may not cover the differences from the accepted replica. A new replica's is all set.
 		r.Copies[i].Full = !r.Copies[i].New
@@ -89,6 +92,7 @@ func (r *Record) SetAside(node string, losses uint64) {
 		return
 	}
 	c.Good = false
+	c.WasGood = false
 	c.Aside = true
 	c.Full = true
 }
@@ -132,6 +136,13 @@ func (r *Record) Loss(node string) string {
 	if own.Mixed {
 		mixed = ". " + node + " may have been interrupted during a resync: then its replica is an inconsistent mix of old and new blocks. Check the file system and the data"
 	}
+	if r.Superseded {
+		loss := "the disk " + SupersededText + ". What was written there is not on this replica, and both sites serve unless you stop the other"
+		if last := r.LastGood(); !own.WasGood && last != nil {
+			loss += ". The replica of " + node + " was outdated before: prefer that of " + strings.Join(last, " or ")
+		}
+		return loss + mixed
+	}
 	if good == nil {
 		return "the voters that knew which replica is the newest are lost. If another replica is newer than that of " + node + ", its additional writes are not used; the other replicas are set aside" + mixed
 	}
@@ -142,7 +153,11 @@ func (r *Record) Loss(node string) string {
 	if own.Since != 0 {
 		since = "from " + time.Unix(own.Since, 0).Format(time.DateTime)
 	}
-	loss := fmt.Sprintf("the replica of %s is %s. Later writes exist only on %s, whose data will be set aside", node, since, strings.Join(good, " and "))
+	where := "only on"
+	if r.Follower.IsEnrolled() {
+		where = "on"
+	}
+	loss := fmt.Sprintf("the replica of %s is %s. Later writes exist %s %s, whose data will be set aside", node, since, where, strings.Join(good, " and "))
 	for _, c := range r.Copies {
 		if !c.Good && !c.Aside && c.Since > own.Since {
 			loss += fmt.Sprintf(". The replica of %s is newer, from %s, and is also set aside: less is lost if you accept that one", c.Node, time.Unix(c.Since, 0).Format(time.DateTime))

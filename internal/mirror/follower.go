@@ -43,6 +43,9 @@ type Point struct {
 // Exists reports whether the mirror has a follower, or a token for one.
 func (f *Follower) Exists() bool { return f.Key != "" }
 
+// IsEnrolled reports whether a follower has used its token.
+func (f *Follower) IsEnrolled() bool { return f.Exists() && f.Expires == 0 }
+
 // Interval returns the time between two points.
 func (f *Follower) Interval() time.Duration {
 	return cmp.Or(time.Duration(f.Every)*time.Second, DefaultEvery)
@@ -104,6 +107,7 @@ func (r *Record) hasRoomForFollower() bool {
 	worst := r.clone()
 	worst.Verify = Verify{}
 	worst.Clean = true
+	worst.Superseded = false
 	worst.Resize = true
 	worst.Size = max(r.Size, 1<<49) // It may grow, and be upgraded.
 	worst.Upgraded = MaxGeneration
@@ -135,6 +139,7 @@ func (c *Replica) Follows() bool { return c.ID == followingID }
 // nowhere until one is accepted.
 func (r *Record) BeginFollowing(node string, now time.Time) {
 	r.Clean = false
+	r.Superseded = false
 	r.Make = ""
 	r.Follower.Point = Point{}
 	for i := range r.Copies {

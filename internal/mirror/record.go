@@ -36,6 +36,10 @@ type Record struct {
 	// Adopted is the fingerprint of the device whose data the first replica keeps; empty: the mirror began without data.
 	Adopted  string   `json:"adopted,omitempty"`
 	Follower Follower `json:"follower,omitzero"`
+	// History counts how often the disk has continued after it was superseded or restored.
+	History uint32 `json:"h,omitempty"`
+	// Superseded: the follower's site has taken over, and no replica is up to date. It takes the room of Clean.
+	Superseded bool `json:"sup,omitempty"`
 }
 
 // MaxRecord is the longest record that the voters accept, in bytes.
@@ -65,6 +69,8 @@ type Replica struct {
 	Generation uint64 `json:"gen,omitempty"`
 	// Full: the dirty bitmaps do not cover its differences, so its next resync is a full one.
 	Full bool `json:"full,omitempty"`
+	// WasGood: it was up to date when the disk was superseded, and is unchanged since. It takes the room of Mixed.
+	WasGood bool `json:"was,omitempty"`
 }
 
 // Stale reports whether a replica whose header has that generation is older than the voters know it, as
@@ -130,6 +136,7 @@ func (r *Record) After(losses uint64) bool {
 	for i := range r.Copies {
 		c := &r.Copies[i]
 		c.Good, c.Aside, c.Mixed, c.New, c.Overwrite = false, true, true, false, false
+		c.WasGood = false
 	}
 	return true
 }
@@ -189,8 +196,10 @@ func (r *Record) Lacks(node string, now time.Time) string {
 		return "has no replica on " + node
 	case own.Good:
 		return ""
-	case slices.ContainsFunc(r.Copies, func(c Replica) bool { return c.Follows() }) && good == nil:
+	case r.followsSite():
 		return "follows another site, and starts after srrctl follow promote"
+	case r.Superseded:
+		return SupersededText
 	case good == nil:
 		return "waits for an operator to accept a replica: the voters that knew which replica is the newest are lost"
 	case own.Aside:

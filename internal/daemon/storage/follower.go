@@ -28,7 +28,7 @@ func (st *Storage) changeFollower(ctx context.Context, c *api.MirrorChange) (rep
 		return reply, err
 	}
 	change := mirror.FollowerChange{Every: c.EverySeconds, MaxAge: c.MaxAgeSeconds, Remove: c.Remove}
-	isEnrolled := r.Follower.Exists() && r.Follower.Expires == 0
+	isEnrolled := r.Follower.IsEnrolled()
 	switch {
 	case c.Remove:
 		reply.Text = "the follower of " + c.Service + " is revoked; srrctl follow stop there ends its process"
@@ -152,28 +152,3 @@ func (st *Storage) beginFollowing(ctx context.Context, c *api.MirrorChange) (api
 
 // loanTime is how long a node may keep the lease of a stopped disk after the promotion of its follower.
 const loanTime = 15 * time.Second
-
-// stopTime is how long the stop for a follower may wait for the loop.
-const stopTime = 10 * time.Second
-
-// stopForFollower stops the unit of a mirror when its follower asks for that, and tells the mirror process when it has stopped.
-func (st *Storage) stopForFollower(s *api.Snapshot, name string) {
-	st.client.SetStopped(st.id(name), isStopped(s, name))
-	request := st.client.State(st.id(name)).StopRequest
-	svc, err := s.FindService(name)
-	if err != nil || request == 0 || request == st.stops[name] {
-		return
-	}
-	st.stops[name] = request
-	if u := s.Unit(svc.Unit()); u == nil || u.Stopped() {
-		return
-	}
-	stop := api.Command{Verb: api.Stop, Unit: svc.Unit(), Author: api.FollowerAuthor, Reason: "the follower of " + name + " is being promoted"}
-	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), stopTime)
-		defer cancel()
-		if _, err := st.execute(ctx, stop); err != nil {
-			st.host.Log.Warn("the follower has asked for a stop, which has failed", "service", name, "err", err)
-		}
-	}()
-}

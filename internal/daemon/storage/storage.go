@@ -51,7 +51,7 @@ type Storage struct {
 	alarms   subsystem.AlarmSet
 	polled   map[string]*polled       // by service
 	verified map[string]mirror.Verify // by service, as seen last
-	stops    map[string]uint64        // by service: the follower's last request that was carried out
+	stops    map[string]*yielding     // by service
 	departed []string                 // the nodes that have shut down in order; immutable
 }
 
@@ -59,7 +59,7 @@ type Storage struct {
 func New(host subsystem.Host, opt Options) *Storage {
 	st := &Storage{host: host, identity: opt.Identity, quorum: opt.Quorum, polled: map[string]*polled{}, verified: map[string]mirror.Verify{}}
 	st.execute = opt.Execute
-	st.stops = map[string]uint64{}
+	st.stops = map[string]*yielding{}
 	paths := host.Config().Paths
 	r := subprocess.Resident{
 		Name: "mirror", Purpose: "serves mirrored disks", Group: paths.Cgroup, Log: host.Log, NeedsScope: true,
@@ -125,7 +125,7 @@ func (st *Storage) Tick(time.Duration) {
 		for _, name := range mirroredBy(st.host.Config().Services) {
 			standby := st.host.Core().WhyStays(st.host.Config().Service(name).Unit(), selection.ForFaultyReplica) == ""
 			st.client.SetSuccessors(st.id(name), mirror.Successors{Ineligible: ineligible(s, name), Standby: standby})
-			st.stopForFollower(s, name)
+			st.yieldToFollower(s, name)
 		}
 	}
 	st.client.SetCRLs(st.identity.UnsavedCRLs()) // those that could not be written, as on a full disk

@@ -31,6 +31,7 @@ const (
 	VerbDrop       Verb = "drop"
 	VerbStopSource Verb = "stop-source" // it has to be repeated; see stopRenewal
 	VerbPromote    Verb = "promote"
+	VerbEndRequest Verb = "end-request" // the former source need not be asked any more
 	verbExit       Verb = "exit"
 )
 
@@ -63,6 +64,10 @@ type Status struct {
 	Problem string `json:"problem,omitempty"` // why no points arrive
 	// NoOffer: the problem is only that no node of the source offers the disk.
 	NoOffer bool `json:"no_offer,omitempty"`
+	// Late: the last point is older than the source's maximum age, or the source has revoked this follower.
+	Late bool `json:"late,omitempty"`
+	// SourceSuperseded: the source has set its replicas aside.
+	SourceSuperseded bool `json:"source_superseded,omitempty"`
 
 	Points    []history.Point `json:"points"` // the oldest first
 	FreeBytes int64           `json:"free_bytes"`
@@ -129,6 +134,8 @@ func (p *process) serveRequest(ctx context.Context, conn *net.UnixConn) {
 	r.Status = p.status
 	r.Status.describe(p.home.Name, &p.settings)
 	r.Status.Stop = p.stop.progress
+	r.Status.Late = p.contact.isLate(time.Now(), &r.Status, p.settings.Source)
+	r.Status.SourceSuperseded = p.contact.isSuperseded
 	if p.conn != nil {
 		r.Status.Primary = p.conn.Node
 	}
@@ -142,8 +149,9 @@ func (p *process) handle(ctx context.Context, q *Request) error {
 	case VerbStatus:
 		return nil
 	case VerbStopSource:
-		p.renewStop(q.ID)
-		return nil
+		return p.renewStop(q.ID)
+	case VerbEndRequest:
+		return p.update(func(s *Settings) { s.MustStop = false })
 	}
 	p.command.Lock()
 	defer p.command.Unlock()

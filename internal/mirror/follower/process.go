@@ -50,6 +50,7 @@ type process struct {
 	status   Status
 	conn     *server.SourceConn // of the feed; nil: there is none
 	stop     stopRequest
+	contact  contact
 }
 
 // Run follows the source until ctx ends, or the follower has been promoted and the source has stopped.
@@ -110,7 +111,10 @@ func (p *process) step(ctx context.Context) error {
 	if fault != nil {
 		hello.Fault = fault.Error()
 	}
-	conn, err := dialAny(ctx, &s, hello, func(w *server.Welcome) bool { return w.Offer != nil })
+	conn, err := dialAny(ctx, &s, hello, func(w *server.Welcome) bool {
+		p.noteWelcome(w)
+		return w.Offer != nil
+	})
 	if fault != nil || err != nil {
 		if err == nil {
 			conn.Close()

@@ -79,9 +79,16 @@ type Settings struct {
 	Token []byte `json:"token,omitempty"`
 
 	// Promoted is the time of the point that the device was given; zero: it still follows.
-	Promoted time.Time `json:"promoted,omitzero"`
-	// MustStop: the promotion was forced, and the source has not confirmed a stop yet.
+	Promoted      time.Time `json:"promoted,omitzero"`
+	PromotedPoint string    `json:"promoted_point,omitempty"` // its ID; 1.1.0 has not stored it
+	// MustStop: this site has taken over, and the source has not confirmed that yet.
 	MustStop bool `json:"must_stop,omitempty"`
+	// Supersede is the request for that, also after it was confirmed; nil with MustStop: a plain stop, as 1.1.0 has asked for.
+	Supersede *server.Supersession `json:"supersede,omitempty"`
+	// SourceHistory is the latest history that the source has named.
+	SourceHistory uint32 `json:"source_history,omitempty"`
+	// Stops has the tags of the requests to stop that are neither completed nor withdrawn, the newest first.
+	Stops []string `json:"stops,omitempty"`
 }
 
 // Location returns where the image is.
@@ -90,6 +97,9 @@ func (s *Settings) Location() disk.Location {
 }
 
 func (s *Settings) keys() []ed25519.PrivateKey {
+	if s.Seed == nil {
+		return nil
+	}
 	keys := []ed25519.PrivateKey{ed25519.NewKeyFromSeed(s.Seed)}
 	if len(s.Token) == ed25519.SeedSize {
 		keys = append(keys, ed25519.NewKeyFromSeed(s.Token))

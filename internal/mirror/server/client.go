@@ -80,12 +80,19 @@ func (c *Client) SetSuccessors(service string, s mirror.Successors) {
 	c.editLocked(func(o *Desired) { o.of(service).Settings.Successors = s })
 }
 
-// SetStopped updates DesiredMirror.Stopped.
-func (c *Client) SetStopped(service string, stopped bool) {
+// SetStopped updates Stopped and StoppedFor of DesiredMirror.
+func (c *Client) SetStopped(service string, stopped bool, tag string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if w := c.desired.of(service); w != nil && w.Stopped != stopped {
-		c.editLocked(func(o *Desired) { o.of(service).Stopped = stopped })
+	w := c.desired.of(service)
+	if w == nil {
+		return
+	}
+	if w.Stopped != stopped || w.StoppedFor != tag {
+		c.editLocked(func(o *Desired) {
+			o.of(service).Stopped = stopped
+			o.of(service).StoppedFor = tag
+		})
 	}
 }
 

@@ -54,6 +54,8 @@ type DesiredMirror struct {
 	Settings mirror.Settings
 	Mkfs     []string // options for the creation of the file system
 
+	StoppedFor string // the tag of the tentative request for which the service is to stay stopped; see StopTag
+
 	Metadata     string // as in disk.Location. Older versions ignore it, and refuse the record of such a mirror
 	DRBDMetadata string // DRBD's external metadata, as for drbd.MetaDisk
 }
@@ -105,6 +107,7 @@ type State struct {
 	Feed    Feed               // only with Copies
 	// StopRequest counts the follower's requests to stop the service; 0: none has arrived recently.
 	StopRequest uint64
+	Promotion   Promotion
 
 	// EndedCode and ProblemCode classify Ended and Problem. The Client supplies them for older versions.
 	EndedCode, ProblemCode mirror.FaultCode

@@ -20,31 +20,12 @@ import (
 
 // This file admits a follower, on any node with a replica.
 
+// NotAdmitted is how the refusal of an unknown key begins in all versions. It is a wire format.
+const NotAdmitted = "this follower is not admitted"
+
 // errNotAdmitted is all that an unknown client learns.
-var errNotAdmitted = errors.New("this follower is not admitted: it was removed or replaced, or its token is used or has expired. " +
+var errNotAdmitted = errors.New(NotAdmitted + ": it was removed or replaced, or its token is used or has expired. " +
 	"srrctl mirror follower SERVICE --replace on the source prints a new token")
-
-// stopValid is how long a request to stop counts. The follower repeats it every second.
-const stopValid = 5 * time.Second
-
-// stopRequest is the follower's last request to stop the service.
-type stopRequest struct {
-	id    string
-	count uint64
-	at    time.Time
-}
-
-func (r *stopRequest) isRecent() bool { return time.Since(r.at) < stopValid }
-
-// finalFor returns the argument of SetFinal for a volume without a frontend.
-func (u *unit) finalFor(w *DesiredMirror) string {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if !w.Stopped || w.Serve || !u.stop.isRecent() {
-		return ""
-	}
-	return u.stop.id
-}
 
 // serveFollower serves one connection of a follower.
 func (p *process) serveFollower(ctx context.Context, conn *transport.Conn) error {
@@ -102,6 +83,13 @@ func (h *signedHello) provenKeys(conn *transport.Conn) (keys []string, err error
 	if err != nil {
 		return nil, err
 	}
+	if s := h.Supersede; s != nil { // Others may have a copy of this signature, so it proves the key for nothing else.
+		if !s.isSigned() {
+			return nil, errors.New("a request to supersede with a wrong signature")
+		}
+		*h = signedHello{FollowerHello: FollowerHello{Supersede: s}}
+		return []string{Fingerprint(s.Key)}, nil
+	}
 	if len(h.Proofs) == 0 || len(h.Proofs) > 2 {
 		return nil, fmt.Errorf("a hello with %d keys", len(h.Proofs))
 	}
@@ -140,13 +128,17 @@ func (u *unit) welcome(hello *signedHello, r *mirror.Record, key string) (Welcom
 	defer u.mu.Unlock()
 	// A node that is cut off sees no instance either. The proof is the disk's lease, or a record that lets it start nowhere.
 	holdsUnused := u.volume != nil && u.frontend == nil
-	runsNowhere := holdsUnused || slices.ContainsFunc(r.Copies, func(c mirror.Replica) bool { return c.Follows() })
+	runsNowhere := holdsUnused || r.HasYielded(r.History)
 	w := Welcome{
 		Service: u.desired.name(), Shape: mirror.Head{Mirror: r.Mirror, Geometry: g, Sector: r.Sector},
 		Enrolled: r.Follower.Expires == 0 && r.Follower.Key == key, Stopped: u.desired.Stopped && runsNowhere,
 	}
-	if hello.Stop != "" && w.Enrolled {
-		u.stop = stopRequest{id: hello.Stop, count: u.stop.count + 1, at: time.Now()}
+	history := r.History
+	if hello.Supersede != nil {
+		history = hello.Supersede.History
+	}
+	w.Site = &Site{History: r.History, Yielded: r.HasYielded(history), Resting: u.desired.Stopped, StoppedFor: u.desired.StoppedFor}
+	if w.Enrolled && u.stop.take(&hello.FollowerHello, r) {
 		u.wakeUp()
 	}
 	return w, u.volume
@@ -169,6 +161,9 @@ func (p *process) source(service string) *Source {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	r, _ := mirror.Parse(u.record) // an unreadable record has no replicas
+	if r.Follower.Exists() {
+		s.MaxAge = int64(r.Follower.LateAfter().Seconds())
+	}
 	for _, c := range r.Copies {
 		if at := u.desired.Peers[c.Node]; at.IsValid() {
 			s.Nodes = append(s.Nodes, SourceNode{Name: c.Node, Addresses: transport.Links(p.links).Of(c.Node, at)})

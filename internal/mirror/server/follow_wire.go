@@ -37,6 +37,8 @@ type Source struct {
 	Cluster     string       `json:"cluster"`
 	Authorities []string     `json:"cas"` // the SHA-256 of each CA's certificate, in hexadecimal
 	Nodes       []SourceNode `json:"nodes"`
+	// MaxAge is the age in seconds from which the last point is late; 0: unknown.
+	MaxAge int64 `json:"max_age,omitempty"`
 }
 
 // IsComplete reports whether a follower could dial and verify each node. s may be nil.
@@ -59,6 +61,12 @@ type FollowerHello struct {
 	Stop  string `json:"stop,omitempty"`  // a stop of the service. It is random, and returns in Point.Final
 	Host  string `json:"host,omitempty"`  // for display
 	Fault string `json:"fault,omitempty"` // why it cannot receive
+	// Tentative: the follower will either withdraw Stop or supersede the disk.
+	Tentative bool `json:"tentative,omitempty"`
+	// Withdraw has the tags of tentative stops that will never lead to a promotion.
+	Withdraw []string `json:"withdraw,omitempty"`
+	// Supersede replaces all other fields and the proofs, except for a node of 1.1.0.
+	Supersede *Supersession `json:"supersede,omitempty"`
 }
 
 type signedHello struct {
@@ -96,6 +104,17 @@ type Welcome struct {
 	// Stopped: the service is to stay stopped, and the node has proof that it runs nowhere.
 	Stopped bool   `json:"stopped,omitempty"`
 	Offer   *Offer `json:"offer,omitempty"`
+	Site    *Site  `json:"site,omitempty"` // nil from a node of 1.1.0
+}
+
+// Site is the state of the disk in the source's cluster.
+type Site struct {
+	History uint32 `json:"history,omitempty"` // as in mirror.Record
+	// Yielded is mirror.Record.HasYielded for the history of the request to supersede, or else for the present one.
+	Yielded bool `json:"yielded,omitempty"`
+	// Resting and StoppedFor are Stopped and StoppedFor of DesiredMirror.
+	Resting    bool   `json:"resting,omitempty"`
+	StoppedFor string `json:"stopped_for,omitempty"`
 }
 
 // Offer is the primary's proposal to feed.

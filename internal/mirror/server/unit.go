@@ -151,6 +151,7 @@ func (u *unit) state() State {
 	if u.stop.isRecent() {
 		s.StopRequest = u.stop.count
 	}
+	s.Promotion = u.stop.promotion()
 	s.Ended, s.EndedCode = describe(u.endReason)
 	s.Problem, s.ProblemCode = describe(u.problem)
 	s.Hangs = u.stalled.Load() > 0 || u.replica != nil && u.replica.stalled.Load() > 0

@@ -1,0 +1,57 @@
+package follower
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"srr/internal/mirror"
+	"srr/internal/mirror/server"
+)
+
+// contactValid is how long the response of a node counts. A round of hellos may wait that long for another node.
+const contactValid = 30 * time.Second
+
+// contact has the times at which the process last heard certain things of its source.
+type contact struct {
+	pointAt      time.Time
+	restingAt    time.Time // the disk is stopped, so no point is due
+	isSuperseded bool      // by the last response
+}
+
+// noteWelcome takes what any node says about the source.
+func (p *process) noteWelcome(w *server.Welcome) {
+	p.mu.Lock()
+	if w.Site == nil || w.Site.Resting { // A node of 1.1.0 does not tell, and has the alarm itself.
+		p.contact.restingAt = time.Now()
+	}
+	if w.Site != nil || w.Offer != nil {
+		p.contact.isSuperseded = w.Offer == nil && w.Site.Yielded
+	}
+	p.mu.Unlock()
+	if w.Site == nil {
+		return
+	}
+	if err := p.update(func(s *Settings) { s.SourceHistory = max(s.SourceHistory, w.Site.History) }); err != nil {
+		p.log.Warn("the source's current history is not stored", "err", err)
+	}
+}
+
+// isLate reports whether an operator has to act because no points arrive.
+func (c *contact) isLate(now time.Time, s *Status, source *server.Source) bool {
+	if source == nil || !s.Promoted.IsZero() || s.MustStop || c.isSuperseded {
+		return false
+	}
+	if s.NoOffer && now.Sub(c.restingAt) < contactValid {
+		return false
+	}
+	last := c.pointAt
+	if point := s.Last(); last.IsZero() && point != nil {
+		last = point.Confirmed
+	}
+	isOld := now.Sub(last) > cmp.Or(time.Duration(source.MaxAge)*time.Second, mirror.DefaultMaxAge)
+	if s.Problem == "" { // The first copy has no age, and a source of 1.1.0 may have any interval.
+		return isOld && !last.IsZero() && source.MaxAge != 0
+	}
+	return isOld || strings.Contains(s.Problem, server.NotAdmitted)
+}

@@ -25,6 +25,10 @@ type Follower struct {
 	// The primary counts them once the follower has connected to it.
 	UnsentBytes     int64 `json:"unsent_bytes,omitempty"`
 	UncomparedBytes int64 `json:"uncompared_bytes,omitempty"`
+	// CorrectedBytes of its copy differed from the disk in the last verification, and were sent again. UnverifiedBytes are
+	// what that verification still has to compare there. Both are known until the disk stops or moves.
+	CorrectedBytes  int64 `json:"corrected_bytes,omitempty"`
+	UnverifiedBytes int64 `json:"unverified_bytes,omitempty"`
 	// TokenExpires is set until a follower has used the token.
 	TokenExpires time.Time `json:"token_expires,omitzero"`
 	// EverySeconds is the interval of its points. It is late when the last one is older than MaxAgeSeconds.

@@ -121,6 +121,8 @@ func (w *FollowerWatch) View(f *mirror.Follower) *api.Follower {
 		v.Late = w.late
 		v.UnsentBytes = r.Unsent
 		v.UncomparedBytes = r.Uncompared
+		v.CorrectedBytes = r.Corrected
+		v.UnverifiedBytes = r.Unverified
 		v.State, v.Problem = r.state(w.hasPoint(f), w.late)
 	}
 	return v

@@ -149,13 +149,14 @@ func (p *process) update(change func(*Settings)) error {
 	return nil
 }
 
-// learn keeps the source's current addresses and CAs. It is no reason to stop following if that fails.
+// learn keeps the source's current name, addresses, keys and CAs. It is no reason to stop following if that fails.
 func (p *process) learn(source *server.Source) {
 	if !source.IsComplete() {
 		return
 	}
 	err := p.update(func(s *Settings) {
 		s.Source = source
+		s.Service = cmp.Or(source.Service, s.Service)
 		s.Token = nil
 	})
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"time"
 	"unicode"
 
+	"srr/internal/identity"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
 	"srr/internal/transport"
@@ -149,10 +150,12 @@ func (p *process) source(service string) *Source {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := &Source{Cluster: p.desired.Cluster}
+	var trust identity.TrustBundle
 	if p.identity != nil {
-		for _, der := range p.identity.TrustBundle().Authorities {
-			s.Authorities = append(s.Authorities, fmt.Sprintf("%x", sha256.Sum256(der)))
-		}
+		trust = p.identity.TrustBundle()
+	}
+	for _, der := range trust.Authorities {
+		s.Authorities = append(s.Authorities, fmt.Sprintf("%x", sha256.Sum256(der)))
 	}
 	u := p.units[service]
 	if u == nil {
@@ -160,13 +163,15 @@ func (p *process) source(service string) *Source {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	s.Service = u.desired.name()
 	r, _ := mirror.Parse(u.record) // an unreadable record has no replicas
 	if r.Follower.Exists() {
 		s.MaxAge = int64(r.Follower.LateAfter().Seconds())
 	}
 	for _, c := range r.Copies {
 		if at := u.desired.Peers[c.Node]; at.IsValid() {
-			s.Nodes = append(s.Nodes, SourceNode{Name: c.Node, Addresses: transport.Links(p.links).Of(c.Node, at)})
+			addresses := transport.Links(p.links).Of(c.Node, at)
+			s.Nodes = append(s.Nodes, SourceNode{Name: c.Node, Addresses: addresses, Key: trust.Pins.KeyHash(c.Node)})
 		}
 	}
 	return s

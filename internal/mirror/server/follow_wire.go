@@ -39,6 +39,8 @@ type Source struct {
 	Nodes       []SourceNode `json:"nodes"`
 	// MaxAge is the age in seconds from which the last point is late; 0: unknown.
 	MaxAge int64 `json:"max_age,omitempty"`
+	// Service is the present name of the disk; empty: the source is of version 1.1.
+	Service string `json:"service,omitempty"`
 }
 
 // IsComplete reports whether a follower could dial and verify each node. s may be nil.
@@ -53,6 +55,8 @@ func (s *Source) IsComplete() bool {
 type SourceNode struct {
 	Name      string           `json:"name"`
 	Addresses []netip.AddrPort `json:"at"`
+	// Key is as in identity.Pins.KeyHash. It outlasts a rotation of the CA.
+	Key string `json:"key,omitempty"`
 }
 
 // FollowerHello is what a follower wants of a node.
@@ -124,11 +128,15 @@ type Offer struct {
 	Session string   `json:"session,omitempty"`
 	Next    string   `json:"next"`
 	Key     [16]byte `json:"key"` // of the checksums
+	// Exact: the primary accepts an exact attachment.
+	Exact bool `json:"exact,omitempty"`
 }
 
 // attachment accepts an offer.
 type attachment struct {
 	Changed []byte `json:"changed,omitempty"` // as in mirror.Primary.FollowerConnected
+	// Exact: a list of changed blocks follows, and the follower accepts ops of the kind Zero.
+	Exact bool `json:"exact,omitempty"`
 }
 
 // Point is the body of a Commit, which follows the byte of its kind.

@@ -126,6 +126,8 @@ func (p *promotion) promoteDevice(ctx context.Context, s *follower.Status, word 
 	switch {
 	case s.Opened != nil:
 		return *s, &api.Refusal{Rule: "follow", Text: "a point is open", Advice: "srrctl follow close"}
+	case s.Standalone && !p.force:
+		return *s, &api.Refusal{Rule: "follow", Text: "this copy has no source to stop", Advice: "srrctl follow promote --force"}
 	case p.force && isFed && !p.isNamed:
 		return *s, &api.Refusal{
 			Rule: "follow", Text: "the source runs on " + s.Primary + ", so nothing has to be lost",
@@ -160,7 +162,14 @@ func (p *promotion) risk(s *follower.Status, point *history.Point) *api.Refusal 
 		if at := point.Confirmed; !at.IsZero() {
 			r.Text = fmt.Sprintf("the disk continues here as it was at %s, %s ago. What the source has written since is not on it", p.clock(at), age(at, p.Now()))
 		}
-		r.List = append(r.List, "if "+s.Cluster+" is alive, it keeps running until this host reaches it; both sites serve meanwhile")
+		fate := "if " + s.Cluster + " is alive, it keeps running until this host reaches it; both sites serve meanwhile"
+		if s.Standalone {
+			fate = "this copy cannot reach its former source: make sure yourself that the disk does not run there"
+		}
+		r.List = append(r.List, fate)
+	}
+	if point.Suspect {
+		r.List = append(r.List, "a verification has found corrupt blocks in that point")
 	}
 	r.List = append(r.List, "the history of "+plural(len(s.Points), "point")+" is erased")
 	for i := range s.Points {

@@ -41,8 +41,12 @@ keeps points from arriving. srrctl status on the source has the alarm.`,
 }
 
 func (f *followerCommands) printStatus(s *follower.Status) {
+	source := textf("%s of the cluster %s", s.Service, s.Cluster)
+	if s.Standalone {
+		source = text("none")
+	}
 	rows := [][]cell{
-		{text("source"), textf("%s of the cluster %s", s.Service, s.Cluster)},
+		{text("source"), source},
 		{text("device"), text(s.Device)},
 		{text("state"), f.state(s)},
 	}
@@ -119,8 +123,8 @@ func (f *followerCommands) historySummary(s *follower.Status) cell {
 func (f *followerCommands) points() *cobra.Command {
 	return &cobra.Command{
 		Use: "points", Short: "List the points",
-		Long: `Lists the points, the oldest first. One is kept of each minute of the last hour, and one of
-each hour before that. The times are by the clock of the source.`,
+		Long: `Lists the points, the oldest first. The last one of each minute is kept for an hour, and then
+the last one of each hour. The times are by the clock of the source, in the zone of this host.`,
 		Example: "  srrctl follow points",
 		Args:    args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -151,6 +155,8 @@ func (f *followerCommands) pointRow(s *follower.Status, p *history.Point) []cell
 		until = f.clock(p.Confirmed)
 	}
 	switch {
+	case p.Suspect:
+		note = in(red, "damaged: a verification has found corrupt blocks; it can be opened")
 	case p.Damaged:
 		note = in(red, "damaged")
 	case p.Dropped:

@@ -57,6 +57,8 @@ type Status struct {
 	Service string `json:"service"`
 	Device  string `json:"device"`
 	History string `json:"history"`
+	// Standalone: it has no source, so Cluster and Service are empty.
+	Standalone bool `json:"standalone,omitempty"`
 
 	KeepSeconds float64 `json:"keep_seconds"`
 	// Primary is the node that feeds it; missing: none does.
@@ -84,7 +86,7 @@ type Status struct {
 
 // Last returns the newest point that can be read, or nil.
 func (s *Status) Last() *history.Point {
-	if n := len(s.Points); n > 0 && !s.Points[n-1].Damaged {
+	if n := len(s.Points); n > 0 && s.Points[n-1].IsReadable() {
 		return &s.Points[n-1]
 	}
 	return nil
@@ -97,6 +99,7 @@ func (s *Status) describe(name string, from *Settings) {
 	s.Service = from.Service
 	s.Device = from.Device
 	s.History = from.History
+	s.Standalone = from.Standalone
 	s.KeepSeconds = from.Keep.Seconds()
 	s.Promoted = from.Promoted
 	s.MustStop = from.MustStop
@@ -166,7 +169,7 @@ func (p *process) handle(ctx context.Context, q *Request) error {
 		if q.Point == p.openPoint() {
 			return errors.New("that point is open: srrctl follow close")
 		}
-		return p.writePoint(q.Point, func(st *store, _ history.Point) error { return st.Drop(q.Point) })
+		return p.writePoint(q.Point, func(st *store, _ history.Point) error { return st.drop(q.Point, q.Force) })
 	case VerbPromote:
 		return p.promote(q.Point, q.Force)
 	case verbExit:

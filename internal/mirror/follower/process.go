@@ -98,11 +98,16 @@ func (p *process) close() error {
 	return err
 }
 
+var errStandalone = errors.New("it has no source; srrctl follow start with a token gives it one")
+
 // step follows for as long as one connection lasts.
 func (p *process) step(ctx context.Context) error {
 	s := p.current()
 	if !s.Promoted.IsZero() {
 		return p.stepPromoted(&s)
+	}
+	if s.Standalone {
+		return cmp.Or(p.read(func(*store) error { return nil }), errStandalone)
 	}
 	hello := server.FollowerHello{Feed: true}
 	hello.Host, _ = os.Hostname() // it is only for display

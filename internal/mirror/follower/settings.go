@@ -72,6 +72,9 @@ type Settings struct {
 	History  string        `json:"history"`
 	Keep     time.Duration `json:"keep_ns"`
 
+	// Standalone: it was started from its device and its history, without a token. Source is then empty, but not nil.
+	Standalone bool `json:"standalone,omitempty"`
+
 	Source  *server.Source `json:"source"`
 	Service string         `json:"service"` // its name at the source
 	// Seed is that of the follower's key. Token is that of its token, until the source has exchanged it.
@@ -114,11 +117,12 @@ func (h Home) Load() (s Settings, err error) {
 		return s, fmt.Errorf("read the settings of the follower %s: %w", h.Name, err)
 	}
 	err = json.Unmarshal(text, &s)
+	isSourceValid := s.Source.IsComplete() || s.Standalone && s.Source != nil
 	switch {
 	case s.Format > settingsFormat:
 		return s, fmt.Errorf("%s has format %d, and this version supports up to %d: upgrade SRR", h.path(".json"), s.Format, settingsFormat)
-	case err != nil || len(s.Seed) != ed25519.SeedSize || !s.Source.IsComplete():
-		return s, fmt.Errorf("%s is damaged: delete it, and repeat srrctl follow start with a new token; the history stays", h.path(".json"))
+	case err != nil || len(s.Seed) != ed25519.SeedSize || !isSourceValid:
+		return s, fmt.Errorf("%s is damaged: delete it, and repeat srrctl follow start with --device and --history; the points stay", h.path(".json"))
 	}
 	return s, nil
 }

@@ -83,9 +83,12 @@ const (
 	catalogFile = "catalog.json"
 	// reserve is the room that undo files leave, so that the catalog can always be replaced.
 	reserve = 16 << 20
+	// spareFile holds room for the catalog, in case something else takes the reserve, or a quota ends before it.
+	spareFile = "catalog.spare"
+	spareSize = 1 << 20
 )
 
-var undoFile = regexp.MustCompile(`^[0-9a-f]{16}\.undo$`)
+var pointFile = regexp.MustCompile(`^[0-9a-f]{16}\.(undo|index)$`)
 
 // directory implements history.Files.
 type directory struct {
@@ -112,7 +115,23 @@ func (d *directory) close() {
 func (d *directory) Load() ([]byte, error) { return d.root.ReadFile(catalogFile) }
 
 func (d *directory) Store(text []byte) error {
-	return atomicfile.WriteFile(d.root, catalogFile, text, 0o600)
+	err := atomicfile.WriteFile(d.root, catalogFile, text, 0o600)
+	if isNoRoom(err) && d.root.Remove(spareFile) == nil && d.Sync() == nil {
+		return atomicfile.WriteFile(d.root, catalogFile, text, 0o600)
+	}
+	return err
+}
+
+func (d *directory) Sync() error { return atomicfile.Sync(d.root) }
+
+func isNoRoom(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
+
+// allocateSpare does what it can: a history also works without that file.
+func (d *directory) allocateSpare() {
+	if f, err := d.root.OpenFile(spareFile, os.O_WRONLY|os.O_CREATE, 0o600); err == nil {
+		_ = unix.Fallocate(int(f.Fd()), 0, 0, spareSize)
+		f.Close()
+	}
 }
 
 func (d *directory) open(name string, flags int) (*os.File, error) {
@@ -152,7 +171,7 @@ func (d *directory) WriteAt(name string, p []byte, off int64) error {
 	if err == nil && off == 0 {
 		err = atomicfile.Sync(d.root)
 	}
-	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
+	if isNoRoom(err) {
 		return errFull(d.root.Name())
 	}
 	return err
@@ -166,7 +185,8 @@ func (h Home) checkRoom(dir string, bytes int64) error {
 }
 
 func errFull(dir string) error {
-	return fmt.Errorf("%w: enlarge %s, or srrctl follow drop the oldest point; dropping a later one needs room", history.ErrFull, dir)
+	return fmt.Errorf("%w: enlarge %s. Its points can still be opened and promoted. "+
+		"srrctl follow drop of the oldest one frees room, but after an accident that may be the one that you need", history.ErrFull, dir)
 }
 
 func (h Home) freeBytes(dir string) (int64, error) {
@@ -182,7 +202,7 @@ func (d *directory) Keep(names []string) error {
 	entries, err := fs.ReadDir(d.root.FS(), ".")
 	for _, e := range entries {
 		name := e.Name()
-		if !undoFile.MatchString(name) || slices.Contains(names, name) {
+		if !pointFile.MatchString(name) || slices.Contains(names, name) {
 			continue
 		}
 		if f := d.files[name]; f != nil {
@@ -199,6 +219,7 @@ func (d *directory) erase() error {
 	if err := d.root.Remove(catalogFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	_ = d.root.Remove(spareFile) // there may be none
 	return errors.Join(atomicfile.Sync(d.root), d.Keep(nil))
 }
 
@@ -210,6 +231,9 @@ type store struct {
 }
 
 func (h Home) openStore(s *Settings) (*store, error) {
+	if err := disk.CheckLoops(s.Device, disk.WritableLoops); err != nil {
+		return nil, err
+	}
 	d, err := s.Location().Open()
 	if err != nil {
 		return nil, err
@@ -232,6 +256,7 @@ func (h Home) openStore(s *Settings) (*store, error) {
 		st.close()
 		return nil, fmt.Errorf("the history in %s: %w. If it is lost, empty it and run srrctl follow start --overwrite", s.History, err)
 	}
+	dir.allocateSpare()
 	return st, nil
 }
 
@@ -269,4 +294,27 @@ func checkShape(h, shape *mirror.Head, device string) error {
 		return fmt.Errorf("the disk on %s has %d bytes, and that of the source only %d: grow the source with srrctl mirror grow SERVICE", device, h.Usable(), shape.Usable())
 	}
 	return nil
+}
+
+// HistoryRoom returns how large the history of a follower can become, and the size of its disk.
+func (h Home) HistoryRoom() (room, size int64, err error) {
+	s, err := h.Load()
+	if err != nil {
+		return 0, 0, err
+	}
+	head, err := s.Location().ReadHead()
+	if err != nil {
+		return 0, 0, err
+	}
+	room, err = h.freeBytes(s.History)
+	if err != nil {
+		return 0, 0, err
+	}
+	entries, err := os.ReadDir(s.History)
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && pointFile.MatchString(e.Name()) {
+			room += info.Size()
+		}
+	}
+	return max(room-reserve, 0), head.Size, err
 }

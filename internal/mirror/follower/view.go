@@ -1,6 +1,7 @@
 package follower
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,7 +68,7 @@ func (p *process) openView(ctx context.Context, o Opened, options string) error 
 	if p.view != nil {
 		return errors.New("a point is open already: srrctl follow close")
 	}
-	d := &pointDisk{process: p, written: map[int64]bool{}}
+	d := &pointDisk{process: p}
 	var sector int
 	err := p.writePoint(o.Point, func(st *store, point history.Point) error {
 		if err := st.View(o.Point); err != nil {
@@ -91,7 +92,10 @@ func (p *process) openView(ctx context.Context, o Opened, options string) error 
 
 func (p *process) serveView(ctx context.Context, o *Opened, options string, sector int) (err error) {
 	v := p.view
-	v.disk.scratch, err = newScratch(p.current().History)
+	if err := p.preparePoint(ctx, o.Point); err != nil {
+		return err
+	}
+	v.disk.scratch, err = p.home.newScratch(p.current().History)
 	if err != nil {
 		return err
 	}
@@ -124,13 +128,19 @@ func (p *process) serveView(ctx context.Context, o *Opened, options string, sect
 	return block.Mount(ctx, o.Mount, options)
 }
 
-// newScratch returns a file without a name, which no crash leaves behind.
-func newScratch(dir string) (*os.File, error) {
-	f, err := os.CreateTemp(dir, "scratch")
-	if err != nil {
-		return nil, fmt.Errorf("create the scratch file: %w", err)
+// preparePoint loads the indexes of the open point, in steps between which the feed continues.
+func (p *process) preparePoint(ctx context.Context, id string) (err error) {
+	for more := true; more && err == nil; {
+		err = p.write(func(st *store) (err error) {
+			more, err = st.Prepare(id)
+			if errors.Is(err, history.ErrDamaged) {
+				return refusal{err}
+			}
+			return err
+		})
+		err = cmp.Or(err, ctx.Err())
 	}
-	return f, os.Remove(f.Name())
+	return err
 }
 
 func (p *process) serveSocket(s *nbd.Server, path string) error {
@@ -167,7 +177,7 @@ func (p *process) closeView(force bool) error {
 		v.stop()
 	}
 	if v.disk.scratch != nil {
-		v.disk.scratch.Close()
+		v.disk.scratch.close()
 	}
 	p.view = nil
 	p.setOpened(nil)
@@ -209,15 +219,12 @@ func (p *process) removeLeftoverView() {
 type pointDisk struct {
 	process *process
 	point   history.Point
-	scratch *os.File // sparse, with each block at its offset
 
 	mu      sync.RWMutex
-	written map[int64]bool // by block number
+	scratch *scratch
 }
 
 func (d *pointDisk) Size() int64 { return d.point.Size }
-
-func (d *pointDisk) isWritten(off int64) bool { return d.written[off/mirror.BlockSize] }
 
 func (d *pointDisk) ReadAt(p []byte, off int64) (int, error) {
 	d.mu.RLock()
@@ -225,7 +232,7 @@ func (d *pointDisk) ReadAt(p []byte, off int64) (int, error) {
 	for done := 0; done < len(p); {
 		at := off + int64(done)
 		n := mirror.BlockSize
-		for done+n < len(p) && n < mirror.MaxPiece && d.isWritten(at+int64(n)) == d.isWritten(at) {
+		for done+n < len(p) && n < mirror.MaxPiece && d.scratch.fileOf(at+int64(n)) == d.scratch.fileOf(at) {
 			n += mirror.BlockSize
 		}
 		if err := d.readRun(p[done:][:n], at); err != nil {
@@ -238,8 +245,8 @@ func (d *pointDisk) ReadAt(p []byte, off int64) (int, error) {
 }
 
 func (d *pointDisk) readRun(p []byte, off int64) error {
-	if d.isWritten(off) {
-		_, err := d.scratch.ReadAt(p, off)
+	if f := d.scratch.fileOf(off); f != nil {
+		_, err := f.ReadAt(p, off)
 		return err
 	}
 	return d.process.read(func(st *store) error { return st.ReadAt(d.point.ID, p, off) })
@@ -248,18 +255,11 @@ func (d *pointDisk) readRun(p []byte, off int64) error {
 func (d *pointDisk) WriteAt(p []byte, off int64, _ bool) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	err := d.process.home.checkRoom(d.process.current().History, int64(len(p)))
-	if err == nil {
-		_, err = d.scratch.WriteAt(p, off)
-	}
+	err := d.scratch.writeAt(p, off)
 	if err != nil {
 		d.process.log.Warn("the open point cannot be written", "err", err)
-		return err
 	}
-	for at := off; at < off+int64(len(p)); at += mirror.BlockSize {
-		d.written[at/mirror.BlockSize] = true
-	}
-	return nil
+	return err
 }
 
 // Flush does nothing: the writes end with the process anyway.

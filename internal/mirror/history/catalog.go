@@ -54,11 +54,11 @@ func (c *catalog) store(files Files) error {
 	return files.Store(text)
 }
 
-// removeUnlisted removes the undo files of points that the catalog no longer has.
+// removeUnlisted removes the files of points that the catalog no longer has.
 func (h *History) removeUnlisted() error {
 	var names []string
 	for _, p := range h.catalog.Points {
-		names = append(names, p.file())
+		names = append(names, p.file(), p.indexFile())
 	}
 	return h.files.Keep(names)
 }

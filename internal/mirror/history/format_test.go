@@ -23,6 +23,7 @@ func TestStoredFormat(t *testing.T) {
 	b.now = b.now.Add(time.Minute)
 	second, err := b.tryCommit()
 	b.must(err)
+	b.must(b.prune(time.Hour))
 	files := &b.host.Files
 	golden := func(name string, got []byte) []byte {
 		if *update {
@@ -37,6 +38,11 @@ func TestStoredFormat(t *testing.T) {
 	}
 	files.Catalog = golden("catalog.json", files.Catalog)
 	files.Undo[first+".undo"] = golden(first+".undo", files.Undo[first+".undo"])
+	files.Undo[first+".index"] = golden(first+".index", files.Undo[first+".index"])
+	b.must(b.open())
+	b.wantValid(first, second)
+	files.Catalog, err = os.ReadFile("testdata/catalog-1.1.0.json")
+	b.must(err)
 	b.must(b.open())
 	b.wantValid(first, second)
 }

@@ -39,11 +39,13 @@ type Files interface {
 	// Load returns the catalog, and Store replaces it, atomically and durably.
 	Load() ([]byte, error)
 	Store([]byte) error
-	// ReadAt reads all of p from an undo file. The error wraps io.EOF if that is too short or missing.
+	// Sync makes the catalog durable that an interrupted Store has left.
+	Sync() error
+	// ReadAt reads all of p from a file. The error wraps io.EOF if that is too short or missing.
 	ReadAt(name string, p []byte, off int64) error
 	// WriteAt creates the file if necessary, and returns when the data are durable. An error may wrap ErrFull.
 	WriteAt(name string, p []byte, off int64) error
-	// Keep removes all undo files but these.
+	// Keep removes all undo and index files but these.
 	Keep(names []string) error
 }
 
@@ -72,8 +74,9 @@ type History struct {
 	image   Image
 	files   Files
 	catalog catalog
-	indexes map[string]*index // by point; each is loaded when it is first needed
-	viewed  string            // the point that is open; empty: none
+	indexes map[string]*index  // by point; each is loaded when it is first needed
+	lookups map[string]*lookup // by the first point of the chain, whose merged indexes are all loaded
+	viewed  string             // the point that is open; empty: none
 	merge   *merge
 }
 
@@ -95,7 +98,10 @@ func Open(files Files, image Image, id string) (*History, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &History{image: image, files: files, catalog: c, indexes: map[string]*index{}}
+	if err := files.Sync(); err != nil { // Otherwise a power failure could bring back a catalog that covers less.
+		return nil, err
+	}
+	h := &History{image: image, files: files, catalog: c, indexes: map[string]*index{}, lookups: map[string]*lookup{}}
 	wasInterrupted := c.Raising && image.Generation()+1 == c.Generation
 	switch {
 	case c.Image != id:
@@ -121,6 +127,8 @@ func (h *History) Points() []Point {
 	points := make([]Point, len(h.catalog.Points))
 	for i, p := range h.catalog.Points {
 		points[i] = *p
+		points[i].Index = IndexFile{}
+		points[i].Thinning = 0
 		points[i].Damaged = !p.isIntact() || p.Suspect
 		points[i].Suspect = p.isIntact() && p.Suspect
 	}
@@ -238,7 +246,7 @@ func (h *History) append(p *Point, records []byte) error {
 	return h.indexes[p.ID].scan(func(header []byte, at int64) error {
 		copy(header, records[at-start:])
 		return nil
-	}, start, p.Length)
+	}, p.Length)
 }
 
 // Commit makes the present content of the image a point, and returns its ID. If nothing has changed since the last point, that one
@@ -255,6 +263,7 @@ func (h *History) Commit(next Point, recorded string) (id string, err error) {
 		return "", err
 	}
 	next.Confirmed = next.Time
+	next.Thinning = keepLast
 	h.catalog.Points = append(h.catalog.Points, &next)
 	return next.ID, h.advance()
 }
@@ -358,6 +367,12 @@ type Point struct {
 	Abandoned bool `json:"abandoned,omitempty"`
 	// Suspect: a verification has found that some of its blocks differ from the source. It can still be read.
 	Suspect bool `json:"suspect,omitempty"`
+
+	// Only the catalog has the following. Release 1.1.0 removes them, which does no harm.
+	Thinning int       `json:"thinning,omitempty"`
+	Index    IndexFile `json:"index,omitzero"`
+
+	isUnscannable bool // a scan for the index file has failed since Open
 }
 
 // IsReadable reports whether a point that Points has returned can be opened and rolled back to.

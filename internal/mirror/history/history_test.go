@@ -27,6 +27,7 @@ type bed struct {
 	random *rand.Rand
 	size   int // in blocks
 	now    time.Time
+	skew   time.Duration // of the source's clock
 	serial int
 	model  map[string][]int
 }
@@ -91,7 +92,7 @@ func (b *bed) tryCommit() (string, error) {
 	b.serial++
 	id := fmt.Sprintf("%016x", b.serial)
 	b.model[id] = b.image()
-	return b.Commit(history.Point{ID: id, Size: b.geometry().Size, Time: b.now, Received: b.now}, id)
+	return b.Commit(history.Point{ID: id, Size: b.geometry().Size, Time: b.now.Add(b.skew), Received: b.now}, id)
 }
 
 // point changes the first block, and commits.
@@ -413,5 +414,24 @@ func TestRestoredAlone(t *testing.T) {
 		if b.open() == nil {
 			t.Errorf("the history opens with a restored %s, want an error", name)
 		}
+	}
+}
+
+// TestKillAndThenPowerFailure: the catalog that a killed process has left may not be durable yet.
+func TestKillAndThenPowerFailure(t *testing.T) {
+	for seed := range seedtest.Count(uint64(100)) {
+		b := newBed(t, seed, 2)
+		id := b.point()
+		b.write(0, 7)
+		b.host.FailAfter(1 + b.random.IntN(3))
+		if err := b.Write([]history.Extent{extent(1, 8)}); !errors.Is(err, historytest.ErrFailed) {
+			t.Fatalf("seed %d: the write gives %v, want the planned failure", seed, err)
+		}
+		b.host.Recover()
+		b.must(b.open())
+		b.write(1, 8)
+		b.host.LosePower()
+		b.must(b.open())
+		b.wantValid(id)
 	}
 }

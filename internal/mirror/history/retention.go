@@ -16,6 +16,12 @@ const (
 	mergeStep = 8 << 20
 )
 
+// The values of Point.Thinning.
+const (
+	keepFirstAndLast = 0 // of each period: the point is from release 1.1.0, which has promised the first
+	keepLast         = 1
+)
+
 // merge is the removal of a point, whose blocks the previous undo file takes over.
 type merge struct {
 	id     string
@@ -52,45 +58,83 @@ func (h *History) DropOnly(id string) error {
 	}
 	h.catalog.Points = nil
 	clear(h.indexes)
+	clear(h.lookups)
 	if err := h.advance(); err != nil { // A restored catalog would still list the point.
 		return err
 	}
 	return h.removeUnlisted()
 }
 
-// expired returns the position of the oldest point that need not be kept, or -1. Ages count from the last point, so nothing
-// expires while no points arrive. Of each period the first point is kept, so that later ones cannot displace it.
-func (h *History) expired(keep time.Duration) int {
-	points := h.catalog.Points
-	if len(points) == 0 {
-		return -1
+// age returns for how long a point has not been the state of the disk. That counts up to the last point, so nothing ages
+// while no points arrive.
+func (c *catalog) age(i int) time.Duration {
+	last := len(c.Points) - 1
+	return c.Points[last].Received.Sub(c.Points[min(i+1, last)].Received)
+}
+
+func inOnePeriod(p, q *Point, age time.Duration) bool {
+	period := time.Minute
+	if age > denseFor {
+		period = time.Hour
 	}
-	newest := points[len(points)-1].Received
-	offered := max(h.position(h.catalog.Recorded), len(points)-maxUnrecorded)
-	for i, p := range points {
-		if p == h.last() || p.Pinned != "" || p.ID == h.viewed {
-			continue
+	return p.Received.Truncate(period).Equal(q.Received.Truncate(period))
+}
+
+// isRedundant reports whether another point stands for the period of a point. The last one of each period does: it is the
+// state throughout any quiet time that follows, and a flood of points can only displace those of the current period.
+func (c *catalog) isRedundant(i int) bool {
+	p := c.Points[i]
+	standsFor := func(other int, age time.Duration) bool {
+		if other < 0 || other == len(c.Points) {
+			return false
 		}
-		period := time.Minute
-		if newest.Sub(p.Received) > denseFor {
-			period = time.Hour
-		}
-		isRedundant := i > 0 && points[i-1].isIntact() && points[i-1].Received.Truncate(period).Equal(p.Received.Truncate(period))
-		// A point is the state of the disk until the next one.
-		isTooOld := i+1 < len(points) && newest.Sub(points[i+1].Received) >= keep
-		if p.Dropped || i < offered && (isRedundant || isTooOld) {
+		q := c.Points[other]
+		isWorse := q.Suspect && !p.Suspect
+		return q.isIntact() && !q.Dropped && !isWorse && inOnePeriod(p, q, age)
+	}
+	newest := c.Points[len(c.Points)-1].Received
+	isKeptAsFirst := p.Thinning == keepFirstAndLast && !standsFor(i-1, newest.Sub(p.Received))
+	return !isKeptAsFirst && standsFor(i+1, c.age(i))
+}
+
+// expired returns the position of the oldest point that need not be kept, or -1. The oldest one that is not too old is
+// never redundant, so that thinning does not shorten the history.
+func (h *History) expired(keep time.Duration) int {
+	c := &h.catalog
+	offered := max(h.position(c.Recorded), len(c.Points)-maxUnrecorded)
+	hasOldest := false
+	for i, p := range c.Points {
+		isTooOld := c.age(i) >= keep
+		isThinned := hasOldest && c.isRedundant(i)
+		isExpired := i < offered && (isTooOld || isThinned)
+		isHeld := p == h.last() || p.Pinned != "" || p.ID == h.viewed
+		if isUnwanted := p.Dropped || isExpired; isUnwanted && !isHeld {
 			return i
+		}
+		if !isTooOld && p.isIntact() {
+			hasOldest = true
 		}
 	}
 	return -1
 }
 
-// Prune takes one step toward keeping only the points of a period, and reports whether there may be more to do.
+// Span returns the age of the oldest point that can expire. Keeping points for longer than that expires none.
+func (h *History) Span() (span time.Duration) {
+	for i, p := range h.catalog.Points {
+		if p.Pinned == "" {
+			span = max(span, h.catalog.age(i))
+		}
+	}
+	return span
+}
+
+// Prune takes one step toward keeping only the points of a period, each with its index file. It reports
+// whether there may be more to do.
 func (h *History) Prune(keep time.Duration) (more bool, err error) {
 	i := h.expired(keep)
 	if i < 0 {
 		h.releaseIndexes()
-		return false, nil
+		return h.extendIndexFiles()
 	}
 	p := h.catalog.Points[i]
 	if i > 0 && !h.catalog.Points[i-1].Damaged {
@@ -102,6 +146,7 @@ func (h *History) Prune(keep time.Duration) (more bool, err error) {
 			return err == nil, err
 		}
 	}
+	h.removeFromLookups(i)
 	h.catalog.Points = slices.Delete(h.catalog.Points, i, i+1)
 	delete(h.indexes, p.ID)
 	if err := h.catalog.store(h.files); err != nil {
@@ -147,6 +192,7 @@ func (h *History) mergeInto(previous, p *Point) (complete bool, err error) {
 
 // releaseIndexes frees the memory of the indexes that neither writes nor the open point need.
 func (h *History) releaseIndexes() {
+	maps.DeleteFunc(h.lookups, func(id string, _ *lookup) bool { return id != h.viewed })
 	needed := h.position(h.viewed)
 	if needed < 0 {
 		needed = max(len(h.catalog.Points)-1, 0)

@@ -112,12 +112,18 @@ type record struct {
 }
 
 // index locates the blocks of an undo file.
-type index struct{ chunks map[int64][]record }
+type index struct {
+	chunks map[int64][]record
+	end    int64 // of the last record
+}
 
-// scan adds the records in a part of the file.
-func (x *index) scan(read func(header []byte, at int64) error, at, end int64) error {
+func newIndex() *index { return &index{chunks: map[int64][]record{}} }
+
+// scan adds the next records that begin before limit.
+func (x *index) scan(read func(header []byte, at int64) error, limit int64) error {
 	header := make([]byte, headerLength)
-	for at < end {
+	for x.end < limit {
+		at := x.end
 		if err := read(header, at); err != nil {
 			return err
 		}
@@ -127,7 +133,7 @@ func (x *index) scan(read func(header []byte, at int64) error, at, end int64) er
 		chunk := int64(binary.LittleEndian.Uint64(header))
 		r := record{blocks: binary.LittleEndian.Uint64(header[8:]), stored: binary.LittleEndian.Uint64(header[16:]), at: at + headerLength}
 		x.chunks[chunk] = append(x.chunks[chunk], r)
-		at = r.at + int64(bits.OnesCount64(r.stored))*storedLength
+		x.end = r.at + int64(bits.OnesCount64(r.stored))*storedLength
 	}
 	return nil
 }
@@ -174,12 +180,15 @@ func (x *index) blocks() iter.Seq[int64] {
 	}
 }
 
-func (x *index) blocksIn(chunk int64) (offsets []int64) {
-	var mask uint64
+func (x *index) maskOf(chunk int64) (mask uint64) {
 	for _, r := range x.chunks[chunk] {
 		mask |= r.blocks
 	}
-	for ; mask != 0; mask &= mask - 1 {
+	return mask
+}
+
+func (x *index) blocksIn(chunk int64) (offsets []int64) {
+	for mask := x.maskOf(chunk); mask != 0; mask &= mask - 1 {
 		offsets = append(offsets, chunk*chunkSize+int64(bits.TrailingZeros64(mask))*mirror.BlockSize)
 	}
 	return offsets
@@ -190,9 +199,9 @@ func (h *History) index(p *Point) (*index, error) {
 	if x := h.indexes[p.ID]; x != nil {
 		return x, nil
 	}
-	x := &index{chunks: map[int64][]record{}}
+	x := h.loadIndexFile(p)
 	read := func(b []byte, at int64) error { return h.readFile(p, b, at) }
-	err := x.scan(read, 0, p.Length)
+	err := x.scan(read, p.Length)
 	if err == nil && p.Length > 0 {
 		err = read(make([]byte, 1), p.Length-1)
 	}

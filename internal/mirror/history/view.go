@@ -3,32 +3,14 @@ package history
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
 	"srr/internal/mirror"
 )
 
-// chain returns a point and the later ones, with their indexes loaded.
-func (h *History) chain(id string) ([]*Point, error) {
-	from := h.position(id)
-	if from < 0 {
-		return nil, errUnknown(id)
-	}
-	points := h.catalog.Points[from:]
-	if !points[0].isIntact() {
-		return nil, fmt.Errorf("%w at the point %s or after it", ErrDamaged, id)
-	}
-	for _, p := range points {
-		if _, err := h.index(p); err != nil {
-			return nil, err
-		}
-	}
-	return points, nil
-}
-
-// View keeps a point until the next call, so that it can be read for long. An empty id keeps none.
+// View keeps a point until the next call, so that it can be read for long. An empty id keeps none. It reads no file:
+// Prepare, or the first read, finds those that are damaged.
 func (h *History) View(id string) error {
 	if id != "" {
 		if _, err := h.chain(id); err != nil {
@@ -41,7 +23,7 @@ func (h *History) View(id string) error {
 
 // ReadAt reads whole blocks of a point, at most mirror.MaxPiece.
 func (h *History) ReadAt(id string, p []byte, off int64) error {
-	points, err := h.chain(id)
+	points, err := h.loadChain(id)
 	if err != nil {
 		return err
 	}
@@ -60,12 +42,11 @@ func (h *History) ReadAt(id string, p []byte, off int64) error {
 
 // readUndo reads a block from the first undo file of a chain that has it.
 func (h *History) readUndo(points []*Point, block []byte, off int64) (found bool, err error) {
-	for _, p := range points {
-		if at, found := h.indexes[p.ID].find(off); found {
-			return true, h.readBlock(p, at, block)
-		}
+	p, at := h.locate(points, off)
+	if p == nil {
+		return false, nil
 	}
-	return false, nil
+	return true, h.readBlock(p, at, block)
 }
 
 // rollBackBatch is how many blocks are written together.
@@ -74,7 +55,7 @@ const rollBackBatch = 2048
 // RollBack gives the image the content of a point, durably, and can be repeated after a crash. It does that by ordinary writes, so
 // all points stay valid. If those find no room, it abandons the later points instead.
 func (h *History) RollBack(id string) error {
-	points, err := h.chain(id)
+	points, err := h.loadChain(id)
 	if err != nil {
 		return err
 	}
@@ -115,7 +96,7 @@ func (h *History) restore(points []*Point, write func([]Extent) error) error {
 	var batch []Extent
 	for _, chunk := range slices.Sorted(maps.Keys(chunks)) {
 		for off := chunk * chunkSize; off < (chunk+1)*chunkSize; off += mirror.BlockSize {
-			if !slices.ContainsFunc(points, func(p *Point) bool { return h.indexes[p.ID].has(off) }) {
+			if p, _ := h.locate(points, off); p == nil {
 				continue
 			}
 			e := Extent{Off: off, Data: make([]byte, mirror.BlockSize)}

@@ -55,6 +55,10 @@ func (h *Host) LosePower() {
 		}
 	}
 	clear(m.cached)
+	if f := &h.Files; f.replaced != nil && h.random.IntN(2) == 0 {
+		f.Catalog = f.replaced
+	}
+	h.Files.replaced = nil
 	h.Recover()
 }
 
@@ -97,6 +101,7 @@ func (h *Host) RestoreImage(b *Backup) {
 // RestoreFiles replaces the directory.
 func (h *Host) RestoreFiles(b *Backup) {
 	h.Files.Catalog = b.catalog
+	h.Files.replaced = nil
 	h.Files.Undo = maps.Clone(b.undo)
 }
 
@@ -163,8 +168,10 @@ type Files struct {
 	Undo    map[string][]byte
 	Full    bool   // no undo file can grow
 	Bad     string // the undo file whose reads fail
+	Reads   int    // counts the calls of ReadAt
 
-	host *Host
+	host     *Host
+	replaced []byte // the durable catalog, if a Store has failed before it synced the directory
 }
 
 func (f *Files) Load() ([]byte, error) {
@@ -174,9 +181,22 @@ func (f *Files) Load() ([]byte, error) {
 	return f.Catalog, nil
 }
 
-func (f *Files) Store(text []byte) error { return f.host.step(func() { f.Catalog = text }) }
+// Store may fail with the new catalog visible, but not durable.
+func (f *Files) Store(text []byte) error {
+	return f.host.step(func() {
+		if !f.host.failed {
+			f.replaced = nil
+		} else if f.replaced == nil {
+			f.replaced = f.Catalog
+		}
+		f.Catalog = text
+	})
+}
+
+func (f *Files) Sync() error { return f.host.step(func() { f.replaced = nil }) }
 
 func (f *Files) ReadAt(name string, p []byte, off int64) error {
+	f.Reads++
 	if name == f.Bad {
 		return errors.New("bad sector")
 	}

@@ -36,7 +36,8 @@ crash-consistent states that the disk has had. These commands run on the followe
 It needs no srrd and no configuration; only promote uses the cluster of this host.
 
 A POINT is "last", an ID from "srrctl follow points", or a time such as 09:30, 2h (ago) or
-"2026-12-31 18:30", which selects the last point that is not later.`,
+"2026-12-31 18:30", which selects the last point that is not later. Times are in the zone of this
+host, unless they name one, as 2026-12-31T18:30:00Z does. A time of day is the most recent one.`,
 		Example: `  srrctl follow start --device /dev/vg0/db --history /srv/history
   srrctl follow open 09:30 --mount /mnt/test`,
 		Args: subcommand, RunE: a.noSuchCommand,
@@ -116,6 +117,7 @@ func (f *followerCommands) findPoint(s *follower.Status, word string) (*history.
 	}
 	for i := range slices.Backward(s.Points) {
 		if p := &s.Points[i]; !p.Time.Truncate(time.Second).After(at) && !p.Dropped {
+			fmt.Fprintln(f.Err, f.distance(p, at))
 			return p, nil
 		}
 	}
@@ -129,10 +131,35 @@ func explained(problem string) string {
 	return ": " + problem
 }
 
-func (f *followerCommands) clock(t time.Time) string { return f.print.clock(t, f.Now()) }
+// distance tells how a requested time was understood, and how far its point is from it.
+func (f *followerCommands) distance(p *history.Point, at time.Time) string {
+	asked := at.In(f.Zone).Format(time.DateTime + zoneLayout)
+	if at.After(f.Now()) {
+		asked += ", which is in the future"
+	}
+	line := fmt.Sprintf("the point is from %s before %s", age(p.Time, at), asked)
+	if p.Confirmed.After(p.Time) {
+		line += "; the disk was unchanged until " + f.clock(p.Confirmed)
+	}
+	return line
+}
+
+const zoneLayout = " MST"
+
+// clock shows the zone, since the two sites may be in different ones.
+func (f *followerCommands) clock(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return f.print.clock(t, f.Now()) + t.In(f.Zone).Format(zoneLayout)
+}
 
 func (f *followerCommands) describe(p *history.Point) string {
-	return "the point " + p.ID + " from " + f.clock(p.Time)
+	name := "the point " + p.ID + " from " + f.clock(p.Time)
+	if p.Suspect {
+		name += " (in which a verification has found corrupt blocks)"
+	}
+	return name
 }
 
 // onPoint returns the action of a command that sends a request about one point, and prints the result.
@@ -194,7 +221,8 @@ func (f *followerCommands) open() *cobra.Command {
 		Use: "open POINT [--mount DIRECTORY | --nbd SOCKET]", Short: "Open a point, for a rehearsal, a backup or a lost file",
 		Long: `Serves a point as a block device, while replication continues. It can be written to, so
 a journal can be replayed and an application started. Those writes take room in the
-history's directory, and end with "srrctl follow close". The point stays as it is.
+history's directory, or in memory while that is full, and end with "srrctl follow close".
+The point stays as it is.
 
 One point can be open at a time. A restart of the follower's process closes it.`,
 		Example: "  srrctl follow open 09:30 --mount /mnt/test\n  srrctl follow open last --nbd /run/test.sock",
@@ -245,17 +273,26 @@ func (f *followerCommands) pin() *cobra.Command {
 }
 
 func (f *followerCommands) drop() *cobra.Command {
-	return &cobra.Command{
+	q := &follower.Request{Verb: follower.VerbDrop}
+	cmd := &cobra.Command{
 		Use: "drop POINT", Short: "Remove a point, also a pinned one",
 		Long: `Removes a point in the background. Dropping the oldest one frees its room; for any other,
-the previous point takes over the blocks that it needs. The last point only loses its pin.`,
+the previous point takes over the blocks that it needs. The last point only loses its pin.
+
+If the only point has filled the history, --force removes it. Nothing can then be opened or
+promoted until the follower has caught up with its source.`,
 		Example: "  srrctl follow drop 3f9c2a7d1e0b4c58",
 		Args:    args("POINT"),
-		RunE: f.onPoint(&follower.Request{Verb: follower.VerbDrop}, func(s *follower.Status, p *history.Point) string {
-			if last := s.Last(); last != nil && last.ID == p.ID {
-				return f.describe(p) + " is not pinned, and stays as the last one"
+		RunE: f.onPoint(q, func(s *follower.Status, p *history.Point) string {
+			switch last := s.Last(); {
+			case last == nil || last.ID != p.ID:
+				return f.describe(p) + " is being removed"
+			case len(s.Points) == 1 && s.Problem != "":
+				return f.describe(p) + " is not pinned, and stays as the only one; if it has filled the history, --force removes it"
 			}
-			return f.describe(p) + " is being removed"
+			return f.describe(p) + " is not pinned, and stays as the last one"
 		}),
 	}
+	cmd.Flags().BoolVar(&q.Force, "force", false, "remove even the only point")
+	return cmd
 }

@@ -38,10 +38,14 @@ The device must be as large as those of the source, and empty. If it is a former
 the same disk, as for a failback, its content becomes a pinned point, and only the differences
 are sent. The disk must then be stopped in the cluster of this host, whose replicas are set aside.
 
+With an empty token, the command takes the device and the history of a former follower, on any
+host. That copy has no source, and its points can be listed, opened and promoted.
+
 For a follower that exists, the command takes a new token or, without --device, changes --keep
 or the path of a history that was moved. The exit code is 5 if the follower runs, but receives nothing.`,
-		Example: "  srrctl follow start --device /dev/vg0/db --history /srv/history\n  srrctl follow start --keep 7d",
-		Args:    args("[TOKEN]"),
+		Example: "  srrctl follow start --device /dev/vg0/db --history /srv/history\n  srrctl follow start --keep 7d\n" +
+			"  srrctl follow start --device /dev/vg0/db --history /srv/history </dev/null",
+		Args: args("[TOKEN]"),
 		RunE: func(cmd *cobra.Command, given []string) (err error) {
 			if keep != "" {
 				o.Keep, err = parseSpan(keep)
@@ -55,11 +59,12 @@ or the path of a history that was moved. The exit code is 5 if the follower runs
 			if err := checkDevice(o.Device); err != nil {
 				return f.usage(err)
 			}
-			o.Token, err = f.readFollowerToken(cmd.Context(), given, o.Device != "")
+			o.Home = f.home
+			o.Token, err = f.readFollowerToken(cmd.Context(), given, &o)
 			if err != nil {
 				return err
 			}
-			o.Home = f.home
+			o.Name = f.home.Name // which that may have chosen
 			o.Release = func(ctx context.Context, device string) error { return f.releaseDevice(ctx, device, o.Token) }
 			return f.runSetup(cmd.Context(), &o)
 		},
@@ -85,14 +90,23 @@ func checkDevice(path string) error {
 	return nil
 }
 
-// readFollowerToken returns nil for a change of an existing follower, which it chooses.
-func (f *followerCommands) readFollowerToken(ctx context.Context, given []string, isNew bool) (*follower.Token, error) {
-	if names, _ := follower.Names(f.home.Dir); len(given) == 0 && !isNew && len(names) > 0 {
+// readFollowerToken returns nil for a change of an existing follower, which it chooses, and for a standalone copy.
+func (f *followerCommands) readFollowerToken(ctx context.Context, given []string, o *follower.Setup) (*follower.Token, error) {
+	if names, _ := follower.Names(f.home.Dir); len(given) == 0 && o.Device == "" && len(names) > 0 {
 		return nil, f.choose()
 	}
-	word, err := f.readToken(ctx, given, follower.TokenPrefix, "follow start needs a token: srrctl mirror follower SERVICE on the source prints one")
-	if err != nil {
+	mayStandAlone := len(given) == 0 && o.MayStandAlone()
+	if mayStandAlone && f.InTerminal {
+		fmt.Fprintln(f.Err, o.Device+" has a copy. To use its points without a source, enter no token.")
+	}
+	word, err := f.readOptionalToken(ctx, given, follower.TokenPrefix)
+	switch {
+	case err != nil:
 		return nil, err
+	case word == "" && mayStandAlone:
+		return nil, nil
+	case word == "":
+		return nil, f.usage(fmt.Errorf("%w. Only the --device of a former follower, with its --history and any --metadata, needs none", follower.ErrNeedsToken))
 	}
 	token, err := follower.ParseToken(word)
 	if err != nil {
@@ -113,6 +127,7 @@ func (f *followerCommands) runSetup(ctx context.Context, o *follower.Setup) erro
 	if err != nil {
 		return err
 	}
+	f.warnOfSetup()
 	if !f.usesSystemd() {
 		f.print.line(textf("start it: srrd %s %s --dir %s", follower.Command, f.home.Name, f.home.Dir))
 		return nil
@@ -121,7 +136,8 @@ func (f *followerCommands) runSetup(ctx context.Context, o *follower.Setup) erro
 		return fmt.Errorf("%w; everything else is done: see journalctl -u %s", err, f.home.Unit())
 	}
 	var s follower.Status
-	for end := time.Now().Add(connectTime); s.Primary == "" && time.Now().Before(end) && clock.Pause(ctx, 200*time.Millisecond); {
+	isSettled := func() bool { return s.Primary != "" || s.Standalone && s.Problem != "" }
+	for end := time.Now().Add(connectTime); !isSettled() && time.Now().Before(end) && clock.Pause(ctx, 200*time.Millisecond); {
 		s, err = f.current(ctx)
 	}
 	if err != nil {
@@ -131,6 +147,18 @@ func (f *followerCommands) runSetup(ctx context.Context, o *follower.Setup) erro
 		return cmp.Or(f.report(&s, "enabled and started "+f.home.Unit()+", which receives nothing yet"+explained(s.Problem)), errDegraded)
 	}
 	return f.report(&s, fmt.Sprintf("enabled and started %s, which follows %s on %s; srrctl follow status shows the progress", f.home.Unit(), s.Service, s.Primary))
+}
+
+// warnOfSetup names what an operator may not have intended.
+func (f *followerCommands) warnOfSetup() {
+	if s, _ := f.home.Load(); s.Standalone {
+		fmt.Fprintln(f.Err, "warning: without a token this copy has no source, and receives nothing; srrctl follow points lists its points")
+		return
+	}
+	if room, size, err := f.home.HistoryRoom(); err == nil && room < size {
+		fmt.Fprintf(f.Err, "warning: the history has room for %s, and the disk has %s. "+
+			"A rewrite of the disk would fill it, and no points arrive while it is full\n", api.ByteSize(room), api.ByteSize(size))
+	}
 }
 
 // usesSystemd reports whether the unit would find the follower's settings.
@@ -224,8 +252,8 @@ func (f *followerCommands) stop() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "stop", Short: "End the following for good",
 		Long: `Ends the process, disables its unit, and deletes the follower's key. The device and the
-history stay, but cannot be opened or promoted until "srrctl follow start" gets a new token from the
-source. So the command asks. A promotion needs no stop before it.
+history stay, and "srrctl follow start" makes their points usable again. Following again needs a
+new token from the source, so the command asks. A promotion needs no stop before it.
 
 To pause, use systemctl stop srr-follow@NAME instead.`,
 		Example: "  srrctl follow stop",
@@ -265,13 +293,10 @@ func riskOfStop(s *follower.Status) *api.Refusal {
 	switch {
 	case s.MustStop:
 		return &api.Refusal{Text: "the cluster " + s.Cluster + " may still run " + s.Service + ", and nothing would ask it to stop any more"}
-	case !s.Promoted.IsZero():
+	case !s.Promoted.IsZero() || s.Standalone:
 		return nil
 	}
-	return &api.Refusal{
-		Text: "after this, no point can be opened or promoted until the source gives a new token",
-		List: []string{"if the source is lost, do not stop: srrctl follow promote --force continues here"},
-	}
+	return &api.Refusal{Text: "the points stay, but no more arrive until the source gives a new token"}
 }
 
 // retire disables the unit of a follower whose process has ended, and forgets its settings.

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"srr/internal/api"
 	"srr/internal/api/apitest"
@@ -116,10 +117,10 @@ func TestFaultyFollowerStopsNoSource(t *testing.T) {
 	h.expect(t.Context(), "promote --yes", exitFailed, "not now. Nothing is promoted")
 }
 
-// TestStopOfFollowerAsks: without the source, nothing can be promoted afterwards.
+// TestStopOfFollowerAsks: only the source can undo it.
 func TestStopOfFollowerAsks(t *testing.T) {
 	h := newFollowerHost(t)
-	h.expect(t.Context(), "stop", exitRefused, "if the source is lost, do not stop")
+	h.expect(t.Context(), "stop", exitRefused, "until the source gives a new token")
 	h.expect(t.Context(), "stop --yes", exitOK, "--keep 168h")
 	h.expect(t.Context(), "stop --yes -o json", exitOK, `"service": "disk"`)
 	h.settings.Promoted = apitest.Now
@@ -167,4 +168,14 @@ func TestForcedPromotionIsAlwaysPossible(t *testing.T) {
 	h.fake.SetSnapshot(snap)
 	h.expect(t.Context(), "promote --yes", exitRefused, "has no quorum")
 	h.expect(t.Context(), "promote --force last", exitRefused, "only the device is promoted")
+}
+
+func TestTimesOfPointsShowZoneAndDistance(t *testing.T) {
+	h := newFollowerHost(t)
+	at := apitest.Now.Add(-time.Hour)
+	h.serve(follower.Status{Points: []history.Point{{ID: "p", Time: at, Confirmed: at, Damaged: true, Suspect: true}}})
+	h.expect(t.Context(), "points", exitOK, at.UTC().Format(time.TimeOnly)+" UTC")
+	h.expect(t.Context(), "points", exitOK, "a verification has found corrupt blocks")
+	h.expect(t.Context(), "open 15m", exitFailed, "the point is from 45m")
+	h.expect(t.Context(), "open 2099-01-01", exitFailed, "2099-01-01 00:00:00 UTC, which is in the future")
 }

@@ -64,6 +64,15 @@ const maxTokenInput = 8 << 10
 
 // readToken returns the token from the command line or from standard input. Either may have the text that was printed around it.
 func (a *app) readToken(ctx context.Context, given []string, prefix, missing string) (string, error) {
+	token, err := a.readOptionalToken(ctx, given, prefix)
+	if err == nil && token == "" {
+		return "", a.usage(errors.New(missing))
+	}
+	return token, err
+}
+
+// readOptionalToken returns "" if the input is empty.
+func (a *app) readOptionalToken(ctx context.Context, given []string, prefix string) (string, error) {
 	if len(given) == 1 && given[0] != "-" {
 		return cmp.Or(tokenIn(given[0], prefix), given[0]), nil
 	}
@@ -73,9 +82,6 @@ func (a *app) readToken(ctx context.Context, given []string, prefix, missing str
 	token, err := await(ctx, func() (string, error) { return a.scanToken(prefix) })
 	if err != nil {
 		return "", fmt.Errorf("read the token: %w", err)
-	}
-	if token == "" {
-		return "", a.usage(errors.New(missing))
 	}
 	return token, nil
 }

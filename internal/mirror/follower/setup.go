@@ -22,7 +22,8 @@ import (
 // Setup describes a follower that is to start, or to change.
 type Setup struct {
 	Home // without a Name, it gets that of the service at the source
-	// Token may be nil for a follower that exists. So may the paths and Keep be empty.
+	// Token may be nil for a follower that exists. So may the paths and Keep be empty. A new follower without a token is
+	// standalone: it needs the device and the history of a former one.
 	Token                     *Token
 	Device, Metadata, History string
 	Keep                      time.Duration
@@ -43,12 +44,15 @@ func (o *Setup) Start(ctx context.Context) error {
 		if w, err = o.describe(ctx, &s); err != nil {
 			return err
 		}
-		o.Name = cmp.Or(o.Name, w.Service)
 	}
+	o.Name = cmp.Or(o.Name, o.existingName(), s.Service, standaloneName)
 	if err := o.Check(); err != nil {
 		return err
 	}
 	if err := o.merge(&s); err != nil {
+		return err
+	}
+	if err := checkUnused(&s); err != nil {
 		return err
 	}
 	if err := o.End(ctx); err != nil {
@@ -59,10 +63,27 @@ func (o *Setup) Start(ctx context.Context) error {
 		return err
 	}
 	defer lock.Close()
-	if err := o.prepare(ctx, &s, w); err != nil {
+	if s.Standalone {
+		err = o.prepareStandalone(&s)
+	} else {
+		err = o.prepare(ctx, &s, w)
+	}
+	if err != nil {
 		return err
 	}
 	return o.store(&s)
+}
+
+// ErrNeedsToken reports that a Setup is not possible without a token.
+var ErrNeedsToken = errors.New("follow start needs a token: srrctl mirror follower SERVICE on the source prints one")
+
+// checkUnused refuses a device that is in use through a loop device, which its exclusive opening does not notice. One that
+// follows already may keep its readers, as from srrd expose-replica.
+func checkUnused(s *Settings) error {
+	if h, err := s.Location().ReadHead(); err == nil && h.Follows {
+		return disk.CheckLoops(s.Device, disk.WritableLoops)
+	}
+	return disk.CheckLoops(s.Device, disk.AllLoops)
 }
 
 // describe asks the source about its disk. That does not use the token up.
@@ -81,8 +102,12 @@ func (o *Setup) merge(s *Settings) error {
 	old, err := o.Load()
 	isNew := errors.Is(err, fs.ErrNotExist) || err == nil && !old.Promoted.IsZero()
 	switch {
+	case isNew && o.Token == nil && o.Device == "":
+		return ErrNeedsToken
 	case isNew && o.Token == nil:
-		return errors.New("a new follower needs a token: srrctl mirror follower SERVICE on the source prints one")
+		old = Settings{}
+		s.Standalone = true
+		s.Source = &server.Source{}
 	case isNew:
 		old = Settings{Keep: DefaultKeep}
 	case err != nil:

@@ -185,8 +185,8 @@ func (h Home) checkRoom(dir string, bytes int64) error {
 }
 
 func errFull(dir string) error {
-	return fmt.Errorf("%w: enlarge %s. Its points can still be opened and promoted. "+
-		"srrctl follow drop of the oldest one frees room, but after an accident that may be the one that you need", history.ErrFull, dir)
+	return fmt.Errorf("%w: enlarge %s, or srrctl follow drop the oldest point, unless a recovery needs it. "+
+		"All points can still be opened and promoted", history.ErrFull, dir)
 }
 
 func (h Home) freeBytes(dir string) (int64, error) {

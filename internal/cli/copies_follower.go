@@ -24,6 +24,9 @@ func (p *printer) printFollower(s *api.Snapshot, m *api.Mirror) {
 	if cause := f.Cause(); cause != "" {
 		p.line(text("Why: " + cause))
 	}
+	if findings := f.Findings(); findings != "" {
+		p.line(text("Verification: " + findings))
+	}
 	if f.State == api.FollowerTokenUnused {
 		p.line(text("The token expires " + p.moment(f.TokenExpires, s.At) + "."))
 	}
@@ -42,6 +45,9 @@ func followerSummary(s *api.Snapshot, f *api.Follower) cell {
 	}
 	if backlog := f.Backlog(); backlog != "" {
 		facts = append(facts, backlog)
+	}
+	if f.CorrectedBytes > 0 {
+		facts = append(facts, api.ByteSize(f.CorrectedBytes)+" corrected by the last verification")
 	}
 	return rated(state.Level, strings.Join(facts, ", "))
 }

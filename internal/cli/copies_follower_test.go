@@ -25,6 +25,9 @@ func TestShowFollower(t *testing.T) {
 		{"first copy", func(m *api.Mirror) {
 			m.Follower = &api.Follower{Host: "dr1", State: api.FollowerFirstCopy, UnsentBytes: 1 << 20, UncomparedBytes: 6 << 30, EverySeconds: 60, MaxAgeSeconds: 900}
 		}},
+		{"corrupt copy", func(m *api.Mirror) {
+			m.Follower = &api.Follower{Host: "dr1", State: api.FollowerConnected, CorrectedBytes: 8192, EverySeconds: 10, MaxAgeSeconds: 300}
+		}},
 		{"token", func(m *api.Mirror) {
 			m.Follower = &api.Follower{State: api.FollowerTokenUnused, TokenExpires: apitest.Now.Add(time.Hour), EverySeconds: 10, MaxAgeSeconds: 300}
 		}},

@@ -38,6 +38,9 @@ func (a *app) verifyAndWait(ctx context.Context, spec *command.Spec, given comma
 	} else if v != nil {
 		a.print.line(text("verification " + v.Words()))
 		a.print.printDifferences(v)
+		if m.Follower != nil {
+			a.print.line(textf("That is the result for the replicas. The follower is compared afterwards: see srrctl show %s", service))
+		}
 	}
 	switch {
 	case err != nil:

@@ -122,14 +122,31 @@ func EnrolTLS(hash [sha256.Size]byte) *tls.Config {
 
 // FollowerTLS returns the configuration for the follower of a mirror, which knows the SHA-256 of the cluster's CAs and the
 // name of the node. As between members, dates do not count: an expiry must not end the replication.
-func FollowerTLS(hashes [][sha256.Size]byte, node string) *tls.Config {
-	return pinnedCATLS(hashes, func() time.Time { return time.Time{} }, func(h *Holder) error {
+//
+// key, unless empty, is as in Pins.KeyHash. It identifies the node under any CA, as it does for a member that has missed a rotation.
+func FollowerTLS(hashes [][sha256.Size]byte, node, key string) *tls.Config {
+	c := pinnedCATLS(hashes, func() time.Time { return time.Time{} }, func(h *Holder) error {
 		if h.Kind != KindNode || h.Name != node {
 			return fmt.Errorf("%s %s answered, want node %s", h.Kind, h.Name, node)
 		}
 		return nil
 	})
+	verifyByCA := c.VerifyConnection
+	c.VerifyConnection = func(state tls.ConnectionState) error {
+		if chain := state.PeerCertificates; len(chain) > 0 && keyHash(chain[0].RawSubjectPublicKeyInfo) == key {
+			return nil
+		}
+		err := verifyByCA(state)
+		if errors.Is(err, errOtherCA) {
+			return fmt.Errorf("%w. If its CA was replaced, give this follower a new token", err)
+		}
+		return err
+	}
+	return c
 }
+
+var errOtherCA = errors.New("the server does not present the CA that the token names: " +
+	"it belongs to another cluster, or the connection is being intercepted")
 
 func pinnedCATLS(hashes [][sha256.Size]byte, now func() time.Time, check func(*Holder) error) *tls.Config {
 	return &tls.Config{
@@ -139,7 +156,7 @@ func pinnedCATLS(hashes [][sha256.Size]byte, now func() time.Time, check func(*H
 		VerifyConnection: func(state tls.ConnectionState) error {
 			i := slices.IndexFunc(state.PeerCertificates, func(c *x509.Certificate) bool { return slices.Contains(hashes, sha256.Sum256(c.Raw)) })
 			if i < 0 {
-				return errors.New("the server does not present the CA that the token names: it belongs to another cluster, or the connection is being intercepted")
+				return errOtherCA
 			}
 			ca := state.PeerCertificates[i]
 			name, err := clusterOf(ca)

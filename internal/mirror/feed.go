@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"errors"
-	"maps"
 	"math"
 	"math/bits"
 	"slices"
@@ -31,10 +30,12 @@ const (
 	maxSavingReads = 512
 	// feedCompareDiscount is how much less a compared byte counts in FeedWindow than a sent one.
 	feedCompareDiscount = 8
+	// feedZeroDiscount is the same for a zeroed byte.
+	feedZeroDiscount = 256
 )
 
-// FeedOp is a message to the follower: a Resync with the data of the Read that has its number, a Compare, or a Commit. The
-// follower applies and answers them in order.
+// FeedOp is a message to the follower: a Resync with the data of the Read that has its number, a Zero, a Compare, or a
+// Commit. The follower applies and answers them in order.
 type FeedOp struct {
 	Op
 	Time  time.Time // of Commit: when its round began
@@ -57,10 +58,11 @@ type feed struct {
 // FeedLimits replace the limits of a feed, for a simulated disk that is smaller than they are.
 type FeedLimits struct{ Window, Saved int64 }
 
-// session lasts while this primary and one run of the follower remember each other, also across connections.
+// session lasts from the first connection of a follower to this primary, across its restarts.
 type session struct {
-	key     string  // as in Follower
-	backlog backlog // the changes that belong to the next round
+	key     string // as in Follower
+	backlog feedBacklog
+	zeroes  bool // as in Attachment
 	link    *feedLink
 	due     time.Duration // of the next round
 	spoiled bool          // the last round has ended without a point
@@ -68,18 +70,29 @@ type session struct {
 	fault   error // the last failed read, until the next point
 }
 
-// audit is the progress of a comparison of the whole disk; see nextAudit.
-type audit struct {
-	began int64 // as in Verify
-	next  int64
+// span is a range to compare or to send.
+type span struct {
+	Range
+	cause spanCause
 }
+
+// spanCause tells where a span returns to if the connection ends.
+type spanCause uint8
+
+const (
+	forChange  spanCause = iota // feedBacklog.unsent
+	forZeroing                  // feedBacklog.zeroed
+	forRegion                   // feedBacklog.uncompared
+	forDoubt                    // feedBacklog.doubtFrom
+	forAudit                    // audit.next
+)
 
 // feedLink is the state of one connection to the follower.
 type feedLink struct {
 	streams
-	nextRegion int     // in this pass over the regions of the backlog
-	rest       Range   // of the region that is being compared
-	differing  []Range // found by comparisons, and not read yet
+	nextRegion int    // in this pass over the regions of the backlog
+	rest       span   // of the range that is being compared
+	differing  []span // found by comparisons, and not read yet
 	round      *round
 	final      string // of the last point
 
@@ -93,21 +106,32 @@ type feedLink struct {
 type round struct {
 	began      time.Time
 	final      string
-	unread     backlog
-	chunks     []int64 // of unread, in order; some may be empty by now
-	spoiled    bool    // a block was overwritten before it was read, so there will be no point
+	lastOp     uint64      // the number of the last op that it includes
+	next       int64       // the offset from which it has blocks to read
+	zeroed     DirtyBitmap // the regions that it still has to zero; they precede all its data
+	nextZeroed int         // the first of those, or -1
+	spoiled    bool        // a block was overwritten before it was read, so there will be no point
 	committing bool
 }
 
 // transfer is a message to the follower, from its local read to its response.
 type transfer struct {
 	FeedOp
-	sums []Sum // of Compare: those of the local replica
+	cause spanCause
+	sums  []Sum // of Compare: those of the local replica
+}
+
+func newTransfer(kind Kind, r span) *transfer {
+	op := Op{Kind: kind, Off: r.Off, Length: r.Length, Mismatch: kind == Resync && r.cause == forAudit}
+	return &transfer{FeedOp: FeedOp{Op: op}, cause: r.cause}
 }
 
 func (t *transfer) cost() int64 {
-	if t.Kind == Compare {
+	switch t.Kind {
+	case Compare:
 		return t.Length / feedCompareDiscount
+	case Zero:
+		return t.Length / feedZeroDiscount
 	}
 	return t.Length
 }
@@ -144,20 +168,28 @@ func (h *Primary) noteChange(p *pending) {
 	f := &h.feed
 	h.mark(f.held, p)
 	h.mark(f.heldNext, p)
-	if f.session == nil {
+	s := f.session
+	if s == nil {
 		return
 	}
-	f.session.backlog.add(p.Off, p.Length)
-	if l := f.session.link; l != nil && l.round != nil && !l.round.spoiled {
-		h.saveUnread(l, p.Off, p.Length)
+	if l := s.link; l != nil && l.round != nil && !l.round.spoiled {
+		h.saveUnread(s, l, p.Off, p.Length)
+	}
+	switch r := (Range{Off: p.Off, Length: p.Length}); {
+	case p.Kind == Zero && s.zeroes:
+		s.backlog.addZeroing(r, s.backlog.zeroed)
+	case p.Kind == Zero && p.Length > MaxPiece:
+		s.backlog.addZeroing(r, s.backlog.uncompared)
+	default:
+		s.backlog.add(p.Off, p.Length)
 	}
 }
 
 // saveUnread reads the blocks of a range that the round still needs, or else spoils the round.
-func (h *Primary) saveUnread(l *feedLink, off, length int64) {
+func (h *Primary) saveUnread(s *session, l *feedLink, off, length int64) {
 	r := l.round
 	chunks(off, length, func(chunk int64, mask uint64) {
-		mask &= r.unread.blocks[chunk]
+		mask &= s.backlog.unread(chunk)
 		if mask == 0 || r.spoiled {
 			return
 		}
@@ -169,15 +201,14 @@ func (h *Primary) saveUnread(l *feedLink, off, length int64) {
 			return
 		}
 		for _, run := range runs {
-			r.unread.copied(run.Off, run.Length)
-			h.readForFollower(l, Resync, run)
+			h.readForFollower(l, Resync, span{Range: run})
 		}
 	})
 }
 
 // readForFollower reads a range of the local replica, in order with the writes, and then sends its data or compares it.
-func (h *Primary) readForFollower(l *feedLink, kind Kind, r Range) {
-	t := &transfer{FeedOp: FeedOp{Op: Op{Kind: kind, Off: r.Off, Length: r.Length}}}
+func (h *Primary) readForFollower(l *feedLink, kind Kind, r span) {
+	t := newTransfer(kind, r)
 	p := &pending{Op: Op{Kind: Read, Off: r.Off, Length: r.Length, Summed: kind == Compare}, targets: h.local.bit(), failed: errNotRead}
 	l.reading = append(l.reading, t)
 	l.buffered += t.cost()
@@ -259,8 +290,14 @@ func (h *Primary) nextTransfer(s *session, l *feedLink) bool {
 	case h.now < s.due && !isWanted:
 		l.wake = s.due
 		return h.nextAudit(s, l)
+	case l.isAuditing(): // Its results are judged by the backlog.
+		return false
 	case l.nextRegion < h.geometry.Regions():
-		l.takeRegion(&s.backlog)
+		s.due = min(s.due, h.now) // No audit intervenes, even if the final point is no longer wanted.
+		h.takeRegion(s, l)
+		return true
+	case s.backlog.doubtFrom < h.geometry.Size:
+		l.rest = span{Range: s.backlog.takeDoubtful(), cause: forDoubt}
 		return true
 	case l.isIdle():
 		h.beginRound(s, l)
@@ -271,65 +308,46 @@ func (h *Primary) nextTransfer(s *session, l *feedLink) bool {
 
 func (l *feedLink) isIdle() bool { return len(l.reading)+len(l.outbox)+len(l.unanswered) == 0 }
 
+// isAuditing reports whether transfers of an audit may be under way.
+func (l *feedLink) isAuditing() bool { return l.rest.cause == forAudit && !l.isIdle() }
+
 // takeRegion moves the next region of this pass from the backlog to the link.
-func (l *feedLink) takeRegion(b *backlog) {
-	i := b.regions.Next(l.nextRegion)
+func (h *Primary) takeRegion(s *session, l *feedLink) {
+	i := s.backlog.uncompared.Next(l.nextRegion)
 	if i < 0 {
-		l.nextRegion = b.geometry.Regions()
+		l.nextRegion = h.geometry.Regions()
 		return
 	}
-	b.regions.Unset(i)
 	l.nextRegion = i + 1
-	l.rest = b.geometry.Range(i)
+	l.rest = span{Range: s.backlog.takeRegion(i), cause: forRegion}
 }
 
 // readPiece reads as much from the start of a range as the budget allows, and shortens the range. emptied is called at its end.
-func (h *Primary) readPiece(l *feedLink, kind Kind, r *Range, emptied func()) bool {
+func (h *Primary) readPiece(l *feedLink, kind Kind, r *span, emptied func()) bool {
 	cost, until := h.budget.grant(h.now, l.streamOf(kind))
 	if cost == 0 {
 		l.wake = until
 		return false
 	}
-	piece := Range{Off: r.Off, Length: min(r.Length, cost*discount(kind), MaxPiece)}
+	piece := *r
+	piece.Length = min(r.Length, cost*discount(kind), MaxPiece)
 	r.Off += piece.Length
 	r.Length -= piece.Length
 	if r.Length == 0 {
 		emptied()
 	}
 	if l.round != nil {
-		l.round.unread.copied(piece.Off, piece.Length)
+		h.feed.session.backlog.unsent.remove(piece.Off, piece.Length)
 	}
 	h.readForFollower(l, kind, piece)
 	return true
 }
 
-// nextAudit compares the whole disk once for each verification, in the pauses between the rounds. The verification
-// may have ended by then.
-func (h *Primary) nextAudit(s *session, l *feedLink) bool {
-	began := h.verify.Began
-	if began == 0 || began == h.feed.audited {
-		return false
-	}
-	if s.audit.began != began {
-		s.audit = audit{began: began}
-	}
-	if s.audit.next == h.geometry.Size {
-		if l.isIdle() {
-			h.feed.audited = began
-		}
-		return false
-	}
-	l.rest = Range{Off: s.audit.next, Length: min(MaxPiece, h.geometry.Size-s.audit.next)}
-	s.audit.next = l.rest.End()
-	return true
-}
-
-// beginRound takes the blocks of the backlog. If that has regions again, as after a large zeroing, the round only makes room.
+// beginRound takes the backlog. If that has regions to compare again, the round only makes room.
 func (h *Primary) beginRound(s *session, l *feedLink) {
-	r := &round{began: h.wall.Add(h.now), final: h.feed.final, unread: s.backlog, chunks: slices.Sorted(maps.Keys(s.backlog.blocks))}
-	r.spoiled = r.unread.regions.Next(0) >= 0
-	s.backlog = newBacklog(h.geometry)
-	s.backlog.regions.Add(r.unread.regions)
+	r := &round{began: h.wall.Add(h.now), final: h.feed.final, lastOp: h.last, zeroed: s.backlog.takeRound()}
+	r.nextZeroed = r.zeroed.Next(0)
+	r.spoiled = s.backlog.uncompared.Next(0) >= 0
 	s.due = h.now + h.record.Follower.Interval()
 	clear(h.feed.heldNext)
 	l.round = r
@@ -339,13 +357,21 @@ func (h *Primary) beginRound(s *session, l *feedLink) {
 // continueRound reads the next piece of the round, or ends it.
 func (h *Primary) continueRound(s *session, l *feedLink) bool {
 	r := l.round
-	for ; len(r.chunks) > 0; r.chunks = r.chunks[1:] {
-		if runs := r.unread.runs(r.chunks[0]); runs != nil {
-			return h.readPiece(l, Resync, &runs[0], func() {})
-		}
+	if r.nextZeroed >= 0 {
+		h.flushOutbox(l)
+		return r.nextZeroed < 0
 	}
+	if run, found := s.backlog.unsent.nextRun(r.next, s.backlog.taken.mask); found {
+		r.next = run.Off
+		return h.readPiece(l, Resync, &span{Range: run}, func() {})
+	}
+	r.next = h.geometry.Size
+	// A point must not have what the replicas may never get. For writes, the reads ensure that.
+	isOwnZeroing := func(p *pending) bool { return p.Kind == Zero && p.writes() && p.Number <= r.lastOp }
 	switch {
 	case len(l.reading) > 0 || r.committing:
+		return false
+	case slices.ContainsFunc(h.inFlight, isOwnZeroing) || slices.ContainsFunc(h.queue, isOwnZeroing):
 		return false
 	case r.spoiled:
 		s.spoiled = true
@@ -367,6 +393,12 @@ func (h *Primary) continueRound(s *session, l *feedLink) bool {
 
 // flushOutbox sends what the follower's window and the rate limit allow.
 func (h *Primary) flushOutbox(l *feedLink) {
+	for l.round != nil && l.round.nextZeroed >= 0 {
+		if l.sent >= h.feed.limits.Window {
+			return
+		}
+		h.sendZeroing(l)
+	}
 	for len(l.outbox) > 0 {
 		t := l.outbox[0]
 		if l.sent > 0 && l.sent+t.cost() > h.feed.limits.Window {
@@ -378,11 +410,34 @@ func (h *Primary) flushOutbox(l *feedLink) {
 				return
 			}
 		}
-		l.sent += t.cost()
 		l.outbox = l.outbox[1:]
-		l.unanswered = append(l.unanswered, t)
-		h.out.Feed = append(h.out.Feed, t.FeedOp)
+		h.sendTransfer(l, t)
 	}
+}
+
+// sendZeroing sends the next run of the round's zeroed regions.
+func (h *Primary) sendZeroing(l *feedLink) {
+	r, g := l.round, h.geometry
+	off := g.Range(r.nextZeroed).Off
+	end := g.run(off, min(off+max(MaxZero, g.Region), g.Size), r.zeroed.Has)
+	first, after := g.Touched(off, end-off)
+	for i := first; i < after; i++ {
+		r.zeroed.Unset(i)
+	}
+	r.nextZeroed = r.zeroed.Next(after)
+	for ; off < end; off += MaxZero {
+		t := newTransfer(Zero, span{Range: Range{Off: off, Length: min(end-off, MaxZero)}, cause: forZeroing})
+		h.last++
+		t.Number = h.last
+		l.buffered += t.cost()
+		h.sendTransfer(l, t)
+	}
+}
+
+func (h *Primary) sendTransfer(l *feedLink, t *transfer) {
+	l.sent += t.cost()
+	l.unanswered = append(l.unanswered, t)
+	h.out.Feed = append(h.out.Feed, t.FeedOp)
 }
 
 // feedDeadline returns when the feed needs a Tick.

@@ -22,28 +22,61 @@ func (h *Primary) OfferFeed(now time.Duration) (since Point, resumable bool, err
 	return h.feed.confirmed, h.feed.session != nil, nil
 }
 
-// FollowerConnected begins to feed the follower that has a key, after OfferFeed. changed has the regions in which the
-// follower may differ from the offered point; nil: it resumes the session.
+// Attachment is the reply to an offer from a follower that does not resume its previous connection.
+type Attachment struct {
+	// Regions and Blocks are where it may differ from the offered point. They lie within the disk.
+	Regions DirtyBitmap
+	Blocks  BlockSet
+	Zeroes  bool // it accepts ops of the kind Zero
+}
+
+// FollowerConnected is FollowerAttached for a follower that names only regions, as one of version 1.1 does; nil: it resumes.
 func (h *Primary) FollowerConnected(now time.Duration, key string, changed DirtyBitmap) error {
+	if changed == nil {
+		return h.FollowerAttached(now, key, nil)
+	}
+	return h.FollowerAttached(now, key, &Attachment{Regions: changed})
+}
+
+// FollowerAttached begins to feed the follower that has a key, after OfferFeed. Without an attachment, the follower has all
+// that it has acknowledged, and no other change.
+func (h *Primary) FollowerAttached(now time.Duration, key string, a *Attachment) error {
 	h.clock(now)
 	f := &h.feed
-	hasForgotten := changed == nil && f.session == nil
+	hasForgotten := a == nil && f.session == nil
 	if !h.mayFeed() || hasForgotten || key != h.record.Follower.Key {
 		return ErrNoFeed
 	}
-	if changed != nil {
-		f.session = &session{key: key, backlog: newBacklog(h.geometry)}
-		regions := f.session.backlog.regions
-		regions.Add(f.held)
-		regions.Add(changed)
-		if f.confirmed.ID == "" { // A sweep may have given up the offered point meanwhile, after a revocation.
-			regions.Add(All(h.geometry.Regions()))
-		}
-		regions.Intersect(All(h.geometry.Regions()))
+	if f.session == nil {
+		f.session = &session{key: key, backlog: newFeedBacklog(h.geometry)}
+		f.session.backlog.uncompared.Add(f.held)
+	}
+	if a != nil {
+		h.restartSession(f.session, a)
 	}
 	f.session.link = &feedLink{streams: *newStreams(followerTarget)}
 	h.step()
 	return nil
+}
+
+// restartSession continues from the confirmed point.
+func (h *Primary) restartSession(s *session, a *Attachment) {
+	if h.feed.confirmed.ID == "" { // A sweep may have given up the offered point meanwhile, after a revocation.
+		s.backlog.uncompared.Add(All(h.geometry.Regions()))
+		h.feed.audited = h.verify.Began
+	}
+	s.backlog.restart(a)
+	s.zeroes = a.Zeroes
+	s.due = h.now
+	if !s.zeroes {
+		return
+	}
+	s.backlog.skipZeros(&h.zeros)
+	for _, p := range h.queue { // h.zeros does not reflect these yet, and they may be older than the session.
+		if p.changesLocal() && p.Kind != Zero {
+			s.backlog.add(p.Off, p.Length)
+		}
+	}
 }
 
 // followerTarget names the windows of the feeds' local reads. No node has that name.
@@ -59,24 +92,34 @@ func (h *Primary) FollowerDisconnected(now time.Duration) {
 	s := h.feed.session
 	s.link = nil
 	for _, t := range slices.Concat(l.reading, l.outbox, l.unanswered) {
-		switch t.Kind {
-		case Resync:
-			s.backlog.add(t.Off, t.Length)
-		case Compare:
-			s.backlog.addRegions(t.Off, t.Length)
-		case Commit:
-			s.due = now
-		}
+		s.giveBack(span{Range: Range{Off: t.Off, Length: t.Length}, cause: t.cause})
 	}
 	for _, r := range l.differing {
-		s.backlog.add(r.Off, r.Length)
+		s.giveBack(r)
 	}
-	if l.rest.Length > 0 {
-		s.backlog.addRegions(l.rest.Off, l.rest.Length)
-	}
+	s.giveBack(l.rest)
 	if l.round != nil {
-		s.backlog.take(&l.round.unread)
+		s.backlog.zeroed.Add(l.round.zeroed)
 		s.due = now
+	}
+}
+
+// giveBack returns a span to where it was taken from.
+func (s *session) giveBack(r span) {
+	if r.Length == 0 {
+		return
+	}
+	switch b := &s.backlog; r.cause {
+	case forChange:
+		b.add(r.Off, r.Length)
+	case forZeroing:
+		b.zeroed.SetRange(b.geometry.Touched(r.Off, r.Length))
+	case forRegion:
+		b.uncompared.SetRange(b.geometry.Touched(r.Off, r.Length))
+	case forDoubt:
+		b.doubtFrom = min(b.doubtFrom, r.Off)
+	case forAudit:
+		s.audit.next = min(s.audit.next, r.Off)
 	}
 }
 
@@ -103,8 +146,12 @@ func (h *Primary) FollowerResponded(now time.Duration, a FeedResponse) error {
 	case t.Kind == Compare:
 		differs := func(i int) bool { return len(a.Sums) != len(t.sums) || a.Sums[i] != t.sums[i] }
 		for run, i := range runsOf(Range{Off: t.Off, Length: t.Length}, differs) {
-			if differs(i) {
-				l.differing = append(l.differing, run)
+			switch {
+			case !differs(i):
+			case t.cause == forAudit:
+				h.auditFound(h.feed.session, l, run)
+			default:
+				l.differing = append(l.differing, span{Range: run})
 			}
 		}
 	}
@@ -120,6 +167,7 @@ func (h *Primary) confirm(l *feedLink, commit *transfer, id string) {
 	f := &h.feed
 	f.confirmed = Point{ID: id, Time: commit.Time.Unix(), Fresh: h.record.Fresh}
 	copy(f.held, f.heldNext)
+	f.session.backlog.confirm()
 	f.session.spoiled = false
 	f.session.fault = nil
 	l.round = nil
@@ -157,8 +205,10 @@ func (h *Primary) Feed() FeedState {
 	if s == nil {
 		return state
 	}
-	state.Unsent = s.backlog.blockBytes()
-	state.Uncompared = h.geometry.Bytes(s.backlog.regions)
+	state.Unsent = s.backlog.unsent.Bytes() + h.geometry.Bytes(s.backlog.zeroed)
+	state.Uncompared = h.geometry.Bytes(s.backlog.uncompared)
+	state.Corrected = s.audit.found.Bytes()
+	state.Unverified = h.unverified(s)
 	state.Spoiled = s.spoiled
 	if s.fault != nil {
 		state.Unreadable = s.fault.Error()
@@ -167,7 +217,7 @@ func (h *Primary) Feed() FeedState {
 		state.Connected = true
 		state.Unsent += l.buffered
 		if l.round != nil {
-			state.Unsent += l.round.unread.blockBytes()
+			state.Unsent += h.geometry.Bytes(l.round.zeroed)
 		}
 	}
 	return state

@@ -12,16 +12,17 @@ import (
 
 // distant is the follower of a bed.
 type distant struct {
-	bed      *bed
-	blocks   map[int64]uint64            // as in replica
-	reads    map[uint64]map[int64]uint64 // the data of the Reads that have not been answered
-	inbox    []mirror.FeedOp
-	stopped  bool
-	received int64
-	points   int
-	final    string // of the last point
-	held     int64  // the bytes of reads
-	mostHeld int64
+	bed       *bed
+	blocks    map[int64]uint64            // as in replica
+	reads     map[uint64]map[int64]uint64 // the data of the Reads that have not been answered
+	inbox     []mirror.FeedOp
+	stopped   bool
+	received  int64
+	bytesRead int64 // by the primary
+	points    int
+	final     string // of the last point
+	held      int64  // the bytes of reads
+	mostHeld  int64
 	// The Reads in flight.
 	reading, mostReading int
 }
@@ -51,10 +52,24 @@ func (d *distant) connect() {
 	d.awaitPoint(10 * time.Second)
 }
 
+// restart loses the messages in flight, attaches again, and waits for a point.
+func (d *distant) restart(a *mirror.Attachment) {
+	b := d.bed
+	b.Helper()
+	b.FollowerDisconnected(b.now)
+	d.inbox = nil
+	if err := b.FollowerAttached(b.now, "key", a); err != nil {
+		b.Fatal(err)
+	}
+	b.act()
+	d.awaitPoint(10 * time.Second)
+}
+
 // read performs a Read of the local replica.
 func (d *distant) read(op *mirror.Op) []mirror.Sum {
 	from := d.bed.replicas["n1"].blocks
 	d.reading--
+	d.bytesRead += op.Length
 	if op.Summed {
 		return sumsOf(from, op)
 	}
@@ -102,6 +117,8 @@ func (d *distant) answer() {
 			delete(d.reads, op.Number)
 			d.held -= op.Length
 			d.received += op.Length
+		case mirror.Zero:
+			maps.DeleteFunc(d.blocks, func(off int64, _ uint64) bool { return off >= op.Off && off < op.Off+op.Length })
 		case mirror.Compare:
 			a.Sums = sumsOf(d.blocks, &op.Op)
 		case mirror.Commit:
@@ -206,22 +223,22 @@ func TestFeedKeepsRateLimit(t *testing.T) {
 	}
 }
 
-// TestFeedBacklogOverflows: what the backlog notes by region is compared, and a point follows.
-func TestFeedBacklogOverflows(t *testing.T) {
+// TestFeedBacklogIsExact: however many writes a follower has missed, nothing else is read.
+func TestFeedBacklogIsExact(t *testing.T) {
 	const chunk, chunks = 64 * block, 1<<17 + 64
 	b, d := followed(t, chunks*chunk)
 	b.FollowerDisconnected(b.now)
 	for i := range int64(chunks) {
 		b.write(i*chunk, block)
 	}
-	if state := b.Feed(); state.Uncompared == 0 {
-		t.Fatalf("the backlog has not overflowed: %+v", state)
-	}
 	if err := b.FollowerConnected(b.now, "key", nil); err != nil {
 		t.Fatal(err)
 	}
 	b.act()
 	d.awaitPoint(10 * time.Minute)
+	if d.bytesRead != chunks*block {
+		t.Errorf("%d bytes were read, want %d", d.bytesRead, chunks*block)
+	}
 	if d.mostReading > 64 {
 		t.Errorf("%d small reads were in flight, want at most 64", d.mostReading)
 	}

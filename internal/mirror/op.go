@@ -44,7 +44,7 @@ type Op struct {
 	Generation  uint64      // of Advance, Checkpoint and ResyncDone
 	Format      int         // of the same kinds; as in Head
 	Sources     []string    // of Repair: nodes whose replicas have the current data of the range
-	Mismatch    bool        // of Repair: the range is readable, but has the wrong data
+	Mismatch    bool        // of Repair, and of a Resync to the follower: the range has corrupt data
 	Summed      bool        // of Read: it is answered with checksums, and its data are not needed
 }
 

@@ -59,7 +59,7 @@ type Primary struct {
 
 	now   time.Duration
 	until time.Duration // when all I/O must fail because the lease expires
-	wall  time.Time     // when now was 0
+	wall  time.Time     // when now was 0; see SetWall
 	wake  time.Duration // when the budget allows the next piece, or a probe has completed; 0: neither
 
 	record   Record  // the record that a majority of the voters has stored
@@ -237,6 +237,9 @@ func (h *Primary) End(now time.Duration, why error) {
 
 // Renew sets the time at which all I/O fails, since none may run after the lease has expired.
 func (h *Primary) Renew(until time.Duration) { h.until = until }
+
+// SetWall tells the present wall-clock time, which may have been corrected since the start.
+func (h *Primary) SetWall(now time.Duration, wall time.Time) { h.wall = wall.Add(-now) }
 
 // ErrLease reports that the lease was not renewed in time.
 var ErrLease = FaultLease.Errorf("the lease ends, and no majority of the voters has renewed it")

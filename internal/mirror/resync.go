@@ -1,7 +1,7 @@
 package mirror
 
 import (
-	"maps"
+	"math"
 	"slices"
 	"time"
 )
@@ -47,7 +47,7 @@ type resync struct {
 
 // pass goes over the backlog once: first its blocks, then its regions.
 type pass struct {
-	chunks   []int64
+	chunk    int64
 	region   int
 	queue    []piece
 	left     map[int]int64 // of each region that has begun, the bytes that may still differ
@@ -86,7 +86,7 @@ func (h *Primary) beginPass(r *resync) {
 	before := b.bytes()
 	b.take(&r.behind)
 	r.total += b.bytes() - before
-	r.pass = pass{chunks: slices.Sorted(maps.Keys(b.blocks)), left: map[int]int64{}}
+	r.pass = pass{left: map[int]int64{}}
 	for _, p := range h.inFlight {
 		if p.writes() && !r.synchronous { // A piece may be read before this write has completed.
 			r.behind.add(p.Off, p.Length)
@@ -108,10 +108,8 @@ func (r *resync) needsWrites() bool {
 // more reports whether the pass has a further piece, which is then the first of the queue.
 func (r *resync) more() bool {
 	b := &r.peer.backlog
-	for ; len(r.queue) == 0 && len(r.chunks) > 0; r.chunks = r.chunks[1:] {
-		for _, run := range b.runs(r.chunks[0]) {
-			r.queue = append(r.queue, piece{Range: run, kind: Resync, blocks: true})
-		}
+	if len(r.queue) == 0 {
+		r.queueChunk()
 	}
 	if g := b.geometry; len(r.queue) == 0 && r.region < g.Regions() {
 		first := b.regions.Next(r.region)
@@ -125,6 +123,18 @@ func (r *resync) more() bool {
 		r.queue = append(r.queue, piece{Range: run, kind: Compare})
 	}
 	return len(r.queue) > 0
+}
+
+// queueChunk queues the missed blocks of the pass's next chunk, if there is one.
+func (r *resync) queueChunk() {
+	for chunk, mask := range r.peer.backlog.blocks.Chunks(r.chunk) {
+		for _, run := range runsIn(chunk, mask) {
+			r.queue = append(r.queue, piece{Range: run, kind: Resync, blocks: true})
+		}
+		r.chunk = chunk + 1
+		return
+	}
+	r.chunk = math.MaxInt64
 }
 
 // take cuts a piece of at most that length from the first of the queue.
@@ -145,7 +155,7 @@ func (r *resync) resolve(p piece) {
 	r.resolved += p.Length
 	r.done = min(r.done+p.Length, r.total)
 	if p.blocks {
-		b.copied(p.Off, p.Length)
+		b.blocks.remove(p.Off, p.Length)
 		return
 	}
 	g := b.geometry

@@ -167,8 +167,8 @@ func TestSharedBudget(t *testing.T) {
 	}
 }
 
-// TestBacklogIsBounded: beyond its limit it keeps regions, and loses nothing.
-func TestBacklogIsBounded(t *testing.T) {
+// TestBacklogIsExact: however many writes a replica has missed, nothing else is read.
+func TestBacklogIsExact(t *testing.T) {
 	const writes = 1<<17 + 50
 	b := newNetwork(t).mirror(1024*gib, "n1", "n2").hold(nil)
 	b.write(0, block)
@@ -178,7 +178,7 @@ func TestBacklogIsBounded(t *testing.T) {
 	}
 	b.resume("n2")
 	b.resynced("n2", time.Hour)
-	if r := b.replicas["n2"]; r.received != writes*block || r.compared != 50*mib {
+	if r := b.replicas["n2"]; r.received != writes*block || r.compared != 0 {
 		t.Errorf("it has received %d bytes, and compared %d", r.received, r.compared)
 	}
 }

@@ -69,7 +69,7 @@ func Names() (names []string) {
 	for _, r := range rows {
 		names = append(names, r.name)
 	}
-	return append(names, followerRows)
+	return append(names, followerRows, catchUpRows)
 }
 
 // Run prints a table in Markdown. It fails if a row cannot be measured or replicas differ at the end, but
@@ -99,6 +99,11 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	if err := b.compare(ctx); err != nil {
 		return err
+	}
+	if o.selects(catchUpRows) { // It empties the disk, so it follows the comparison.
+		if err := b.measureCatchUp(ctx); err != nil {
+			return err
+		}
 	}
 	fmt.Fprintln(o.Out, "The replicas are equal.")
 	return nil

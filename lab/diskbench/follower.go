@@ -38,13 +38,20 @@ const followTime = 2*mirror.DefaultEvery + 5*time.Second
 // followed is the small disk with a follower.
 type followed struct {
 	*bed
-	home   follower.Home
-	device string
+	home    follower.Home
+	device  string
+	history string
+}
+
+// followed returns a follower whose files are named after its table.
+func (b *bed) followed(table string) *followed {
+	path := filepath.Join(b.dir, table)
+	return &followed{bed: b, home: follower.Home{Dir: path, Name: small.name}, device: path + ".device", history: path + ".history"}
 }
 
 // measureFollower prints the table of the follower.
 func (b *bed) measureFollower(ctx context.Context) error {
-	f := &followed{bed: b, home: follower.Home{Dir: filepath.Join(b.dir, "follower"), Name: small.name}, device: filepath.Join(b.dir, remote)}
+	f := b.followed(followerRows)
 	if err := b.run(ctx, gateway, strings.Fields("tc qdisc add dev wan root tbf rate 100mbit burst 128k latency 40ms")...); err != nil {
 		return err
 	}
@@ -66,20 +73,25 @@ func (b *bed) measureFollower(ctx context.Context) error {
 	return nil
 }
 
-func printFollower(out io.Writer, commits rates, oldest time.Duration, overhead int64) {
-	line := func(name, value, goal string, isMet bool) {
-		if !isMet {
-			goal += ": missed"
-		}
-		fmt.Fprintf(out, "| %-27s | %-36s | %-20s |\n", name, value, goal)
-	}
-	line("with a follower", "result", "goal", true)
+func printGoalHead(out io.Writer, title string) {
+	printGoal(out, title, "result", "goal", true)
 	fmt.Fprintln(out, "|---|---|---|")
+}
+
+func printGoal(out io.Writer, name, value, goal string, isMet bool) {
+	if !isMet {
+		goal += ": missed"
+	}
+	fmt.Fprintf(out, "| %-27s | %-36s | %-20s |\n", name, value, goal)
+}
+
+func printFollower(out io.Writer, commits rates, oldest time.Duration, overhead int64) {
+	printGoalHead(out, "with a follower")
 	ratio := commits[srr] / commits[floor]
-	line("commits", fmt.Sprintf("%.0f/s, %.2f of %.0f/s without", commits[srr], ratio, commits[floor]), fmt.Sprint(leastCommits), ratio >= leastCommits)
-	line("greatest age of the point", fmt.Sprintf("%.1f s", oldest.Seconds()), "under "+oldestPoint.String(), oldest < oldestPoint)
+	printGoal(out, "commits", fmt.Sprintf("%.0f/s, %.2f of %.0f/s without", commits[srr], ratio, commits[floor]), fmt.Sprint(leastCommits), ratio >= leastCommits)
+	printGoal(out, "greatest age of the point", fmt.Sprintf("%.1f s", oldest.Seconds()), "under "+oldestPoint.String(), oldest < oldestPoint)
 	percent := 100 * float64(overhead) / float64(small.size)
-	line("failback beyond the changes", fmt.Sprintf("%.1f MiB, %.2f %% of the disk", float64(overhead)/(1<<20), percent),
+	printGoal(out, "failback beyond the changes", fmt.Sprintf("%.1f MiB, %.2f %% of the disk", float64(overhead)/(1<<20), percent),
 		fmt.Sprint("under ", mostOverhead, " %"), percent < mostOverhead)
 	fmt.Fprintln(out)
 }
@@ -188,10 +200,15 @@ func (f *followed) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	srrctl, history := filepath.Join(filepath.Dir(f.SRRD), "srrctl"), filepath.Join(f.dir, "history")
-	if err := f.run(ctx, remote, srrctl, "follow", "start", reply.Token, "--dir", f.home.Dir, "--device", f.device, "--history", history); err != nil {
+	srrctl := filepath.Join(filepath.Dir(f.SRRD), "srrctl")
+	if err := f.run(ctx, remote, srrctl, "follow", "start", reply.Token, "--dir", f.home.Dir, "--device", f.device, "--history", f.history); err != nil {
 		return err
 	}
+	return f.start(ctx)
+}
+
+// start runs the follower's process, and waits until it is current.
+func (f *followed) start(ctx context.Context) error {
 	if _, err := f.lab.Start(remote, "follower", f.SRRD, follower.Command, f.home.Name, "--dir", f.home.Dir); err != nil {
 		return err
 	}

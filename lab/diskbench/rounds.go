@@ -41,11 +41,11 @@ func (b *bed) fio(ctx context.Context, s subject, d disk, job string) (float64, 
 		return 0, err
 	}
 	var r struct {
-		Jobs [1]struct{ Read, Write struct{ IOPS float64 } }
+		Jobs [1]struct{ Read, Write, Trim struct{ IOPS float64 } }
 	}
 	_, object, _ := strings.Cut(string(text), "{") // notices come first
 	err = json.Unmarshal([]byte("{"+object), &r)
-	if rate := r.Jobs[0].Read.IOPS + r.Jobs[0].Write.IOPS; err == nil && rate > 0 {
+	if rate := r.Jobs[0].Read.IOPS + r.Jobs[0].Write.IOPS + r.Jobs[0].Trim.IOPS; err == nil && rate > 0 {
 		return rate, nil
 	}
 	return 0, fmt.Errorf("%s: fio reports no requests: %.300s", s, text)

@@ -19,6 +19,10 @@ type feeder struct {
 	session int
 	final   string // the last argument of SetFinal
 
+	steps    []clockStep
+	attached uint64 // the blocks that attachments have named since the last point, one bit each
+	// rounds has when the round of each point of this primary began, on the host's clock.
+	rounds  map[string]time.Duration
 	size    int       // in blocks
 	zero    time.Time // the primary's wall-clock time when the host's clock was 0
 	base    []int     // the content with which it began
@@ -39,6 +43,8 @@ type feedLink struct {
 	there, back time.Duration // when the last message arrives
 	isCut       bool
 	data        map[uint64][]int // of the Reads, by number
+	// needed reports whether a block may have to be transferred; nil: any may.
+	needed func(block int) bool
 }
 
 // feedMessage is a FeedOp as the follower receives it.
@@ -53,7 +59,7 @@ func (u *user) newFeeder() *feeder {
 	s := u.storage
 	return &feeder{
 		user: u, primary: u.primary, size: s.size(), zero: s.host.world.wall().Add(-s.host.clock()), base: s.has(0, s.size()),
-		issued: map[uint64]time.Duration{},
+		rounds: map[string]time.Duration{}, issued: map[uint64]time.Duration{},
 	}
 }
 
@@ -106,7 +112,11 @@ func (l *feedLink) cut() {
 // offer answers the follower's connection, and replaces the previous one.
 func (f *feeder) offer(l *feedLink, now time.Duration) {
 	w := f.world()
+	f.stepClock(now)
 	since, resumable, err := f.primary.OfferFeed(now)
+	if !resumable {
+		clear(f.rounds)
+	}
 	if err != nil {
 		l.isCut = true
 		return
@@ -123,10 +133,11 @@ func (f *feeder) offer(l *feedLink, now time.Duration) {
 			return
 		}
 		l.toSource(func(now time.Duration) {
-			if f.primary.FollowerConnected(now, w.follower.key, changed) != nil {
+			if f.primary.FollowerAttached(now, w.follower.key, changed) != nil {
 				l.isCut = true
 			} else if changed != nil {
 				f.session = next
+				l.needed = f.changedSince(since.ID, changed)
 			}
 		})
 	})
@@ -174,10 +185,12 @@ func (f *feeder) apply(out *mirror.Effects) {
 	for _, op := range out.Feed {
 		m := feedMessage{FeedOp: op, data: l.data[op.Number], recorded: f.primary.Record().Follower.Point.ID, writes: len(f.changes)}
 		delete(l.data, op.Number)
+		f.checkNeeded(l, &op)
 		if op.Kind == mirror.Resync && m.data == nil {
 			w.fail("feed", "%s sends data that it has not read", f.user.storage.host.name)
 		}
 		l.toFollower(func() {
+			w.follower.checkMessage(&m)
 			w.follower.inbox = append(w.follower.inbox, m)
 			w.follower.wake()
 		})
@@ -187,7 +200,7 @@ func (f *feeder) apply(out *mirror.Effects) {
 // explains reports whether the disk had some content when the round of a Commit began. That is the result of the changes up to
 // some op: all that were sent before that time, and no write that was issued after it. A final point needs all writes.
 func (f *feeder) explains(m *feedMessage, content []int) bool {
-	began := m.Time.Sub(f.zero)
+	began := f.hostTime(m.Time)
 	var least uint64
 	for i, c := range f.changes {
 		isFinalWrite := m.Final != "" && i < m.writes && c.Kind != mirror.Repair

@@ -31,6 +31,7 @@ type follower struct {
 	// State of the process.
 	store   *points.History // nil: it is not open
 	session int
+	isOld   bool // it attaches as version 1.1 does
 	link    *feedLink
 	inbox   []feedMessage
 	viewed  string
@@ -192,7 +193,7 @@ func (f *follower) crash() {
 }
 
 // attach answers an offer. changed is nil if the session is resumed.
-func (f *follower) attach(since string, session, next int) (changed mirror.DirtyBitmap, ok bool) {
+func (f *follower) attach(since string, session, next int) (changed *mirror.Attachment, ok bool) {
 	w, size := f.world, f.link.source.size
 	if f.session != 0 && f.session == session {
 		f.reached["resumed sessions"]++
@@ -203,16 +204,30 @@ func (f *follower) attach(since string, session, next int) (changed mirror.Dirty
 		return nil, false
 	}
 	f.size = size
-	if !f.do(func() (err error) { changed, err = f.store.Attach(since, geometry(size)); return err }) {
+	if !f.do(func() (err error) { changed, err = f.changes(since); return err }) {
 		return nil, false
 	}
-	w.logf("the follower attaches to %s since %q, and has changed %b", f.link.source.user.storage.host.name, since, changed)
+	w.logf("the follower attaches to %s since %q, and has changed %v", f.link.source.user.storage.host.name, since, changed)
 	f.session = next
 	f.checkAttached(since)
-	if changed.Count() < geometry(size).Regions() {
+	if changed.Blocks.Bytes() > 0 {
+		f.reached["attachments with blocks"]++
+	}
+	if changed.Regions.Count() < geometry(size).Regions() {
 		f.reached["sessions from a known point"]++
 	}
 	return changed, true
+}
+
+// changes draws the version of the process, and returns its attachment.
+func (f *follower) changes(since string) (*mirror.Attachment, error) {
+	f.isOld = f.world.random.IntN(4) == 0
+	if !f.isOld {
+		return f.store.AttachExact(since, geometry(f.size))
+	}
+	f.reached["followers of version 1.1"]++
+	regions, err := f.store.Attach(since, geometry(f.size))
+	return &mirror.Attachment{Regions: regions}, err
 }
 
 // wake has the process handle its inbox soon.
@@ -236,7 +251,7 @@ func (f *follower) handle() {
 	m := f.inbox[0]
 	responses := []mirror.FeedResponse{{Number: m.Number}}
 	switch m.Kind {
-	case mirror.Resync:
+	case mirror.Resync, mirror.Zero:
 		responses = f.writeData()
 	case mirror.Compare:
 		responses[0].Sums = sumsOf(f.image(blocksOf(&m.Op)))
@@ -253,6 +268,10 @@ func (f *follower) handle() {
 			if err := l.source.primary.FollowerResponded(now, a); err != nil {
 				f.world.fail("feed", "%v", err)
 			}
+			if m.Kind == mirror.Commit {
+				l.source.rounds[a.Point] = l.source.hostTime(m.Time)
+				l.source.attached = 0
+			}
 		})
 	}
 	if m.Final != "" && m.Final == f.stop {
@@ -262,15 +281,23 @@ func (f *follower) handle() {
 }
 
 func (f *follower) writeData() (responses []mirror.FeedResponse) {
+	first := f.inbox[0]
+	write := f.store.Write
+	if first.Mismatch && !f.isOld {
+		write = f.store.Repair
+	}
 	var extents []points.Extent
 	for _, m := range f.inbox {
-		if m.Kind != mirror.Resync {
+		if m.Kind != first.Kind || m.Mismatch != first.Mismatch {
 			break
+		}
+		if m.Kind == mirror.Zero {
+			m.data = make([]int, m.Length/mirror.BlockSize)
 		}
 		extents = append(extents, points.Extent{Off: m.Off, Data: historytest.Blocks(m.data...)})
 		responses = append(responses, mirror.FeedResponse{Number: m.Number})
 	}
-	if !f.do(func() error { return f.store.Write(extents) }) {
+	if !f.do(func() error { return write(extents) }) {
 		f.busyUntil = f.world.now() + 200*time.Millisecond
 		return nil
 	}
@@ -290,6 +317,7 @@ func (f *follower) commit(m *feedMessage) (id string) {
 	if !source.explains(m, content) && !w.corrupted {
 		w.fail("wrong-point", "the follower has %v at the end of a round, which %s did not have at its beginning", content, source.user.storage.host.name)
 	}
+	f.checkReported(source)
 	f.contents[next.ID] = content
 	f.recorded = "" // unknown, if the call fails
 	if !f.do(func() (err error) { id, err = f.store.Commit(next, m.recorded); return err }) {

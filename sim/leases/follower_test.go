@@ -52,6 +52,7 @@ func TestFollowerSchedules(t *testing.T) {
 		return
 	}
 	for _, what := range []string{
+		"zeroed ranges", "attachments with blocks", "exact catch-ups", "followers of version 1.1", "clock steps", "reported corruptions",
 		"points", "removed points", "open points", "spoiled rounds", "resumed sessions", "sessions from a known point", "full histories",
 		"crashes within a call", "restored followers", "refused restores", "restored sites", "accepted replicas", "planned promotions",
 		"rollbacks", "interrupted rollbacks", "abandoned points", "failbacks", "corrupted images", "points pinned for another history",

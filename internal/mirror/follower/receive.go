@@ -15,6 +15,9 @@ import (
 
 // follow accepts the primary's offer, and applies its messages until the connection ends.
 func (p *process) follow(ctx context.Context, conn *server.SourceConn) error {
+	if conn.Source != nil {
+		conn.Source.Service = conn.Service // Version 1.1 names it only there.
+	}
 	p.learn(conn.Source)
 	if err := p.attach(conn); err != nil {
 		p.fault = err
@@ -42,7 +45,7 @@ func (p *process) follow(ctx context.Context, conn *server.SourceConn) error {
 
 // attach resumes the session, or else tells the primary what to compare.
 func (p *process) attach(conn *server.SourceConn) error {
-	var changed mirror.DirtyBitmap
+	var changed *mirror.Attachment
 	err := p.write(func(st *store) (err error) {
 		p.setConn(conn)
 		if p.session != "" && p.session == conn.Offer.Session {
@@ -51,7 +54,7 @@ func (p *process) attach(conn *server.SourceConn) error {
 		if err := st.fit(&conn.Shape); err != nil {
 			return err
 		}
-		changed, err = st.Attach(conn.Offer.Since, conn.Shape.Geometry)
+		changed, err = st.changes(conn.Offer, conn.Shape.Geometry)
 		p.session = conn.Offer.Next
 		return err
 	})
@@ -61,6 +64,15 @@ func (p *process) attach(conn *server.SourceConn) error {
 	}
 	_ = conn.Attach(changed) // Receive reports a failed connection
 	return nil
+}
+
+// changes returns where the image may differ from the offered point, as exactly as the source understands it.
+func (st *store) changes(offer *server.Offer, g mirror.Geometry) (*mirror.Attachment, error) {
+	if offer.Exact {
+		return st.AttachExact(offer.Since, g)
+	}
+	regions, err := st.Attach(offer.Since, g)
+	return &mirror.Attachment{Regions: regions}, err
 }
 
 func (p *process) setConn(conn *server.SourceConn) {
@@ -82,21 +94,24 @@ func (p *process) inSession(do func(*store) error) error {
 // apply applies the first message, or the first ones of one kind, and returns how many.
 func (p *process) apply(ctx context.Context, conn *server.SourceConn, batch []server.Message) (int, error) {
 	kind := batch[0].Kind
-	n := slices.IndexFunc(batch, func(m server.Message) bool { return m.Kind != kind })
+	if kind == mirror.Compare {
+		batch = batch[:min(len(batch), queueDepth)]
+	}
+	n := slices.IndexFunc(batch, func(m server.Message) bool { return m.Kind != kind || m.Mismatch != batch[0].Mismatch })
 	if n < 0 {
 		n = len(batch)
 	}
 	switch kind {
 	case mirror.Resync:
 		return n, p.writeData(ctx, conn, batch[:n])
+	case mirror.Zero:
+		return n, p.zero(ctx, conn, batch[:n])
 	case mirror.Compare:
-		n = min(n, queueDepth)
 		return n, p.compare(conn, batch[:n])
 	}
 	return 1, p.commit(conn, &batch[0])
 }
 
-// writeData waits while the history is full.
 func (p *process) writeData(ctx context.Context, conn *server.SourceConn, batch []server.Message) error {
 	extents := make([]history.Extent, len(batch))
 	var bytes int64
@@ -105,6 +120,23 @@ func (p *process) writeData(ctx context.Context, conn *server.SourceConn, batch 
 		bytes += batch[i].Length
 	}
 	write := func(st *store) error { return st.Write(extents) }
+	if batch[0].Mismatch {
+		p.log.Warn("a verification has found corrupt data in the copy: check its device, and see srrctl follow points",
+			"offset", batch[0].Off, "bytes", bytes)
+		write = func(st *store) error { return st.Repair(extents) }
+	}
+	if err := p.writeWhenRoom(ctx, conn, write); err != nil {
+		return err
+	}
+	for i := range batch {
+		conn.Written(&batch[i])
+	}
+	p.count(bytes, 0)
+	return nil
+}
+
+// writeWhenRoom is inSession that waits while the history is full.
+func (p *process) writeWhenRoom(ctx context.Context, conn *server.SourceConn, write func(*store) error) error {
 	err := p.inSession(write)
 	for errors.Is(err, history.ErrFull) {
 		p.setProblem(err)
@@ -116,14 +148,7 @@ func (p *process) writeData(ctx context.Context, conn *server.SourceConn, batch 
 			_ = conn.Report(nil) // Receive reports a failed connection
 		}
 	}
-	if err != nil {
-		return err
-	}
-	for i := range batch {
-		conn.Written(&batch[i])
-	}
-	p.count(bytes, 0)
-	return nil
+	return err
 }
 
 func (p *process) compare(conn *server.SourceConn, batch []server.Message) error {

@@ -46,6 +46,7 @@ type site struct {
 	want   []byte // the content of the disk
 
 	mu         sync.Mutex // guards the following
+	name       string     // of the service after a rename
 	record     string
 	primary    *host
 	lease      server.Lease
@@ -168,6 +169,7 @@ func (s *site) edit(change func()) {
 	}
 	for _, h := range s.hosts {
 		w := server.DesiredMirror{Service: service, Device: h.location.Device, Metadata: h.location.Metadata, Peers: peers, Data: s.record, Force: true}
+		w.Name = s.name
 		w.Socket = h.socket
 		w.State = filepath.Dir(h.socket)
 		w.Stopped = s.isSplit

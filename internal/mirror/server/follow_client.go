@@ -57,7 +57,7 @@ func DialSource(ctx context.Context, s *Source, node SourceNode, keys []ed25519.
 			hashes = append(hashes, [sha256.Size]byte(hash))
 		}
 	}
-	conn, err := transport.DialBulk(ctx, sockets.Host{}, node.Addresses, identity.FollowerTLS(hashes, node.Name), followProtocol)
+	conn, err := transport.DialBulk(ctx, sockets.Host{}, node.Addresses, identity.FollowerTLS(hashes, node.Name, node.Key), followProtocol)
 	if remote, is := errors.AsType[*net.OpError](err); is && remote.Err.Error() == noApplicationProtocol.Error() {
 		return nil, errors.New("its mirror process is of a version without followers: upgrade SRR there")
 	}
@@ -117,15 +117,18 @@ func (c *SourceConn) Close() {
 	c.fail(errDisconnected)
 }
 
-// Attach accepts the offer. changed is as in mirror.Primary.FollowerConnected.
-func (c *SourceConn) Attach(changed mirror.DirtyBitmap) error {
+// Attach accepts the offer. changed is as in mirror.Primary.FollowerAttached, and has blocks only if the offer is exact.
+func (c *SourceConn) Attach(changed *mirror.Attachment) error {
 	var a attachment
 	if changed != nil {
-		a.Changed = encodeBitmap(changed)
+		a = attachment{Changed: encodeBitmap(changed.Regions), Exact: c.Offer.Exact}
 	}
 	c.r = bufio.NewReaderSize(feedReader{c.conn}, recordSize)
 	go c.read()
-	return writeGreeting(c.conn, a)
+	if err := writeGreeting(c.conn, a); err != nil || !a.Exact {
+		return err
+	}
+	return writeBlocks(c.conn, &changed.Blocks)
 }
 
 // feedReader fails when the primary is silent. A message may take any time, as on a slow link.
@@ -172,7 +175,7 @@ func (c *SourceConn) readMessage() (m Message, err error) {
 		return m, err
 	}
 	switch mirror.Kind(kind[0]) {
-	case mirror.Resync, mirror.Compare:
+	case mirror.Resync, mirror.Compare, mirror.Zero:
 		m.Op, m.Data, err = readOp(c.r, c.Shape.Geometry)
 	case mirror.Commit:
 		_, _ = c.r.Discard(1) // it is buffered
@@ -213,7 +216,7 @@ func (c *SourceConn) Receive() ([]Message, error) {
 	return batch, nil
 }
 
-// Written responds to a Resync.
+// Written responds to a Resync or a Zero.
 func (c *SourceConn) Written(m *Message) {
 	buffers.put(m.Data)
 	c.out = appendResult(c.out, opResult{number: m.Number})

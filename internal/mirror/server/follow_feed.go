@@ -146,7 +146,7 @@ func (f *Volume) offer(l *followerLink) (offer *Offer) {
 		if err != nil {
 			return
 		}
-		offer = &Offer{Since: since.ID, Next: rand.Text(), Key: l.key}
+		offer = &Offer{Since: since.ID, Next: rand.Text(), Key: l.key, Exact: true}
 		if resumable {
 			offer.Session = s.session
 		}
@@ -162,6 +162,10 @@ func (f *Volume) attach(l *followerLink, r *bufio.Reader, offer *Offer, key stri
 	if err == nil && a.Changed != nil {
 		changed, err = decodeBitmap(a.Changed, f.geometry.Regions())
 	}
+	var blocks mirror.BlockSet
+	if err == nil && a.Exact {
+		blocks, err = readBlocks(r, f.geometry.Size)
+	}
 	if err != nil {
 		return err
 	}
@@ -170,7 +174,11 @@ func (f *Volume) attach(l *followerLink, r *bufio.Reader, offer *Offer, key stri
 			err = errStaleConnection
 			return
 		}
-		err = h.FollowerConnected(now, key, changed)
+		if a.Exact {
+			err = h.FollowerAttached(now, key, &mirror.Attachment{Regions: changed, Blocks: blocks, Zeroes: true})
+		} else {
+			err = h.FollowerConnected(now, key, changed)
+		}
 		l.isActive = err == nil
 		f.follower.fault = ""
 		if l.isActive && changed != nil {

@@ -31,6 +31,7 @@ func TestFollower(t *testing.T) {
 	var all sync.WaitGroup
 	for name, scenario := range map[string]func(*testing.T){
 		"token": testToken, "replaced": testReplaced, "revoked": testRevoked, "strangers": testStrangers, "older node": testOlderNode,
+		"zeroing": testZeroing, "corruption": testCorruption, "other CA": testOtherCA, "renamed": testRenamed,
 		"cut": testCut, "restart": testRestart, "failover": testFailover, "setup": testSetup, "wrong device": testWrongDevice,
 		"missing history": testMissingHistory, "restored history": testRestoredHistory, "full history": testFullHistory,
 		"open": testOpen, "adopted": testAdopted, "growth": testGrowth, "planned": testPlanned, "forced": testForced,
@@ -107,7 +108,7 @@ func testRevoked(t *testing.T) {
 func guestTLS(t *testing.T, source *server.Source) *tls.Config {
 	hash, err := hex.DecodeString(source.Authorities[0])
 	check(t, err)
-	return identity.FollowerTLS([][sha256.Size]byte{[sha256.Size]byte(hash)}, "n1")
+	return identity.FollowerTLS([][sha256.Size]byte{[sha256.Size]byte(hash)}, "n1", "")
 }
 
 // testStrangers: only a signature of this session by the admitted key counts, and only in this protocol.
@@ -193,6 +194,9 @@ func testRestart(t *testing.T) {
 	d.catchUp(s)
 	d.expectReceived(3)
 	d.expect(old.ID, was)
+	if got := d.must(follower.VerbStatus, "").ComparedBytes; got != 0 {
+		t.Errorf("the follower has compared %d bytes after its restart, want none", got)
+	}
 }
 
 // testFailover: the follower finds the next primary, and gets the writes that the former one has not sent.

@@ -34,7 +34,7 @@ func TestResponseBeforeOp(t *testing.T) {
 	}
 }
 
-// FuzzFeed: a follower accepts only a possible disk, and then only points, and data or comparisons of whole blocks within that.
+// FuzzFeed: a follower accepts only a possible disk, and then only points, and data, zeroings or comparisons of whole blocks within that.
 func FuzzFeed(f *testing.F) {
 	g, _ := disk.Plan(size)
 	shape, _ := json.Marshal(Welcome{Shape: mirror.Head{Geometry: g}})
@@ -67,11 +67,16 @@ func FuzzFeed(f *testing.F) {
 			if err != nil {
 				return
 			}
-			isInside := m.Off >= 0 && m.Length > 0 && m.Length <= mirror.MaxPiece && m.Off+m.Length <= c.Shape.Size
+			limit := int64(mirror.MaxPiece)
+			if m.Kind == mirror.Zero {
+				limit = mirror.MaxZero
+			}
+			isInside := m.Off >= 0 && m.Length > 0 && m.Length <= limit && m.Off+m.Length <= c.Shape.Size
 			isRange := isInside && (m.Off|m.Length)%mirror.BlockSize == 0
 			isData := m.Kind == mirror.Resync && isRange && int64(len(m.Data)) == m.Length
 			isComparison := m.Kind == mirror.Compare && isRange
-			if !isData && !isComparison && m.Kind != mirror.Commit {
+			isZeroing := m.Kind == mirror.Zero && isRange
+			if !isData && !isZeroing && !isComparison && m.Kind != mirror.Commit {
 				t.Fatalf("%+v with %d bytes is accepted, want an error", m.Op, len(m.Data))
 			}
 		}

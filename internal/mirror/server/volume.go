@@ -146,7 +146,9 @@ func (f *Volume) end() {
 func (f *Volume) with(do func(h *mirror.Primary, now time.Duration)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	do(f.primary, clock.SinceBoot())
+	now := clock.SinceBoot()
+	f.primary.SetWall(now, time.Now())
+	do(f.primary, now)
 	f.applyEffects()
 	f.acted.Broadcast()
 }

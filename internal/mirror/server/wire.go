@@ -34,6 +34,7 @@ const (
 	// Flags of an op, and of the length of a result. Only Extended versions know them.
 	opAllocate = 1
 	opPacked   = 2
+	opMismatch = 4 // a follower of version 1.1 ignores it
 	resultSums = 1 << 15
 )
 
@@ -121,6 +122,9 @@ func appendOp(b []byte, op *mirror.Op, length int, packed bool) []byte {
 	if op.Allocate {
 		flags |= opAllocate
 	}
+	if op.Mismatch {
+		flags |= opMismatch
+	}
 	if packed {
 		flags |= opPacked
 	}
@@ -151,6 +155,7 @@ func readHeader(r io.Reader, size int64) (op mirror.Op, length int, packed bool,
 	}
 	n, off := int64(binary.BigEndian.Uint32(b[4:])), binary.BigEndian.Uint64(b[16:])
 	op = mirror.Op{Kind: mirror.Kind(b[0]), Durable: b[1] == 1, Allocate: b[3]&opAllocate != 0, Number: binary.BigEndian.Uint64(b[8:])}
+	op.Mismatch = b[3]&opMismatch != 0
 	switch op.Kind {
 	case mirror.Write, mirror.Resync, mirror.Compare, mirror.Zero:
 		limit := int64(maxData)

@@ -209,6 +209,13 @@ func (s *site) respond() {
 	if state.StopRequest != 0 && !s.ignoreStop {
 		s.serve = false
 	}
+	if request := state.Promotion.Supersede; request != nil && !s.ignoreStop {
+		s.serve = false
+		if r, _ := mirror.Parse(s.record); state.Used == 0 && state.Resyncing == 0 {
+			r.Supersede(request.History, time.Now())
+			s.record = r.String()
+		}
+	}
 }
 
 // takeLease ends the primary without a clean stop.

@@ -258,7 +258,7 @@ func testSplitSource(t *testing.T) {
 		s.isSplit = true
 	})
 	d.force(d.catchUp(s).ID)
-	eventually(t, "the other node has responded", func() bool { return s.hosts[1].State(service).StopRequest >= 2 })
+	d.await("all nodes have responded", func(s *follower.Status) bool { return s.Stop.Reached })
 	if status, _ := d.ask(follower.Request{Verb: follower.VerbStatus}); !status.MustStop {
 		t.Error("the source counts as stopped, while its primary still serves")
 	}

@@ -459,8 +459,20 @@ var (
 	FollowerBehind = declare(Kind{
 		Code: "follower-behind", Severity: Warning, About: "SERVICE", AnyNode: true,
 		Advice: "srrctl show SERVICE",
-		Means:  "The last point of the [follower](follower.md) of a running disk is older than its `--max-age`, its first copy has made no progress for that long, or its token has expired unused. Losing this site would lose all writes since that point. The service and its failover are not affected. The primary raises this alarm; after a start or failover, a follower that was not late gets that time again.",
+		Means:  "The last point of the [follower](follower.md) of a running disk is older than its `--max-age`, its first copy has made no progress for that long, or its token has expired unused. Losing this site would lose all writes since that point. The service and its failover are not affected. The primary raises this alarm; after a start or failover, a follower that was not late gets that time again. At the second site, the follower's host raises it too, and also if the follower is revoked or does not run.",
 		Do:     "Fix the cause that the alarm names. If the follower is not connected or reports a fault, such as a full history, run `srrctl follow status` there. If writes are too fast, check the link, `node.resync-rate` and the follower's storage. A comparison ends by itself. For an unreadable block, see [failing devices](disk.md#failing-devices). `srrctl mirror follower SERVICE` replaces an expired token, and with `--remove` gives up the follower.",
+	})
+	SourceUnconfirmed = declare(Kind{
+		Code: "source-unconfirmed", Severity: Warning, About: "SERVICE", AnyNode: true, Common: true,
+		Advice: "keep clients away from that site, and restore the link to it. Only if it is lost for good: srrctl mirror forget-source SERVICE",
+		Means:  "This site has taken over a disk from its [follower](follower.md), and the former source has not confirmed that its replicas are set aside. If that site is alive, both may acknowledge writes. Each server with the disk keeps asking it.",
+		Do:     "Let the servers reach the mirror port of the former source, which needs its quorum and must not be in maintenance mode. A source of version 1.1 admits only the follower's own host. If the site is destroyed, `srrctl mirror forget-source SERVICE` ends the request and the alarm. A failback ends them too.",
+	})
+	MirrorSuperseded = declare(Kind{
+		Code: "mirror-superseded", Severity: Warning, Derived: true,
+		Advice: "srrctl explain SERVICE",
+		Means:  "The site of the disk's [follower](follower.md) has taken over. All replicas here are set aside with their data, so `srrctl run` does not start the disk.",
+		Do:     "Fail back, or restore a point from the follower. To continue here without the other site's writes, stop that site, and run `srrctl mirror accept SERVICE NODE`.",
 	})
 	Growth = declare(Kind{
 		Code: "growth", Severity: Warning, About: "SERVICE",

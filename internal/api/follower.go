@@ -96,6 +96,24 @@ const FollowerAuthor = "the follower"
 // AtRecoverySite reports whether the disk has no usable replica because it follows another site. m may be nil.
 func (m *Mirror) AtRecoverySite() bool { return m != nil && m.FollowingNode != "" }
 
+// SupersededDisk returns the disk of a unit that its follower's site has taken over, or nil.
+func (s *Snapshot) SupersededDisk(u service.Unit) *Service {
+	for i := range s.Services {
+		if svc := &s.Services[i]; svc.Mirror != nil && svc.Mirror.Superseded && svc.Unit() == u {
+			return svc
+		}
+	}
+	return nil
+}
+
+// IsSuperseded is the condition of such a disk, as in Instance.Lacks.
+const IsSuperseded = "is superseded: its follower's site has taken over"
+
+// SupersededAdvice has the ways to run such a disk again.
+func SupersededAdvice(disk string) string {
+	return "fail back, or restore a point. Only to continue here without the other site's writes: srrctl mirror accept " + disk + " NODE"
+}
+
 // FollowingDisk returns the disk of a unit that follows another site, or nil.
 func (s *Snapshot) FollowingDisk(u service.Unit) *Service {
 	for i := range s.Services {

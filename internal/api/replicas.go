@@ -37,6 +37,8 @@ type Mirror struct {
 	// FollowingNode is set at a recovery site: the device of that node follows another site, and the disk starts only
 	// after srrctl follow promote there.
 	FollowingNode string `json:"following_node,omitempty"`
+	// Superseded: the site of the follower has taken over, and the replicas are set aside until one is accepted or restored.
+	Superseded bool `json:"superseded,omitempty"`
 	// Reconnects counts how often the kernel's device has lost its connection since the primary opened it. Only with Holder.
 	Reconnects uint64 `json:"reconnects,omitempty"`
 	// Verification is the running or the last verification; missing: there was none.

@@ -34,7 +34,8 @@ func (f *followerCommands) promote() *cobra.Command {
 		Use: "promote [--force [POINT]]", Short: "Run the disk at this site",
 		Long: `Stops the disk's service at the source, waits for its last writes, and starts it in the
 cluster of this host. Nothing is lost. That cluster needs a mirror with the follower's device.
-Without one, the command prints how to mount the device.
+On a single host, prefer "srrctl follow open POINT --take-over", which keeps the history.
+Afterwards the source sets its replicas aside, so that the disk cannot start there.
 
 With --force it continues from a point without the source, and loses what was written later.
 While the source feeds the follower, the point must be named, as in --force last.
@@ -71,6 +72,9 @@ func (p *promotion) run(ctx context.Context, word string) (err error) {
 		if err := p.checkUnfinished(); err != nil {
 			return err
 		}
+		if err := p.checkSamePoint(word); err != nil {
+			return err
+		}
 	}
 	p.unready = p.checkCluster(ctx)
 	if p.unready != nil && (!p.force || isRepeated) {
@@ -97,6 +101,17 @@ func (p *promotion) checkUnfinished() error {
 	return &api.Refusal{
 		Rule: "follow", Text: "this host follows no disk: the promotion of " + p.settings.Device + " at the point from " + p.clock(p.settings.Promoted) + " is complete",
 		Advice: "srrctl status shows the state of this site. Only if the disk runs at no other site: srrctl run SERVICE",
+	}
+}
+
+// checkSamePoint refuses to repeat a promotion with another point. Without the history, a time cannot be resolved again.
+func (p *promotion) checkSamePoint(word string) error {
+	if !p.isNamed || word == p.settings.PromotedPoint || word == p.settings.PromotedAs {
+		return nil
+	}
+	return &api.Refusal{
+		Rule: "follow", Text: "the device is already promoted at the point from " + p.clock(p.settings.Promoted) + ", which has erased all other points",
+		Advice: "to complete that promotion, name no point: srrctl follow promote --force",
 	}
 }
 
@@ -128,6 +143,8 @@ func (p *promotion) promoteDevice(ctx context.Context, s *follower.Status, word 
 		return *s, &api.Refusal{Rule: "follow", Text: "a point is open", Advice: "srrctl follow close"}
 	case s.Standalone && !p.force:
 		return *s, &api.Refusal{Rule: "follow", Text: "this copy has no source to stop", Advice: "srrctl follow promote --force"}
+	case s.SourceSuperseded && !p.force, s.MustStop && !p.force:
+		return *s, &api.Refusal{Rule: "follow", Text: "this host has superseded the source, which sends no more writes", Advice: "srrctl follow promote --force"}
 	case p.force && isFed && !p.isNamed:
 		return *s, &api.Refusal{
 			Rule: "follow", Text: "the source runs on " + s.Primary + ", so nothing has to be lost",
@@ -145,10 +162,10 @@ func (p *promotion) promoteDevice(ctx context.Context, s *follower.Status, word 
 	id := point.ID
 	if !p.force {
 		if id, err = p.stopSource(ctx); err != nil {
-			return *s, fmt.Errorf("%v. Nothing is promoted, and the following continues. If the source has stopped, wait 10 s for the request to lapse, and start it there: srrctl run %s", err, s.Service)
+			return *s, fmt.Errorf("%v. Nothing is promoted, and the following continues. The follower withdraws its request. If the source has stopped, and is unreachable or of version 1.1, wait 10 s and start it there: srrctl run %s", err, s.Service)
 		}
 	}
-	return p.ask(ctx, follower.Request{Verb: follower.VerbPromote, Opened: follower.Opened{Point: id}, Force: p.force})
+	return p.ask(ctx, follower.Request{Verb: follower.VerbPromote, Opened: follower.Opened{Point: id}, Force: p.force, Named: word})
 }
 
 // risk describes what the promotion does, and what it loses.
@@ -162,7 +179,7 @@ func (p *promotion) risk(s *follower.Status, point *history.Point) *api.Refusal 
 		if at := point.Confirmed; !at.IsZero() {
 			r.Text = fmt.Sprintf("the disk continues here as it was at %s, %s ago. What the source has written since is not on it", p.clock(at), age(at, p.Now()))
 		}
-		fate := "if " + s.Cluster + " is alive, it keeps running until this host reaches it; both sites serve meanwhile"
+		fate := "if " + s.Cluster + " is alive, it keeps running until this site reaches it; both sites serve meanwhile"
 		if s.Standalone {
 			fate = "this copy cannot reach its former source: make sure yourself that the disk does not run there"
 		}
@@ -180,7 +197,8 @@ func (p *promotion) risk(s *follower.Status, point *history.Point) *api.Refusal 
 	if p.unready != nil {
 		r.List = append(r.List, "only the device is promoted: "+p.unready.Error())
 	} else if p.local == nil {
-		r.List = append(r.List, "no cluster of this host has a mirror on "+s.Device+", so nothing starts by itself")
+		r.List = append(r.List, "no cluster of this host has a mirror on "+s.Device+", so nothing starts by itself",
+			"on a single host, prefer srrctl follow open POINT --take-over, which keeps the history and has a way back")
 	}
 	return r
 }
@@ -228,12 +246,12 @@ func (p *promotion) tell(isNews bool, line string) {
 // startHere makes the promoted device the first replica of this host's cluster, and starts its service.
 func (p *promotion) startHere(ctx context.Context, s *follower.Status) error {
 	p.tell(true, p.settings.Device+" has the disk as it was at "+p.clock(s.Promoted))
-	p.tell(s.MustStop, "the former source is asked to stop until it confirms that; srrctl follow status shows the state")
 	if p.unready != nil {
 		return fmt.Errorf("the device is promoted, but nothing is started: %v. Repeat this command when that is fixed, or use it without the cluster: %s",
 			p.unready, mountCommand(&p.settings))
 	}
 	if p.local == nil {
+		p.awaitSource(ctx, s)
 		return p.report(s, "to use it without a cluster: "+mountCommand(&p.settings))
 	}
 	name, node := p.local.Name, p.local.node
@@ -245,6 +263,7 @@ func (p *promotion) startHere(ctx context.Context, s *follower.Status) error {
 		return fmt.Errorf("the disk is promoted, but not started; srrctl run %s does that: %v", name, err)
 	}
 	p.tell(true, reply.Text)
+	p.awaitSource(ctx, s)
 	return p.report(s, fmt.Sprintf("%s starts on %s. For a second replica: srrctl mirror add %[1]s NODE, or srrctl mirror discard %[1]s NODE for one that is set aside", name, node))
 }
 

@@ -10,6 +10,8 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/apitest"
 	"srr/internal/api/client"
+	"srr/internal/mirror"
+	"srr/internal/mirror/disk"
 )
 
 // refusingOnce is a daemon that refuses the first change of a mirror by a rule.
@@ -42,5 +44,24 @@ func TestPromotionWaitsForLease(t *testing.T) {
 		if (err == nil) != (rule == "in-use") {
 			t.Errorf("after a refusal by the rule %s the error is %v, want one unless that was for the lease", rule, err)
 		}
+	}
+}
+
+// TestRepeatedPromotionRefusesAnotherPoint: the first one has erased it.
+func TestRepeatedPromotionRefusesAnotherPoint(t *testing.T) {
+	h := newFollowerHost(t)
+	h.settings.Image = "00000000000000bb"
+	h.settings.Promoted = apitest.Now
+	h.settings.PromotedPoint = "00000000000000ee"
+	h.settings.PromotedAs = "09:30"
+	geometry, err := mirror.NewGeometry(1<<20, 1024)
+	h.must(err)
+	image := mirror.Head{Mirror: "00000000000000cc", ID: h.settings.Image, Geometry: geometry, Generation: 1, Format: mirror.LatestFormat}
+	h.must(h.settings.Location().Create(image, true, disk.MetaDisk{}))
+	for _, other := range []string{"00000000000000ff", "09:40", "last"} {
+		h.expect(t.Context(), "promote --yes --force "+other, exitRefused, "has erased all other points")
+	}
+	for _, same := range []string{"00000000000000ee", "09:30", ""} {
+		h.expect(t.Context(), "promote --yes --force "+same, exitOK, "has the disk as it was")
 	}
 }

@@ -17,7 +17,8 @@ func (f *followerCommands) status() *cobra.Command {
 	return &cobra.Command{
 		Use: "status", Short: "Show the age of the last point, and why it is late",
 		Long: `Shows the source, the last point and the history. The exit code is 5 while something
-keeps points from arriving. srrctl status on the source has the alarm.`,
+keeps points from arriving, the last one is older than the source's --max-age, or a former
+source has not confirmed that it is superseded.`,
 		Example: "  srrctl follow status",
 		Args:    args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -32,7 +33,7 @@ keeps points from arriving. srrctl status on the source has the alarm.`,
 				err = nil
 				f.printStatus(&s)
 			}
-			if err == nil && (s.Problem != "" || s.MustStop) {
+			if err == nil && (s.Problem != "" || s.MustStop || s.Late) {
 				return errDegraded
 			}
 			return err
@@ -61,10 +62,14 @@ func (f *followerCommands) printStatus(s *follower.Status) {
 
 func (f *followerCommands) state(s *follower.Status) cell {
 	switch {
+	case s.MustStop && s.Promoted.IsZero():
+		return in(red, "has taken over; the source may still run, and is asked to stop"+explained(s.Stop.Problem))
 	case s.MustStop:
 		return in(red, "promoted at the point from "+f.clock(s.Promoted)+"; the former source may still run, and is asked to stop"+explained(s.Stop.Problem))
 	case !s.Promoted.IsZero():
 		return text("promoted at the point from " + f.clock(s.Promoted))
+	case s.SourceSuperseded && s.NoOffer:
+		return in(yellow, "receives nothing: the source is superseded, and has set its replicas aside")
 	case s.Problem != "":
 		return in(red, "receives nothing: "+s.Problem)
 	case s.Primary == "":
@@ -78,6 +83,8 @@ func (f *followerCommands) lastPoint(s *follower.Status) cell {
 	switch {
 	case p != nil && p.Confirmed.IsZero():
 		return in(yellow, "none yet from the source: the device is being compared, and its previous content is pinned")
+	case p != nil && s.Late:
+		return in(red, f.clock(p.Confirmed)+", "+age(p.Confirmed, f.Now())+" old; the follower is late")
 	case p != nil:
 		return textf("%s, %s old", f.clock(p.Confirmed), age(p.Confirmed, f.Now()))
 	case len(s.Points) > 0:

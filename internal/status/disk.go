@@ -91,6 +91,7 @@ func (d *Disk) View(node string) *api.Mirror {
 		return m
 	}
 	m.Format = r.Format()
+	m.Superseded = r.Superseded
 	m.Follower = d.Follower.View(&r.Follower)
 	copies, verify := d.copies(&r), d.verify(&r)
 	m.Verification = Verification(&verify)

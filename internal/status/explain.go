@@ -188,7 +188,9 @@ func facts(c *node.RankedCandidate) []string {
 // changes lists an operator's options. Each ends with a command that can be typed verbatim.
 func changes(s *api.Snapshot, e *node.Explanation) (out []string) {
 	unit := (&api.Unit{Name: e.Unit.Name, Group: e.Unit.Group}).Word()
-	switch {
+	switch disk := s.SupersededDisk(e.Unit); {
+	case disk != nil:
+		return []string{api.SupersededAdvice(disk.Name)}
 	case e.Intent.Kind != medium.IntentStopped:
 	case e.Intent.Author == api.FollowerAuthor:
 		return []string{diagnosis.AfterPromotion(unit)}

@@ -21,6 +21,9 @@ import (
 // The servers of the second site.
 const farFirst, farSecond = "n4", "n5"
 
+// followerDir is where srrd finds the followers of its host.
+const followerDir = "state-follow"
+
 // newSites starts two clusters on one LAN, each with two servers and a witness. The bed is that of the first.
 func newSites(t *testing.T) *bed {
 	t.Helper()
@@ -61,7 +64,7 @@ func newSites(t *testing.T) *bed {
 // onFollower runs srrctl follow on a host.
 func (b *bed) onFollower(host string, code int, text string, args ...string) string {
 	b.Helper()
-	dir, socket := b.Lab.Path(host, "follower"), b.Lab.Path(host, "run/srr/srrd.sock")
+	dir, socket := b.Lab.Path(host, followerDir), b.Lab.Path(host, "run/srr/srrd.sock")
 	cmd, err := b.Lab.Command(b.Ctx, host, append([]string{labtest.Built("srrctl"), "--socket", socket, "follow", "--dir", dir}, args...)...)
 	b.Must(err)
 	out, _ := cmd.CombinedOutput() // the exit code tells
@@ -74,7 +77,7 @@ func (b *bed) onFollower(host string, code int, text string, args ...string) str
 
 func (b *bed) awaitFollower(host, text string) {
 	b.Helper()
-	b.AwaitSrrctl(host, text, "follow", "status", "--dir", b.Lab.Path(host, "follower"))
+	b.AwaitSrrctl(host, text, "follow", "status", "--dir", b.Lab.Path(host, followerDir))
 }
 
 // follow makes a host the follower of a primary, and waits for a point.
@@ -83,13 +86,13 @@ func (b *bed) follow(host, primary string) {
 	printed := b.ExpectSrrctl(primary, 0, follower.TokenPrefix, "mirror", "follower", service, "--every", "1s")
 	token := regexp.MustCompile(follower.TokenPrefix + `\S+`).FindString(printed)
 	b.onFollower(host, 0, "start it", "start", token, "--device", b.Lab.Path(host, "disk", "copy"), "--history", b.Lab.Path(host, "history"))
-	_, err := b.Lab.Start(host, "follower", labtest.Built("srrd"), follower.Command, service, "--dir", b.Lab.Path(host, "follower"))
+	_, err := b.Lab.Start(host, "follower", labtest.Built("srrd"), follower.Command, service, "--dir", b.Lab.Path(host, followerDir))
 	b.Must(err)
 	b.awaitFollower(host, "s old")
 }
 
 // TestSecondSite: srrctl and two clusters take the disk to another site by force, and back without a loss. The old site
-// stops when the follower reaches it, and keeps the writes that never left it.
+// is superseded by a server other than the follower's, and keeps the writes that never left it.
 func TestSecondSite(t *testing.T) {
 	b := newSites(t)
 	p := b.start()
@@ -98,8 +101,9 @@ func TestSecondSite(t *testing.T) {
 	b.ExpectSrrctl(first, 4, "can have only one", "mirror", "follower", service)
 	b.onFollower(farFirst, 4, "nothing has to be lost", "promote", "--force", "--yes")
 
-	blackhole := func(verb string) { b.Exec(farFirst, "ip", "route", verb, "blackhole", "10.71.1.0/30") }
-	blackhole("add")
+	blackhole := func(host, verb string) { b.Exec(host, "ip", "route", verb, "blackhole", "10.71.1.0/30") }
+	blackhole(farFirst, "add")
+	blackhole(farSecond, "add")
 	p.client.Cut()
 	unsent := b.program()
 	unsent.number = p.number
@@ -109,7 +113,14 @@ func TestSecondSite(t *testing.T) {
 	b.onFollower(farFirst, 4, "What the source has written since is not on it", "promote", "--force")
 	b.onFollower(farFirst, 0, "starts on "+farFirst, "promote", "--force", "--yes")
 	b.awaitFollower(farFirst, "the former source may still run")
-	blackhole("delete")
+	b.AwaitSrrctl(farSecond, "source-unconfirmed", "status")
+	blackhole(farSecond, "delete")
+	b.AwaitSrrctl(first, "mirror-superseded", "status")
+	b.command(first, "run", service)
+	b.AwaitSrrctl(first, "runs nowhere: "+service+" is superseded", "status")
+	b.ExpectSrrctl(first, 4, "may have later writes: its last point is from", "mirror", "accept", service, first)
+	b.command(first, "stop", service)
+	blackhole(farFirst, "delete")
 	b.Eventually("the old site has stopped", func() bool { return b.Holder(b.Ctx, service) == "" })
 	p.hosts = []string{farFirst}
 	p.check()
@@ -124,5 +135,6 @@ func TestSecondSite(t *testing.T) {
 	p.hosts = []string{first}
 	p.check()
 	b.command(first, "mirror", "discard", service, second, "--wait")
+	b.AwaitSrrctl(farFirst, "mirror-superseded", "status")
 	b.follow(farFirst, first)
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 )
 
@@ -242,6 +243,23 @@ that follower and prints a new token, and --remove only revokes it. Its history 
 		}},
 	},
 	{
+		Words: "mirror forget-source", Request: &api.MirrorChange{Do: api.MirrorForgetSource},
+		Help: Help{
+			Usage: "SERVICE",
+			Short: "Declare the former site of a promoted disk lost",
+			Long: `After "srrctl follow promote", this cluster asks the former source to set its replicas aside,
+and has the alarm source-unconfirmed until that confirms it. This command ends both.
+If that site returns nevertheless, it runs the disk too.`,
+			Example: "  srrctl mirror forget-source disk",
+		},
+		Params: []Param{disk},
+		Forms: []Form{{
+			Title: "Forget former source", Risky: true,
+			Effect: "Stops asking the former source to set its replicas aside. If that site returns, it runs the disk too.",
+			Scope:  ForDisk, Offered: asksSource,
+		}},
+	},
+	{
 		Words: "mirror verify", Request: &api.MirrorChange{Do: api.MirrorVerify},
 		Help: Help{
 			Usage: "SERVICE",
@@ -308,6 +326,12 @@ func (t *Target) mirror() *api.Mirror {
 }
 
 func created(t *Target) bool { return len(t.mirror().Copies) > 0 }
+
+func asksSource(t *Target) bool {
+	return t.Service != nil && slices.ContainsFunc(t.Snapshot.Alarms, func(a api.Alarm) bool {
+		return a.Code == string(alarm.SourceUnconfirmed) && a.Service == t.Service.Name
+	})
+}
 
 func running(t *Target) bool { return len(t.Service.Running()) > 0 }
 

@@ -111,6 +111,35 @@ func haveDiverged(chosen, other *mirror.Replica) bool {
 	return chosen != nil && chosen.Aside && other != nil && other.Good
 }
 
+// acceptReplica carries out accept, which is also the last step of a promotion, and the way out of being superseded.
+func (st *Storage) acceptReplica(ctx context.Context, c *mirrorJob, edit func(lease.Value) (string, error)) error {
+	if svc, err := st.host.Snapshot().FindService(c.Service); err == nil && svc.Mirror != nil {
+		c.follower = svc.Mirror.Follower
+	}
+	st.adoptRequest(ctx, c.Service)
+	if err := st.amendUnused(ctx, c.Service, edit); err != nil || !c.endsSuperseded {
+		return err
+	}
+	if u := unitOf(st.host.Snapshot(), c.Service); u != nil && isStoppedByFollower(u) {
+		if err := st.resume(ctx, u, c.Service, nil); err != nil {
+			return fmt.Errorf("the replica is accepted, but not started; srrctl run %s does that: %v", u.Word(), err)
+		}
+	}
+	return nil
+}
+
+// followerNote names the follower to an operator who is about to give up writes. f may be nil.
+func followerNote(f *api.Follower) string {
+	if f == nil || !f.TokenExpires.IsZero() {
+		return ""
+	}
+	note := strings.TrimSpace(". The follower "+f.Host) + " may have later writes"
+	if !f.LastPoint.IsZero() {
+		note += ": its last point is from " + f.LastPoint.Local().Format(time.DateTime+" MST") + " or later"
+	}
+	return note + ". There, srrctl follow points lists its points, and srrctl follow restore POINT sends one back"
+}
+
 // accept returns the record with which the disk continues from the replica of one node.
 func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 	r, err := mirror.Parse(mirrorData(k))
@@ -124,6 +153,7 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 			safe = append(safe, o.Node)
 		}
 	}
+	c.endsSuperseded = r.Superseded
 	var loss string
 	switch h, has := s.heads()[c.Node]; {
 	case h.Follows:
@@ -157,6 +187,7 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 		loss = "the replica of " + c.Node + " is inconsistent: its resync was interrupted. Prefer any other replica, or a backup. Otherwise " + loss
 	}
 	if err == nil && !c.Accepted {
+		loss += followerNote(c.follower)
 		advice := fmt.Sprintf("if that is right: srrctl mirror accept %s %s --yes", c.Service, c.Node)
 		if safe != nil {
 			advice = fmt.Sprintf("bring %s back, and nothing is lost. Only if that is impossible: srrctl mirror accept %s %s --yes", strings.Join(safe, " or "), c.Service, c.Node)

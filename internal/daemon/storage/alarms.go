@@ -95,6 +95,7 @@ func (st *Storage) checkMirror(service string) {
 		text, advice := status.FollowerAlarm(service, m.Follower)
 		st.raise(alarm.FollowerBehind, service, text, advice)
 	}
+	st.watchSource(service)
 	if err == nil && s.Serving != 0 && r.Format() < mirror.LatestFormat {
 		raise(alarm.MirrorFormat, "the mirror has on-disk format 1, in which not every restored snapshot is detected")
 	}

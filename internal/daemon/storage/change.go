@@ -37,6 +37,10 @@ type mirrorJob struct {
 	room func() (int64, error)
 	// replicas is the survey of the devices, for accept, add and remove.
 	replicas survey
+	// follower is that of the mirror, for accept; nil: there is none.
+	follower *api.Follower
+	// endsSuperseded: accept has found the disk superseded.
+	endsSuperseded bool
 	// peer is what checkNodes has found on the device that add names.
 	peer formerPeer
 	// erased says what Overwrite erases on the nodes that checkNodes and room have reached.
@@ -82,7 +86,7 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 		}
 		return reply, err
 	}
-	if c.Do == api.MirrorFollower || c.Do == api.MirrorFollow {
+	if c.Do == api.MirrorFollower || c.Do == api.MirrorFollow || c.Do == api.MirrorForgetSource {
 		if reply, err = st.changeFollower(ctx, &c); err != nil {
 			return api.Reply{}, refusedMirror(c.Service, err)
 		}
@@ -316,6 +320,9 @@ func (st *Storage) changeUnused(ctx context.Context, c *mirrorJob) error {
 	if err != nil {
 		return err
 	}
+	if c.Do == api.MirrorAccept {
+		return st.acceptReplica(ctx, c, edit)
+	}
 	return st.amendUnused(ctx, c.Service, edit)
 }
 
@@ -455,9 +462,13 @@ func (st *Storage) mirrorCreation(c *mirrorJob) (func(lease.Value) (string, erro
 
 // amend changes the voters' record of a mirror that no node holds.
 func (st *Storage) amend(ctx context.Context, service string, edit func(lease.Value) (string, error)) error {
+	return st.amendKey(ctx, st.id(service), edit)
+}
+
+func (st *Storage) amendKey(ctx context.Context, key string, edit func(lease.Value) (string, error)) error {
 	var result error
 	done, err := st.quorum.Begin(ctx, func(now time.Duration, m *lease.Manager) (quorum.Poll, error) {
-		a := m.Amend(now, st.id(service), edit)
+		a := m.Amend(now, key, edit)
 		return func(now time.Duration) (over bool) {
 			over, result = a.Poll(now)
 			return over

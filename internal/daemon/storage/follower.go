@@ -17,10 +17,17 @@ import (
 // tokenValid is how long the token of a follower can be used.
 const tokenValid = 24 * time.Hour
 
-// changeFollower carries out the operations follower and follow.
+// changeFollower carries out the operations follower, follow and forget-source.
 func (st *Storage) changeFollower(ctx context.Context, c *api.MirrorChange) (reply api.Reply, err error) {
 	if c.Do == api.MirrorFollow {
-		return st.beginFollowing(ctx, c)
+		if reply, err = st.beginFollowing(ctx, c); err != nil {
+			return reply, err
+		}
+		_, err = st.endRequest(ctx, c.Service)
+		return reply, err
+	}
+	if c.Do == api.MirrorForgetSource {
+		return st.forgetSource(ctx, c.Service)
 	}
 	data, _ := st.client.Record(st.id(c.Service))
 	r, err := mirror.Parse(data)

@@ -32,6 +32,7 @@ type polled struct {
 	follower           status.FollowerWatch
 	followingNode      string // see findFollowingNode
 	feedPoll, sitePoll restingPoll
+	source             sourceWatch
 }
 
 // current returns the last answer, unless it is too old.

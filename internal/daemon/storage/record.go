@@ -19,24 +19,34 @@ func (st *Storage) ReadRecord(ctx context.Context, id string) *api.Mirror {
 	if !st.quorum.Enabled() {
 		return nil
 	}
-	var disk *status.Disk
+	v, err := st.read(ctx, id)
+	if err != nil {
+		return nil
+	}
+	return (&status.Disk{Data: mirrorData(v), Heard: true}).View("")
+}
+
+// read asks a majority of the voters for the value of a key.
+func (st *Storage) read(ctx context.Context, key string) (lease.Value, error) {
+	var v lease.Value
+	var known bool
 	done, err := st.quorum.Begin(ctx, func(now time.Duration, m *lease.Manager) (quorum.Poll, error) {
-		poll := m.Read(now, readTimeout, id)
-		return func(now time.Duration) bool {
-			v, known, done := poll(now)
-			if known {
-				disk = &status.Disk{Data: mirrorData(v), Heard: true}
-			}
+		poll := m.Read(now, readTimeout, key)
+		return func(now time.Duration) (done bool) {
+			v, known, done = poll(now)
 			return done
 		}, nil
 	})
 	if err != nil {
-		return nil
+		return lease.Value{}, err
 	}
 	select {
 	case <-done:
-		return disk.View("")
 	case <-ctx.Done():
-		return nil
+		return lease.Value{}, ctx.Err()
 	}
+	if !known {
+		return v, lease.ErrNoQuorum
+	}
+	return v, nil
 }

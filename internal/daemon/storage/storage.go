@@ -45,6 +45,8 @@ type Storage struct {
 	processDown atomic.Bool // the mirror process has not been running for a while
 	merging     atomic.Bool // see prepareMerge
 	supervising sync.WaitGroup
+	// changingRequest is held by changeSourceRequest: two claims of one node would overtake each other.
+	changingRequest sync.Mutex
 
 	// The loop owns these.
 	stop     context.CancelFunc // nil until a mirror is configured

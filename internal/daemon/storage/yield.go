@@ -168,6 +168,7 @@ func (st *Storage) supersede(ctx context.Context, name string, request *server.S
 	})
 	if err == nil && isMade {
 		st.host.Log.Warn("the follower's site has taken over; the replicas are set aside", "service", name)
+		_, err = st.endRequest(ctx, name) // This may be the failback, to a site that was rebuilt.
 	}
 	return err
 }

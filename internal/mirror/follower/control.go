@@ -41,6 +41,8 @@ type Request struct {
 	Opened
 	MountOptions string `json:"mount_options,omitempty"`
 	Force        bool   `json:"force,omitempty"`
+	// Named is how the operator has named the point of VerbPromote.
+	Named string `json:"named,omitempty"`
 	// ID identifies a run of VerbStopSource.
 	ID string `json:"id,omitempty"`
 }
@@ -171,7 +173,7 @@ func (p *process) handle(ctx context.Context, q *Request) error {
 		}
 		return p.writePoint(q.Point, func(st *store, _ history.Point) error { return st.drop(q.Point, q.Force) })
 	case VerbPromote:
-		return p.promote(q.Point, q.Force)
+		return p.promote(q.Point, q.Named, q.Force)
 	case verbExit:
 		if p.view != nil {
 			return errViewOpen

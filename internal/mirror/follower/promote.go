@@ -11,7 +11,7 @@ import (
 
 // promote gives the device the content of a point, and ends the following. Without force, that must be the final point of the
 // request to stop. command is held.
-func (p *process) promote(id string, force bool) error {
+func (p *process) promote(id, named string, force bool) error {
 	if p.view != nil {
 		return errViewOpen
 	}
@@ -35,6 +35,8 @@ func (p *process) promote(id string, force bool) error {
 		return p.update(func(s *Settings) {
 			s.Promoted = cmp.Or(point.Confirmed, point.Time)
 			s.PromotedPoint = id
+			s.PromotedAs = named
+			s.Planned = !force
 			s.BeginSuperseding()
 		})
 	})

@@ -84,6 +84,8 @@ type Settings struct {
 	// Promoted is the time of the point that the device was given; zero: it still follows.
 	Promoted      time.Time `json:"promoted,omitzero"`
 	PromotedPoint string    `json:"promoted_point,omitempty"` // its ID; 1.1.0 has not stored it
+	PromotedAs    string    `json:"promoted_as,omitempty"`    // as in Request.Named
+	Planned       bool      `json:"planned,omitempty"`        // the source had stopped before the promotion
 	// MustStop: this site has taken over, and the source has not confirmed that yet.
 	MustStop bool `json:"must_stop,omitempty"`
 	// Supersede is the request for that, also after it was confirmed; nil with MustStop: a plain stop, as 1.1.0 has asked for.

@@ -49,7 +49,7 @@ func (v *verdict) add(request *server.Supersession, w *server.Welcome) {
 // Results of a request to supersede that has arrived.
 var (
 	ErrNotYielded = errors.New("it has the request, and has not stopped yet; srrctl status there says why")
-	errOvertaken  = errors.New("an operator has accepted or restored the disk there, so the request does not stop it")
+	ErrOvertaken  = errors.New("an operator has accepted or restored the disk there, so the request does not stop it")
 )
 
 // problem returns nil if the source has done all that it can. unreached is the error if no node has responded.
@@ -58,7 +58,7 @@ func (v *verdict) problem(unreached error) error {
 	case v.isConfirmed, v.isStopped && !v.hasCapable:
 		return nil
 	case v.isOvertaken:
-		return errOvertaken
+		return ErrOvertaken
 	case v.hasCapable || v.hasOlder:
 		return ErrNotYielded
 	}

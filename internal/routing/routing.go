@@ -24,7 +24,7 @@ type Want struct {
 	// Announce: routers shall send packets here. Without it, the node can only
 	// bind to the address and receive what arrives anyway.
 	Announce bool
-	// Early: until it is announced, programs shall find it on its interface, provided that no other host learns of that.
+	// Early: until it is announced, programs shall find it on an interface, provided that no other host learns of that.
 	Early bool
 	// Inherited: with Announce, an announcement left by the previous srrd stays until its lifetime ends. It is neither
 	// renewed nor restored.

@@ -5,9 +5,13 @@ import (
 	"time"
 )
 
-// An early address is ADDRESS/32 with host scope on the interface of its LAN. It stands in for an owned address until
-// that is announced, for programs that listen only on the addresses that they find on an interface. Package lan decides
-// where that is safe.
+// An early address is ADDRESS/32 with host scope on lo. It stands in for an owned address of a LAN until that is
+// announced, for programs that listen only on the addresses that they find on an interface. Package lan decides where
+// that is safe. On the interface of the LAN, its scope would sort it before the host's own address, and `hostname -I`
+// and netfilter's REDIRECT would take it for that.
+
+// earlyLabel keeps a program that is confined to the interface "lo" from listening on an address that becomes public.
+const earlyLabel = "lo:srr"
 
 // earlyPlace returns where an address should be shown now; the zero value: nowhere.
 func (d *Driver) earlyPlace(a netip.Addr) Place {
@@ -17,15 +21,15 @@ func (d *Driver) earlyPlace(a netip.Addr) Place {
 	if !w.Early || w.LAN.Index == 0 || !onlyOwned {
 		return Place{}
 	}
-	return Place{Index: w.LAN.Index, Bits: a.BitLen(), Label: w.LAN.Label}
+	return Place{Index: loopbackIndex, Bits: a.BitLen(), Label: earlyLabel}
 }
 
-// makeWay inserts the removal of an early address before an announcement with the same prefix length, because the kernel
-// would keep its scope. Any other is removed after the announcement, so that programs see no gap.
+// makeWay inserts the removal of an early address before an announcement on lo, because the kernel would keep its
+// scope. Any other is removed after the announcement, so that programs see no gap.
 func (d *Driver) makeWay(announcements []Op) []Op {
 	ops := make([]Op, 0, len(announcements))
 	for _, op := range announcements {
-		if there := d.seen.Addresses[op.Addr]; there.isShown() && there.Early.Bits == d.want[op.Addr].LAN.Bits {
+		if there := d.seen.Addresses[op.Addr]; there.isShown() && d.want[op.Addr].LAN.Index == 0 {
 			ops = append(ops, there.hiding(op.Addr))
 		}
 		ops = append(ops, op)

@@ -209,7 +209,7 @@ func (s *Snapshot) add(p parsedAddress, interfaceName func(index int) string) {
 	marked := p.proto == Protocol || p.noProto && s.Routes[p.addr]
 	there := s.Addresses[p.addr]
 	switch ours := p.hasLifetime && marked; {
-	case ours && p.index != loopbackIndex && p.hostScope:
+	case ours && p.hostScope && p.label == earlyLabel:
 		there.Early = Place{p.index, p.bits, p.label}
 	case ours && p.index != loopbackIndex:
 		there.Ours, there.Place = true, Place{p.index, p.bits, p.label}

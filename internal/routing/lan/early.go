@@ -2,28 +2,26 @@ package lan
 
 import "strconv"
 
-// quietSettings are the effective settings with which Linux neither answers ARP requests for an address with host scope,
-// nor sends any from it. TestLabEarlyAddressOnTheWire shows what other values do.
-var quietSettings = map[string]int{
-	"arp_ignore":     3, // 1 and 2 answer for each address of the interface
-	"arp_announce":   2,
-	"arp_notify":     0, // 1 announces each address when the link comes up, or changes its MAC address
-	"route_localnet": 0, // 1 treats host scope like link scope
-}
+// quietSettings are the effective settings of an interface with which Linux neither answers ARP requests for an address
+// with host scope, nor sends any from it; see TestLabEarlyAddressOnTheWire.
+var quietSettings = map[string]int{"arp_ignore": 3, "arp_announce": 2}
 
-// keepsQuiet reports whether an early address on an interface stays unknown to its LAN.
+// quietLoopback are those of lo. With route_localnet, Linux treats the host scope of its addresses like link scope.
+var quietLoopback = map[string]int{"route_localnet": 0}
+
+// keepsQuiet reports whether an early address stays unknown to the LAN of an interface.
 func (h *host) keepsQuiet(name string) bool {
 	quiet, known := h.quiet[name]
 	if !known {
-		quiet = hasQuietSettings(h.sysctls, name)
+		quiet = hasSettings(h.sysctls, name, quietSettings) && hasSettings(h.sysctls, "lo", quietLoopback)
 		h.quiet[name] = quiet
 	}
 	return quiet
 }
 
-// hasQuietSettings follows the kernel, which uses the higher of the values for the interface and for all.
-func hasQuietSettings(k Sysctls, name string) bool {
-	for key, want := range quietSettings {
+// hasSettings follows the kernel, which uses the higher of the values for the interface and for all.
+func hasSettings(k Sysctls, name string, settings map[string]int) bool {
+	for key, want := range settings {
 		own, ownErr := strconv.Atoi(k.Setting("ipv4", name, key))
 		all, allErr := strconv.Atoi(k.Setting("ipv4", "all", key))
 		if ownErr != nil || allErr != nil || max(own, all) != want {

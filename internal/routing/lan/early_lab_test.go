@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"net"
 	"net/netip"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -42,13 +43,13 @@ func (n *node) configure(settings string) {
 func newPlainNode(t *testing.T) *node {
 	n := newNode(t, ownAddress, "link set port0 arp off")
 	for _, key := range []string{"arp_ignore", "arp_announce", "arp_notify", "route_localnet"} {
-		n.configure("all." + key + "=0 eth0." + key + "=0")
+		n.configure("all." + key + "=0 lo." + key + "=0 eth0." + key + "=0")
 	}
 	return n
 }
 
 func (n *node) showsEarly() bool {
-	return strings.Contains(n.ip("address show dev eth0"), earlyAddress)
+	return strings.Contains(n.ip("address show dev lo"), earlyAddress)
 }
 
 // reveals captures at the switch port whether any ARP packet has the address as its sender, while the host sends from
@@ -104,24 +105,25 @@ func (n *node) reveals(a netip.Addr) (revealed bool) {
 	}
 }
 
-// TestLabEarlyAddressOnTheWire: the address is shown with exactly those settings that keep it from the LAN. With the
-// others, the test adds it by hand.
+// TestLabEarlyAddressOnTheWire: the address is shown only with settings that keep it from the LAN. With the others, the
+// test adds it by hand.
 func TestLabEarlyAddressOnTheWire(t *testing.T) {
-	for settings, quiet := range map[string]bool{
-		"all.arp_ignore=0":                       true, // srrd sets 3
-		"all.arp_ignore=3":                       true,
-		"all.arp_ignore=1 eth0.arp_ignore=3":     true,
-		"all.arp_ignore=3 eth0.arp_ignore=2":     true,
-		"all.arp_announce=2":                     true,
-		"all.arp_ignore=1":                       false,
-		"eth0.arp_ignore=1":                      false,
-		"eth0.arp_ignore=2":                      false,
-		"all.arp_ignore=4 eth0.arp_ignore=3":     false,
-		"all.arp_announce=3 eth0.arp_announce=2": false, // an unknown value acts like 0
-		"all.arp_notify=1":                       false,
-		"eth0.arp_notify=1":                      false,
-		"all.route_localnet=1":                   false,
-		"eth0.route_localnet=1":                  false,
+	for settings, want := range map[string]struct{ shown, revealed bool }{
+		"all.arp_ignore=0":                       {shown: true}, // srrd sets 3
+		"all.arp_ignore=3":                       {shown: true},
+		"all.arp_ignore=1 eth0.arp_ignore=3":     {shown: true},
+		"all.arp_ignore=3 eth0.arp_ignore=2":     {shown: true},
+		"all.arp_announce=2":                     {shown: true},
+		"all.arp_notify=1":                       {shown: true},
+		"eth0.arp_notify=1":                      {shown: true},
+		"eth0.route_localnet=1":                  {shown: true},
+		"all.arp_ignore=1":                       {},
+		"eth0.arp_ignore=1":                      {},
+		"eth0.arp_ignore=2":                      {},
+		"all.arp_ignore=4 eth0.arp_ignore=3":     {revealed: true},
+		"all.arp_announce=3 eth0.arp_announce=2": {revealed: true}, // an unknown value acts like 0
+		"all.route_localnet=1":                   {revealed: true},
+		"lo.route_localnet=1":                    {revealed: true},
 	} {
 		t.Run(settings, func(t *testing.T) {
 			t.Parallel()
@@ -129,12 +131,12 @@ func TestLabEarlyAddressOnTheWire(t *testing.T) {
 			n.configure(settings)
 			w := starting("192.0.2.80/24")
 			n.must(n.tick(w).Err)
-			if got := n.showsEarly(); got != quiet {
-				t.Fatalf("the address is shown: %t, want %t", got, quiet)
+			if got := n.showsEarly(); got != want.shown {
+				t.Fatalf("the address is shown: %t, want %t", got, want.shown)
 			}
-			n.ip("address replace " + earlyAddress + " dev eth0") // it must not expire during the capture
-			if got := n.reveals(w.Addr); got == quiet {
-				t.Errorf("the LAN learns of the address: %t, want %t", got, !quiet)
+			n.ip("address replace " + earlyAddress + " dev lo") // it must not expire during the capture
+			if got := n.reveals(w.Addr); got != want.revealed {
+				t.Errorf("the LAN learns of the address: %t, want %t", got, want.revealed)
 			}
 		})
 	}
@@ -152,13 +154,21 @@ func TestLabEarlyAddressIsAnnounced(t *testing.T) {
 			n.expect("route get 192.0.2.10", "src 192.0.2.1 ")
 			w.Announce = true
 			n.serve(w)
-			n.expect("address show dev eth0 scope host to 192.0.2.80", "")
+			n.expect("address show scope host to 192.0.2.80", "")
 			n.ip("address replace " + prefix + " dev eth0") // that keeps its scope, and ends its expiry
 			if !n.reveals(w.Addr) {
 				t.Error("the announced address is silent, want a reply")
 			}
 		})
 	}
+}
+
+func TestLabEarlyAddressBecomesAHostRoute(t *testing.T) {
+	n := newPlainNode(t)
+	w := starting("192.0.2.80/24")
+	n.tick(w)
+	n.must(n.tick(routing.Want{Addr: w.Addr, Announce: true}).Err)
+	n.expect("address show dev lo", "192.0.2.80/32 scope global")
 }
 
 // TestLabEarlyAddressIsRenewed: a start may take longer than the lifetime.
@@ -206,9 +216,22 @@ func TestLabEarlyAddressEnds(t *testing.T) {
 			t.Parallel()
 			n := newPlainNode(t)
 			n.tick(w)
-			n.expect("address show dev eth0", earlyAddress)
+			n.expect("address show dev lo", earlyAddress)
 			end(n)
 			n.expect("address show to 192.0.2.80", "")
 		})
 	}
+}
+
+func TestLabEarlyAddressIsNotTakenForTheHostsOwn(t *testing.T) {
+	n := newPlainNode(t)
+	n.must(n.tick(starting("192.0.2.80/24")).Err)
+	n.expect("address show", earlyAddress)
+	out, err := exec.Command("hostname", "-I").Output()
+	n.must(err)
+	if got := strings.TrimSpace(string(out)); got != "192.0.2.1" {
+		t.Errorf("hostname -I prints %q, want only the host's own address", got)
+	}
+	n.expect("address show dev eth0 to 192.0.2.80", "")    // REDIRECT takes the first address of the interface
+	n.expect("-o address show label lo to 192.0.2.80", "") // a program that is confined to lo must stay so
 }

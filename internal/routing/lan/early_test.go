@@ -10,6 +10,7 @@ func TestEarlyAddressYieldsToAnotherHost(t *testing.T) {
 	for key, value := range quietSettings {
 		s.settings[key] = strconv.Itoa(value)
 	}
+	s.settings["route_localnet"] = "0"
 	w := s.wanted[0]
 	w.Announce = true
 	w.Early = true

@@ -172,7 +172,7 @@ func (a *Agent) follow(ctx context.Context, jobs *jobWatch) {
 		if err == nil {
 			m, err = a.withJobs(ctx, m)
 		}
-		looksAgain := err != nil || jobs.observe(m)
+		looksAgain := err != nil || jobs.observe(m.awaited(a.sparesJobs()))
 		if err == nil && len(m) == 1 && !m[0].wrapper() || !pause(ctx, followPause) {
 			return
 		}

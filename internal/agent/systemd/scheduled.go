@@ -14,7 +14,7 @@ import (
 // isScheduler reports whether the unit is of a kind that starts scheduled jobs.
 func isScheduler(unit string) bool { return path.Ext(unit) == ".timer" || path.Ext(unit) == ".path" }
 
-// scheduled returns the members that only a timer or path unit starts, and that can be expected to end by themselves.
+// scheduled returns the members that only a timer or path unit starts, and that may end by themselves.
 func (m members) scheduled() (jobs members) {
 	program := m.program().names()
 	for _, s := range m {
@@ -65,9 +65,6 @@ func (a *Agent) withJobs(ctx context.Context, m members) (members, error) {
 	return a.bus.members(ctx, a.unit)
 }
 
-// finished reports whether a scheduled job neither runs nor is queued.
-func (s state) finished() bool { return s.idle() || s.sub == "exited" || s.sub == "auto-restart" }
-
 // finishJobs stops the timers, and waits for the jobs that they have started.
 func (a *Agent) finishJobs(ctx context.Context, timeout time.Duration) {
 	a.mu.Lock()
@@ -90,7 +87,12 @@ func (a *Agent) finishJobs(ctx context.Context, timeout time.Duration) {
 			})
 		}
 	}
-	a.awaitAll(ctx, m.scheduled(), state.finished)
+	for _, job := range m.awaited(a.sparesJobs()) {
+		a.awaitAll(ctx, members{job.state}, func(s state) bool {
+			job.state = s
+			return job.isOver()
+		})
+	}
 }
 
 // jobWatch reports the scheduled jobs of a service.
@@ -102,13 +104,14 @@ type jobWatch struct {
 	pauses      bool  // the last observation was the first without that job
 }
 
-// observe reports a change. It asks for another observation when a job has ended, since an overdue one follows at once.
-func (w *jobWatch) observe(m members) (again bool) {
+// observe reports a change. It asks for another observation when a job has ended, since an overdue one follows at once,
+// and while a presumed job runs, since no signal marks the end of its time.
+func (w *jobWatch) observe(jobs []awaitedJob) (again bool) {
 	if w == nil || w.report == nil {
 		return false
 	}
 	before := w.job
-	running := slices.DeleteFunc(m.scheduled(), state.finished)
+	running := slices.DeleteFunc(slices.Clone(jobs), awaitedJob.isOver)
 	w.pauses = len(running) == 0 && before != service.NoJob && !w.pauses
 	repeats := false
 	switch {
@@ -120,16 +123,16 @@ func (w *jobWatch) observe(m members) (again bool) {
 		w.job = max(before, service.JobRuns)
 	case len(running) > 1 || w.last.id != running[0].id:
 		w.job = service.JobRuns
-		w.last = running[0]
+		w.last = running[0].state
 	case w.last.invocation != running[0].invocation:
 		w.job = service.JobRunsAgain
-		w.last = running[0]
+		w.last = running[0].state
 		repeats = true
 	}
-	isFirst := !w.hasReported && len(m.scheduled()) > 0
+	isFirst := !w.hasReported && len(jobs) > 0
 	if w.job != before || isFirst || repeats {
 		w.hasReported = true
 		w.report(w.job)
 	}
-	return w.pauses
+	return w.pauses || slices.ContainsFunc(running, func(j awaitedJob) bool { return j.isPresumed })
 }

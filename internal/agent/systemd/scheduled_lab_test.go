@@ -4,7 +4,9 @@ package systemd
 
 import (
 	"context"
+	"math"
 	"os"
+	"strings"
 	"testing"
 
 	"srr/internal/agent"
@@ -75,5 +77,48 @@ func TestWhichStopEndsAJob(t *testing.T) {
 		}
 		b.probe(job, c.survives)
 		b.probe(timer, false)
+	}
+}
+
+// TestWhichSimpleUnitDelaysAMove: the unit never ends, and only its trigger can tell that it is a daemon.
+func TestWhichSimpleUnitDelaysAMove(t *testing.T) {
+	const timer = "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n"
+	for unit, c := range map[string]struct {
+		text string
+		want service.Job
+	}{
+		"delayed.timer":  {timer, service.NoJob},
+		"gated.path":     {"[Path]\nPathExists=/run\n", service.NoJob},
+		"calendar.timer": {timer + "OnCalendar=daily\n", service.JobRuns},
+		"interval.timer": {timer + "OnUnitInactiveSec=1h\n", service.JobRuns},
+		"spool.path":     {"[Path]\nDirectoryNotEmpty=/run\n", service.JobRuns},
+	} {
+		b := newBench(t)
+		name, _, _ := strings.Cut(unit, ".")
+		program := b.unit(name+".service", sleeps, "[Unit]", "PartOf="+unit)
+		b.write(unit, c.text)
+		a := b.agent(unit)
+		b.call(a, service.Start, service.OK, false, "")
+		eventually(t, "the program does not start", func() bool {
+			s, _ := b.bus.state(t.Context(), program.unit)
+			return s.up()
+		})
+		m, err := a.members(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		jobs := &jobWatch{report: func(service.Job) {}}
+		jobs.observe(m.awaited(false))
+		if jobs.job != c.want {
+			t.Fatalf("%s: the job is reported as %v, want %v", unit, jobs.job, c.want)
+		}
+		stop := agent.Request{Primitive: service.Stop, Timeout: b.timeout}
+		if c.want == service.NoJob {
+			stop.JobTimeout = math.MaxInt64
+		}
+		if res := a.Call(t.Context(), stop); !res.Verified {
+			t.Errorf("%s: %+v, want a verified stop", unit, res)
+		}
+		b.probe(program, false)
 	}
 }

@@ -30,6 +30,7 @@ type state struct {
 	pulls, parts []string
 	triggers     []string // TriggeredBy: the sockets, timers and paths that start it
 	triggered    []string // see triggeredServices
+	recurs       bool     // see triggersRepeatedly
 	bindsTo      []string // BindsTo
 	wholes       []string // its names, and the units with which it stops
 
@@ -59,6 +60,7 @@ func (b *Bus) state(ctx context.Context, unit string) (s state, err error) {
 	s.pulls, s.parts = dependencies(p)
 	s.triggers, _ = p["TriggeredBy"].([]string)
 	s.triggered = triggeredServices(p)
+	s.recurs = triggersRepeatedly(p)
 	s.bindsTo, _ = p["BindsTo"].([]string)
 	s.wholes = wholes(p)
 	invocation, _ := p["InvocationID"].([]byte)

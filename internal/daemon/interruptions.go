@@ -53,7 +53,7 @@ func (d *Daemon) openInterruptions(dir string) {
 			return f.Wait(ctx)
 		}
 		if d.view.sequence > 0 {
-			d.saveInterruptions()
+			d.saveInterruptions(interruption.Save(d.snapshot.Load()))
 		}
 		return f.Wait(ctx)
 	})
@@ -67,15 +67,16 @@ func (d *Daemon) saveInterruptionsIfDue() {
 		return
 	}
 	f.comparedAt = now
-	if f.savedAt == 0 || now >= f.savedAt+saveServedEvery || f.saved.IsOutdated(d.snapshot.Load()) {
+	next := interruption.Save(d.snapshot.Load())
+	if f.savedAt == 0 || now >= f.savedAt+saveServedEvery || f.saved.IsOutdated(next) {
 		f.savedAt = now
-		d.saveInterruptions()
+		d.saveInterruptions(next)
 	}
 }
 
-func (d *Daemon) saveInterruptions() {
-	d.view.served.saved = interruption.Save(d.snapshot.Load())
-	if b, err := json.Marshal(d.view.served.saved); err == nil { // it fails after the year 9999
+func (d *Daemon) saveInterruptions(saved interruption.Saved) {
+	d.view.served.saved = saved
+	if b, err := json.Marshal(saved); err == nil { // it fails after the year 9999
 		d.view.served.Put(append(b, '\n'))
 	}
 }

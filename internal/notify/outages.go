@@ -155,7 +155,7 @@ func (w *Watcher) owesFailure(svc *api.Service) bool {
 		x := w.subjects[key{name: name}]
 		return x != nil && x.reported == failed
 	}
-	isCritical := svc.Group == "" || svc.Critical
+	isCritical := diagnosis.OutageSeverity(svc) == api.Critical
 	return isCritical && !isReported(svc.Name) && !isReported(groupTitle(svc))
 }
 

@@ -191,7 +191,7 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot, own, cluster []api.
 			expected[k] = true
 			return
 		}
-		if was, ok := worst[k]; levels[p.Severity] > fine && (!ok || levels[p.Severity] > levels[was.Severity]) {
+		if levels[p.Severity] > levels[worst[k].Severity] {
 			worst[k] = p
 		}
 	}
@@ -214,11 +214,17 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot, own, cluster []api.
 	for k, x := range w.subjects {
 		p, bad := worst[k]
 		isDown := down[k.name] != nil && !k.belowMin
-		mayPersist := !k.own && (diagnosis.Blind(s) || unknown[k.name] || unsettled[k.name] && !k.belowMin && x.now == degraded)
-		if isDown && x.now == failed && p.Severity != api.Critical && (x.reported == failed || !mayPersist) {
+		awaitsProtection := unsettled[k.name] && !k.belowMin && x.now == degraded
+		lacksEvidence := diagnosis.Blind(s) || unknown[k.name] || awaitsProtection
+		mayPersist := !k.own && lacksEvidence
+		isMilderPhase := isDown && x.now == failed && p.Severity != api.Critical
+		isEstablished := x.reported == failed || !mayPersist
+		if isMilderPhase && isEstablished {
 			continue // an outage is one failure, through all its phases
 		}
-		if !bad && (mayPersist || expected[k] && x.reported == degraded && x.now == degraded) {
+		keepsWarning := expected[k] && x.reported == degraded && x.now == degraded
+		keepsLevel := mayPersist || keepsWarning
+		if !bad && keepsLevel {
 			if x.now != x.reported {
 				x.since = now
 			}
@@ -268,8 +274,8 @@ func notKnown(s *api.Snapshot) map[string]bool {
 		svc := &s.Services[i]
 		isUnseen := svc.Served != nil && svc.Served.Cause == api.CauseNotSeen
 		if w.Runs == api.NotKnown || isUnseen {
-			u := api.Unit{Name: svc.Group, Group: true}
-			out[svc.Name], out[u.Title()] = true, true
+			out[svc.Name] = true
+			out[groupTitle(svc)] = true
 		}
 	}
 	return out

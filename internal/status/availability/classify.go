@@ -41,12 +41,16 @@ func classify(s *api.Snapshot) map[string]Kind {
 // kindOf classifies one service. A service that exists only on silent nodes counts as not served, even if it runs
 // there.
 func kindOf(svc *api.Service, nodes map[routerid.ID]*api.Node) Kind {
-	switch x := svc.Interruption; {
+	x := svc.Interruption
+	isAccepted := x.Lasts() && x.Accepted
+	isSeenDown := svc.Served.Answer == api.AnswerNo || svc.Why == api.WhyNotHeard
+	isOnlyPresumed := x.Lasts() && x.Uncertain && !isSeenDown
+	switch {
 	case svc.Served.Yes():
 		return Up
-	case svc.Served.Cause == api.CauseStopped, x.Lasts() && x.Accepted, isInMaintenance(svc, nodes):
+	case svc.Served.Cause == api.CauseStopped, isAccepted, isInMaintenance(svc, nodes):
 		return Planned
-	case !x.Lasts(), x.Uncertain && svc.Served.Answer != api.AnswerNo && svc.Why != api.WhyNotHeard:
+	case !x.Lasts(), isOnlyPresumed:
 		return Unknown
 	case svc.Why == api.WhyNoQuorum: // the others may have taken over
 		return Unknown

@@ -37,7 +37,7 @@ func Headline(s *api.Snapshot) string {
 }
 
 func (v *view) isDown(svc *api.Service) bool {
-	if !svc.HasOutage() || v.blind || outageSeverity(svc) != api.Critical {
+	if !svc.HasOutage() || v.blind || OutageSeverity(svc) != api.Critical {
 		return false
 	}
 	// The first check after a restart in place belongs to the outage. That after a restart of srrd may disprove it.
@@ -78,4 +78,24 @@ func (v *view) isPlanned(about api.Subject) bool {
 	}
 	svc := v.services[about.Service]
 	return svc != nil && svc.HasPlannedInterruption()
+}
+
+// PlannedHeadline says why services that are not served are not critical, with the cause if they have the same. It
+// returns "" if no interruption is planned.
+func PlannedHeadline(s *api.Snapshot) string {
+	var names, causes []string
+	for i := range s.Services {
+		if svc := &s.Services[i]; svc.HasPlannedInterruption() {
+			names = append(names, svc.Name)
+			causes = append(causes, svc.Interruption.Cause)
+		}
+	}
+	if len(names) == 0 || Blind(s) {
+		return ""
+	}
+	text := "Planned interruption of " + someOf(names)
+	if len(slices.Compact(causes)) == 1 {
+		return join(text, causes[0])
+	}
+	return text
 }

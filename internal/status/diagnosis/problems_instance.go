@@ -103,7 +103,7 @@ func (i instance) uncertainty() []finding {
 		f = i.found(alarm.MayRun, join("it is not known whether it is running", i.HoldReason))
 	}
 	if i.svc.HasOutage() && !i.runsSomewhere && !i.view.blind {
-		f = f.rated(outageSeverity(i.svc))
+		f = f.rated(OutageSeverity(i.svc))
 	}
 	if !i.NeedsWord { // the state will be known shortly
 		return []finding{f}

@@ -37,7 +37,7 @@ func (v *view) serviceProblems(svc *api.Service) []finding {
 // absenceProblems reports a service that is not known to run.
 func (v *view) absenceProblems(svc *api.Service, w *Where) []finding {
 	about, why := aboutService(svc.Name), string(w.Why)
-	outage := func(code alarm.Code, text string) finding { return found(code, about, text).rated(outageSeverity(svc)) }
+	outage := func(code alarm.Code, text string) finding { return found(code, about, text).rated(OutageSeverity(svc)) }
 	var f finding
 	switch w.Why {
 	case api.WhyNotOffered:

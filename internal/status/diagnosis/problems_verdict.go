@@ -40,7 +40,7 @@ func (v *view) servedProblems(svc *api.Service) []finding {
 	case !needsFinding(s):
 	case v.isDown(svc), s.Cause == api.CauseNotAnnounced, s.Cause == api.CauseForeignRoute,
 		s.Answer == api.AnswerNo && (s.Cause == api.CauseNoAnswer || svc.Anycast != nil):
-		return []finding{found(alarm.NotServed, about, "not served: "+s.Reason).rated(outageSeverity(svc)).since(svc.DownSince)}
+		return []finding{found(alarm.NotServed, about, "not served: "+s.Reason).rated(OutageSeverity(svc)).since(svc.DownSince)}
 	case s.Answer == api.AnswerNo:
 		return unconfirmed("not served: ")
 	case s.Answer == api.AnswerUnknown:
@@ -91,8 +91,8 @@ func (v *view) readinessProblems(svc *api.Service) (all []finding) {
 	return all
 }
 
-// outageSeverity returns the severity of an outage of the service.
-func outageSeverity(s *api.Service) api.Severity {
+// OutageSeverity returns the severity of an outage of the service.
+func OutageSeverity(s *api.Service) api.Severity {
 	if s.Group != "" && !s.Critical {
 		return api.Warning
 	}

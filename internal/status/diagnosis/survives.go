@@ -87,7 +87,7 @@ func placements(s *api.Snapshot) (all []placement) {
 	v := newView(s)
 	for i := range s.Services {
 		svc := &s.Services[i]
-		p := placement{unit: svc.Unit().Name, protected: svc.Protected, critical: outageSeverity(svc) == api.Critical}
+		p := placement{unit: svc.Unit().Name, protected: svc.Protected, critical: OutageSeverity(svc) == api.Critical}
 		if p.protected == nil {
 			p.protected = &api.Verdict{Answer: api.AnswerUnknown, Cause: api.CauseOldVersion, Reason: "srrd on " + s.Node + " is an older version without verdicts"}
 		}

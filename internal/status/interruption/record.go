@@ -60,8 +60,11 @@ func (t *tracked) follow(c *causes, svc *api.Service) (e api.Event) {
 		return t.stopped(svc, now)
 	case svc.Served.Yes(), t.isOpen() && worksUnconfirmed(svc):
 		return t.served(c, svc)
-	case t.isUnseen && t.otherHolder(svc, c.snapshot.RouterID) != nil:
+	case t.isUnseen:
 		other := t.otherHolder(svc, c.snapshot.RouterID)
+		if other == nil {
+			break
+		}
 		lastSeen := cmp.Or(t.began, t.unknownSince)
 		e = t.withdraw(other.Title())
 		*t = tracked{holder: c.asHolder(svc, other), servedSince: now, last: t.last}
@@ -187,7 +190,9 @@ func (t *tracked) noteLeaving(c *causes, svc *api.Service) {
 	hasLeftInOrder := t.cause.rank == rankPlanned && !t.gone.IsZero() // so its node may reboot
 	found := c.of(svc, &t.holder)
 	isShutdown := t.cause == drained(t.holder.name) && found == shutsDown(t.holder.name) // which begins as a drain
-	if isLatestSymptom || isShutdown || found.rank > t.cause.rank && (!hasLeftInOrder || found.rank == rankFailure) {
+	isRelevant := !hasLeftInOrder || found.rank == rankFailure
+	explainsBetter := isRelevant && found.rank > t.cause.rank
+	if isLatestSymptom || isShutdown || explainsBetter {
 		t.cause = found
 	}
 	t.noteSetback(c, svc)

@@ -90,12 +90,11 @@ func Save(s *api.Snapshot) Saved {
 	return saved
 }
 
-// IsOutdated reports whether a snapshot has other services that are served, or other interruptions. It waits while
+// IsOutdated reports whether next has other services that are served, or other interruptions. It waits while
 // one has just begun, so that the write does not compete with those of a failover.
-func (saved *Saved) IsOutdated(s *api.Snapshot) bool {
-	next := Save(s)
+func (saved *Saved) IsOutdated(next Saved) bool {
 	for _, x := range next.Open {
-		if s.At.Sub(x.Began) < shortestOutage {
+		if next.At.Sub(x.Began) < shortestOutage {
 			return false
 		}
 	}

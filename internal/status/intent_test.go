@@ -76,3 +76,13 @@ func TestStartAfterStop(t *testing.T) {
 	c.after(3 * time.Second)
 	c.want("n1", "web", "running n1")
 }
+
+// TestMoveOutlastsThatOfAnotherService: each unit counts its own intents, so both moves have the same version.
+func TestMoveOutlastsThatOfAnotherService(t *testing.T) {
+	c := newCluster(t, 30*time.Second, "service web pref=n1:200", "service mail")
+	c.do("do n1 move web n2", "do n1 move mail n2")
+	c.after(5 * time.Second)
+	if wish := c.wish("n1", "web"); wish != api.IntentPrefer {
+		t.Errorf("the intent of web is shown as %q, want its move", wish)
+	}
+}

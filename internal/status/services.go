@@ -290,7 +290,9 @@ func (c *catalog) spent(u service.Unit, in medium.Intent) bool {
 	}
 	var members []*medium.Instance
 	for k := range h.instances {
-		members = append(members, h.instances[k].Instance)
+		if i := h.instances[k].Instance; membership.UnitOf(i) == u { // versions are unique only within a unit
+			members = append(members, i)
+		}
 	}
 	return selection.Spent(in, members)
 }

@@ -128,6 +128,9 @@ func isNoRoom(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(
 
 // allocateSpare does what it can: a history also works without that file.
 func (d *directory) allocateSpare() {
+	if free, _ := d.home.freeBytes(d.root.Name()); free < 2*spareSize {
+		return
+	}
 	if f, err := d.root.OpenFile(spareFile, os.O_WRONLY|os.O_CREATE, 0o600); err == nil {
 		_ = unix.Fallocate(int(f.Fd()), 0, 0, spareSize)
 		f.Close()

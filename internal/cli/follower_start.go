@@ -274,6 +274,9 @@ func (f *followerCommands) end(ctx context.Context, yes bool) error {
 			return err
 		}
 	}
+	if err := f.forgetSource(ctx); err != nil {
+		return err
+	}
 	if err := f.home.End(ctx); err != nil {
 		return err
 	}

@@ -26,6 +26,10 @@ func (v *view) replicaProblems(svc *api.Service) (p []finding) {
 		}
 		return p
 	}
+	if m.Superseded {
+		add(alarm.MirrorSuperseded, "the disk "+api.IsSuperseded, advise(api.SupersededAdvice(svc.Name)))
+		return p
+	}
 	if len(m.Copies) == 0 {
 		if len(svc.Instances) == 1 && !m.Unrecorded && !m.ExternalMetadata {
 			add(alarm.ReplicaMissing, "configured on "+svc.Instances[0].Title()+" only: a mirrored disk needs a second node", advise("configure it there, too; then: srrctl mirror create "+svc.Name))

@@ -16,6 +16,9 @@ func (v *view) unitProblems(u *api.Unit) []finding {
 		return []finding{found(alarm.Stopped, about, "stopped: "+disk.Name+" "+api.FollowsSite).advise(Promotion(disk.Mirror))}
 	case u.Stopped():
 		text := join("stopped by "+cmp.Or(u.Intent.Author, "an operator"), u.Intent.Reason)
+		if disk := v.SupersededDisk(u.Key()); disk != nil {
+			return []finding{found(alarm.Stopped, about, "stopped: "+disk.Name+" is superseded").advise(explain)}
+		}
 		if u.Intent.Author == api.FollowerAuthor {
 			return []finding{found(alarm.Stopped, about, text).advise(AfterPromotion(u.Word()))}
 		}

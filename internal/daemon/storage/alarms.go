@@ -87,6 +87,7 @@ func (st *Storage) checkMirror(service string) {
 	st.followProgress(service, &s, &r)
 	st.noteVerification(service, &s, &r)
 	st.watchFollower(service, &s, r.Follower)
+	st.noteFollowerFindings(service, &s)
 	st.findFollowingNode(service, &s, heard && data == "")
 	if s.Copies != nil {
 		m := st.Disk(service).View(self)

@@ -33,6 +33,7 @@ type polled struct {
 	followingNode      string // see findFollowingNode
 	feedPoll, sitePoll restingPoll
 	source             sourceWatch
+	findingsOf         int64 // Verify.Began at the last event of noteFollowerFindings
 }
 
 // current returns the last answer, unless it is too old.

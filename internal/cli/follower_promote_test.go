@@ -62,6 +62,6 @@ func TestRepeatedPromotionRefusesAnotherPoint(t *testing.T) {
 		h.expect(t.Context(), "promote --yes --force "+other, exitRefused, "has erased all other points")
 	}
 	for _, same := range []string{"00000000000000ee", "09:30", ""} {
-		h.expect(t.Context(), "promote --yes --force "+same, exitOK, "has the disk as it was")
+		h.expect(t.Context(), "promote --yes --force "+same, exitRefused, "the cluster has not accepted it") // the next step
 	}
 }

@@ -124,6 +124,7 @@ func TestAdminCommandsEqualSrrctl(t *testing.T) {
 		"mirror-verify":          {"", "", "mirror verify disk"},
 		"mirror-keep":            {"keep=n2", "", "mirror verify disk --keep n2"},
 		"mirror-stop":            {"", "", "mirror verify disk --stop"},
+		"mirror-forget-source":   {"", "", "mirror forget-source disk"},
 		"mirror-follower":        {"every=1m&max-age=15m&replace=true", "", "mirror follower disk --every 1m --max-age 15m --replace"},
 		"mirror-remove-follower": {"", "", "mirror follower disk --remove"},
 		"quorum-replace":         {"old=pi&new=pi2%3D192.0.2.11", "", "quorum replace pi pi2=192.0.2.11"},

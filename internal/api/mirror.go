@@ -20,6 +20,7 @@ const (
 	MirrorFollow   = "follow"   // give a node's device to a follower of another site, and set all replicas aside
 	// MirrorForgetSource declares the former source of a promoted disk lost.
 	MirrorForgetSource = "forget-source"
+	MirrorRestore      = "restore" // let a follower replace the data by one of its points
 
 	MirrorVerify     = "verify"      // compare the replicas, and repair differences
 	MirrorStopVerify = "stop-verify" // cancel the verification
@@ -28,7 +29,7 @@ const (
 // MirrorChange requests an operation on a mirrored disk.
 type MirrorChange struct {
 	Service string `json:"service"`
-	// Do is one of create, adopt, add, accept, discard, remove, upgrade, grow, verify, stop-verify, forget-source, follower and follow.
+	// Do is one of create, adopt, add, accept, discard, remove, upgrade, grow, verify, stop-verify, forget-source, restore, follower and follow.
 	Do string `json:"do"`
 	// Node is the node whose replica is affected.
 	Node string `json:"node"`

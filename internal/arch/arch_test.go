@@ -19,7 +19,7 @@ var pure = []string{
 	"fencing/watchdog", "fencing/watchdog/watchdogtest",
 	"lease", "lease/driver",
 	"medium", "medium/merge", "medium/ospf/opaque", "medium/peers/protocol", "medium/signed",
-	"mirror", "mirror/drbd", "mirror/history", "mirror/history/historytest",
+	"mirror", "mirror/drbd", "mirror/history", "mirror/history/historytest", "mirror/restore",
 	"node", "node/apply", "node/membership", "node/selection",
 	"ospf/lsdb", "ospf/packet", "ospf/spf",
 	"routing/linkwatch", "routing/uplink",

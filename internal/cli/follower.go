@@ -44,7 +44,7 @@ host, unless they name one, as 2026-12-31T18:30:00Z does. A time of day is the m
 	}
 	cmd.PersistentFlags().StringVar(&f.home.Name, "name", "", "`NAME` of the follower, if this host has several; at first that of the disk")
 	cmd.PersistentFlags().StringVar(&f.home.Dir, "dir", follower.DefaultDir, "`DIRECTORY` of the followers' settings")
-	cmd.AddCommand(f.start(), f.status(), f.points(), f.open(), f.close(), f.pin(), f.drop(), f.promote(), f.stop())
+	cmd.AddCommand(f.start(), f.status(), f.points(), f.open(), f.close(), f.pin(), f.drop(), f.restore(), f.promote(), f.stop())
 	for _, sub := range cmd.Commands() {
 		run := sub.RunE
 		sub.RunE = func(cmd *cobra.Command, given []string) error { return withRemedy(run(cmd, given)) }
@@ -116,7 +116,7 @@ func (f *followerCommands) findPoint(s *follower.Status, word string) (*history.
 		return nil, f.usage(fmt.Errorf("there is no point %.40q: want last, an ID from srrctl follow points, or a time such as 09:30 or 2h", word))
 	}
 	for i := range slices.Backward(s.Points) {
-		if p := &s.Points[i]; !p.Time.Truncate(time.Second).After(at) && !p.Dropped {
+		if p := &s.Points[i]; !p.Time.Truncate(time.Second).After(at) && !p.Dropped && !p.Replaced {
 			fmt.Fprintln(f.Err, f.distance(p, at))
 			return p, nil
 		}
@@ -217,6 +217,10 @@ func absolute(paths ...*string) (err error) {
 
 func (f *followerCommands) open() *cobra.Command {
 	q := &follower.Request{Verb: follower.VerbOpen}
+	open := f.onPoint(q, func(s *follower.Status, p *history.Point) string {
+		return f.describe(p) + " is open at " + openedAt(s.Opened) + "; srrctl follow close ends that"
+	})
+	var yes bool
 	cmd := &cobra.Command{
 		Use: "open POINT [--mount DIRECTORY | --nbd SOCKET]", Short: "Open a point, for a rehearsal, a backup or a lost file",
 		Long: `Serves a point as a block device, while replication continues. It can be written to, so
@@ -224,14 +228,23 @@ a journal can be replayed and an application started. Those writes take room in 
 history's directory, or in memory while that is full, and end with "srrctl follow close".
 The point stays as it is.
 
+With --take-over, this host runs the disk in place of the source, whose replicas are set aside.
+Replication rests, and the writes are kept: after a close or a crash they are the last point,
+which is pinned. Open that in the same way to continue, or send it back with "srrctl follow restore".
+
 One point can be open at a time. A restart of the follower's process closes it.`,
 		Example: "  srrctl follow open 09:30 --mount /mnt/test\n  srrctl follow open last --nbd /run/test.sock",
 		Args:    args("POINT"),
 		PreRunE: func(*cobra.Command, []string) error { return absolute(&q.Mount, &q.Socket) },
-		RunE: f.onPoint(q, func(s *follower.Status, p *history.Point) string {
-			return f.describe(p) + " is open at " + openedAt(s.Opened) + "; srrctl follow close ends that"
-		}),
+		RunE: func(cmd *cobra.Command, given []string) error {
+			if q.TakeOver {
+				return f.takeOver(cmd.Context(), *q, given[0], yes)
+			}
+			return open(cmd, given)
+		},
 	}
+	cmd.Flags().BoolVar(&q.TakeOver, "take-over", false, "run on it in place of the source, and keep the writes")
+	cmd.Flags().BoolVar(&yes, "yes", false, "confirm --take-over without a prompt")
 	cmd.Flags().StringVar(&q.Mount, "mount", "", "mount its file system at `DIRECTORY`")
 	cmd.Flags().StringVar(&q.MountOptions, "mount-options", "", "`OPTIONS` as for mount -o")
 	cmd.Flags().StringVar(&q.Socket, "nbd", "", "serve it by NBD at the unix `SOCKET` instead, as for qemu")
@@ -244,14 +257,17 @@ func openedAt(o *follower.Opened) string { return cmp.Or(o.Mount, o.Device, o.So
 func (f *followerCommands) close() *cobra.Command {
 	q := follower.Request{Verb: follower.VerbClose}
 	cmd := &cobra.Command{
-		Use: "close", Short: "Close the open point, and discard what was written to it",
-		Long:    "Unmounts and detaches the open point. It is refused while a program uses that.",
+		Use: "close", Short: "Close the open point",
+		Long:    "Unmounts and detaches the open point. It is refused while a program uses that.\nWhat was written to it is discarded, unless it was opened with --take-over.",
 		Example: "  srrctl follow close",
 		Args:    args(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, err := f.ask(cmd.Context(), q)
 			if err != nil {
 				return err
+			}
+			if !s.TookOver.IsZero() && s.Last() != nil {
+				return f.report(&s, "no point is open; the writes of the takeover are in "+f.describe(s.Last()))
 			}
 			return f.report(&s, "no point is open")
 		},

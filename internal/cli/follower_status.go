@@ -54,6 +54,9 @@ func (f *followerCommands) printStatus(s *follower.Status) {
 	if s.Promoted.IsZero() {
 		rows = append(rows, []cell{text("last point"), f.lastPoint(s)}, []cell{text("history"), f.historySummary(s)})
 	}
+	if s.Restore.Point != "" {
+		rows = append(rows, []cell{text("restore"), restoreState(&s.Restore)})
+	}
 	if s.Opened != nil {
 		rows = append(rows, []cell{text("open"), textf("%s at %s", s.Opened.Point, openedAt(s.Opened))})
 	}
@@ -62,8 +65,8 @@ func (f *followerCommands) printStatus(s *follower.Status) {
 
 func (f *followerCommands) state(s *follower.Status) cell {
 	switch {
-	case s.MustStop && s.Promoted.IsZero():
-		return in(red, "has taken over; the source may still run, and is asked to stop"+explained(s.Stop.Problem))
+	case !s.TookOver.IsZero():
+		return f.takeoverState(s)
 	case s.MustStop:
 		return in(red, "promoted at the point from "+f.clock(s.Promoted)+"; the former source may still run, and is asked to stop"+explained(s.Stop.Problem))
 	case !s.Promoted.IsZero():

@@ -53,7 +53,10 @@ func (r *Record) Accept(node string, now time.Time) error {
 		return fmt.Errorf("%s has no replica", node)
 	case own.Good:
 		return fmt.Errorf("the replica of %s is up to date: nothing has to be accepted", node)
+	case r.Restore.Node == node:
+		return ErrRestoring
 	}
+	r.endRestore()
 	if r.HasYielded(r.History) { // Otherwise the operator may not know of a promotion, whose request must still apply.
 		r.BeginHistory()
 	}
@@ -93,6 +96,7 @@ func (r *Record) SetAside(node string, losses uint64) {
 	}
 	c.Good = false
 	c.WasGood = false
+	c.Held = false
 	c.Aside = true
 	c.Full = true
 }
@@ -142,6 +146,9 @@ func (r *Record) Loss(node string) string {
 			loss += ". The replica of " + node + " was outdated before: prefer that of " + strings.Join(last, " or ")
 		}
 		return loss + mixed
+	}
+	if r.Restore.Node != "" {
+		return "this gives up the restore to " + r.Restore.Node + ". The disk continues from what " + node + " had before it" + mixed
 	}
 	if good == nil {
 		return "the voters that knew which replica is the newest are lost. If another replica is newer than that of " + node + ", its additional writes are not used; the other replicas are set aside" + mixed

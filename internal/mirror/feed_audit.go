@@ -50,7 +50,7 @@ func (h *Primary) auditFound(s *session, l *feedLink, r Range) {
 		replicasDiffer := slices.ContainsFunc(h.verify.ranges, func(d Range) bool { return d.Off <= off && off < d.End() })
 		return replicasDiffer || s.backlog.explains(off)
 	}
-	for run, i := range runsOf(r, isExplained) {
+	for run, i := range RunsOf(r, isExplained) {
 		if isExplained(i) {
 			s.backlog.add(run.Off, run.Length)
 			continue

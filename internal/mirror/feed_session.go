@@ -145,7 +145,7 @@ func (h *Primary) FollowerResponded(now time.Duration, a FeedResponse) error {
 		h.confirm(l, t, a.Point)
 	case t.Kind == Compare:
 		differs := func(i int) bool { return len(a.Sums) != len(t.sums) || a.Sums[i] != t.sums[i] }
-		for run, i := range runsOf(Range{Off: t.Off, Length: t.Length}, differs) {
+		for run, i := range RunsOf(Range{Off: t.Off, Length: t.Length}, differs) {
 			switch {
 			case !differs(i):
 			case t.cause == forAudit:

@@ -108,6 +108,7 @@ func (r *Record) hasRoomForFollower() bool {
 	worst.Verify = Verify{}
 	worst.Clean = true
 	worst.Superseded = false
+	worst.endRestore()
 	worst.Resize = true
 	worst.Size = max(r.Size, 1<<49) // It may grow, and be upgraded.
 	worst.Upgraded = MaxGeneration
@@ -140,6 +141,7 @@ func (c *Replica) Follows() bool { return c.ID == followingID }
 func (r *Record) BeginFollowing(node string, now time.Time) {
 	r.Clean = false
 	r.Superseded = false
+	r.endRestore()
 	r.Make = ""
 	r.Follower.Point = Point{}
 	for i := range r.Copies {

@@ -35,8 +35,8 @@ func (r *Record) Upgrade() {
 // converted reports whether the voters know that a replica has reached a generation after the upgrade.
 func (r *Record) converted(c *Replica) bool { return r.Upgraded != 0 && c.Generation >= r.Upgraded }
 
-// headFormat is Format as encoded in a header or an op, where 0 stands for format 1.
-func (r *Record) headFormat() int {
+// HeadFormat is Format as encoded in a header or an op, where 0 stands for format 1.
+func (r *Record) HeadFormat() int {
 	if r.Upgraded != 0 {
 		return LatestFormat
 	}
@@ -46,7 +46,7 @@ func (r *Record) headFormat() int {
 // NewHead is the header of a replica that is being created.
 func (r *Record) NewHead(c *Replica, g Geometry) Head {
 	g.Pad = r.Pad
-	return Head{Mirror: r.Mirror, ID: c.ID, Geometry: g, Generation: 1, Format: r.headFormat(), Sector: r.Sector}
+	return Head{Mirror: r.Mirror, ID: c.ID, Geometry: g, Generation: 1, Format: r.HeadFormat(), Sector: r.Sector}
 }
 
 // convert raises the generation without waiting for a write.

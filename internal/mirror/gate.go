@@ -17,6 +17,8 @@ type Head struct {
 	Format int `json:",omitempty"`
 	// Resyncing: a resync has begun and not completed, so the data are inconsistent.
 	Resyncing bool `json:",omitempty"`
+	// Restoring: the data are a part of a follower's point, and cannot even be accepted. Resyncing is set, too.
+	Restoring bool `json:",omitempty"`
 	// Follows: a follower process writes the data, which are consistent only together with its history. Resyncing is set, too.
 	Follows bool `json:",omitempty"`
 	// Blank: the replica was created as all zeros, and no primary has opened it since.
@@ -148,6 +150,8 @@ func (g *Gate) Advance(op *Op) {
 	}
 	if op.Generation > g.head.Generation || op.Generation == 0 {
 		g.head.Resyncing = op.Kind == Checkpoint
+		wasRestoring := g.head.Restoring && g.head.Resyncing
+		g.head.Restoring = op.Restores || wasRestoring
 	}
 	if at := (Position{g.head.Epoch, op.Number}); op.Kind != Checkpoint && op.Generation != 0 && at.compare(g.head.Synced) > 0 {
 		g.head.Synced = at

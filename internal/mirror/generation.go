@@ -49,7 +49,7 @@ func (h *Primary) checkGeneration(p *peer, generation uint64) error {
 func (h *Primary) advance(then func()) {
 	h.generation++
 	h.changed, h.advanced = false, true
-	p := &pending{Op: Op{Kind: Advance, Generation: h.generation, Format: h.record.headFormat()}}
+	p := &pending{Op: Op{Kind: Advance, Generation: h.generation, Format: h.record.HeadFormat()}}
 	p.onDone = func() {
 		for _, c := range h.peers {
 			if p.advanced&^p.awaiting&c.bit() != 0 {

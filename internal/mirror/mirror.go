@@ -68,8 +68,8 @@ type Range struct{ Off, Length int64 }
 // End is the offset after the range.
 func (r Range) End() int64 { return r.Off + r.Length }
 
-// runsOf divides a range into runs of blocks with the same key. It yields each with the number of its first block.
-func runsOf[K comparable](r Range, key func(block int) K) iter.Seq2[Range, int] {
+// RunsOf divides a range into runs of blocks with the same key. It yields each with the number of its first block.
+func RunsOf[K comparable](r Range, key func(block int) K) iter.Seq2[Range, int] {
 	return func(yield func(Range, int) bool) {
 		for first, n := 0, int(r.Length/BlockSize); first < n; {
 			after := first + 1

@@ -43,6 +43,7 @@ type Op struct {
 	Bitmap      DirtyBitmap // of Clear and Checkpoint
 	Generation  uint64      // of Advance, Checkpoint and ResyncDone
 	Format      int         // of the same kinds; as in Head
+	Restores    bool        // of Checkpoint: as Head.Restoring. It is never sent
 	Sources     []string    // of Repair: nodes whose replicas have the current data of the range
 	Mismatch    bool        // of Repair, and of a Resync to the follower: the range has corrupt data
 	Summed      bool        // of Read: it is answered with checksums, and its data are not needed

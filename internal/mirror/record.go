@@ -39,7 +39,8 @@ type Record struct {
 	// History counts how often the disk has continued after it was superseded or restored.
 	History uint32 `json:"h,omitempty"`
 	// Superseded: the follower's site has taken over, and no replica is up to date. It takes the room of Clean.
-	Superseded bool `json:"sup,omitempty"`
+	Superseded bool    `json:"sup,omitempty"`
+	Restore    Restore `json:"restore,omitzero"`
 }
 
 // MaxRecord is the longest record that the voters accept, in bytes.
@@ -71,6 +72,8 @@ type Replica struct {
 	Full bool `json:"full,omitempty"`
 	// WasGood: it was up to date when the disk was superseded, and is unchanged since. It takes the room of Mixed.
 	WasGood bool `json:"was,omitempty"`
+	// Held: it is set aside only until the restore is complete.
+	Held bool `json:"held,omitempty"`
 }
 
 // Stale reports whether a replica whose header has that generation is older than the voters know it, as
@@ -137,6 +140,7 @@ func (r *Record) After(losses uint64) bool {
 		c := &r.Copies[i]
 		c.Good, c.Aside, c.Mixed, c.New, c.Overwrite = false, true, true, false, false
 		c.WasGood = false
+		c.Held = false
 	}
 	return true
 }
@@ -198,6 +202,8 @@ func (r *Record) Lacks(node string, now time.Time) string {
 		return ""
 	case r.followsSite():
 		return "follows another site, and starts after srrctl follow promote"
+	case r.Restore.Node != "":
+		return RestoringText
 	case r.Superseded:
 		return SupersededText
 	case good == nil:

@@ -77,7 +77,7 @@ func (h *Primary) beginResync(p *peer) {
 		return
 	}
 	h.generation++
-	op := Op{Kind: Checkpoint, Bitmap: dirty, Generation: h.generation, Format: h.record.headFormat()}
+	op := Op{Kind: Checkpoint, Bitmap: dirty, Generation: h.generation, Format: h.record.HeadFormat()}
 	h.enqueue(&pending{Op: op, targets: p.bit(), resync: r, onDone: func() { r.checkpointed, p.generation = true, op.Generation }})
 }
 
@@ -262,7 +262,7 @@ func (h *Primary) compare(r *resync, p piece) {
 		own, other := op.sums[h.local], op.sums[r.peer]
 		differs := func(i int) bool { return own == nil || other == nil || own[i] != other[i] }
 		var copies []piece
-		for run, i := range runsOf(p.Range, differs) {
+		for run, i := range RunsOf(p.Range, differs) {
 			if differs(i) {
 				copies, r.streak = append(copies, piece{Range: run, kind: Resync}), r.streak+run.Length
 				continue
@@ -297,7 +297,7 @@ func (h *Primary) finish(r *resync) {
 	op := Op{Kind: ResyncDone}
 	if r.peer.extended {
 		h.generation++
-		op.Generation, op.Format = h.generation, h.record.headFormat()
+		op.Generation, op.Format = h.generation, h.record.HeadFormat()
 	}
 	h.enqueue(&pending{Op: op, targets: r.peer.bit(), resync: r, onDone: func() { r.complete, r.peer.generation = true, op.Generation }})
 }

@@ -146,7 +146,7 @@ func (h *Primary) check(s *scrub, c *check) {
 			verdicts[i] = h.vote(s, op.sums, i)
 		}
 		c.differing = nil
-		for run, i := range runsOf(c.Range, func(i int) verdict { return verdicts[i] }) {
+		for run, i := range RunsOf(c.Range, func(i int) verdict { return verdicts[i] }) {
 			if verdicts[i].wrong == 0 {
 				continue
 			}

@@ -228,7 +228,7 @@ func (h *Primary) alternatives(c *peer) (others replicaSet) {
 // cache. The voters are not told of the generation, since their disks may be stalled too.
 func (h *Primary) probe(targets replicaSet) *pending {
 	h.generation++
-	p := &pending{Op: Op{Kind: Advance, Generation: h.generation, Format: h.record.headFormat()}, targets: targets}
+	p := &pending{Op: Op{Kind: Advance, Generation: h.generation, Format: h.record.HeadFormat()}, targets: targets}
 	p.onDone = func() { h.wake = h.now }
 	h.enqueue(p)
 	return p

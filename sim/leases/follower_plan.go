@@ -26,7 +26,7 @@ func (w *world) planFollower() {
 	for range w.random.IntN(40) {
 		w.at(w.between(length, w.mended), f.fault)
 	}
-	for _, rare := range []func(){f.restore, f.requestStop, f.forcePromotion, f.readmit, w.acceptReplica, w.restoreSite} {
+	for _, rare := range []func(){f.restore, f.requestStop, f.forcePromotion, f.readmit, w.acceptReplica, w.restoreSite, f.planRestore, f.planTakeover} {
 		if w.random.IntN(4) == 0 {
 			w.at(w.between(length, w.mended-3*length), rare)
 		}
@@ -349,13 +349,15 @@ func (w *world) replaceSite(r *mirror.Record, change func()) {
 			h.lost = false
 			h.powerOn()
 		})
+	}
+	change()
+	for _, h := range w.hosts {
 		if b := h.disk.entries["disk"]; b != nil {
 			e, _ := lease.DecodeEntry(b) // startVoter checks the codec
 			e.Record.Data = r.String()
 			h.disk.entries["disk"] = e.Encode(nil)
 		}
 	}
-	change()
 	c := &w.contents
 	for b := range blocks {
 		c.possible[b] = map[int]bool{undefined: true}

@@ -56,6 +56,7 @@ func TestFollowerSchedules(t *testing.T) {
 		"points", "removed points", "open points", "spoiled rounds", "resumed sessions", "sessions from a known point", "full histories",
 		"crashes within a call", "restored followers", "refused restores", "restored sites", "accepted replicas", "planned promotions",
 		"rollbacks", "interrupted rollbacks", "abandoned points", "failbacks", "corrupted images", "points pinned for another history",
+		"restores", "restores that were interrupted at each step", "restores that were refused for lack of room", "takeovers",
 		"unreadable blocks at the source", "blocks checked against the recorded point",
 	} {
 		if reached[what] == 0 {

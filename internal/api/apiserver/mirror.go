@@ -28,6 +28,10 @@ func (s *Server) changeMirror(ctx context.Context, c *api.MirrorChange) (api.Rep
 		return api.Reply{}, invalidf("the interval and the maximum age of a follower's points are at most 30 days")
 	case c.SizeBytes < 0:
 		return api.Reply{}, invalidf("size_bytes is negative")
+	case c.Do == api.MirrorRestore && !callerOf(ctx).mayActOnBehalf():
+		return api.Reply{}, &api.Refusal{
+			Rule: "mirror", Text: "only root on a server can consent to a restore", Advice: "run the command there, with sudo",
+		}
 	case !able || s.backend.Snapshot().Quorum == nil:
 		return api.Reply{}, errNoQuorum
 	}

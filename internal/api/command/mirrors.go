@@ -199,6 +199,20 @@ has failed. A disk cannot shrink.`,
 		}},
 	},
 	{
+		Words: "mirror restore", Request: &api.MirrorChange{Do: api.MirrorRestore},
+		Help: Help{
+			Usage: "SERVICE",
+			Short: "Let a follower replace the data of a stopped disk by one of its points",
+			Long: `Prints a token for "srrctl follow restore POINT" on the follower, and changes nothing yet.
+Run it as root on a node with an up-to-date replica, which is the one that is written.
+
+The token is valid for one restore within an hour, and ends when the disk runs or srrd restarts.
+Anyone who has it can read and overwrite the disk, and becomes its follower, so keep it secret.`,
+			Example: "  srrctl stop db\n  srrctl mirror restore disk",
+		},
+		Params: []Param{disk},
+	},
+	{
 		Words: "mirror follower", Request: &api.MirrorChange{Do: api.MirrorFollower}, Runs: OnPrimary,
 		Help: Help{
 			Usage: "SERVICE",

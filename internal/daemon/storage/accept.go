@@ -161,6 +161,11 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 			Rule: "mirror", Text: "the device of " + c.Node + " follows another site, and is consistent only together with its history", List: lines,
 			Advice: "on " + c.Node + ": srrctl follow promote",
 		}
+	case h.Restoring, r.Restore.Node == c.Node:
+		return "", &api.Refusal{
+			Rule: "mirror", Text: "the replica of " + c.Node + " cannot be accepted: " + mirror.ErrRestoring.Error(), List: lines,
+			Advice: "repeat the restore, with srrctl mirror restore " + c.Service + " on " + c.Node + "; or accept another replica",
+		}
 	case has && !r.Lists(c.Node, h):
 		loss = rebuildLoss(c, &r)
 		r, err = s.rebuild(c)

@@ -86,7 +86,7 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 		}
 		return reply, err
 	}
-	if c.Do == api.MirrorFollower || c.Do == api.MirrorFollow || c.Do == api.MirrorForgetSource {
+	if slices.Contains([]string{api.MirrorFollower, api.MirrorFollow, api.MirrorForgetSource, api.MirrorRestore}, c.Do) {
 		if reply, err = st.changeFollower(ctx, &c); err != nil {
 			return api.Reply{}, refusedMirror(c.Service, err)
 		}

@@ -17,16 +17,18 @@ import (
 // tokenValid is how long the token of a follower can be used.
 const tokenValid = 24 * time.Hour
 
-// changeFollower carries out the operations follower, follow and forget-source.
+// changeFollower carries out the operations follower, follow, forget-source and restore.
 func (st *Storage) changeFollower(ctx context.Context, c *api.MirrorChange) (reply api.Reply, err error) {
-	if c.Do == api.MirrorFollow {
+	switch c.Do {
+	case api.MirrorRestore:
+		return st.consentToRestore(ctx, c)
+	case api.MirrorFollow:
 		if reply, err = st.beginFollowing(ctx, c); err != nil {
 			return reply, err
 		}
 		_, err = st.endRequest(ctx, c.Service)
 		return reply, err
-	}
-	if c.Do == api.MirrorForgetSource {
+	case api.MirrorForgetSource:
 		return st.forgetSource(ctx, c.Service)
 	}
 	data, _ := st.client.Record(st.id(c.Service))
@@ -40,7 +42,7 @@ func (st *Storage) changeFollower(ctx context.Context, c *api.MirrorChange) (rep
 	case c.Remove:
 		reply.Text = "the follower of " + c.Service + " is revoked; srrctl follow stop there ends its process"
 	case !isEnrolled || c.Replace:
-		token, err := st.newToken(ctx, c.Service, &r)
+		token, err := st.newToken(ctx, c, &r)
 		if err != nil {
 			return reply, err
 		}
@@ -92,8 +94,9 @@ func (st *Storage) changeRecord(ctx context.Context, c *api.MirrorChange, change
 	})
 }
 
-// newToken refuses unless every node with a replica can feed a follower: an older primary would erase it from the record.
-func (st *Storage) newToken(ctx context.Context, service string, r *mirror.Record) (*follower.Token, error) {
+// newToken refuses unless every node with a replica supports the operation: an older one would erase it from the record.
+func (st *Storage) newToken(ctx context.Context, c *api.MirrorChange, r *mirror.Record) (*follower.Token, error) {
+	service := c.Service
 	if other := st.followedSibling(service); other != "" {
 		return nil, &api.Refusal{
 			Rule: "mirror", Text: other + " in the same group has a follower, and the points of two disks would not belong together",
@@ -111,11 +114,13 @@ func (st *Storage) newToken(ctx context.Context, service string, r *mirror.Recor
 			list = append(list, fmt.Sprintf("%s could not be asked: %v", node, failed[i]))
 		case answers[i].Source == nil:
 			list = append(list, node+" runs the mirror process of a version without followers")
+		case c.Do == api.MirrorRestore && !answers[i].Restores:
+			list = append(list, node+" runs the mirror process of a version without restores")
 		}
 	}
 	if list != nil {
 		return nil, &api.Refusal{
-			Rule: "mirror", Text: "not every node with a replica is known to support a follower; nothing was changed", List: list,
+			Rule: "mirror", Text: "not every node with a replica is known to support a " + c.Do + "; nothing was changed", List: list,
 			Advice: "upgrade and start SRR on those nodes. For a node that is gone for good: srrctl mirror remove " + service + " NODE",
 		}
 	}
@@ -139,17 +144,12 @@ func (st *Storage) beginFollowing(ctx context.Context, c *api.MirrorChange) (api
 	if data, known := st.client.Record(st.id(c.Service)); known && data == "" {
 		return api.Reply{Text: c.Service + " has no replicas in this cluster"}, nil
 	}
-	for end := time.Now().Add(loanTime); isStopped(st.host.Snapshot(), c.Service); {
-		err := st.amendUnused(ctx, c.Service, func(k lease.Value) (string, error) {
-			r, err := mirror.Parse(mirrorData(k))
+	if isStopped(st.host.Snapshot(), c.Service) {
+		err := st.amendStopped(ctx, c.Service, func(_ lease.Value, r *mirror.Record) error {
 			r.BeginFollowing(self, time.Now())
-			return r.String(), err
+			return nil
 		})
-		refusal, isRefused := errors.AsType[*api.Refusal](err)
-		isHeld := isRefused && refusal.Rule == "in-use"
-		if !isHeld || time.Now().After(end) || !clock.Pause(ctx, time.Second) {
-			return api.Reply{Text: "the replicas of " + c.Service + " in this cluster are set aside, so that it cannot start here"}, err
-		}
+		return api.Reply{Text: "the replicas of " + c.Service + " in this cluster are set aside, so that it cannot start here"}, err
 	}
 	return api.Reply{}, &api.Refusal{
 		Rule: "in-use", Text: c.Service + " is not stopped in this cluster, and its device cannot follow another site meanwhile",
@@ -159,3 +159,21 @@ func (st *Storage) beginFollowing(ctx context.Context, c *api.MirrorChange) (api
 
 // loanTime is how long a node may keep the lease of a stopped disk after the promotion of its follower.
 const loanTime = 15 * time.Second
+
+// amendStopped changes the record of a stopped disk. It waits while a node still holds the lease.
+func (st *Storage) amendStopped(ctx context.Context, service string, change func(lease.Value, *mirror.Record) error) error {
+	for end := time.Now().Add(loanTime); ; {
+		err := st.amendUnused(ctx, service, func(k lease.Value) (string, error) {
+			r, err := mirror.Parse(mirrorData(k))
+			if err == nil {
+				err = change(k, &r)
+			}
+			return r.String(), err
+		})
+		refusal, isRefused := errors.AsType[*api.Refusal](err)
+		isHeld := isRefused && refusal.Rule == "in-use"
+		if !isHeld || time.Now().After(end) || !clock.Pause(ctx, time.Second) {
+			return err
+		}
+	}
+}

@@ -44,6 +44,7 @@ type Storage struct {
 
 	processDown atomic.Bool // the mirror process has not been running for a while
 	merging     atomic.Bool // see prepareMerge
+	restoring   atomic.Bool // see advanceRestore
 	supervising sync.WaitGroup
 	// changingRequest is held by changeSourceRequest: two claims of one node would overtake each other.
 	changingRequest sync.Mutex
@@ -128,6 +129,7 @@ func (st *Storage) Tick(time.Duration) {
 			standby := st.host.Core().WhyStays(st.host.Config().Service(name).Unit(), selection.ForFaultyReplica) == ""
 			st.client.SetSuccessors(st.id(name), mirror.Successors{Ineligible: ineligible(s, name), Standby: standby})
 			st.yieldToFollower(s, name)
+			st.advanceRestore(name)
 		}
 	}
 	st.client.SetCRLs(st.identity.UnsavedCRLs()) // those that could not be written, as on a full disk

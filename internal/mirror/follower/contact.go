@@ -39,7 +39,7 @@ func (p *process) noteWelcome(w *server.Welcome) {
 
 // isLate reports whether an operator has to act because no points arrive.
 func (c *contact) isLate(now time.Time, s *Status, source *server.Source) bool {
-	if !source.IsComplete() || !s.Promoted.IsZero() || s.MustStop || c.isSuperseded {
+	if !source.IsComplete() || !s.Promoted.IsZero() || !s.TookOver.IsZero() || s.MustStop || c.isSuperseded {
 		return false
 	}
 	if s.NoOffer && c.restingAt.After(c.pointAt) && now.Sub(c.restingAt) < contactValid {

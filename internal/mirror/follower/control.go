@@ -26,6 +26,8 @@ type Verb string
 const (
 	VerbStatus     Verb = "status"
 	VerbOpen       Verb = "open"
+	VerbTakeOver   Verb = "take-over" // a verb of its own, since an older process would ignore a field
+	VerbRestore    Verb = "restore"
 	VerbClose      Verb = "close"
 	VerbPin        Verb = "pin"
 	VerbDrop       Verb = "drop"
@@ -45,6 +47,9 @@ type Request struct {
 	Named string `json:"named,omitempty"`
 	// ID identifies a run of VerbStopSource.
 	ID string `json:"id,omitempty"`
+	// Token and Overwrite belong to VerbRestore.
+	Token     string `json:"token,omitempty"`
+	Overwrite bool   `json:"overwrite,omitempty"`
 }
 
 type response struct {
@@ -80,15 +85,21 @@ type Status struct {
 	ReceivedBytes int64 `json:"received_bytes"`
 	ComparedBytes int64 `json:"compared_bytes"`
 
-	Stop StopProgress `json:"stop,omitzero"`
-	// Promoted and MustStop are as in Settings.
+	Stop    StopProgress `json:"stop,omitzero"`
+	Restore Restoring    `json:"restore,omitzero"`
+	// TookOver, Promoted and MustStop are as in Settings.
+	TookOver time.Time `json:"took_over,omitzero"`
 	Promoted time.Time `json:"promoted,omitzero"`
 	MustStop bool      `json:"must_stop,omitempty"`
 }
 
-// Last returns the newest point that can be read, or nil.
+// Last returns the newest point that can be read, or nil. It passes over those that a restore has saved.
 func (s *Status) Last() *history.Point {
-	if n := len(s.Points); n > 0 && s.Points[n-1].IsReadable() {
+	n := len(s.Points)
+	for n > 1 && s.Points[n-1].Replaced {
+		n--
+	}
+	if n > 0 && s.Points[n-1].IsReadable() {
 		return &s.Points[n-1]
 	}
 	return nil
@@ -103,6 +114,7 @@ func (s *Status) describe(name string, from *Settings) {
 	s.History = from.History
 	s.Standalone = from.Standalone
 	s.KeepSeconds = from.Keep.Seconds()
+	s.TookOver = from.TookOver
 	s.Promoted = from.Promoted
 	s.MustStop = from.MustStop
 }
@@ -161,7 +173,10 @@ func (p *process) handle(ctx context.Context, q *Request) error {
 	p.command.Lock()
 	defer p.command.Unlock()
 	switch q.Verb {
-	case VerbOpen:
+	case VerbRestore:
+		return p.restore(ctx, q)
+	case VerbOpen, VerbTakeOver:
+		q.TakeOver = q.Verb == VerbTakeOver
 		return p.openView(ctx, q.Opened, q.MountOptions)
 	case VerbClose:
 		return p.closeView(q.Force)

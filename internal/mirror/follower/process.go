@@ -106,6 +106,9 @@ func (p *process) step(ctx context.Context) error {
 	if !s.Promoted.IsZero() {
 		return p.stepPromoted(&s)
 	}
+	if p.hasTakenOver() {
+		return p.read(func(*store) error { return nil })
+	}
 	if s.Standalone {
 		return cmp.Or(p.read(func(*store) error { return nil }), errStandalone)
 	}
@@ -197,6 +200,10 @@ func (p *process) openStore() (err error) {
 	}
 	p.store, err = p.home.openStore(&s)
 	if err != nil {
+		return err
+	}
+	if err := p.store.Seal(localPoint()); err != nil {
+		p.closeStore()
 		return err
 	}
 	if id := p.openPoint(); id != "" {

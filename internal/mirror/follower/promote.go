@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"time"
 
 	"srr/internal/mirror"
 	"srr/internal/mirror/history"
@@ -17,15 +18,12 @@ func (p *process) promote(id, named string, force bool) error {
 	}
 	err := p.writePoint(id, func(st *store, point history.Point) error {
 		p.mu.Lock()
-		conn, final := p.conn, p.stop.progress.Final
+		final := p.stop.progress.Final
 		p.mu.Unlock()
 		if !force && id != final {
 			return refusal{errors.New("the points have changed meanwhile; give the command again")}
 		}
-		p.session = ""
-		if conn != nil {
-			conn.Close()
-		}
+		p.endFeed()
 		switch err := st.RollBack(id); {
 		case errors.Is(err, history.ErrDamaged) || errors.Is(err, history.ErrUnreadable):
 			return fmt.Errorf("nothing is promoted: %w. Name another point, or copy what is readable after srrctl follow open %s", err, id)
@@ -37,6 +35,7 @@ func (p *process) promote(id, named string, force bool) error {
 			s.PromotedPoint = id
 			s.PromotedAs = named
 			s.Planned = !force
+			s.TookOver = time.Time{}
 			s.BeginSuperseding()
 		})
 	})

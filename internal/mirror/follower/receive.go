@@ -47,6 +47,9 @@ func (p *process) follow(ctx context.Context, conn *server.SourceConn) error {
 func (p *process) attach(conn *server.SourceConn) error {
 	var changed *mirror.Attachment
 	err := p.write(func(st *store) (err error) {
+		if p.hasTakenOver() {
+			return refusal{errTookOver}
+		}
 		p.setConn(conn)
 		if p.session != "" && p.session == conn.Offer.Session {
 			return nil

@@ -81,6 +81,8 @@ type Settings struct {
 	Seed  []byte `json:"seed"`
 	Token []byte `json:"token,omitempty"`
 
+	// TookOver is since when this host runs on a point instead of following; zero: it does not.
+	TookOver time.Time `json:"took_over,omitzero"`
 	// Promoted is the time of the point that the device was given; zero: it still follows.
 	Promoted      time.Time `json:"promoted,omitzero"`
 	PromotedPoint string    `json:"promoted_point,omitempty"` // its ID; 1.1.0 has not stored it

@@ -240,5 +240,6 @@ func convert(ctx context.Context, s *Settings, dir *directory) error {
 	h.Resyncing = true
 	h.Follows = true
 	h.Blank = false
+	h.Restoring = false
 	return d.SaveHead(h)
 }

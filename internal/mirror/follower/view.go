@@ -27,13 +27,22 @@ type Opened struct {
 	Socket string `json:"socket,omitempty"`
 	Device string `json:"device,omitempty"`
 	Mount  string `json:"mount,omitempty"`
+	// TakeOver: its writes are kept; see takeover.go.
+	TakeOver bool `json:"take_over,omitempty"`
 }
 
 var errViewOpen = errors.New("a point is open: srrctl follow close")
 
+// viewDisk has the content of the open point.
+type viewDisk interface {
+	server.BlockDisk
+	close() error
+}
+
 // view is the open point.
 type view struct {
-	disk   *pointDisk
+	point  history.Point
+	disk   viewDisk    // nil while it is being opened
 	kernel *nbd.Device // nil with a socket
 	stop   func()      // ends the service of the socket
 }
@@ -68,22 +77,26 @@ func (p *process) openView(ctx context.Context, o Opened, options string) error 
 	if p.view != nil {
 		return errors.New("a point is open already: srrctl follow close")
 	}
-	d := &pointDisk{process: p}
+	v := &view{}
 	var sector int
 	err := p.writePoint(o.Point, func(st *store, point history.Point) error {
 		if err := st.View(o.Point); err != nil {
 			return refusal{err}
 		}
-		d.point = point
+		v.point = point
 		sector = st.image.Head().Sector
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	p.view = &view{disk: d}
-	p.setOpened(&Opened{Point: o.Point})
-	if err := p.serveView(ctx, &o, options, sector); err != nil {
+	p.view = v
+	p.setOpened(&Opened{Point: o.Point, TakeOver: o.TakeOver})
+	err = p.serveView(ctx, &o, options, sector)
+	if err == nil && o.TakeOver {
+		err = p.completeTakeover(&v.point)
+	}
+	if err != nil {
 		return errors.Join(err, p.closeView(true))
 	}
 	p.setOpened(&o)
@@ -95,11 +108,15 @@ func (p *process) serveView(ctx context.Context, o *Opened, options string, sect
 	if err := p.preparePoint(ctx, o.Point); err != nil {
 		return err
 	}
-	v.disk.scratch, err = p.home.newScratch(p.current().History)
+	if o.TakeOver {
+		v.disk, err = p.revertImage(&v.point)
+	} else {
+		v.disk, err = p.newPointDisk(&v.point)
+	}
 	if err != nil {
 		return err
 	}
-	s, err := nbd.NewServer(server.WithSectors(v.disk, v.disk.point.Size-v.disk.point.Pad, sector))
+	s, err := nbd.NewServer(server.WithSectors(v.disk, v.point.Size-v.point.Pad, sector))
 	if err != nil {
 		return err
 	}
@@ -162,13 +179,16 @@ func (p *process) serveSocket(s *nbd.Server, path string) error {
 	return nil
 }
 
-// closeView ends the open point, and discards its writes. Without force it fails while that is in use. command is held.
-func (p *process) closeView(force bool) error {
+// closeView ends the open point. Without force it fails while that is in use. command is held.
+func (p *process) closeView(force bool) (err error) {
 	v := p.view
 	if v == nil {
 		return nil
 	}
 	if v.kernel != nil {
+		if _, keepsWrites := v.disk.(*imageDisk); keepsWrites && force {
+			syncMounts(v.kernel.Index)
+		}
 		if err := detach(v.kernel.Index, v.kernel.Detach, force); err != nil {
 			return err
 		}
@@ -176,13 +196,20 @@ func (p *process) closeView(force bool) error {
 	if v.stop != nil {
 		v.stop()
 	}
-	if v.disk.scratch != nil {
-		v.disk.scratch.close()
+	if v.disk != nil {
+		err = v.disk.close()
 	}
 	p.view = nil
 	p.setOpened(nil)
 	_ = p.read(func(st *store) error { return st.View("") }) // a store that is not open keeps no point
-	return nil
+	return err
+}
+
+// syncMounts writes out what the kernel has cached for a device that is about to be detached by force.
+func syncMounts(index int) {
+	ctx, cancel := context.WithTimeout(context.Background(), releaseLimit)
+	defer cancel()
+	_ = blockdev.NBD(index).Evict(ctx) // then it is like a power failure
 }
 
 func detach(index int, end func(context.Context) error, force bool) error {
@@ -215,13 +242,27 @@ func (p *process) removeLeftoverView() {
 	}
 }
 
-// pointDisk implements server.BlockDisk.
+// pointDisk implements viewDisk.
 type pointDisk struct {
 	process *process
 	point   history.Point
 
 	mu      sync.RWMutex
 	scratch *scratch
+}
+
+func (p *process) newPointDisk(point *history.Point) (viewDisk, error) {
+	scratch, err := p.home.newScratch(p.current().History)
+	if err != nil {
+		return nil, err
+	}
+	return &pointDisk{process: p, point: *point, scratch: scratch}, nil
+}
+
+// close discards the writes.
+func (d *pointDisk) close() error {
+	d.scratch.close()
+	return nil
 }
 
 func (d *pointDisk) Size() int64 { return d.point.Size }
@@ -268,7 +309,9 @@ func (d *pointDisk) Flush() error { return nil }
 // Trim may do nothing.
 func (d *pointDisk) Trim(int64, int64, bool) error { return nil }
 
-func (d *pointDisk) Zero(off, length int64, _, _ bool) error {
+func (d *pointDisk) Zero(off, length int64, _, _ bool) error { return writeZeros(d, off, length) }
+
+func writeZeros(d nbd.Disk, off, length int64) error {
 	zeros := make([]byte, min(length, mirror.MaxPiece))
 	for end := off + length; off < end; off += int64(len(zeros)) {
 		if err := d.WriteAt(zeros[:min(int64(len(zeros)), end-off)], off, false); err != nil {

@@ -21,6 +21,8 @@ type catalog struct {
 	// Recorded is the oldest point that the source may yet offer.
 	Recorded string   `json:"recorded,omitempty"`
 	Points   []*Point `json:"points"` // the oldest first
+	// Unsealed is set while the image has writes of a takeover that no point has.
+	Unsealed *mirrorSize `json:"unsealed,omitempty"`
 }
 
 func loadCatalog(files Files) (c catalog, err error) {
@@ -31,8 +33,8 @@ func loadCatalog(files Files) (c catalog, err error) {
 	if err := json.Unmarshal(text, &c); err != nil {
 		return c, fmt.Errorf("%w: its catalog cannot be read: %w", ErrDamaged, err)
 	}
-	if c.Format > format {
-		return c, fmt.Errorf("the history has format %d, and this version supports up to %d: upgrade SRR", c.Format, format)
+	if c.Format > formatUnsealed {
+		return c, fmt.Errorf("the history has format %d, and this version supports up to %d: upgrade SRR", c.Format, formatUnsealed)
 	}
 	if slices.ContainsFunc(c.Points, func(p *Point) bool { return p == nil || !mirror.IsPointID(p.ID) }) {
 		return c, fmt.Errorf("%w: its catalog has an invalid point", ErrDamaged)

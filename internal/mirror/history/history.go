@@ -149,6 +149,9 @@ func (h *History) position(id string) int {
 
 // Write changes the image, and keeps every point. Later extents replace earlier ones.
 func (h *History) Write(extents []Extent) error {
+	if h.catalog.Unsealed != nil {
+		return errUnsealed
+	}
 	for len(extents) > 0 {
 		n := disjoint(extents)
 		if err := h.write(extents[:n]); err != nil {
@@ -198,7 +201,7 @@ func (h *History) saveOld(last *Point, extents []Extent) error {
 		for off, old := range olds[i].blocks() {
 			switch {
 			case x.has(off):
-			case failed != nil && h.readImage(old, off) != nil: // The write remaps the sector.
+			case failed != nil && h.ReadImage(old, off) != nil: // The write remaps the sector.
 				records.addLost(off)
 			case !bytes.Equal(old, extents[i].Data[off-extents[i].Off:][:mirror.BlockSize]):
 				records.add(off, old)
@@ -215,7 +218,8 @@ func (h *History) saveOld(last *Point, extents []Extent) error {
 	return nil
 }
 
-func (h *History) readImage(p []byte, off int64) error {
+// ReadImage reads whole blocks of the image, at most mirror.MaxPiece.
+func (h *History) ReadImage(p []byte, off int64) error {
 	return h.image.Read([]Extent{{Off: off, Data: p}})[0]
 }
 
@@ -253,19 +257,33 @@ func (h *History) append(p *Point, records []byte) error {
 // is confirmed instead. recorded is the point that the source's voters have.
 func (h *History) Commit(next Point, recorded string) (id string, err error) {
 	h.catalog.Recorded = recorded
+	if last := h.unchangedLast(&next); last != nil {
+		last.Confirmed = next.Time
+		last.Replaced = false
+		return last.ID, h.catalog.store(h.files)
+	}
+	return next.ID, h.add(next)
+}
+
+// unchangedLast returns the last point if the image has its content, and next its size.
+func (h *History) unchangedLast(next *Point) *Point {
 	last := h.last()
 	isUnchanged := last != nil && last.isIntact() && last.Length == 0
 	if isUnchanged && last.Size == next.Size && last.Pad == next.Pad {
-		last.Confirmed = next.Time
-		return last.ID, h.catalog.store(h.files)
+		return last
 	}
+	return nil
+}
+
+// add makes the present content of the image a new point.
+func (h *History) add(next Point) error {
 	if err := h.image.Flush(); err != nil {
-		return "", err
+		return err
 	}
 	next.Confirmed = next.Time
 	next.Thinning = keepLast
 	h.catalog.Points = append(h.catalog.Points, &next)
-	return next.ID, h.advance()
+	return h.advance()
 }
 
 // advance stores the catalog with the next generation, and gives that to the image.
@@ -367,6 +385,8 @@ type Point struct {
 	Abandoned bool `json:"abandoned,omitempty"`
 	// Suspect: a verification has found that some of its blocks differ from the source. It can still be read.
 	Suspect bool `json:"suspect,omitempty"`
+	// Replaced: a restore has saved it from the source. Only its ID names it, so that a repeated command means the same point.
+	Replaced bool `json:"replaced,omitempty"`
 
 	// Only the catalog has the following. Release 1.1.0 removes them, which does no harm.
 	Thinning int       `json:"thinning,omitempty"`

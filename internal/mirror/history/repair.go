@@ -25,7 +25,7 @@ func (h *History) differing(extents []Extent) (offsets []int64) {
 	present := make([]byte, mirror.BlockSize)
 	for _, e := range extents {
 		for off, block := range e.blocks() {
-			if h.readImage(present, off) != nil || !bytes.Equal(present, block) {
+			if h.ReadImage(present, off) != nil || !bytes.Equal(present, block) {
 				offsets = append(offsets, off)
 			}
 		}

@@ -27,11 +27,11 @@ func (h *History) ReadAt(id string, p []byte, off int64) error {
 	if err != nil {
 		return err
 	}
-	failed := h.readImage(p, off)
+	failed := h.ReadImage(p, off)
 	for at, block := range (Extent{Off: off, Data: p}).blocks() {
 		found, err := h.readUndo(points, block, at)
 		if !found && failed != nil {
-			err = h.readImage(block, at)
+			err = h.ReadImage(block, at)
 		}
 		if err != nil {
 			return err

@@ -51,6 +51,7 @@ type DesiredMirror struct {
 	Suspend  bool                      // hold requests for the next process
 	Resync   uint64                    // epoch of a lease under which outdated replicas are to be resynced, also without Serve; 0: none
 	Stopped  bool                      // an operator or the follower has stopped the service, and this node sees it run nowhere
+	Consent  Consent                   // to a restore from the follower
 	Settings mirror.Settings
 	Mkfs     []string // options for the creation of the file system
 
@@ -107,6 +108,7 @@ type State struct {
 	Feed    Feed               // only with Copies
 	// StopRequest counts the follower's requests to stop the service; 0: none has arrived recently.
 	StopRequest uint64
+	Restore     RestoreStep // the last one that a restore has asked for
 	Promotion   Promotion
 
 	// EndedCode and ProblemCode classify Ended and Problem. The Client supplies them for older versions.

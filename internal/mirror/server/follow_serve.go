@@ -40,6 +40,9 @@ func (p *process) serveFollower(ctx context.Context, conn *transport.Conn) error
 	if err != nil {
 		return err
 	}
+	if hello.Restore {
+		return p.serveRestore(ctx, conn, keys)
+	}
 	u, r := p.followedBy(keys)
 	if u == nil {
 		return errors.Join(errNotAdmitted, writeGreeting(conn, Welcome{Error: errNotAdmitted.Error()}))

@@ -65,6 +65,8 @@ type FollowerHello struct {
 	Stop  string `json:"stop,omitempty"`  // a stop of the service. It is random, and returns in Point.Final
 	Host  string `json:"host,omitempty"`  // for display
 	Fault string `json:"fault,omitempty"` // why it cannot receive
+	// Restore: it wants to send a point back; see restore_wire.go.
+	Restore bool `json:"restore,omitempty"`
 	// Tentative: the follower will either withdraw Stop or supersede the disk.
 	Tentative bool `json:"tentative,omitempty"`
 	// Withdraw has the tags of tentative stops that will never lead to a promotion.
@@ -109,6 +111,8 @@ type Welcome struct {
 	Stopped bool   `json:"stopped,omitempty"`
 	Offer   *Offer `json:"offer,omitempty"`
 	Site    *Site  `json:"site,omitempty"` // nil from a node of 1.1.0
+
+	Restore *RestoreOffer `json:"restore,omitempty"`
 }
 
 // Site is the state of the disk in the source's cluster.

@@ -46,6 +46,7 @@ type Response struct {
 	Format int `json:"format,omitempty"`
 	// External: the process supports external metadata.
 	External  bool       `json:"external,omitempty"`
+	Restores  bool       `json:"restores,omitempty"` // with Inspection: it supports a restore from the follower
 	Candidate *Candidate `json:"candidate,omitempty"`
 
 	Inspection *Inspection `json:"inspection,omitempty"` // older versions leave it nil
@@ -85,7 +86,7 @@ func (p *process) handleRequest(q *Request) reply {
 		return p.handlePrimaryRequest(q.OfPrimary, q.from)
 	}
 	if q.Inspect {
-		return reply{Response: Response{Inspection: p.inspect(q.Service), Source: p.source(q.Service)}}
+		return reply{Response: Response{Inspection: p.inspect(q.Service), Source: p.source(q.Service), Restores: true}}
 	}
 	p.mu.Lock()
 	u := p.units[q.Service]

@@ -51,6 +51,7 @@ type unit struct {
 	leftoverEpoch uint64 // the epoch of a device left by a killed process; 0: there is none
 	endReason     error  // why serving ended, or did not start
 	tried         uint64 // the last attempt that was handled
+	restoreStep   RestoreStep
 	stop          stopRequest
 }
 
@@ -152,6 +153,7 @@ func (u *unit) state() State {
 		s.StopRequest = u.stop.count
 	}
 	s.Promotion = u.stop.promotion()
+	s.Restore = u.restoreStep
 	s.Ended, s.EndedCode = describe(u.endReason)
 	s.Problem, s.ProblemCode = describe(u.problem)
 	s.Hangs = u.stalled.Load() > 0 || u.replica != nil && u.replica.stalled.Load() > 0

@@ -29,7 +29,10 @@ func (u *unit) openReplica(w *DesiredMirror) error {
 	u.mu.Lock()
 	node := u.node
 	u.mu.Unlock()
-	r, _ := mirror.Parse(w.Data) // openDevice has read it
+	r, _ := mirror.Parse(w.Data)                                    // openDevice has read it
+	if u.replica.disk.Head().Restoring && r.MayStart(node) == nil { // It was accepted while its header could not be read.
+		return fmt.Errorf("%w: repeat srrctl mirror restore %s, or accept another replica", mirror.ErrRestoring, w.name())
+	}
 	stale, is := errors.AsType[*mirror.StaleError](r.MayStartFrom(node, u.replica.disk.Head().Generation))
 	var small error
 	if r.Size > u.replica.disk.Head().Size && u.leftoverEpoch == 0 { // Applications that already use the disk continue at its old size.

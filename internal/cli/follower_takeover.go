@@ -1,0 +1,70 @@
+//go:build linux
+
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	"srr/internal/api"
+	"srr/internal/mirror/follower"
+	"srr/internal/mirror/history"
+)
+
+// takeOver is srrctl follow open --take-over.
+func (f *followerCommands) takeOver(ctx context.Context, q follower.Request, word string, yes bool) error {
+	s, err := f.withHistory(ctx)
+	if err == nil {
+		err = refuseIfBusy(&s)
+	}
+	if err != nil {
+		return err
+	}
+	point, err := f.findPoint(&s, word)
+	if err != nil {
+		return err
+	}
+	continues := !s.TookOver.IsZero() && point == s.Last()
+	if err := f.agree(ctx, yes || continues, f.riskOfTakeover(&s, point)); err != nil {
+		return err
+	}
+	q.Verb = follower.VerbTakeOver
+	q.Point = point.ID
+	if s, err = f.ask(ctx, q); err != nil {
+		return err
+	}
+	return f.report(&s, f.describe(point)+" is open at "+openedAt(s.Opened)+", and its writes are kept")
+}
+
+func (f *followerCommands) riskOfTakeover(s *follower.Status, point *history.Point) *api.Refusal {
+	r := &api.Refusal{Text: "this host continues from " + f.describe(point) + ", without what was written later. All points stay"}
+	switch {
+	case !s.TookOver.IsZero():
+		r.List = append(r.List, "the writes of this host so far are in the last point, not in this one")
+	case s.Standalone:
+		r.List = append(r.List, "this host does not know the source: make sure that it stays off")
+	case s.Primary != "":
+		r.List = append(r.List, fmt.Sprintf("%s runs on %s. It is stopped there, and cannot start until a restore", s.Service, s.Primary))
+	default:
+		r.List = append(r.List, "if "+s.Cluster+" is alive, it keeps running until this host reaches it; both sites serve meanwhile")
+	}
+	if s.FreeBytes < point.Size {
+		r.List = append(r.List, fmt.Sprintf("writes fail when %s is full: it has room for changes to %s of the disk", s.History, api.ByteSize(s.FreeBytes)))
+	}
+	return r
+}
+
+// takeoverState is the state of a follower that has taken over.
+func (f *followerCommands) takeoverState(s *follower.Status) cell {
+	state := "has taken over at " + f.clock(s.TookOver)
+	if s.Opened == nil || !s.Opened.TakeOver {
+		state += ", and does not serve the disk: srrctl follow open last --take-over, or srrctl follow restore last"
+	}
+	switch {
+	case s.MustStop:
+		return in(red, state+"; the former source may still run, and is asked to stop"+explained(s.Stop.Problem))
+	case s.Problem != "":
+		return in(red, state+"; "+s.Problem)
+	}
+	return in(yellow, state)
+}

@@ -529,7 +529,7 @@ var mutants = []mutant{
 	followerBug("a restore saves nothing", "restore/job.go", "if j.Saves() {", "if false {"),
 	followerBug("a restore does not pin what it replaces", "history/restore.go", "next.Pinned = ReplacedByRestore", ""),
 	followerBug("a restore ignores the dirty bitmap", "restore/compare.go", "regions.Add(j.Offer.Changed)", ""),
-	followerBug("a restore compares from the later point", "history/restore.go", "h.position(a) < h.position(b)", "h.position(a) > h.position(b)"),
+	followerBug("a restore ignores the changes since its point", "restore/compare.go", "regions.Add(more)", ""),
 	followerBug("a restore trusts the offered point", "restore/compare.go", "slices.Equal(sums, d.sums)", "slices.Equal(sums, sums)"),
 	followerBug("a restore does not mark the header", "restore/receiver.go", "Restores: true", "Restores: false"),
 	followerBug("a restore is not flushed", "restore/receiver.go", "r.advance(mirror.Op{Kind: mirror.ResyncDone})", "error(nil)"),

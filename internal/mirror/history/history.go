@@ -309,8 +309,8 @@ func (h *History) raise() error {
 // from that point, or all if that is unknown. The last point is pinned if the source may have another history: it offers an
 // unknown point, or has been restored to one before the recorded one.
 func (h *History) Attach(since string, g mirror.Geometry) (mirror.DirtyBitmap, error) {
-	changed, err := h.changedSince(since, g)
-	if MustReopen(err) && !errors.Is(err, ErrDamaged) {
+	changed, err := h.RegionsChangedSince(since, g)
+	if err != nil {
 		return nil, err
 	}
 	hasDiverged := h.position(since) < max(h.position(h.catalog.Recorded), 0)
@@ -318,6 +318,15 @@ func (h *History) Attach(since string, g mirror.Geometry) (mirror.DirtyBitmap, e
 		if err := h.Pin(last.ID, "the source did not know this history"); err != nil {
 			return nil, err
 		}
+	}
+	return changed, nil
+}
+
+// RegionsChangedSince returns the regions in which the image or a later point may differ from a point, or all if that is unknown.
+func (h *History) RegionsChangedSince(id string, g mirror.Geometry) (mirror.DirtyBitmap, error) {
+	changed, err := h.changedSince(id, g)
+	if MustReopen(err) && !errors.Is(err, ErrDamaged) {
+		return nil, err
 	}
 	if changed == nil {
 		return mirror.All(g.Regions()), nil

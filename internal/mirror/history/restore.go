@@ -1,11 +1,5 @@
 package history
 
-import (
-	"errors"
-
-	"srr/internal/mirror"
-)
-
 // This file has what a restore and a takeover need of a history.
 
 // Why a restore pins points.
@@ -30,26 +24,6 @@ func (h *History) Revert(id string) error {
 		return err
 	}
 	return h.restore(points, h.Write)
-}
-
-// RegionsChangedSince returns the regions in which the image or a later point may differ from a point, or all if that is unknown.
-func (h *History) RegionsChangedSince(id string, g mirror.Geometry) (mirror.DirtyBitmap, error) {
-	changed, err := h.changedSince(id, g)
-	if MustReopen(err) && !errors.Is(err, ErrDamaged) {
-		return nil, err
-	}
-	if changed == nil {
-		return mirror.All(g.Regions()), nil
-	}
-	return changed, nil
-}
-
-// Earlier returns the earlier of two points. An unknown one is the earliest.
-func (h *History) Earlier(a, b string) string {
-	if h.position(a) < h.position(b) {
-		return a
-	}
-	return b
 }
 
 // CommitReplaced makes the image a pinned point, as the state that a restore is about to replace, and returns its ID.

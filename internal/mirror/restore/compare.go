@@ -14,15 +14,16 @@ type difference struct {
 	sums           []mirror.Sum // of the replica's; nil: they are unreadable
 }
 
-// compare calls handle with each batch of differences below size. It examines the regions that have changed at the follower
-// since a point, and those that the offer names.
-func (j *Job) compare(since string, size int64, read func([]byte, int64) error, handle func([]difference) error) error {
+// compare calls handle with each batch of differences below size. It examines the regions in which the image may differ from
+// the replica, and some more.
+func (j *Job) compare(more mirror.DirtyBitmap, size int64, read func([]byte, int64) error, handle func([]difference) error) error {
 	g := j.Offer.Shape.Geometry
-	regions, err := j.History.RegionsChangedSince(since, g)
+	regions, err := j.History.RegionsChangedSince(j.Offer.Since, g)
 	if err != nil {
 		return err
 	}
 	regions.Add(j.Offer.Changed)
+	regions.Add(more)
 	j.progress.ComparedBytes = 0
 	j.progress.TotalBytes = min(g.Bytes(regions), size)
 	buffer := make([]byte, min(size, MaxBatch))

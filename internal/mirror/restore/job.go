@@ -96,7 +96,7 @@ func (j *Job) Run() error {
 // save gives the image the content of the replica, and pins that.
 func (j *Job) save() error {
 	shape := &j.Offer.Shape
-	err := j.compare(j.Offer.Since, shape.Size, j.History.ReadImage, func(differing []difference) error {
+	err := j.compare(nil, shape.Size, j.History.ReadImage, func(differing []difference) error {
 		var all, missing []history.Extent
 		for _, d := range differing {
 			all = append(all, d.Extent)
@@ -128,7 +128,11 @@ func (j *Job) save() error {
 // send writes the blocks in which the replica differs from the point.
 func (j *Job) send() error {
 	read := func(data []byte, off int64) error { return j.History.ReadAt(j.Point.ID, data, off) }
-	return j.compare(j.History.Earlier(j.Offer.Since, j.Point.ID), j.Point.Size, read, func(differing []difference) error {
+	changed, err := j.History.RegionsChangedSince(j.Point.ID, j.Offer.Shape.Geometry)
+	if err != nil {
+		return err
+	}
+	return j.compare(changed, j.Point.Size, read, func(differing []difference) error {
 		var extents []history.Extent
 		for _, d := range differing {
 			extents = append(extents, d.Extent)

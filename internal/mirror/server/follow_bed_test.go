@@ -54,6 +54,9 @@ type site struct {
 	serve      bool
 	ignoreStop bool // the follower's request has no effect
 	isSplit    bool // the other nodes have taken a stop, and see no primary
+
+	consent         server.Consent
+	failsCompletion bool // of a restore
 }
 
 type host struct {
@@ -171,6 +174,7 @@ func (s *site) edit(change func()) {
 		w := server.DesiredMirror{Service: service, Device: h.location.Device, Metadata: h.location.Metadata, Peers: peers, Data: s.record, Force: true}
 		w.Name = s.name
 		w.Socket = h.socket
+		w.Consent = s.consent
 		w.State = filepath.Dir(h.socket)
 		w.Stopped = s.isSplit
 		if h == s.primary {
@@ -195,6 +199,7 @@ func (s *site) edit(change func()) {
 
 // respond stores the primary's proposal, and stops the disk if the follower asks for that.
 func (s *site) respond() {
+	s.answerRestore()
 	if s.primary == nil {
 		return
 	}
@@ -209,9 +214,10 @@ func (s *site) respond() {
 	if state.StopRequest != 0 && !s.ignoreStop {
 		s.serve = false
 	}
-	if request := state.Promotion.Supersede; request != nil && !s.ignoreStop {
+	r, _ := mirror.Parse(s.record)
+	if request := state.Promotion.Supersede; request.IsDue(&r) && !s.ignoreStop {
 		s.serve = false
-		if r, _ := mirror.Parse(s.record); state.Used == 0 && state.Resyncing == 0 {
+		if state.Used == 0 && state.Resyncing == 0 {
 			r.Supersede(request.History, time.Now())
 			s.record = r.String()
 		}

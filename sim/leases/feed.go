@@ -86,6 +86,8 @@ func (l *feedLink) toSource(deliver func(now time.Duration)) {
 	arrive = func() {
 		switch asleep := f.user.storage.host.asleep; {
 		case l.isCut || !f.isAlive() || f.link != l:
+		case f.primary.Ended() != nil: // Its own replica may have ended it since its last step.
+			f.user.act()
 		case w.now() < asleep:
 			l.isCut = w.random.IntN(2) == 0 || l.back > w.now() // A later message must not overtake this one.
 			l.back = asleep
@@ -113,6 +115,7 @@ func (l *feedLink) cut() {
 func (f *feeder) offer(l *feedLink, now time.Duration) {
 	w := f.world()
 	f.stepClock(now)
+	admitted := f.primary.Record().Follower.Key
 	since, resumable, err := f.primary.OfferFeed(now)
 	if !resumable {
 		clear(f.rounds)
@@ -137,6 +140,9 @@ func (f *feeder) offer(l *feedLink, now time.Duration) {
 				l.isCut = true
 			} else if changed != nil {
 				f.session = next
+				if admitted != w.follower.key { // Another key begins another session.
+					clear(f.rounds)
+				}
 				l.needed = f.changedSince(since.ID, changed)
 			}
 		})

@@ -54,12 +54,14 @@ func (f *feeder) changedSince(point string, a *mirror.Attachment) func(block int
 	}
 	f.attached |= blocks
 	f.world().follower.reached["exact catch-ups"]++
-	return func(block int) bool {
-		return f.attached&(1<<block) != 0 || slices.ContainsFunc(f.changes, func(c change) bool {
-			from, to := blocksOf(&c.Op)
-			return c.sent >= began && from <= block && block < to
-		})
-	}
+	return func(block int) bool { return f.attached&(1<<block) != 0 || f.hasChanged(block, began) }
+}
+
+func (f *feeder) hasChanged(block int, since time.Duration) bool {
+	return slices.ContainsFunc(f.changes, func(c change) bool {
+		from, to := blocksOf(&c.Op)
+		return c.sent >= since && from <= block && block < to
+	})
 }
 
 // checkNeeded checks that the round after an attachment reads only what has changed.
@@ -90,10 +92,24 @@ func (f *follower) checkMessage(m *feedMessage) {
 	}
 }
 
+// corrupt is the content that corruptImage gives a block.
+const corrupt = 1 << 40
+
+// noteMasking notes that a message replaces the corrupt block with a write of the source. No comparison can find it then.
+func (f *follower) noteMasking(m *feedMessage) {
+	from, to := blocksOf(&m.Op)
+	if !f.world.corrupted || m.Mismatch {
+		return
+	}
+	source := f.link.source
+	if i := slices.Index(f.image(from, to), corrupt); i >= 0 {
+		f.isMasked = source.hasChanged(from+i, source.rounds[source.primary.Feed().Point.ID])
+	}
+}
+
 // checkReported checks that the source reports corruption that it has corrected, and that the points which have it are marked.
 func (f *follower) checkReported(source *feeder) {
-	const corrupt = 1 << 40 // as in corruptImage
-	if f.reached["corrupted images"] == 0 || slices.Contains(f.image(0, source.size), corrupt) {
+	if f.reached["corrupted images"] == 0 || f.isMasked || slices.Contains(f.image(0, source.size), corrupt) {
 		return
 	}
 	f.reached["reported corruptions"]++

@@ -41,6 +41,7 @@ type follower struct {
 	contents map[string][]int // by point
 	pinned   map[string]bool  // points that must not expire
 	hasPoint bool
+	isMasked bool   // see noteMasking
 	recorded string // as the source has last told it
 	reached  map[string]int
 }
@@ -291,6 +292,7 @@ func (f *follower) writeData() (responses []mirror.FeedResponse) {
 		if m.Kind != first.Kind || m.Mismatch != first.Mismatch {
 			break
 		}
+		f.noteMasking(&m)
 		if m.Kind == mirror.Zero {
 			m.data = make([]int, m.Length/mirror.BlockSize)
 		}

@@ -55,10 +55,20 @@ func (w *world) primary() *user {
 func (w *world) edit(what string, change func(*mirror.Record)) {
 	if u := w.primary(); u != nil {
 		w.logf("%s is to %s", u.storage.host.name, what)
-		u.step(u.primary, func(now time.Duration) { u.primary.Edit(now, change) })
+		u.edit(change)
 	} else if !w.calm {
 		w.at(w.now()+length/4, func() { w.edit(what, change) })
 	}
+}
+
+// edit changes the record when the machine runs. The clock of one that stands still must not be read.
+func (u *user) edit(change func(*mirror.Record)) {
+	h, host := u.primary, u.storage.host
+	if host.world.now() < host.asleep {
+		host.world.at(host.asleep, func() { host.world.edit("make a delayed change", change) })
+		return
+	}
+	u.step(h, func(now time.Duration) { h.Edit(now, change) })
 }
 
 // corrupt silently changes a block of one replica, after the programs have stopped. A verification has to restore it

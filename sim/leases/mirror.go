@@ -89,7 +89,7 @@ func (w *world) upgradeFormat() {
 		if h.replica != nil && h.replica.user.primary != nil {
 			w.logf("%s is to upgrade the format", h.name)
 			u := h.replica.user
-			u.step(u.primary, func(now time.Duration) { u.primary.Edit(now, (*mirror.Record).Upgrade) })
+			u.edit((*mirror.Record).Upgrade)
 			return
 		}
 	}

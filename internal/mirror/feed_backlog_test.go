@@ -114,3 +114,17 @@ func TestPointFollowsCorrectedClock(t *testing.T) {
 		}
 	}
 }
+
+// TestRestartRepeatsZeroing: a follower has acknowledged a zeroing, and is then restored from a snapshot without it.
+func TestRestartRepeatsZeroing(t *testing.T) {
+	b, d := followed(t, 8*mib)
+	b.fill()
+	d.restart(&mirror.Attachment{Zeroes: true})
+	snapshot := maps.Clone(d.blocks)
+	b.budget.SetRate(mib)
+	b.ask(func(id uint64) { b.Zero(b.now, id, 0, mib, false, false) })
+	b.write(4*mib, mib)
+	b.until(time.Minute, func() bool { return d.blocks[0] == 0 })
+	d.blocks = snapshot
+	d.restart(&mirror.Attachment{Zeroes: true})
+}

@@ -11,7 +11,7 @@ import (
 )
 
 // catchUpRows is the name that selects the table of what it costs a follower to catch up.
-const catchUpRows = "catch-up"
+const catchUpRows = "backlog"
 
 // The goals.
 const (
@@ -26,7 +26,7 @@ func (b *bed) measureCatchUp(ctx context.Context) error {
 	blocks := small.size / stride
 	scatter := fmt.Sprintf("--rw=write:%d --bs=4k --refill_buffers --end_fsync=1 --number_ios=%d", stride-mirror.BlockSize, blocks)
 	trim := func() error { return f.job(ctx, "--rw=trim --bs=16m") }
-	var restart, total, memory int64
+	var restart, total, away, most int64
 	var outage time.Duration
 	err := inOrder(
 		trim,
@@ -43,7 +43,7 @@ func (b *bed) measureCatchUp(ctx context.Context) error {
 		func() (err error) { total, err = f.bytesRead(ctx); return err },
 		func() error { return f.unfollow(ctx) },
 		func() (err error) { outage, err = pointAfterOutage(); return err },
-		func() (err error) { memory, err = backlogMemory(); return err },
+		func() (err error) { away, most, err = backlogMemory(); return err },
 	)
 	if err != nil {
 		return fmt.Errorf("measure the follower's catch-up: %w", err)
@@ -52,10 +52,14 @@ func (b *bed) measureCatchUp(ctx context.Context) error {
 	printReads(b.Out, "read after its restart", restart, blocks*mirror.BlockSize)
 	printReads(b.Out, "read after a TRIM", total-restart, blocks*mirror.BlockSize)
 	printGoal(b.Out, "point after an outage", outage.Round(time.Second).String(), "within "+outageLength.String(), outage <= outageLength)
-	printGoal(b.Out, "largest backlog of 1 TiB", fmt.Sprintf("%.1f MiB", float64(memory)/(1<<20)),
-		fmt.Sprint(mostBacklogMiB, " MiB"), memory <= mostBacklogMiB<<20)
+	printMemory(b.Out, "backlog of 1 TiB, outage", away)
+	printMemory(b.Out, "the same, in the next round", most)
 	fmt.Fprintln(b.Out)
 	return nil
+}
+
+func printMemory(out io.Writer, name string, bytes int64) {
+	printGoal(out, name, fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20)), fmt.Sprint(mostBacklogMiB, " MiB"), bytes <= mostBacklogMiB<<20)
 }
 
 func printReads(out io.Writer, name string, read, changed int64) {

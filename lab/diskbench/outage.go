@@ -119,25 +119,26 @@ func pointAfterOutage() (time.Duration, error) {
 	return took, v.err
 }
 
-// backlogMemory returns the most by which the backlog of 1 TiB grows: all of the disk is written before a round, and
-// again during it.
-func backlogMemory() (int64, error) {
+// backlogMemory returns the memory for 1 TiB in the worst case: after an outage in which all of the disk was written, and
+// under random writes in the next round.
+func backlogMemory() (away, most int64, err error) {
 	v, err := newVirtualFeed(1 << 40)
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	before := liveHeap()
 	for off := int64(0); off < v.size; off += mirror.MaxPiece {
 		v.write(off, mirror.MaxPiece)
 	}
+	away = liveHeap() - before
 	v.now += mirror.DefaultEvery
 	v.err = v.FollowerAttached(v.now, followerKey, nil)
 	v.runToPoint(mirror.DefaultEvery)
 	v.FollowerDisconnected(v.now)
 	v.replies = nil
-	grown := liveHeap() - before
+	most = liveHeap() - before
 	runtime.KeepAlive(v)
-	return grown, v.err
+	return away, most, v.err
 }
 
 func liveHeap() int64 {

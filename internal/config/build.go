@@ -197,6 +197,7 @@ func (v *validator) service(name string) Service {
 		Publish:       s.Publish,
 		Preflight:     s.Preflight,
 		OutsideProbes: s.ProbeFromStandbys,
+		EarlyAddress:  s.EarlyAddress,
 		Where:         v.where(s),
 		Settings:      v.settings(s),
 		plain:         s.plainValues(),

@@ -165,6 +165,8 @@ type Service struct {
 	Preflight []string
 	// DNSUpdate is the record that primitive publish maintains instead; nil: none.
 	DNSUpdate *dnsupdate.Record
+	// EarlyAddress is as routing.Want.Early.
+	EarlyAddress bool
 	// OutsideProbes: standbys probe its addresses.
 	OutsideProbes bool
 	Hooks         []Hook
@@ -182,6 +184,7 @@ type Service struct {
 // Address describes how an address of a service is announced.
 func (c *Config) Address(s *Service, a netip.Addr) routing.Want {
 	w := routing.Want{Addr: a, Service: s.Name, LAN: s.LAN[a], BGP: c.Routing.BGP, Connected: c.Routing.Connected, Anycast: s.Anycast > 0}
+	w.Early = s.EarlyAddress
 	w.Published = len(s.Publish) > 0
 	if len(s.Routes) > 0 {
 		w.Routes = &s.Routes

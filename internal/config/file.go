@@ -182,6 +182,8 @@ type ServiceSection struct {
 	Group string `yaml:"group" is:"name" reload:"inactive"`
 	// The service's addresses, at most 16. `10.71.100.1` and `2001:db8:f::1` are announced as host routes. `192.0.2.80/24` and `2001:db8::80/64` are virtual IPs on the LAN with that subnet. `192.0.2.80/24@bond0` names the interface, `192.0.2.80@eth0` uses that interface regardless of its subnets, and `192.0.2.80/24@eth0:vip` adds a label. A service without addresses is a resource.
 	Addresses []ServiceAddress `yaml:"addresses" pernode:"yes"`
+	// Whether the program finds its IPv4 virtual IPs [on an interface](addresses.md#agents-that-need-the-address-on-an-interface) when it starts, as BIND, Postfix, Samba and dnsmasq need. Default: false.
+	EarlyAddress bool `yaml:"early-address" pernode:"yes"`
 	// Interval at which the active node repeats the gratuitous ARP or neighbor advertisement of each virtual IP, from 1s to 24h, for switches and routers that forget it. Default, and with 0: none after the first 35 s, or 20s on an interface that a service creates.
 	AnnounceEvery time.Duration `yaml:"announce-every" min:"0s" max:"24h" pernode:"yes"`
 	// Whether standbys and witnesses [probe the addresses](operating.md#probes-from-standbys), with a ping and with the service's TCP, HTTP or DNS check. With `false`, the addresses need not respond to be [verified](operating.md#not-verified), and no move is undone because they are silent.

@@ -169,7 +169,7 @@ func (n *Network) wants(o *node.Output) (ws []routing.Want) {
 			w := n.want(name, a)
 			w.Reports = linkReports(o.LANs[name], k)
 			w.Announce = r.Announce && !slices.Contains(r.Withheld, a)
-			w.Early = r.Early && !slices.Contains(r.Withheld, a) && !mayExport()
+			w.Early = w.Early && r.Early && !slices.Contains(r.Withheld, a) && !mayExport()
 			if w.Announce {
 				w.Inherited, w.Newest, w.Claim = r.Inherited, n.host.Core().NewestClaim(name), n.host.Core().Claim(name)
 				w.Successor, w.Lifetime = r.Successor, r.Lifetime
@@ -187,6 +187,7 @@ func (n *Network) wants(o *node.Output) (ws []routing.Want) {
 			w := n.host.Config().Address(s, a)
 			w.Reports = linkReports(o.LANs[s.Name], k)
 			w.Prepare = true
+			w.Early = false
 			ws = append(ws, w)
 		}
 	}

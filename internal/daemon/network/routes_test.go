@@ -299,3 +299,16 @@ func TestRelease(t *testing.T) {
 		}
 	}
 }
+
+// TestEarlyAddressNeedsItsKey: a program that takes the first address of any interface would take the early one.
+func TestEarlyAddressNeedsItsKey(t *testing.T) {
+	for _, hasKey := range []bool{false, true} {
+		r := newRouted(t)
+		r.host.Config().Direct = true
+		r.host.Config().Services[0].EarlyAddress = hasKey
+		starting := node.Output{Routes: map[string]node.WantRoute{"web": {Addresses: []netip.Addr{vip}, Early: true}}}
+		if got, want := r.wants(&starting)[0].Early, hasKey && !r.mayExportAddresses(); got != want {
+			t.Errorf("with early-address: %t, the address is shown early: %t, want %t", hasKey, got, want)
+		}
+	}
+}

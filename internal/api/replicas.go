@@ -39,6 +39,8 @@ type Mirror struct {
 	FollowingNode string `json:"following_node,omitempty"`
 	// Superseded: the site of the follower has taken over, and the replicas are set aside until one is accepted or restored.
 	Superseded bool `json:"superseded,omitempty"`
+	// RestoringNode has the replica to which a restore from the follower has begun; missing: none has.
+	RestoringNode string `json:"restoring_node,omitempty"`
 	// Reconnects counts how often the kernel's device has lost its connection since the primary opened it. Only with Holder.
 	Reconnects uint64 `json:"reconnects,omitempty"`
 	// Verification is the running or the last verification; missing: there was none.

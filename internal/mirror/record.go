@@ -203,7 +203,7 @@ func (r *Record) Lacks(node string, now time.Time) string {
 	case r.followsSite():
 		return "follows another site, and starts after srrctl follow promote"
 	case r.Restore.Node != "":
-		return RestoringText
+		return "waits until its restore from the follower is complete"
 	case r.Superseded:
 		return SupersededText
 	case good == nil:

@@ -15,9 +15,6 @@ type Restore struct {
 	Attempt uint64 `json:"try"`  // the connection that has begun it last; no other may complete it
 }
 
-// RestoringText is the condition of a disk whose restore has begun, as in Record.Lacks.
-const RestoringText = "waits until its restore from the follower is complete"
-
 // ErrRestoring reports a replica that holds only a part of a follower's point.
 var ErrRestoring = errors.New("its restore from the follower is not complete")
 

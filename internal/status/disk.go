@@ -92,6 +92,7 @@ func (d *Disk) View(node string) *api.Mirror {
 	}
 	m.Format = r.Format()
 	m.Superseded = r.Superseded
+	m.RestoringNode = r.Restore.Node
 	m.Follower = d.Follower.View(&r.Follower)
 	copies, verify := d.copies(&r), d.verify(&r)
 	m.Verification = Verification(&verify)

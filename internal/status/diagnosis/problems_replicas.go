@@ -26,6 +26,11 @@ func (v *view) replicaProblems(svc *api.Service) (p []finding) {
 		}
 		return p
 	}
+	if node := m.RestoringNode; node != "" {
+		advice := "srrctl follow status on the follower has the progress. To repeat it, on " + node + ": srrctl mirror restore " + svc.Name
+		add(alarm.Copies, "no replica is up to date until the restore to "+node+" is complete", advise(advice))
+		return p
+	}
 	if m.Superseded {
 		add(alarm.MirrorSuperseded, "the disk "+api.IsSuperseded, advise(api.SupersededAdvice(svc.Name)))
 		return p

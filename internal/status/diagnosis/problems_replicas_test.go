@@ -140,3 +140,12 @@ func TestRecoverySiteWithoutTheDisk(t *testing.T) {
 		t.Errorf("problems %+v, want none", got)
 	}
 }
+
+func TestIncompleteRestoreAdvisesToRepeatIt(t *testing.T) {
+	s := diskSnapshot()
+	s.Services[1].Mirror.RestoringNode = "n2"
+	const want = "on n2: srrctl mirror restore disk"
+	if problems := Problems(s); !slices.ContainsFunc(problems, func(p api.Problem) bool { return strings.Contains(p.Advice, want) }) {
+		t.Errorf("no problem advises %q: %+v", want, problems)
+	}
+}

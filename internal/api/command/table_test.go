@@ -11,7 +11,8 @@ import (
 // TestEveryCommandHasAForm, in which a user can give all that the command needs.
 func TestEveryCommandHasAForm(t *testing.T) {
 	for _, s := range command.All {
-		if len(s.Forms) == 0 {
+		isForRoot := s.Words == "mirror restore" // the API refuses it from the console
+		if len(s.Forms) == 0 && !isForRoot {
 			t.Errorf("%s has no form", s.Words)
 		}
 		if s.Help.Short == "" || s.Help.Long == "" || s.Help.Example == "" {

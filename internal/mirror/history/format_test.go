@@ -50,7 +50,7 @@ func TestStoredFormat(t *testing.T) {
 func TestInvalidCatalog(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"format":1,"image":"image"`:                           "cannot be read",
-		`{"format":2,"image":"image"}`:                          "upgrade SRR",
+		`{"format":3,"image":"image"}`:                          "upgrade SRR",
 		`{"format":1,"image":"other"}`:                          "another device",
 		`{"format":1,"image":"image","generation":3}`:           "restored or changed alone",
 		`{"format":1,"image":"image","points":[null]}`:          "invalid point",

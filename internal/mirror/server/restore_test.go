@@ -62,7 +62,8 @@ func (s *site) expectRestored(want []byte) {
 	s.t.Helper()
 	for _, h := range s.hosts {
 		s.runOn(h)
-		if s.want = readAll(s.t, s.client); !bytes.Equal(s.want, want) {
+		s.want = readAll(s.t, s.client)
+		if !bytes.Equal(s.want, want) {
 			s.t.Fatalf("%s has other data than the restored point", h.name)
 		}
 	}

@@ -1,0 +1,18 @@
+package apiserver
+
+import (
+	"strings"
+	"testing"
+
+	"srr/internal/api"
+)
+
+func TestOnlyRootConsentsToARestore(t *testing.T) {
+	for from, isRefused := range map[string]bool{fromSocket: false, "192.0.2.9:50000": true} {
+		ctx := WithCaller(t.Context(), Caller{Name: "admin", From: from})
+		_, err := new(Server).changeMirror(ctx, &api.MirrorChange{Do: api.MirrorRestore, Service: "disk"})
+		if got := err != nil && strings.Contains(err.Error(), "only root"); got != isRefused {
+			t.Errorf("a caller from %s gets %v; want a refusal for lack of root: %t", from, err, isRefused)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package mirror
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -39,11 +40,22 @@ func (r *Record) MayRestore(node string) error {
 	return nil
 }
 
+// HasNewest reports whether a node's replica has the newest state, or had it before its restore began. Only then does
+// its dirty bitmap cover its differences from the follower's point, and from the other replicas.
+func (r *Record) HasNewest(node string) bool {
+	own := r.Of(node)
+	if r.Restore.Node == node {
+		return own != nil && own.Held
+	}
+	return slices.Contains(r.LastGood(), node)
+}
+
 // BeginRestore sets all replicas aside, so that the disk starts nowhere. The others keep the state from before the restore.
 func (r *Record) BeginRestore(attempt Restore, now time.Time) error {
 	if err := r.MayRestore(attempt.Node); err != nil {
 		return err
 	}
+	hasNewest := r.HasNewest(attempt.Node)
 	for i := range r.Copies {
 		c := &r.Copies[i]
 		if c.Good {
@@ -54,7 +66,9 @@ func (r *Record) BeginRestore(attempt Restore, now time.Time) error {
 		c.Good = false
 		c.Aside = true
 	}
-	r.Of(attempt.Node).Mixed = true
+	own := r.Of(attempt.Node)
+	own.Mixed = true
+	own.Held = hasNewest
 	r.Restore = attempt
 	r.Clean = false
 	return nil
@@ -74,7 +88,7 @@ func (r *Record) CompleteRestore(attempt Restore, result Restored) error {
 	if own == nil || r.Restore != attempt {
 		return errors.New("another replica was accepted meanwhile, or another restore has begun")
 	}
-	wasNewest := own.Held
+	wasNewest := r.HasNewest(attempt.Node)
 	for i := range r.Copies {
 		c := &r.Copies[i]
 		c.Aside = c.Aside && !c.Held

@@ -61,7 +61,7 @@ func (r *Receiver) Offer() (Offer, error) {
 		Shape: mirror.Head{Mirror: h.Mirror, Geometry: h.Geometry, Sector: h.Sector}, Changed: r.Replica.Bitmap(),
 		IsVoid: isUnused || h.Restoring,
 	}
-	if point := r.Record.Follower.Point; point.Fresh == 0 && h.Suspect == "" {
+	if point := r.Record.Follower.Point; point.Fresh == 0 && h.Suspect == "" && r.Record.HasNewest(own.Node) {
 		o.Since = point.ID
 	}
 	return o, nil

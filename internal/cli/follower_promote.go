@@ -138,12 +138,13 @@ func (p *promotion) promoteDevice(ctx context.Context, s *follower.Status, word 
 		return *s, err
 	}
 	isFed := s.Primary != "" && s.Problem == ""
+	hasSuperseded := s.SourceSuperseded || s.MustStop || !s.TookOver.IsZero()
 	switch {
 	case s.Opened != nil:
 		return *s, &api.Refusal{Rule: "follow", Text: "a point is open", Advice: "srrctl follow close"}
 	case s.Standalone && !p.force:
 		return *s, &api.Refusal{Rule: "follow", Text: "this copy has no source to stop", Advice: "srrctl follow promote --force"}
-	case s.SourceSuperseded && !p.force, s.MustStop && !p.force:
+	case hasSuperseded && !p.force:
 		return *s, &api.Refusal{Rule: "follow", Text: "this host has superseded the source, which sends no more writes", Advice: "srrctl follow promote --force"}
 	case p.force && isFed && !p.isNamed:
 		return *s, &api.Refusal{

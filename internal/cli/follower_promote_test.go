@@ -12,6 +12,8 @@ import (
 	"srr/internal/api/client"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
+	"srr/internal/mirror/follower"
+	"srr/internal/mirror/history"
 )
 
 // refusingOnce is a daemon that refuses the first change of a mirror by a rule.
@@ -64,4 +66,11 @@ func TestRepeatedPromotionRefusesAnotherPoint(t *testing.T) {
 	for _, same := range []string{"00000000000000ee", "09:30", ""} {
 		h.expect(t.Context(), "promote --yes --force "+same, exitRefused, "the cluster has not accepted it") // the next step
 	}
+}
+
+// TestPlannedPromotionAfterTakeoverIsRefused: the feed rests, so the source would be stopped for a point that never comes.
+func TestPlannedPromotionAfterTakeoverIsRefused(t *testing.T) {
+	h := newFollowerHost(t)
+	h.serve(follower.Status{Points: []history.Point{{ID: "p"}}, TookOver: apitest.Now})
+	h.expect(t.Context(), "promote --yes", exitRefused, "has superseded the source")
 }

@@ -90,7 +90,7 @@ func (c *catalog) isRedundant(i int) bool {
 		}
 		q := c.Points[other]
 		isWorse := q.Suspect && !p.Suspect
-		return q.isIntact() && !q.Dropped && !isWorse && inOnePeriod(p, q, age)
+		return q.isIntact() && !q.Dropped && !q.Replaced && !isWorse && inOnePeriod(p, q, age)
 	}
 	newest := c.Points[len(c.Points)-1].Received
 	isKeptAsFirst := p.Thinning == keepFirstAndLast && !standsFor(i-1, newest.Sub(p.Received))

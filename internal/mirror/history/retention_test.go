@@ -148,3 +148,17 @@ func TestOnlyPointCanBeDropped(t *testing.T) {
 		t.Error("a catalog from before opens, want an error")
 	}
 }
+
+// TestReplacedPointStandsForNoPeriod: no time selects it.
+func TestReplacedPointStandsForNoPeriod(t *testing.T) {
+	b := newBed(t, 0, 2)
+	b.follow(3*time.Minute, time.Minute, time.Hour)
+	last := b.point()
+	b.write(1, 99)
+	_, err := b.CommitReplaced(history.Point{ID: "00000000000000ff", Size: b.geometry().Size, Received: b.now})
+	b.must(err)
+	b.follow(2*time.Minute, time.Minute, time.Hour)
+	if !slices.Contains(b.ids(), last) {
+		t.Errorf("the points are %v, want also %s", b.ids(), last)
+	}
+}

@@ -20,6 +20,8 @@ import (
 type survey struct {
 	found  map[string]*server.Inspection // by node
 	silent map[string]string             // by node: why it is not in found
+	// hasOlder: a server has version 1.1.0, which drops Record.History.
+	hasOlder bool
 }
 
 // surveyTime is how long accept waits for a node, which is often down when accept is needed.
@@ -44,6 +46,7 @@ func (st *Storage) surveyReplicas(ctx context.Context, service string) survey {
 			s.silent[node] = "its mirror process is of an older version, which reports no header"
 		default:
 			s.found[node] = answers[i].Inspection
+			s.hasOlder = s.hasOlder || !answers[i].Restores
 		}
 	}
 	return s
@@ -187,6 +190,10 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 	default:
 		loss = r.Loss(c.Node)
 		err = r.Accept(c.Node, time.Now())
+	}
+	if c.endsSuperseded && s.hasOlder && r.Follower.IsEnrolled() {
+		// An expired key voids the request in all versions. That follower needs a new token in any case.
+		r.Follower.Expires = time.Now().Unix()
 	}
 	if s.heads()[c.Node].Resyncing {
 		loss = "the replica of " + c.Node + " is inconsistent: its resync was interrupted. Prefer any other replica, or a backup. Otherwise " + loss

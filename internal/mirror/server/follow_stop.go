@@ -46,7 +46,8 @@ func (s *Supersession) isSigned() bool {
 
 // IsDue reports whether a record admits the request, and has yet to comply. s may be nil.
 func (s *Supersession) IsDue(r *mirror.Record) bool {
-	return s != nil && r.Follower.Key == Fingerprint(s.Key) && r.History <= s.History && !r.HasYielded(s.History)
+	isAdmitted := s != nil && r.Follower.IsEnrolled() && r.Follower.Key == Fingerprint(s.Key)
+	return isAdmitted && r.History <= s.History && !r.HasYielded(s.History)
 }
 
 // StopTag returns the short form of a request's ID, by which the stop of the service names it.
@@ -79,6 +80,16 @@ func (r *stopRequest) promotion() Promotion {
 		p.Supersede = nil
 	}
 	return p
+}
+
+// noteRecord forgets a request to supersede that was carried out. After an accept by 1.1.0, it would be due again.
+func (r *stopRequest) noteRecord(data string) {
+	if r.Supersede == nil {
+		return
+	}
+	if record, err := mirror.Parse(data); err == nil && !r.Supersede.IsDue(&record) {
+		r.Supersede = nil
+	}
 }
 
 // take notes the request in the hello of an enrolled follower, and reports whether there is one.

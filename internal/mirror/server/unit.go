@@ -75,6 +75,7 @@ func (u *unit) close() {
 func (u *unit) apply(node string, id Identity, w *DesiredMirror) {
 	u.mu.Lock()
 	u.node, u.identity, u.desired, u.record = node, id, *w, cmp.Or(w.Data, u.record)
+	u.stop.noteRecord(u.record)
 	u.suspended = u.suspended && w.Suspend
 	u.stalled.tolerate(w.Settings.Tolerance)
 	if u.replica != nil {

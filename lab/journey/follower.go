@@ -25,6 +25,9 @@ var followerSetup string
 const (
 	setUpFollower  = "Set up the follower"
 	recoverTable   = "Recover from an earlier point"
+	rollBack       = "Roll back"
+	runOnOneHost   = "Run on one host"
+	returnToSite   = "Return from one host"
 	prepareSite    = "Prepare the second site"
 	switchOverSite = "Switch over"
 	failBack       = "Fail back"
@@ -45,13 +48,16 @@ type followerJourney struct {
 	*site
 	setup, guide []manual.Section
 	writer       writer
+	reader       writer // only queries
 	// start runs a client in the background, until the rows are read.
-	start func(client func(context.Context))
-	isFar atomic.Bool // the client is directed to the second site
+	start  func(client func(context.Context))
+	addr   atomic.Pointer[string] // to which the clients are directed
+	isHeld atomic.Bool            // the writer begins no new session
 
-	due                  []int  // rows that every further point must have
-	mistake              string // a time just before the table was dropped
-	opened, inconsistent int    // points
+	due                  []int // rows that every further point must have
+	givenUp              []int // rows that were committed after a point from which the database has continued
+	accident             accident
+	opened, inconsistent int // points
 }
 
 // Follower follows the guide while a client writes. The last line that it prints counts the confirmed commits, the lost
@@ -95,7 +101,10 @@ func (j *followerJourney) read(page string) (err error) {
 	for _, s := range j.guide {
 		titles = append(titles, s.Title)
 	}
-	if want := []string{setUpFollower, recoverTable, prepareSite, switchOverSite, failBack, followAgain}; !slices.Equal(titles, want) {
+	want := []string{
+		setUpFollower, recoverTable, rollBack, runOnOneHost, returnToSite, prepareSite, switchOverSite, failBack, followAgain,
+	}
+	if !slices.Equal(titles, want) {
 		return fmt.Errorf("%s has steps in %q, and the journey runs %q: restore them, or change the journey", page, titles, want)
 	}
 	return setTolerance(j.setup, followerTolerance)
@@ -110,7 +119,8 @@ func (j *followerJourney) travel(ctx context.Context) (committed, missing []int,
 	defer clients.Wait()
 	defer stop()
 	j.start = func(client func(context.Context)) { clients.Go(func() { client(running) }) }
-	j.writer.dial = j.dialService
+	j.reader.dial = j.dialService
+	j.writer.dial = j.dialUnlessHeld
 	j.writer.answered = func(time.Time) {}
 	j.writer.rest = 50 * time.Millisecond
 	for _, s := range j.stages() {
@@ -121,8 +131,8 @@ func (j *followerJourney) travel(ctx context.Context) (committed, missing []int,
 	err = j.phase(ctx, "Read all rows", j.hasCustomers, func(ctx context.Context) error {
 		stop()
 		clients.Wait()
-		rows, err := j.writer.read(ctx)
-		committed, _, _ = j.writer.progress()
+		rows, err := j.reader.read(ctx)
+		committed = j.kept()
 		missing = lost(committed, rows)
 		return err
 	})
@@ -130,53 +140,77 @@ func (j *followerJourney) travel(ctx context.Context) (committed, missing []int,
 }
 
 func (j *followerJourney) stages() []stage {
-	stages := []stage{{"Boot", []task{j.connectSites, j.boot, j.fill}}}
+	stages := []stage{{"Boot", []task{j.connectSites, j.boot, j.fill, j.direct(serviceAddr)}}}
 	for _, s := range j.setup {
 		stages = append(stages, stage{s.Title, j.typed(s)})
 	}
-	guided := func(title string, before []task, after ...task) stage {
-		section := j.guide[slices.IndexFunc(j.guide, func(s manual.Section) bool { return s.Title == title })]
-		return stage{title, slices.Concat(before, j.typed(section), after)}
-	}
-	switchOff := func(name string) task { return func(context.Context) error { return j.guests[name].PowerOff() } }
-	switchOn := func(name string) task { return func(ctx context.Context) error { return j.powerOn(ctx, name) } }
-	prints := func(name, command, text string) task {
-		return func(ctx context.Context) error { return j.await(ctx, name, command, text) }
-	}
 	checkLast := j.checkPoint(follower)
-	return append(stages,
-		guided(setUpFollower, []task{j.write}, j.catchesUp(follower)),
+	stages = append(stages,
+		j.guided(setUpFollower, []task{j.write}, j.catchesUp(follower)),
 		stage{"Power cut of the primary", []task{
-			prints("db1", "srrctl show pgdisk", "[UU]"), switchOff("db1"), j.commits, j.catchesUp(follower), checkLast,
-			switchOn("db1"), prints("db2", "srrctl show pgdisk", "[UU]"),
+			j.prints("db1", "srrctl show pgdisk", "[UU]"), j.switchOff("db1"), j.commits, j.catchesUp(follower), checkLast,
+			j.switchOn("db1"), j.prints("db2", "srrctl show pgdisk", "[UU]"),
 		}},
 		stage{"Cut link", []task{
-			j.uninterrupted(j.cutSites(true), prints(follower, "srrctl follow status", "receives nothing"), j.commits, j.cutSites(false)),
+			j.uninterrupted(j.cutSites(true), j.prints(follower, "srrctl follow status", "receives nothing"), j.commits, j.cutSites(false)),
 			j.catchesUp(follower), checkLast,
 		}},
 		// The link stays cut after the boot, so that the point which has survived is checked.
 		stage{"Power cut of the follower", []task{
-			j.uninterrupted(switchOff(follower), j.cutSites(true), switchOn(follower), j.commits),
+			j.uninterrupted(j.switchOff(follower), j.cutSites(true), j.switchOn(follower), j.commits),
 			checkLast, j.cutSites(false), j.catchesUp(follower),
 		}},
-		guided(recoverTable, []task{j.dropTable}, j.hasCustomers, func(context.Context) error {
+		j.guided(recoverTable, []task{j.dropTable}, j.hasCustomers, func(context.Context) error {
 			j.opened++
 			return nil
 		}),
-		guided(prepareSite, nil),
-		guided(switchOverSite, nil, j.direct(true), j.commits),
-		guided(failBack, nil, j.direct(false), j.commits),
-		guided(followAgain, nil, j.catchesUp(follower), checkLast),
+	)
+	return append(slices.Concat(stages, j.rollbackStages(), j.oneHostStages()),
+		j.guided(prepareSite, nil),
+		j.guided(switchOverSite, nil, j.direct(farServiceAddr), j.commits),
+		j.guided(failBack, nil, j.direct(serviceAddr), j.commits),
+		j.guided(followAgain, nil, j.catchesUp(follower), checkLast),
 	)
 }
 
-// typed returns the steps of a section. They get the last token as their input, and a real time for the example's.
-func (j *followerJourney) typed(section manual.Section) (tasks []task) {
+func (j *followerJourney) section(title string) manual.Section {
+	return j.guide[slices.IndexFunc(j.guide, titled(title))]
+}
+
+// guided is a section of the guide between other tasks.
+func (j *followerJourney) guided(title string, before []task, after ...task) stage {
+	return stage{title, slices.Concat(before, j.typed(j.section(title)), after)}
+}
+
+func (j *followerJourney) switchOff(name string) task {
+	return func(context.Context) error { return j.guests[name].PowerOff() }
+}
+
+func (j *followerJourney) switchOn(name string) task {
+	return func(ctx context.Context) error { return j.powerOn(ctx, name) }
+}
+
+func (j *followerJourney) reboot(name string) task {
+	return func(ctx context.Context) error {
+		return j.stepOn(ctx, name, manual.Step{Action: manual.Run, Text: "systemctl reboot\n"})
+	}
+}
+
+func (j *followerJourney) prints(name, command, text string) task {
+	return func(ctx context.Context) error { return j.await(ctx, name, command, text) }
+}
+
+func (j *followerJourney) typed(section manual.Section) []task {
+	return j.typedWith(section, &j.accident.time)
+}
+
+// typedWith returns the steps of a section. They get the last token as their input, and point for the example's time.
+func (j *followerJourney) typedWith(section manual.Section, point *string) (tasks []task) {
 	for _, step := range section.Steps {
 		tasks = append(tasks, func(ctx context.Context) error {
 			step := step
-			step.Text = strings.ReplaceAll(step.Text, exampleTime, j.mistake)
-			if strings.Contains(step.Text, "srrctl follow start") {
+			step.Text = strings.ReplaceAll(step.Text, exampleTime, *point)
+			if readsToken.MatchString(step.Text) {
 				token, err := j.lastToken()
 				if err != nil {
 					return err
@@ -189,7 +223,10 @@ func (j *followerJourney) typed(section manual.Section) (tasks []task) {
 	return tasks
 }
 
-var printedToken = regexp.MustCompile(`srr-follow-1\.[\w-]+`)
+var (
+	printedToken = regexp.MustCompile(`srr-follow-1\.[\w-]+`)
+	readsToken   = regexp.MustCompile(`srrctl follow (start|restore)`)
+)
 
 func (j *followerJourney) lastToken() (string, error) {
 	printed, err := os.ReadFile(j.transcript.Name())
@@ -210,16 +247,26 @@ func (j *followerJourney) fill(ctx context.Context) error {
 }
 
 func (j *followerJourney) dialService(ctx context.Context, network, _ string) (net.Conn, error) {
-	addr := serviceAddr
-	if j.isFar.Load() {
-		addr = farServiceAddr
-	}
-	return j.lab.Dial(client)(ctx, network, addr)
+	return j.lab.Dial(client)(ctx, network, *j.addr.Load())
 }
 
-func (j *followerJourney) direct(far bool) task {
+func (j *followerJourney) dialUnlessHeld(ctx context.Context, network, addr string) (net.Conn, error) {
+	if j.isHeld.Load() {
+		return nil, errors.New("the writer is held")
+	}
+	return j.dialService(ctx, network, addr)
+}
+
+func (j *followerJourney) direct(addr string) task {
 	return func(context.Context) error {
-		j.isFar.Store(far)
+		j.addr.Store(&addr)
+		return nil
+	}
+}
+
+func (j *followerJourney) holdWriter(isHeld bool) task {
+	return func(context.Context) error {
+		j.isHeld.Store(isHeld)
 		return nil
 	}
 }
@@ -246,27 +293,37 @@ func (j *followerJourney) uninterrupted(tasks ...task) task {
 }
 
 func (j *followerJourney) ask(ctx context.Context, sql string) (rows []string, err error) {
-	err = j.writer.inSession(ctx, func(s *session) (err error) {
+	err = j.reader.inSession(ctx, func(s *session) (err error) {
 		rows, err = s.query(sql)
 		return err
 	})
 	return rows, err
 }
 
-// dropTable returns when the last point lacks the table.
+// dropTable does that just after a full minute, as in the guide. It returns when the last point lacks the table.
 func (j *followerJourney) dropTable(ctx context.Context) error {
+	if _, err := j.query(ctx, follower, "sleep $((61 - $(date +%-S)))"); err != nil {
+		return err
+	}
 	out, err := j.query(ctx, "db2", "date +%T")
 	if err != nil {
 		return err
 	}
-	j.mistake = strings.TrimSpace(out)
+	j.accident.time = strings.TrimSpace(out)
+	j.accident.due = j.due
 	if err := poll.Sleep(ctx, time.Second); err != nil { // that time stands for its whole second
 		return err
 	}
 	if _, err := j.ask(ctx, "drop table customers"); err != nil {
 		return err
 	}
-	return j.catchesUp(follower)(ctx)
+	if err := inOrder(ctx, j.commits, j.catchesUp(follower)); err != nil {
+		return err
+	}
+	j.accident.lateRow = slices.Max(j.due)
+	out, err = j.shell(ctx, follower, "srrctl follow pin last")
+	j.accident.latePoint = pointID.FindString(out)
+	return err
 }
 
 func (j *followerJourney) hasCustomers(ctx context.Context) error {

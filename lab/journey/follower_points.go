@@ -47,7 +47,7 @@ func (j *followerJourney) lastPoint(ctx context.Context, name string) (p history
 // catchesUp waits for a point that has all rows which are committed by now. Those are due in every later point.
 func (j *followerJourney) catchesUp(name string) task {
 	return func(ctx context.Context) error {
-		due, _, _ := j.writer.progress()
+		due := j.kept()
 		after := time.Now().Add(clockError)
 		return poll.Until(ctx, 2*time.Second, func() error {
 			p, err := j.lastPoint(ctx, name)
@@ -66,7 +66,10 @@ func (j *followerJourney) catchesUp(name string) task {
 // clockError is the most by which the clock of a guest is ahead.
 const clockError = 5 * time.Second
 
-var openedDevice = regexp.MustCompile(`/dev/nbd\d+`)
+var (
+	openedDevice = regexp.MustCompile(`/dev/nbd\d+`)
+	pointID      = regexp.MustCompile(`[0-9a-f]{16}`)
+)
 
 // checkPoint opens the last point, and counts it as inconsistent unless it has a prefix of the commits that includes those due.
 func (j *followerJourney) checkPoint(name string) task {
@@ -83,8 +86,7 @@ func (j *followerJourney) checkPoint(name string) task {
 		if err != nil {
 			return err
 		}
-		committed, _, _ := j.writer.progress()
-		if missing := gaps(j.due, committed, strings.Split(out, "\n")); len(missing) > 0 {
+		if missing := gaps(j.due, j.kept(), strings.Split(out, "\n")); len(missing) > 0 {
 			j.inconsistent++
 			fmt.Fprintf(j.Out, "        the point lacks %d rows, beginning with %d\n", len(missing), missing[0])
 		}

@@ -12,6 +12,7 @@ import (
 // The second site of the guide for a follower.
 const (
 	follower       = "dr1"
+	followerAddr   = "198.51.100.11:5432"
 	farServiceAddr = "198.51.100.80:5432"
 	farGateway     = "drgateway"
 )

@@ -22,7 +22,7 @@ type catalog struct {
 	Recorded string   `json:"recorded,omitempty"`
 	Points   []*Point `json:"points"` // the oldest first
 	// Unsealed is set while the image has writes of a takeover that no point has.
-	Unsealed *mirrorSize `json:"unsealed,omitempty"`
+	Unsealed *basePoint `json:"unsealed,omitempty"`
 }
 
 func loadCatalog(files Files) (c catalog, err error) {

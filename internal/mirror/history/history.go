@@ -129,6 +129,7 @@ func (h *History) Points() []Point {
 		points[i] = *p
 		points[i].Index = IndexFile{}
 		points[i].Thinning = 0
+		points[i].Base = ""
 		points[i].Damaged = !p.isIntact() || p.Suspect
 		points[i].Suspect = p.isIntact() && p.Suspect
 	}
@@ -398,6 +399,7 @@ type Point struct {
 	Replaced bool `json:"replaced,omitempty"`
 
 	// Only the catalog has the following. Release 1.1.0 removes them, which does no harm.
+	Base     string    `json:"base,omitempty"` // the point on which a takeover has written this one
 	Thinning int       `json:"thinning,omitempty"`
 	Index    IndexFile `json:"index,omitzero"`
 

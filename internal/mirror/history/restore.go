@@ -1,5 +1,7 @@
 package history
 
+import "slices"
+
 // This file has what a restore and a takeover need of a history.
 
 // Why a restore pins points.
@@ -7,6 +9,9 @@ const (
 	ReplacedByRestore = "a restore has replaced this state of the source"
 	beingRestored     = "its restore is not complete"
 )
+
+// PassedOver is why the last point is pinned when a restore or a takeover continues from an earlier one.
+const PassedOver = "the disk has continued from an earlier point"
 
 // Check reads all blocks of a point that are in undo files.
 func (h *History) Check(id string) error {
@@ -47,12 +52,27 @@ func (h *History) Hold(id string) error {
 	return h.Pin(id, beingRestored)
 }
 
-// Release lets a point expire that the source has now, unless it is pinned for another reason.
-func (h *History) Release(id string) error {
-	if i := h.position(id); i < 0 || !h.catalog.Points[i].isPinnedUntilRestored() {
-		return nil
+// ContinueFrom pins the last point, unless that is the given one. Otherwise thinning would let the next point stand for it,
+// which lacks its writes.
+func (h *History) ContinueFrom(id string) error {
+	if last := h.last(); last != nil && last.ID != id && last.Pinned == "" {
+		return h.Pin(last.ID, PassedOver)
 	}
-	return h.Pin(id, "")
+	return nil
+}
+
+// Release lets a point expire that the source has now, and those that it continues, unless they are pinned for another reason.
+func (h *History) Release(id string) error {
+	for _, p := range slices.Backward(h.catalog.Points) {
+		if p.ID != id {
+			continue
+		}
+		if p.isPinnedUntilRestored() {
+			p.Pinned = ""
+		}
+		id = p.Base
+	}
+	return h.catalog.store(h.files)
 }
 
 func (p *Point) isPinnedUntilRestored() bool {

@@ -19,7 +19,10 @@ func (h *History) WriteLocal(base *Point, extents []Extent) error {
 		if err := h.image.Flush(); err != nil { // The image counts as consistent from now on.
 			return err
 		}
-		h.catalog.Unsealed = &mirrorSize{Size: base.Size, Pad: base.Pad}
+		if err := h.ContinueFrom(base.ID); err != nil {
+			return err
+		}
+		h.catalog.Unsealed = &basePoint{ID: base.ID, Size: base.Size, Pad: base.Pad}
 		h.catalog.Format = formatUnsealed
 		if err := h.advance(); err != nil {
 			return err
@@ -31,20 +34,22 @@ func (h *History) WriteLocal(base *Point, extents []Extent) error {
 	return h.image.Flush()
 }
 
-// mirrorSize is the size of a point.
-type mirrorSize struct {
-	Size int64 `json:"size"`
-	Pad  int64 `json:"pad,omitempty"`
+// basePoint is the point on which a takeover runs.
+type basePoint struct {
+	ID   string `json:"id"`
+	Size int64  `json:"size"`
+	Pad  int64  `json:"pad,omitempty"`
 }
 
 // Seal makes the writes of a takeover a pinned point with the ID and the times of next. Without such writes it does nothing.
 func (h *History) Seal(next Point) error {
-	size := h.catalog.Unsealed
-	if size == nil {
+	base := h.catalog.Unsealed
+	if base == nil {
 		return nil
 	}
-	next.Size = size.Size
-	next.Pad = size.Pad
+	next.Base = base.ID
+	next.Size = base.Size
+	next.Pad = base.Pad
 	next.Pinned = WrittenHere
 	h.catalog.Unsealed = nil
 	h.catalog.Format = format

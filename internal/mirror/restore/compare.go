@@ -26,6 +26,7 @@ func (j *Job) compare(more mirror.DirtyBitmap, size int64, read func([]byte, int
 	regions.Add(more)
 	j.progress.ComparedBytes = 0
 	j.progress.TotalBytes = min(g.Bytes(regions), size)
+	j.Report(j.progress)
 	buffer := make([]byte, min(size, MaxBatch))
 	for ranges := range batches(g, regions, size) {
 		theirs, err := j.Target.Sums(ranges)

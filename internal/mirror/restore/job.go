@@ -72,6 +72,9 @@ func (j *Job) Run() error {
 	if err := j.History.Hold(j.Point.ID); err != nil {
 		return err
 	}
+	if err := j.History.ContinueFrom(j.Point.ID); err != nil {
+		return err
+	}
 	j.progress.HasBegun = true
 	j.Report(j.progress)
 	if err := j.Target.Begin(); err != nil {

@@ -240,11 +240,14 @@ One point can be open at a time. A restart of the follower's process closes it.`
 			if q.TakeOver {
 				return f.takeOver(cmd.Context(), *q, given[0], yes)
 			}
+			if err := f.confirmPlainOpen(cmd.Context(), yes); err != nil {
+				return err
+			}
 			return open(cmd, given)
 		},
 	}
 	cmd.Flags().BoolVar(&q.TakeOver, "take-over", false, "run on it in place of the source, and keep the writes")
-	cmd.Flags().BoolVar(&yes, "yes", false, "confirm --take-over without a prompt")
+	cmd.Flags().BoolVar(&yes, "yes", false, "confirm without a prompt")
 	cmd.Flags().StringVar(&q.Mount, "mount", "", "mount its file system at `DIRECTORY`")
 	cmd.Flags().StringVar(&q.MountOptions, "mount-options", "", "`OPTIONS` as for mount -o")
 	cmd.Flags().StringVar(&q.Socket, "nbd", "", "serve it by NBD at the unix `SOCKET` instead, as for qemu")

@@ -4,7 +4,9 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -39,6 +41,9 @@ The restore continues if this command is interrupted. If the restore itself is, 
 }
 
 func (f *followerCommands) runRestore(ctx context.Context, q follower.Request, given []string, yes bool) error {
+	if strings.HasPrefix(given[0], follower.TokenPrefix) {
+		return f.usage(errors.New("name the point first, as in srrctl follow restore last"))
+	}
 	s, err := f.withHistory(ctx)
 	if err == nil {
 		err = refuseIfBusy(&s)
@@ -124,9 +129,9 @@ func restoreState(r *follower.Restoring) cell {
 	compared := api.ByteSize(r.ComparedBytes) + " of " + api.ByteSize(r.TotalBytes) + " compared"
 	switch {
 	case r.Error != "":
-		return in(red, r.Error)
+		return in(red, "the last attempt has failed: "+r.Error)
 	case !r.Running:
-		return textf("the point %s is restored", r.Point)
+		return textf("the point %s was restored", r.Point)
 	case r.HasBegun:
 		return textf("sending the point %s: %s, %s sent", r.Point, compared, api.ByteSize(r.SentBytes))
 	case r.TotalBytes > 0:

@@ -74,6 +74,7 @@ or the path of a history that was moved. The exit code is 5 if the follower runs
 	cmd.Flags().StringVar(&o.History, "history", "", "`DIRECTORY` for the points, not on that device")
 	cmd.Flags().StringVar(&keep, "keep", "", "how `LONG` points are kept (at first 24h)")
 	cmd.Flags().BoolVar(&o.Overwrite, "overwrite", false, "replace any data on the device, or a history that is lost")
+	cmd.Flags().BoolVar(&o.EndsTakeover, "yes", false, "confirm without a prompt that a token ends a takeover")
 	return cmd
 }
 
@@ -120,6 +121,13 @@ const connectTime = 15 * time.Second
 
 func (f *followerCommands) runSetup(ctx context.Context, o *follower.Setup) error {
 	err := o.Start(ctx)
+	if errors.Is(err, follower.ErrEndsTakeover) {
+		if err := f.agree(ctx, false, riskOfEndingTakeover()); err != nil {
+			return err
+		}
+		o.EndsTakeover = true
+		err = o.Start(ctx)
+	}
 	f.home = o.Home
 	if _, failed := f.home.Load(); err != nil && failed == nil && f.usesSystemd() {
 		_ = systemctl(ctx, "start", f.home.Unit()) // the previous settings still hold

@@ -33,6 +33,9 @@ func (f *followerCommands) takeOver(ctx context.Context, q follower.Request, wor
 	if s, err = f.ask(ctx, q); err != nil {
 		return err
 	}
+	if s.MustStop && !continues {
+		fmt.Fprintf(f.Err, "the cluster %s is asked to stop, and may run until then: srrctl follow status shows that\n", s.Cluster)
+	}
 	return f.report(&s, f.describe(point)+" is open at "+openedAt(s.Opened)+", and its writes are kept")
 }
 
@@ -52,6 +55,25 @@ func (f *followerCommands) riskOfTakeover(s *follower.Status, point *history.Poi
 		r.List = append(r.List, fmt.Sprintf("writes fail when %s is full: it has room for changes to %s of the disk", s.History, api.ByteSize(s.FreeBytes)))
 	}
 	return r
+}
+
+// confirmPlainOpen asks during a takeover, when the flag is more likely forgotten than left out.
+func (f *followerCommands) confirmPlainOpen(ctx context.Context, yes bool) error {
+	s, err := f.withHistory(ctx)
+	if err != nil || s.TookOver.IsZero() {
+		return err
+	}
+	return f.agree(ctx, yes, &api.Refusal{Text: "this host has taken over, but without --take-over all writes to the point are discarded"})
+}
+
+func riskOfEndingTakeover() *api.Refusal {
+	return &api.Refusal{
+		Text: follower.ErrEndsTakeover.Error(),
+		List: []string{
+			"the writes of this host stay in a pinned point, but no longer in the last one",
+			"to send them to the source instead: srrctl mirror restore SERVICE there, and srrctl follow restore last here",
+		},
+	}
 }
 
 // takeoverState is the state of a follower that has taken over.

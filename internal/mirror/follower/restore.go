@@ -55,9 +55,9 @@ func explainRestore(r *Restoring, err error) string {
 	case r.HasBegun:
 		return fmt.Sprintf("the restore is interrupted: %v. The disk does not start until it is complete: srrctl follow restore %s", err, r.Point)
 	case errors.Is(err, restore.ErrNotSaved):
-		return fmt.Sprintf("the source is unchanged: %v. Repeat the command when that is fixed; --overwrite gives up that state", err)
+		return fmt.Sprintf("nothing was sent: %v. Repeat the command when that is fixed; --overwrite gives up that state", err)
 	}
-	return "the source is unchanged: " + err.Error()
+	return "nothing was sent: " + err.Error()
 }
 
 func (p *process) sendPoint(ctx context.Context, q *Request) error {

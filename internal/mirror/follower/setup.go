@@ -28,6 +28,7 @@ type Setup struct {
 	Device, Metadata, History string
 	Keep                      time.Duration
 	Overwrite                 bool // the device may have data, or have lost its history
+	EndsTakeover              bool // the operator agrees that the source replaces the writes of this host
 	// Release makes the cluster of this host give up a device that is, or was, one of its replicas.
 	Release func(ctx context.Context, device string) error
 }
@@ -77,6 +78,9 @@ func (o *Setup) Start(ctx context.Context) error {
 // ErrNeedsToken reports that a Setup is not possible without a token.
 var ErrNeedsToken = errors.New("follow start needs a token: srrctl mirror follower SERVICE on the source prints one")
 
+// ErrEndsTakeover reports that a Setup needs EndsTakeover.
+var ErrEndsTakeover = errors.New("this host has taken over, and with a token it follows the source's data again")
+
 // checkUnused refuses a device that is in use through a loop device, which its exclusive opening does not notice. One that
 // follows already may keep its readers, as from srrd expose-replica.
 func checkUnused(s *Settings) error {
@@ -116,6 +120,8 @@ func (o *Setup) merge(s *Settings) error {
 		return fmt.Errorf("the follower %s uses %s. For a second one give --name; to replace it, first run srrctl follow stop", o.Name, old.Device)
 	case o.Token == nil:
 		*s = old
+	case !old.TookOver.IsZero() && !o.EndsTakeover:
+		return ErrEndsTakeover
 	}
 	s.Device = cmp.Or(o.Device, old.Device)
 	s.Metadata = cmp.Or(o.Metadata, old.Metadata)
@@ -150,6 +156,10 @@ func (o *Setup) prepare(ctx context.Context, s *Settings, w *server.Welcome) err
 	switch {
 	case w == nil && (err != nil || !h.Follows):
 		return fmt.Errorf("%s is not the device of a follower: check the path, or give a new token", s.Device)
+	case !isRelated && h.Follows && owner == s.Image: // It may be all that is left of a destroyed source.
+		return fmt.Errorf("the token is for another disk than the one whose copy is on %s. To fill that disk from the copy, "+
+			"run srrctl mirror restore %s there, and srrctl follow restore POINT here. "+
+			"Only to erase the copy, give --overwrite and an empty directory", s.Device, s.Service)
 	case owner != "" && (!isRelated || owner != s.Image):
 		return fmt.Errorf("%s has the history of another device or disk: name an empty directory", s.History)
 	case isRelated && h.Follows && owner != "":

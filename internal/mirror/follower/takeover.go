@@ -61,8 +61,8 @@ func (p *process) completeTakeover(point *history.Point) error {
 	return p.update(func(s *Settings) {
 		if s.TookOver.IsZero() {
 			s.TookOver = time.Now()
-			s.BeginSuperseding()
 		}
+		s.BeginSuperseding() // also when it continues, since an operator may have started the source meanwhile
 	})
 }
 

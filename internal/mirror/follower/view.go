@@ -42,12 +42,28 @@ type viewDisk interface {
 // view is the open point.
 type view struct {
 	point  history.Point
-	disk   viewDisk    // nil while it is being opened
+	disk   viewDisk // nil while it is being opened
+	server *nbd.Server
 	kernel *nbd.Device // nil with a socket
 	stop   func()      // ends the service of the socket
 }
 
+func (v *view) keepsWrites() bool {
+	_, isImage := v.disk.(*imageDisk)
+	return isImage
+}
+
+// hasClient gives the server time to notice that one has just left.
+func (v *view) hasClient() bool {
+	for end := time.Now().Add(leaveTime); v.server.HasClient() && time.Now().Before(end); {
+		time.Sleep(10 * time.Millisecond)
+	}
+	return v.server.HasClient()
+}
+
 const (
+	// leaveTime is how long the server may take to end the connection of a client.
+	leaveTime = 3 * time.Second
 	// viewTimeout is the kernel's timeout for a request, which may wait behind a batch of the feed.
 	viewTimeout = time.Minute
 	// releaseLimit is how long an unmount or a detach may take.
@@ -120,6 +136,7 @@ func (p *process) serveView(ctx context.Context, o *Opened, options string, sect
 	if err != nil {
 		return err
 	}
+	v.server = s
 	if o.Socket != "" {
 		return p.serveSocket(s, o.Socket)
 	}
@@ -186,7 +203,7 @@ func (p *process) closeView(force bool) (err error) {
 		return nil
 	}
 	if v.kernel != nil {
-		if _, keepsWrites := v.disk.(*imageDisk); keepsWrites && force {
+		if v.keepsWrites() && force {
 			syncMounts(v.kernel.Index)
 		}
 		if err := detach(v.kernel.Index, v.kernel.Detach, force); err != nil {
@@ -194,6 +211,9 @@ func (p *process) closeView(force bool) (err error) {
 		}
 	}
 	if v.stop != nil {
+		if v.keepsWrites() && !force && v.hasClient() {
+			return errors.New("the socket has a client: end that first, or give --force")
+		}
 		v.stop()
 	}
 	if v.disk != nil {

@@ -75,6 +75,9 @@ func (s *Server) claim() bool {
 
 func (s *Server) release() { <-s.using }
 
+// HasClient reports whether a connection uses the disk.
+func (s *Server) HasClient() bool { return len(s.using) > 0 }
+
 // transmit runs the transmission phase of the client that has the disk. unread holds bytes already received.
 func (s *Server) transmit(conn net.Conn, unread []byte) error {
 	t := &transmission{

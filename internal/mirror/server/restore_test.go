@@ -24,6 +24,7 @@ func TestRestore(t *testing.T) {
 		"external": func(t *testing.T) { testUndoRestore(t, func(r *mirror.Record) { r.Externalize(diskSize-512, 512) }) },
 		"consent":  testConsent, "no room": testRestoreWithoutRoom, "interrupted": testInterruptedRestore,
 		"another disk": testRestoreToAnotherDisk, "takeover": testTakeover,
+		"pins": testPinsOfTakeover, "accepted source": testTakeoverAfterAccept, "in use": testTakeoverInUse,
 	} {
 		all.Go(func() { t.Run(name, scenario) })
 	}
@@ -159,13 +160,18 @@ func testRestoreToAnotherDisk(t *testing.T) {
 	s, d := followed(t, nil)
 	s.scribble(8)
 	point := d.catchUp(s).ID
+	want := bytes.Clone(s.want)
+	newest := d.unpinnedPoint(s)
 	other := newSite(t, func(r *mirror.Record) { r.Mirror = "ffffffff00000001" })
+	wantError(t, d.setUp(other.admit(time.Hour)), "srrctl follow restore")
+	d.run()
 	token := other.consentToRestore()
 	_, err := d.restore(point, token, false)
 	wantError(t, err, "another disk")
 	_, err = d.restore(point, token, true)
 	check(t, err)
-	other.expectRestored(s.want)
+	other.expectRestored(want)
+	d.expectPin(newest, history.PassedOver)
 	other.scribble(8)
 	d.catchUp(other)
 }
@@ -212,8 +218,93 @@ func testTakeover(t *testing.T) {
 	s.expectRestored(onRight)
 	d.catchUp(s)
 	d.expect(wrong, onWrong)
-	isKept := func(p history.Point) bool { return p.ID == wrong && p.Pinned == history.WrittenHere }
-	if !slices.ContainsFunc(d.must(follower.VerbStatus, "").Points, isKept) {
-		t.Error("the writes that were not restored have lost their pin")
+	d.expectPin(wrong, history.WrittenHere)
+}
+
+// unpinnedPoint writes to the source, and returns the resulting point.
+func (d *distant) unpinnedPoint(s *site) string {
+	s.scribble(8)
+	id := d.catchUp(s).ID
+	d.must(follower.VerbDrop, id)
+	return id
+}
+
+// expectPin checks why a point is pinned. One that has expired is not.
+func (d *distant) expectPin(id, want string) {
+	d.t.Helper()
+	points := d.must(follower.VerbStatus, "").Points
+	got := ""
+	if i := slices.IndexFunc(points, func(p history.Point) bool { return p.ID == id }); i >= 0 {
+		got = points[i].Pinned
 	}
+	if got != want {
+		d.t.Errorf("the point %s has the pin %q, want %q", id, got, want)
+	}
+}
+
+// testPinsOfTakeover: the newest state of the source stays, and a restore releases all points that have led to its own.
+func testPinsOfTakeover(t *testing.T) {
+	s, d := followed(t, nil)
+	point := d.catchUp(s).ID
+	content := bytes.Clone(s.want)
+	newest := d.unpinnedPoint(s)
+	var written []string
+	for range 3 {
+		content = d.takeOver(s, point, content)
+		point = new(d.must(follower.VerbClose, "")).Last().ID
+		written = append(written, point)
+	}
+	d.expectPin(newest, history.PassedOver)
+	d.await("the source has yielded", func(s *follower.Status) bool { return !s.MustStop })
+	_, err := d.restore(point, s.consentToRestore(), false)
+	check(t, err)
+	for _, id := range written {
+		d.expectPin(id, "")
+	}
+}
+
+// testTakeoverAfterAccept: a takeover that continues reports a source that runs again. A new token ends it only on request.
+func testTakeoverAfterAccept(t *testing.T) {
+	s, d := followed(t, nil)
+	content := d.takeOver(s, d.catchUp(s).ID, s.want)
+	d.must(follower.VerbClose, "")
+	status := d.await("the source has yielded", func(s *follower.Status) bool { return !s.MustStop })
+	s.takeLease()
+	s.edit(func() {
+		r, _ := mirror.Parse(s.record)
+		r.BeginHistory()
+		for i := range r.Copies {
+			r.Copies[i].Aside = false
+			r.Copies[i].WasGood = false
+			r.Copies[i].Good = true
+		}
+		s.record = r.String()
+	})
+	s.runOn(s.hosts[0])
+	d.takeOver(s, status.Last().ID, content)
+	if !d.must(follower.VerbClose, "").MustStop {
+		t.Fatal("both sites have served, want a report that the source may run")
+	}
+	d.await("the cause is known", func(s *follower.Status) bool { return s.Stop.Problem == follower.ErrOvertaken.Error() })
+
+	token := s.admit(time.Hour)
+	wantError(t, d.setUp(token), follower.ErrEndsTakeover.Error())
+	d.EndsTakeover = true
+	check(t, d.setUp(token))
+	d.run()
+	d.catchUp(s)
+}
+
+// testTakeoverInUse: the disk is not taken from a client.
+func testTakeoverInUse(t *testing.T) {
+	s, d := followed(t, nil)
+	socket := filepath.Join(d.Dir, "point")
+	_, err := d.ask(follower.Request{Verb: follower.VerbTakeOver, Opened: follower.Opened{Point: d.catchUp(s).ID, Socket: socket}})
+	check(t, err)
+	c, err := nbdtest.Dial(socket, d.Name)
+	check(t, err)
+	defer c.Cut()
+	_, err = d.ask(follower.Request{Verb: follower.VerbClose})
+	wantError(t, err, "has a client")
+	check(t, c.Flush())
 }

@@ -1,0 +1,29 @@
+//go:build linux
+
+package cli
+
+import (
+	"testing"
+
+	"srr/internal/api/apitest"
+	"srr/internal/mirror/follower"
+	"srr/internal/mirror/history"
+)
+
+// TestPlainOpenAfterTakeoverWarns: an operator who forgets the flag after a reboot would lose all further work.
+func TestPlainOpenAfterTakeoverWarns(t *testing.T) {
+	h := newFollowerHost(t)
+	commands := h.serve(follower.Status{Points: []history.Point{{ID: "early"}, {ID: "late"}}, TookOver: apitest.Now})
+	h.expect(t.Context(), "open last", exitRefused, "without --take-over")
+	if n := commands.Load(); n != 0 {
+		t.Errorf("the follower got %d commands, want none", n)
+	}
+	h.expect(t.Context(), "open last --yes", exitFailed, "not now")
+}
+
+func TestSwappedTokensAreExplained(t *testing.T) {
+	h := newFollowerHost(t)
+	h.serve(follower.Status{Points: []history.Point{{ID: "p"}}})
+	token := follower.NewToken(sourceAt("db1", "127.0.0.1:1"))
+	h.expect(t.Context(), "restore "+token.String(), exitUsage, "name the point first")
+}

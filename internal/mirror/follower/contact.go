@@ -29,7 +29,7 @@ func (p *process) noteWelcome(w *server.Welcome) {
 		p.contact.isSuperseded = w.Offer == nil && w.Site.Yielded
 	}
 	p.mu.Unlock()
-	if w.Site == nil {
+	if w.Site == nil || !p.current().TookOver.IsZero() { // A takeover supersedes only the history that it has followed.
 		return
 	}
 	if err := p.update(func(s *Settings) { s.SourceHistory = max(s.SourceHistory, w.Site.History) }); err != nil {

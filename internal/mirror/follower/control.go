@@ -93,7 +93,7 @@ type Status struct {
 	MustStop bool      `json:"must_stop,omitempty"`
 }
 
-// Last returns the newest point that can be read, or nil. It passes over those that a restore has saved.
+// Last returns the newest point that can be read, or nil. It passes over those with Replaced.
 func (s *Status) Last() *history.Point {
 	n := len(s.Points)
 	for n > 1 && s.Points[n-1].Replaced {
@@ -186,7 +186,7 @@ func (p *process) handle(ctx context.Context, q *Request) error {
 		if q.Point == p.openPoint() {
 			return errors.New("that point is open: srrctl follow close")
 		}
-		return p.writePoint(q.Point, func(st *store, _ history.Point) error { return st.drop(q.Point, q.Force) })
+		return p.writePoint(q.Point, func(st *store, _ history.Point) error { return st.drop(q.Point, q.Force, p.current()) })
 	case VerbPromote:
 		return p.promote(q.Point, q.Named, q.Force)
 	case verbExit:

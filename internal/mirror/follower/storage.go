@@ -268,12 +268,16 @@ func (st *store) close() {
 	st.image.Close()
 }
 
-// drop removes a point. Only with force does it remove the only one.
-func (st *store) drop(id string, force bool) error {
-	if force && len(st.Points()) == 1 {
-		return st.DropOnly(id)
+// drop removes a point. Only with force does it remove the only one, and only if a feed will make another.
+func (st *store) drop(id string, force bool, s Settings) error {
+	switch {
+	case !force || len(st.Points()) > 1:
+		return st.Drop(id)
+	case s.Standalone || !s.TookOver.IsZero():
+		return refusal{errors.New("that is the only point, and no other would arrive, so the copy would be lost: " +
+			"enlarge the history, or first give srrctl follow start a token")}
 	}
-	return st.Drop(id)
+	return st.DropOnly(id)
 }
 
 // fit prepares the image for the disk of the source.

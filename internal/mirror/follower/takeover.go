@@ -73,6 +73,8 @@ const maxCached = 2048
 type imageDisk struct {
 	process *process
 	point   history.Point
+	// hasFailed: the takeover did not come about. A mount may have written before it failed.
+	hasFailed bool
 
 	mu    sync.Mutex
 	cache map[int64][]byte // by offset
@@ -157,5 +159,7 @@ func (d *imageDisk) Zero(off, length int64, allocate, durable bool) error {
 
 // close makes the writes a pinned point. If that fails, the next opening of the store does it.
 func (d *imageDisk) close() error {
-	return errors.Join(d.Flush(), d.process.write(func(st *store) error { return st.Seal(localPoint()) }))
+	next := localPoint()
+	next.Replaced = d.hasFailed
+	return errors.Join(d.Flush(), d.process.write(func(st *store) error { return st.Seal(next) }))
 }

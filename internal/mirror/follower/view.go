@@ -113,6 +113,9 @@ func (p *process) openView(ctx context.Context, o Opened, options string) error 
 		err = p.completeTakeover(&v.point)
 	}
 	if err != nil {
+		if d, isImage := v.disk.(*imageDisk); isImage {
+			d.hasFailed = true
+		}
 		return errors.Join(err, p.closeView(true))
 	}
 	p.setOpened(&o)

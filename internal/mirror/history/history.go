@@ -395,7 +395,8 @@ type Point struct {
 	Abandoned bool `json:"abandoned,omitempty"`
 	// Suspect: a verification has found that some of its blocks differ from the source. It can still be read.
 	Suspect bool `json:"suspect,omitempty"`
-	// Replaced: a restore has saved it from the source. Only its ID names it, so that a repeated command means the same point.
+	// Replaced: a restore has saved it from the source, or a failed takeover has left it. Only its ID names it, so that
+	// a repeated command means the same point.
 	Replaced bool `json:"replaced,omitempty"`
 
 	// Only the catalog has the following. Release 1.1.0 removes them, which does no harm.

@@ -64,6 +64,9 @@ func (f *followerCommands) runRestore(ctx context.Context, q follower.Request, g
 	if err != nil {
 		return f.usage(fmt.Errorf("this is not the whole token that srrctl mirror restore SERVICE prints, which begins with %q", follower.TokenPrefix))
 	}
+	if !token.IsForRestore {
+		return f.usage(errors.New("this token is for srrctl follow start: srrctl mirror restore SERVICE on the source prints that of a restore"))
+	}
 	if err := f.agree(ctx, yes, f.riskOfRestore(&s, point, token, q.Overwrite)); err != nil {
 		return err
 	}

@@ -113,6 +113,10 @@ func (f *followerCommands) readFollowerToken(ctx context.Context, given []string
 	if err != nil {
 		return nil, f.usage(err)
 	}
+	if token.IsForRestore {
+		return nil, f.usage(errors.New("this token is for srrctl follow restore POINT. If this host has only the device and the history, " +
+			"first repeat this command with an empty token"))
+	}
 	return token, nil
 }
 

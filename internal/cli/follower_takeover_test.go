@@ -26,4 +26,7 @@ func TestSwappedTokensAreExplained(t *testing.T) {
 	h.serve(follower.Status{Points: []history.Point{{ID: "p"}}})
 	token := follower.NewToken(sourceAt("db1", "127.0.0.1:1"))
 	h.expect(t.Context(), "restore "+token.String(), exitUsage, "name the point first")
+	h.expect(t.Context(), "restore last --yes "+token.String(), exitUsage, "is for srrctl follow start")
+	token.IsForRestore = true
+	h.expect(t.Context(), "start "+token.String(), exitUsage, "is for srrctl follow restore")
 }

@@ -29,6 +29,10 @@ func (j *followerJourney) rollbackStages() []stage {
 	}
 }
 
+// wasShutDown fails if the last start of PostgreSQL was a crash recovery. A power cut leaves zeros in its log.
+const wasShutDown = `grep -a 'database system \(was\|shutdown was\)' /var/log/postgresql/postgresql-15-main.log | tail -n 1 |
+grep -a 'was shut down at'`
+
 // oneHostStages lose the first site, run on the follower through a power cut and a reboot, and return.
 func (j *followerJourney) oneHostStages() []stage {
 	takeOver := j.typed(j.section(runOnOneHost))
@@ -37,7 +41,7 @@ func (j *followerJourney) oneHostStages() []stage {
 	return []stage{
 		j.guided(runOnOneHost, loseSite, j.giveUpLaterRows, j.holdWriter(false), j.commits),
 		{"Power cut of the one host", slices.Concat(powerCut, takeOver, []task{j.commits})},
-		{"Reboot of the one host", slices.Concat([]task{j.reboot(follower)}, takeOver, []task{j.commits})},
+		{"Reboot of the one host", slices.Concat([]task{j.reboot(follower)}, takeOver, []task{j.commits, j.on(follower, wasShutDown)})},
 		{"The lost site boots", []task{j.uninterrupted(j.switchOnSite, j.prints("db1", "srrctl status", "superseded"))}},
 		j.guided(returnToSite, nil, j.direct(serviceAddr), j.commits, j.catchesUp(follower)),
 		// This checks the replica that was resynced, and the failback of the guide presumes it.

@@ -45,6 +45,7 @@ func (st *Storage) consentToRestore(ctx context.Context, c *api.MirrorChange) (a
 		return api.Reply{}, err
 	}
 	st.client.SetConsent(st.id(c.Service), consent)
+	token.IsForRestore = true
 	token.Source.Nodes = slices.DeleteFunc(token.Source.Nodes, func(n server.SourceNode) bool { return n.Name != self })
 	return api.Reply{
 		Text:  fmt.Sprintf("a follower may replace the data of %s once. There, within an hour, run srrctl follow restore POINT, and enter this token:", c.Service),

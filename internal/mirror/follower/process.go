@@ -91,7 +91,7 @@ func Run(ctx context.Context, home Home, log *slog.Logger) error {
 func (p *process) close() error {
 	p.command.Lock()
 	defer p.command.Unlock()
-	err := p.closeView(true)
+	err := p.closeViewAtExit()
 	p.io.Lock()
 	defer p.io.Unlock()
 	p.closeStore()

@@ -18,6 +18,8 @@ const TokenPrefix = "srr-follow-1."
 type Token struct {
 	Seed   []byte         `json:"seed"` // of an Ed25519 key
 	Source *server.Source `json:"source"`
+	// IsForRestore only lets srrctl explain a mix-up. The source decides what a key admits.
+	IsForRestore bool `json:"restore,omitempty"`
 }
 
 // NewToken draws a token.

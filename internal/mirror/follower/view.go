@@ -228,6 +228,22 @@ func (p *process) closeView(force bool) (err error) {
 	return err
 }
 
+// shutdownTime is how long the applications of a takeover may take to stop: systemd's default for a unit.
+const shutdownTime = 90 * time.Second
+
+// closeViewAtExit waits for the users of a takeover. At a shutdown, systemd stops them at the same time as this process.
+func (p *process) closeViewAtExit() error {
+	if p.view != nil && p.view.keepsWrites() {
+		p.log.Info("closing the takeover when it is no longer in use")
+		for end := time.Now().Add(shutdownTime); time.Now().Before(end); time.Sleep(retryDelay) {
+			if err := p.closeView(false); p.view == nil {
+				return err
+			}
+		}
+	}
+	return p.closeView(true)
+}
+
 // syncMounts writes out what the kernel has cached for a device that is about to be detached by force.
 func syncMounts(index int) {
 	ctx, cancel := context.WithTimeout(context.Background(), releaseLimit)

@@ -295,7 +295,7 @@ func testTakeoverAfterAccept(t *testing.T) {
 	d.catchUp(s)
 }
 
-// testTakeoverInUse: the disk is not taken from a client.
+// testTakeoverInUse: neither a close nor a shutdown takes the disk from a client.
 func testTakeoverInUse(t *testing.T) {
 	s, d := followed(t, nil)
 	socket := filepath.Join(d.Dir, "point")
@@ -306,5 +306,17 @@ func testTakeoverInUse(t *testing.T) {
 	defer c.Cut()
 	_, err = d.ask(follower.Request{Verb: follower.VerbClose})
 	wantError(t, err, "has a client")
-	check(t, c.Flush())
+
+	go d.stop()
+	eventually(t, "the process has begun to exit", func() bool {
+		_, err := d.ask(follower.Request{Verb: follower.VerbStatus})
+		return err != nil
+	})
+	here := &site{t: t, client: c, random: s.random, want: s.want}
+	here.scribble(64)
+	c.Cut()
+	d.awaitExit()
+	d.run()
+	status := d.await("the history is open", func(s *follower.Status) bool { return s.Last() != nil })
+	d.expect(status.Last().ID, here.want)
 }

@@ -190,6 +190,8 @@ func copyChanges(s *api.Snapshot, u service.Unit) (out []string) {
 		good, there := goodReplicas(s, svc)
 		for k := range m.Copies {
 			switch c := &m.Copies[k]; {
+			case c.Node == m.RestoringNode:
+				out = append(out, "to repeat an interrupted restore, on "+c.Node+": srrctl mirror restore "+svc.Name)
 			case good == "":
 				out = append(out, fmt.Sprintf("to continue from the replica of %s: srrctl mirror accept %s %s", c.Node, svc.Name, c.Node))
 			case c.State == api.CopySetAside:

@@ -199,3 +199,13 @@ func TestBothReplicasChanged(t *testing.T) {
 		}
 	}
 }
+
+// TestIncompleteRestoreIsNotOfferedForAcceptance: that command would be refused.
+func TestIncompleteRestoreIsNotOfferedForAcceptance(t *testing.T) {
+	m := &api.Mirror{RestoringNode: "n1", Copies: []api.MirrorCopy{{Node: "n1", State: api.CopySetAside}}}
+	s := &api.Snapshot{Services: []api.Service{{Name: "disk", Mirror: m}}}
+	const want = "to repeat an interrupted restore, on n1: srrctl mirror restore disk"
+	if got := strings.Join(copyChanges(s, s.Services[0].Unit()), "; "); got != want {
+		t.Errorf("the advice is %q, want %q", got, want)
+	}
+}

@@ -30,6 +30,8 @@ type process struct {
 	log  *slog.Logger
 	exit context.CancelFunc
 
+	steps pauser
+
 	// Only the goroutine of step uses these.
 	fault   error // of the store in the last connection
 	buffers [queueDepth][]byte
@@ -82,7 +84,7 @@ func Run(ctx context.Context, home Home, log *slog.Logger) error {
 	running.Go(func() { p.requestStops(ctx) })
 	running.Go(func() { p.prune(ctx) })
 	for ; ctx.Err() == nil; clock.Pause(ctx, retryDelay) {
-		p.setProblem(p.step(ctx))
+		p.setProblem(p.steps.run(ctx, p.step))
 	}
 	running.Wait()
 	return p.close()

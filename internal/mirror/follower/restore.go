@@ -33,6 +33,9 @@ func (p *process) restore(ctx context.Context, q *Request) error {
 	if p.view != nil {
 		return errViewOpen
 	}
+	if !p.current().Promoted.IsZero() { // Its step needs command, and so cannot be paused.
+		return errPromoted
+	}
 	p.noteRestore(func(r *Restoring) { *r = Restoring{Point: q.Point, Running: true} })
 	err := p.sendPoint(ctx, q)
 	result := p.noteRestore(func(r *Restoring) {
@@ -76,6 +79,8 @@ func (p *process) sendPoint(ctx context.Context, q *Request) error {
 	if err != nil {
 		return err
 	}
+	p.steps.pause() // A step with the former settings would store the former source again.
+	defer p.steps.resume()
 	return p.writePoint(q.Point, func(st *store, point history.Point) error {
 		job := restore.Job{
 			History: st.History, Point: point, Target: target, Offer: target.Offer, Overwrite: q.Overwrite,

@@ -168,9 +168,14 @@ func testRestoreToAnotherDisk(t *testing.T) {
 	token := other.consentToRestore()
 	_, err := d.restore(point, token, false)
 	wantError(t, err, "another disk")
+	d.await("the former source feeds", func(s *follower.Status) bool { return s.Primary != "" })
+	go other.edit(func() { time.Sleep(2 * time.Second) }) // Meanwhile the follower would try its former source again.
 	_, err = d.restore(point, token, true)
 	check(t, err)
 	other.expectRestored(want)
+	if settings, _ := d.Load(); settings.Source.Nodes[0].Addresses[0] != other.hosts[0].address {
+		t.Fatalf("the source is at %v, want the restored one at %v", settings.Source.Nodes[0].Addresses, other.hosts[0].address)
+	}
 	d.expectPin(newest, history.PassedOver)
 	other.scribble(8)
 	d.catchUp(other)

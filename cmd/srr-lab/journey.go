@@ -157,7 +157,8 @@ func journeyFollower() *cobra.Command {
 		Short: "Run the guide for a follower with PostgreSQL at two sites, while a client writes",
 		Long: `journey-follower boots two sites, with a link of 40 ms and 100 Mbit/s between them, and runs the
 commands of the guide on them. After a failover, a cut link and a power cut of the follower, it
-recovers a dropped table, switches over and fails back. Its last line counts confirmed commits,
+recovers a dropped table, and rolls back twice. It loses the first site, runs on one host through a
+power cut, and returns. Then it switches over and fails back. Its last line counts confirmed commits,
 lost rows, opened points and inconsistent ones. It fails if a row is lost or a point is inconsistent.
 "make journey-follower" first builds what the guests need.`,
 		Args: cobra.NoArgs,

@@ -53,7 +53,7 @@ for arch in "$@"; do
 	[ "${RPM:-yes}" != no ] || continue
 	case $arch in amd64) machine=x86_64 ;; arm64) machine=aarch64 ;; *) machine=$arch ;; esac
 	stage "$root" ZSHDIR=/usr/share/zsh/site-functions
-	rm -r "$root/etc/ufw"
+	rm -r "$root/etc/ufw" "$root/etc/needrestart"
 	install -D -m 0644 LICENSE "$root/usr/share/licenses/srr/LICENSE"
 	rpmbuild -bb --quiet --target "$machine" --define "_topdir $out/work/rpm-$arch" --define "_rpmdir $out" \
 		--define "_rpmfilename %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm" \

@@ -28,6 +28,7 @@ list() {
 		file 0644 "$firewalld/$service" cat "contrib/firewall/firewalld/$service"
 	done
 	file 0644 /etc/ufw/applications.d/srr cat contrib/firewall/ufw/srr
+	file 0644 /etc/needrestart/conf.d/srr.conf cat contrib/packages/needrestart.conf
 	file 0644 "$share/bash-completion/completions/srrctl" "$RUN/srrctl" completion bash
 	file 0644 "$share/fish/vendor_completions.d/srrctl.fish" "$RUN/srrctl" completion fish
 	file 0644 "$ZSHDIR/_srrctl" "$RUN/srrctl" completion zsh

@@ -471,7 +471,7 @@ var (
 	MirrorSuperseded = declare(Kind{
 		Code: "mirror-superseded", Severity: Warning, Derived: true,
 		Advice: "srrctl explain SERVICE",
-		Means:  "The site of the disk's [follower](follower.md) has taken over. All replicas here are set aside with their data, so `srrctl run` does not start the disk.",
+		Means:  "The site of the disk's [follower](follower.md) has taken over. All replicas here are set aside with their data, so `srrctl run SERVICE` does not start the disk.",
 		Do:     "Fail back, or restore a point from the follower. To continue here without the other site's writes, stop that site, and run `srrctl mirror accept SERVICE NODE`.",
 	})
 	Growth = declare(Kind{

@@ -230,7 +230,7 @@ The point stays as it is.
 
 With --take-over, this host runs the disk in place of the source, whose replicas are set aside.
 Replication rests, and the writes are kept: after a close or a crash they are the last point,
-which is pinned. Open that in the same way to continue, or send it back with "srrctl follow restore".
+which is pinned. Open that in the same way to continue, or send it back with "srrctl follow restore last".
 
 One point can be open at a time. A restart of the follower's process closes it.`,
 		Example: "  srrctl follow open 09:30 --mount /mnt/test\n  srrctl follow open last --nbd /run/test.sock",

@@ -132,7 +132,11 @@ func (u *user) start(now time.Duration) {
 	}
 	u.opening, u.number = true, max(u.number, uint64(now))+1
 	u.hello = mirror.Hello{Mirror: r.Mirror, ID: r.Of(s.host.name).ID, Epoch: e.Epoch, Number: u.number, Size: max(r.Size, s.head.Size)}
-	s.open(u.hello, func(own mirror.Welcome, err error) {
+	hello := u.hello
+	s.open(hello, func(own mirror.Welcome, err error) {
+		if u.hello != hello { // A later lease has opened the replica again. Two primaries never share a hello.
+			return
+		}
 		u.opening = false
 		var limits mirror.FeedLimits
 		if w.follower != nil {

@@ -190,6 +190,8 @@ func pendingResyncs(svc *api.Service, node string) (pending []progress, _ error)
 		switch {
 		case c.UpToDate(), node != "" && c.Node != node:
 			continue
+		case m.RestoringNode != "":
+			p.waits = "the restore from the follower to " + m.RestoringNode + " is not complete"
 		case c.State == api.CopySetAside:
 			return nil, fmt.Errorf("the replica of %s is set aside, and is resynced only after srrctl mirror discard %s %[1]s", c.Node, svc.Name)
 		case c.State == api.CopyCatchingUp:

@@ -163,6 +163,9 @@ func (r *Record) good() (nodes []string) {
 	return nodes
 }
 
+// HasGood reports whether any replica is up to date.
+func (r *Record) HasGood() bool { return len(r.good()) > 0 }
+
 // clone returns a deep copy.
 func (r *Record) clone() Record {
 	c := *r

@@ -41,7 +41,8 @@ func (st *Storage) adoptDevice(ctx context.Context, c *mirrorJob) (api.Reply, er
 	if err := st.amendUnused(ctx, c.Service, func(k lease.Value) (string, error) { return a.record(k, mirrorID, replicaID) }); err != nil {
 		return api.Reply{}, err
 	}
-	st.awaitShown(ctx, c.Service, mirror.Change{Node: c.Node, ID: replicaID})
+	change := mirror.Change{Node: c.Node, ID: replicaID}
+	st.awaitShown(ctx, c.Service, change.Made)
 	size := a.size()
 	text := fmt.Sprintf("%s has adopted %s of %s, with %s (%d bytes). That is its only replica, and no other device was changed. ",
 		c.Service, c.spec.Device, c.Node, api.ByteSize(size), size)

@@ -148,7 +148,7 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 		return reply, refusedMirror(c.Service, err)
 	}
 	if job.shown != (mirror.Change{}) {
-		st.awaitShown(ctx, c.Service, job.shown)
+		st.awaitShown(ctx, c.Service, job.shown.Made)
 	}
 	reply.Text = job.consequences() + map[string]string{
 		api.MirrorCreate: "the mirror is created, with replicas on " + strings.Join(nodes, ", ") + "; it can be used as soon as it starts on " + c.Node +

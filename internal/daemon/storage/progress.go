@@ -131,13 +131,13 @@ const showTime = 3 * time.Second
 
 // awaitShown returns when the snapshot has a change that the voters have, so that a client which goes on to wait
 // for a resync or a verification does not see the state before it.
-func (st *Storage) awaitShown(ctx context.Context, service string, c mirror.Change) {
+func (st *Storage) awaitShown(ctx context.Context, service string, isMade func(*mirror.Record) bool) {
 	ctx, cancel := context.WithTimeout(ctx, showTime)
 	defer cancel()
 	for shown := false; ; time.Sleep(20 * time.Millisecond) {
 		err := st.host.InLoop(ctx, func() {
 			if disk := st.Disk(service); disk != nil {
-				if r, err := disk.Record(); err == nil && c.Made(&r) {
+				if r, err := disk.Record(); err == nil && isMade(&r) {
 					shown = true
 					st.checkMirrors()
 					st.host.Publish()

@@ -24,8 +24,7 @@ func (st *Storage) consentToRestore(ctx context.Context, c *api.MirrorChange) (a
 	if err != nil {
 		return api.Reply{}, err
 	}
-	mayStart := slices.ContainsFunc(r.Copies, func(c mirror.Replica) bool { return c.Good })
-	if mayStart && !st.awaitStopped(ctx, c.Service) {
+	if r.HasGood() && !st.awaitStopped(ctx, c.Service) {
 		return api.Reply{}, &api.Refusal{
 			Rule: "in-use", Text: c.Service + " is not stopped, and a restore replaces its data",
 			Advice: "srrctl stop " + st.host.Config().Service(c.Service).Unit().Name + ", and try again when it has stopped",
@@ -83,6 +82,9 @@ func (st *Storage) advanceRestore(name string) {
 		ctx, cancel := context.WithTimeout(context.Background(), restoreStepTime)
 		defer cancel()
 		err := st.amendStopped(ctx, name, func(_ lease.Value, r *mirror.Record) error { return step.Make(r, time.Now()) })
+		if err == nil && step.Completes() {
+			st.awaitShown(ctx, name, (*mirror.Record).HasGood)
+		}
 		st.client.AnswerStep(st.id(name), step, err)
 		switch {
 		case err != nil:

@@ -53,7 +53,8 @@ func (st *Storage) verifyMirror(ctx context.Context, c *api.MirrorChange) (reply
 		}
 	case running:
 		reply.Text = "a verification of " + c.Service + " is running already"
-		st.awaitShown(ctx, c.Service, mirror.Change{Verify: r.Verify.Began})
+		change := mirror.Change{Verify: r.Verify.Began}
+		st.awaitShown(ctx, c.Service, change.Made)
 		return reply, nil
 	default:
 		if err := st.mayVerify(ctx, c.Service, &r); err != nil {
@@ -71,7 +72,8 @@ func (st *Storage) verifyMirror(ctx context.Context, c *api.MirrorChange) (reply
 	if _, err := st.queryPrimary(ctx, primary, q); err != nil {
 		return api.Reply{}, fmt.Errorf("%s, the primary: %w", primary, err)
 	}
-	st.awaitShown(ctx, c.Service, mirror.Change{Verify: q.Verify, StopVerify: q.StopVerify})
+	change := mirror.Change{Verify: q.Verify, StopVerify: q.StopVerify}
+	st.awaitShown(ctx, c.Service, change.Made)
 	return reply, nil
 }
 

@@ -134,14 +134,15 @@ func (p *promotion) checkCluster(ctx context.Context) (err error) {
 
 func (p *promotion) promoteDevice(ctx context.Context, s *follower.Status, word string) (follower.Status, error) {
 	point, err := p.findPoint(s, word)
+	if err == nil {
+		err = refuseIfBusy(s)
+	}
 	if err != nil {
 		return *s, err
 	}
 	isFed := s.Primary != "" && s.Problem == ""
 	hasSuperseded := s.SourceSuperseded || s.MustStop || !s.TookOver.IsZero()
 	switch {
-	case s.Opened != nil:
-		return *s, &api.Refusal{Rule: "follow", Text: "a point is open", Advice: "srrctl follow close"}
 	case s.Standalone && !p.force:
 		return *s, &api.Refusal{Rule: "follow", Text: "this copy has no source to stop", Advice: "srrctl follow promote --force"}
 	case hasSuperseded && !p.force:

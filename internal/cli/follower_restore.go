@@ -44,14 +44,7 @@ func (f *followerCommands) runRestore(ctx context.Context, q follower.Request, g
 	if strings.HasPrefix(given[0], follower.TokenPrefix) {
 		return f.usage(errors.New("name the point first, as in srrctl follow restore last"))
 	}
-	s, err := f.withHistory(ctx)
-	if err == nil {
-		err = refuseIfBusy(&s)
-	}
-	if err != nil {
-		return err
-	}
-	point, err := f.findPoint(&s, given[0])
+	s, point, err := f.findIdlePoint(ctx, given[0])
 	if err != nil {
 		return err
 	}
@@ -81,6 +74,19 @@ func (f *followerCommands) runRestore(ctx context.Context, q follower.Request, g
 	}
 	return f.report(&s, fmt.Sprintf("%s is restored, with %s sent. To start it, on the source: srrctl run %s",
 		f.describe(point), api.ByteSize(s.Restore.SentBytes), s.Service))
+}
+
+// findIdlePoint returns the status and one of its points, for a command that changes the image.
+func (f *followerCommands) findIdlePoint(ctx context.Context, word string) (follower.Status, *history.Point, error) {
+	s, err := f.withHistory(ctx)
+	if err == nil {
+		err = refuseIfBusy(&s)
+	}
+	if err != nil {
+		return s, nil, err
+	}
+	point, err := f.findPoint(&s, word)
+	return s, point, err
 }
 
 // refuseIfBusy refuses a command that changes the image while that is in use.

@@ -13,14 +13,7 @@ import (
 
 // takeOver is srrctl follow open --take-over.
 func (f *followerCommands) takeOver(ctx context.Context, q follower.Request, word string, yes bool) error {
-	s, err := f.withHistory(ctx)
-	if err == nil {
-		err = refuseIfBusy(&s)
-	}
-	if err != nil {
-		return err
-	}
-	point, err := f.findPoint(&s, word)
+	s, point, err := f.findIdlePoint(ctx, word)
 	if err != nil {
 		return err
 	}

@@ -128,3 +128,16 @@ func TestRestartRepeatsZeroing(t *testing.T) {
 	d.blocks = snapshot
 	d.restart(&mirror.Attachment{Zeroes: true})
 }
+
+// TestInterruptedZeroingResumes: the connection ends while a zeroing that exceeds the window is only partly sent.
+func TestInterruptedZeroingResumes(t *testing.T) {
+	const size = 8192 * mib
+	b, d := followed(t, size)
+	b.write(size-block, block)
+	d.restart(&mirror.Attachment{Zeroes: true})
+	d.stopped = true
+	b.ask(func(id uint64) { b.Zero(b.now, id, 0, size, false, false) })
+	b.until(time.Minute, func() bool { return len(d.inbox) > 0 })
+	d.stopped = false
+	d.restart(nil)
+}

@@ -507,7 +507,7 @@ var mutants = []mutant{
 	followerBug("a write waits for the follower", "op.go", "if overlapsAny(p, h.inFlight) || overlapsAny(p, h.queue) {\n\t\th.queue = append(h.queue, p)\n\t\treturn", "if l := h.feed.link(); p.writes() && l != nil && l.sent > 0 || overlapsAny(p, h.inFlight) || overlapsAny(p, h.queue) {\n\t\th.queue = append(h.queue, p)\n\t\treturn"),
 	followerBug("forget unanswered data", "feed_session.go", "\t\tb.add(r.Off, r.Length)\n", ""),
 	followerBug("forget unanswered comparisons", "feed_session.go", "b.uncompared.SetRange(b.geometry.Touched(r.Off, r.Length))", ""),
-	followerBug("forget an interrupted round", "feed_session.go", "s.backlog.zeroed.Add(l.round.zeroed)", ""),
+	followerBug("forget unanswered zeroings", "feed_session.go", "b.zeroed.SetRange(b.geometry.Touched(r.Off, r.Length))", ""),
 	followerBug("ignore the follower's own changes", "feed_backlog.go", "b.taken.addAll(&a.Blocks)", ""),
 	followerBug("ignore the changes of earlier primaries", "feed.go", "\tf.held.Add(o.Bitmap)\n", ""),
 	followerBug("forget the writes during a round", "feed_session.go", "copy(f.held, f.heldNext)", "clear(f.held)"),

@@ -50,6 +50,10 @@ func (l *loader) build(f *File, files []string, host string) *Config {
 	l.watchdog(f, c)
 	c.Medium = l.medium(cmp.Or(f.Medium, Fresh(&MediumSection{})))
 	c.Medium.Filter = c.Medium.Filter && !c.Direct // there is no API to filter
+	if c.Medium.Heartbeats && c.Peers == nil {
+		l.failAt(l.where(&f.Medium.Detection), "list the servers under peers, or remove this key",
+			"heartbeats need peer links, and this file has no peers")
+	}
 	if f.Console != nil {
 		self, _ := c.Peer(c.Name)
 		c.Console = l.console(f.Console, cmp.Or(self.Address.Addr(), c.RouterID.Addr()))
@@ -115,6 +119,7 @@ func (l *loader) medium(m *MediumSection) Medium {
 	return Medium{
 		OSPFAPI: m.OSPFAPI, OpaqueType: uint8(m.OpaqueType),
 		Filter: m.APIFilter != "none", Signatures: signatures[m.Signatures],
+		Heartbeats: m.Detection == "heartbeats",
 	}
 }
 

@@ -102,7 +102,7 @@ services:
 	if list(s.Addresses) != "10.1.0.1, 10.1.0.2" || s.Check.Fall != 3 || s.Check.Rise != 4 || s.Agent.PIDFile != "/p" || list(s.Publish) != "/q, web" {
 		t.Errorf("%+v", s)
 	}
-	want := "shop n1 10.0.0.1 {127.0.0.2:2608 223 false 2} {false false [] /run/frr/x 0s} {/a /b /c lab/n1} [{email a@b viewer} {dns d operator} {subject CN=e administrator}] {30s true true} 3 6s 2m0s"
+	want := "shop n1 10.0.0.1 {127.0.0.2:2608 223 false 2 false} {false false [] /run/frr/x 0s} {/a /b /c lab/n1} [{email a@b viewer} {dns d operator} {subject CN=e administrator}] {30s true true} 3 6s 2m0s"
 	if got := nodeText(c); got != want {
 		t.Errorf("node: %s, want %s", got, want)
 	}

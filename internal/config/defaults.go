@@ -54,6 +54,7 @@ func (m *MediumSection) setDefaults() {
 	m.OpaqueType = 222
 	m.APIFilter = "nftables"
 	m.Signatures = "off"
+	m.Detection = "routers"
 }
 
 func (q *QuorumSection) setDefaults() { q.Lease = tolerance.DefaultLease }

@@ -239,6 +239,7 @@ func nodeLive(c *Config) []property {
 	return []property{
 		{"shared", fmt.Sprint(c.OptedIn)},
 		{"medium.signatures", formatSignatures(c.Medium.Signatures)},
+		{"medium.detection", map[bool]string{true: "heartbeats", false: "routers"}[c.Medium.Heartbeats]},
 		{"access", formatAccess(c.Access)},
 		{"notify", formatSinks(c.Notify)},
 		{"watchdog", c.Watchdog.String()},

@@ -81,6 +81,7 @@ type Medium struct {
 	OpaqueType uint8          // 128–255, RFC 5250, section 7
 	Filter     bool           // block the API for other hosts
 	Signatures signed.Mode
+	Heartbeats bool // a member that is silent on both media is lost before the routers say so
 }
 
 // Routing announces addresses through FRR.

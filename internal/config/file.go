@@ -91,6 +91,8 @@ type MediumSection struct {
 	APIFilter string `yaml:"api-filter" oneof:"nftables|none"`
 	// Whether records must be signed with a certificate of the cluster's CA. `require` ignores records without a valid signature; `warn` uses them and raises an alarm. When you add a CA to a running cluster, set `warn` on all nodes first.
 	Signatures string `yaml:"signatures" oneof:"off|warn|require" reload:"live"`
+	// What detects the loss of a server. With `routers`, only OSPF's dead interval or BFD does. With `heartbeats`, a server also counts as lost when it is [silent on its peer link and in OSPF](routed.md#failover-without-changing-the-routers), which takes seconds with any timers. That needs `peers`, and works once all servers have the setting. `srrd init` writes it.
+	Detection string `yaml:"detection" oneof:"routers|heartbeats" reload:"live"`
 }
 
 // RoutingSection is the section routing.

@@ -44,7 +44,8 @@ func JoinFile(c *Config, self Member, routerID routerid.ID, s *Shared) string {
 	section("peers", strings.Split(seedLines(seedPeers(self, s), PeersPort), "\n")...)
 	if m := c.Medium; !c.Direct {
 		section("medium", "ospf-api: "+yamlText(m.OSPFAPI.String()), fmt.Sprint("opaque-type: ", m.OpaqueType),
-			optional(!m.Filter, "api-filter: none"), "signatures: "+yamlText(formatSignatures(m.Signatures)))
+			optional(!m.Filter, "api-filter: none"), "signatures: "+yamlText(formatSignatures(m.Signatures)),
+			optional(m.Heartbeats, "detection: heartbeats"))
 	}
 	var check []string
 	for _, word := range c.Routing.Check {

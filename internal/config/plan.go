@@ -71,6 +71,7 @@ func mix(old, next *Config, held map[string]string) *Config {
 	}
 	c.Medium = old.Medium
 	c.Medium.Signatures = next.Medium.Signatures
+	c.Medium.Heartbeats = next.Medium.Heartbeats
 	if len(held) == 0 {
 		return &c
 	}

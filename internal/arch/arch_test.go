@@ -22,7 +22,7 @@ var pure = []string{
 	"mirror", "mirror/drbd", "mirror/history", "mirror/history/historytest", "mirror/restore",
 	"node", "node/apply", "node/membership", "node/selection",
 	"ospf/lsdb", "ospf/packet", "ospf/spf",
-	"routing/linkwatch", "routing/uplink",
+	"routing/linkwatch", "routing/tickle", "routing/uplink",
 	"service",
 	"sharedconfig/history",
 }

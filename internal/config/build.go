@@ -203,6 +203,7 @@ func (v *validator) service(name string) Service {
 		Preflight:     s.Preflight,
 		OutsideProbes: s.ProbeFromStandbys,
 		EarlyAddress:  s.EarlyAddress,
+		TickleACKs:    s.TickleACKs,
 		Where:         v.where(s),
 		Settings:      v.settings(s),
 		plain:         s.plainValues(),

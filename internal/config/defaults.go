@@ -65,6 +65,7 @@ func (s *ServiceSection) setDefaults() {
 	*s = ServiceSection{
 		Critical:          true,
 		ProbeFromStandbys: true,
+		TickleACKs:        true,
 		Preference:        100,
 		Check: CheckSection{
 			HTTP:           HTTPCheck{Status: "200-399"},

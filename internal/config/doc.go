@@ -170,6 +170,7 @@ type Service struct {
 	EarlyAddress bool
 	// OutsideProbes: standbys probe its addresses.
 	OutsideProbes bool
+	TickleACKs    bool
 	Hooks         []Hook
 	Weights       []Weight
 	Routes        []routing.Route

@@ -190,6 +190,8 @@ type ServiceSection struct {
 	AnnounceEvery time.Duration `yaml:"announce-every" min:"0s" max:"24h" pernode:"yes"`
 	// Whether standbys and witnesses [probe the addresses](operating.md#probes-from-standbys), with a ping and with the service's TCP, HTTP or DNS check. With `false`, the addresses need not respond to be [verified](operating.md#not-verified), and no move is undone because they are silent.
 	ProbeFromStandbys bool `yaml:"probe-from-standbys"`
+	// Whether the node that takes over the addresses sends [tickle ACKs](addresses.md#clients-of-an-address-that-moves), which reset the TCP connections to the former node at once. It needs `peers`, and has no effect on anycast.
+	TickleACKs bool `yaml:"tickle-acks"`
 	// Kernel routes to install on the node that has the addresses, such as `{to: default, via: 203.0.113.1}`.
 	Routes []*RouteSection `yaml:"routes" pernode:"yes"`
 	// Services of the same group that must start before this one, at most 8.

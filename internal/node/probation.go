@@ -90,11 +90,10 @@ func (n *Node) watchResponses(i *instance) {
 	if staysAsOrdered || hasReturned {
 		return
 	}
-	onProbation := isNew && n.now.Boot < i.since+i.spec.Timeout[service.Start]+probationFor
 	wasNoWorse := !u.relieved.silent || slices.ContainsFunc(u.view.of(u.relieved.node).Members, selection.WasUnreachable)
 	lead := n.weightLead(u, u.view.of(u.relieved.node))
 	isFailover := i.spec.OnLAN && lead < 0 // a filter for pings is likelier than one for a virtual IP, and the program there may be dead
-	if onProbation && wasNoWorse && !isFailover && n.mayGiveBack(i) {
+	if n.isOnProbation(i) && wasNoWorse && !isFailover && n.mayGiveBack(i) {
 		u.trialLead = min(lead, 0)
 		n.fail(i, service.FailTrial, service.Result{Text: noResponse}, service.NotReached)
 		return
@@ -102,6 +101,11 @@ func (n *Node) watchResponses(i *instance) {
 	if !u.Strict && i.address.Path.IsOnlyProbed() && n.mayStandBack(i) {
 		n.standBack(i, noResponse)
 	}
+}
+
+// isOnProbation reports whether an instance has started recently, and the standbys have not reached it yet.
+func (n *Node) isOnProbation(i *instance) bool {
+	return !i.serving.responded && n.now.Boot < i.since+i.spec.Timeout[service.Start]+probationFor
 }
 
 // forgetSilence clears the failure of an instance that has returned here, and responds again.

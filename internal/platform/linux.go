@@ -40,6 +40,7 @@ func Linux() *Platform {
 		Ping:            func(target netip.Addr) health.Check { return &health.ICMP{Target: target, Sockets: echo} },
 		RunRoutingCheck: func(ctx context.Context, argv []string) error { return preflight.Run(ctx, argv, process.BaseEnv("")) },
 		BusyAddresses:   connections.Busy,
+		TCP:             connections.TCP{},
 		Listeners:       connections.Listeners,
 
 		ForgetRedirect: health.ForgetRedirect,

@@ -29,6 +29,7 @@ import (
 	"srr/internal/routing/address"
 	"srr/internal/routing/connections"
 	"srr/internal/routing/lan"
+	"srr/internal/routing/tickle"
 	"srr/internal/service"
 )
 
@@ -54,6 +55,7 @@ type Platform struct {
 	BusyAddresses func() (map[netip.Addr]bool, error)
 	// Listeners returns the listening TCP sockets of this host.
 	Listeners func() []connections.Listener
+	TCP       TCP
 
 	Systemd Systemd
 	// BeforeShutdown calls handOver when the host is about to go down, as systemd.BeforeShutdown does.
@@ -73,6 +75,13 @@ type Platform struct {
 	StateDisk journal.Disk
 	// StorageWorkers returns the starter of the workers that access a storage witness, as storagewitness.Helpers does.
 	StorageWorkers func(subprocess.Resident) storagewitness.Starter
+}
+
+// TCP lists the host's connections and sends tickle ACKs; see connections.TCP.
+type TCP interface {
+	Version() string
+	Sockets(appendTo []tickle.Connection) ([]tickle.Connection, error)
+	Tickle([]tickle.ACK) error
 }
 
 // Systemd is the connection to systemd; see systemd.LazyBus.

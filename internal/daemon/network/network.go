@@ -33,6 +33,7 @@ import (
 	"srr/internal/routing/frr"
 	"srr/internal/routing/hostroute"
 	"srr/internal/routing/lan"
+	"srr/internal/routing/tickle"
 )
 
 // Options are the dependencies of a Network.
@@ -73,6 +74,8 @@ type Network struct {
 	withoutOSPF atomic.Bool                 // the peer links stand in for ospfd
 	gateway     atomic.Pointer[lan.Gateway] // nil unless the peers are the medium
 
+	listed chan map[netip.Addr]bool // capacity 1; see noteListed
+
 	// The loop owns these.
 	applied     applied
 	paths       paths
@@ -85,6 +88,7 @@ type Network struct {
 	foreign     foreignRoutes
 	areaFaults  areaFaults
 	drains      drains
+	tickler     tickler
 	linkIDs     linkIDs
 	alarms      subsystem.AlarmSet
 	filterFault error       // why the OSPF API could not be closed again
@@ -98,6 +102,8 @@ func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err
 	n = &Network{host: host, opt: opt, prober: newProber(), linkIDs: linkIDs{}, vty: vty.New(vty.Options{RunDir: c.Routing.VTY})}
 	n.responses = openResponses(c.Paths.State, c.Cluster, host.Log)
 	n.pathDoubted = make(chan struct{}, 1)
+	n.listed = make(chan map[netip.Addr]bool, 1)
+	n.tickler = tickler{host: host, table: tickle.NewTable()}
 	if err := n.installFilter(ctx); err != nil {
 		return n, err
 	}
@@ -206,6 +212,7 @@ func (n *Network) Run(ctx context.Context) {
 	go n.testLinks(ctx)
 	go n.watchUplinks(ctx)
 	go n.watchSession(ctx)
+	go n.listConnections(ctx)
 	if err := n.medium.Run(ctx, func(e medium.Event) { n.handleMediumEvent(ctx, e) }); err != nil && ctx.Err() == nil {
 		n.host.Log.Error("the medium failed permanently", "err", err)
 		n.host.Send(node.Medium{Event: medium.Refused{Err: err}})

@@ -27,6 +27,7 @@ func (n *Network) newPeers() *peers.Medium {
 	}
 	o.Self, o.Others = n.members()
 	o.Links = n.host.Links
+	o.Connections = &n.tickler
 	if !n.host.Config().Direct { // OSPF tells whether this node is cut off
 		o.BesideOSPF, o.LAN = true, nil
 		o.Gateway = func(func(netip.Addr)) (peers.Gateway, error) { return noGateway{}, nil }

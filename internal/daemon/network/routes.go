@@ -56,6 +56,7 @@ func (n *Network) Route(o *node.Output, again bool) (changed bool) {
 		states[w.Addr] = s
 	}
 	n.applied.states = states
+	n.noteListed()
 	barred := n.followAreas()
 	routes := make(map[string]node.Route, len(n.host.Config().ByPriority))
 	faults := map[string]error{}

@@ -82,6 +82,7 @@ func (m *Medium) applyPeers(now time.Duration, l *peerList) {
 	removed := slices.DeleteFunc(slices.Clone(old.followed), func(p Peer) bool { return withID(others, p.ID).ID != 0 })
 	next := newPeerList(l.self, others, removed)
 	m.storeList(next)
+	replace(m.listChanged, struct{}{})
 	m.core.SetOthers(now, next.ids())
 }
 

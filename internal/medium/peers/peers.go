@@ -69,6 +69,8 @@ type Options struct {
 	// clients that have no certificate yet. Both may be nil.
 	PKIHandler http.Handler
 	Guests     func() bool
+	// Connections receives the client connections of the peers; nil: they are refused.
+	Connections ConnectionSink
 	// Fault reports a problem with another node; an empty text clears that of the subject.
 	Fault func(subject, text string)
 	Log   *slog.Logger
@@ -83,6 +85,10 @@ type Medium struct {
 	wanted    chan []medium.Record // the latest argument of Set
 	published atomic.Pointer[publication]
 	lost      atomic.Pointer[map[routerid.ID]time.Duration] // see protocol.Core.LostHosts
+
+	connections atomic.Pointer[connectionList]
+	listChanged chan struct{} // capacity 1; wakes shareConnections
+	lastStream  atomic.Uint64 // numbers the received streams of connections
 
 	core      *protocol.Core
 	streams   map[routerid.ID]context.CancelFunc
@@ -103,8 +109,10 @@ func New(o Options) *Medium {
 	m := &Medium{
 		Options: o, nextPeers: make(chan *peerList, 1), streams: map[routerid.ID]context.CancelFunc{},
 		inbox: make(chan func(time.Duration), 256), wanted: make(chan []medium.Record, 1),
+		listChanged: make(chan struct{}, 1),
 	}
 	m.list.Store(newPeerList(o.Self, o.Others, nil))
+	m.connections.Store(&connectionList{replaced: make(chan struct{})})
 	m.core = protocol.New(protocol.Options{
 		Cluster: o.Cluster, Self: o.Self.ID, Others: m.list.Load().ids(), Heartbeat: o.Heartbeat, Tolerance: o.Tolerance,
 		BesideOSPF: o.BesideOSPF,
@@ -156,7 +164,8 @@ type session struct {
 	gateway    Gateway
 	server     *transport.Server
 	publishing publishers
-	datagrams  sync.Map // own netip.AddrPort to its net.PacketConn
+	receiving  publishers // the streams of client connections
+	datagrams  sync.Map   // own netip.AddrPort to its net.PacketConn
 	running    sync.WaitGroup
 }
 
@@ -199,6 +208,7 @@ func (m *Medium) session(ctx context.Context, sink func(medium.Event)) (listened
 		}
 	})
 	s.running.Go(func() { end(m.watchAddress(ctx)) })
+	s.running.Go(s.shareConnections)
 	m.core.Listening(m.SinceBoot())
 	s.loop(sink)
 	return true, context.Cause(ctx)

@@ -29,6 +29,9 @@ func (s *session) newPublishingServer() *transport.Server {
 			return s.serveConn(conn, alpn, &s.publishing)
 		})
 	}
+	if s.Connections != nil {
+		server.Handle(protocolConnections, transport.Node, s.receiveConnections)
+	}
 	return server
 }
 

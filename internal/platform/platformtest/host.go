@@ -31,6 +31,8 @@ type Host struct {
 	repaired signal // a fault of the disk or the storage has changed
 
 	kernel *kernel // nil: the host is off
+
+	tickles int
 }
 
 // kernel is the state of a host from its boot until it loses power.

@@ -104,6 +104,7 @@ func (p *Process) Platform(dir string) *platform.Platform {
 		Ping:            p.ping,
 		RunRoutingCheck: p.checkSession,
 		BusyAddresses:   p.busyAddresses,
+		TCP:             tcpStack{p},
 		Listeners:       func() []connections.Listener { return nil },
 
 		ForgetRedirect: forgetRedirect,

@@ -1,4 +1,4 @@
-// Package connections reports which addresses of this host have open TCP connections or listeners.
+// Package connections reports the open TCP connections and listeners of this host, and sends tickle ACKs.
 package connections
 
 import (

@@ -1,0 +1,143 @@
+package daemontest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"srr/internal/platform/platformtest"
+)
+
+// waitingClient is connected to the service shop, and waits for a response.
+type waitingClient struct {
+	*site
+	address         netip.Addr
+	holder, standby *member
+	isReset         atomic.Bool
+}
+
+func newWaitingClient(t *testing.T, f Features, keys string) *waitingClient {
+	f.Shared = true
+	w := &waitingClient{site: newSite(t, f)}
+	w.setUp()
+	w.address = w.services[0].address.Next().Next().Next()
+	written := w.address.String()
+	if !f.Routed {
+		written += "/24"
+	}
+	file := filepath.Join(t.TempDir(), "shop.yaml")
+	w.write(file, "services: {shop: {addresses: ["+written+"], "+keys+"}}")
+	w.expectOutput(w.servers[0], "config apply --yes "+file, 0)
+	time.Sleep(10 * time.Second)
+	w.holder = w.servers[0]
+	if w.Client.Reach(w.address) != w.holder.Host {
+		w.holder = w.servers[1]
+	}
+	w.standby = w.otherServer(w.holder)
+	at := netip.AddrPortFrom(w.address, 5432)
+	_, err := w.holder.Host.Spawn().ListenFree(at)
+	w.must(err)
+	dialer := &net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Idle: time.Hour}}
+	conn, err := w.Client.Spawn().Dial(t.Context(), dialer, "tcp", at.String())
+	w.must(err)
+	t.Cleanup(func() { conn.Close() })
+	go func() {
+		_, err := conn.Read(make([]byte, 1))
+		w.isReset.Store(err != nil)
+	}()
+	return w
+}
+
+func (w *waitingClient) awaitStandby() {
+	for end := time.Now().Add(time.Minute); !w.standby.Host.Announces(w.address); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			w.T.Fatal("want the address on the standby within a minute")
+		}
+	}
+}
+
+func TestWaitingClientIsReset(t *testing.T) {
+	const goal = 300 * time.Millisecond
+	events := []struct {
+		name   string
+		within time.Duration
+		play   func(*waitingClient)
+	}{
+		{"move", goal, func(w *waitingClient) { go w.holder.Srrctl("move", "shop", w.standby.name) }},
+		{"drain", 4 * time.Second, func(w *waitingClient) { go w.holder.Srrctl("drain") }},
+		{"shutdown", time.Second, func(w *waitingClient) { w.holder.Signal() }},
+		{"power loss after a restart of the standby", goal, func(w *waitingClient) {
+			w.standby.Kill()
+			_ = w.standby.Wait()
+			w.must(w.standby.Start())
+			time.Sleep(w.SettleTime())
+			w.holder.Host.PowerOff()
+		}},
+	}
+	for seed := range 2 * len(events) {
+		e := events[seed/2]
+		f := Features{Routed: seed%2 == 1}
+		runCase(t, fmt.Sprint(e.name, ", routed ", f.Routed), func(t *testing.T) {
+			w := newWaitingClient(t, f, "")
+			time.Sleep(time.Duration(rand.New(rand.NewPCG(uint64(seed), 0)).Int64N(int64(time.Second))))
+			e.play(w)
+			w.awaitStandby()
+			for w.holder.Host.On() && w.holder.Host.Announces(w.address) {
+				if w.standby.Host.Tickles() > 0 {
+					t.Fatal("want no tickle ACK while both nodes announce the address")
+				}
+				time.Sleep(10 * time.Millisecond)
+			}
+			time.Sleep(e.within)
+			if !w.isReset.Load() {
+				t.Errorf("the client still waits, want a reset within %v", e.within)
+			}
+			time.Sleep(10 * time.Second) // for the command
+		})
+	}
+}
+
+func TestWaitingClientIsNotTickled(t *testing.T) {
+	powerOff := func(w *waitingClient) {
+		w.holder.Host.PowerOff()
+		w.awaitStandby()
+	}
+	routed := Features{Routed: true}
+	for _, c := range []struct {
+		name     string
+		features Features
+		keys     string
+		play     func(*waitingClient)
+	}{
+		{"turned off", Features{}, "tickle-acks: false", powerOff},
+		{"anycast", routed, "anycast: true", powerOff},
+		{"during drain-for", routed, "drain-for: 1m", func(w *waitingClient) {
+			go w.holder.Srrctl("move", "shop", w.standby.name)
+		}},
+		{"failed trial", routed, "", func(w *waitingClient) {
+			w.standby.Host.SetSession(nil)
+			go w.holder.Srrctl("move", "--or-back", "shop", w.standby.name)
+			w.awaitStandby()
+		}},
+		{"split LAN", Features{Redundant: true, NoGateway: true}, "", func(w *waitingClient) {
+			w.standby.Uplink.SetState(platformtest.DeadPort)
+			w.holder.Uplink.SetState(platformtest.DeadPort)
+			w.awaitStandby()
+		}},
+	} {
+		runCase(t, c.name, func(t *testing.T) {
+			w := newWaitingClient(t, c.features, c.keys)
+			time.Sleep(2 * time.Second)
+			c.play(w)
+			time.Sleep(30 * time.Second)
+			if got := w.standby.Host.Tickles(); got != 0 {
+				t.Errorf("%d tickle ACKs, want none", got)
+			}
+		})
+	}
+}

@@ -1,0 +1,52 @@
+package platformtest
+
+import (
+	"srr/internal/routing/tickle"
+)
+
+// tcpStack implements platform.TCP.
+type tcpStack struct{ *Process }
+
+func (tcpStack) Version() string { return "" }
+
+func (p tcpStack) Sockets(all []tickle.Connection) ([]tickle.Connection, error) {
+	defer p.lock()()
+	for ends := range p.kernel.connections() {
+		all = append(all, ends)
+	}
+	return all, nil
+}
+
+// Tickle makes each client that it reaches transmit at once.
+func (p tcpStack) Tickle(acks []tickle.ACK) error {
+	defer p.lock()()
+	for _, a := range acks {
+		p.host.tickles++
+		client := p.host.exchange(a.Local, a.Remote)
+		if client == nil {
+			continue
+		}
+		if c := client.kernel.connections()[tickle.Connection{Local: a.Remote, Remote: a.Local}]; c != nil {
+			c.timer.Reset(0)
+		}
+	}
+	return nil
+}
+
+// Tickles returns how many tickle ACKs the host has sent.
+func (h *Host) Tickles() int {
+	defer h.world.lock()()
+	return h.tickles
+}
+
+func (k *kernel) connections() map[tickle.Connection]*conn {
+	all := map[tickle.Connection]*conn{}
+	for p := range k.processes {
+		for s := range p.sockets {
+			if c, isConn := s.(*conn); isConn && c.err == nil {
+				all[tickle.Connection{Local: addrPort(c.local), Remote: addrPort(c.remote)}] = c
+			}
+		}
+	}
+	return all
+}

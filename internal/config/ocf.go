@@ -77,7 +77,7 @@ func (v *validator) ocf(s *ServiceSection, kind *kinds.Kind) {
 	case !v.has(&s.Instance):
 	case s.OCF == "":
 		v.failAt(at, "remove the key", "only ocf agents have an instance name")
-	case !ocf.ValidInstance.MatchString(s.Instance):
+	case !ocf.ValidInstance(s.Instance):
 		v.failAt(at, "use letters, digits, _, ., : and -, and begin with a letter", "%q is not the name of an instance", Clip(s.Instance))
 	default:
 		v.warnOfSharedInstance(s)

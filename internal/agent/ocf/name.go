@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // Paths on the host; tests override them.
@@ -43,8 +44,15 @@ func (n Name) parts() (provider, kind string) {
 	return provider, kind
 }
 
-// ValidInstance matches the names of instances: the IDs that Pacemaker accepts. Agents use them in file names.
-var ValidInstance = regexp.MustCompile(`^[\pL\pN_][\pL\pN_.:-]{0,254}$`)
+// instanceName leaves the length to ValidInstance: a counted repetition of these classes compiles to megabytes.
+var instanceName = regexp.MustCompile(`^[\pL\pN_][\pL\pN_.:-]*$`)
+
+const maxInstanceLength = 255
+
+// ValidInstance reports whether Pacemaker accepts the name of an instance as an ID. Agents use it in file names.
+func ValidInstance(name string) bool {
+	return utf8.RuneCountInString(name) <= maxInstanceLength && instanceName.MatchString(name)
+}
 
 // Path is the agent's program.
 func (n Name) Path() string {

@@ -39,10 +39,11 @@ FRR do not meet the requirements. If the configuration file exists, it refuses o
 cannot work. A service with --address, but without --command and --kind, is only that
 address.
 
-On a virtual machine, init proposes a tolerance of 3s, and --yes accepts it: a shorter
+On a virtual machine, init proposes a tolerance of 2s, and --yes accepts it: a shorter
 stall, as in a snapshot, then stops and moves nothing, and a failover takes that much
 longer. --tolerance sets another value on any host, and --tolerance 0 declines. All
-nodes need the same value.
+nodes need the same value, so a node that may belong to an older cluster, such as one
+without --peers, gets 3s.
 
 With --peers the nodes communicate directly and need no ospfd. On the first node, init
 also creates the CA and the certificates, and prints a command to run on each other
@@ -101,7 +102,7 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 	f.BoolVar(&o.Console, "console", false, "with --shared: serve the web console on port 8443 of every server")
 	f.BoolVar(&o.Edit, "console-edit", false, "with --console: let administrators change services there, which is equivalent to root on every server")
 	f.StringVar(&o.Join, "join", "", "with --peers: the token that the first node printed for this node; - reads it from standard input")
-	f.StringVar(&o.Tolerance, "tolerance", "", "the longest stall that must have no consequence, such as 3s; 0 for none (default: 3s on a virtual machine)")
+	f.StringVar(&o.Tolerance, "tolerance", "", "the longest stall that must have no consequence, such as 3s; 0 for none (default on a virtual machine: 2s with --peers, otherwise 3s)")
 	f.StringVar(&o.Service.Name, "service", "", "name of an initial service")
 	f.StringVar(&o.Service.Address, "address", "", "address of that service")
 	f.StringVar(&o.Service.Kind, "kind", "", "the service's agent: "+kinds.List("or", kinds.HasForm, "none"))

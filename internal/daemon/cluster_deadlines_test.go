@@ -1,9 +1,13 @@
 package daemon_test
 
 import (
+	"cmp"
 	"fmt"
+	"net/netip"
 	"testing"
 	"time"
+
+	"srr/internal/base/tolerance"
 )
 
 // withStopTime runs a test on settled clusters with a stop time: with a third host or a storage witness, and with
@@ -59,4 +63,41 @@ func TestRestartWithStopTime(t *testing.T) {
 			time.Sleep(10 * time.Second)
 		}
 	})
+}
+
+// TestProposedToleranceRidesOutPauses: each server pauses for 2.4 s, at all phases of its heartbeats and renewals.
+func TestProposedToleranceRidesOutPauses(t *testing.T) {
+	const pause = 2400 * time.Millisecond
+	bare := netip.MustParseAddr("203.0.113.1") // outside strictSubnet
+	for name, build := range map[string]func(*testing.T) *cluster{
+		"bare address": func(t *testing.T) *cluster {
+			c := newCluster(t, 2, fmt.Sprintf("  web: {addresses: [%s]}\n", bare))
+			c.voters = nil
+			return c
+		},
+		"three voters":    func(t *testing.T) *cluster { return newCluster(t, 3, webService) },
+		"storage witness": func(t *testing.T) *cluster { return newStoragePair(t) },
+	} {
+		runVirtual(t, name, func(t *testing.T) {
+			c := build(t)
+			c.tolerance = tolerance.Proposed
+			c.stopTime = tolerance.ProposedStopTime
+			c.start()
+			c.awaitSettled("web")
+			holderOfWeb := func() *member { return cmp.Or(c.holder(bare), c.holder(webAddr)) }
+			holder := holderOfWeb()
+			defer c.forbidInterruption(holder)()
+			for phase := time.Duration(0); phase < 400*time.Millisecond; phase += 35 * time.Millisecond {
+				for _, m := range c.members {
+					time.Sleep(5*time.Second + phase)
+					m.Host.Pause(pause)
+					m.Stall(pause)
+					if holderOfWeb() != holder {
+						t.Fatalf("the address has moved in a pause of %s, want it on %s", m.name, holder.name)
+					}
+				}
+			}
+			c.awaitSettled("web")
+		})
+	}
 }

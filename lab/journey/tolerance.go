@@ -16,7 +16,7 @@ const (
 )
 
 // pageTolerance matches the flag and the key with the value that the manual recommends.
-var pageTolerance = regexp.MustCompile(`(?m)(--tolerance |^tolerance: )3s\b`)
+var pageTolerance = regexp.MustCompile(`(?m)(--tolerance |^tolerance: )[23]s\b`)
 
 // setTolerance replaces the tolerance in the steps of a page. Members that join inherit it.
 func setTolerance(sections []manual.Section, tolerance time.Duration) error {

@@ -24,6 +24,10 @@ const (
 	KillMargin = 1500 * time.Millisecond
 )
 
+// Proposed is the tolerance that new clusters of virtual machines get. With it, an address moves before a client's
+// TCP retransmits after 3.3 s; the next attempt would follow after 6.7 s.
+const Proposed = 2 * time.Second
+
 // ProposedStopTime is the quorum.stop-time that new clusters get.
 const ProposedStopTime = 5 * time.Second
 

@@ -138,7 +138,7 @@ func (d *draft) ask(ctx context.Context, q *prompter, o Options, env Env) error 
 		return fmt.Errorf("directory of FRR's vty sockets: %w", err)
 	}
 	d.reportAPI(env)
-	if err := d.askTolerance(q, o, env); err != nil {
+	if err := d.askTolerance(ctx, q, o, env); err != nil {
 		return err
 	}
 	if d.Service != "" || !q.yes {

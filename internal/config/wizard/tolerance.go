@@ -1,16 +1,18 @@
 package wizard
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"time"
 
+	"srr/internal/base/tolerance"
 	"srr/internal/config"
 	"srr/internal/doctor/frrcheck"
 )
 
-// virtualTolerance is proposed on a virtual machine. It covers a routine snapshot or live migration.
-const virtualTolerance = "3s"
+// formerProposal is what release 1.1 proposed on every virtual machine.
+const formerProposal = 3 * time.Second
 
 // maxTolerance is the limit of the key.
 const maxTolerance = 2 * time.Minute
@@ -28,9 +30,24 @@ func toleranceProblem(text string) error {
 	return err
 }
 
+// proposeTolerance returns the value for a virtual machine. Only a new cluster is free to choose: a node without peers,
+// or with certificates, may belong to one whose nodes have accepted the former proposal.
+func (d *draft) proposeTolerance(ctx context.Context) time.Duration {
+	if d.Peers == nil {
+		return formerProposal
+	}
+	if d.caCluster != d.Cluster {
+		return tolerance.Proposed
+	}
+	if replaced, err := config.Load(ctx, d.file, config.Source{}); err == nil && replaced.Cluster == d.Cluster {
+		return replaced.Tolerance
+	}
+	return formerProposal
+}
+
 // askTolerance takes the flag, or proposes a tolerance on a virtual machine. A node that joins gets no proposal: it
 // must have the value of the first node.
-func (d *draft) askTolerance(q *prompter, o Options, env Env) (err error) {
+func (d *draft) askTolerance(ctx context.Context, q *prompter, o Options, env Env) (err error) {
 	d.Virtual = env.Virtual
 	answer := o.Tolerance
 	if answer == "" {
@@ -40,7 +57,8 @@ func (d *draft) askTolerance(q *prompter, o Options, env Env) (err error) {
 		fmt.Fprintln(env.Out, "This host is a virtual machine, which snapshots and live migration pause. A stall that is\n"+
 			"shorter than the tolerance stops and moves nothing, but a failover takes that much longer.")
 	}
-	if err := q.ask(&answer, "Tolerance, 0 for none", virtualTolerance, toleranceProblem); err != nil {
+	proposal := config.DurationText(d.proposeTolerance(ctx))
+	if err := q.ask(&answer, "Tolerance, 0 for none", proposal, toleranceProblem); err != nil {
 		return err
 	}
 	d.Tolerance, err = parseTolerance(answer)

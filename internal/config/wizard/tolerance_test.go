@@ -72,18 +72,18 @@ func TestToleranceOfPeers(t *testing.T) {
 			t.Fatal(err)
 		}
 		ignored := strings.Contains(out.String(), "--tolerance is ignored")
-		if mustLoad(t).Tolerance != 3*time.Second || !strings.Contains(out.String(), " --tolerance 3s --name n2 ") || ignored != (flag != "") {
+		if mustLoad(t).Tolerance != 2*time.Second || !strings.Contains(out.String(), " --tolerance 2s --name n2 ") || ignored != (flag != "") {
 			t.Errorf("with flag %q it prints:\n%s", flag, &out)
 		}
 		// A file that is kept names its own directory of certificates.
-		write(t, "srr.yaml", "cluster: srr\ntolerance: 3s\nnode: {name: n1}\npeers: {n1: 192.0.2.1, n2: 192.0.2.2}\npaths: {pki: "+pki+"}\n")
+		write(t, "srr.yaml", "cluster: srr\ntolerance: 2s\nnode: {name: n1}\npeers: {n1: 192.0.2.1, n2: 192.0.2.2}\npaths: {pki: "+pki+"}\n")
 	}
 }
 
 // TestJoinGetsNoProposal: a command without the flag comes from a cluster without a tolerance.
 func TestJoinGetsNoProposal(t *testing.T) {
 	var d draft
-	if err := d.askTolerance(&prompter{yes: true}, Options{Join: "token"}, Env{Out: new(strings.Builder), Virtual: true}); err != nil || d.Tolerance != 0 {
+	if err := d.askTolerance(t.Context(), &prompter{yes: true}, Options{Join: "token"}, Env{Out: new(strings.Builder), Virtual: true}); err != nil || d.Tolerance != 0 {
 		t.Errorf("tolerance %s: %v", d.Tolerance, err)
 	}
 }
@@ -93,7 +93,7 @@ func TestDefaultsOutlastShortOutage(t *testing.T) {
 	here := subnet.Connected{
 		Interface: "eth0", Addr: netip.MustParseAddr("192.0.2.1"), Subnet: netip.MustParsePrefix("192.0.2.0/24"),
 	}
-	for virtual, want := range map[bool]time.Duration{false: 5 * time.Second, true: 5500 * time.Millisecond} {
+	for virtual, want := range map[bool]time.Duration{false: 5 * time.Second, true: 4500 * time.Millisecond} {
 		freshDir(t)
 		o := Options{File: "srr.yaml", Yes: true, Shared: true, Peers: "n1=192.0.2.1,n2=192.0.2.2,n3=192.0.2.3"}
 		env := Env{Out: new(strings.Builder), PKI: t.TempDir(), Subnets: []subnet.Connected{here}, Virtual: virtual}
@@ -103,6 +103,27 @@ func TestDefaultsOutlastShortOutage(t *testing.T) {
 		q := mustLoad(t).Quorum
 		if got := tolerance.StopAfter(cmp.Or(q.Lease, tolerance.DefaultLease), q.StopTime); got != want {
 			t.Errorf("virtual %t: the services stop %s after the last renewal, want %s", virtual, got, want)
+		}
+	}
+}
+
+// TestRewrittenFileKeepsToleranceOfCluster: the other nodes keep their files, whichever release has written them.
+func TestRewrittenFileKeepsToleranceOfCluster(t *testing.T) {
+	here := subnet.Connected{
+		Interface: "eth0", Addr: netip.MustParseAddr("192.0.2.1"), Subnet: netip.MustParsePrefix("192.0.2.0/24"),
+	}
+	for flag, want := range map[string]time.Duration{"": 2 * time.Second, "3s": 3 * time.Second, "0": 0} {
+		freshDir(t)
+		env := Env{Out: new(strings.Builder), PKI: t.TempDir(), Subnets: []subnet.Connected{here}, Virtual: true}
+		found := Options{File: "srr.yaml", Yes: true, Peers: "n1=192.0.2.1,n2=192.0.2.2", Tolerance: flag}
+		extend := Options{File: "srr.yaml", Yes: true, Peers: found.Peers + ",n3=192.0.2.3", Force: true}
+		for _, o := range []Options{found, extend} {
+			if err := Run(t.Context(), o, env); err != nil {
+				t.Fatal(err)
+			}
+			if got := mustLoad(t).Tolerance; got != want {
+				t.Errorf("founded with --tolerance %q: the file for %s has %s, want %s", flag, o.Peers, got, want)
+			}
 		}
 	}
 }

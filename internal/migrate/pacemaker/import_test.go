@@ -137,7 +137,7 @@ func TestPostgreSQLOnDRBD(t *testing.T) {
 // TestAdvice: the report says what an operator must do, also where the input is not that of the guide.
 func TestAdvice(t *testing.T) {
 	cib, corosync, drbd := example(t, "cib.xml"), example(t, "corosync.conf"), example(t, "drbd.xml")
-	expect(t, []Source{cib, corosync, drbd}, "docs/pacemaker.md#migrating", "tolerance: 3s", "on all nodes at once", "!property stop-all-resources", "!stays down until")
+	expect(t, []Source{cib, corosync, drbd}, "docs/pacemaker.md#migrating", "tolerance: 2s", "on all nodes at once", "!property stop-all-resources", "!stays down until")
 	stopped := replaced(cib, "</cluster_property_set>", `<nvpair id="halt" name="stop-all-resources" value="true"/></cluster_property_set>`)
 	expect(t, []Source{stopped, corosync, drbd}, "property stop-all-resources: every service gets activate: manual", "stays down until")
 }

@@ -31,7 +31,7 @@ func (c *cluster) steps(dir string) []step {
 	}
 	steps := []step{
 		newStep("On "+first+", found the cluster. It has no services, so Pacemaker is not disturbed. "+
-			`For virtual machines, first add "tolerance: 3s" to the file (see docs/timers.md):`,
+			`For virtual machines, first add "tolerance: 2s" to the file (see docs/timers.md):`,
 			"install -D -m 600 "+path(first+"/srr.yaml")+" /etc/srr/srr.yaml", "srrd init --yes --shared --peers "+sketch.ShellQuote(strings.Join(peers, ",")), "systemctl enable --now srrd"),
 		newStep("On each other node, run the srrctl join command that this prints."),
 	}

@@ -213,25 +213,30 @@ func (l *loader) agentChecks(c *Config, f *File, prober Prober) (out []hostCheck
 // agentCheck returns the host check of a service's agent and of its timeouts.
 func (l *loader) agentCheck(s *Service, section *ServiceSection, prober Prober, units unitIndex) hostCheck {
 	spec := s.Agent
-	spec.ForeignUnit = units.foreignTo(s)
+	foreign := units.foreignTo(s)
+	exam, inherited := l.examinationOf(s, foreign)
+	spec.ForeignUnit = exam.recordOwners(foreign)
 	timeouts := l.where(&section.Timeouts, section)
+	check := func(ctx context.Context) error {
+		err := prober.CheckAgent(ctx, spec)
+		for _, h := range s.ShortTimeouts(ctx, prober) {
+			h.at = timeouts
+			err = errors.Join(err, h)
+		}
+		return err
+	}
 	q := hostCheck{
 		at:         l.where(s.Agent.Traits().Value(&section.Keys), section),
 		policy:     required,
 		missing:    missingHint(s.Agent.Run),
 		parameters: &section.Parameters,
-		run: func(ctx context.Context) error {
-			err := errors.Join(prober.CheckAgent(ctx, spec), units.shared(s))
-			for _, h := range s.ShortTimeouts(ctx, prober) {
-				h.at = timeouts
-				err = errors.Join(err, h)
-			}
-			return err
-		},
+		run:        func(ctx context.Context) error { return errors.Join(exam.run(ctx, check), units.shared(s)) },
 	}
 	if section.mirrored() { // A node with a dead disk still votes, and one without nbd keeps its replica.
 		q.policy = advisory
 	}
+	finished, _ := exam.state()
+	q.postponed = inherited && !finished && q.policy == required
 	if s.Agent.Traits().Advice != nil {
 		q.advise = func(s *Service) { l.applyAdvice(s, section) }
 	}

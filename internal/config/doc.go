@@ -72,6 +72,8 @@ type Config struct {
 	local   *localFiles // what it was loaded from
 	foreign []Service   // that are not for this node
 
+	examinations map[string]*examination // by service
+
 	protocol string // routing.frr.protocol as written
 }
 

@@ -94,6 +94,7 @@ func (l *loader) load(ctx context.Context, local *localFiles, shared func(pki st
 	}
 	c := l.build(f, files, host)
 	c.local = local
+	c.examinations = l.examinations
 	if prober != nil {
 		l.validateHost(ctx, c, f, prober)
 		l.validateHostAddresses(f, prober.Interfaces())
@@ -123,12 +124,16 @@ type loader struct {
 	documents map[string]*sharedDocument // by their file name in positions
 	origins   map[string]Position        // see Split
 	shadowed  map[string]Position        // see Config.Shadowed
+
+	examinations map[string]*examination // by service
+	earlier      map[string]*examination // those of the configuration that is being changed
 }
 
 func newLoader() *loader {
 	return &loader{
 		texts: map[string]string{}, at: map[any]Position{}, partial: map[any]bool{}, broken: map[any]bool{}, concealed: map[Position]bool{},
 		singleIPs: map[Position]ServiceAddress{}, documents: map[string]*sharedDocument{}, shadowed: map[string]Position{},
+		examinations: map[string]*examination{},
 	}
 }
 

@@ -15,7 +15,8 @@ var errNotLoaded = errors.New("the configuration was not loaded from files")
 
 // WithShared returns the configuration that this node has with s in place of its shared configuration. The local files
 // are not read again. Origins, from Split, may be nil. Like Source.AtStart it lists what is missing on this host, or could
-// not be checked before ctx ended, in Config.Unvalidated. A witness ignores s.
+// not be checked before ctx ended, in Config.Unvalidated. Unchanged agents are not examined again; see examination.
+// A witness ignores s.
 func (c *Config) WithShared(ctx context.Context, s *Shared, origins map[string]Position, p Prober) (*Config, error) {
 	switch {
 	case c.local == nil:
@@ -28,6 +29,7 @@ func (c *Config) WithShared(ctx context.Context, s *Shared, origins map[string]P
 	}
 	l := newLoader()
 	l.origins = origins
+	l.earlier = c.examinations
 	next, err := tolerate(l.load(ctx, c.local, func(string) *Shared { return s }, p))
 	if err != nil {
 		return nil, &Rejected{err, l.warnings}

@@ -50,6 +50,8 @@ type hostCheck struct {
 	advise func(*Service)
 	// parameters are the agent's, if the check concerns an agent.
 	parameters *ocf.Parameters
+	// postponed leaves the check to its Recheck, as the previous configuration did.
+	postponed bool
 }
 
 // policy says what the failure of a host check means. Whatever is awaited, or could not be examined in time, gets a
@@ -103,6 +105,10 @@ func runChecks(ctx context.Context, checks []hostCheck) []error {
 	results := make([]chan error, len(checks))
 	for i, q := range checks {
 		results[i] = make(chan error, 1)
+		if q.postponed {
+			results[i] <- &agent.Unvalidated{Why: "timed out"}
+			continue
+		}
 		go func() {
 			select {
 			case slots <- struct{}{}:

@@ -11,6 +11,7 @@ import (
 	"srr/internal/agent/mirrored"
 	"srr/internal/agent/none"
 	"srr/internal/agent/ocf"
+	"srr/internal/agent/systemd"
 	"srr/internal/service"
 )
 
@@ -26,6 +27,8 @@ type Spec struct {
 
 	// ForeignUnit returns the service of a systemd unit that this one should not start, or "". It is set only for Validate.
 	ForeignUnit func(unit string) string
+	// Systemd is set only for Validate, which otherwise opens a connection of its own.
+	Systemd systemd.Connector
 
 	// The rest is set for kinds with an Engine; Fenced also for units.
 	Cluster  string

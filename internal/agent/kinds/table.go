@@ -97,6 +97,9 @@ var All = []*Kind{
 			Question: "Name of the unit", Propose: true, Next: "systemctl disable --now VALUE    # srrd starts it",
 		},
 		Validate: func(ctx context.Context, s *Spec) error {
+			if s.Systemd != nil {
+				return systemd.ValidateOver(ctx, s.Systemd, s.Unit, s.Fenced, s.ForeignUnit)
+			}
 			return systemd.Validate(ctx, s.Unit, s.Fenced, s.ForeignUnit)
 		},
 		Timeouts: func(ctx context.Context, s *Spec) (Timeouts, error) { return systemd.Timeouts(ctx, s.Unit) },

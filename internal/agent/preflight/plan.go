@@ -19,12 +19,7 @@ type Service struct {
 // Plan returns the needs of each service, for Runner.Set. It omits paths below a mount point of the same group: a
 // standby lacks them until the start.
 func Plan(services []Service) map[string][]agent.Need {
-	mounts := map[service.Unit]agent.Mounts{}
-	for _, s := range services {
-		if m, ok := s.Agent.(agent.Mounter); ok && m.MountPoint() != "" {
-			mounts[s.Unit] = append(mounts[s.Unit], m.MountPoint())
-		}
-	}
+	mounts := MountsOf(services)
 	plan := make(map[string][]agent.Need, len(services))
 	for _, s := range services {
 		var own []agent.Need
@@ -40,4 +35,15 @@ func Plan(services []Service) map[string][]agent.Need {
 		plan[s.Name] = needs
 	}
 	return plan
+}
+
+// MountsOf returns the storage that each unit mounts.
+func MountsOf(services []Service) map[service.Unit]agent.Mounts {
+	mounts := map[service.Unit]agent.Mounts{}
+	for _, s := range services {
+		if m, ok := s.Agent.(agent.Mounter); ok && m.MountPoint() != "" {
+			mounts[s.Unit] = append(mounts[s.Unit], m.MountPoint())
+		}
+	}
+	return mounts
 }

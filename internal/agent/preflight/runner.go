@@ -45,15 +45,16 @@ type Runner struct {
 
 // source is the state of one agent.Need.Source.
 type source struct {
-	name     string
-	validate func(context.Context, []string) []error
-	items    []string // sorted; none: no service needs it any more
-	results  map[string]result
+	name      string
+	validate  func(context.Context, []string) []error
+	items     []string // sorted; none: no service needs it any more
+	results   map[string]result
+	requested map[string]bool // the items to validate ahead of schedule
 
 	timer   *time.Timer
 	began   time.Time // of the last validation
 	running bool
-	again   bool // another validation was requested while this one was running
+	due     time.Time // of the next validation of all items
 }
 
 // New returns a runner without services.
@@ -73,31 +74,41 @@ func (r *Runner) Close() error {
 }
 
 // Set replaces the needs of all services, and schedules their validation. Earlier results stand meanwhile.
-func (r *Runner) Set(needs map[string][]agent.Need) {
+func (r *Runner) Set(needs map[string][]agent.Need) { r.Update(needs, nil) }
+
+// Update is Set, but the needs of the unchanged services keep their schedule.
+func (r *Runner) Update(needs map[string][]agent.Need, unchanged map[string]bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.needs = needs
 	for _, s := range r.sources {
 		s.items = nil
 	}
-	for _, list := range needs {
+	for service, list := range needs {
 		for _, n := range list {
 			s := r.sources[n.Source]
 			if s == nil {
-				s = &source{name: n.Source, results: map[string]result{}}
+				s = &source{name: n.Source, validate: n.Validate, results: map[string]result{}, requested: map[string]bool{}}
 				r.sources[n.Source] = s
 			}
-			s.validate, s.items = n.Validate, append(s.items, n.Item)
+			s.items = append(s.items, n.Item)
+			if _, known := s.results[n.Item]; !known || !unchanged[service] {
+				s.requested[n.Item] = true
+			}
+			if keepsDiscoveredPaths := unchanged[service] && n.Except != nil; !keepsDiscoveredPaths {
+				s.validate = n.Validate
+			}
 		}
 	}
 	for _, s := range r.sources {
 		slices.Sort(s.items)
 		s.items = slices.Compact(s.items)
 		maps.DeleteFunc(s.results, func(item string, _ result) bool { return !s.has(item) })
+		maps.DeleteFunc(s.requested, func(item string, _ bool) bool { return !s.has(item) })
 		if s.running && time.Since(s.began) >= Timeout {
 			r.markOverdue(s) // also the new items
 		}
-		r.request(s)
+		r.schedule(s)
 	}
 	maps.DeleteFunc(r.logged, func(name string, _ result) bool { _, ok := needs[name]; return !ok })
 }
@@ -112,20 +123,17 @@ func (r *Runner) Repeat(service string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, n := range r.needs[service] {
-		r.request(r.sources[n.Source])
-	}
-}
-
-// request schedules a validation for as soon as possible.
-func (r *Runner) request(s *source) {
-	s.again = s.running
-	if !s.running {
-		r.schedule(s, time.Until(s.began.Add(minGap)))
+		s := r.sources[n.Source]
+		s.requested[n.Item] = true
+		r.schedule(s)
 	}
 }
 
 // schedule sets the time of the next validation of an idle source, or drops a source that no service needs.
-func (r *Runner) schedule(s *source, after time.Duration) {
+func (r *Runner) schedule(s *source) {
+	if s.running {
+		return
+	}
 	if s.timer != nil {
 		s.timer.Stop()
 	}
@@ -133,17 +141,32 @@ func (r *Runner) schedule(s *source, after time.Duration) {
 		delete(r.sources, s.name)
 		return
 	}
-	s.timer = time.AfterFunc(after, func() { r.run(s) })
+	at := s.due
+	if len(s.requested) > 0 {
+		at = s.began.Add(minGap)
+	}
+	s.timer = time.AfterFunc(time.Until(at), func() { r.run(s) })
+}
+
+// dueItems returns the items to validate now.
+func (s *source) dueItems() []string {
+	if time.Now().Before(s.due) {
+		return slices.Sorted(maps.Keys(s.requested))
+	}
+	return s.items
 }
 
 // run validates a source once.
 func (r *Runner) run(s *source) {
 	r.mu.Lock()
-	validate, items := s.validate, s.items
+	validate := s.validate
+	items := s.dueItems()
 	if s.running || len(items) == 0 { // the timer had fired before it was stopped
 		r.mu.Unlock()
 		return
 	}
+	isComplete := len(items) == len(s.items)
+	clear(s.requested)
 	began := time.Now()
 	s.running, s.began = true, began
 	r.mu.Unlock()
@@ -156,23 +179,24 @@ func (r *Runner) run(s *source) {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	next := clock.Until(Every) // together with all other sources, and with the report
 	for i, item := range items {
 		res := resultOf(errs[i])
 		if errs[i] != nil && ctx.Err() != nil { // the error may be due to the cancellation
 			res = timedOut(s.name)
 		}
 		r.record(s, item, res)
+	}
+	next := clock.Until(Every) // together with all other sources, and with the report
+	for _, res := range s.results {
 		if res != passed {
 			next = min(max(Retry, retryShare*time.Since(began)), Every)
 		}
 	}
-	s.running = false
-	if s.again {
-		r.request(s)
-	} else {
-		r.schedule(s, next)
+	if due := time.Now().Add(next); isComplete || due.Before(s.due) {
+		s.due = due
 	}
+	s.running = false
+	r.schedule(s)
 }
 
 // expire marks a source as overdue if the validation that started at began has not returned.

@@ -203,3 +203,22 @@ func TestShorten(t *testing.T) {
 		}
 	}
 }
+
+func TestChangeValidatesOnlyItsOwnItems(t *testing.T) {
+	inBench(t, func(b *bench) {
+		needs := map[string][]agent.Need{"old": {b.need("systemd", "old"), b.need("files of old", "")}}
+		b.Set(needs)
+		b.after(minGap, "old passed")
+		b.fail("old", errors.New("masked"))
+		needs["new"] = []agent.Need{b.need("systemd", "new")}
+		b.Update(needs, map[string]bool{"old": true})
+		b.after(minGap, "new passed", "old passed")
+		b.called("files of old", 1)
+
+		for range Every / minGap { // these do not postpone the periodic validation
+			b.Repeat("new")
+			time.Sleep(minGap)
+		}
+		b.after(0, "new passed", "old failed masked")
+	})
+}

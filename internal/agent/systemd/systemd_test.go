@@ -36,7 +36,8 @@ func TestNoSystemd(t *testing.T) {
 // TestValidateUnanswered: the state of a unit that cannot be queried is unknown.
 func TestValidateUnanswered(t *testing.T) {
 	dial := func(func(string)) (*dbus.Conn, error) { return nil, errors.New("connection refused") }
-	err := validate(t.Context(), dial, "nginx.service", false, nil)
+	connect := func() (*Bus, error) { return ConnectTo(dial, "") }
+	err := validate(t.Context(), connect, "nginx.service", false, nil)
 	if _, unvalidated := errors.AsType[*agent.Unvalidated](err); !unvalidated || !strings.Contains(err.Error(), "connection refused") {
 		t.Errorf("got %v", err)
 	}

@@ -18,21 +18,30 @@ import (
 // *agent.Unvalidated if it does not respond, and an *agent.Warning if the service is strict and the enforcer could not
 // stop it reliably, or if the unit pulls in one for which foreign names a service. Foreign may be nil.
 func Validate(ctx context.Context, unit string, fenced bool, foreign func(unit string) string) error {
+	var bus LazyBus
+	defer bus.Close()
+	return ValidateOver(ctx, bus.Connect, unit, fenced, foreign)
+}
+
+// Connector returns a connection that its caller does not close.
+type Connector func() (*Bus, error)
+
+// ValidateOver is Validate without a connection of its own.
+func ValidateOver(ctx context.Context, connect Connector, unit string, fenced bool, foreign func(unit string) string) error {
 	if !unitName.MatchString(unit) {
 		return fmt.Errorf("%q is not a unit name", unit)
 	}
 	if _, err := os.Lstat(bootedMark); errors.Is(err, fs.ErrNotExist) {
 		return errors.New("systemd is not running on this host")
 	}
-	return validate(ctx, DialHost, unit, fenced, foreign)
+	return validate(ctx, connect, unit, fenced, foreign)
 }
 
-func validate(ctx context.Context, dial Dial, unit string, fenced bool, foreign func(unit string) string) error {
-	bus, err := ConnectTo(dial, "")
+func validate(ctx context.Context, connect Connector, unit string, fenced bool, foreign func(unit string) string) error {
+	bus, err := connect()
 	if err != nil {
 		return &agent.Unvalidated{Why: err.Error()}
 	}
-	defer bus.Close()
 	m, err := bus.members(ctx, unit)
 	if err != nil {
 		return &agent.Unvalidated{Why: err.Error()}

@@ -33,7 +33,7 @@ type conditions struct {
 	files  systemd.Conditions
 	daemon string // the unit of srrd; "": it has none
 
-	services     atomic.Pointer[[]unitService]
+	services     atomic.Pointer[[]*unitService]
 	barred       atomic.Pointer[map[string]bool] // nil: the core has not said yet
 	shown        uint64                          // of barred; the loop owns it
 	reconfigured chan struct{}
@@ -49,7 +49,7 @@ type conditions struct {
 type unitService struct {
 	name, unit string
 	strict     bool
-	parts      systemd.Parts
+	parts      systemd.Parts // maintainDropIns owns it
 }
 
 // unitOwners has the services whose lease permits the start of a unit.
@@ -63,15 +63,23 @@ func newConditions(host subsystem.Host, daemon string) *conditions {
 }
 
 // configure takes the services of a new configuration. Without a strict unit, there is nothing to ask systemd.
-func (c *conditions) configure(services []config.Service, agents map[string]agent.Agent) {
-	var units []unitService
+func (c *conditions) configure(services []config.Service, agents map[string]agent.Agent, unchanged map[string]bool) {
+	kept := map[string]*unitService{}
+	if before := c.services.Load(); before != nil {
+		for _, s := range *before {
+			if unchanged[s.name] {
+				kept[s.name] = s
+			}
+		}
+	}
+	var units []*unitService
 	for i := range services {
 		s := &services[i]
 		if _, isUnit := agents[s.Name].(*systemd.Agent); isUnit {
-			units = append(units, unitService{name: s.Name, unit: s.Agent.Unit, strict: s.Agent.Fenced})
+			units = append(units, cmp.Or(kept[s.Name], &unitService{name: s.Name, unit: s.Agent.Unit, strict: s.Agent.Fenced}))
 		}
 	}
-	if !slices.ContainsFunc(units, func(s unitService) bool { return s.strict }) {
+	if !slices.ContainsFunc(units, func(s *unitService) bool { return s.strict }) {
 		units = nil
 	}
 	c.services.Store(&units)
@@ -136,21 +144,24 @@ func (c *conditions) run(ctx context.Context) {
 }
 
 func (c *conditions) maintainDropIns(ctx context.Context) {
-	var services []unitService
+	var services []*unitService
 	var failed string
+	var again <-chan time.Time
 	for {
-		var again <-chan time.Time
-		if len(services) > 0 || failed != "" {
+		if hasWork := len(services) > 0 || failed != ""; hasWork && again == nil {
 			again = clock.Next(preflight.Every)
 		}
+		withWrappers := false
 		select {
 		case <-c.reconfigured:
-			services = slices.Clone(*c.services.Load())
+			services = *c.services.Load()
 		case <-again:
+			again = nil
+			withWrappers = true
 		case <-ctx.Done():
 			return
 		}
-		err := errors.Join(c.resolve(ctx, services), c.install(ctx, ownersOf(services)))
+		err := errors.Join(c.resolve(ctx, services, withWrappers), c.install(ctx, ownersOf(services)))
 		if text := subsystem.ErrorText(err); text != failed && ctx.Err() == nil {
 			failed = text
 			if err != nil {
@@ -163,12 +174,13 @@ func (c *conditions) maintainDropIns(ctx context.Context) {
 	}
 }
 
-// resolve queries the parts of the services that are new, and of wrappers. After an error, the others keep what is known
-// of them, or else the configured unit.
-func (c *conditions) resolve(ctx context.Context, services []unitService) (err error) {
-	for i := range services {
-		s := &services[i]
-		if err != nil || s.parts.Unit != "" && !s.parts.Wrapper {
+// resolve queries the parts of the services that are new, and optionally of wrappers. After an error, the others keep
+// what is known of them, or else the configured unit.
+func (c *conditions) resolve(ctx context.Context, services []*unitService, withWrappers bool) (err error) {
+	for _, s := range services {
+		mayHaveGrown := withWrappers && s.parts.Wrapper
+		isKnown := s.parts.Unit != "" && !mayHaveGrown
+		if err != nil || isKnown {
 			continue
 		}
 		var parts systemd.Parts
@@ -207,7 +219,7 @@ func (c *conditions) install(ctx context.Context, owners unitOwners) error {
 
 // ownersOf returns the units that only strict services own. A unit belongs to the services that name it, and otherwise
 // to those that it is a part of. Devices and scopes are not started by jobs.
-func ownersOf(services []unitService) unitOwners {
+func ownersOf(services []*unitService) unitOwners {
 	named := unitOwners{}
 	strict := map[string]bool{}
 	for _, s := range services {

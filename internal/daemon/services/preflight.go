@@ -3,6 +3,7 @@ package services
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"srr/internal/agent"
@@ -21,8 +22,9 @@ import (
 // flooded once without them and once with them.
 const firstPreflight = 200 * time.Millisecond
 
-// planPreflight schedules the preflights for the current configuration.
-func (sv *Services) planPreflight() {
+// planPreflight schedules the preflights for the current configuration. The unchanged services keep their schedule,
+// unless their group mounts other storage now.
+func (sv *Services) planPreflight(unchanged map[string]bool) {
 	services := make([]preflight.Service, len(sv.host.Config().Services))
 	links := &lanInterfaces{kernel: sv.host.Interfaces, index: map[string]int{}}
 	for i := range sv.host.Config().Services {
@@ -50,7 +52,13 @@ func (sv *Services) planPreflight() {
 		}
 		services[i] = preflight.Service{Name: s.Name, Unit: s.Unit(), Agent: sv.agents.Load().byName[s.Name], Needs: needs}
 	}
-	sv.preflight.Set(preflight.Plan(services))
+	mounts := preflight.MountsOf(services)
+	kept := map[string]bool{}
+	for _, s := range services {
+		kept[s.Name] = unchanged[s.Name] && slices.Equal(mounts[s.Unit], sv.mounts[s.Unit])
+	}
+	sv.mounts = mounts
+	sv.preflight.Update(preflight.Plan(services), kept)
 }
 
 // preflightCommand returns the command of a service, which runs only while the service is enabled and not held here.

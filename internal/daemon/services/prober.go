@@ -26,9 +26,10 @@ func (p Prober) FenceAgents() fenceagent.Runner { return p.Host.RunFenceAgent }
 const validateTimeout = 20 * time.Second
 
 // CheckAgent reports what would keep an agent from working.
-func (Prober) CheckAgent(ctx context.Context, s kinds.Spec) error {
+func (p Prober) CheckAgent(ctx context.Context, s kinds.Spec) error {
 	ctx, cancel := context.WithTimeout(ctx, validateTimeout)
 	defer cancel()
+	s.Systemd = p.Host.Systemd.Connect
 	return s.Validate(ctx)
 }
 

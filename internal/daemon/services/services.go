@@ -73,6 +73,8 @@ type Services struct {
 	order      *stopOrder
 
 	// The loop owns these.
+	committed  *config.Config
+	mounts     map[service.Unit]agent.Mounts // as the preflights were planned
 	checkers   checkerSet
 	applied    applied
 	unverified unverifiedAddrs
@@ -128,12 +130,14 @@ func (sv *Services) Prepare(next *config.Config) (commit func(), err error) {
 	}
 	sv.addDNSRecords(next.Services, &agents)
 	return func() {
+		unchanged := next.UnchangedSince(sv.committed)
+		sv.committed = next
 		sv.agents.Store(&agents)
 		sv.opt.Processes.Groups.Keep(withProcesses(next.Services))
-		sv.conditions.configure(next.Services, agents.byName)
+		sv.conditions.configure(next.Services, agents.byName, unchanged)
 		sv.order.configure(next.Services, agents.byName)
 		sv.checkers = checkers
-		sv.planPreflight()
+		sv.planPreflight(unchanged)
 	}, nil
 }
 

@@ -140,8 +140,9 @@ test-guests: lab-build guests
 # JOURNEY=short ends after the first power cut. JOURNEY=faults injects FAULTS random faults instead,
 # drawn by SEED. The system and the packages are built side by side.
 # BUSY_LOOPS=2 runs that many busy loops beside any journey with guests.
+# TAKEOVER=fast gives the mirrors of this journey and of journey-storage-witness takeover: fast.
 JOURNEY ?= full
-JOURNEY_FLAGS = $(if $(BUSY_LOOPS),--busy-loops $(BUSY_LOOPS))
+JOURNEY_FLAGS = $(if $(BUSY_LOOPS),--busy-loops $(BUSY_LOOPS)) $(if $(filter fast,$(TAKEOVER)),--fast-takeover)
 journey-postgres: journey-files
 	@$(LAB_SUDO) build/srr-lab journey-postgres $(JOURNEY_FLAGS) --form $(JOURNEY) $(if $(FAULTS),--faults $(FAULTS)) $(if $(SEED),--seed $(SEED))
 

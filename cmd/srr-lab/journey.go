@@ -40,6 +40,7 @@ after the installation. It also fails if replicas differ or are damaged at the e
 		},
 	}
 	cmd.Flags().StringVar(&form, "form", "full", "full; short: end after the first power cut; or faults")
+	cmd.Flags().BoolVar(&o.FastTakeover, "fast-takeover", false, "give the mirrors takeover: fast")
 	cmd.Flags().IntVar(&faults, "faults", 30, "how many the form faults injects")
 	cmd.Flags().Uint64Var(&o.Seed, "seed", 1, "of the faults, and of what disks forget when they lose power")
 	return withJourneyFlags(cmd, &o, "docs/postgresql.md", "build/debian-postgres")
@@ -106,6 +107,7 @@ the guests need.`,
 			return journey.StorageWitness(cmd.Context(), o)
 		},
 	}
+	cmd.Flags().BoolVar(&o.FastTakeover, "fast-takeover", false, "give the mirrors takeover: fast")
 	return withJourneyFlags(cmd, &o, "docs/postgresql.md", "build/debian-storage-witness")
 }
 

@@ -137,7 +137,7 @@ func (s *storm) separateServers(ctx context.Context) error {
 
 // isolatePrimary outlasts the lease.
 func (s *storm) isolatePrimary(ctx context.Context) error {
-	return s.partitioned(s.primary, []string{s.standby, witness}, s.pause(12+2*toleranceSeconds, 20+2*toleranceSeconds))(ctx)
+	return s.isolated(s.primary, []string{s.standby, witness}, s.pause(12+2*toleranceSeconds, 20+2*toleranceSeconds))(ctx)
 }
 
 // pauseStandby has no counterpart for the primary: a guest whose clock stands still cannot notice the end of its lease.

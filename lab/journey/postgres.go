@@ -34,6 +34,8 @@ type postgres struct {
 	failures int
 	// inspect may check the replicas after the rows have been read.
 	inspect task
+	// isolations is empty without takeover: fast.
+	isolations []isolation
 }
 
 // Postgres follows the tutorial while a client writes. The last line that it prints counts the
@@ -47,7 +49,7 @@ func Postgres(ctx context.Context, o Options) (err error) {
 	}
 	sections, err := readTutorial(o.Page)
 	if err == nil {
-		err = errors.Join(unmatched(sections, p.hooks()), setTolerance(sections, tolerance))
+		err = errors.Join(unmatched(sections, p.hooks()), setTolerance(sections, tolerance), o.setTakeover(sections))
 	}
 	if err != nil {
 		return err
@@ -98,7 +100,11 @@ func (p *postgres) travel(ctx context.Context, route task) (r result, err error)
 		clients.Wait()
 		committed, _, _ := p.writer.progress()
 		rows, err := p.writer.read(ctx)
-		r = result{len(committed), lost(committed, rows), p.observer.history()}
+		runs := p.observer.history()
+		r = result{len(committed), lost(committed, rows), withoutIsolations(runs, p.isolations)}
+		if n := runs.Overlaps() - r.runs.Overlaps(); n > 0 {
+			fmt.Fprintf(p.Out, "        an isolated primary ran beside its successor %d times, within its lease\n", n)
+		}
 		return err
 	})
 	if err == nil && r.err() == nil && p.inspect != nil {

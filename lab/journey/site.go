@@ -32,6 +32,8 @@ type Options struct {
 	Logs   string // receives the transcript and the journals
 	Short  bool   // end after the first fault
 	Seed   uint64 // selects the random faults, and the writes that disks lose at a power cut
+	// FastTakeover gives the mirrors of the PostgreSQL tutorial takeover: fast.
+	FastTakeover bool
 	// BusyLoops compete with the hosts for CPU time, from the end of the first boot.
 	BusyLoops int
 	Out       io.Writer

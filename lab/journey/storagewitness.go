@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/base/tolerance"
 	"srr/lab/manual"
 	"srr/lab/poll"
 )
@@ -49,6 +48,9 @@ type storageWitness struct {
 func StorageWitness(ctx context.Context, o Options) error {
 	w := &storageWitness{postgres: new(postgres)}
 	sections, err := w.readSetup(o.Page)
+	if err == nil {
+		err = o.setTakeover(sections)
+	}
 	if err != nil {
 		return err
 	}
@@ -117,7 +119,7 @@ func (w *storageWitness) stages() []stage {
 		{"Partition between the servers", w.undisturbed("db2",
 			w.partitioned("db2", []string{"db1"}, w.forALease(w.alone("db2")), w.servedBy("db2")))},
 		{"Partition of the holder from the standby and the NAS", []task{
-			w.partitioned("db2", []string{"db1", nas}, w.alone("db1"), w.servedBy("db1")), w.recovered("db1"),
+			w.isolated("db2", []string{"db1", nas}, w.alone("db1"), w.servedBy("db1")), w.recovered("db1"),
 		}},
 		{"Stall of the NAS, with a restart of srrd on each server", w.undisturbed("db1",
 			w.on(nas, "fsfreeze --freeze /srv/witness"),
@@ -127,10 +129,6 @@ func (w *storageWitness) stages() []stage {
 			w.joinHost, w.on("db1", "srrctl quorum replace "+nas+" "+witness), w.hostsVote, w.green, w.servedBy("db1"),
 			w.on("db2", "srrctl quorum replace "+witness+" "+nasVoter))},
 	}
-}
-
-func (w *storageWitness) lease() time.Duration {
-	return tolerance.LeaseFor(w.tolerance, tolerance.ProposedStopTime)
 }
 
 // recovered waits until the standby could take over again.

@@ -49,7 +49,7 @@ func Faults(ctx context.Context, o Options, count int) error {
 	s := &storm{postgres: new(postgres), rand: rand.New(rand.NewPCG(o.Seed, 0))}
 	sections, err := stormSections(o.Page)
 	if err == nil {
-		err = setTolerance(sections, guestTolerance)
+		err = errors.Join(setTolerance(sections, guestTolerance), o.setTakeover(sections))
 	}
 	if err != nil {
 		return err

@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-storage-witness journey-from-pacemaker journey-nfs journey-applications journey-follower journey-files journey-system journey-packages versus-keepalived lab-keepalived
+.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-routed lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-storage-witness journey-from-pacemaker journey-nfs journey-applications journey-follower journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
 # The lab runs the programs of `make build`, so that they are compiled once.
 lab-build: build
@@ -71,6 +71,12 @@ lab-test: lab-build
 # FAULT='c33[jl]' INSIDER=10m: routers that take records away do so for ten minutes.
 lab-faults: lab-build
 	cd lab/faults && $(GO) test -tags lab -count 1 -timeout 90m -exec "$(LAB_SUDO)" -run 'TestScripts|TestOneVocabulary|TestFaults/$(FAULT)' -shard $(SHARD) -insider $(or $(INSIDER),0)
+
+# Random faults and commands in OSPF clusters with FRR's default timers, judged by a client: a quarter of an hour.
+# LABS clusters run side by side, with the seeds from SEED on, and STEPS steps each.
+lab-routed: lab-build
+	$(GO) test -tags lab -count 1 -timeout 0 -v -parallel 64 -exec "$(LAB_SUDO)" ./lab/routed \
+		$(if $(SEED),-seed $(SEED)) $(if $(LABS),-labs $(LABS)) $(if $(STEPS),-steps $(STEPS))
 
 # Debian's OCF resource agents with their real programs, through srrd and by ocf-tester; PostgreSQL
 # with replication, by its agent and by Patroni; a virtual MAC address; a pair of routers: ten minutes.

@@ -58,3 +58,15 @@ func ManagedStar() Topology {
 	}
 	return t
 }
+
+// StarWithBranch is Star with n3 behind a second router, so that it can be cut off while its own router responds.
+func StarWithBranch() Topology {
+	t := Star()
+	t.Name = "star-branch"
+	t.LANs = append(t.LANs, LAN{Name: "T"})
+	r2 := Node{Name: "r2", Kind: Router, RouterID: netip.MustParseAddr("10.0.0.252")}
+	r2.Links = []Link{link("eth0", "T", "10.71.8", 252, 10, 0), t.Nodes[0].Links[2]}
+	t.Nodes[0].Links[2] = link("eth2", "T", "10.71.8", 251, 10, 255)
+	t.Nodes = append(t.Nodes, r2)
+	return t
+}

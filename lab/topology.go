@@ -91,7 +91,8 @@ var Topologies = map[string]func() Topology{
 	"lan": Plain, "lan-five": PlainFive, "uplink": Uplink, "vlans": VLANs, "trunk": Trunk, "dual": DualStack, "bgp": Fabric,
 	"ecmp": ECMP, "ecmp-dual": ECMPDualStack, "ecmp-bgp": ECMPFabric,
 	"star": Star, "star-no-opaque": StarWithoutOpaque, "star-stub": StarInStubArea, "star-plain": PlainStar, "star-managed": ManagedStar,
-	"wide20": Wide(20 * time.Millisecond), "wide100": Wide(100 * time.Millisecond),
+	"star-branch": StarWithBranch,
+	"wide20":      Wide(20 * time.Millisecond), "wide100": Wide(100 * time.Millisecond),
 }
 
 // Two is two routers, each on LAN A, LAN B and the client network; n1 on LAN A

@@ -22,7 +22,7 @@ import (
 var layers = map[string]string{
 	"node/membership": `
 		snapshot configure reach record expiry
-		confirmation identity absence hold network address unit view`,
+		confirmation identity absence hold network address unit roll_call view`,
 	"node": `
 		adopt snapshot settled_address fitness explain command output node input confirm
 		resume last_resort probation stop_failure move
@@ -31,7 +31,7 @@ var layers = map[string]string{
 		gateway voluntary_stop successor slow disruption view
 		stall duplicate medium peer_events notify publish
 		records evidence intent gate watchdog lease required_fencing alias orphan superseded replica announce
-		instance standby alarms without_ospf probe comeback rank_check weight unit anycast_state calls check
+		instance standby alarms without_ospf roll_call probe comeback rank_check weight unit anycast_state calls check
 		scheduled_job unit_exits saved flood members rejection objection schedule journal medium_texts`,
 }
 

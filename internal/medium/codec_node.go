@@ -43,6 +43,7 @@ func (w *writer) node(n *Node) {
 	for i := range n.Intents {
 		w.put(tagUnitIntent, appendUnitIntent(nil, &n.Intents[i]))
 	}
+	w.rollCall(n.RollCall) // before the parts that are left out for lack of room
 	w.nodeEvidence(&n.Evidence)
 	if n.Tolerance != 0 {
 		w.put(tagTolerance, binary.BigEndian.AppendUint32(nil, milliseconds(n.Tolerance)))
@@ -82,6 +83,8 @@ func (d *decoder) nodeField(t tag, v []byte) (known bool, err error) {
 		n.Evidence.HostID, n.Evidence.Unfenceable = before.HostID, before.Unfenceable
 		n.Evidence.Alarms = before.Alarms
 		n.Evidence.Reboots = before.Reboots
+	case tagRollCall:
+		n.RollCall, err = parseRollCall(v)
 	case tagReboots:
 		n.Evidence.Reboots, err = parseReboots(v)
 	case tagAlarms:

@@ -2,6 +2,7 @@ package medium
 
 import (
 	"context"
+	"net/netip"
 	"time"
 
 	"srr/internal/base/routerid"
@@ -55,6 +56,7 @@ type Reach struct {
 	Source string // "spf", "bfd", "type-4", …
 	// Untrusted: srrd runs there, and one side rejects the certificate of the other.
 	Untrusted bool
+	Silence   Silence
 }
 
 // ReachState is Up, Suspect or Down.
@@ -79,6 +81,15 @@ type Links struct {
 	Estranged bool
 	// WithoutOSPF is why ospfd was lost, while the peer links stand in for it. Full then lists the linked members.
 	WithoutOSPF string
+	// Neighbors are the OSPF neighbors from the state 2-Way on, sorted by address.
+	Neighbors []Neighbor
+}
+
+// Neighbor is an OSPF neighbor on one link.
+type Neighbor struct {
+	ID    routerid.ID
+	Addr  netip.Addr
+	Local netip.Addr // this node's address on the link
 }
 
 // Rejected: the medium holds an unusable record that claims to belong to this cluster. The event only informs the

@@ -82,6 +82,8 @@ func (m maker) node() *Node {
 	}
 	if m.IntN(2) == 0 {
 		n.Tolerance = time.Duration(m.IntN(120_000)) * time.Millisecond
+		n.RollCall.Number = 1 + uint32(n.Tolerance.Milliseconds())
+		n.RollCall.Called = n.Suspects[:min(len(n.Suspects), MaxCalled)]
 	}
 	for range m.IntN(5) {
 		n.Suspects = append(n.Suspects, m.id())

@@ -93,6 +93,7 @@ type Node struct {
 	Level uint8
 	// Tolerance is the author's setting, in whole milliseconds.
 	Tolerance time.Duration
+	RollCall  RollCall
 }
 
 // CurrentLevel is the Level of this version. From level 1 on, a node counts a member that is WithoutOSPF as reachable by its

@@ -42,6 +42,7 @@ func TestRoom(t *testing.T) {
 		Name: strings.Repeat("n", 64), Software: strings.Repeat("s", 32), Tolerance: time.Minute,
 		Console: netip.AddrPortFrom(netip.AddrFrom16([16]byte{0x20, 1}), 7222),
 	}
+	node.Node.RollCall = RollCall{Number: 1, Called: make([]routerid.ID, MaxCalled)}
 	for range MaxSuspects {
 		node.Node.Suspects = append(node.Node.Suspects, routerid.ID(1))
 	}

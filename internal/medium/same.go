@@ -5,15 +5,16 @@ import "slices"
 // Same reports whether two bodies are equal.
 func (n *Node) Same(o *Node) bool {
 	return n.Name == o.Name && n.Console == o.Console && n.Software == o.Software && n.Flags == o.Flags && n.Tolerance == o.Tolerance && n.Level == o.Level &&
-		n.Instances == o.Instances && n.InstanceSet == o.InstanceSet && n.Evidence.same(&o.Evidence) &&
+		n.Instances == o.Instances && n.InstanceSet == o.InstanceSet && n.Evidence.same(&o.Evidence) && n.RollCall.Same(o.RollCall) &&
 		slices.Equal(n.Suspects, o.Suspects) && slices.Equal(n.Confirmed, o.Confirmed) && slices.Equal(n.Intents, o.Intents)
 }
 
-// Confirms reports whether n differs from an earlier body in its evidence, and in nothing else.
+// Confirms reports whether n differs from an earlier body in its evidence or its roll call, and in nothing else.
 func (n *Node) Confirms(earlier *Node) bool {
 	expected := *earlier
 	expected.Evidence = n.Evidence
-	return n.Same(&expected) && !n.Evidence.same(&earlier.Evidence)
+	expected.RollCall = n.RollCall
+	return n.Same(&expected) && !n.Same(earlier)
 }
 
 // Same reports whether two bodies are equal.

@@ -31,6 +31,7 @@ const (
 	tagLevel        tag = 27
 	tagAlarms       tag = 28
 	tagReboots      tag = 29
+	tagRollCall     tag = 30
 
 	tagInstance     tag = 32 // everything of fixed size
 	tagService      tag = 33
@@ -73,6 +74,7 @@ var tagNames = map[tag]string{
 	tagLevel:        "level",
 	tagPath:         "path",
 	tagReboots:      "reboots",
+	tagRollCall:     "roll call",
 	tagAlarms:       "alarms",
 	tagCertificate:  "certificate",
 	tagSignature:    "signature",

@@ -31,7 +31,9 @@ func (n *Node) claim(u *unit, relieved formerHolder) {
 	u.commanded = u.moveHere()
 	u.unservedInMaintenance = n.maintenance()
 	u.doubt = doubt{tookOver: n.peers.LostHolder(u.Unit)}
-	if u.Strict || !n.carrierOnly() {
+	u.doubt.unconfirmed = u.view.holder == 0 && n.peers.HolderMissedRollCall(u.Unit)
+	mayBeIsolated := n.carrierOnly() || u.doubt.unconfirmed
+	if u.Strict || !mayBeIsolated {
 		n.setClaim(u, u.newestClaim())
 	}
 }
@@ -60,8 +62,15 @@ func (u *unit) newestClaim() uint64 { return max(u.view.maxClaim+1, u.claim+1, s
 
 // claimLate takes the claim that was put off, once the node can tell that no other one runs the unit. One that it has
 // given up returns with the clients, although the last record of the unreachable former holder says that it runs the unit.
+// After a takeover by roll call, it waits for the routers to confirm the loss.
 func (n *Node) claimLate(u *unit) {
-	isUnopposed := u.view.rival == 0 || u.doubt.gaveUp && u.doubt.tookOver && u.contest.since == 0
+	if selection.IsLot(u.claim) && holdsStarted(u) && n.peers.HolderMissedRollCall(u.Unit) {
+		u.doubt.unconfirmed = true // also after a restart of srrd
+		return
+	}
+	hasReplaced := u.doubt.gaveUp && u.doubt.tookOver
+	rivalIsGone := (hasReplaced || u.doubt.unconfirmed) && u.contest.since == 0
+	isUnopposed := u.view.rival == 0 || rivalIsGone
 	if selection.IsLot(u.claim) && isUnopposed && n.gate.open && !n.carrierOnly() && holdsStarted(u) && !u.doubt.lasts {
 		u.view.maxClaim = u.newestClaim()
 		n.setClaim(u, u.view.maxClaim)
@@ -75,6 +84,8 @@ type doubt struct {
 	changedAt time.Duration
 	lasts     bool // now, a moment later: the peers may reappear after the clients
 	gaveUp    bool // the claim of the takeover, whether it had taken that or put it off
+	// unconfirmed: it has put off its claim, because the routers still reached the former holder.
+	unconfirmed bool
 }
 
 // giveUpClaim lets a node that has taken over, and does not reach the clients either, lose to the former holder when they

@@ -160,7 +160,7 @@ func (n *Node) gateClosedBecause() (string, time.Duration) {
 		return n.opt.texts().alone, alone
 	}
 	for _, id := range links.Full {
-		if !n.peers.Up(id) {
+		if !n.peers.Routed(id) {
 			return "OSPF neighbor " + id.String() + " is Full, but there is no route to it yet", alone
 		}
 	}

@@ -124,6 +124,8 @@ func (n *Node) handleInput(in Input) {
 		n.stepPaused(in)
 	case Ready:
 		n.stepReady(in)
+	case Divertible:
+		n.stepDivertible(in)
 	case Leased:
 		n.stepLeased(in)
 	case Superseded:
@@ -190,6 +192,9 @@ func (n *Node) stepMedium(e medium.Event) {
 			n.renumber(0)
 		}
 		n.linksChanged(e)
+	case medium.RollCall:
+		n.medium.rollCall = e
+		n.stale = true
 	case medium.Rejected:
 		n.journal.rejections.record(e, n.now)
 	case medium.Refused:

@@ -11,15 +11,17 @@ import (
 // mediumState is this node's connection to the others.
 type mediumState struct {
 	up           bool
-	since        time.Duration // when it came up
-	lostAt       time.Duration // when it was last lost
-	ospfLostAt   time.Duration // since when the peer links stand in for ospfd; 0: they do not
-	ever         bool          // it has been up since srrd started
-	awaitedUntil time.Duration // deadline for the first connection
-	fault        string        // why it is not up
-	cause        string        // the underlying error, if known
-	refusal      string        // why it rejects the node record
-	polling      string        // why it must be polled for changes
+	since        time.Duration   // when it came up
+	lostAt       time.Duration   // when it was last lost
+	ospfLostAt   time.Duration   // since when the peer links stand in for ospfd; 0: they do not
+	ever         bool            // it has been up since srrd started
+	awaitedUntil time.Duration   // deadline for the first connection
+	fault        string          // why it is not up
+	cause        string          // the underlying error, if known
+	refusal      string          // why it rejects the node record
+	polling      string          // why it must be polled for changes
+	rollCall     medium.RollCall // for the node record
+	divertible   Divertible
 }
 
 // firstMediumWait is how long an adopted service runs on until the daemon has

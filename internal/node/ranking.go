@@ -17,6 +17,7 @@ func (n *Node) rankNodes(u *unit) {
 	v.unit.Elsewhere = v.unit.Elsewhere[:0]
 	u.lacking = !holdsStarted(u) && u.missingCritical() != ""
 	u.faults = u.countFaults()
+	n.chooseVerdict(u)
 	v.facts = append(v.facts, n.ownFacts(u))
 	for _, id := range n.peers.Parts(u.Unit) {
 		n.collectPeerFacts(u, n.peers.Node(id))
@@ -63,7 +64,7 @@ func (n *Node) rankNodes(u *unit) {
 func (n *Node) collectPeerFacts(u *unit, p *membership.Node) {
 	v := &u.view
 	f := selection.Facts{
-		Node: p.ID, Reachable: n.peers.Up(p.ID), Known: p.Record != nil,
+		Node: p.ID, Reachable: n.peers.UpFor(u.Unit, p.ID), Known: p.Record != nil,
 		Duplicate: p.Shared(), Flags: p.Flags,
 	}
 	from := len(v.members)

@@ -257,6 +257,7 @@ func (n *Node) nodeBody(stay membership.Set) medium.Node {
 	b.Suspects, b.Evidence = n.peers.Suspects, n.nodeEvidence()
 	b.Intents = n.uncarriedIntents()
 	b.Level = medium.CurrentLevel
+	b.RollCall = n.medium.rollCall
 	b.Tolerance = n.opt.Tolerance.Truncate(time.Millisecond)
 	return b
 }

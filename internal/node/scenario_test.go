@@ -105,6 +105,8 @@ func (w *world) command(line string) {
 		w.hosts[f[1]].step(node.Voters{Wait: f[2] == "yes"})
 	case "wipe": // wipe HOST: it loses its saved state
 		clear(w.hosts[f[1]].saved)
+	case "roll-call": // roll-call HOST called|lost|over SERVICE…
+		w.hosts[f[1]].rollCall(f[2], f[3:])
 	case "stand-in": // stand-in HOST: its peer links stand in for ospfd
 		h := w.hosts[f[1]]
 		links, _ := h.core.Others().Links()

@@ -76,7 +76,7 @@ func (n *Node) planFencing(i *instance) stopFencing {
 
 func (n *Node) peerCanFence() bool {
 	for _, p := range n.peers.Nodes() {
-		if p.Record == nil || !n.peers.Up(p.ID) {
+		if p.Record == nil || !n.peers.Routed(p.ID) {
 			continue
 		}
 		if e := &p.Record.Node.Evidence; e.HostID != 0 && n.condition.evidence.HostID != 0 && !e.CannotFence(n.opt.Name) {

@@ -45,7 +45,8 @@ func (n *Node) noteContest(u *unit) {
 	case u.contest.since == 0:
 		// A guest whose clock stood still notices its stall only by a takeover that it has no reason for.
 		rival := n.peers.Node(u.view.facts[k].Node)
-		stalled := n.gate.stalled || n.now.Boot > rival.UpSince+missedAfter && u.overlap.to != rival.ID
+		isUnexplained := n.now.Boot > max(rival.UpSince, rival.OverdueUntil)+missedAfter && u.overlap.to != rival.ID
+		stalled := n.gate.stalled || isUnexplained
 		u.contest = contest{since: n.now.Boot, stalled: stalled}
 	}
 }
@@ -53,6 +54,7 @@ func (n *Node) noteContest(u *unit) {
 // whyYield returns why this node leaves the unit to the holder, which serves it and ranks lower only by preference or claim:
 //
 //   - the holder has started it while this node was stalled;
+//   - this node has taken it over after a roll call, the holder still runs it, and the failback is delayed;
 //   - clients reach the holder and not this node, and no failback would follow at once;
 //   - the holder has taken it over, and the failback is delayed.
 //
@@ -83,6 +85,8 @@ func (n *Node) whyYield(u *unit) objection {
 	switch {
 	case u.contest.stalled && later:
 		return objection{reason: service.TakenOver, detail: holder + " runs it"}
+	case delayed && u.doubt.unconfirmed && selection.IsLot(u.claim) && !deferred:
+		return objection{reason: service.Outranked, detail: holder + " has kept serving"}
 	case n.onlyHolderIsReached(u) && u.yieldsIfUnreached(&v.order[v.self], v.candidate(v.holder)):
 		return objection{reason: service.Outranked, detail: "clients reach it on " + holder}
 	case delayed && later && !deferred && !isUnannounced(theirs):
@@ -127,6 +131,9 @@ func yieldsToRival(_ *Node, i *instance) objection { return i.unit.contest.yield
 // awaitsAnswer reports whether a better node may yield: it still has the claim that this node took over, and so has not
 // seen the takeover; or clients reach only this node.
 func (n *Node) awaitsAnswer(u *unit, better *selection.Candidate) bool {
+	if u.contest.since != 0 && !u.Strict && n.peers.RollCallStage(better.Node) != medium.NotCalled {
+		return true // its records may be those of a dead node
+	}
 	end := u.contest.since + answerWithin
 	renewed := better.Claim > u.superseded && better.Claim >= u.claim // superseded does not outlast a restart of srrd
 	theirs := u.view.of(better.Node).Members

@@ -64,6 +64,8 @@ const (
 
 // host is one machine: its daemon's core, and what is real on it.
 type host struct {
+	unseen medium.Reach // of the hosts that it does not see; see rollCall
+
 	w         *world
 	name      string
 	id        routerid.ID
@@ -423,6 +425,8 @@ func (w *world) levels(h *host) {
 		for _, name := range w.names {
 			if o := w.hosts[name]; o.id != h.id && w.sees(h, o) {
 				routers[o.id] = up
+			} else if o.id != h.id && h.unseen.IsRouted() {
+				routers[o.id] = h.unseen
 			}
 		}
 	}

@@ -34,6 +34,8 @@ type Config struct {
 	Witness string
 	// Peers configures the hosts as each other's peers, even if OSPF is the medium.
 	Peers bool
+	// Detection is medium.detection; empty: the default.
+	Detection string
 	// Apart leaves hosts without a service out of the peers, so that they can form another cluster.
 	Apart bool
 	// Connected sets routing.mode.
@@ -169,11 +171,14 @@ func (c *Config) render(n *lab.Node, state string, timers lab.Timers, peers []*l
 
 func (c *Config) renderOSPF(b *strings.Builder, n *lab.Node, timers lab.Timers) {
 	fmt.Fprintf(b, "cluster: lab\nnode: {name: %s, router-id: %s}\n", n.Name, n.RouterID)
-	signatures := ""
+	more := ""
 	if c.Signatures != "" {
-		signatures = ", signatures: " + c.Signatures
+		more = ", signatures: " + c.Signatures
 	}
-	fmt.Fprintf(b, "medium: {ospf-api: \"127.0.0.1:2607\", opaque-type: 222%s}\n", signatures)
+	if c.Detection != "" {
+		more += ", detection: " + c.Detection
+	}
+	fmt.Fprintf(b, "medium: {ospf-api: \"127.0.0.1:2607\", opaque-type: 222%s}\n", more)
 	arrival := "" // FRR's default, or the value of all routers of the lab
 	if !timers.Default {
 		arrival = ", min-arrival: 0s"

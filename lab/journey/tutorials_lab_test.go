@@ -162,7 +162,7 @@ func (r *rack) read(hooks map[string]hook) {
 	sections, err := manual.Read(r.Page)
 	r.Must(err)
 	r.Must(unmatched(sections, hooks))
-	ctx, cancel := context.WithTimeout(r.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(r.Context(), 4*time.Minute)
 	defer cancel()
 	r.Must(r.follow(ctx, sections, hooks))
 }

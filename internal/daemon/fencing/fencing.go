@@ -17,6 +17,7 @@ import (
 	"srr/internal/fencing/fenceagent"
 	"srr/internal/journal"
 	"srr/internal/lease"
+	"srr/internal/medium"
 	"srr/internal/node"
 	"srr/internal/status/diagnosis"
 )
@@ -163,7 +164,7 @@ func peerState(s *api.Snapshot, n *api.Node) lease.PeerState {
 		return lease.PeerUnknown
 	case diagnosis.Restarting(s, n.RouterID):
 		return lease.PeerRestarting
-	case n.State == api.NodeDown:
+	case n.State == api.NodeDown && n.Source != medium.SourceRollCall: // no host is powered off for a roll call
 		return lease.PeerLost
 	case n.State == api.NodeSilent: // only its srrd has failed, and the enforcer stops the services
 		return lease.PeerUnknown

@@ -28,6 +28,7 @@ type bothMedia struct {
 	delivering longlock.Mutex // keeps the events in order. The loop must not take it, since the sink waits for the loop.
 	mu         sync.Mutex     // guards merger
 	merger     *merge.Merger
+	calling    chan struct{} // capacity 1; wakes watchRouters
 }
 
 // Set implements medium.Medium.
@@ -42,6 +43,7 @@ func (b *bothMedia) Set(records []medium.Record) {
 func (b *bothMedia) Run(ctx context.Context, sink func(medium.Event)) error {
 	var others sync.WaitGroup
 	defer others.Wait()
+	b.calling = make(chan struct{}, 1)
 	b.configure()
 	others.Go(func() {
 		_ = b.peers.Run(ctx, func(e medium.Event) { // it retries every failure
@@ -50,6 +52,7 @@ func (b *bothMedia) Run(ctx context.Context, sink func(medium.Event)) error {
 		})
 	})
 	others.Go(func() { b.tick(ctx, sink) })
+	others.Go(func() { b.watchRouters(ctx, sink) })
 	err := b.ospf.Run(ctx, func(e medium.Event) {
 		if _, down := e.(medium.Down); down {
 			b.noteRoutes()
@@ -86,6 +89,9 @@ func (b *bothMedia) deliver(sink func(medium.Event), step func() []medium.Event)
 	if wasUp && !b.merger.Up() {
 		b.peers.Set(nil)
 	}
+	if len(b.merger.RoutersToProbe()) > 0 {
+		wake(b.calling)
+	}
 	b.mu.Unlock()
 	for _, e := range events {
 		sink(e)
@@ -118,6 +124,7 @@ func (b *bothMedia) configure() []peers.Peer {
 	b.mu.Lock()
 	b.merger.Configure(ids, areas)
 	b.merger.SetClosed(closed)
+	b.merger.SetRollCall(b.n.host.Config().Medium.Heartbeats, b.n.host.Config().Tolerance)
 	b.mu.Unlock()
 	b.peers.SetPeers(self.Address, others)
 	return others

@@ -8,6 +8,7 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/medium/merge"
+	"srr/internal/node"
 	"srr/internal/routing"
 	"srr/internal/routing/frr"
 	"srr/internal/service"
@@ -21,7 +22,8 @@ type remoteRoutes struct {
 	inputs       inputVersions
 	at           time.Duration
 	state        *frr.RemoteState
-	unsent       bool // the announcer has not received the state since the last tick
+	unsent       bool            // the announcer has not received the state since the last tick
+	divertible   node.Divertible // as last reported
 }
 
 // inputVersions identifies the inputs from which remoteRoutes was computed.
@@ -63,6 +65,7 @@ func (n *Network) checkRemoteRoutes(now time.Duration) {
 		a.confirmed = false
 		there, served := n.lsdb.HostRoutes(), n.remoteAddrs()
 		a.state = n.remoteState(there, served)
+		n.reportDivertible(a.state)
 		n.checkForeignRoutes(now, there, served)
 		n.prober.setSubjects(n.subjects())
 		n.opt.RouteAgain() // the output's version does not cover which claim is the newest
@@ -115,6 +118,7 @@ func (n *Network) remoteAddrs() (all []remoteAddr) {
 func (n *Network) remoteState(there map[netip.Addr][]frr.HostRoute, all []remoteAddr) *frr.RemoteState {
 	known := n.host.Core().Others()
 	o := &frr.RemoteState{Routes: there, Up: map[routerid.ID]bool{}, Serving: make([]frr.Serving, 0, len(all))}
+	o.Silent = n.silentMembers()
 	for _, routes := range there {
 		for _, r := range routes {
 			o.Up[r.Router] = known.Up(r.Router)

@@ -137,12 +137,7 @@ func (n *Network) watchUplinks(ctx context.Context) {
 }
 
 // TestPath makes this node test its links and its gateway at once. It does not block, and is safe for concurrent use.
-func (n *Network) TestPath() {
-	select {
-	case n.pathDoubted <- struct{}{}:
-	default:
-	}
-}
+func (n *Network) TestPath() { wake(n.pathDoubted) }
 
 // watchSession runs routing.check once a second.
 func (n *Network) watchSession(ctx context.Context) {

@@ -72,7 +72,7 @@ func (f Facts) helloDead(name string, tolerance time.Duration) doctor.Finding {
 	return grade(i.DeadSecs <= dead || f.bfdOn(name), doctor.Warn, doctor.Finding{
 		Name: "hello-dead", On: name, Is: fmt.Sprintf("hello %d ms, dead %d s", i.HelloMS, i.DeadSecs),
 		Want: fmt.Sprintf("dead %d s, the same on all routers of the link, or BFD", dead), Lines: lines,
-		Gain: fmt.Sprintf("a failed node is detected after %d s instead of %d s", dead, i.DeadSecs),
+		Gain: fmt.Sprintf("the routers detect a failed node after %d s instead of %d s", dead, i.DeadSecs),
 	})
 }
 

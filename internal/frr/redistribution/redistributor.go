@@ -71,13 +71,17 @@ type Redistributor struct {
 	vty VTY
 	// sem, of capacity 1, is held across each read-modify-write: ospfd allows concurrent configuration sessions (8.4.4,
 	// measured), so updates could be lost. Unlike a mutex, waiting for it can be cancelled.
-	sem    chan struct{}
-	undone atomic.Bool // also stops calls that have read but not yet written
-	ready  ready       // for Retag; guarded by sem
+	sem     chan struct{}
+	undone  atomic.Bool // also stops calls that have read but not yet written
+	foreign atomic.Bool // the last Ensure found a redistribution of the operator
+	ready   ready       // for Retag; guarded by sem
 }
 
 // New returns a Redistributor. It changes nothing.
 func New(v VTY) *Redistributor { return &Redistributor{vty: v, sem: make(chan struct{}, 1)} }
+
+// SetsMetrics reports whether SetMetrics has an effect, as of the last Ensure.
+func (r *Redistributor) SetsMetrics() bool { return !r.foreign.Load() }
 
 // lock acquires sem; unlock releases it.
 func (r *Redistributor) lock(ctx context.Context) error {
@@ -139,8 +143,10 @@ func (r *Redistributor) ensure(ctx context.Context, prefixes []netip.Prefix) (ty
 	case !is.router:
 		return nil, ErrNoRouter
 	case is.redistribute != "" && !is.ours():
+		r.foreign.Store(true)
 		return r.ensureForeign(ctx, is, prefixes)
 	}
+	r.foreign.Store(false)
 	var lines []string
 	if is.ours() && !is.announces() {
 		// The route-map was removed while in use. Nothing is announced, and an entry that is made while the map is in

@@ -3,6 +3,7 @@
 //
 // OSPF decides whether the medium is up, and whether a member is reachable. The peer links add a second path for
 // records, decide the reachability of members that OSPF cannot see at all, and stand in while ospfd is lost.
+// With the roll call, a member that is silent on both media is lost before OSPF says so.
 package merge
 
 import (
@@ -23,6 +24,7 @@ type Merger struct {
 
 	up          bool // OSPF is, or the peer links stand in
 	standIn     standIn
+	roll        rollCall
 	behindOSPF  []routerid.ID                // see SetBehindOSPF
 	linkScoped  bool                         // a record of this node does not travel over the peer links
 	echoes      map[medium.Key]medium.Record // this node's records, as the peer links have them
@@ -113,7 +115,7 @@ func (m *Merger) FromOSPF(now time.Duration, event medium.Event) []medium.Event 
 		m.ospfDown()
 		m.emit(e)
 	case medium.Seen:
-		m.seenByOSPF(e)
+		m.seenByOSPF(now, e)
 	case medium.Gone:
 		m.goneFromOSPF(now, e)
 	case medium.Reachable:
@@ -185,6 +187,7 @@ func (m *Merger) ospfDown() {
 	}
 	for _, p := range m.members {
 		p.inOSPFAt, p.byPeerLink = 0, false
+		p.call.stage = medium.NotCalled
 	}
 }
 

@@ -59,6 +59,8 @@ type member struct {
 
 	missing      Missing
 	missingSince time.Duration
+
+	call call
 }
 
 func (m *Merger) member(id routerid.ID) *member {
@@ -119,6 +121,7 @@ func (m *Merger) reportReach(now time.Duration) {
 			p.missing, p.missingSince = missing, now
 		}
 	}
+	m.stepRollCall(now, reach)
 	if m.reach == nil || !maps.Equal(reach, m.reach) {
 		m.reach = reach
 		m.emit(medium.Reachable{Routers: reach})
@@ -182,7 +185,7 @@ func (m *Merger) missingFor(p *member, node *entry, routed bool) Missing {
 		return Route
 	case streams && (m.ospf.opaqueless || node.ospf.Less(node.peer.Version)):
 		return LSAs
-	case !p.linked && routed:
+	case !p.linked && routed && p.call.stage != medium.Lost:
 		return PeerLink
 	}
 	return Nothing

@@ -28,9 +28,10 @@ func (m *Merger) entry(key medium.Key) *entry {
 	return m.records[key]
 }
 
-func (m *Merger) seenByOSPF(s medium.Seen) {
+func (m *Merger) seenByOSPF(now time.Duration, s medium.Seen) {
 	r := &s.Record
 	if r.Author == m.self {
+		m.roll.noteEcho(now, r)
 		if !m.standIn.active || m.standIn.attached { // before that, ospfd lists what is left from before its loss
 			m.emit(s)
 		}
@@ -66,6 +67,9 @@ func (m *Merger) seenByPeers(r medium.Record) {
 func (m *Merger) report(e *entry, r *medium.Record) {
 	duplicate := r.Version.Incarnation == e.newest.Incarnation && r.Nonce != e.nonce
 	fresh := e.newest.Less(r.Version) || e.newest == r.Version && !e.present
+	if r.Node != nil && e.newest.Less(r.Version) {
+		m.noteNodeRecord(r)
+	}
 	if fresh {
 		e.newest, e.nonce, e.present = r.Version, r.Nonce, true
 	}

@@ -29,7 +29,7 @@ func (m *Merger) mayStandIn() bool {
 		return m.members[id] != nil && m.members[id].linked && m.members[id].level > 0 && !slices.Contains(m.behindOSPF, id)
 	}
 	for key := range m.records {
-		if key.Service == "" && m.reach[key.Author].State != medium.ReachDown && !knowsStandIn(key.Author) {
+		if key.Service == "" && m.reach[key.Author].IsRouted() && !knowsStandIn(key.Author) {
 			return false
 		}
 	}

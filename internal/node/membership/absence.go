@@ -54,7 +54,7 @@ func (v *View) dropRecord(p *Node, name string) {
 	if v.now < p.UpSince+lateBy { // the record may be stale, and the node detached since
 		a.deadAfter = v.Silence(b.DeadAfter)
 	}
-	a.watched, a.held = fresh, b.Holds() && v.Up(p.ID) && p.Of(name).receivedAt >= p.UpSince
+	a.watched, a.held = fresh, b.Holds() && v.Routed(p.ID) && p.Of(name).receivedAt >= p.UpSince
 	a.serving = a.held && b.Serving()
 	if fresh && !b.Holds() {
 		a.released, a.deadAfter, a.forever = true, lateBy, false
@@ -99,10 +99,10 @@ func (v *View) isCurrent(p *Node) bool { return v.Up(p.ID) && v.now >= p.UpSince
 // Holds of reachable nodes are kept. A hold that never expires is also kept if the node was reachable before or
 // becomes so within a minute, since routers exchange records before they have a route (measured: 10 s).
 func (v *View) mayConcern(p *Node, b *medium.Instance) bool {
-	if !v.Up(p.ID) && !p.wasUp {
+	if !v.Routed(p.ID) && !p.wasUp {
 		v.schedule(unseen, v.now+unseenFor)
 	}
-	return (v.Up(p.ID) || b.DeadAfter == 0) && b.Holds() && p.tally.gone < maxInstances
+	return (v.Routed(p.ID) || b.DeadAfter == 0) && b.Holds() && p.tally.gone < maxInstances
 }
 
 // FellSilent reports whether the node held a service when its record vanished.
@@ -158,7 +158,7 @@ func (v *View) applyLeaving(p *Node) {
 // clearDisproved clears the absences that a node's complete records have disproved, before those records change. Its
 // silence would otherwise revive them.
 func (v *View) clearDisproved(p *Node) {
-	if p.tally.gone == 0 || !p.complete() || !v.Up(p.ID) {
+	if p.tally.gone == 0 || !p.complete() || !v.Routed(p.ID) {
 		return
 	}
 	for name, s := range p.instances {

@@ -98,7 +98,7 @@ func (v *View) beginWatch(p *Node) {
 // CheckReporters handles the confirmations of peers that have been reachable for long enough.
 func (v *View) CheckReporters() {
 	for _, p := range v.all {
-		if p.watches || !v.Up(p.ID) {
+		if p.watches || !v.Routed(p.ID) {
 			continue
 		}
 		if due := p.UpSince + lateBy; v.now < due {
@@ -186,7 +186,7 @@ func (v *View) ToConfirm(p *Node, name string) medium.Confirmation {
 // that time. It requires that this node observed the other continuously.
 func (v *View) Released(p *Node, name string) (c medium.Confirmation, from time.Duration, knows bool) {
 	a := p.Of(name).gone
-	if a == nil || !a.watched || a.since < p.UpSince || a.forever || a.deadAfter == 0 || p.alive() || !v.Up(p.ID) || p.identity.until != 0 || p.tally.silenced > 0 ||
+	if a == nil || !a.watched || a.since < p.UpSince || a.forever || a.deadAfter == 0 || p.alive() || !v.Routed(p.ID) || p.identity.until != 0 || p.tally.silenced > 0 ||
 		v.net.reach[p.ID].Untrusted {
 		return c, 0, false
 	}
@@ -198,7 +198,7 @@ func (v *View) Released(p *Node, name string) (c medium.Confirmation, from time.
 func (v *View) ReportedUnknown(r *medium.Record) (who routerid.ID, unknown bool) {
 	name := r.Instance.Service
 	for _, id := range r.Instance.Unknown {
-		if id == v.self || !v.Up(id) {
+		if id == v.self || !v.Routed(id) {
 			continue
 		}
 		_, confirmed := v.confirmed[medium.Key{Author: id, Service: name}]
@@ -222,7 +222,7 @@ func (p *Node) isAccountedFor() bool { return p.complete() || p.exitedAt > p.UpS
 func (v *View) Reporter(name string, of routerid.ID) routerid.ID {
 	for _, p := range v.all {
 		r := p.Of(name).Record
-		if r == nil || !v.Up(p.ID) {
+		if r == nil || !v.Routed(p.ID) {
 			continue
 		}
 		if who, unknown := v.ReportedUnknown(r); unknown && who == of {
@@ -237,7 +237,7 @@ func (v *View) Reporter(name string, of routerid.ID) routerid.ID {
 func (v *View) Reporters(name string, of routerid.ID) string {
 	var ids []string
 	for _, p := range v.all {
-		if r := p.Of(name).Record; r != nil && v.Up(p.ID) && slices.Contains(r.Instance.Unknown, of) {
+		if r := p.Of(name).Record; r != nil && v.Routed(p.ID) && slices.Contains(r.Instance.Unknown, of) {
 			ids = append(ids, p.ID.String())
 		}
 	}

@@ -22,7 +22,7 @@ func (v *View) checkUnseen() {
 
 // expire forgets a node that has no relevant state left.
 func (v *View) expire(p *Node) {
-	if p.Record != nil || p.tally.records+p.tally.early > 0 || v.Up(p.ID) {
+	if p.Record != nil || p.tally.records+p.tally.early > 0 || v.Routed(p.ID) {
 		return
 	}
 	for name, s := range p.instances {

@@ -137,7 +137,7 @@ func (h Hold) cause() string {
 //
 // It is called for each peer of each service in each evaluation, so it formats no text.
 func (v *View) Hold(p *Node, name string) Hold {
-	if !v.Up(p.ID) {
+	if !v.upForService(p.ID, name) {
 		return Hold{} // unreachable: released, in convergent mode
 	}
 	s := p.Of(name)

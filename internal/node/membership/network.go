@@ -71,9 +71,9 @@ func (v *View) Alone() bool {
 // likely mean reconvergence: when a designated router dies, all routers behind it are unreachable until another one
 // has announced the LAN.
 func (v *View) noteLosses(before map[routerid.ID]medium.Reach) {
-	v.forgetLosses(v.net.lost, v.Up)
+	v.forgetLosses(v.net.lost, v.Routed)
 	for id, was := range before {
-		if was.State != medium.ReachDown && !v.Up(id) {
+		if was.IsRouted() && !v.Routed(id) {
 			v.net.lost[id] = v.now
 		}
 	}
@@ -92,7 +92,7 @@ func (v *View) forgetLosses(lost map[routerid.ID]time.Duration, back func(router
 // noteBlind notes whether no neighbor can be reached though one is Full.
 func (v *View) noteBlind() {
 	w := &v.net
-	switch blind := len(w.links.Full) > 0 && !v.StartCutOff && !slices.ContainsFunc(w.links.Full, v.Up); {
+	switch blind := len(w.links.Full) > 0 && !v.StartCutOff && !slices.ContainsFunc(w.links.Full, v.Routed); {
 	case !blind:
 		w.blindSince = Never
 	case w.blindSince == Never:

@@ -21,33 +21,56 @@ func (v *View) Reach(routers map[routerid.ID]medium.Reach) {
 		if v.nodes[id] != nil || v.isMember(id) {
 			v.ensureNode(id)
 		}
-		if up := v.Up(id); up != (before[id].State != medium.ReachDown) {
-			v.reachChanged(id, up)
-		} else if p := v.nodes[id]; p != nil && routers[id].Untrusted != before[id].Untrusted {
-			v.touchNode(p)
-		}
+		v.reachChanged(id, before[id])
 	}
 	for _, id := range slices.Sorted(maps.Keys(before)) {
-		if _, ok := routers[id]; !ok && before[id].State != medium.ReachDown {
-			v.reachChanged(id, false)
+		if _, ok := routers[id]; !ok {
+			v.reachChanged(id, before[id])
 		}
 	}
 }
 
-func (v *View) reachChanged(id routerid.ID, up bool) {
-	v.ChangedAt = v.now
-	if !up {
-		v.unconfirmAll(id)
+// reachChanged compares a router's reachability with the previous one.
+func (v *View) reachChanged(id routerid.ID, was medium.Reach) {
+	is := v.net.reach[id]
+	wasUp := was.State != medium.ReachDown
+	if is.IsRouted() != was.IsRouted() {
+		v.routeChanged(id)
 	}
 	p := v.nodes[id]
 	if p == nil {
 		return
 	}
-	change, what := NodeLost, Left
-	if up {
-		change, what = NodeFound, Joined
+	if was.Silence >= medium.Overdue {
+		p.OverdueUntil = v.now
+	}
+	switch {
+	case v.Up(id) && !wasUp:
+		v.emit(Event{Kind: NodeFound, Node: id})
+	case !v.Up(id) && wasUp:
+		v.emit(Event{Kind: NodeLost, Node: id})
+	case is.IsRouted() == was.IsRouted():
+		if is.Untrusted != was.Untrusted {
+			v.touchNode(p)
+		}
+		return
+	}
+	v.reportPartner(p, p.names())
+	v.touchNode(p)
+	v.expire(p)
+}
+
+// routeChanged begins or ends the observation of a node.
+func (v *View) routeChanged(id routerid.ID) {
+	v.ChangedAt = v.now
+	if !v.Routed(id) {
+		v.unconfirmAll(id)
+	}
+	switch p := v.nodes[id]; {
+	case p == nil:
+	case v.Routed(id):
 		v.returned(p)
-	} else {
+	default:
 		p.watches = false
 		v.clearIdentity(p)
 		for _, s := range p.instances {
@@ -56,19 +79,6 @@ func (v *View) reachChanged(id routerid.ID, up bool) {
 			}
 		}
 	}
-	v.emit(Event{Kind: change, Node: id})
-	var shared []string
-	for name, s := range p.instances {
-		if s.Record != nil && v.local[name] != nil {
-			shared = append(shared, name)
-		}
-	}
-	slices.Sort(shared)
-	for _, name := range shared {
-		v.emit(Event{Kind: what, Node: id, Service: name})
-	}
-	v.touchNode(p)
-	v.expire(p)
 }
 
 // returned handles a node that is reachable again after a period without observation.
@@ -127,7 +137,7 @@ func (v *View) HasSilentHolder(u *Unit, holder string) bool {
 	return slices.ContainsFunc(v.all, func(p *Node) bool {
 		mayHaveLease := !isKnown || isHolder(p)
 		isUnreported := func(name string) bool { return p.Of(name).Record == nil && p.mayHold(name) }
-		return mayHaveLease && v.Up(p.ID) && slices.ContainsFunc(u.Services, isUnreported)
+		return mayHaveLease && v.Routed(p.ID) && slices.ContainsFunc(u.Services, isUnreported)
 	})
 }
 
@@ -152,17 +162,7 @@ func (v *View) Lost() map[string][]routerid.ID {
 
 // LostHolder reports whether a node that ran a unit cannot be reached any more.
 func (v *View) LostHolder(u *Unit) bool {
-	for _, p := range v.all {
-		if p.Record == nil || v.Up(p.ID) {
-			continue
-		}
-		for _, name := range u.Services {
-			if r := p.Of(name).Record; r != nil && r.Instance.State.Held() {
-				return true
-			}
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.all, func(p *Node) bool { return !v.UpFor(u, p.ID) && p.reportsHeld(u) })
 }
 
 // Expected returns a reachable node without a node record that may still run its known services, or 0. That lasts for

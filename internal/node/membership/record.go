@@ -51,7 +51,7 @@ const (
 func (v *View) ensureNode(id routerid.ID) *Node {
 	p := v.nodes[id]
 	if p == nil {
-		p = &Node{ID: id, instances: map[string]*Instance{}, wasUp: v.Up(id)}
+		p = &Node{ID: id, instances: map[string]*Instance{}, wasUp: v.Routed(id)}
 		v.beginWatch(p)
 		v.nodes[id] = p
 		at, _ := slices.BinarySearchFunc(v.all, id, (*Node).compare)

@@ -80,7 +80,7 @@ func (v *View) Counted() iter.Seq2[*medium.Record, *medium.Record] {
 func (v *View) Partners(name string) (ids []routerid.ID) {
 	if k := v.services[name]; k != nil {
 		for _, id := range k.authors {
-			if p := v.nodes[id]; p != nil && v.Up(id) && p.Of(name).Record != nil {
+			if p := v.nodes[id]; p != nil && v.upForService(id, name) && p.Of(name).Record != nil {
 				ids = append(ids, id)
 			}
 		}

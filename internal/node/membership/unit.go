@@ -19,6 +19,8 @@ type Unit struct {
 	Anycast bool
 	members int // services that are configured here
 	touched bool
+
+	followsRollCall bool // see FollowRollCall
 }
 
 // UnitOf names the unit of an instance.
@@ -223,7 +225,7 @@ func (v *View) Parts(u *Unit) []routerid.ID {
 func (v *View) Critical(u *Unit, name string) bool {
 	if k := v.services[name]; k != nil {
 		for id, m := range k.part {
-			if p := v.nodes[id]; m.critical && m.unit == u.Key && v.Up(id) && p != nil && p.Of(name).hasRecord() {
+			if p := v.nodes[id]; m.critical && m.unit == u.Key && v.UpFor(u, id) && p != nil && p.Of(name).hasRecord() {
 				return true
 			}
 		}

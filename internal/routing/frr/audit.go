@@ -22,6 +22,7 @@ import (
 type RemoteState struct {
 	Routes  map[netip.Addr][]HostRoute // see LSDB.HostRoutes
 	Up      map[routerid.ID]bool       // the reachable routers in Routes
+	Silent  map[routerid.ID]bool       // the members that do not reply to a roll call, and whose routes still count
 	Serving []Serving
 }
 

@@ -38,6 +38,7 @@ type announcement struct {
 	had    bool   // it is resent only in case it was removed externally
 	failed bool   // the last attempt failed
 	beside int    // consecutive checks in which the previous holder was still handing over
+	early  bool   // it was lowered for a takeover that has not happened yet
 }
 
 // invalidate has all metrics resent from the given time on: ospfd may have restarted, and they are in no configuration
@@ -96,6 +97,22 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 			an = &announcement{}
 			a.metrics.byAddr[w.Addr] = an
 		}
+		an.claim = ClaimMetric{}
+		return an, redistribution.BaseMetric
+	}
+	if silent := others.silentRivals(w.Addr); len(silent) > 0 {
+		// The metric is set before the takeover: routers would discard a second LSA within MinLSArrival of the first.
+		an = cmp.Or(an, &announcement{sure: true})
+		a.metrics.byAddr[w.Addr] = an
+		an.early = !w.Announce
+		if w.Announce && w.Newest {
+			silent = append(silent, a.rivals(others, w.Addr)...)
+		}
+		want, _ := an.claim.Step(now, true, silent)
+		return an, want
+	}
+	if an != nil && an.early && !w.Announce {
+		an.early = an.due(redistribution.BaseMetric)
 		an.claim = ClaimMetric{}
 		return an, redistribution.BaseMetric
 	}

@@ -576,10 +576,14 @@ func TestUnnumbered(t *testing.T) {
 	l.updateInterface(Interface{Addr: 1, State: InterfaceDown})
 	l.neighbor(Neighbor{IfAddr: 1, Addr: uint32(one), ID: one, State: NeighborDown}, start)
 	l.removeInterface(NoInterface{Addr: 1})
-	if d := cmp.Diff(medium.Links{Full: []routerid.ID{two}}, l.level()); d != "" {
+	want := medium.Links{Full: []routerid.ID{two}}
+	want.Neighbors = []medium.Neighbor{{ID: two, Addr: two.Addr(), Local: routerid.ID(1).Addr()}}
+	if d := cmp.Diff(want, l.level(), sameNeighbor); d != "" {
 		t.Errorf("-want +got\n%s", d)
 	}
 }
+
+var sameNeighbor = cmp.Comparer(func(a, b medium.Neighbor) bool { return a == b })
 
 func TestLinks(t *testing.T) {
 	l := newLinks(self)
@@ -589,7 +593,11 @@ func TestLinks(t *testing.T) {
 		l.neighbor(Neighbor{IfAddr: 2, Addr: uint32(9 - i), ID: routerid.ID(30 - i), State: state}, start)
 	}
 	l.neighbor(Neighbor{IfAddr: 2, Addr: 99, ID: self, State: NeighborKnown}, start)
-	if d := cmp.Diff(medium.Links{Waiting: 1, Exchanging: 2, Full: []routerid.ID{26, 30}}, l.level()); d != "" {
+	want := medium.Links{Waiting: 1, Exchanging: 2, Full: []routerid.ID{26, 30}}
+	for k := range routerid.ID(5) {
+		want.Neighbors = append(want.Neighbors, medium.Neighbor{ID: 26 + k, Addr: (5 + k).Addr(), Local: routerid.ID(2).Addr()})
+	}
+	if d := cmp.Diff(want, l.level(), sameNeighbor); d != "" {
 		t.Errorf("-want +got\n%s", d)
 	}
 	if area := l.onlyArea; area == nil || *area != 0 {

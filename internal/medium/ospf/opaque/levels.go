@@ -1,6 +1,7 @@
 package opaque
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -239,6 +240,10 @@ func (l *links) level() medium.Links {
 		}
 	}
 	for _, n := range l.neighbors {
+		if n.State >= NeighborKnown {
+			known := medium.Neighbor{ID: n.ID, Addr: routerid.ID(n.Addr).Addr(), Local: routerid.ID(n.IfAddr).Addr()}
+			out.Neighbors = append(out.Neighbors, known)
+		}
 		switch n.State {
 		case NeighborFull:
 			out.Full = append(out.Full, n.ID)
@@ -246,6 +251,9 @@ func (l *links) level() medium.Links {
 			out.Exchanging++
 		}
 	}
+	slices.SortFunc(out.Neighbors, func(a, b medium.Neighbor) int {
+		return cmp.Or(a.Addr.Compare(b.Addr), a.Local.Compare(b.Local))
+	})
 	slices.Sort(out.Full)
 	out.Full = slices.Compact(out.Full)
 	return out
@@ -299,7 +307,7 @@ func (t *reported) changed(r *reach, l *links, at time.Time) []medium.Event {
 		l.dirty = false
 		now := l.level()
 		same := t.links != nil && now.Waiting == t.links.Waiting && now.Exchanging == t.links.Exchanging
-		if !same || !slices.Equal(now.Full, t.links.Full) {
+		if !same || !slices.Equal(now.Full, t.links.Full) || !slices.Equal(now.Neighbors, t.links.Neighbors) {
 			t.links = &now
 			events = append(events, now)
 		}

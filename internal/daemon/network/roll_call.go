@@ -1,0 +1,104 @@
+package network
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"srr/internal/base/routerid"
+	"srr/internal/medium"
+	"srr/internal/medium/merge"
+	"srr/internal/node"
+	"srr/internal/routing"
+	"srr/internal/routing/frr"
+	"srr/internal/routing/lan"
+)
+
+// watchRouters probes this node's routers whenever a roll call needs that. Otherwise it has no timer and no socket.
+func (b *bothMedia) watchRouters(ctx context.Context, sink func(medium.Event)) {
+	for {
+		select {
+		case <-b.calling:
+			if err := b.probeRouters(ctx, sink); err != nil {
+				b.n.host.Log.Warn("the routers cannot be probed, so their timers decide about a silent member", "err", err)
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// probeRouters returns when no call is pending.
+func (b *bothMedia) probeRouters(ctx context.Context, sink func(medium.Event)) error {
+	responded := make(chan struct{}, 1)
+	probe, err := lan.OpenNeighborProbe(b.n.host.Interfaces, func() { wake(responded) })
+	if err != nil {
+		return err
+	}
+	defer probe.Close()
+	next := time.NewTimer(0)
+	defer next.Stop()
+	for {
+		select {
+		case <-next.C:
+			b.mu.Lock()
+			routers := b.merger.RoutersToProbe()
+			b.mu.Unlock()
+			if len(routers) == 0 {
+				return nil
+			}
+			for _, r := range routers {
+				probe.Ask(r.Local, r.Addr)
+			}
+			next.Reset(merge.RouterProbeInterval)
+		case <-responded:
+			b.deliver(sink, func() []medium.Event { return b.merger.RouterResponded(b.n.host.SinceBoot()) })
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// silentMembers returns the members whose routes must be undercut for a takeover.
+func (n *Network) silentMembers() map[routerid.ID]bool {
+	silent := map[routerid.ID]bool{}
+	for id, r := range n.host.Core().Others().Reachable() {
+		if r.Silence >= medium.Overdue {
+			silent[id] = true
+		}
+	}
+	return silent
+}
+
+// reportDivertible tells the core whose clients this node could draw away from the silent members.
+func (n *Network) reportDivertible(others *frr.RemoteState) {
+	c := n.host.Config()
+	divertible := node.Divertible{}
+	for _, s := range c.ByPriority {
+		staysRouted := func(a netip.Addr) bool {
+			switch c.Address(s, a).By() {
+			case routing.ARP, routing.NDP:
+				return false
+			case routing.OSPF:
+				return !n.ospf.CanUndercut(others, a)
+			}
+			return true
+		}
+		if len(others.Silent) > 0 && !slices.ContainsFunc(s.Addresses, staysRouted) {
+			divertible[s.Name] = true
+		}
+	}
+	if !maps.Equal(divertible, n.remote.divertible) {
+		n.remote.divertible = divertible
+		n.host.Step(divertible)
+	}
+}

@@ -1,0 +1,192 @@
+package merge
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"srr/internal/base/routerid"
+	"srr/internal/medium"
+)
+
+// The roll call detects the loss of a member before the routers do (docs/decisions/media.md). A node that lacks the
+// heartbeats of a member calls it in its node record, and the member replies with a new node record. It is lost if none
+// arrives while this node's own router keeps responding.
+
+const (
+	// RouterProbeInterval is how often the caller probes the routers that RoutersToProbe returns.
+	RouterProbeInterval = 200 * time.Millisecond
+	// routerGap is the longest pause in their responses. After a longer one, this node may have been cut off or stalled.
+	routerGap = 1500 * time.Millisecond
+	// replyWithin is OSPF's default RxmtInterval (RFC 2328, appendix C.3).
+	replyWithin = 5 * time.Second
+	// callEvery repeats a call in a new LSA, because FRR retransmits a lost one only after up to two intervals.
+	callEvery = time.Second
+	// overdueAfter exceeds the time in which the peer links recover after a repair of this node's own link.
+	overdueAfter = 2 * time.Second
+)
+
+// rollCall is this node's side of the roll call.
+type rollCall struct {
+	enabled   bool
+	tolerance time.Duration
+
+	flooded   medium.RollCall // as last reported to the core
+	number    uint32          // the highest so far
+	calledAt  time.Duration   // when flooded last changed
+	echoedAt  time.Duration   // when ospfd last echoed a node record with a call
+	owesReply bool
+
+	// A router has responded, and ospfd has taken the calls, without a gap from connectedSince to connectedAt.
+	connectedSince, connectedAt time.Duration
+}
+
+// call is the state of the roll call for one member.
+type call struct {
+	stage    medium.Silence
+	since    time.Duration // when it was first called
+	excused  bool          // the routers decide until its peer link returns
+	abstains bool          // its last node record takes no part: it lacks the setting, or is of an older version
+	restarts bool          // its last node record announces that its srrd or ospfd is away
+}
+
+// SetRollCall sets whether this node takes part in roll calls, and the longest stall that a member may have.
+func (m *Merger) SetRollCall(enabled bool, tolerance time.Duration) {
+	m.roll.enabled = enabled
+	m.roll.tolerance = tolerance
+}
+
+// RoutersToProbe returns the OSPF neighbors whose responses a pending call needs. Members do not count: they may be cut
+// off together with this node.
+func (m *Merger) RoutersToProbe() []medium.Neighbor {
+	if !m.awaitsReply() {
+		return nil
+	}
+	isMember := func(n medium.Neighbor) bool { return m.members[n.ID] != nil }
+	return slices.DeleteFunc(slices.Clone(m.ospf.links.Neighbors), isMember)
+}
+
+// RouterResponded handles a response to a probe. Only that advances a call, so time without evidence never counts.
+func (m *Merger) RouterResponded(now time.Duration) []medium.Event {
+	r := &m.roll
+	if now > r.connectedAt+routerGap || now > r.echoedAt+callEvery+routerGap {
+		r.connectedSince = now
+	}
+	r.connectedAt = now
+	return m.finish(now, nil)
+}
+
+func (c *call) isPending() bool { return c.stage == medium.Called || c.stage == medium.Overdue }
+
+func (m *Merger) awaitsReply() bool {
+	for _, p := range m.members {
+		if p.call.isPending() {
+			return true
+		}
+	}
+	return false
+}
+
+// noteEcho handles a record of this node that ospfd has originated.
+func (r *rollCall) noteEcho(now time.Duration, own *medium.Record) {
+	if own.Node != nil && len(own.Node.RollCall.Called) > 0 {
+		r.echoedAt = now
+	}
+}
+
+// noteNodeRecord handles a new node record of a member, from either medium.
+func (m *Merger) noteNodeRecord(r *medium.Record) {
+	m.roll.owesReply = m.roll.owesReply || slices.Contains(r.Node.RollCall.Called, m.self)
+	p := m.members[r.Author]
+	if p == nil {
+		return
+	}
+	p.call = call{
+		excused:  p.call.excused || p.call.stage != medium.NotCalled,
+		abstains: r.Node.RollCall.Number == 0,
+		restarts: r.Node.Flags&(medium.Detached|medium.WithoutOSPF) != 0,
+	}
+}
+
+// mayCall reports whether this node can flood a call, and all members understand it.
+func (m *Merger) mayCall() bool {
+	for _, p := range m.members {
+		if p.call.abstains {
+			return false
+		}
+	}
+	return m.roll.enabled && !m.standIn.active
+}
+
+// stepRollCall advances the calls, enters them in reach, and reports what this node has to flood.
+func (m *Merger) stepRollCall(now time.Duration, reach map[routerid.ID]medium.Reach) {
+	var called []routerid.ID
+	mayCall := m.mayCall()
+	for _, id := range slices.Sorted(maps.Keys(m.members)) {
+		stage := m.stepCall(now, id, mayCall && len(called) < medium.MaxCalled)
+		if stage == medium.NotCalled {
+			continue
+		}
+		called = append(called, id)
+		r := reach[id]
+		if stage == medium.Lost {
+			r = medium.Reach{State: medium.ReachDown, Source: medium.SourceRollCall}
+		}
+		r.Silence = stage
+		reach[id] = r
+	}
+	m.floodRollCall(now, called)
+}
+
+func (m *Merger) stepCall(now time.Duration, id routerid.ID, mayCall bool) medium.Silence {
+	p := m.members[id]
+	c := &p.call
+	isRouted := m.ospf.routes[id].State != medium.ReachDown
+	canReply := isRouted && m.records[medium.Key{Author: id}].floodedByOSPF() && !c.restarts
+	switch {
+	case !mayCall || !canReply:
+		c.stage = medium.NotCalled
+		c.excused = false
+	case c.stage == medium.Lost:
+		// A peer link alone does not end that: the kernel of a rebooted host responds while OSPF has its old records.
+	case p.linked:
+		c.stage = medium.NotCalled
+		c.excused = p.missing == LSAs && now >= p.missingSince+missingAfter // its reply would not arrive
+	case c.excused:
+	case c.stage == medium.NotCalled:
+		c.stage = medium.Called
+		c.since = now
+	default:
+		c.stage = m.roll.stageOf(now, c)
+	}
+	return c.stage
+}
+
+// stageOf returns the stage of a pending call.
+func (r *rollCall) stageOf(now time.Duration, c *call) medium.Silence {
+	waited := r.connectedAt - max(r.connectedSince, c.since)
+	switch {
+	case waited >= max(replyWithin, r.tolerance+overdueAfter):
+		return medium.Lost
+	case waited >= overdueAfter && now <= r.connectedAt+routerGap:
+		return medium.Overdue
+	}
+	return medium.Called
+}
+
+func (m *Merger) floodRollCall(now time.Duration, called []routerid.ID) {
+	r := &m.roll
+	repeats := m.awaitsReply() && r.connectedAt >= r.calledAt+callEvery
+	isDue := r.flooded.Number == 0 || r.owesReply || repeats || !slices.Equal(called, r.flooded.Called)
+	r.owesReply = false
+	switch {
+	case r.enabled && isDue:
+		r.number = max(r.number+1, 1)
+		r.flooded = medium.RollCall{Number: r.number, Called: called}
+		r.calledAt = now
+		m.emit(r.flooded)
+	case !r.enabled && r.flooded.Number != 0:
+		r.flooded = medium.RollCall{}
+		m.emit(r.flooded)
+	}
+}

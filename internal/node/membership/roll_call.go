@@ -1,0 +1,75 @@
+package membership
+
+import (
+	"slices"
+
+	"srr/internal/base/routerid"
+	"srr/internal/medium"
+)
+
+// A node that has missed a roll call is not Up, although the routers still have a route to it. Each unit goes by one of
+// the two verdicts.
+
+// RollCallStage returns the stage of the roll call for a node.
+func (v *View) RollCallStage(id routerid.ID) medium.Silence { return v.net.reach[id].Silence }
+
+// Routed reports whether a node can be reached, regardless of a roll call.
+func (v *View) Routed(id routerid.ID) bool { return v.net.reach[id].IsRouted() }
+
+// UpFor reports whether a node counts as reachable for a unit, which may be nil.
+func (v *View) UpFor(u *Unit, id routerid.ID) bool {
+	if u != nil && u.followsRollCall {
+		return v.Up(id)
+	}
+	return v.Routed(id)
+}
+
+// upForService is UpFor for the unit of a service on a node.
+func (v *View) upForService(id routerid.ID, name string) bool {
+	if r := v.net.reach[id]; r.Silence != medium.Lost {
+		return r.State != medium.ReachDown // fast path without further lookups
+	}
+	u := v.local[name]
+	if k := v.services[name]; u == nil && k != nil {
+		u = v.units[k.part[id].unit]
+	}
+	return v.UpFor(u, id)
+}
+
+// FollowRollCall sets whether a unit counts a node that has missed a roll call as lost.
+func (v *View) FollowRollCall(u *Unit, follows bool) {
+	if u.followsRollCall == follows {
+		return
+	}
+	u.followsRollCall = follows
+	for _, p := range v.all {
+		if v.RollCallStage(p.ID) == medium.Lost {
+			v.reportPartner(p, u.Services)
+		}
+	}
+}
+
+// reportPartner emits Joined or Left for those of the services that both nodes have.
+func (v *View) reportPartner(p *Node, names []string) {
+	for _, name := range names {
+		switch u := v.local[name]; {
+		case u == nil || p.Of(name).Record == nil:
+		case v.UpFor(u, p.ID):
+			v.emit(Event{Kind: Joined, Node: p.ID, Service: name})
+		default:
+			v.emit(Event{Kind: Left, Node: p.ID, Service: name})
+		}
+	}
+}
+
+// HolderMissedRollCall reports whether a node that ran a unit is lost, and the routers have not confirmed that.
+func (v *View) HolderMissedRollCall(u *Unit) bool {
+	return slices.ContainsFunc(v.all, func(p *Node) bool { return v.RollCallStage(p.ID) == medium.Lost && p.reportsHeld(u) })
+}
+
+func (p *Node) reportsHeld(u *Unit) bool {
+	return p.Record != nil && slices.ContainsFunc(u.Services, func(name string) bool {
+		r := p.Of(name).Record
+		return r != nil && r.Instance.State.Held()
+	})
+}

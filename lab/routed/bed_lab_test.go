@@ -1,0 +1,158 @@
+//go:build lab
+
+package routed
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"srr/lab"
+	"srr/lab/cluster"
+	"srr/lab/labtest"
+	"srr/lab/poll"
+)
+
+const (
+	tolerance = 2 * time.Second
+	// branch is the server behind the second router.
+	branch = "n3"
+)
+
+var address = lab.ServiceAddr(0)
+
+// staticRoutes keep the peer links independent of OSPF.
+var staticRoutes = map[string][]string{
+	"n1": {"default via 10.71.1.254"},
+	"n2": {"default via 10.71.2.254"},
+	"n3": {"default via 10.71.3.254"},
+	"r1": {"10.0.0.1 via 10.71.1.1", "10.0.0.2 via 10.71.2.2", "10.0.0.3 via 10.71.8.252"},
+	"r2": {"10.0.0.3 via 10.71.3.3", "default via 10.71.8.251"},
+}
+
+// bed is a cluster with the service web, and its client.
+type bed struct {
+	labtest.Fixture
+	random  *rand.Rand
+	cluster *cluster.Cluster
+	client  *client
+	servers []string
+	holder  string // when the cluster last settled
+}
+
+// newBed starts two or three servers, with a bare address or a program. Four consecutive seeds cover all of these.
+func newBed(t *testing.T, seed uint64) *bed {
+	o := labtest.Options{Topology: "star-branch", Timers: "default"}
+	o.Poll = poll.Policy{Interval: time.Second, Timeout: 2 * time.Minute}
+	b := &bed{Fixture: labtest.Up(t, o), random: rand.New(rand.NewPCG(seed, 0))}
+	b.servers = []string{"n1", branch, "n2"}[:2+seed%2]
+	web := cluster.Service{Name: "web", On: cluster.Equal(b.servers...)}
+	web.Settings = []string{fmt.Sprintf("addresses: [%s]", address)}
+	if seed%4 >= 2 {
+		web.Settings = append(web.Settings, "run: [/bin/sleep, infinity]")
+	}
+	b.awaitRoutes()
+	for node := range staticRoutes {
+		b.addRoutes(node)
+	}
+	pki, err := cluster.Certify(b.Lab, b.servers...)
+	b.Must(err)
+	b.cluster, err = cluster.Start(b.Lab, cluster.Config{
+		Binary: labtest.Built("srrd"), Restart: 100 * time.Millisecond, PKI: pki, Signatures: "require",
+		Peers: true, Apart: true, Detection: *detection, Tolerance: tolerance, Services: []cluster.Service{web},
+	})
+	b.Must(err)
+	b.client = b.startClient()
+	b.settle()
+	return b
+}
+
+func (b *bed) addRoutes(node string) {
+	for _, route := range staticRoutes[node] {
+		b.Exec(node, strings.Fields("ip route add "+route)...)
+	}
+}
+
+// awaitRoutes avoids Lab.WaitReady, whose vtysh takes too much CPU time for many labs.
+func (b *bed) awaitRoutes() {
+	for _, n := range b.Lab.Topology().Hosts() {
+		b.Eventually("an OSPF route to "+n.Name, func() bool { return b.Lab.HasRoute("cl", n.RouterID) })
+	}
+}
+
+// settle waits until no server reports a problem, and the only one with the address serves the client.
+func (b *bed) settle() {
+	b.Helper()
+	b.awaitRoutes()
+	b.EventuallyClear("a healthy cluster", func() string {
+		owners := b.owners()
+		serving := b.client.serversSince(time.Now().Add(-2 * time.Second))
+		if len(owners) != 1 || !slices.Equal(owners, serving) {
+			return fmt.Sprintf("%v have the address, and %v serve the client", owners, serving)
+		}
+		for _, node := range b.servers {
+			if out, code := b.Srrctl(node, "status", "--exit-code"); code != 0 {
+				return out
+			}
+		}
+		b.holder = owners[0]
+		return ""
+	})
+}
+
+// owners returns the servers whose kernel has the service address.
+func (b *bed) owners() []string {
+	return slices.DeleteFunc(slices.Clone(b.servers), func(node string) bool { return !b.hasAddress(node) })
+}
+
+func (b *bed) anyServer() string { return b.servers[b.random.IntN(len(b.servers))] }
+
+func (b *bed) anyStandby() string {
+	standbys := slices.DeleteFunc(slices.Clone(b.servers), func(node string) bool { return node == b.holder })
+	return standbys[b.random.IntN(len(standbys))]
+}
+
+// seconds draws a duration.
+func (b *bed) seconds(from, to float64) time.Duration {
+	return time.Duration((from + b.random.Float64()*(to-from)) * float64(time.Second))
+}
+
+func (b *bed) pause(d time.Duration) { b.Must(poll.Sleep(b.Ctx, d)) }
+
+// filter drops the matching packets to and from a node.
+func (b *bed) filter(node, table, rules string) (repair func()) {
+	b.Logf("dropping %s of %s", table, node)
+	chain := func(hook string) string {
+		return fmt.Sprintf("chain on-%s { type filter hook %s priority 0; %s; };", hook, hook, rules)
+	}
+	b.Exec(node, "nft", "table ip "+table+" { "+chain("input")+chain("output")+" }")
+	return func() { b.Exec(node, "nft", "delete table ip "+table) }
+}
+
+func (b *bed) dropPeerLinks(node string) (repair func()) {
+	return b.filter(node, "heartbeats", "meta l4proto {tcp, udp} ip saddr 10.0.0.0/24 ip daddr 10.0.0.0/24 drop")
+}
+
+// dropLSAs drops Link State Updates. Hellos pass.
+func (b *bed) dropLSAs(node string) (repair func()) {
+	return b.filter(node, "updates", "ip protocol 89 @nh,168,8 4 drop")
+}
+
+// cut silences a node's link, which keeps its carrier.
+func (b *bed) cut(node string) (repair func()) {
+	b.Logf("cutting off %s", node)
+	b.Must(b.Lab.Drop(node, "eth0", true))
+	return func() { b.Must(b.Lab.Drop(node, "eth0", false)) }
+}
+
+func (b *bed) powerOff(node string) (repair func()) {
+	b.Logf("switching off %s", node)
+	b.Must(b.Lab.PowerOff(node))
+	return func() {
+		b.Must(b.Lab.PowerOn(node))
+		b.addRoutes(node)
+	}
+}

@@ -4,7 +4,7 @@
 GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
-.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench numbers lab-test lab-faults lab-routed lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-storage-witness journey-from-pacemaker journey-nfs journey-applications journey-follower journey-files journey-system journey-packages versus-keepalived lab-keepalived
+.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench bench-clients numbers lab-test lab-faults lab-routed lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-storage-witness journey-from-pacemaker journey-nfs journey-applications journey-follower journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
 # The lab runs the programs of `make build`, so that they are compiled once.
 lab-build: build
@@ -57,6 +57,10 @@ lab-containers: lab-build
 bench: lab-build
 	@$(GO) test -run '^$$' -bench NodeLoss -benchtime 1x -count 20 ./internal/node | $(LAB_SUDO) build/srr-lab record
 	@$(LAB_SUDO) build/srr-lab bench; failed=$$?; $(LAB_SUDO) build/srr-lab bench-rest && exit $$failed
+
+# What TCP clients wait for with the defaults of SRR, keepalived and Pacemaker: eight minutes.
+bench-clients: lab-build
+	@$(LAB_SUDO) build/srr-lab bench-clients
 
 # The tables of figures in docs/benchmarks.md and the README, from build/bench.json.
 numbers: lab-build

@@ -45,6 +45,31 @@ not measured again unless asked.`,
 	return cmd
 }
 
+// benchmarkClients compares the failovers that TCP clients see.
+func benchmarkClients() *cobra.Command {
+	o := bench.ClientOptions{Log: os.Stderr}
+	cmd := &cobra.Command{
+		Use:   "bench-clients",
+		Short: "Compare how long TCP clients wait with the defaults of SRR, keepalived and Pacemaker",
+		Long: `bench-clients cuts the power of the active node at a random moment, and prints the time
+until a new, a busy and a waiting connection is served. The products run side by side,
+for about eight minutes. Missing packages are installed.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := absolute(&o.SRRD); err != nil {
+				return err
+			}
+			return bench.MeasureClients(cmd.Context(), o, cmd.OutOrStdout())
+		},
+	}
+	f := cmd.Flags()
+	f.IntVarP(&o.N, "count", "n", 12, "trials of each product")
+	f.IntVar(&o.Parallel, "parallel", 3, "trials of each product at a time")
+	f.Uint64Var(&o.Seed, "seed", 1, "of the moments of the faults")
+	f.StringVar(&o.SRRD, "srrd", "build/srrd", "path of srrd")
+	return cmd
+}
+
 // numbers updates the tables of a document from the results.
 func numbers() *cobra.Command {
 	var from string

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/netip"
 	"os"
 	"strconv"
@@ -111,7 +112,7 @@ func keepalivedTrial(ctx context.Context, l *lab.Lab, advert float64) (trial.Sam
 		Fault:  func(context.Context) error { return l.Unplug("n2") },
 		Window: 500*time.Millisecond + time.Duration(4*advert*float64(time.Second)),
 	}
-	time.Sleep(time.Second)
+	time.Sleep(time.Second + rand.N(time.Second)) // a random phase of the adverts
 	out, err := t.Run(ctx, l, time.Minute)
 	if err != nil {
 		return trial.Sample{}, err

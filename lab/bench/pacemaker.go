@@ -45,7 +45,7 @@ func (r *runner) runPacemaker(ctx context.Context, c testCase) error {
 	}
 	p := &pacemakerCluster{lab: l}
 	if err = l.WaitReady(ctx); err == nil {
-		err = p.start(ctx)
+		err = p.start(ctx, fmt.Sprintf(pacemakerAddress+pacemakerWeb, peerAddr, l.EchoProgram(), peerAddr))
 	}
 	r.printf("%-22s %-8s", c.name, timers)
 	samples := map[string][]trial.Sample{}
@@ -69,7 +69,8 @@ type pacemakerCluster struct {
 	lab *lab.Lab
 }
 
-func (p *pacemakerCluster) start(ctx context.Context) error {
+// start runs a group of primitives, which prefers n2.
+func (p *pacemakerCluster) start(ctx context.Context, primitives string) error {
 	for _, node := range []string{"n1", "n2"} {
 		if err := p.startNode(node); err != nil {
 			return err
@@ -84,7 +85,7 @@ func (p *pacemakerCluster) start(ctx context.Context) error {
 		}
 	}
 	for _, x := range []struct{ section, xml string }{
-		{"resources", fmt.Sprintf(pacemakerGroup, peerAddr, p.lab.EchoProgram(), peerAddr)},
+		{"resources", `<group id="g">` + primitives + `</group>`},
 		{"constraints", `<rsc_location id="loc" rsc="g" node="n2" score="100"/>`},
 	} {
 		file := p.lab.Path("n2", x.section+".xml")
@@ -98,16 +99,18 @@ func (p *pacemakerCluster) start(ctx context.Context) error {
 	return nil
 }
 
-// pacemakerGroup is an address and a web server that starts at once.
-const pacemakerGroup = `<group id="g">
+const pacemakerAddress = `
 <primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2"><instance_attributes id="vip-ia">
 <nvpair id="vip-ip" name="ip" value="%s"/><nvpair id="vip-m" name="cidr_netmask" value="24"/>
 <nvpair id="vip-nic" name="nic" value="eth0"/><nvpair id="vip-bg" name="arp_bg" value="true"/></instance_attributes>
-<operations><op id="vip-mon" name="monitor" interval="1s" timeout="20s"/></operations></primitive>
+<operations><op id="vip-mon" name="monitor" interval="1s" timeout="20s"/></operations></primitive>`
+
+// pacemakerWeb is a web server that starts at once.
+const pacemakerWeb = `
 <primitive id="web" class="ocf" provider="heartbeat" type="anything"><instance_attributes id="web-ia">
 <nvpair id="web-bin" name="binfile" value="%s"/><nvpair id="web-opt" name="cmdline_options" value="%s"/>
 <nvpair id="web-pid" name="pidfile" value="/run/web.pid"/></instance_attributes>
-<operations><op id="web-mon" name="monitor" interval="1s" timeout="20s"/></operations></primitive></group>`
+<operations><op id="web-mon" name="monitor" interval="1s" timeout="20s"/></operations></primitive>`
 
 func (p *pacemakerCluster) startNode(node string) error {
 	dir := p.lab.Path(node, "pacemaker")

@@ -69,6 +69,10 @@ func TestWaitingClientIsReset(t *testing.T) {
 		play   func(*waitingClient)
 	}{
 		{"move", goal, func(w *waitingClient) { go w.holder.Srrctl("move", "shop", w.standby.name) }},
+		{"move of a listed connection", goal, func(w *waitingClient) {
+			time.Sleep(2 * time.Second)
+			go w.holder.Srrctl("move", "shop", w.standby.name)
+		}},
 		{"drain", 4 * time.Second, func(w *waitingClient) { go w.holder.Srrctl("drain") }},
 		{"shutdown", time.Second, func(w *waitingClient) { w.holder.Signal() }},
 		{"power loss after a restart of the standby", goal, func(w *waitingClient) {

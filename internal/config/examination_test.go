@@ -56,7 +56,8 @@ func TestChangeExaminesOnlyWhatItAffects(t *testing.T) {
 	e.apply(c, strings.Replace(twoUnits, "b.service", "other.service", 1), "b")
 	e.apply(c, twoUnits+"  c: {unit: c.service, group: g, exclusion: strict}\n", "a c")
 	e.apply(c, twoUnits+"  c: {unit: pulled.service}\n", "a c")
-	if next := e.apply(c, twoUnits+"  ab: {unit: b.service}\n", "ab"); len(next.Warnings) != 1 {
+	next := e.apply(c, twoUnits+"  ab: {unit: b.service}\n", "ab")
+	if len(next.Warnings) != 1 {
 		t.Errorf("the warnings are %v, want one about the unit of two services", next.Warnings)
 	}
 }
@@ -66,7 +67,8 @@ func TestChangeClearsRepairedWarning(t *testing.T) {
 	e := &examiner{t: t, findings: map[string]error{"b": &agent.Warning{Why: "a socket starts it"}}}
 	c := e.apply(mustLoad(t), twoUnits, "a b")
 	e.findings = nil
-	if c = e.apply(c, twoUnits, "b"); len(c.Warnings) != 0 {
+	c = e.apply(c, twoUnits, "b")
+	if len(c.Warnings) != 0 {
 		t.Errorf("the warnings are %v, want none", c.Warnings)
 	}
 }
@@ -82,7 +84,8 @@ func TestChangeLeavesUnexaminedUnitToItsRecheck(t *testing.T) {
 	}
 	e.findings = nil
 	c.Unvalidated[0].Recheck.Validate(t.Context())
-	if c = e.apply(c, twoUnits, ""); len(c.Unvalidated) != 0 {
+	c = e.apply(c, twoUnits, "")
+	if len(c.Unvalidated) != 0 {
 		t.Errorf("not validated after the recheck: %v, want nothing", c.Unvalidated)
 	}
 }

@@ -33,8 +33,11 @@ func (n *Node) claim(u *unit, relieved formerHolder) {
 	u.doubt = doubt{tookOver: n.peers.LostHolder(u.Unit)}
 	u.doubt.unconfirmed = u.view.holder == 0 && n.peers.HolderMissedRollCall(u.Unit)
 	mayBeIsolated := n.carrierOnly() || u.doubt.unconfirmed
-	if u.Strict || !mayBeIsolated {
+	switch {
+	case u.Strict || !mayBeIsolated:
 		n.setClaim(u, u.newestClaim())
+	case u.doubt.unconfirmed && !selection.IsLot(u.claim): // a start that it gave up has left it a newer claim
+		n.setClaim(u, selection.Lot(u.Key, n.opt.RouterID, u.claim))
 	}
 }
 
@@ -65,7 +68,8 @@ func (u *unit) newestClaim() uint64 { return max(u.view.maxClaim+1, u.claim+1, s
 // After a takeover by roll call, it waits for the routers to confirm the loss.
 func (n *Node) claimLate(u *unit) {
 	if selection.IsLot(u.claim) && holdsStarted(u) && n.peers.HolderMissedRollCall(u.Unit) {
-		u.doubt.unconfirmed = true // also after a restart of srrd
+		u.doubt.unconfirmed = true // a restart of srrd has lost both
+		u.superseded = max(u.superseded, u.view.rival)
 		return
 	}
 	hasReplaced := u.doubt.gaveUp && u.doubt.tookOver

@@ -41,6 +41,8 @@ type bed struct {
 	client  *client
 	servers []string
 	holder  string // when the cluster last settled
+
+	withdrawnAt time.Time // when a server last gave the address up
 }
 
 // newBed starts two or three servers, with a bare address or a program. Four consecutive seeds cover all of these.
@@ -97,6 +99,9 @@ func (b *bed) settle() {
 			if out, code := b.Srrctl(node, "status", "--exit-code"); code != 0 {
 				return out
 			}
+		}
+		if b.holder != "" && b.holder != owners[0] {
+			b.withdrawnAt = time.Now()
 		}
 		b.holder = owners[0]
 		return ""

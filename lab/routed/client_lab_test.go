@@ -3,21 +3,23 @@
 package routed
 
 import (
-	"context"
 	"io"
 	"net"
-	"net/netip"
+	"os"
 	"slices"
 	"sync"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"srr/internal/base/clock"
 	"srr/lab"
 )
 
 const (
-	requestEvery   = 200 * time.Millisecond
-	requestTimeout = 300 * time.Millisecond
+	requestEvery  = 400 * time.Millisecond
+	connectWithin = 200 * time.Millisecond
+	respondWithin = 5 * time.Second
 )
 
 // client keeps connecting to the service address, and notes which server responds.
@@ -66,15 +68,24 @@ func (b *bed) serveName(node string) {
 	}()
 }
 
+// request asks the kernel whether the handshake has succeeded. A dialer's timeout would also expire while this process
+// waits for a CPU.
 func (b *bed) request() (server string) {
-	ctx, cancel := context.WithTimeout(b.Ctx, requestTimeout)
-	defer cancel()
-	c, err := b.Lab.Dial("cl")(ctx, "tcp4", netip.AddrPortFrom(address, 80).String())
-	if err != nil {
+	var fd int
+	if err := lab.InNamespace(b.Lab.NodeNamespace("cl"), func() (err error) {
+		fd, err = unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+		return err
+	}); err != nil {
 		return ""
 	}
+	_ = unix.Connect(fd, &unix.SockaddrInet4{Addr: address.As4(), Port: 80}) // Getpeername has the result
+	c := os.NewFile(uintptr(fd), "request")
 	defer c.Close()
-	_ = c.SetDeadline(time.Now().Add(requestTimeout))
+	time.Sleep(connectWithin)
+	if _, err := unix.Getpeername(fd); err != nil {
+		return ""
+	}
+	_ = c.SetDeadline(time.Now().Add(respondWithin))
 	name, _ := io.ReadAll(c) // empty after a failure
 	return string(name)
 }

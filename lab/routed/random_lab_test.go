@@ -16,8 +16,8 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "seed of the first cluster")
-	labs      = flag.Uint64("labs", 10, "clusters that run side by side")
-	stepCount = flag.Int("steps", 20, "faults and commands in each cluster")
+	labs      = flag.Uint64("labs", 20, "clusters that run side by side")
+	stepCount = flag.Int("steps", 10, "faults and commands in each cluster")
 	only      = flag.String("only", "", "regular expression that selects the kinds of steps")
 	detection = flag.String("detection", "heartbeats", "medium.detection; with routers, the failovers must fail")
 )
@@ -92,8 +92,13 @@ func (b *bed) keptServing(server string, since time.Time) {
 	}
 }
 
+// flushedFor is how long FRR keeps a flushed LSA. A node that returns meanwhile can flush the successor's route with
+// its copy, for a second (docs/routed.md).
+const flushedFor = 70 * time.Second
+
 // failsOver requires a successor before the routers have noticed the fault, and that it stays after the repair.
 func (b *bed) failsOver(fault func(node string) (repair func())) {
+	b.pause(time.Until(b.withdrawnAt.Add(flushedFor)))
 	lost, err := b.Lab.Topology().Node(b.holder)
 	b.Must(err)
 	repair := fault(lost.Name)
@@ -126,6 +131,7 @@ func (b *bed) cutBranch() {
 	repair := b.cut("r2")
 	b.pause(b.faultLength())
 	repair()
+	b.withdrawnAt = time.Now()
 	b.keptServing(b.holder, began)
 }
 

@@ -33,12 +33,13 @@ type metrics struct {
 // announcement is the metric state of one of our addresses.
 type announcement struct {
 	claim  ClaimMetric
+	guard  guard
 	set    uint32 // the metric last sent to ospfd; 0: none, so it has the base
 	sure   bool   // ospfd has it
 	had    bool   // it is resent only in case it was removed externally
 	failed bool   // the last attempt failed
 	beside int    // consecutive checks in which the previous holder was still handing over
-	early  bool   // it was lowered for a takeover that has not happened yet
+	early  bool   // it was lowered as a precaution, and is reset unless the address is announced
 }
 
 // invalidate has all metrics resent from the given time on: ospfd may have restarted, and they are in no configuration
@@ -113,6 +114,7 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 	}
 	if an != nil && an.early && !w.Announce {
 		an.early = an.due(redistribution.BaseMetric)
+		an.guard = guard{}
 		an.claim = ClaimMetric{}
 		return an, redistribution.BaseMetric
 	}
@@ -123,8 +125,9 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		return nil, 0
 	}
 	seen := a.rivals(others, w.Addr)
+	guards := len(others.Silent) > 0 && w.Newest && a.redist.SetsMetrics()
 	if an == nil {
-		if len(seen) == 0 {
+		if len(seen) == 0 && !guards {
 			return nil, 0
 		}
 		an = &announcement{sure: true}
@@ -136,6 +139,8 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		an.beside = 0
 	}
 	want, _ := an.claim.Step(now, w.Newest || an.beside > 1, seen)
+	want = min(want, an.guard.step(now, guards, a.floodedMetric(others, w.Addr)))
+	an.early = an.guard.metric != 0
 	return an, want
 }
 

@@ -1,8 +1,10 @@
 package frr
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
+	"time"
 
 	"srr/internal/doctor/frrcheck"
 	"srr/internal/frr/redistribution"
@@ -26,4 +28,45 @@ func (o *RemoteState) silentRivals(addr netip.Addr) (metrics []uint32) {
 		}
 	}
 	return metrics
+}
+
+const (
+	// guardBy is more than the step by which a successor undercuts a route.
+	guardBy = 2
+	// guardFor covers the retransmission of an LSA after a partition, for which FRR takes up to 10 s.
+	guardFor = 12 * time.Second
+)
+
+// guard keeps a holder's route below the one that a silent member may announce beyond a partition. That route arrives
+// when the partition ends, and its withdrawal can be a retransmission late.
+type guard struct {
+	metric uint32 // 0: none
+	silent bool   // a member was, in the last step
+	until  time.Duration
+}
+
+// step returns the highest metric to announce. flooded is the one that the routers have.
+func (g *guard) step(now time.Duration, silent bool, flooded uint32) uint32 {
+	if silent && !g.silent {
+		lowest := min(flooded, redistribution.LowestMetric+guardBy) // leaves room for failovers
+		g.metric = max(flooded-guardBy, lowest)
+	}
+	g.silent = silent
+	if silent {
+		g.until = now + guardFor
+	}
+	if now >= g.until {
+		g.metric = 0
+	}
+	return cmp.Or(g.metric, redistribution.BaseMetric)
+}
+
+// floodedMetric returns the metric of this node's route.
+func (a *Announcer) floodedMetric(others *RemoteState, addr netip.Addr) uint32 {
+	for _, r := range others.Routes[addr] {
+		if r.Router == a.RouterID && !r.Stub {
+			return min(max(r.Metric, redistribution.LowestMetric), redistribution.BaseMetric)
+		}
+	}
+	return redistribution.BaseMetric
 }

@@ -42,3 +42,23 @@ func TestCanUndercut(t *testing.T) {
 		}
 	}
 }
+
+func TestHolderStaysBelowASilentStandby(t *testing.T) {
+	a := New(Options{RouterID: 1}, Config{})
+	w := routing.Want{Addr: silentAddr, Announce: true, Newest: true}
+	for _, c := range []struct {
+		now           time.Duration
+		silent        bool
+		flooded, want uint32
+	}{
+		{1, true, 1000, 998}, {9, true, 998, 998}, {20, false, 998, 998}, {21, false, 998, 1000}, {30, true, 995, 994},
+	} {
+		others := &RemoteState{Routes: map[netip.Addr][]HostRoute{silentAddr: {{Router: 1, Metric: c.flooded}}}}
+		if c.silent {
+			others.Silent = map[routerid.ID]bool{2: true}
+		}
+		if _, got := a.wantedMetric(w, others, c.now*time.Second); got != c.want {
+			t.Errorf("metric %d after %d s, want %d", got, c.now, c.want)
+		}
+	}
+}

@@ -18,6 +18,8 @@ import (
 
 const (
 	tolerance = 2 * time.Second
+	// helloWithin separates two cuts. Without a hello in between, they would add up to the dead interval.
+	helloWithin = 11 * time.Second
 	// branch is the server behind the second router.
 	branch = "n3"
 )
@@ -43,6 +45,7 @@ type bed struct {
 	holder  string // when the cluster last settled
 
 	withdrawnAt time.Time // when a server last gave the address up
+	repairedAt  time.Time // when the last cut ended
 }
 
 // newBed starts two or three servers, with a bare address or a program. Four consecutive seeds cover all of these.
@@ -148,9 +151,13 @@ func (b *bed) dropLSAs(node string) (repair func()) {
 
 // cut silences a node's link, which keeps its carrier.
 func (b *bed) cut(node string) (repair func()) {
+	b.pause(time.Until(b.repairedAt.Add(helloWithin)))
 	b.Logf("cutting off %s", node)
 	b.Must(b.Lab.Drop(node, "eth0", true))
-	return func() { b.Must(b.Lab.Drop(node, "eth0", false)) }
+	return func() {
+		b.Must(b.Lab.Drop(node, "eth0", false))
+		b.repairedAt = time.Now()
+	}
 }
 
 func (b *bed) powerOff(node string) (repair func()) {

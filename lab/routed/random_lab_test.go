@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/lab"
 	"srr/lab/labtest"
 )
 
@@ -47,6 +48,7 @@ var steps = []step{
 }
 
 func TestRandomFaults(t *testing.T) {
+	labtest.Must(t, lab.CleanUp()) // parallel labs would compete for the leftovers of a killed run
 	selected := regexp.MustCompile(*only)
 	kinds := slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return !selected.MatchString(s.name) })
 	for seed := *firstSeed; seed < *firstSeed+*labs; seed++ {

@@ -16,7 +16,7 @@ type examination struct {
 	subject subject
 
 	mu       sync.Mutex
-	finished bool              // the check has given a verdict
+	finished bool              // the check has given a verdict at least once
 	passed   bool              // without an error or a warning
 	owners   map[string]string // what kinds.Spec.ForeignUnit has answered, by unit
 }
@@ -86,7 +86,7 @@ func (e *examination) run(ctx context.Context, check func(context.Context) error
 	_, unexamined := errors.AsType[*agent.Unvalidated](err)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.finished = !unexamined
+	e.finished = e.finished || !unexamined
 	e.passed = err == nil && ctx.Err() == nil // an interrupted check omits its warnings
 	return err
 }

@@ -102,3 +102,18 @@ func TestNoServiceIsUnchangedAfterReload(t *testing.T) {
 		t.Errorf("unchanged after a reload: %v, want none", got)
 	}
 }
+
+// TestMissingUnitStaysMissingAfterTimeout: only a unit that is known to be missing keeps its service from being activated.
+func TestMissingUnitStaysMissingAfterTimeout(t *testing.T) {
+	optIn(t, "", nil)
+	missing := &agent.Absent{Why: "no such unit"}
+	e := &examiner{t: t, findings: map[string]error{"b": missing}}
+	c := e.apply(mustLoad(t), twoUnits, "a b")
+	e.findings["b"] = &agent.Unvalidated{Why: "timed out"}
+	e.apply(c, twoUnits, "b") // the validation of a change
+	e.findings["b"] = missing
+	c = e.apply(c, twoUnits, "b")
+	if got := c.Unvalidated.Missing(); len(got) != 1 {
+		t.Errorf("missing: %v, want the unit of b", got)
+	}
+}

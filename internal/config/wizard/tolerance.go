@@ -69,11 +69,20 @@ func (d *draft) askTolerance(ctx context.Context, q *prompter, o Options, env En
 		fmt.Fprintf(env.Out, "Using a tolerance of %s. Every node needs the same value; --tolerance sets another, or 0 for none.\n", answer)
 	}
 	if d.OSPF() {
-		hello, dead := frrcheck.OSPFIntervals(d.Tolerance)
-		fmt.Fprintf(env.Out, "OSPF and BFD must tolerate such a stall too, for example with a hello interval of %d s and a dead\n"+
-			"interval of %d s. srrctl doctor checks their timers.\n", hello, dead)
+		fmt.Fprintln(env.Out, timerAdvice(d.Tolerance))
 	}
 	return nil
+}
+
+// timerAdvice says what a tolerance requires of the routers' timers.
+func timerAdvice(stall time.Duration) string {
+	const defaultSlack = 30 * time.Second // OSPF's default dead interval, less one hello interval
+	if stall < defaultSlack {
+		return "OSPF's default timers fit this tolerance. If you use shorter ones or BFD, srrctl doctor checks them."
+	}
+	hello, dead := frrcheck.OSPFIntervals(stall)
+	return fmt.Sprintf("This tolerance needs other OSPF timers on the hosts and their routers, such as a hello interval\n"+
+		"of %d s and a dead interval of %d s. srrctl doctor checks them, and those of BFD.", hello, dead)
 }
 
 // reportKeptTolerance warns if the flag, which Run has validated, contradicts a file that is kept.

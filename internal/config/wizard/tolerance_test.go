@@ -22,10 +22,10 @@ func TestTolerance(t *testing.T) {
 	}{
 		"physical":             {},
 		"physical, not asked":  {answers: "-\n"},
-		"physical with a flag": {flag: "1.5s", want: 1500 * time.Millisecond, prints: "dead\ninterval of 3 s"},
+		"physical with a flag": {flag: "1.5s", want: 1500 * time.Millisecond, prints: "default timers fit"},
 		"virtual":              {virtual: true, want: 3 * time.Second, prints: "Using a tolerance of 3s"},
 		"declined by the flag": {virtual: true, flag: "0"},
-		"largest":              {virtual: true, flag: "2m", want: 2 * time.Minute},
+		"largest":              {virtual: true, flag: "2m", want: 2 * time.Minute, prints: "a dead interval of 121 s"},
 		"accepted":             {virtual: true, answers: "\n-\n", want: 3 * time.Second, prints: prompt},
 		"declined":             {virtual: true, answers: "0\n-\n", prints: prompt},
 		"corrected":            {virtual: true, answers: "5\n5s\n-\n", want: 5 * time.Second, prints: `"5" is not a duration`},

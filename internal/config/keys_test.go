@@ -28,6 +28,7 @@ var keyContexts = map[string]string{
 	"quorum":                       withVoters,
 	"shared":                       withPeers,
 	"peers":                        withPeers,
+	"medium.detection":             withPeers,
 	"node.heartbeat":               withPeers + "medium: null\nrouting: {frr: {protocol: bgp}}",
 	"routing.check":                "routing: {mode: connected}",
 	"fencing[]":                    withVoters + "fencing: [{node: n2, agent: fence_a, options-file: /o}]",

@@ -102,6 +102,8 @@ func (l *loader) quorum(f *File, c *Config) {
 		return // the section is malformed
 	}
 	switch _, votes := c.Quorum.Voter(c.Name); {
+	case f.Peers != nil:
+		l.failAt(at, "the router ID of ospfd, such as 10.0.0.1; without OSPF, remove the section medium", `"router-id" is missing`)
 	case q == nil:
 		l.missing(at, "router-id")
 	case f.Node.Name == "":

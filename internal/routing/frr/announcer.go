@@ -68,6 +68,7 @@ type Announcer struct {
 	sync      syncState
 	metrics   metrics
 	audit     routeAudit
+	retention retention
 	zebra     zebraState
 
 	rerouted, reroutedEarly rerouteLimiter

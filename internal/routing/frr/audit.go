@@ -24,6 +24,8 @@ type RemoteState struct {
 	Up      map[routerid.ID]bool       // the reachable routers in Routes
 	Silent  map[routerid.ID]bool       // the members that do not reply to a roll call, and whose routes still count
 	Serving []Serving
+	// Partitioned: members beyond a partition may announce the addresses, too, and should not win when it ends.
+	Partitioned bool
 }
 
 // Serving is an address of a service that runs on another node, which can be reached.
@@ -43,6 +45,7 @@ func (a *Announcer) SetRemote(o *RemoteState) {
 	a.jobs.add(func() {
 		a.adjustMetrics(o)
 		a.compare(o)
+		a.keepSequenceNumbers(o)
 	})
 }
 

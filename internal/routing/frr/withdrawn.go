@@ -4,11 +4,9 @@ import (
 	"context"
 	"maps"
 	"net/netip"
-	"regexp"
 	"time"
 
 	"srr/internal/base/clock"
-	"srr/internal/base/routerid"
 	"srr/internal/frr/vty"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
@@ -61,7 +59,7 @@ func (a *Announcer) watchWithdrawals(ctx context.Context) {
 	go func() {
 		for ctx.Err() == nil {
 			if a.LSDB.announcing() {
-				_ = a.VTY.Repeat(ctx, vty.OSPFd, "show ip ospf database max-age", func(asked time.Time, out []byte) time.Duration {
+				_ = a.VTY.Repeat(ctx, vty.OSPFd, showFlushed, func(asked time.Time, out []byte) time.Duration {
 					pause := a.LSDB.flushed(asked, out)
 					if pause >= 0 && a.holdFor() == 0 {
 						pause = max(pause, clock.Until(withdrawalsAgain))
@@ -85,23 +83,19 @@ func (a *Announcer) watchWithdrawals(ctx context.Context) {
 	}
 }
 
-// flushedLSA matches an entry of `show ip ospf database max-age`.
-var flushedLSA = regexp.MustCompile(`Link type: 5\s+Link State ID: (\S+)\s+Advertising Router: (\S+)`)
-
 // flushed handles ospfd's list of MaxAge LSAs, and returns the delay until the next poll.
 func (l *LSDB) flushed(asked time.Time, out []byte) time.Duration {
 	took := time.Since(asked)
 	at := clock.SinceBoot() - took
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, m := range flushedLSA.FindAllSubmatch(out, -1) {
-		a, err := netip.ParseAddr(string(m[1]))
-		router, err2 := routerid.Parse(string(m[2]))
-		if err != nil || !a.Is4() || err2 != nil || router != l.self {
+	for _, f := range parseFlushed(out) {
+		if f.kind != packet.TypeExternal || f.router != l.self {
 			continue
 		}
+		a := f.addr
 		l.withdrawals.withdrawn(a, at)
-		h := packet.Header{Type: packet.TypeExternal, ID: packet.QuadFrom(a), AdvRouter: router}
+		h := packet.Header{Type: packet.TypeExternal, ID: packet.QuadFrom(a), AdvRouter: l.self}
 		if _, since := l.withdrawals.announced[a]; !since { // not announced again meanwhile
 			l.remove(lsdb.Where{}, h)
 		}

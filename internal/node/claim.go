@@ -31,7 +31,7 @@ func (n *Node) claim(u *unit, relieved formerHolder) {
 	u.commanded = u.moveHere()
 	u.unservedInMaintenance = n.maintenance()
 	u.doubt = doubt{tookOver: n.peers.LostHolder(u.Unit)}
-	u.doubt.unconfirmed = u.view.holder == 0 && n.peers.HolderMissedRollCall(u.Unit)
+	u.doubt.unconfirmed = u.view.holder == 0 && n.holderMayServe(u)
 	mayBeIsolated := n.carrierOnly() || u.doubt.unconfirmed
 	switch {
 	case u.Strict || !mayBeIsolated:
@@ -65,9 +65,9 @@ func (u *unit) newestClaim() uint64 { return max(u.view.maxClaim+1, u.claim+1, s
 
 // claimLate takes the claim that was put off, once the node can tell that no other one runs the unit. One that it has
 // given up returns with the clients, although the last record of the unreachable former holder says that it runs the unit.
-// After a takeover by roll call, it waits for the routers to confirm the loss.
+// It waits while the former holder may still serve.
 func (n *Node) claimLate(u *unit) {
-	if selection.IsLot(u.claim) && holdsStarted(u) && n.peers.HolderMissedRollCall(u.Unit) {
+	if selection.IsLot(u.claim) && holdsStarted(u) && n.holderMayServe(u) {
 		u.doubt.unconfirmed = true // a restart of srrd has lost both
 		u.superseded = max(u.superseded, u.view.rival)
 		return
@@ -88,7 +88,7 @@ type doubt struct {
 	changedAt time.Duration
 	lasts     bool // now, a moment later: the peers may reappear after the clients
 	gaveUp    bool // the claim of the takeover, whether it had taken that or put it off
-	// unconfirmed: it has put off its claim, because the routers still reached the former holder.
+	// unconfirmed: it has put off its claim, because the former holder may have kept serving; see holderMayServe.
 	unconfirmed bool
 }
 

@@ -23,3 +23,27 @@ func (n *Node) chooseVerdict(u *unit) {
 	canServe := holdsAny(u) || !slices.ContainsFunc(u.members, staysRouted)
 	n.peers.FollowRollCall(u.Unit, canServe && !u.Strict && !u.Anycast)
 }
+
+// holderMayServe reports whether the lost holder of a unit may still serve most clients: the routers have not confirmed
+// its loss, or this node is on the smaller side of a partition. The holder's records may expire in a long one.
+func (n *Node) holderMayServe(u *unit) bool {
+	if n.peers.HolderMissedRollCall(u.Unit) {
+		return true
+	}
+	if u.Strict || u.Anycast || !n.isOnSmallerSide() {
+		return false
+	}
+	n.wakeAt(u, n.peers.OnSmallerSideUntil())
+	return u.doubt.unconfirmed || n.peers.LostHolder(u.Unit)
+}
+
+func (n *Node) takesRollCalls() bool { return n.medium.rollCall.Number != 0 }
+
+func (n *Node) isOnSmallerSide() bool {
+	return n.takesRollCalls() && n.now.Boot < n.peers.OnSmallerSideUntil()
+}
+
+// ExpectsRivalRoutes reports whether the end of a partition may bring routes that should not attract this node's clients.
+func (n *Node) ExpectsRivalRoutes() bool {
+	return n.takesRollCalls() && n.peers.Partitioned() && !n.isOnSmallerSide()
+}

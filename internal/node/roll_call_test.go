@@ -1,6 +1,9 @@
 package node_test
 
 import (
+	"strconv"
+
+	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/node"
 )
@@ -18,4 +21,26 @@ func (h *host) rollCall(stage string, services []string) {
 	}
 	h.step(divertible)
 	h.w.levels(h)
+}
+
+// setRouters makes a host take part in roll calls, at a site with that many routers.
+func (h *host) setRouters(count string) {
+	var err error
+	if h.routers, err = strconv.Atoi(count); err != nil {
+		panic(err)
+	}
+	h.step(node.Medium{Event: medium.RollCall{Number: 1}})
+	h.w.topology(0)
+}
+
+// addRouters adds the routers of the sites to which a host has routes.
+func (w *world) addRouters(h *host, reach map[routerid.ID]medium.Reach) {
+	for _, o := range w.hosts {
+		if w.part[o.name] != w.part[h.name] && !h.unseen.IsRouted() {
+			continue
+		}
+		for k := range o.routers {
+			reach[o.id+routerid.ID(k+1)<<8] = medium.Reach{State: medium.ReachUp, Source: "spf"}
+		}
+	}
 }

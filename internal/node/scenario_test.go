@@ -107,6 +107,8 @@ func (w *world) command(line string) {
 		clear(w.hosts[f[1]].saved)
 	case "roll-call": // roll-call HOST called|lost|over SERVICE…
 		w.hosts[f[1]].rollCall(f[2], f[3:])
+	case "routers": // routers HOST COUNT
+		w.hosts[f[1]].setRouters(f[2])
 	case "stand-in": // stand-in HOST: its peer links stand in for ospfd
 		h := w.hosts[f[1]]
 		links, _ := h.core.Others().Links()

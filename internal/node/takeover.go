@@ -54,7 +54,7 @@ func (n *Node) noteContest(u *unit) {
 // whyYield returns why this node leaves the unit to the holder, which serves it and ranks lower only by preference or claim:
 //
 //   - the holder has started it while this node was stalled;
-//   - this node has taken it over after a roll call, the holder still runs it, and the failback is delayed;
+//   - this node has taken it over while it may have been cut off, the holder still runs it, and the failback is delayed;
 //   - clients reach the holder and not this node, and no failback would follow at once;
 //   - the holder has taken it over, and the failback is delayed.
 //

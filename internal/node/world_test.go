@@ -64,7 +64,8 @@ const (
 
 // host is one machine: its daemon's core, and what is real on it.
 type host struct {
-	unseen medium.Reach // of the hosts that it does not see; see rollCall
+	routers int          // that are on its side of any partition; see addRouters
+	unseen  medium.Reach // of the hosts that it does not see; see rollCall
 
 	w         *world
 	name      string
@@ -429,6 +430,7 @@ func (w *world) levels(h *host) {
 				routers[o.id] = h.unseen
 			}
 		}
+		w.addRouters(h, routers)
 	}
 	h.step(node.Medium{Event: links})
 	h.told = routers

@@ -44,8 +44,7 @@ type bed struct {
 	servers []string
 	holder  string // when the cluster last settled
 
-	withdrawnAt time.Time // when a server last gave the address up
-	repairedAt  time.Time // when the last cut ended
+	repairedAt time.Time // when the last cut ended
 }
 
 // newBed starts two or three servers, with a bare address or a program. Four consecutive seeds cover all of these.
@@ -103,9 +102,6 @@ func (b *bed) settle() {
 				return out
 			}
 		}
-		if b.holder != "" && b.holder != owners[0] {
-			b.withdrawnAt = time.Now()
-		}
 		b.holder = owners[0]
 		return ""
 	})
@@ -158,6 +154,19 @@ func (b *bed) cut(node string) (repair func()) {
 		b.Must(b.Lab.Drop(node, "eth0", false))
 		b.repairedAt = time.Now()
 	}
+}
+
+// awaitDeadInterval waits until the routers have lost a node.
+func (b *bed) awaitDeadInterval(node string) {
+	lost, err := b.Lab.Topology().Node(node)
+	b.Must(err)
+	b.Eventually("the dead interval", func() bool { return !b.Lab.HasRoute("cl", lost.RouterID) })
+}
+
+// forgetFlushedIn sets when an ospfd next removes its flushed LSAs, which otherwise is a matter of chance.
+func (b *bed) forgetFlushedIn(node string, seconds int) {
+	_, err := b.Lab.Vtysh(b.Ctx, node, "configure", "router ospf", fmt.Sprint("ospf maxage-delay ", seconds))
+	b.Must(err)
 }
 
 func (b *bed) powerOff(node string) (repair func()) {

@@ -37,12 +37,16 @@ var steps = []step{
 	{"a standby loses power", func(b *bed) { b.movesNothing(b.powerOff(b.anyStandby())) }},
 	{"a standby is cut off", func(b *bed) { b.movesNothing(b.cut(b.anyStandby())) }},
 	{"a standby is cut off behind its router", (*bed).cutBranch},
+	{"the holder is cut off behind its router", (*bed).cutHolderInBranch},
 	{"peer links are lost", func(b *bed) { b.movesNothing(b.dropPeerLinks(b.anyServer())) }},
 	{"LSAs are lost", func(b *bed) { b.movesNothing(b.dropLSAs(b.anyServer())) }},
 	{"peer links and the first replies are lost", (*bed).loseFirstReplies},
 	{"srrd is killed", (*bed).killSrrd},
 	{"srrd is killed without peer links", (*bed).killUnlinkedSrrd},
-	{"ospfd restarts on a standby", (*bed).restartOSPFd},
+	{"srrd restarts on the holder", (*bed).restartSrrd},
+	{"ospfd restarts on a standby", (*bed).restartStandbyOSPFd},
+	{"ospfd restarts on the holder", (*bed).restartHolderOSPFd},
+	{"the address returns", (*bed).moveAndReturn},
 	{"move", func(b *bed) { b.moveTo(b.anyStandby()) }},
 	{"drain", (*bed).drain},
 }
@@ -81,7 +85,7 @@ func (b *bed) movesNothing(repair func()) {
 }
 
 // maxFailures allows for single requests that time out on a busy machine.
-const maxFailures = 3
+const maxFailures = 1
 
 // keptServing lets the cluster settle, and requires that one server has served the client all the time.
 func (b *bed) keptServing(server string, since time.Time) {
@@ -94,16 +98,10 @@ func (b *bed) keptServing(server string, since time.Time) {
 	}
 }
 
-// flushedFor is how long FRR keeps a flushed LSA. A node that returns meanwhile can flush the successor's route with
-// its copy, for a second (docs/routed.md).
-const flushedFor = 70 * time.Second
-
-// failsOver requires a successor before the routers have noticed the fault, and that it stays after the repair.
-func (b *bed) failsOver(fault func(node string) (repair func())) {
-	b.pause(time.Until(b.withdrawnAt.Add(flushedFor)))
+// awaitSuccessor returns the first response after a fault of the holder. The routers must not have noticed it yet.
+func (b *bed) awaitSuccessor() response {
 	lost, err := b.Lab.Topology().Node(b.holder)
 	b.Must(err)
-	repair := fault(lost.Name)
 	began := time.Now()
 	b.Eventually("a successor", func() bool { return len(b.client.serversSince(began)) > 0 })
 	responses := b.client.since(began)
@@ -112,9 +110,16 @@ func (b *bed) failsOver(fault func(node string) (repair func())) {
 	if !b.Lab.HasRoute("cl", lost.RouterID) {
 		b.Fatalf("the routers have lost %s, want a failover before that", lost.Name)
 	}
+	return first
+}
+
+// failsOver requires a successor, and that it stays after the repair.
+func (b *bed) failsOver(fault func(node string) (repair func())) {
+	repair := fault(b.holder)
+	first := b.awaitSuccessor()
 	switch b.random.IntN(4) {
 	case 0:
-		b.Eventually("the dead interval", func() bool { return !b.Lab.HasRoute("cl", lost.RouterID) })
+		b.awaitDeadInterval(b.holder)
 	case 1:
 		b.kill(first.server, "srrd")
 		b.pause(b.seconds(7, 9))
@@ -131,10 +136,27 @@ func (b *bed) cutBranch() {
 	}
 	began := time.Now()
 	repair := b.cut("r2")
-	b.pause(b.faultLength())
+	if b.random.IntN(2) == 0 {
+		b.awaitDeadInterval(branch)
+		b.pause(b.seconds(0, 20))
+	} else {
+		b.pause(b.faultLength())
+	}
 	repair()
-	b.withdrawnAt = time.Now()
 	b.keptServing(b.holder, began)
+}
+
+// cutHolderInBranch leaves the successor on the client's side of a long partition. It must stay.
+func (b *bed) cutHolderInBranch() {
+	if b.holder != branch {
+		b.moveTo(branch)
+	}
+	repair := b.cut("r2")
+	first := b.awaitSuccessor()
+	b.awaitDeadInterval(branch)
+	b.pause(b.seconds(3, 20))
+	repair()
+	b.keptServing(first.server, first.at)
 }
 
 func (b *bed) loseFirstReplies() {
@@ -163,12 +185,62 @@ func (b *bed) killUnlinkedSrrd() {
 	b.movesNothing(repair)
 }
 
-func (b *bed) restartOSPFd() {
-	node := b.anyStandby()
-	b.kill(node, "ospfd")
-	b.pause(b.seconds(1, 3))
-	b.Must(b.Lab.Restart(node, "ospfd"))
+func (b *bed) restartSrrd() {
+	b.Must(b.Lab.Signal(b.holder, "srrd", syscall.SIGQUIT))
 	b.movesNothing(func() {})
+}
+
+// restartOSPFd crashes ospfd, or lets it flush its LSAs and exit.
+func (b *bed) restartOSPFd(node string) {
+	signal := []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM}[b.random.IntN(2)]
+	b.Logf("ospfd on %s is %s", node, signal)
+	b.Must(b.Lab.Signal(node, "ospfd", signal))
+	b.pause(b.seconds(2, 4))
+	b.Must(b.Lab.Restart(node, "ospfd"))
+}
+
+func (b *bed) restartStandbyOSPFd() {
+	b.restartOSPFd(b.anyStandby())
+	b.movesNothing(func() {})
+}
+
+// restartHolderOSPFd allows one move, as without a roll call: the routers drop the holder's route until its adjacency is
+// back.
+func (b *bed) restartHolderOSPFd() {
+	began := time.Now()
+	b.restartOSPFd(b.holder)
+	b.pause(b.faultLength())
+	b.settle()
+	got := b.client.serversSince(began)
+	b.Logf("%v have served the client, with %d failed requests in a row", got, b.client.failuresSince(began))
+	if len(got) > 2 {
+		b.Fatalf("%v have served the client, want at most one move", got)
+	}
+}
+
+// moveAndReturn brings the address back when the holder's ospfd is due to have removed the flushed LSA, and another is not.
+func (b *bed) moveAndReturn() {
+	origin := b.holder
+	other := b.anyStandby()
+	early := []string{origin, "r1"}[:1+b.random.IntN(2)]
+	b.Logf("%v remove flushed LSAs early", early)
+	b.forgetFlushedIn("r1", 60)
+	b.forgetFlushedIn(other, 60)
+	for _, node := range slices.Backward(early) {
+		b.forgetFlushedIn(node, 6)
+	}
+	b.moveTo(other)
+	b.pause(b.seconds(8, 10))
+	for _, node := range early {
+		b.forgetFlushedIn(node, 60)
+	}
+	b.ExpectSrrctl(origin, 0, "", "move", "web", origin, "--timeout", "1m")
+	began := time.Now()
+	b.pause(b.faultLength())
+	if got := b.client.failuresSince(began); got > maxFailures {
+		b.Fatalf("%d requests in a row have failed, want at most %d", got, maxFailures)
+	}
+	b.settle()
 }
 
 func (b *bed) moveTo(node string) {

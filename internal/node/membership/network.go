@@ -24,6 +24,7 @@ type network struct {
 	// blindSince is since when a neighbor has been Full without a route to any neighbor, or Never. Either routes are
 	// about to appear, or the neighbor is about to be lost.
 	blindSince time.Duration
+	partitions partitions
 }
 
 // reconverge is how long the simultaneous loss of several routers is ignored. It exceeds the time in which the

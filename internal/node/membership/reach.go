@@ -14,6 +14,7 @@ func (v *View) Reach(routers map[routerid.ID]medium.Reach) {
 	before := v.net.reach
 	v.net.reach, v.Suspects = routers, suspects(routers)
 	v.noteLosses(before)
+	v.notePartitions(before)
 	for _, id := range slices.Sorted(maps.Keys(routers)) {
 		if id == v.self {
 			continue

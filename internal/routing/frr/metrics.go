@@ -125,7 +125,8 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		return nil, 0
 	}
 	seen := a.rivals(others, w.Addr)
-	guards := len(others.Silent) > 0 && w.Newest && a.redist.SetsMetrics()
+	expectsRivals := len(others.Silent) > 0 || others.Partitioned
+	guards := expectsRivals && w.Newest && a.redist.SetsMetrics()
 	if an == nil {
 		if len(seen) == 0 && !guards {
 			return nil, 0

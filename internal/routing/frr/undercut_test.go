@@ -62,3 +62,11 @@ func TestHolderStaysBelowASilentStandby(t *testing.T) {
 		}
 	}
 }
+
+func TestHolderStaysBelowTheOtherSideOfAPartition(t *testing.T) {
+	a := New(Options{RouterID: 1}, Config{})
+	w := routing.Want{Addr: silentAddr, Announce: true, Newest: true}
+	if _, got := a.wantedMetric(w, &RemoteState{Partitioned: true}, time.Hour); got != 998 {
+		t.Errorf("metric %d, want 998", got)
+	}
+}

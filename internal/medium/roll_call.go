@@ -35,7 +35,7 @@ type Silence uint8
 const (
 	NotCalled Silence = iota
 	Called            // its heartbeats have ended
-	Overdue           // it does not reply, although this node's router does
+	Overdue           // it does not reply, although this node's router does; or it does not receive this node's replies
 	Lost              // it has not replied in time; its ReachState is ReachDown
 )
 

@@ -128,11 +128,16 @@ func (b *bed) pause(d time.Duration) { b.Must(poll.Sleep(b.Ctx, d)) }
 
 // filter drops the matching packets to and from a node.
 func (b *bed) filter(node, table, rules string) (repair func()) {
-	b.Logf("dropping %s of %s", table, node)
-	chain := func(hook string) string {
-		return fmt.Sprintf("chain on-%s { type filter hook %s priority 0; %s; };", hook, hook, rules)
+	return b.filterAt(node, table, rules, "input", "output")
+}
+
+func (b *bed) filterAt(node, table, rules string, hooks ...string) (repair func()) {
+	b.Logf("dropping %s of %s at %v", table, node, hooks)
+	var chains strings.Builder
+	for _, hook := range hooks {
+		fmt.Fprintf(&chains, "chain on-%s { type filter hook %s priority 0; %s; };", hook, hook, rules)
 	}
-	b.Exec(node, "nft", "table ip "+table+" { "+chain("input")+chain("output")+" }")
+	b.Exec(node, "nft", "table ip "+table+" { "+chains.String()+" }")
 	return func() { b.Exec(node, "nft", "delete table ip "+table) }
 }
 
@@ -152,6 +157,21 @@ func (b *bed) cut(node string) (repair func()) {
 	b.Must(b.Lab.Drop(node, "eth0", true))
 	return func() {
 		b.Must(b.Lab.Drop(node, "eth0", false))
+		b.repairedAt = time.Now()
+	}
+}
+
+// cutOneWay drops the IP packets that a node receives on its link, or those that it sends. ARP still works.
+func (b *bed) cutOneWay(node string) (repair func()) {
+	b.pause(time.Until(b.repairedAt.Add(helloWithin)))
+	var unfilter func()
+	if b.random.IntN(2) == 0 {
+		unfilter = b.filterAt(node, "everything", "iifname eth0 drop", "prerouting")
+	} else {
+		unfilter = b.filterAt(node, "everything", "oifname eth0 drop", "postrouting")
+	}
+	return func() {
+		unfilter()
 		b.repairedAt = time.Now()
 	}
 }

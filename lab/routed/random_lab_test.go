@@ -36,7 +36,10 @@ var steps = []step{
 	{"the holder is cut off", func(b *bed) { b.failsOver(b.cut) }},
 	{"a standby loses power", func(b *bed) { b.movesNothing(b.powerOff(b.anyStandby())) }},
 	{"a standby is cut off", func(b *bed) { b.movesNothing(b.cut(b.anyStandby())) }},
-	{"a standby is cut off behind its router", (*bed).cutBranch},
+	{"a standby is cut off behind its router", func(b *bed) { b.cutBranch(b.cut) }},
+	{"a standby is cut off one way behind its router", func(b *bed) { b.cutBranch(b.cutOneWay) }},
+	{"a standby is cut off one way", func(b *bed) { b.movesNothing(b.cutOneWay(b.anyStandby())) }},
+	{"the holder is cut off one way", (*bed).cutHolderOneWay},
 	{"the holder is cut off behind its router", (*bed).cutHolderInBranch},
 	{"peer links are lost", func(b *bed) { b.movesNothing(b.dropPeerLinks(b.anyServer())) }},
 	{"LSAs are lost", func(b *bed) { b.movesNothing(b.dropLSAs(b.anyServer())) }},
@@ -130,12 +133,12 @@ func (b *bed) failsOver(fault func(node string) (repair func())) {
 }
 
 // cutBranch makes a standby take the service on its side of a partition. The client's side must not notice.
-func (b *bed) cutBranch() {
+func (b *bed) cutBranch(cut func(node string) (repair func())) {
 	if b.holder == branch {
 		b.moveTo("n1")
 	}
 	began := time.Now()
-	repair := b.cut("r2")
+	repair := cut("r2")
 	if b.random.IntN(2) == 0 {
 		b.awaitDeadInterval(branch)
 		b.pause(b.seconds(0, 20))
@@ -157,6 +160,14 @@ func (b *bed) cutHolderInBranch() {
 	b.pause(b.seconds(3, 20))
 	repair()
 	b.keptServing(first.server, first.at)
+}
+
+// cutHolderOneWay requires only that the cluster recovers: a holder whose LSAs still arrive is not lost.
+func (b *bed) cutHolderOneWay() {
+	repair := b.cutOneWay(b.holder)
+	b.pause(b.faultLength())
+	repair()
+	b.settle()
 }
 
 func (b *bed) loseFirstReplies() {

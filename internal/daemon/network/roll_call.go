@@ -38,6 +38,13 @@ func (b *bothMedia) probeRouters(ctx context.Context, sink func(medium.Event)) e
 		return err
 	}
 	defer probe.Close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go frr.WatchFlooding(ctx, b.n.vty, merge.RouterProbeInterval, func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.merger.RouterAcknowledged(b.n.host.SinceBoot())
+	})
 	next := time.NewTimer(0)
 	defer next.Stop()
 	for {

@@ -233,6 +233,14 @@ func (r *Redistributor) SetMetrics(ctx context.Context, metrics map[netip.Prefix
 	})
 }
 
+// ApplyMetrics has ospfd originate the changes of SetMetrics at once, by repeating the line of the redistribution.
+func (r *Redistributor) ApplyMetrics(ctx context.Context) error {
+	_, err := r.changeOwn(ctx, "apply the metrics", func(is *running) ([]string, error) {
+		return []string{"router ospf", is.redistribute, "exit"}, nil
+	})
+	return err
+}
+
 // changeOwn enters the lines computed from the running configuration, even if an error comes with them. It returns
 // ErrForeign if the redistribution is the operator's.
 func (r *Redistributor) changeOwn(ctx context.Context, what string, lines func(*running) ([]string, error)) (typed []string, err error) {

@@ -60,7 +60,8 @@ type member struct {
 	missing      Missing
 	missingSince time.Duration
 
-	call call
+	call     call
+	incoming incomingCall
 }
 
 func (m *Merger) member(id routerid.ID) *member {

@@ -1,6 +1,7 @@
 package merge
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -18,6 +19,11 @@ const (
 	RouterProbeInterval = 200 * time.Millisecond
 	// routerGap is the longest pause in their responses. After a longer one, this node may have been cut off or stalled.
 	routerGap = 1500 * time.Millisecond
+	// ackGap is the longest pause in their acknowledgments, which may be delayed by half of replyWithin. ARP alone would
+	// bypass a firewall that drops the calls or the replies.
+	ackGap = 4 * time.Second
+	// deafAfter is how long a member repeats its call before it evidently receives no reply.
+	deafAfter = 1500 * time.Millisecond
 	// replyWithin is OSPF's default RxmtInterval (RFC 2328, appendix C.3).
 	replyWithin = 5 * time.Second
 	// callEvery repeats a call in a new LSA, because FRR retransmits a lost one only after up to two intervals.
@@ -35,6 +41,7 @@ type rollCall struct {
 	number    uint32          // the highest so far
 	calledAt  time.Duration   // when flooded last changed
 	echoedAt  time.Duration   // when ospfd last echoed a node record with a call
+	ackedAt   time.Duration   // when ospfd last received an acknowledgment, or the pending calls began
 	owesReply bool
 
 	// A router has responded, and ospfd has taken the calls, without a gap from connectedSince to connectedAt.
@@ -48,6 +55,22 @@ type call struct {
 	excused  bool          // the routers decide until its peer link returns
 	abstains bool          // its last node record takes no part: it lacks the setting, or is of an older version
 	restarts bool          // its last node record announces that its srrd or ospfd is away
+}
+
+// incomingCall is a member's call for this node. One that stays deaf to the replies is about to take the services over,
+// as if it were beyond a partition. It counts as overdue, but never as lost.
+type incomingCall struct {
+	isNew  bool          // its record has just arrived
+	since  time.Duration // 0: its last node record does not call this node
+	isDeaf bool
+}
+
+func (c *incomingCall) step(now time.Duration) {
+	if c.isNew {
+		c.isNew = false
+		c.since = cmp.Or(c.since, now)
+		c.isDeaf = now >= c.since+deafAfter
+	}
 }
 
 // SetRollCall sets whether this node takes part in roll calls, and the longest stall that a member may have.
@@ -69,12 +92,15 @@ func (m *Merger) RoutersToProbe() []medium.Neighbor {
 // RouterResponded handles a response to a probe. Only that advances a call, so time without evidence never counts.
 func (m *Merger) RouterResponded(now time.Duration) []medium.Event {
 	r := &m.roll
-	if now > r.connectedAt+routerGap || now > r.echoedAt+callEvery+routerGap {
+	if now > r.connectedAt+routerGap || now > r.echoedAt+callEvery+routerGap || now > r.ackedAt+ackGap {
 		r.connectedSince = now
 	}
 	r.connectedAt = now
 	return m.finish(now, nil)
 }
+
+// RouterAcknowledged notes that ospfd has received an acknowledgment or an update.
+func (m *Merger) RouterAcknowledged(now time.Duration) { m.roll.ackedAt = now }
 
 func (c *call) isPending() bool { return c.stage == medium.Called || c.stage == medium.Overdue }
 
@@ -96,10 +122,15 @@ func (r *rollCall) noteEcho(now time.Duration, own *medium.Record) {
 
 // noteNodeRecord handles a new node record of a member, from either medium.
 func (m *Merger) noteNodeRecord(r *medium.Record) {
-	m.roll.owesReply = m.roll.owesReply || slices.Contains(r.Node.RollCall.Called, m.self)
+	isCall := slices.Contains(r.Node.RollCall.Called, m.self)
+	m.roll.owesReply = m.roll.owesReply || isCall
 	p := m.members[r.Author]
 	if p == nil {
 		return
+	}
+	p.incoming.isNew = true
+	if !isCall {
+		p.incoming = incomingCall{}
 	}
 	p.call = call{
 		excused:  p.call.excused || p.call.stage != medium.NotCalled,
@@ -122,12 +153,21 @@ func (m *Merger) mayCall() bool {
 func (m *Merger) stepRollCall(now time.Duration, reach map[routerid.ID]medium.Reach) {
 	var called []routerid.ID
 	mayCall := m.mayCall()
+	if !m.awaitsReply() {
+		m.roll.ackedAt = now
+	}
 	for _, id := range slices.Sorted(maps.Keys(m.members)) {
 		stage := m.stepCall(now, id, mayCall && len(called) < medium.MaxCalled)
-		if stage == medium.NotCalled {
+		incoming := &m.members[id].incoming
+		incoming.step(now)
+		switch {
+		case stage != medium.NotCalled:
+			called = append(called, id)
+		case mayCall && incoming.isDeaf && reach[id].IsRouted():
+			stage = medium.Overdue
+		default:
 			continue
 		}
-		called = append(called, id)
 		r := reach[id]
 		if stage == medium.Lost {
 			r = medium.Reach{State: medium.ReachDown, Source: medium.SourceRollCall}

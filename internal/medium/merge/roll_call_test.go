@@ -22,6 +22,7 @@ type caller struct {
 	hasLost bool // its peer, at any time
 
 	off, linked, routerSilent, ospfdHangs bool
+	firewalled, deaf                      bool // it receives no acknowledgments; no LSAs of its peer
 }
 
 // pair is two callers, and the network between them.
@@ -97,7 +98,7 @@ func (c *caller) flood(call medium.RollCall) {
 		if !c.ospfdHangs {
 			c.hear(event)
 		}
-		if !c.ospfdHangs && !p.loseLSAs {
+		if !c.ospfdHangs && !p.loseLSAs && !c.peer.deaf {
 			c.peer.hear(event)
 		}
 	})
@@ -115,6 +116,9 @@ func (p *pair) run(d time.Duration) {
 		}
 		for _, c := range []*caller{p.a, p.b} {
 			c.apply(c.Tick(p.now))
+			if !c.firewalled {
+				c.RouterAcknowledged(p.now)
+			}
 			if !c.routerSilent && len(c.RoutersToProbe()) > 0 {
 				c.apply(c.RouterResponded(p.now))
 			}
@@ -188,6 +192,22 @@ func TestLiveMemberRepliesDespiteLostLSAs(t *testing.T) {
 	})
 }
 
+func TestDeafMemberIsOverdueBeforeItTakesOver(t *testing.T) {
+	eachPair(t, func(p *pair) {
+		p.b.deaf = true
+		p.a.link(false)
+		p.b.link(false)
+		p.run(3 * time.Second)
+		p.wantStage(medium.Overdue)
+		p.wantNoLoss()
+		p.wantStage(medium.Overdue)
+		p.b.deaf = false
+		p.a.flood(p.a.record.Node.RollCall)
+		p.run(time.Second)
+		p.wantStage(medium.NotCalled)
+	})
+}
+
 func TestCallStartsOverAfterAGap(t *testing.T) {
 	gaps := map[string]func(*pair){
 		"stall": func(p *pair) { p.now += 2*time.Second + p.upTo(time.Minute) },
@@ -225,6 +245,7 @@ func TestSilenceProvesNothing(t *testing.T) {
 			p.a.hear(old)
 		},
 		"with a silent router":   func(p *pair) { p.a.routerSilent = true },
+		"behind a firewall":      func(p *pair) { p.a.firewalled = true },
 		"with only members near": func(p *pair) { p.a.hear(medium.Links{Neighbors: []medium.Neighbor{{ID: other}}}) },
 		"while ospfd hangs here": func(p *pair) { p.a.ospfdHangs = true },
 		"without ospfd here":     func(p *pair) { p.a.hear(medium.Down{Err: io.EOF}) },

@@ -181,7 +181,9 @@ func (an *announcement) answered(err error, stale bool) (news bool) {
 // due again. missed means that ospfd had all of them, so any line entered had been removed externally.
 func (a *Announcer) setMetrics(due map[netip.Addr]*announcement, missed bool) {
 	metrics, from := map[netip.Prefix]uint32{}, a.metrics.from
+	isUrgent := false // a guard must precede the rival's route
 	for addr, an := range due {
+		isUrgent = isUrgent || an.guard.metric != 0
 		metrics[netip.PrefixFrom(addr, addr.BitLen())] = an.set
 	}
 	a.metrics.busy = true
@@ -190,6 +192,9 @@ func (a *Announcer) setMetrics(due map[netip.Addr]*announcement, missed bool) {
 		defer cancel()
 		began := time.Now()
 		typed, err := a.redist.SetMetrics(ctx, metrics)
+		if isUrgent && err == nil && len(typed) > 0 {
+			err = a.redist.ApplyMetrics(ctx)
+		}
 		resume := clock.SinceBoot() + time.Since(began)
 		a.jobs.add(func() {
 			a.metrics.busy, a.metrics.resume = false, resume

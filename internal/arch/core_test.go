@@ -22,7 +22,7 @@ import (
 var layers = map[string]string{
 	"node/membership": `
 		snapshot configure reach record expiry
-		confirmation identity absence hold network address unit roll_call view`,
+		confirmation identity absence hold network address unit partition roll_call view`,
 	"node": `
 		adopt snapshot settled_address fitness explain command output node input confirm
 		resume last_resort probation stop_failure move

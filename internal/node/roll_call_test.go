@@ -25,10 +25,11 @@ func (h *host) rollCall(stage string, services []string) {
 
 // setRouters makes a host take part in roll calls, at a site with that many routers.
 func (h *host) setRouters(count string) {
-	var err error
-	if h.routers, err = strconv.Atoi(count); err != nil {
+	routers, err := strconv.Atoi(count)
+	if err != nil {
 		panic(err)
 	}
+	h.routers = routers
 	h.step(node.Medium{Event: medium.RollCall{Number: 1}})
 	h.w.topology(0)
 }

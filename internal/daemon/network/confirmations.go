@@ -68,6 +68,7 @@ func (n *Network) Observe(events []node.Input) (others []node.Input) {
 		}
 		if isMedium {
 			n.remote.outdate()
+			n.noteMove(m.Event)
 		}
 		others = append(others, in)
 	}

@@ -28,13 +28,18 @@ const (
 // prober schedules the probes, and decides what to publish. It does no I/O, and the loop owns it.
 type prober struct {
 	services map[string]*observed
+	moves    map[string]*move // by service; see first_probe.go
 	inFlight int
 	results  chan roundResult // buffered until the next tick, so that no result wakes the loop
 	alarms   subsystem.AlarmSet
 }
 
 func newProber() *prober {
-	return &prober{services: map[string]*observed{}, results: make(chan roundResult, maxInFlight)}
+	return &prober{
+		services: map[string]*observed{},
+		moves:    map[string]*move{},
+		results:  make(chan roundResult, maxInFlight),
+	}
 }
 
 // subject is a service whose addresses may be probed.
@@ -59,6 +64,7 @@ type definition struct {
 type observed struct {
 	subject
 	current, published medium.ProbeResults
+	announcedClaim     uint64 // the last that noteMove has seen
 
 	begunAt  time.Duration // of the last round; 0: none for this holder
 	inFlight bool
@@ -109,7 +115,7 @@ func (o *observed) follow(s subject) {
 			proven = medium.Probes{}
 		}
 		*o = observed{
-			published: o.published, inFlight: o.inFlight, answer: o.answer,
+			published: o.published, inFlight: o.inFlight, answer: o.answer, announcedClaim: o.announcedClaim,
 			current: medium.ProbeResults{Claim: s.claim, Proven: proven},
 		}
 		if s.holder != 0 {
@@ -228,8 +234,12 @@ func (t *prober) changes() (inputs []node.Input, onlyConfirm bool) {
 		return 1
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(calm(a), calm(b)), cmp.Compare(a, b)) })
+	return t.publish(names[:min(len(names), changesAtOnce)])
+}
+
+func (t *prober) publish(names []string) (inputs []node.Input, onlyConfirm bool) {
 	onlyConfirm = true
-	for _, name := range names[:min(len(names), changesAtOnce)] {
+	for _, name := range names {
 		o := t.services[name]
 		onlyConfirm = onlyConfirm && addsSuccesses(o.current, o.published)
 		o.published = o.current

@@ -106,11 +106,9 @@ func (n *Network) subjects() map[string]subject {
 // stepProbes processes the results of the last second, begins the probes that are due, and publishes changes.
 func (n *Network) stepProbes(now time.Duration) {
 	t := n.prober
-	// While this node owns the addresses, as in a trial, it would answer its own probes.
-	outside := func(name string) bool { return !n.applied.routes[name].Owned }
 	for len(t.results) > 0 {
 		r := <-t.results
-		if !outside(r.service) {
+		if !n.isOutside(r.service) {
 			r.up, r.failed = medium.Probes{}, medium.Probes{}
 		}
 		if n.gateway.Load().Lossy() { // this node's own link may have lost the probes
@@ -118,7 +116,7 @@ func (n *Network) stepProbes(now time.Duration) {
 		}
 		t.record(r)
 	}
-	for _, name := range t.due(now, outside) {
+	for _, name := range t.due(now, n.isOutside) {
 		s, r := n.host.Config().Service(name), roundResult{service: name, subject: t.services[name].subject}
 		checks := n.targets[name].checks
 		doubtful := t.services[name].doubtfulRoutes(s.Addresses)
@@ -127,17 +125,25 @@ func (n *Network) stepProbes(now time.Duration) {
 			t.results <- n.probeRound(s, checks, r)
 		}()
 	}
-	if inputs, onlyConfirm := t.changes(); len(inputs) > 0 {
-		n.remember(inputs)
-		n.host.Step(inputs...)
-		if onlyConfirm {
-			n.noteConfirmation()
-		} else {
-			n.host.Changed()
-		}
-	}
+	n.publishProbes(t.changes())
 	n.checkSilent()
 	n.responses.saveIfDue(now)
+}
+
+// isOutside is false while this node owns the addresses, as in a trial, and would answer its own probes.
+func (n *Network) isOutside(name string) bool { return !n.applied.routes[name].Owned }
+
+func (n *Network) publishProbes(inputs []node.Input, onlyConfirm bool) {
+	if len(inputs) == 0 {
+		return
+	}
+	n.remember(inputs)
+	n.host.Step(inputs...)
+	if onlyConfirm {
+		n.noteConfirmation()
+	} else {
+		n.host.Changed()
+	}
 }
 
 // remember keeps the successes among the results that are published.

@@ -82,6 +82,7 @@ type TCP interface {
 	Version() string
 	Sockets(appendTo []tickle.Connection) ([]tickle.Connection, error)
 	Tickle([]tickle.ACK) error
+	Abort(lost map[netip.Addr]bool) error
 }
 
 // Systemd is the connection to systemd; see systemd.LazyBus.

@@ -1,12 +1,14 @@
 package daemontest
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"net/netip"
 	"path/filepath"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -19,6 +21,7 @@ type waitingClient struct {
 	address         netip.Addr
 	holder, standby *member
 	isReset         atomic.Bool
+	isAborted       atomic.Bool // the server's end
 }
 
 func newWaitingClient(t *testing.T, f Features, keys string) *waitingClient {
@@ -40,7 +43,7 @@ func newWaitingClient(t *testing.T, f Features, keys string) *waitingClient {
 	}
 	w.standby = w.otherServer(w.holder)
 	at := netip.AddrPortFrom(w.address, 5432)
-	_, err := w.holder.Host.Spawn().ListenFree(at)
+	listener, err := w.holder.Host.Spawn().ListenFree(at)
 	w.must(err)
 	dialer := &net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Idle: time.Hour}}
 	conn, err := w.Client.Spawn().Dial(t.Context(), dialer, "tcp", at.String())
@@ -49,6 +52,13 @@ func newWaitingClient(t *testing.T, f Features, keys string) *waitingClient {
 	go func() {
 		_, err := conn.Read(make([]byte, 1))
 		w.isReset.Store(err != nil)
+	}()
+	served, err := listener.Accept()
+	w.must(err)
+	t.Cleanup(func() { served.Close() })
+	go func() {
+		_, err := served.Read(make([]byte, 1))
+		w.isAborted.Store(errors.Is(err, syscall.ECONNABORTED))
 	}()
 	return w
 }
@@ -63,6 +73,7 @@ func (w *waitingClient) awaitStandby() {
 
 func TestWaitingClientIsReset(t *testing.T) {
 	const goal = 300 * time.Millisecond
+	const linger = 300 * time.Millisecond // the former holder of a host route still responds, and cannot probe
 	events := []struct {
 		name   string
 		within time.Duration
@@ -73,7 +84,8 @@ func TestWaitingClientIsReset(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			go w.holder.Srrctl("move", "shop", w.standby.name)
 		}},
-		{"drain", 4 * time.Second, func(w *waitingClient) { go w.holder.Srrctl("drain") }},
+		{"drain", linger + goal, func(w *waitingClient) { go w.holder.Srrctl("drain") }},
+		{"trial move", linger + goal, func(w *waitingClient) { go w.holder.Srrctl("move", "--or-back", "shop", w.standby.name) }},
 		{"shutdown", time.Second, func(w *waitingClient) { w.holder.Signal() }},
 		{"power loss after a restart of the standby", goal, func(w *waitingClient) {
 			w.standby.Kill()
@@ -102,6 +114,40 @@ func TestWaitingClientIsReset(t *testing.T) {
 				t.Errorf("the client still waits, want a reset within %v", e.within)
 			}
 			time.Sleep(10 * time.Second) // for the command
+			if e.name == "shutdown" {
+				_ = w.holder.Wait()
+				w.must(w.holder.Start())
+				time.Sleep(5 * time.Second)
+			}
+			if w.holder.Host.On() && !w.isAborted.Load() {
+				t.Error("the former holder keeps its end, want it closed")
+			}
+		})
+	}
+}
+
+func TestSwitchOutageResetsClientOnlyIfTheAddressMoves(t *testing.T) {
+	for seed := range uint64(4) {
+		runCase(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			w := newWaitingClient(t, Features{}, "per-node: {n1: {preference: 200}}")
+			time.Sleep(2 * time.Second)
+			w.holder.Uplink.SetState(platformtest.DeadPort)
+			w.standby.Uplink.SetState(platformtest.DeadPort)
+			outage := 3*time.Second + time.Duration(random.Int64N(int64(time.Second)))
+			holderDies := seed == 0
+			if holderDies {
+				w.holder.Host.PowerOff()
+				outage += 10 * time.Second // longer than all rounds
+			}
+			time.Sleep(outage)
+			w.standby.Uplink.SetState(platformtest.LinkUp)
+			time.Sleep(700 * time.Millisecond)
+			w.holder.Uplink.SetState(platformtest.LinkUp)
+			time.Sleep(15 * time.Second)
+			if got := w.isReset.Load(); got != holderDies {
+				t.Errorf("after an outage of %v, the client is reset: %v, want %v", outage, got, holderDies)
+			}
 		})
 	}
 }
@@ -141,6 +187,9 @@ func TestWaitingClientIsNotTickled(t *testing.T) {
 			time.Sleep(30 * time.Second)
 			if got := w.standby.Host.Tickles(); got != 0 {
 				t.Errorf("%d tickle ACKs, want none", got)
+			}
+			if w.isAborted.Load() {
+				t.Error("the holder's end is closed, want it kept")
 			}
 		})
 	}

@@ -74,7 +74,7 @@ type Network struct {
 	withoutOSPF atomic.Bool                 // the peer links stand in for ospfd
 	gateway     atomic.Pointer[lan.Gateway] // nil unless the peers are the medium
 
-	listed chan map[netip.Addr]bool // capacity 1; see noteListed
+	listed chan listing // capacity 1; see noteListed
 
 	// The loop owns these.
 	applied     applied
@@ -89,6 +89,8 @@ type Network struct {
 	areaFaults  areaFaults
 	drains      drains
 	tickler     tickler
+	aborter     aborter
+	listing     listing
 	linkIDs     linkIDs
 	alarms      subsystem.AlarmSet
 	filterFault error       // why the OSPF API could not be closed again
@@ -102,7 +104,7 @@ func New(ctx context.Context, host subsystem.Host, opt Options) (n *Network, err
 	n = &Network{host: host, opt: opt, prober: newProber(), linkIDs: linkIDs{}, vty: vty.New(vty.Options{RunDir: c.Routing.VTY})}
 	n.responses = openResponses(c.Paths.State, c.Cluster, host.Log)
 	n.pathDoubted = make(chan struct{}, 1)
-	n.listed = make(chan map[netip.Addr]bool, 1)
+	n.listed = make(chan listing, 1)
 	n.tickler = tickler{host: host, table: tickle.NewTable()}
 	if err := n.installFilter(ctx); err != nil {
 		return n, err

@@ -76,7 +76,7 @@ func (n *Network) checkRemoteRoutes(now time.Duration) {
 // Applied passes the remote state to the announcer after the Set that checkRemoteRoutes has requested, because the
 // announcer compares the two. It also sends the tickle ACKs that are due.
 func (n *Network) Applied() {
-	n.tickler.step(n.tickleSchedule)
+	n.stepTickles()
 	if n.remote.unsent {
 		n.remote.unsent = false
 		n.ospf.SetRemote(n.remote.state)

@@ -90,7 +90,7 @@ func newRouted(t *testing.T) *routed {
 	host, loop := subsystemtest.New(t, &config.Config{Cluster: "c", Services: []config.Service{{Spec: service.Spec{Name: "web", Addresses: []netip.Addr{vip}}}}})
 	r := &routed{core: loop.Node, kernel: &fakeKernel{}}
 	r.Network = &Network{prober: newProber(), host: host, opt: Options{RouteAgain: func() { r.again = true }}, lsdb: newLSDBCache(loop.Config().Config, nil, nil, host.Log)}
-	r.listed = make(chan map[netip.Addr]bool, 1)
+	r.listed = make(chan listing, 1)
 	r.announcer = address.New(r.kernel, address.Options{Now: func() time.Duration { return r.kernel.clock }})
 	return r
 }

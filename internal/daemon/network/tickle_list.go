@@ -2,7 +2,9 @@ package network
 
 import (
 	"context"
+	"maps"
 	"net/netip"
+	"slices"
 	"time"
 
 	"srr/internal/base/clock"
@@ -27,20 +29,43 @@ type lister struct {
 	failing bool
 }
 
-// noteListed passes the addresses whose connections are listed to listConnections. It is called in the loop.
+// listing has the addresses whose connections are listed. Its maps are immutable.
+type listing struct {
+	announced map[netip.Addr]bool
+	settled   map[netip.Addr]bool
+	unsettled []netip.Addr // the rest of announced
+}
+
+// noteListed passes the listing to listConnections. It is called in the loop.
 func (n *Network) noteListed() {
-	announced := map[netip.Addr]bool{}
+	l := listing{announced: map[netip.Addr]bool{}, settled: map[netip.Addr]bool{}}
 	for a, w := range n.applied.wants {
-		if n.usesTickles(w) {
-			announced[a] = true
+		if !n.usesTickles(w) {
+			continue
+		}
+		l.announced[a] = true
+		if n.hasSettled(a) {
+			l.settled[a] = true
+		} else {
+			l.unsettled = append(l.unsettled, a)
 		}
 	}
+	n.listing = l
 	select {
 	case <-n.listed:
 	default:
 	}
-	n.listed <- announced
+	n.listed <- l
 }
+
+// noteSettled renews the listing when a move has become final, which changes no route.
+func (n *Network) noteSettled() {
+	if slices.ContainsFunc(n.listing.unsettled, n.hasSettled) {
+		n.noteListed()
+	}
+}
+
+func (n *Network) hasSettled(a netip.Addr) bool { return n.tickleSchedule(a) != tickle.Schedule{} }
 
 // peerLinks returns nil if OSPF is the only medium.
 func (n *Network) peerLinks() *peers.Medium {
@@ -59,21 +84,27 @@ func (n *Network) listConnections(ctx context.Context) {
 		return
 	}
 	l := lister{host: n.host}
-	var announced map[netip.Addr]bool
+	var announced, settled map[netip.Addr]bool
 	var tick <-chan time.Time // nil while there is nothing to list
+	share := func() { links.SetConnections(l.list.Current().WithSettled(settled)) }
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick:
-		case announced = <-n.listed:
+		case next := <-n.listed:
+			announced = next.announced
+			if !maps.Equal(settled, next.settled) {
+				settled = next.settled
+				share()
+			}
 			if tick != nil && !l.list.Withdraws(announced) {
 				continue
 			}
 		}
 		withdraws := l.list.Withdraws(announced)
 		if l.refresh(announced) {
-			links.SetConnections(l.list.Current())
+			share()
 		}
 		if withdraws {
 			clock.Pause(ctx, scanPause)

@@ -1,6 +1,9 @@
 package platformtest
 
 import (
+	"net/netip"
+	"syscall"
+
 	"srr/internal/routing/tickle"
 )
 
@@ -28,6 +31,16 @@ func (p tcpStack) Tickle(acks []tickle.ACK) error {
 		}
 		if c := client.kernel.connections()[tickle.Connection{Local: a.Remote, Remote: a.Local}]; c != nil {
 			c.timer.Reset(0)
+		}
+	}
+	return nil
+}
+
+func (p tcpStack) Abort(lost map[netip.Addr]bool) error {
+	defer p.lock()()
+	for ends, c := range p.kernel.connections() {
+		if lost[ends.Local.Addr()] {
+			c.fail(syscall.ECONNABORTED)
 		}
 	}
 	return nil

@@ -1,4 +1,4 @@
-// Package connections reports the open TCP connections and listeners of this host, and sends tickle ACKs.
+// Package connections reports the TCP connections and listeners of this host, and ends those of a moved address.
 package connections
 
 import (

@@ -36,11 +36,26 @@ func openConntrack() *netlink {
 // untrack deletes the entry that a tickle ACK has created in this host's firewall. That entry has this host as the
 // initiator, so the SYN of a client that reconnects from the same port, as NFS does, would be dropped as invalid.
 func untrack(conntrack *netlink, c tickle.Connection) {
+	request, tuple := entryRequest(c)
+	isOurs := false // the kernel also finds an entry that the client has initiated, which must stay
+	err := conntrack.call(conntrackGet, unix.NLM_F_ACK, request, func(entry []byte) { isOurs = bytes.Contains(entry, tuple) })
+	if err == nil && isOurs {
+		deleteEntry(conntrack, c)
+	}
+}
+
+// deleteEntry deletes the entry of a connection, whichever end has initiated it.
+func deleteEntry(conntrack *netlink, c tickle.Connection) {
+	request, _ := entryRequest(c)
+	_ = conntrack.call(conntrackDelete, unix.NLM_F_ACK, request, func([]byte) {}) // it may be gone already
+}
+
+func entryRequest(c tickle.Connection) (request, tuple []byte) {
 	family, source := byte(unix.AF_INET6), uint16(ctaIPv6Source)
 	if c.Local.Addr().Is4() {
 		family, source = unix.AF_INET, ctaIPv4Source
 	}
-	tuple := attribute(ctaTupleOrig,
+	tuple = attribute(ctaTupleOrig,
 		attribute(ctaTupleIP,
 			attribute(source, c.Local.Addr().AsSlice()),
 			attribute(source+1, c.Remote.Addr().AsSlice())),
@@ -48,10 +63,5 @@ func untrack(conntrack *netlink, c tickle.Connection) {
 			attribute(ctaProtoNum, []byte{unix.IPPROTO_TCP}),
 			attribute(ctaSourcePort, binary.BigEndian.AppendUint16(nil, c.Local.Port())),
 			attribute(ctaSourcePort+1, binary.BigEndian.AppendUint16(nil, c.Remote.Port()))))
-	request := append([]byte{family, unix.NFNETLINK_V0, 0, 0}, tuple...)
-	isOurs := false // the kernel also finds an entry that the client has initiated, which must stay
-	err := conntrack.call(conntrackGet, unix.NLM_F_ACK, request, func(entry []byte) { isOurs = bytes.Contains(entry, tuple) })
-	if err == nil && isOurs {
-		_ = conntrack.call(conntrackDelete, unix.NLM_F_ACK, request, func([]byte) {}) // it may be gone already
-	}
+	return append([]byte{family, unix.NFNETLINK_V0, 0, 0}, tuple...), tuple
 }

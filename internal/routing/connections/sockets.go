@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"strconv"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -53,22 +51,47 @@ func (TCP) Sockets(all []tickle.Connection) ([]tickle.Connection, error) {
 	}
 	defer diag.close()
 	table, _ := os.ReadFile("/proc/net/ip_vs") // missing without LVS
-	balanced := virtualServers(string(table))
-	request := make([]byte, diagRequestSize)
-	binary.NativeEndian.PutUint32(request[diagStatesAt:], awaitedStates)
-	err = diag.call(tcpDiagGetSock, unix.NLM_F_DUMP, request, func(m []byte) {
-		if len(m) < diagMessageSize {
-			return
+	balanced := parseLVS(string(table))
+	if len(balanced.byMark) > 0 {
+		if own, err := interfaceAddresses(); err != nil || balanced.marksFor(own) {
+			return all, err
 		}
-		c := tickle.Connection{Local: diagEndpoint(m[0], m[8:], m[4:]), Remote: diagEndpoint(m[0], m[24:], m[6:])}
-		if !balanced[c.Local] && !balanced[netip.AddrPortFrom(c.Local.Addr(), 0)] {
+	}
+	err = walkSockets(diag, awaitedStates, func(s socket) {
+		if c := s.connection(); !balanced.has(c.Local) {
 			all = append(all, c)
 		}
 	})
+	return all, err
+}
+
+// socket is an inet_diag_msg.
+type socket []byte
+
+func (s socket) family() byte { return s[0] }
+
+func (s socket) id() []byte { return s[4:52] }
+
+// isClosed reports whether no program has the socket, which then has no inode.
+func (s socket) isClosed() bool { return binary.NativeEndian.Uint32(s[68:]) == 0 }
+
+func (s socket) connection() tickle.Connection {
+	return tickle.Connection{Local: diagEndpoint(s.family(), s[8:], s[4:]), Remote: diagEndpoint(s.family(), s[24:], s[6:])}
+}
+
+// walkSockets visits the sockets in some states. Each is valid only during the call.
+func walkSockets(diag *netlink, states uint32, visit func(socket)) error {
+	request := make([]byte, diagRequestSize)
+	binary.NativeEndian.PutUint32(request[diagStatesAt:], states)
+	err := diag.call(tcpDiagGetSock, unix.NLM_F_DUMP, request, func(m []byte) {
+		if len(m) >= diagMessageSize {
+			visit(m)
+		}
+	})
 	if err != nil {
-		return nil, fmt.Errorf("list sockets, which needs the kernel module tcp_diag: %w", err)
+		return fmt.Errorf("list sockets, which needs the kernel module tcp_diag: %w", err)
 	}
-	return all, nil
+	return nil
 }
 
 func diagEndpoint(family byte, address, port []byte) netip.AddrPort {
@@ -77,25 +100,4 @@ func diagEndpoint(family byte, address, port []byte) netip.AddrPort {
 		a = netip.AddrFrom4([4]byte(address))
 	}
 	return netip.AddrPortFrom(a, binary.BigEndian.Uint16(port))
-}
-
-// virtualServers parses the lines "TCP  C0000250:0050 rr" and "TCP  [2001:0db8:…]:0050 rr". Port 0 means all ports.
-func virtualServers(table string) map[netip.AddrPort]bool {
-	all := map[netip.AddrPort]bool{}
-	for line := range strings.Lines(table) {
-		f := strings.Fields(line)
-		if len(f) < 2 || f[0] != "TCP" {
-			continue
-		}
-		colon := max(strings.LastIndexByte(f[1], ':'), 0)
-		host := strings.Trim(f[1][:colon], "[]")
-		a, _ := netip.ParseAddr(host) // an invalid one matches no socket
-		if v4, err := strconv.ParseUint(host, 16, 32); err == nil {
-			a = netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, uint32(v4))))
-		}
-		if port, err := strconv.ParseUint(f[1][colon+1:], 16, 16); err == nil {
-			all[netip.AddrPortFrom(a, uint16(port))] = true
-		}
-	}
-	return all
 }

@@ -30,7 +30,7 @@ func (TCP) Tickle(acks []tickle.ACK) (err error) {
 			err = cmp.Or(err, sendFrom(source, some, conntrack))
 		}
 	}
-	return err
+	return cmp.Or(err, abortOwnClients(acks))
 }
 
 // sendFrom keeps its socket only briefly, since a raw socket gets a copy of every segment for its address.

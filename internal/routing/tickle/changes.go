@@ -68,7 +68,7 @@ func Read(r io.Reader) ([]Change, error) {
 			return nil, fmt.Errorf("read connections: flag %d, want 0 or 1", b[0])
 		}
 		c := Connection{parseEndpoint(b[1:]), parseEndpoint(b[1+endpointSize:])}
-		if !c.isValid() {
+		if !c.isValid() && !c.isMark() {
 			return nil, errors.New("read connections: want two different unicast addresses of one family, with ports")
 		}
 		changes = append(changes, Change{c, b[0] == 1})

@@ -1,6 +1,7 @@
 package tickle
 
 import (
+	"maps"
 	"net/netip"
 	"time"
 )
@@ -17,7 +18,8 @@ const ended Stream = 0
 // Table has the connections of the other nodes.
 type Table struct {
 	addresses map[netip.Addr]*address
-	sizes     map[Stream]int // the entries of each stream, at most MaxConnections
+	sizes     map[Stream]int        // the entries of each stream, at most MaxConnections
+	settled   map[netip.Addr]Stream // the marks that TakeLost has yet to return
 }
 
 // address has the connections of one local address.
@@ -29,12 +31,16 @@ type address struct {
 
 // NewTable returns an empty table.
 func NewTable() *Table {
-	return &Table{addresses: map[netip.Addr]*address{}, sizes: map[Stream]int{}}
+	return &Table{addresses: map[netip.Addr]*address{}, sizes: map[Stream]int{}, settled: map[netip.Addr]Stream{}}
 }
 
 // Apply takes a message of a stream. Entries beyond the bounds are ignored.
 func (t *Table) Apply(from Stream, changes []Change) {
 	for _, c := range changes {
+		if c.isMark() {
+			t.applyMark(from, c.Local.Addr(), c.Open)
+			continue
+		}
 		a := t.addresses[c.Local.Addr()]
 		if a == nil && c.Open && len(t.addresses) < maxAddresses {
 			a = &address{lists: map[Stream]Set{}}
@@ -68,6 +74,7 @@ func (t *Table) End(now time.Duration, s Stream) {
 		t.drop(a, s)
 	}
 	delete(t.sizes, s)
+	maps.DeleteFunc(t.settled, func(_ netip.Addr, from Stream) bool { return from == s })
 }
 
 func (t *Table) add(a *address, s Stream, c Connection) {

@@ -101,6 +101,38 @@ func TestSuccessorKnowsTheConnectionsOfAnnouncedAndWithdrawnAddresses(t *testing
 	}
 }
 
+func TestAddressIsLostOnceWhileItIsSettledElsewhereAndReleased(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	table := NewTable()
+	stream := Stream(1)
+	var sent Set
+	isPending := false
+	for step := range 2000 {
+		switch random.IntN(5) {
+		case 0, 1:
+			next := Set{}.WithSettled(map[netip.Addr]bool{locals[1]: true, netip.MustParseAddr("fe80::1"): true})
+			receive(t, table, stream, Encode(sent, next))
+			isPending = isPending || sent == nil
+			sent = next
+		case 2:
+			receive(t, table, stream, Encode(sent, nil))
+			sent = nil
+			isPending = false
+		case 3:
+			table.End(0, stream)
+			stream++
+			sent = nil
+			isPending = false
+		}
+		isOwned := random.IntN(2) == 0
+		got := table.TakeLost(func(netip.Addr) bool { return isOwned })
+		if want := isPending && !isOwned; slices.Contains(got, locals[1]) != want {
+			t.Fatalf("step %d: lost %v, want a loss: %v", step, got, want)
+		}
+		isPending = isPending && isOwned
+	}
+}
+
 func TestOnlyChangesAreSent(t *testing.T) {
 	if got := len(Encode(clients(1000), clients(1001))); got != 2+changeSize {
 		t.Errorf("%d bytes, want one change", got)

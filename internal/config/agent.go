@@ -47,6 +47,7 @@ func (v *validator) checkAgentKeys(s *ServiceSection) {
 	if v.has(&s.Preflight) {
 		v.program(&s.Preflight, s.Preflight)
 	}
+	v.checkComparedFiles(s)
 	kind := append(given, &kinds.Kind{})[0]
 	v.ocf(s, kind)
 	hasPIDFile := func(k *kinds.Kind) bool { return k.Scripts || k.PIDFile }

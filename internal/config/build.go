@@ -201,6 +201,8 @@ func (v *validator) service(name string) Service {
 		Agent:         v.agent(name, s),
 		Publish:       s.Publish,
 		Preflight:     s.Preflight,
+		Files:         comparedFiles(s.Files),
+		IsStorage:     s.isStorage(),
 		OutsideProbes: s.ProbeFromStandbys,
 		EarlyAddress:  s.EarlyAddress,
 		TickleACKs:    s.TickleACKs,

@@ -166,6 +166,10 @@ type Service struct {
 	Publish []string
 	// Preflight is the program that tests the application's configuration, absolute, and its arguments.
 	Preflight []string
+	// Files are the paths that the nodes compare.
+	Files ComparedFiles
+	// IsStorage: the service mounts or activates storage.
+	IsStorage bool
 	// DNSUpdate is the record that primitive publish maintains instead; nil: none.
 	DNSUpdate *dnsupdate.Record
 	// EarlyAddress is as routing.Want.Early.

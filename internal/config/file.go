@@ -225,6 +225,8 @@ type ServiceSection struct {
 	Check CheckSection `yaml:"check" pernode:"yes"`
 	// Program, with arguments, that tests the application's own configuration, such as `[/usr/sbin/nginx, -t]`. It runs as root every 30 s while this node is a standby, and must exit with 0 within 10 s. A failure is [reported](operating.md#the-preflight), and does not prevent a start.
 	Preflight []string `yaml:"preflight" pernode:"yes"`
+	// Files and directories that the nodes [compare](operating.md#files-that-differ), in addition to those of a `unit`, such as `[/etc/nginx, "!/etc/nginx/local.conf"]`. A leading `!` excludes a path, and needs quotes. With this key, a difference is a warning. It never prevents a start.
+	Files []string `yaml:"files"`
 	// How long each action may take before it is killed.
 	Timeouts TimeoutsSection `yaml:"timeouts" pernode:"yes"`
 	// Restarts on the same node before the service fails over. The first is immediate; the second waits 1 s, the third 2 s, and any further one 4 s.

@@ -45,6 +45,7 @@ func (v *validator) storageUse() {
 		for _, name := range v.names {
 			if s := v.file.Services[name]; s.Group == group && !v.broken[s] {
 				v.preflightOnStorage(s, mounts)
+				v.filesOnStorage(s, mounts)
 				if !beneath[name] && len(top) > 0 {
 					v.startsAfterStorage(name, top)
 				}

@@ -195,6 +195,18 @@ var (
 		Means: "Another node has a different health check for the service.",
 		Do:    "Nothing, if that is intended. Otherwise correct `check`, under `per-node` or in that node's files.",
 	})
+	FilesDiffer = declare(Kind{
+		Code: "files-differ", Severity: Warning, Derived: true,
+		Advice: `make the nodes the same, or add "!PATH" to the key files if a file differs on purpose`,
+		Means:  "A file or the user of a service with the key `files` [differs between its nodes](operating.md#files-that-differ).",
+		Do:     "Copy the correct version, which need not be the newer one, or exclude the path. Failovers are not prevented.",
+	})
+	FilesUnchecked = declare(Kind{
+		Code: "files-unchecked", Severity: Warning, Derived: true,
+		Advice: `correct the cause or the key files, where "!PATH" excludes a path`,
+		Means:  "Files of a service with the key `files` cannot be [compared](operating.md#files-that-differ).",
+		Do:     "Correct what the message names, or exclude the path.",
+	})
 	Colocated = declare(Kind{
 		Code: "colocated", Severity: Notice, Derived: true,
 		Means: "The service or group shares a node with a service that it avoids.",

@@ -26,7 +26,7 @@ type Problem struct {
 	Absent string `json:"absent,omitempty"`
 	// CausedBy is set if the problem is only a consequence. It lists the values of Absent of its causes.
 	CausedBy []string `json:"caused_by,omitempty"`
-	// Planned: it belongs to a planned interruption, and is not notified.
+	// Planned: it belongs to a planned interruption, or may belong to a rollout of files, and is not notified.
 	Planned bool `json:"planned,omitempty"`
 	// Protection: the service is not affected yet, but a failover would be.
 	Protection bool `json:"protection,omitempty"`

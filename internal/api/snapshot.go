@@ -41,6 +41,8 @@ type Snapshot struct {
 	Shutdown ShutdownProgress `json:"shutdown,omitzero"`
 	// Reboots are the requests to reboot that the responding node holds.
 	Reboots []Reboot `json:"reboots,omitempty"`
+	// Drift has the services whose files differ between their nodes, by name.
+	Drift []Drift `json:"drift,omitempty"`
 }
 
 // Tolerance returns ToleranceSeconds as a duration.

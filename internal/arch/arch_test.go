@@ -16,6 +16,7 @@ var pure = []string{
 	"alarm",
 	"base/compat", "base/routerid", "base/timerheap", "base/tolerance",
 	"doctor",
+	"drift",
 	"fencing/watchdog", "fencing/watchdog/watchdogtest",
 	"lease", "lease/driver",
 	"medium", "medium/merge", "medium/ospf/opaque", "medium/peers/protocol", "medium/signed",
@@ -39,7 +40,7 @@ var sharedTypes = []string{"api", "routing"}
 // folderLayers orders the folders of internal/. Besides pure packages and shared types, a package may import only from its own
 // folder and from earlier layers. So the folders of one layer are independent of each other.
 var folderLayers = [][]string{
-	{"alarm", "arch", "base", "ospf", "service"},
+	{"alarm", "arch", "base", "drift", "ospf", "service"},
 	{"node"},
 	{"frr", "identity", "journal"},
 	{"doctor", "status", "transport"},

@@ -44,9 +44,11 @@ this node and has a status action, that action is also run.`,
 			return writeJSON(a.Out, struct {
 				*api.Service
 				Status *api.Output `json:"status,omitempty"`
-			}{svc, live}, "  ")
+				Drift  *api.Drift  `json:"drift,omitempty"`
+			}{svc, live, s.DriftOf(svc.Name)}, "  ")
 		}
 		a.print.printService(&s, svc)
+		a.print.printDrift(s.DriftOf(svc.Name))
 		if live != nil {
 			a.print.heading("Status")
 			a.print.printOutput(live, s.At)
@@ -54,6 +56,19 @@ this node and has a status action, that action is also run.`,
 		return nil
 	}
 	return cmd
+}
+
+func (p *printer) printDrift(d *api.Drift) {
+	if d == nil {
+		return
+	}
+	p.heading("Files")
+	for _, f := range d.Findings {
+		p.line(text(f.Text))
+	}
+	if more := d.Total - len(d.Findings); more > 0 {
+		p.line(textf("and %d more", more))
+	}
 }
 
 // liveStatus runs the status primitive. A failure is returned as its output.

@@ -25,7 +25,8 @@ It is protected if a standby has shown that it would take over. An anycast servi
 served if one instance is, and protected if it survives the loss of any one node.
 Without recent evidence the answer is unknown. "Nothing is wrong" needs a positive answer
 for every service, and a response from each address to a standby or a witness. "Not
-verified" names the addresses without one; it does not change the exit code.
+verified" names the addresses without one; it does not change the exit code. Nor does a
+"Note", which names files that differ between the nodes of a service without the key files.
 
 With --exit-code, the exit code is 5 if a problem is critical or degraded. A deliberate
 stop, drain or maintenance does not count as a problem, nor does evidence that is
@@ -79,6 +80,7 @@ func (p *printer) printStatus(s *api.Snapshot, problems []api.Problem) {
 	p.printHead(s)
 	fmt.Fprintln(p.w)
 	p.printProblems(s, problems)
+	p.printDriftNotes(diagnosis.DriftNotes(s))
 	p.heading("Nodes")
 	p.printNodes(s)
 	p.printRedundancy(s)
@@ -128,6 +130,15 @@ func (p *printer) printUnverified(u *diagnosis.Unverified) {
 	p.line(in(yellow, "Not verified: "), text(u.String()+"."))
 	if u.Advice != "" {
 		p.line(in(faint, "-> "+u.Advice))
+	}
+}
+
+func (p *printer) printDriftNotes(notes []string) {
+	for _, note := range notes {
+		p.line(in(yellow, "Note: "), text(note+"."))
+	}
+	if len(notes) > 0 {
+		p.line(in(faint, "-> "+diagnosis.DriftAdvice))
 	}
 }
 

@@ -96,7 +96,7 @@ func (d *decoder) unsupported(n ast.Node) bool {
 	case *ast.AnchorNode, *ast.AliasNode, *ast.MergeKeyNode:
 		d.fail(n, "write the value out", "anchors, aliases and merge keys are not supported")
 	case *ast.TagNode, *ast.DirectiveNode:
-		d.fail(n, "write the plain value", "tags and directives are not supported")
+		d.fail(n, "write the plain value, in quotes if it begins with !", "tags and directives are not supported")
 	default:
 		return false
 	}

@@ -53,14 +53,15 @@ func countUp(s *api.Snapshot, problems []api.Problem) banner {
 
 // overviewData is the overview page: problems first, then the placement of services.
 type overviewData struct {
-	Banner   banner
-	Planned  string // names the services that an order interrupts
-	Snap     *api.Snapshot
-	Problems []problemRow
-	Services []serviceRow
-	Disks    []*diskView
-	Machines *machineTable
-	Edit     bool // this user may add a service here
+	Banner     banner
+	Planned    string // names the services that an order interrupts
+	DriftNotes []string
+	Snap       *api.Snapshot
+	Problems   []problemRow
+	Services   []serviceRow
+	Disks      []*diskView
+	Machines   *machineTable
+	Edit       bool // this user may add a service here
 }
 
 // serviceRow is one service with its placement.
@@ -89,6 +90,7 @@ func (s *Server) overview(v *visit) (page, error) {
 	incidents := diagnosis.Fold(diagnosis.Problems(&v.snap))
 	d := overviewData{Banner: countUp(&v.snap, headlines(incidents)), Snap: &v.snap, Machines: machinesOf(v), Edit: s.mayEdit(v)}
 	d.Planned = diagnosis.PlannedHeadline(&v.snap)
+	d.DriftNotes = diagnosis.DriftNotes(&v.snap)
 	groups := groupMarks(&v.snap)
 	d.Problems = s.problemList(v, incidents, groups)
 	units := map[string]*api.Unit{}

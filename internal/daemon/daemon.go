@@ -12,6 +12,7 @@ import (
 	"srr/internal/api"
 	"srr/internal/api/apiserver"
 	"srr/internal/base/longlock"
+	"srr/internal/daemon/comparison"
 	"srr/internal/daemon/fencing"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/notices"
@@ -85,6 +86,7 @@ type parts struct {
 	fencing    *fencing.Fencing
 	notices    *notices.Notices
 	witnesses  *witnesses.Witnesses
+	comparison *comparison.Comparison
 	reboots    *reboots.Reboots
 	shared     *shared.Shared
 

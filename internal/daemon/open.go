@@ -13,6 +13,7 @@ import (
 	"srr/internal/api/apiserver"
 	"srr/internal/config"
 	"srr/internal/console/backend"
+	"srr/internal/daemon/comparison"
 	"srr/internal/daemon/fencing"
 	"srr/internal/daemon/network"
 	"srr/internal/daemon/notices"
@@ -164,6 +165,10 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 	d.witnesses = witnesses.New(d.host, witnesses.Options{Identity: store, Directory: d.pki.Directory, Probes: d.network})
 	d.reboots = reboots.New(d.host, c.Paths.State, d.witnesses.BootOf)
 	d.closers.addContext("reboots", d.reboots.Close)
+	d.comparison = comparison.New(d.host, comparison.Options{
+		Identity: store, Directory: d.pki.Directory, Agent: d.services.Agent,
+	})
+	d.comparison.Register(peerPort)
 	d.openAPI()
 	peerPort.Handle(apiserver.RelayPrefix+"/", d.server.Relayed())
 
@@ -176,6 +181,7 @@ func (d *Daemon) openSubsystems(ctx context.Context, c *config.Config, processes
 		{d.pki, 0},
 		{d.witnesses, 0},
 		{d.reboots, 0},
+		{d.comparison, 0},
 		{d.shared, time.Second},
 		{d.newConsole(c, peerPort), time.Second}, // A user who has stopped srrd in the console gets a response.
 		{d.notices, 4 * time.Second},             // It takes two seconds, unless a sink reads from a hung disk.

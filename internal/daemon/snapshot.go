@@ -218,6 +218,7 @@ func (d *Daemon) complete(s api.Snapshot) api.Snapshot {
 	s.ToleranceSeconds = d.config.Load().Tolerance.Seconds()
 	s.Shutdown = d.shutdown.shown
 	s.Reboots = d.reboots.View(&s)
+	s.Drift = d.comparison.View()
 	s.Alarms = slices.Concat(s.Alarms, d.syncAlarms())
 	return s
 }

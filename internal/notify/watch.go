@@ -59,11 +59,28 @@ type Watcher struct {
 }
 
 type key struct {
-	own  bool // known to this node alone
-	name string
-	// belowMin tracks the minimum of an anycast service separately, since an unhealthy instance usually has degraded
-	// the service before.
-	belowMin bool
+	own    bool // known to this node alone
+	name   string
+	aspect aspect
+}
+
+// aspect separates the problems of a subject that must not hide each other.
+type aspect int
+
+const (
+	general       aspect = iota
+	belowMin             // of an anycast service, which an unhealthy instance usually has degraded before
+	comparedFiles        // they may differ for weeks
+)
+
+func aspectOf(p *api.Problem) aspect {
+	switch {
+	case p.BelowMin:
+		return belowMin
+	case p.Code == alarm.FilesDiffer, p.Code == alarm.FilesUnchecked:
+		return comparedFiles
+	}
+	return general
 }
 
 type subject struct {
@@ -198,7 +215,7 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot, own, cluster []api.
 	unsettled := w.expose(now, s, cluster)
 	for _, p := range cluster {
 		if !p.Protection || now >= w.exposed[p.Subject] {
-			note(key{name: p.Subject, belowMin: p.BelowMin}, p)
+			note(key{name: p.Subject, aspect: aspectOf(&p)}, p)
 		}
 	}
 	for _, p := range own {
@@ -213,8 +230,8 @@ func (w *Watcher) follow(now time.Duration, s *api.Snapshot, own, cluster []api.
 	}
 	for k, x := range w.subjects {
 		p, bad := worst[k]
-		isDown := down[k.name] != nil && !k.belowMin
-		awaitsProtection := unsettled[k.name] && !k.belowMin && x.now == degraded
+		isDown := down[k.name] != nil && k.aspect == general
+		awaitsProtection := unsettled[k.name] && k.aspect == general && x.now == degraded
 		lacksEvidence := diagnosis.Blind(s) || unknown[k.name] || awaitsProtection
 		mayPersist := !k.own && lacksEvidence
 		isMilderPhase := isDown && x.now == failed && p.Severity != api.Critical
@@ -325,10 +342,7 @@ func compareKeys(a, b key) int {
 	if a.own != b.own {
 		return map[bool]int{true: -1, false: 1}[a.own]
 	}
-	if a.name == b.name && a.belowMin != b.belowMin {
-		return map[bool]int{true: 1, false: -1}[a.belowMin]
-	}
-	return cmp.Compare(a.name, b.name)
+	return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.aspect, b.aspect))
 }
 
 // elect selects the speaker. If the previous one has failed and this node succeeds it, it repeats the notices that may

@@ -55,6 +55,7 @@ func Linux() *Platform {
 		OpenEnforcer:    func(o enforcer.Options) (Enforcer, []enforcer.Unit, error) { return enforcer.Open(o) },
 		DismissEnforcer: enforcer.Dismiss,
 
+		Root:           "/",
 		StateDisk:      journal.OSDisk{},
 		StorageWorkers: storagewitness.Helpers,
 	}

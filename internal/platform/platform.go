@@ -71,6 +71,8 @@ type Platform struct {
 	OpenEnforcer    func(enforcer.Options) (Enforcer, []enforcer.Unit, error)
 	DismissEnforcer func(dir string, log *slog.Logger)
 
+	// Root is the directory that stands for / in the comparison of the services' files.
+	Root string
 	// StateDisk stores the core's state and the votes.
 	StateDisk journal.Disk
 	// StorageWorkers returns the starter of the workers that access a storage witness, as storagewitness.Helpers does.

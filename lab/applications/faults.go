@@ -15,6 +15,7 @@ type fault struct {
 
 func (j *journey) faults() []fault {
 	return []fault{
+		{"edit standby", j.changeStandby},
 		{"move", j.move},
 		{"power cut", j.cutPower},
 		{"kill -9", j.crash},

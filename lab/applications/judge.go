@@ -33,9 +33,13 @@ func (j *journey) each(do func(*application) error) {
 
 // await is like each, but repeats try until it has succeeded once for each application.
 func (j *journey) await(ctx context.Context, try func(*application) error) {
+	j.awaitWithin(ctx, patience, try)
+}
+
+func (j *journey) awaitWithin(ctx context.Context, limit poll.Policy, try func(*application) error) {
 	waiting := j.remaining()
 	errs := map[*application]error{}
-	_ = patience.WaitTrue(ctx, "the applications", func() bool { // errs has the reasons
+	_ = limit.WaitTrue(ctx, "the applications", func() bool { // errs has the reasons
 		waiting = slices.DeleteFunc(waiting, func(a *application) bool {
 			errs[a] = try(a)
 			return errs[a] == nil
@@ -86,6 +90,9 @@ func (h *host) green(ctx context.Context) error {
 		if p.Severity != api.Notice && p.Code != "no-watchdog" {
 			return fmt.Errorf("%s reports of %s: %s [%s]", h.name, p.Subject, p.Text, p.Code)
 		}
+	}
+	if notes := diagnosis.DriftNotes(&snapshot); len(notes) > 0 {
+		return fmt.Errorf("%s finds differences between identical installations: %q", h.name, notes)
 	}
 	for _, s := range snapshot.Services {
 		if !s.Served.Green() || !s.Protected.Green() {

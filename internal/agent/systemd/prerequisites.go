@@ -56,7 +56,7 @@ type startFile struct {
 const environmentFile = "EnvironmentFile"
 
 func (p *prerequisites) validate(ctx context.Context) error {
-	if d := p.known; d != nil && d.current() && d.verify() == nil {
+	if d := p.known; d != nil && d.current(rereadAfter) && d.verify() == nil {
 		return nil
 	}
 	p.known = nil
@@ -70,13 +70,13 @@ func (p *prerequisites) validate(ctx context.Context) error {
 	return d.verify()
 }
 
-func (d *definition) current() bool {
+func (d *definition) current(maxAge time.Duration) bool {
 	for path, version := range d.versions {
 		if fileVersion(path) != version {
 			return false
 		}
 	}
-	return !d.pending && time.Since(d.read) < rereadAfter
+	return !d.pending && time.Since(d.read) < maxAge
 }
 
 func fileVersion(path string) int64 {
@@ -97,6 +97,14 @@ func (d *definition) watch(unit string, paths ...string) {
 	}
 }
 
+// watchLoaded is watch for the files that the properties of a unit name.
+func (d *definition) watchLoaded(unit string, p map[string]any) {
+	fragment, _ := p["FragmentPath"].(string)
+	dropIns, _ := p["DropInPaths"].([]string)
+	d.watch(unit, append([]string{fragment}, dropIns...)...)
+	d.pending = d.pending || p["NeedDaemonReload"] == true || p["LoadState"] != "loaded"
+}
+
 // add reads a unit, and then the units without which its start fails or achieves nothing.
 func (d *definition) add(ctx context.Context, b *Bus, unit string, seen map[string]bool) error {
 	p, err := b.readDefinition(ctx, unit)
@@ -104,9 +112,7 @@ func (d *definition) add(ctx context.Context, b *Bus, unit string, seen map[stri
 		return err
 	}
 	list := func(name string) []string { v, _ := p[name].([]string); return v }
-	fragment, _ := p["FragmentPath"].(string)
-	d.watch(unit, append(list("DropInPaths"), fragment)...)
-	d.pending = d.pending || p["NeedDaemonReload"] == true || p["LoadState"] != "loaded"
+	d.watchLoaded(unit, p)
 	d.files = append(d.files, startFiles(unit, p)...)
 
 	pulls, parts := dependencies(p)

@@ -38,7 +38,8 @@ type Agent struct {
 	unit        string
 	membersFile string // "": the members are not kept for the next srrd
 	history     history
-	endsJobs    atomic.Bool // see agent.Request.EndsJob
+	endsJobs    atomic.Bool               // see agent.Request.EndsJob
+	files       atomic.Pointer[unitFiles] // nil: not read yet
 
 	mu          sync.Mutex
 	status      agent.Output

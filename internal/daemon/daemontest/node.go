@@ -89,6 +89,7 @@ func (n *Node) Start() error {
 	n.awaitExit()
 	s := &srrd{process: n.Host.Spawn(), exited: make(chan struct{})}
 	host := s.process.Platform(filepath.Join(n.runDir(), "cgroup"))
+	host.Root = n.Dir
 	s.boot, _ = host.BootID() // it never fails here
 	if previous := n.latest(); previous != nil && previous.boot != s.boot {
 		if err := os.RemoveAll(n.runDir()); err != nil {

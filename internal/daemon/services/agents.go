@@ -54,6 +54,9 @@ func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 	return next, errors.Join(errs...)
 }
 
+// Agent returns the agent of a configured service.
+func (sv *Services) Agent(name string) agent.Agent { return sv.agents.Load().byName[name] }
+
 // needsNoLease reads the configuration in force, since an agent outlasts a change of `exclusion`.
 func (sv *Services) needsNoLease(name string) bool {
 	s := sv.host.Config().Service(name)

@@ -119,6 +119,7 @@ func (p *Process) Platform(dir string) *platform.Platform {
 		OpenEnforcer:    p.openEnforcer,
 		DismissEnforcer: func(string, *slog.Logger) { (&enforcerClient{process: p}).Set(nil) },
 
+		Root:           dir,
 		StateDisk:      stateDisk{process: p},
 		StorageWorkers: p.storageWorkers,
 	}

@@ -64,6 +64,7 @@ func (v *view) findings() []finding {
 	for i := range v.Alarms {
 		all = append(all, v.alarmFinding(&v.Alarms[i]))
 	}
+	all = append(all, v.driftProblems()...)
 	return v.markPlanned(all)
 }
 

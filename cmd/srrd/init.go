@@ -53,7 +53,9 @@ refuses to create a CA if a peer of that cluster responds.
 With --shared the servers share their services, members and CA. Run init on the first
 server only; it prints a srrctl join command for each other one. Of three or more
 servers, the first three by name vote. To keep using ospfd, add --router-ids;
---frr-only sets up FRR beforehand, on each server.`,
+--frr-only sets up FRR beforehand, on each server. To correct a mistake before any other
+server has joined, stop srrd and repeat the command with --force: other peers, another
+cluster name or another service found the cluster anew. Later, init refuses other peers.`,
 		Example: `  srrd init
   srrd init --yes --cluster shop --service web --address 10.71.100.1 --kind make
   srrd init --yes --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2 \

@@ -24,6 +24,8 @@ type Source struct {
 	// not examine, and the files, units and images that the host lacks, are no errors, but are listed in
 	// Config.Unvalidated. See Recheck.
 	AtStart bool
+	// Unshared ignores the shared configuration on the disk, which is about to be replaced.
+	Unshared bool
 }
 
 // Load reads the main file at path and the conf.d directory beside it, and the shared configuration if the node has
@@ -58,6 +60,9 @@ func (s Source) load(ctx context.Context, path string) (*Config, error) {
 			}
 		}
 		local.texts[name] = string(text)
+	}
+	if s.Unshared {
+		return l.load(ctx, local, func(string) *Shared { return nil }, s.Prober)
 	}
 	return l.load(ctx, local, l.applied, s.Prober)
 }

@@ -19,6 +19,14 @@ import (
 // SharedDir is the directory in paths.pki that holds the state of a shared cluster.
 const SharedDir = "cluster"
 
+// The entries of paths.state that name the members.
+const (
+	// RosterFile has the nodes seen before. It is not part of state.jsonl, so that no claim waits for it, and older
+	// versions ignore it.
+	RosterFile = "nodes.json"
+	VotesDir   = "votes"
+)
+
 const (
 	sharedFile   = "applied.json"
 	sharedCopy   = sharedFile + ".copy"

@@ -20,10 +20,6 @@ import (
 	"srr/internal/status/diagnosis"
 )
 
-// rosterName is the file of the nodes seen before. It is not part of state.jsonl, so that no claim
-// waits for it, and older versions ignore it.
-const rosterName = "nodes.json"
-
 type savedRoster struct {
 	Cluster string          `json:"cluster"`
 	Nodes   []status.Member `json:"nodes"`
@@ -36,7 +32,7 @@ type rosterFile struct {
 }
 
 func newRosterFile(dir, cluster string, log *slog.Logger) *rosterFile {
-	return &rosterFile{atomicfile.Background{Path: filepath.Join(dir, rosterName), Log: log}, cluster}
+	return &rosterFile{atomicfile.Background{Path: filepath.Join(dir, config.RosterFile), Log: log}, cluster}
 }
 
 func (f *rosterFile) read() ([]status.Member, error) {

@@ -72,6 +72,9 @@ type Status struct {
 // fileName of the state within its directory.
 const fileName = "state.jsonl"
 
+// Lock keeps other processes from opening the state in dir, until the file is closed.
+func Lock(dir string) (*os.File, error) { return atomicfile.Lock(filepath.Join(dir, "lock"), ErrInUse) }
+
 // Open reads the state in dir, which it makes with mode 0700 if need be, and
 // starts the writer. It syncs what it finds: a process that was killed between write and
 // fsync left data that can be read but would not survive a power cut. If that fails, the
@@ -80,7 +83,7 @@ func Open(dir string, log *slog.Logger, d Disk) (*Store, State, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, State{}, fmt.Errorf("open the state: %w", err)
 	}
-	lock, err := atomicfile.Lock(filepath.Join(dir, "lock"), ErrInUse)
+	lock, err := Lock(dir)
 	if err != nil {
 		return nil, State{}, fmt.Errorf("open the state in %s: %w", dir, err)
 	}

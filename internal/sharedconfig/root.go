@@ -86,6 +86,15 @@ func ReadArchive(b Batch, head history.ID) (*history.Trust, map[string]string, e
 
 // ReadTrust returns the trust in the stored history of a PKI directory.
 func ReadTrust(pki string) (*history.Trust, error) {
+	log, err := ReadLog(pki)
+	if err != nil {
+		return nil, err
+	}
+	return log.Trust(log.Head()), nil
+}
+
+// ReadLog returns the stored history of a PKI directory.
+func ReadLog(pki string) (*history.Log, error) {
 	s := newStore(pki)
 	batches, err := s.load()
 	anchor, _ := readAnchor(pki)             // it is optional
@@ -93,5 +102,5 @@ func ReadTrust(pki string) (*history.Trust, error) {
 	if log.Head() == nil || log.Entry(s.lastHead) == nil {
 		return nil, errors.Join(errors.New("this node has no intact history of a shared cluster"), err)
 	}
-	return log.Trust(log.Head()), nil
+	return log, nil
 }

@@ -37,7 +37,7 @@ type Voter struct {
 // OpenVoter loads the voter of this node, for which Config.Votes must hold. Votes of a later format are left
 // unchanged, and the error wraps votes.ErrLaterFormat.
 func OpenVoter(c *config.Config, p *platform.Platform, id *identity.Store, links transport.Links, log *slog.Logger) (*Voter, error) {
-	dir := filepath.Join(c.Paths.State, "votes")
+	dir := filepath.Join(c.Paths.State, config.VotesDir)
 	store, found, err := journal.Open(dir, log, p.StateDisk)
 	if err != nil {
 		return nil, fmt.Errorf("open the voting state of this node: %w", err)

@@ -44,6 +44,8 @@ type draft struct {
 
 	caCluster string          // of the CA whose certificates are on this host; empty: none
 	node      identity.Holder // this host's identity according to its certificates
+
+	mayRefound bool // this host's shared cluster is unused, and gives way to other arguments
 }
 
 // detectCA reads the certificates of this host: a new cluster that has a CA starts with signed records.
@@ -58,6 +60,8 @@ func (d *draft) detectCA(env Env) (err error) {
 	switch {
 	case d.node.Kind == identity.KindWitness:
 		return fmt.Errorf("this host's certificates are those of %s of cluster %s, which runs no services: its file needs only cluster, node: {name: %s} and the tolerance and quorum section of the other nodes", d.node, d.caCluster, d.node.Name)
+	case d.mayRefound:
+		d.node = identity.Holder{}
 	case d.node.Name != "":
 		fmt.Fprintf(env.Out, "This host's certificates are those of node %s (%s) of cluster %s.\n", d.node.Name, d.node.RouterID, d.caCluster)
 	case d.caCluster != "":

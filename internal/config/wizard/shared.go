@@ -1,6 +1,7 @@
 package wizard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +19,8 @@ import (
 	"srr/internal/sharedconfig/setup"
 )
 
-// initShared is Run for the first server of a shared cluster. Repeating it only prints new tokens.
+// initShared is Run for the first server of a shared cluster. Repeating it only prints new tokens, unless it corrects
+// a cluster that is still unused.
 func initShared(ctx context.Context, o Options, env Env) (err error) {
 	if o.Peers == "" || o.Join != "" {
 		return errors.New("--shared requires --peers, and is for the first server: the others run the srrctl join that it prints")
@@ -32,6 +34,8 @@ func initShared(ctx context.Context, o Options, env Env) (err error) {
 	if err != nil {
 		return err
 	}
+	existing, _ := sharedconfig.ReadLog(cmp.Or(env.PKI, identity.DefaultDir)) // Found refuses a damaged history.
+	d.mayRefound = o.Force && isUnused(existing)
 	c, files, err := d.composeShared(ctx, o, env)
 	if err != nil {
 		return err
@@ -40,14 +44,13 @@ func initShared(ctx context.Context, o Options, env Env) (err error) {
 	if d.serviceFile != "" {
 		docs = map[string]string{document.ServicePrefix + d.Service: string(files[d.serviceFile])}
 	}
-	if trust, _ := sharedconfig.ReadTrust(c.Paths.PKI); trust == nil {
-		err = d.foundCluster(ctx, c, docs, env)
-	} else if len(docs) > 0 {
-		fmt.Fprintf(env.Out, "The cluster exists, so --service is ignored: define %s with srrctl config apply FILE.\n", d.Service)
-		d.Service, d.Kind = "", ""
-	}
+	isNew, err := d.ensureCluster(ctx, c, docs, env)
 	if err != nil {
 		return err
+	}
+	if !isNew && len(docs) > 0 {
+		fmt.Fprintf(env.Out, "The cluster exists, so --service is ignored: define %s with srrctl config apply FILE.\n", d.Service)
+		d.Service, d.Kind = "", ""
 	}
 	d.serviceFile = ""
 	if err := d.write(files, env.Out); err != nil {
@@ -89,6 +92,7 @@ func (d *draft) composeShared(ctx context.Context, o Options, env Env) (c *confi
 	}
 	if err == nil && env.PKI != "" && c.Paths.PKI == identity.DefaultDir {
 		c.Paths.PKI = env.PKI
+		c.Paths.State = cmp.Or(env.State, c.Paths.State)
 	}
 	return c, files, err
 }
@@ -106,10 +110,43 @@ func (d *draft) ConsoleAddress() string {
 	return "" // The loader reports that this node is no peer.
 }
 
-// foundCluster creates the CA and the history. The first three servers are the voters.
-func (d *draft) foundCluster(ctx context.Context, c *config.Config, docs map[string]string, env Env) error {
+// ensureCluster creates the CA and the history, unless the host has a cluster that stays.
+func (d *draft) ensureCluster(ctx context.Context, c *config.Config, docs map[string]string, env Env) (isNew bool, _ error) {
+	existing, _ := sharedconfig.ReadLog(c.Paths.PKI)    // Found refuses a damaged history.
+	isReplaceable := d.mayRefound && isUnused(existing) // A node may have joined during the prompts.
+	if existing != nil && !isReplaceable {
+		return false, d.checkPeers(existing)
+	}
+	t, err := d.foundingTrust(c, env)
+	if err != nil {
+		return false, err
+	}
+	root := sharedconfig.Root{Cluster: c.Cluster, Author: c.Name, Summary: foundingSummary, Trust: t, Documents: docs}
+	vacant := func() error {
+		if p := respondingPeer(ctx, c, env); p != nil {
+			return fmt.Errorf("cluster %s already exists: %s responds at %s. Run srrctl node replace %s there, and the command that it prints here",
+				c.Cluster, p.Name, p.Address, c.Name)
+		}
+		return nil
+	}
+	if existing != nil {
+		if !differs(existing.Head(), root) {
+			return false, nil
+		}
+		if err := vacant(); err != nil {
+			return false, err
+		}
+		if err := setAside(c.Paths, existing.Head(), env.Out); err != nil {
+			return false, err
+		}
+	}
+	return true, setup.Found(c.Paths.PKI, root, vacant)
+}
+
+// foundingTrust returns the members of a new cluster. The first three servers are the voters.
+func (d *draft) foundingTrust(c *config.Config, env Env) (*history.Trust, error) {
 	if self, _ := c.Peer(c.Name); config.LocalPeer(c.Peers, env.Subnets) != c.Name {
-		return fmt.Errorf("this is not %s: no interface of this host has %s", c.Name, self.Address.Addr())
+		return nil, fmt.Errorf("this is not %s: no interface of this host has %s", c.Name, self.Address.Addr())
 	}
 	t := &history.Trust{}
 	for _, p := range c.Peers {
@@ -121,7 +158,7 @@ func (d *draft) foundCluster(ctx context.Context, c *config.Config, docs map[str
 		if !c.Direct {
 			m.RouterID = d.routerIDs[p.Name]
 			if m.RouterID == 0 || p.Name == c.Name && m.RouterID != c.RouterID {
-				return fmt.Errorf("--router-ids: this cluster uses OSPF; give the router ID of each peer, with %s=%s", c.Name, c.RouterID)
+				return nil, fmt.Errorf("--router-ids: this cluster uses OSPF; give the router ID of each peer, with %s=%s", c.Name, c.RouterID)
 			}
 		}
 		t.Members = append(t.Members, m)
@@ -129,13 +166,7 @@ func (d *draft) foundCluster(ctx context.Context, c *config.Config, docs map[str
 			t.Voters = append(t.Voters, p.Name)
 		}
 	}
-	root := sharedconfig.Root{Cluster: c.Cluster, Author: c.Name, Summary: "create the cluster", Trust: t, Documents: docs}
-	return setup.Found(c.Paths.PKI, root, func() error {
-		if p := respondingPeer(ctx, c, env); p != nil {
-			return fmt.Errorf("cluster %s already exists: %s responds at %s. Run srrctl node replace %s there, and the command that it prints here", c.Cluster, p.Name, p.Address, c.Name)
-		}
-		return nil
-	})
+	return t, nil
 }
 
 // inviteShared prints the command to run on each member that has not joined.

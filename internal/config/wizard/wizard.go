@@ -59,6 +59,7 @@ type Env struct {
 	Router   Router // the routing daemon of this host; nil: none was found
 	Subnets  []subnet.Connected
 	PKI      string // directory of certificates that srrctl ca or srrctl join made; empty: none
+	State    string // with PKI: replaces the default of paths.state
 	// ClusterAt returns the name of the cluster whose member responds at HOST:PORT, or "". If nil, no peer is
 	// contacted.
 	ClusterAt func(ctx context.Context, address string) string
@@ -148,7 +149,7 @@ func (d *draft) compose(ctx context.Context, o Options, env Env) (*config.Config
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := config.Load(ctx, o.File, config.Source{Overlay: files})
+	c, err := config.Load(ctx, o.File, config.Source{Overlay: files, Unshared: d.mayRefound})
 	if err != nil {
 		return nil, nil, fmt.Errorf("write %s: it would not be valid:\n%w", o.File, err)
 	}

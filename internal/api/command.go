@@ -105,6 +105,8 @@ type Reply struct {
 	Deferred bool `json:"deferred,omitempty"`
 	// Token admits the follower of a mirror. It is a secret, and neither logged nor shown again.
 	Token string `json:"token,omitempty"`
+	// Fill is the result of the first step of filling a mirror.
+	Fill *FillPlan `json:"fill,omitempty"`
 }
 
 // Refusal is the response to a command that a rule forbids. It is not a failure of the daemon. errors.As finds it in

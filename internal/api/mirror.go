@@ -15,6 +15,7 @@ const (
 	MirrorRemove  = "remove"  // remove a node's replica
 	MirrorUpgrade = "upgrade" // change to the latest on-disk format
 	MirrorGrow    = "grow"    // enlarge the disk, and its file system
+	MirrorFill    = "fill"    // a step of create with data from a directory
 
 	MirrorFollower = "follower" // admit, configure or remove the follower
 	MirrorFollow   = "follow"   // give a node's device to a follower of another site, and set all replicas aside
@@ -29,12 +30,14 @@ const (
 // MirrorChange requests an operation on a mirrored disk.
 type MirrorChange struct {
 	Service string `json:"service"`
-	// Do is one of create, adopt, add, accept, discard, remove, upgrade, grow, verify, stop-verify, forget-source, restore, follower and follow.
+	// Do is one of create, fill, adopt, add, accept, discard, remove, upgrade, grow, verify, stop-verify, forget-source, restore, follower and follow.
 	Do string `json:"do"`
 	// Node is the node whose replica is affected.
 	Node string `json:"node"`
 	// Make is the type of the file system that create makes; missing: none.
 	Make string `json:"make,omitempty"`
+	// Fill goes with the operation fill, which only root on a server may request.
+	Fill *Fill `json:"fill,omitempty"`
 	// Overwrite lets create and add use devices that contain data, and adopt replace an existing mirror.
 	Overwrite bool `json:"overwrite,omitempty"`
 	// Accepted confirms the data loss that accept causes, or the doubts of adopt. Without it, the response only describes them.
@@ -56,6 +59,9 @@ type MirrorChange struct {
 // CommandLine returns the change as srrctl arguments, including the flags that permit data loss.
 func (c *MirrorChange) CommandLine() string {
 	text := strings.TrimSpace("mirror " + c.Do + " " + Truncate(c.Service, MaxReason) + " " + Truncate(c.Node, MaxReason))
+	if c.Do == MirrorFill && c.Fill != nil {
+		text = "mirror create " + Truncate(c.Service, MaxReason) + " --fill (" + Truncate(c.Fill.Step, MaxReason) + ")"
+	}
 	if c.Overwrite {
 		text += " --overwrite"
 	}

@@ -25,7 +25,7 @@ var extensions = map[string][]func(*app, *command.Spec, *cobra.Command){
 	"undrain":         {(*app).takesNode},
 	"maintenance":     {(*app).takesNode},
 	"fence":           {(*app).fenceLists},
-	"mirror create":   {(*app).resyncWaits},
+	"mirror create":   {(*app).resyncWaits, (*app).fillsFromDirectory},
 	"mirror add":      {(*app).resyncWaits},
 	"mirror discard":  {(*app).resyncWaits},
 	"mirror verify":   {(*app).verifyWaits},

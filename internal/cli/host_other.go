@@ -7,6 +7,8 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+
+	"srr/internal/api"
 )
 
 // Where srrd does not run, srrctl is only a remote client. This file replaces the commands that work on a member's files.
@@ -18,6 +20,10 @@ type inspector *struct{}
 var inspectHost inspector
 
 func (*app) explainUnreachable(context.Context, error) {}
+
+func (a *app) createFilled(context.Context, api.MirrorChange, string) (api.Reply, error) {
+	return api.Reply{}, a.usage(errFillIsLocal)
+}
 
 func (a *app) token() *cobra.Command          { return a.needsHost("token") }
 func (a *app) join() *cobra.Command           { return a.needsHost("join") }

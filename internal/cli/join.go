@@ -70,6 +70,7 @@ CA, so the node accepts no other server.`,
 
 func (a *app) join() *cobra.Command {
 	var host memberFlags
+	var waits bool
 	c := &cobra.Command{
 		Use: "join [TOKEN]", Short: "Enroll this node with a token",
 		Long: `Generates this node's keys, obtains certificates from the node named in the token, and
@@ -78,6 +79,8 @@ be running; if it is, it reads the certificates within ten seconds.
 
 In a shared cluster it also writes srr.yaml unless that exists, and enables and starts
 srrd or srr-witness. The node then receives the services from the other servers.
+With --wait, a server waits until it hears all that have joined, and a witness until it
+votes and all voters respond. After 2 minutes it exits with 5.
 
 A host that does not meet the requirements of a server (kernel, control groups, systemd,
 and FRR in an OSPF cluster) is refused before the token is used. A witness has none. A
@@ -104,7 +107,10 @@ command line is visible to all users of the host and is saved in the shell histo
 				return err
 			}
 			if e.Welcome != nil {
-				return a.joinShared(cmd.Context(), &e, &host)
+				if err := a.joinShared(cmd.Context(), &e, &host); err != nil || !waits {
+					return err
+				}
+				return a.awaitJoined(cmd.Context(), e.Holder.Kind == identity.KindWitness)
 			}
 			if err := ca.WriteNode(a.pki, e.CA, e.List, e.Certificates, &e.Keys); err != nil {
 				return fmt.Errorf("the token is used up and its certificates are lost; create a new token: %w", err)
@@ -123,5 +129,7 @@ command line is visible to all users of the host and is saved in the shell histo
 		},
 	}
 	host.add(c, a)
+	c.Flags().BoolVar(&waits, "wait", false, "in a shared cluster, return when this member takes part")
+	c.MarkFlagsMutuallyExclusive("wait", "no-start")
 	return offline(c)
 }

@@ -34,6 +34,7 @@ type Record struct {
 	Sector int   `json:"sector,omitempty"`
 	Pad    int64 `json:"pad,omitempty"` // as in Geometry
 	// Adopted is the fingerprint of the device whose data the first replica keeps; empty: the mirror began without data.
+	// Without external metadata, it is the ID of the copy that has filled the device.
 	Adopted  string   `json:"adopted,omitempty"`
 	Follower Follower `json:"follower,omitzero"`
 	// History counts how often the disk has continued after it was superseded or restored.

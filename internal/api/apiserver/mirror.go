@@ -17,6 +17,21 @@ type MirrorAdmin interface {
 
 const maxFollowerSeconds = 30 * 24 * 3600
 
+// maxFillID keeps the record of a mirror short.
+const maxFillID = 16
+
+// isValidFill refuses Make, because the first primary would then erase the copy.
+func isValidFill(c *api.MirrorChange) bool {
+	switch f := c.Fill; {
+	case c.Make != "":
+		return false
+	case f.Step == api.FillStepCreate:
+		return f.ID != "" && len(f.ID) <= maxFillID && api.Printable(f.ID)
+	default:
+		return f.Step == api.FillStepPlan || f.Step == api.FillStepErase
+	}
+}
+
 func (s *Server) changeMirror(ctx context.Context, c *api.MirrorChange) (api.Reply, error) {
 	admin, able := s.quorumAdmin.(MirrorAdmin)
 	switch operations := command.MirrorOperations(); {
@@ -31,6 +46,12 @@ func (s *Server) changeMirror(ctx context.Context, c *api.MirrorChange) (api.Rep
 	case c.Do == api.MirrorRestore && !callerOf(ctx).mayActOnBehalf():
 		return api.Reply{}, &api.Refusal{
 			Rule: "mirror", Text: "only root on a server can consent to a restore", Advice: "run the command there, with sudo",
+		}
+	case (c.Do == api.MirrorFill) != (c.Fill != nil), c.Fill != nil && !isValidFill(c):
+		return api.Reply{}, invalidf("the operation fill needs a step: plan, erase, or create with the ID of the plan")
+	case c.Fill != nil && !callerOf(ctx).mayActOnBehalf():
+		return api.Reply{}, &api.Refusal{
+			Rule: "mirror", Text: "only root on a server can fill a disk", Advice: "run the command there, with sudo",
 		}
 	case !able || s.backend.Snapshot().Quorum == nil:
 		return api.Reply{}, errNoQuorum

@@ -23,8 +23,14 @@ var mirrorCommands = []*Spec{
 			Short: "Create the replicas of a new mirrored disk",
 			Long: `Creates a replica on the device of this node and of every other node that has the
 service. The initial resync begins when the service starts. A device that holds data is
-refused. To keep the data that a device has, use srrctl mirror adopt SERVICE.`,
-			Example: "  srrctl mirror create disk --ext4",
+refused. To keep the data that a device has, use srrctl mirror adopt SERVICE.
+
+With --fill, the new file system gets a copy of a directory before anything starts. Run
+it as root on the server that has the data. The directory must be unused, and its owners
+must have the same IDs on all nodes. If it is the mount point, it is renamed to
+DIRECTORY.old after the copy. After an interruption, repeat the command. --wait then also
+waits until the group is served and protected: for 5 minutes, or until --timeout.`,
+			Example: "  srrctl mirror create disk --ext4\n  srrctl mirror create disk --ext4 --fill /var/lib/postgresql --wait",
 		},
 		Params: []Param{
 			disk,
@@ -328,7 +334,7 @@ func MirrorOperations() (operations []string) {
 	for _, s := range mirrorCommands {
 		operations = append(operations, s.Request.(*api.MirrorChange).Do)
 	}
-	return append(operations, api.MirrorStopVerify, api.MirrorFollow)
+	return append(operations, api.MirrorStopVerify, api.MirrorFollow, api.MirrorFill)
 }
 
 // mirror returns one without replicas if the target is not a disk.

@@ -131,6 +131,12 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 		return err
 	}
 	job.room = func() (int64, error) { return st.localRoom(ctx, job) }
+	if c.Do == api.MirrorFill {
+		if reply, err = st.fillMirror(ctx, job); err != nil {
+			return api.Reply{}, refusedMirror(c.Service, err)
+		}
+		return reply, nil
+	}
 	inUse := slices.Contains([]string{api.MirrorAdd, api.MirrorDiscard, api.MirrorRemove, api.MirrorUpgrade}, c.Do)
 	if c.Do == api.MirrorUpgrade {
 		if err := st.mayUpgrade(ctx, c.Service); err != nil {
@@ -217,7 +223,9 @@ func retryRefused(ctx context.Context, tolerance time.Duration, query func() []e
 
 // localRoom has the mirror process examine the local device: srrd's unit denies srrd access to devices.
 func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
-	answers, failed := st.queryDevices(ctx, []string{st.host.Config().Name}, server.Request{Service: c.Service, Overwrite: c.Overwrite, Primary: true, External: c.spec.Metadata != ""})
+	answers, failed := st.queryDevices(ctx, []string{st.host.Config().Name}, server.Request{
+		Service: c.Service, Overwrite: c.Overwrite, Primary: true, External: c.spec.Metadata != "", Filled: c.Fill != nil,
+	})
 	if c.spec.Metadata != "" && failed[0] == nil && !answers[0].External {
 		return 0, errNoSurvey
 	}
@@ -344,14 +352,16 @@ func (st *Storage) refuseIfInUse(c *api.MirrorChange, inUse bool) error {
 	}
 	on := svc.Running()[0].Title()
 	r := &api.Refusal{Rule: "in-use", Text: on + " is the primary", Advice: "srrctl stop " + c.Service + ", and try again"}
+	erases := c.Do == api.MirrorCreate || c.Do == api.MirrorFill
+	creates := erases || c.Do == api.MirrorAdopt
 	switch {
 	case inUse:
 		r.Advice = "give the command on " + on + ": nothing has to stop for it"
 	case c.Do == api.MirrorAccept && !isSetAside(svc.Mirror, c.Node):
 		r.Text, r.Advice = r.Text+", and its replica is up to date: nothing has to be accepted", "srrctl show "+c.Service+" shows the state of the replicas"
-	case (c.Do == api.MirrorCreate || c.Do == api.MirrorAdopt) && !c.Overwrite:
+	case creates && !c.Overwrite:
 		r.Text, r.Advice = "it was created before, and "+r.Text, "srrctl show "+c.Service+" shows the state of the replicas"
-	case c.Do == api.MirrorCreate:
+	case erases:
 		r.Text, r.Advice = r.Text+", and --overwrite would erase all data on the disk", "if that is meant: "+r.Advice
 	}
 	return r
@@ -440,6 +450,9 @@ func (st *Storage) mirrorCreation(c *mirrorJob) (func(lease.Value) (string, erro
 	c.shown = mirror.Change{Node: c.Node, ID: r.Of(c.Node).ID}
 	if unfit == nil {
 		unfit = c.checkNodes(c.nodes[1:], r.Size)
+	}
+	if c.Fill != nil {
+		r.Adopted = c.Fill.ID
 	}
 	if c.latest && c.localLatest {
 		r.Upgrade()

@@ -111,6 +111,9 @@ func checkEmpty(f *os.File, path string, size int64, device bool) error {
 	if d := (&Disk{handle: handle{file: f}}); d.load(f) == nil {
 		return &ReplicaError{Path: path, Mirror: d.head.Mirror}
 	}
+	if _, isAbandonedFill := readFillMark(f); isAbandonedFill {
+		return nil
+	}
 	what := "data"
 	if device {
 		what = nameOf(path, what)
@@ -125,28 +128,26 @@ func Plan(size int64) (mirror.Geometry, error) { return mirror.NewGeometry(size,
 // overwrite the device may hold data. With h.Blank a block device is zeroed if that is quick; otherwise the header does
 // not get that flag.
 func Create(path string, h mirror.Head, overwrite bool) error {
-	f, device, err := open(path)
+	d, size, err := claimBare(path, h.Size)
 	if err != nil {
 		return err
 	}
-	defer f.Close()
-	size, err := sizeOf(f)
-	if err != nil {
-		return err
-	}
-	if err := Fit(path, size-header, h.Size); err != nil {
-		return err
-	}
+	defer d.file.Close()
 	if !overwrite {
-		if err := checkEmpty(f, path, size, device); err != nil {
+		if err := checkEmpty(d.file, path, size, d.block); err != nil {
 			return err
 		}
 	}
-	d := &Disk{handle: handle{file: f, path: path}, geometry: h.Geometry, bitmap: bitmap{dirty: mirror.All(h.Regions())}}
-	d.probe(f)
 	if err := d.wipe(size); err != nil {
 		return err
 	}
+	return d.initialize(h)
+}
+
+// initialize writes the header of a new replica.
+func (d *Disk) initialize(h mirror.Head) error {
+	d.geometry = h.Geometry
+	d.dirty = mirror.All(h.Regions())
 	h.Blank = h.Blank && d.blank(blankTime)
 	if err := d.createBitmap(); err != nil {
 		return err
@@ -162,6 +163,9 @@ func labels(size int64) []int64 {
 
 // wipe erases the labels that the host's tools probe for. A thin device gets no chunk at its end.
 func (d *Disk) wipe(size int64) error {
+	if err := d.eraseFill(); err != nil {
+		return err
+	}
 	if err := d.store(Aligned(header), 0); err != nil {
 		return err
 	}

@@ -42,8 +42,11 @@ func (l Location) Create(h mirror.Head, overwrite bool, m MetaDisk) error {
 }
 
 // Adopt is Create for a device whose data become those of the mirror. It must still be as in the Survey with that
-// fingerprint.
+// fingerprint. Without external metadata, the fingerprint is the ID of a complete fill.
 func (l Location) Adopt(h mirror.Head, fingerprint string, overwrite bool, m MetaDisk) error {
+	if l.Metadata == "" {
+		return adoptFilled(l.Device, h, fingerprint)
+	}
 	return l.createExternal(h, overwrite, m, func(s *Survey) (*Origin, error) {
 		if s.Fingerprint != fingerprint {
 			return nil, mirror.FaultForeign.Errorf("%s has changed since srrctl mirror adopt examined it", l.Device)

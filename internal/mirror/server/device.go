@@ -192,14 +192,19 @@ func (d *device) watch(wait func() error) {
 	}
 }
 
-// format creates a file system. One may exist already, from an interrupted attempt or on a device that was to be
-// overwritten. Only mkfs.xfs needs a flag to overwrite it.
+// format creates a file system.
 func format(path, file string, options []string) error {
-	args := []string{"-t", file}
-	if file == "xfs" {
+	return run("mkfs", MkfsArguments(path, file, options)...)
+}
+
+// MkfsArguments returns the arguments of mkfs for a new disk. A file system may exist already, from an interrupted
+// attempt or on a device that was to be overwritten. Only mkfs.xfs needs a flag to overwrite it.
+func MkfsArguments(device, fileSystem string, options []string) []string {
+	args := []string{"-t", fileSystem}
+	if fileSystem == "xfs" {
 		args = append(args, "-f")
 	}
-	return run("mkfs", slices.Concat(args, options, []string{path})...)
+	return slices.Concat(args, options, []string{device})
 }
 
 // link gives the device a stable name.

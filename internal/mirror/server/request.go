@@ -8,9 +8,11 @@ import (
 	"net/netip"
 	"time"
 
+	"srr/internal/api"
 	"srr/internal/base/sockets"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
+	"srr/internal/mirror/owners"
 	"srr/internal/transport"
 )
 
@@ -27,6 +29,10 @@ type Request struct {
 	Survey bool `json:",omitempty"`
 	// External: the mirror has external metadata.
 	External bool `json:",omitempty"`
+	// Filled: with Primary, the mount point may have files, since it may be the source of a fill.
+	Filled bool `json:",omitempty"`
+	// Owners: only their local IDs are wanted, and in Unfit why the disk could not be mounted.
+	Owners *api.Owners `json:",omitempty"`
 
 	OfPrimary *PrimaryRequest `json:",omitempty"`
 
@@ -49,6 +55,7 @@ type Response struct {
 	Restores  bool       `json:"restores,omitempty"` // with Inspection: it supports a restore from the follower
 	Candidate *Candidate `json:"candidate,omitempty"`
 
+	Owners     *api.Owners `json:"owners,omitempty"`     // versions that cannot fill a disk leave it nil
 	Inspection *Inspection `json:"inspection,omitempty"` // older versions leave it nil
 	Progress   *Progress   `json:"progress,omitempty"`   // for a PrimaryRequest
 	Source     *Source     `json:"source,omitempty"`     // with Inspection, from a version that can feed a follower
@@ -94,6 +101,9 @@ func (p *process) handleRequest(q *Request) reply {
 	if u == nil {
 		return reply{Error: "it does not have the disk configured"}
 	}
+	if q.Owners != nil {
+		return u.examineForFill(*q.Owners)
+	}
 	var a Response
 	var err error
 	switch {
@@ -109,6 +119,24 @@ func (p *process) handleRequest(q *Request) reply {
 	}
 	if err != nil {
 		return reply{Response: Response{Unfit: err.Error(), UnfitCode: mirror.CodeOf(err)}}
+	}
+	return reply{Response: a}
+}
+
+// examineForFill responds to Request.Owners.
+func (u *unit) examineForFill(wanted api.Owners) reply {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	local, err := owners.Local(ctx, wanted)
+	if err != nil {
+		return reply{Error: err.Error()}
+	}
+	u.mu.Lock()
+	use := u.desired.Use
+	u.mu.Unlock()
+	a := Response{Owners: &local}
+	if use.Mount != "" && errors.Is(use.checkHidden(), errNotEmpty) {
+		a.Unfit = "the mount point " + use.Mount + " is not empty: stop what uses it, and rename it"
 	}
 	return reply{Response: a}
 }
@@ -150,7 +178,7 @@ func (u *unit) examine(q *Request) (int64, error) {
 		}
 	}
 	if err == nil && q.Primary {
-		use.Covers = false // a new disk is empty, so the files would be missed
+		use.Covers = q.Filled // otherwise a new disk is empty, so the files would be missed
 		err = use.Check()
 	}
 	if err != nil {

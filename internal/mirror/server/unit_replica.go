@@ -108,7 +108,7 @@ func (u *unit) openDevice(w *DesiredMirror) error {
 	if d.Exposes() {
 		u.log.Warn("the thin pool of the replica does not zero new chunks, so zeros can turn into old data after a resync; run lvchange --zero y on the pool", "device", w.Device)
 	}
-	c := NewReplica(d, bootID(), u.superseded)
+	c := NewReplica(d, BootID(), u.superseded)
 	c.stalled.tolerate(w.Settings.Tolerance)
 	if u.gone { // The device may have lost power, and with it unflushed writes.
 		c.loseCache()
@@ -204,8 +204,8 @@ func create(w *DesiredMirror, r *mirror.Record, own *mirror.Replica) error {
 	return w.location().Create(h, overwrite, metaDisk)
 }
 
-// bootID returns the host's boot ID.
-func bootID() string {
+// BootID returns the host's boot ID.
+func BootID() string {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
 		panic("read the identity of this boot: " + err.Error()) // without it a replica cannot detect lost writes

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -35,6 +36,33 @@ func TestTutorial(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestTutorialProtectsADatabaseWithFourteenCommands(t *testing.T) {
+	sections, err := new(storageWitness).readSetup("../../docs/postgresql.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	commands := 0
+	files := 0
+	for _, section := range slices.DeleteFunc(sections, titled("Install")) {
+		for _, step := range section.Steps {
+			switch step.Action {
+			case manual.Write, manual.Append:
+				files++
+			case manual.Wait, manual.WaitGone:
+				t.Errorf("%s: the reader has to wait, want a command that does", step.Place)
+			default:
+				commands += len(step.Hosts) * strings.Count(step.Text, "\n")
+			}
+		}
+	}
+	if commands > 14 {
+		t.Errorf("the servers run %d commands in all, want at most 14", commands)
+	}
+	if files != 1 {
+		t.Errorf("files are edited %d times, want once", files)
 	}
 }
 

@@ -228,11 +228,12 @@ func (w *storageWitness) restart(name string) task {
 
 func (w *storageWitness) joinHost(ctx context.Context) error {
 	for _, step := range w.addHost {
+		step.Text = strings.Replace(step.Text, " --wait", "", 1) // It votes only when it has replaced the storage.
 		if err := w.step(ctx, step); err != nil {
 			return err
 		}
 	}
-	return nil
+	return w.await(ctx, "db1", "srrctl quorum", "3 of 3 voters answer")
 }
 
 // hostsVote waits until no server counts the storage witness as a voter.

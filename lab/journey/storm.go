@@ -82,9 +82,9 @@ func (s *storm) run(ctx context.Context, sections []manual.Section, faults []fau
 func (s *storm) hooks() map[string]hook {
 	return map[string]hook{
 		"Stop PostgreSQL": {after: func(ctx context.Context) error {
-			return inOrder(ctx, s.on("db1", "cd /; "+pgChecksums+" --enable "+ext4Mount+".old/15/main"), s.observe)
+			return inOrder(ctx, s.on("db1", "cd /; "+pgChecksums+" --enable "+ext4Mount+"/15/main"), s.observe)
 		}},
-		"Define the disk": {
+		"Define the group": {
 			before: s.onServers(fmt.Sprintf("echo ,%dKiB | sfdisk -q /dev/vdc; udevadm settle", xfsSize>>10)),
 			after:  s.retryScript("db1", "srrctl mirror create "+xfsMirror+" --xfs"),
 		},
@@ -92,22 +92,25 @@ func (s *storm) hooks() map[string]hook {
 	}
 }
 
-// stormSections is the setup of the tutorial with the second mirror in its configuration, which ends with the
-// first. That depends on the second, and so PostgreSQL does. A reload would refuse this change.
+// stormSections is the setup of the tutorial with the second mirror in its configuration. The first depends on the
+// second, and so PostgreSQL does. A reload would refuse this change.
 func stormSections(page string) ([]manual.Section, error) {
 	sections, err := setupSections(page, new(storm).hooks())
 	if err != nil {
 		return nil, err
 	}
+	const first = ext4Mount + "}\n"
+	second := fmt.Sprintf("    depends-on: [%s]\n  %[1]s: {group: pg, nodes: [db1, db2], mirror: {device: %s, mount: %s}}\n",
+		xfsMirror, xfsDevice, xfsMount)
 	for _, section := range sections {
 		for i, step := range section.Steps {
-			if step.Action == manual.Write && strings.HasSuffix(step.Text, ext4Mount+"}\n") {
-				section.Steps[i].Text += fmt.Sprintf("    depends-on: [%s]\n  %[1]s: {group: pg, nodes: [db1, db2], mirror: {device: %s, mount: %s}}\n", xfsMirror, xfsDevice, xfsMount)
+			if step.Action == manual.Write && strings.Contains(step.Text, first) {
+				section.Steps[i].Text = strings.Replace(step.Text, first, first+second, 1)
 				return sections, nil
 			}
 		}
 	}
-	return nil, fmt.Errorf("%s writes no configuration that ends with the mirror: restore it, or change the journey", page)
+	return nil, fmt.Errorf("%s writes no configuration with the mirror: restore it, or change the journey", page)
 }
 
 // startLoad moves half of the rows to XFS, and starts the clients.

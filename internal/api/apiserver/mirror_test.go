@@ -16,3 +16,11 @@ func TestOnlyRootConsentsToARestore(t *testing.T) {
 		}
 	}
 }
+
+func TestRemoteUsersCannotFillADisk(t *testing.T) {
+	ctx := WithCaller(t.Context(), Caller{Name: "admin", From: "192.0.2.9:50000"})
+	c := api.MirrorChange{Do: api.MirrorFill, Service: "disk", Fill: &api.Fill{Step: api.FillStepPlan}}
+	if _, err := new(Server).changeMirror(ctx, &c); err == nil || !strings.Contains(err.Error(), "only root") {
+		t.Errorf("got %v, want a refusal for lack of root", err)
+	}
+}

@@ -54,17 +54,32 @@ func (b *bed) expectCopy(want string) {
 	}
 }
 
-func fillFrom(dir string, flags ...string) []string {
-	return append([]string{"mirror", "create", service, "--fill", dir}, flags...)
+// fill returns the command, inside the first node.
+func (b *bed) fill(dir string, flags ...string) *exec.Cmd {
+	b.Helper()
+	argv := []string{labtest.Built("srrctl"), "mirror", "create", service, "--fill", dir}
+	cmd, err := b.Lab.Command(b.Ctx, first, append(argv, flags...)...)
+	b.Must(err)
+	return cmd
 }
 
-// fillWithFault has a script run after the real cp, in its place. The command must fail.
+func (b *bed) expectFill(code int, text, dir string, flags ...string) string {
+	b.Helper()
+	cmd := b.fill(dir, flags...)
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out), text) {
+		b.Fatalf("--fill %v: %v, want exit %d and %q:\n%s", flags, err, code, text, out)
+	}
+	return string(out)
+}
+
+// fillWithFault has a script run after the real cp. The command must fail.
 func (b *bed) fillWithFault(dir, script string) string {
 	b.Helper()
 	bin := b.TempDir()
 	b.Must(os.WriteFile(bin+"/cp", []byte("#!/bin/sh\n/bin/cp \"$@\"\n"+script+"\n"), 0o700))
-	cmd := labtest.SrrctlCommand(b.Ctx, b.Lab, first, fillFrom(dir, "--ext4")...)
-	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"))
+	cmd := b.fill(dir, "--ext4")
+	cmd.Env = append(cmd.Environ(), "PATH="+bin+":"+os.Getenv("PATH"))
 	out, err := cmd.CombinedOutput()
 	if err == nil {
 		b.Fatalf("with %q the command succeeds, want a failure: %s", script, out)
@@ -73,25 +88,28 @@ func (b *bed) fillWithFault(dir, script string) string {
 }
 
 func (b *bed) expectUnfitSourcesRefused(dir string) {
-	b.ExpectSrrctl(first, 2, "--ext4 or --xfs", fillFrom(dir)...)
-	b.ExpectSrrctl(first, 2, "the server that has the data", fillFrom(dir, "--ext4", "--on", second)...)
+	b.expectFill(2, "--ext4 or --xfs", dir)
+	b.expectFill(2, "the server that has the data", dir, "--ext4", "--on", second)
 
 	f, err := os.Open(dir + "/sub/table")
 	b.Must(err)
-	b.ExpectSrrctl(first, 4, "is in use by", fillFrom(dir, "--ext4")...)
+	b.expectFill(4, "is in use by", dir, "--ext4")
 	mapped, err := unix.Mmap(int(f.Fd()), 0, block, unix.PROT_READ, unix.MAP_SHARED)
 	b.Must(err, f.Close())
-	b.ExpectSrrctl(first, 4, "is in use by", fillFrom(dir, "--ext4")...)
+	b.expectFill(4, "is in use by", dir, "--ext4")
 	b.Must(unix.Munmap(mapped))
 
 	large := b.TempDir()
 	b.shell(`fallocate -l 65M "$1/table"`, large)
-	b.AwaitSrrctl(first, "does not fit", fillFrom(large, "--ext4")...) // once the second node is heard
-	b.Must(os.Truncate(large+"/table", 62<<20))                        // less than the device, more than its file system
-	b.ExpectSrrctl(first, 1, "does not fit", fillFrom(large, "--ext4")...)
+	b.AwaitNodeSrrctl(first, "mirror create disk --ext4 --fill "+large, "does not fit") // once the second node is heard
+	b.Must(os.Truncate(large+"/table", 62<<20))                                         // less than the device, more than its file system
+	b.expectFill(1, "does not fit", large, "--ext4")
+
+	// From outside the node, as through a forwarded socket.
+	b.ExpectSrrctl(first, 2, "the server that has the data", "mirror", "create", service, "--ext4", "--fill", dir)
 
 	b.Exec(second, "sh", "-ec", "sed s/^daemon:x:1:/daemon:x:4711:/ /etc/passwd >/run/passwd; mount --bind /run/passwd /etc/passwd")
-	b.ExpectSrrctl(first, 4, "daemon owns files with the ID 1, and has 4711 on n2", fillFrom(dir, "--ext4")...)
+	b.expectFill(4, "daemon owns files with the ID 1, and has 4711 on n2", dir, "--ext4")
 	b.Exec(second, "umount", "--lazy", "/etc/passwd")
 }
 
@@ -116,15 +134,15 @@ func TestOnlyACompleteCopyOfADirectoryStarts(t *testing.T) {
 	b.expectFailedCopiesUnused(dir)
 
 	want := b.shell(describeTree, dir)
-	b.Log(want, b.ExpectSrrctl(first, 0, "[UU]", fillFrom(dir, "--ext4", "--wait")...))
-	b.ExpectSrrctl(first, 4, "n1 is the primary", fillFrom(dir, "--ext4", "--overwrite")...)
+	b.Log(want, b.expectFill(0, "[UU]", dir, "--ext4", "--timeout", "1m"))
+	b.expectFill(4, "n1 is the primary", dir, "--ext4", "--overwrite")
 	b.expectCopy(want)
-	b.ExpectSrrctl(first, 4, "it was created before", fillFrom(dir, "--ext4")...)
+	b.expectFill(4, "it was created before", dir, "--ext4")
 
 	for _, host := range []string{first, second} {
 		b.Must(os.Truncate(b.Lab.Path(host, "disk", "copy"), 302<<20)) // the minimum of XFS
 	}
-	b.Log(b.ExpectSrrctl(first, 0, "this erases a replica", fillFrom(dir, "--xfs", "--overwrite")...))
+	b.Log(b.expectFill(0, "this erases a replica", dir, "--xfs", "--overwrite"))
 	b.command(first, "start", service)
 	b.command(first, "mirror", "wait", service, "--timeout", "2m")
 	b.expectCopy(want)
@@ -137,7 +155,7 @@ func TestFillBesideAnOlderStandby(t *testing.T) {
 	b := newBed(t, 10*time.Second, "")
 	b.replace(second, b.released())
 	dir := b.newSource()
-	b.AwaitSrrctl(first, "IDs were not compared", fillFrom(dir, "--ext4")...)
+	b.AwaitNodeSrrctl(first, "mirror create disk --ext4 --fill "+dir, "IDs were not compared")
 	b.awaitReplicas("[UU]")
 	b.expectCopy(b.shell(describeTree, dir))
 }

@@ -149,6 +149,12 @@ func syntaxProblem(file string, err error) *Problem {
 		p.Message, p.Hint = "not YAML: a tab", "indent with spaces"
 		return p
 	}
+	for t := ye.GetToken(); t != nil && t.Position != nil && t.Position.Line == p.Line; t = t.Next {
+		if t.Type == token.TagType || t.PreviousType() == token.TagType { // as in files: [/etc/a, !/etc/a/b]
+			p.Hint = "put quotes around a value that begins with !"
+			return p
+		}
+	}
 	for _, slip := range syntaxHints {
 		if strings.Contains(p.Message, slip.words) {
 			p.Hint = slip.hint

@@ -64,7 +64,7 @@ func (f *filling) plan(ctx context.Context, dir string) (err error) {
 	if err := f.job.Check(); err != nil {
 		return &api.Refusal{Rule: "mirror", Text: err.Error()}
 	}
-	for _, w := range reply.Warnings {
+	for _, w := range append(reply.Warnings, f.job.Warnings()...) {
 		f.printError("warning: %s", w)
 	}
 	f.printStep(reply.Text)

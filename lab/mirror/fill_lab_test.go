@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"srr/internal/mirror/disk"
 	"srr/lab/labtest"
 )
 
@@ -105,6 +106,13 @@ func (b *bed) expectUnfitSourcesRefused(dir string) {
 	b.Must(os.Truncate(large+"/table", 62<<20))                                         // less than the device, more than its file system
 	b.expectFill(1, "does not fit", large, "--ext4")
 
+	loop := b.shell(`losetup -f --show -r "$1"`, b.Lab.Path(first, "disk", "copy"))
+	out, _ := b.fill(dir, "--ext4", "--overwrite").CombinedOutput()
+	b.shell(`losetup -d $1`, loop)
+	if !strings.Contains(string(out), "is in use through /dev/loop") {
+		b.Fatalf("want a refusal of the device behind a loop device: %s", out)
+	}
+
 	// From outside the node, as through a forwarded socket.
 	b.ExpectSrrctl(first, 2, "the server that has the data", "mirror", "create", service, "--ext4", "--fill", dir)
 
@@ -125,6 +133,11 @@ func (b *bed) expectFailedCopiesUnused(dir string) {
 	})
 	b.AwaitSrrctl(first, "was never created", "explain", service)
 	b.ExpectSrrctl(first, 4, "", "mirror", "accept", service, first, "--yes")
+
+	device := b.Lab.Path(first, "disk", "copy") // as after an interruption between the copy and the creation
+	f, err := disk.BeginFill(device, "a", size, false)
+	b.Must(err, f.Close(), disk.CompleteFill(device, "a"))
+	b.ExpectSrrctl(first, 4, "has the copy of an interrupted", "mirror", "create", service)
 }
 
 func TestOnlyACompleteCopyOfADirectoryStarts(t *testing.T) {

@@ -34,6 +34,17 @@ func readFillMark(f *os.File) (m fillMark, alone bool) {
 	return m, !slices.ContainsFunc(b[mirror.BlockSize:], func(c byte) bool { return c != 0 })
 }
 
+// HasCompleteFill reports whether a device has a complete copy that has not become a replica.
+func HasCompleteFill(path string) bool {
+	f, err := openToRead(path, 0)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	m, _ := readFillMark(f)
+	return m.Complete
+}
+
 func (d *Disk) saveFillMark(m fillMark) error {
 	b, err := frame(fillMagic, 0, m)
 	if err != nil {

@@ -43,6 +43,9 @@ func (j *Job) Check() error {
 			return fmt.Errorf("%s is not in $PATH: install it", program)
 		}
 	}
+	if err := disk.CheckLoops(j.Device, disk.AllLoops); err != nil { // the source itself may be behind one
+		return err
+	}
 	return j.checkMountPoint()
 }
 

@@ -7,20 +7,19 @@ import (
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sys/unix"
-
 	"srr/internal/base/atomicfile"
 )
 
 // A source that is the mount point gets another name. Mounting over it would leave outdated data where the application
 // finds them whenever the disk is on another node.
+const retiredSuffix = ".old"
 
 func (j *Job) isMountPoint() bool {
 	dir, err := filepath.EvalSymlinks(j.Mount)
 	return err == nil && dir == j.Source.Dir
 }
 
-func (j *Job) retiredName() string { return j.Source.Dir + ".old" }
+func (j *Job) retiredName() string { return j.Source.Dir + retiredSuffix }
 
 // checkMountPoint refuses a mount point that will not be empty after the copy.
 func (j *Job) checkMountPoint() error {
@@ -33,13 +32,9 @@ func (j *Job) checkMountPoint() error {
 	if _, err := os.Lstat(j.retiredName()); !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("the mount point %s is to be renamed to %s, which exists: move that away", j.Mount, j.retiredName())
 	}
-	var stat unix.Statx_t
-	if err := unix.Statx(unix.AT_FDCWD, j.Source.Dir, 0, 0, &stat); err != nil {
-		return fmt.Errorf("stat %s: %w", j.Mount, err)
-	}
-	if stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0 {
-		return fmt.Errorf("a file system is mounted at the mount point %s: "+
-			"mount it elsewhere, also in /etc/fstab, and fill the disk from there", j.Mount)
+	if mounts := j.Source.mounts; mounts != nil {
+		return fmt.Errorf("a file system is mounted at %s, where the disk is to be: "+
+			"mount it elsewhere, also in /etc/fstab, and fill the disk from a directory that has all data", mounts[0])
 	}
 	return nil
 }

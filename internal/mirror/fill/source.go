@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
@@ -17,6 +18,9 @@ type Source struct {
 
 	changed       map[inode]unix.StatxTimestamp // the ctime of each file, including Dir
 	users, groups map[uint32]bool               // the owners
+	links         []link
+	mounts        []string // at or below Dir
+	hasData       bool     // there is more than an empty lost+found
 }
 
 type inode struct {
@@ -48,10 +52,17 @@ func Survey(ctx context.Context, dir string) (*Source, error) {
 	if err != nil {
 		return nil, fmt.Errorf("examine %s: %w", dir, err)
 	}
-	if len(s.changed) == 1 {
-		return nil, fmt.Errorf("%s is empty or not a directory: name the directory that has the data", dir)
+	if !s.hasData {
+		return nil, errEmpty(dir)
 	}
 	return s, s.checkUnused()
+}
+
+func errEmpty(dir string) error {
+	if _, err := os.Stat(dir + retiredSuffix); err == nil {
+		return fmt.Errorf("%s is empty: if an interrupted attempt has renamed it, use --fill %[1]s%s", dir, retiredSuffix)
+	}
+	return fmt.Errorf("%s is empty or not a directory: name the directory that has the data", dir)
 }
 
 func (s *Source) add(path string) error {
@@ -65,7 +76,19 @@ func (s *Source) add(path string) error {
 	s.changed[inodeOf(&stat)] = stat.Ctime
 	s.users[stat.Uid] = true
 	s.groups[stat.Gid] = true
-	return nil
+	name, _ := filepath.Rel(s.Dir, path) // both are absolute
+	if name != "." && name != "lost+found" {
+		s.hasData = true
+	}
+	if stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0 {
+		s.mounts = append(s.mounts, path)
+	}
+	if stat.Mode&unix.S_IFMT != unix.S_IFLNK {
+		return nil
+	}
+	target, err := os.Readlink(path)
+	s.links = append(s.links, link{name, target})
+	return err
 }
 
 func (s *Source) has(i inode) bool {

@@ -29,7 +29,7 @@ type Request struct {
 	Survey bool `json:",omitempty"`
 	// External: the mirror has external metadata.
 	External bool `json:",omitempty"`
-	// Filled: with Primary, the mount point may have files, since it may be the source of a fill.
+	// Filled: the device may have an earlier copy, and the mount point may have files, since it may be the source.
 	Filled bool `json:",omitempty"`
 	// Owners: only their local IDs are wanted, and in Unfit why the disk could not be mounted.
 	Owners *api.Owners `json:",omitempty"`
@@ -169,6 +169,11 @@ func (u *unit) examine(q *Request) (int64, error) {
 	s := u.state()
 	if s.Device == device && !q.Overwrite {
 		return 0, mirror.FaultOccupied.Errorf("%s already holds a replica of this disk: an out-of-date replica is resynced automatically, and --overwrite rebuilds it", device)
+	}
+	// The source may have been renamed, so that nothing else keeps the application from starting on an empty disk.
+	if !q.Filled && !q.Overwrite && disk.HasCompleteFill(device) {
+		return 0, mirror.FaultOccupied.Errorf("%s has the copy of an interrupted srrctl mirror create --fill: "+
+			"repeat that command, or erase the copy with --overwrite", device)
 	}
 	room, err := s.Examine(device, l.Metadata, q.Overwrite)
 	if _, is := errors.AsType[*disk.ReplicaError](err); is {

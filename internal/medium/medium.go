@@ -77,6 +77,8 @@ type Links struct {
 	// LANOnly: neither a peer nor the gateway responds, but a LAN with service addresses has carrier, and a placeholder
 	// for it is listed in Full. The node is isolated for all services except those on a LAN.
 	LANOnly bool
+	// CutOff: LANOnly, and the gateway was lost together with the peers. So these may be alive behind the same fault.
+	CutOff bool
 	// Estranged: no peer is connected, and TLS errors, which may be this node's fault, are a cause.
 	Estranged bool
 	// WithoutOSPF is why ospfd was lost, while the peer links stand in for it. Full then lists the linked members.

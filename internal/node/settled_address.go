@@ -16,6 +16,9 @@ func (n *Node) HasSettled(name string, a netip.Addr) bool {
 	if i == nil || i.unit.Anycast || !i.attractsClients() || !n.gate.open {
 		return false
 	}
+	if links, _ := n.peers.Links(); links.CutOff {
+		return false
+	}
 	if i.awaitsFirstPublish() || i.address.Contended || n.isClaimedElsewhere(name, a) {
 		return false
 	}

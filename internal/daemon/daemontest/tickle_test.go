@@ -127,14 +127,15 @@ func TestWaitingClientIsReset(t *testing.T) {
 }
 
 func TestSwitchOutageResetsClientOnlyIfTheAddressMoves(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range uint64(6) {
 		runCase(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
-			w := newWaitingClient(t, Features{}, "per-node: {n1: {preference: 200}}")
+			tolerance := time.Duration(seed%2) * 2 * time.Second
+			w := newWaitingClient(t, Features{Tolerance: tolerance}, "per-node: {n1: {preference: 200}}")
 			time.Sleep(2 * time.Second)
 			w.holder.Uplink.SetState(platformtest.DeadPort)
 			w.standby.Uplink.SetState(platformtest.DeadPort)
-			outage := 3*time.Second + time.Duration(random.Int64N(int64(time.Second)))
+			outage := tolerance + time.Second + time.Duration(random.Int64N(int64(3*time.Second)))
 			holderDies := seed == 0
 			if holderDies {
 				w.holder.Host.PowerOff()

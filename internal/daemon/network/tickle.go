@@ -5,14 +5,9 @@ import (
 	"time"
 
 	"srr/internal/daemon/subsystem"
-	"srr/internal/medium"
-	"srr/internal/medium/peers/protocol"
 	"srr/internal/routing"
 	"srr/internal/routing/tickle"
 )
-
-// reunionTime, plus the tolerance, is how long the nodes may need to find each other when a switch returns.
-const reunionTime = 3 * time.Second
 
 // tickler sends tickle ACKs for the connections that other nodes had on the addresses of this one. The loop owns it.
 type tickler struct {
@@ -21,8 +16,6 @@ type tickler struct {
 	sending bool        // a batch is under way, and its end wakes the loop
 	timer   *time.Timer // wakes the loop for the next round; nil before the first
 	failing bool
-	// heldUntil is when the former holder has had time to reappear, after this node was cut off.
-	heldUntil time.Duration
 }
 
 // Apply implements peers.ConnectionSink.
@@ -66,32 +59,15 @@ func (t *tickler) send(batch []tickle.ACK) {
 
 // stepTickles is called after each output of the core.
 func (n *Network) stepTickles() {
-	if n.isCutOff() {
-		n.tickler.heldUntil = n.host.SinceBoot() + reunionTime + n.host.Config().Tolerance
-	}
 	n.tickler.step(n.tickleSchedule)
 	n.noteSettled()
 	n.abortLost()
 }
 
-// isCutOff reports whether neither a peer nor a gateway responds. The former holder may then be alive behind the same fault.
-func (n *Network) isCutOff() (is bool) {
-	if !n.host.Core().Others().Up(protocol.Carrier) {
-		return false
-	}
-	for _, g := range n.paths.gateways {
-		if g.Test == medium.GatewayPasses {
-			return false
-		}
-		is = is || g.Test == medium.GatewayPending || g.Test == medium.GatewaySilent
-	}
-	return is
-}
-
 // tickleSchedule returns when the former connections of an address are tickled.
 func (n *Network) tickleSchedule(a netip.Addr) tickle.Schedule {
 	switch w := n.applied.wants[a]; {
-	case !n.usesTickles(w) || !n.host.Core().HasSettled(w.Service, a), n.host.SinceBoot() < n.tickler.heldUntil:
+	case !n.usesTickles(w) || !n.host.Core().HasSettled(w.Service, a):
 		return tickle.Schedule{}
 	case w.LAN.Is() && !w.Published:
 		return tickle.OnLAN

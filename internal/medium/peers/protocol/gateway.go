@@ -23,11 +23,12 @@ const Carrier = routerid.ID(1)
 
 // gateway lets a node that has lost all peers distinguish their failure from its own isolation.
 type gateway struct {
-	isUrgent        bool          // a peer is overdue
-	id              routerid.ID   // 0: it does not answer
-	unansweredSince time.Duration // time of the first unanswered probe; 0: none
-	probeAt         time.Duration
-	lan             bool // a LAN with addresses of services has its carrier
+	isUrgent         bool          // a peer is overdue
+	id               routerid.ID   // 0: it does not answer
+	unansweredSince  time.Duration // time of the first unanswered probe; 0: none
+	probeAt          time.Duration
+	lan              bool // a LAN with addresses of services has its carrier
+	wasLostWithPeers bool // in the present isolation
 }
 
 // GatewayAnswered handles a response to a gateway probe.
@@ -49,6 +50,7 @@ func (c *Core) LANAnswered(carrier bool) { c.gateway.lan = carrier }
 func (c *Core) watchGateway(now time.Duration, alone bool) {
 	g := &c.gateway
 	if g.id != 0 && g.unansweredSince != 0 && (alone && now >= g.unansweredSince+c.opt.Heartbeat/2 || c.wakeAt(now, g.unansweredSince+gatewayTimeout+c.opt.Tolerance)) {
+		g.wasLostWithPeers = alone && c.independent(g.id)
 		g.id = 0
 	}
 	along := g.unansweredSince == 0 && now >= g.probeAt-2*gatewayProbeSlack // a heartbeat has woken this node anyway

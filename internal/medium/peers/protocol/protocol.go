@@ -262,10 +262,15 @@ func (c *Core) levels(now time.Duration) {
 		links.Exchanging += missing
 	}
 	c.alone, links.LANOnly = alone, links.Full != nil && (alone || c.links.LANOnly)
+	links.CutOff = links.LANOnly && c.gateway.wasLostWithPeers
 	c.emitLevels(links, reach)
 	if links.LANOnly && !alone && links.Exchanging == 0 { // only after Reachable has listed the other nodes
 		links.LANOnly = false
+		links.CutOff = false
 		c.emitLevels(links, reach)
+	}
+	if !alone && !links.LANOnly {
+		c.gateway.wasLostWithPeers = false
 	}
 	if !c.up {
 		c.up = true
@@ -278,7 +283,7 @@ func (c *Core) levels(now time.Duration) {
 // of its peers would take over their services.
 func (c *Core) emitLevels(links medium.Links, reach map[routerid.ID]medium.Reach) {
 	if was := &c.links; c.reach == nil || links.Exchanging != was.Exchanging || links.LANOnly != was.LANOnly ||
-		links.Estranged != was.Estranged || !slices.Equal(links.Full, was.Full) {
+		links.CutOff != was.CutOff || links.Estranged != was.Estranged || !slices.Equal(links.Full, was.Full) {
 		c.links = links
 		c.emit(links)
 	}

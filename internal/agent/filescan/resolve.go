@@ -46,6 +46,9 @@ func (t *tree) resolve(name, dir, rest string) item {
 		if drift.Matches(t.storage, it.real) {
 			return item{name: name, err: errLeftOut}
 		}
+		if err := t.table.checkEntry(it.real, t.isDeclared); err != nil {
+			return item{name: name, err: err}
+		}
 		it.stat, it.err = t.lstat(it.real)
 		if !it.is(syscall.S_IFLNK) {
 			continue

@@ -71,7 +71,7 @@ func (s *Scanner) failed(why string) *drift.Manifest {
 }
 
 // Scan updates the manifest, and reports whether it has changed. It may block forever; further calls then return at once.
-func (s *Scanner) Scan(ctx context.Context) (changed bool) {
+func (s *Scanner) Scan(ctx context.Context, table MountTable) (changed bool) {
 	if !s.isRunning.CompareAndSwap(false, true) {
 		return false
 	}
@@ -84,7 +84,7 @@ func (s *Scanner) Scan(ctx context.Context) (changed bool) {
 			return false
 		}
 	}
-	m := s.describe(ctx)
+	m := s.describe(ctx, table)
 	s.accessing.Store(nil)
 	if !m.IsBounded() {
 		m = s.failed(fmt.Sprintf("the unit names more than %d paths", drift.MaxPaths))
@@ -100,6 +100,7 @@ func (s *Scanner) Scan(ctx context.Context) (changed bool) {
 type scan struct {
 	*Scanner
 	ctx     context.Context
+	table   MountTable
 	result  *drift.Manifest
 	storage []string          // the mount points that are left out
 	used    usage             // by the result
@@ -107,9 +108,9 @@ type scan struct {
 	owners  map[string]bool   // the system users that own files
 }
 
-func (s *Scanner) describe(ctx context.Context) *drift.Manifest {
+func (s *Scanner) describe(ctx context.Context, table MountTable) *drift.Manifest {
 	sc := &scan{
-		Scanner: s, ctx: ctx, read: map[stamp]content{}, owners: map[string]bool{},
+		Scanner: s, ctx: ctx, table: table, read: map[stamp]content{}, owners: map[string]bool{},
 		result: &drift.Manifest{Include: s.Spec.Include, Exclude: s.Spec.Exclude, Entries: map[string]drift.Entry{}},
 	}
 	sc.storage = slices.Concat(s.Spec.Mounts, sc.unmounted())

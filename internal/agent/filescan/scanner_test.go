@@ -43,7 +43,7 @@ func installed(t *testing.T, script string) *Scanner {
 		touch -d 2020-01-01 app/a etc/main etc/cert etc/x.pem
 		ln -s ../etc/cert /disk/data /etc/hostname app
 		`+script)
-	s.Scan(t.Context())
+	s.Scan(t.Context(), nil)
 	return s
 }
 
@@ -92,14 +92,14 @@ func TestOnlyChangedFilesAreRead(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if s.Scan(t.Context()) {
+		if s.Scan(t.Context(), nil) {
 			t.Error("the manifest has changed, want the same")
 		}
 		if n, _ := syscall.Read(events, make([]byte, 4096)); n > 0 {
 			t.Error("an unchanged file was opened, want none")
 		}
 		shell(t, s.Spec.Root, "sleep 0.02; echo b >app/a; touch -d 2020-01-01 app/a") // past a tick of the kernel's clock
-		if !s.Scan(t.Context()) {
+		if !s.Scan(t.Context(), nil) {
 			t.Error("an edit with the same size and mtime is not noticed, want a new manifest")
 		}
 	})
@@ -113,7 +113,7 @@ func TestHungAccessIsNamedUntilItEnds(t *testing.T) {
 		if got := s.Manifest().Fault; !strings.HasPrefix(got, "/nfs has not responded") {
 			t.Errorf("got the fault %q, want one that names /nfs", got)
 		}
-		s.Scan(t.Context())
+		s.Scan(t.Context(), nil)
 		if got := s.Manifest().Fault; got != "" {
 			t.Errorf("got the fault %q after a scan, want none", got)
 		}
@@ -123,7 +123,7 @@ func TestHungAccessIsNamedUntilItEnds(t *testing.T) {
 func TestIDsCountOnlyBesideADisk(t *testing.T) {
 	for hasDisk, want := range map[bool]string{false: "", true: "UID 0 and GID 0"} {
 		s := &Scanner{Spec: Spec{Root: t.TempDir(), HasDisk: hasDisk, Agent: &unit{User: "root", Group: "no-such-group"}}}
-		s.Scan(t.Context())
+		s.Scan(t.Context(), nil)
 		entries := s.Manifest().Entries
 		if got := entries["user root"]; got != (drift.Entry{Type: drift.Account, Attributes: want}) {
 			t.Errorf("with a disk %v: got %v, want an account with %q", hasDisk, got, want)

@@ -47,15 +47,17 @@ func (u usage) excess() error {
 // tree lists what one pattern covers, without reading any file.
 type tree struct {
 	*scan
-	leftOut []string
-	total   usage // with the earlier trees
-	items   []item
+	isDeclared bool // the key files has the pattern
+	leftOut    []string
+	total      usage // with the earlier trees
+	items      []item
 }
 
 // addTree adds what a pattern covers, and returns the contents of its files. A tree beyond the limits is skipped as a
 // whole: the nodes would cut it at different places.
 func (sc *scan) addTree(pattern string, isEnvironment bool) (contents []content) {
 	t := &tree{scan: sc, total: sc.used, leftOut: slices.Concat(sc.storage, sc.Spec.Exclude)}
+	t.isDeclared = slices.Contains(sc.Spec.Include, pattern)
 	if !drift.Covers(hostSpecific, pattern) {
 		t.leftOut = append(t.leftOut, hostSpecific...)
 	}

@@ -85,19 +85,10 @@ func parseVariables(lines []string) map[string]string {
 func (sc *scan) unmounted() (dirs []string) {
 	for i := range sc.units {
 		for _, dir := range sc.units[i].Mounts {
-			if !drift.Covers(sc.Spec.Mounts, dir) && !sc.isMounted(dir) {
+			if sc.table[dir] == nil {
 				dirs = append(dirs, dir)
 			}
 		}
 	}
 	return dirs
-}
-
-func (sc *scan) isMounted(dir string) bool {
-	inner, err := sc.lstat(dir)
-	if err != nil {
-		return false
-	}
-	outer, err := sc.lstat(path.Dir(dir))
-	return err == nil && inner.Dev != outer.Dev
 }

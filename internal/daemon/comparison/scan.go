@@ -78,21 +78,30 @@ func (cp *Comparison) scanRegularly(ctx context.Context) {
 		case <-cp.reconfigured:
 			clock.Pause(ctx, scanDelay)
 		}
-		for _, scanner := range *cp.scanners.Load() {
-			if ctx.Err() == nil {
-				cp.scan(ctx, scanner)
-			}
-		}
+		cp.scanAll(ctx)
 		due = clock.Next(preflight.Every)
 	}
 }
 
+func (cp *Comparison) scanAll(ctx context.Context) {
+	table, err := filescan.ReadMountTable(cp.host.Root)
+	if err != nil {
+		cp.host.Log.Warn("cannot compare the files of the services; retrying", "err", err)
+		return
+	}
+	for _, scanner := range *cp.scanners.Load() {
+		if ctx.Err() == nil {
+			cp.scan(ctx, scanner, table)
+		}
+	}
+}
+
 // scan leaves a slow scan running in the background.
-func (cp *Comparison) scan(ctx context.Context, scanner *filescan.Scanner) {
+func (cp *Comparison) scan(ctx context.Context, scanner *filescan.Scanner, table filescan.MountTable) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if scanner.Scan(ctx) {
+		if scanner.Scan(ctx, table) {
 			cp.changed.raise()
 		}
 	}()

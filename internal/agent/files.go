@@ -18,6 +18,8 @@ type Files struct {
 	EnvironmentFiles []string // later ones override earlier ones, and all override Environment
 	WorkingDirectory string
 	User, Group      string
+	// Name, without instance and suffix, and PIDFile hint at the user of a program that drops its privileges itself.
+	Name, PIDFile string
 	// Mounts are the mount points that its start mounts if necessary.
 	Mounts []string
 }

@@ -7,12 +7,14 @@ import (
 	"maps"
 	"os/exec"
 	"os/user"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
+	"srr/internal/agent"
 	"srr/internal/drift"
 )
 
@@ -75,8 +77,23 @@ func (sc *scan) addAccounts() {
 		sc.addAccount("group", u.Group)
 	}
 	if sc.Spec.HasDisk && !hasUser {
+		for i := range sc.units {
+			sc.inferOwners(&sc.units[i])
+		}
 		for _, name := range slices.Sorted(maps.Keys(sc.owners)) {
 			sc.addAccount("user", name)
+		}
+	}
+}
+
+// inferOwners notes the local user that has the name of a unit, and the owner of its directory in /run.
+func (sc *scan) inferOwners(u *agent.Files) {
+	if _, err := user.Lookup(u.Name); err == nil {
+		sc.owners[u.Name] = true
+	}
+	if dir := path.Dir(u.PIDFile); path.Dir(dir) == "/run" && sc.table[dir] == nil {
+		if st, err := sc.lstat(dir); err == nil {
+			sc.attributes(&st) // notes the owner
 		}
 	}
 }

@@ -2,6 +2,7 @@ package filescan
 
 import (
 	"context"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -130,6 +131,24 @@ func TestIDsCountOnlyBesideADisk(t *testing.T) {
 		}
 		if got, exists := entries["group no-such-group"]; exists {
 			t.Errorf("got %v for an unknown group, want no entry", got)
+		}
+	}
+}
+
+func TestUserIsInferredBesideADisk(t *testing.T) {
+	root := t.TempDir()
+	units := []*unit{{Name: "daemon"}}
+	if os.Geteuid() == 0 {
+		shell(t, root, "mkdir -p run/db; chown daemon run/db")
+		units = append(units, &unit{Name: "no-such-user", PIDFile: "/run/db/main.pid"})
+	}
+	for _, u := range units {
+		for _, hasDisk := range []bool{false, true} {
+			s := &Scanner{Spec: Spec{Root: root, HasDisk: hasDisk, Agent: u}}
+			s.Scan(t.Context(), nil)
+			if _, got := s.Manifest().Entries["user daemon"]; got != hasDisk {
+				t.Errorf("unit %s: the user is compared: %v, want %v", u.Name, got, hasDisk)
+			}
 		}
 	}
 }

@@ -79,6 +79,8 @@ func filesOf(unit string, p map[string]any) agent.Files {
 	if p["DynamicUser"] != true {
 		f.User = text("User")
 		f.Group = text("Group")
+		f.Name, _, _ = strings.Cut(strings.TrimSuffix(unit, path.Ext(unit)), "@")
+		f.PIDFile = text("PIDFile")
 	}
 	for _, row := range rows("EnvironmentFiles") { // path, optional
 		name, _ := row[0].(string)

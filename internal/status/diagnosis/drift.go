@@ -11,7 +11,7 @@ import (
 )
 
 // DriftAdvice is the remedy for DriftNotes.
-const DriftAdvice = `make the files the same, or exclude one that differs on purpose with files: ["!PATH"]`
+const DriftAdvice = `make the files the same, or exclude one with files: ["!PATH"]; any other is then a warning`
 
 // driftProblems returns one warning for each service that has the key files, and findings.
 func (v *view) driftProblems() (all []finding) {

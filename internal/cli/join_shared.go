@@ -71,8 +71,9 @@ func (a *app) joinShared(ctx context.Context, e *enrol.Enrolled, host *memberFla
 	a.print.line(textf("this is %s of cluster %s now", e.Holder, e.Cluster))
 	a.print.line(text("wrote " + filepath.Join(a.pki, "*")))
 	if a.lacksAddress(welcome.Address) {
-		a.print.line(textf("warning: the members expect %s at %s, but this host does not have that address. If this is the wrong host, "+
-			"run systemctl disable --now %s, delete %s and %s, and get a new token with srrctl node replace %[1]s on a server",
+		a.print.line(textf("warning: the members expect %s at %s, but this host does not have that address. "+
+			"If it is mistyped, run srrctl node address %[1]s=ADDRESS on a server. If this is the wrong host, "+
+			"run systemctl disable --now %[3]s, delete %s and %s, and get a new token with srrctl node replace %[1]s on a server",
 			e.Holder.Name, welcome.Address, unit, a.pki, host.config))
 	}
 	file := &setup.MainFile{Path: host.config, PKI: a.pki, Cluster: e.Cluster, Node: e.Holder.Name, Text: welcome.File}

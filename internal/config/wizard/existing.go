@@ -53,11 +53,28 @@ func (d *draft) checkPeers(log *history.Log) error {
 	for _, p := range current.Peers {
 		items = append(items, p.Name+"="+strings.Join(addressesOf(p, current.Links), "+"))
 	}
-	remedy := "It is in use, so change its members with srrctl node"
-	if isUnused(log) {
-		remedy = "Nobody has joined it, so --force founds it anew"
-	}
+	remedy := remedyFor(log, "correct an address with srrctl node address NAME=ADDRESS, or see srrctl node --help")
 	return fmt.Errorf("--peers: cluster %s exists with other peers: %s. %s", log.Head().Cluster, strings.Join(items, ","), remedy)
+}
+
+// checkNames refuses a main file that contradicts the certificates, since srrd would not start with it.
+func (d *draft) checkNames(c *config.Config, log *history.Log) error {
+	switch cluster := log.Head().Cluster; {
+	case c.Cluster != cluster:
+		return fmt.Errorf("--cluster: this host belongs to cluster %s, not %s. %s",
+			cluster, c.Cluster, remedyFor(log, "its name cannot change"))
+	case d.node.Name != "" && c.Name != d.node.Name:
+		return fmt.Errorf("--name: this host is %s, not %s, in cluster %s. %s",
+			d.node.Name, c.Name, cluster, remedyFor(log, "rename a node with srrctl node replace"))
+	}
+	return nil
+}
+
+func remedyFor(log *history.Log, inUse string) string {
+	if isUnused(log) {
+		return "Nobody has joined it, so --force founds it anew"
+	}
+	return "It is in use, so " + inUse
 }
 
 // peersOf returns the servers of a trust, including those that have not joined.

@@ -2,12 +2,15 @@ package wizard
 
 import (
 	"errors"
+	"math/rand/v2"
 	"net/netip"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"srr/internal/base/subnet"
+	"srr/internal/config"
+	"srr/internal/identity"
 	"srr/internal/journal"
 	"srr/internal/sharedconfig"
 	"srr/internal/sharedconfig/history"
@@ -129,7 +132,9 @@ func TestForceRefusesWhileSrrdRuns(t *testing.T) {
 	}
 }
 
-func TestForceKeepsRestoredCluster(t *testing.T) {
+// newRestored returns a host whose cluster cannot be founded anew.
+func newRestored(t *testing.T) *founder {
+	t.Helper()
 	f := newFounder(t)
 	root := sharedconfig.Root{Cluster: "shop", Author: "n1", Summary: "restore a backup", Trust: f.head("pki").Trust}
 	f.env.PKI += "-restored"
@@ -137,8 +142,52 @@ func TestForceKeepsRestoredCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.mustRun()
+	return f
+}
+
+func TestForceKeepsRestoredCluster(t *testing.T) {
+	f := newRestored(t)
 	f.options.Peers = otherPeers
 	if err := f.refusal(); !strings.Contains(err.Error(), foundingPeers) {
 		t.Errorf("the error is %v, want it to name the peers", err)
+	}
+}
+
+func TestRepeatedInitAgreesWithCertificates(t *testing.T) {
+	for name, newHost := range map[string]func(*testing.T) *founder{"unused": newFounder, "in use": newRestored} {
+		t.Run(name, func(t *testing.T) {
+			f := newHost(t)
+			random := rand.New(rand.NewPCG(1, 1))
+			oneOf := func(values ...string) string { return values[random.IntN(len(values))] }
+			for range 30 {
+				f.options.Force = random.IntN(4) > 0
+				f.options.Cluster = oneOf("", "shop", "store")
+				f.options.Name = oneOf("", "", "n1", "n2", "a1")
+				f.options.Peers = oneOf(foundingPeers, foundingPeers, otherPeers, "a1=192.0.2.1,n2=192.0.2.2")
+				before := tree(t)
+				if err := Run(t.Context(), f.options, f.env); err != nil && tree(t) != before {
+					t.Fatalf("%+v changes files and fails with %v, want no change", f.options, err)
+				}
+				f.expectCertifiedNames()
+			}
+		})
+	}
+}
+
+func (f *founder) expectCertifiedNames() {
+	f.Helper()
+	cluster, node, err := identity.LocalNode(f.env.PKI)
+	if err != nil {
+		f.Fatal(err)
+	}
+	c, err := config.Load(f.Context(), f.options.File, config.Source{Unshared: true})
+	if err != nil {
+		f.Fatal(err)
+	}
+	if c.Cluster != cluster {
+		f.Fatalf("after %+v the file names cluster %s, want %s", f.options, c.Cluster, cluster)
+	}
+	if c.Name != node.Name {
+		f.Fatalf("after %+v the file names node %s, want %s", f.options, c.Name, node.Name)
 	}
 }

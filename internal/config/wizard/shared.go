@@ -51,6 +51,10 @@ func initShared(ctx context.Context, o Options, env Env) (err error) {
 	if !isNew && len(docs) > 0 {
 		fmt.Fprintf(env.Out, "The cluster exists, so --service is ignored: define %s with srrctl config apply FILE.\n", d.Service)
 		d.Service, d.Kind = "", ""
+		d.Address = ""
+	}
+	if o.Cluster != "" && o.Cluster != c.Cluster {
+		fmt.Fprintf(env.Out, "Cluster %s exists, so --cluster is ignored. Until a server joins, --force founds it anew.\n", c.Cluster)
 	}
 	d.serviceFile = ""
 	if err := d.write(files, env.Out); err != nil {
@@ -115,7 +119,7 @@ func (d *draft) ensureCluster(ctx context.Context, c *config.Config, docs map[st
 	existing, _ := sharedconfig.ReadLog(c.Paths.PKI)    // Found refuses a damaged history.
 	isReplaceable := d.mayRefound && isUnused(existing) // A node may have joined during the prompts.
 	if existing != nil && !isReplaceable {
-		return false, d.checkPeers(existing)
+		return false, cmp.Or(d.checkPeers(existing), d.checkNames(c, existing))
 	}
 	t, err := d.foundingTrust(c, env)
 	if err != nil {

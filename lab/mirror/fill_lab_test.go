@@ -42,7 +42,7 @@ func (b *bed) newSource() string {
 }
 
 // describeTree is a script that prints the metadata and the checksums of the directory $1.
-const describeTree = `cd "$1"; tar -c --sort=name --acls --xattrs --exclude=lost+found . |
+const describeTree = `cd "$1"; tar -c --sort=name --acls --xattrs . |
 	tar -tvv --acls --xattrs --numeric-owner --full-time; sha256sum sub/table`
 
 // expectCopy stops the disk, and compares the file system on the standby's replica with a description.
@@ -117,7 +117,7 @@ func (b *bed) expectUnfitSourcesRefused(dir string) {
 	b.ExpectSrrctl(first, 2, "the server that has the data", "mirror", "create", service, "--ext4", "--fill", dir)
 
 	b.Exec(second, "sh", "-ec", "sed s/^daemon:x:1:/daemon:x:4711:/ /etc/passwd >/run/passwd; mount --bind /run/passwd /etc/passwd")
-	b.expectFill(4, "daemon owns files with the ID 1, and has 4711 on n2", dir, "--ext4")
+	b.expectFill(4, "daemon has the ID 1 in the files, and 4711 on n2", dir, "--ext4")
 	b.Exec(second, "umount", "--lazy", "/etc/passwd")
 }
 

@@ -113,12 +113,12 @@ func (st *Storage) checkFillNodes(ctx context.Context, c *mirrorJob) (warnings [
 // differentIDs compares the IDs of one kind, user or group, with those of a node.
 func differentIDs(node, kind string, here, there map[string]uint32) (list []string) {
 	for _, name := range slices.Sorted(maps.Keys(here)) {
-		owner := fmt.Sprintf("the %s %s owns files with the ID %d", kind, name, here[name])
+		owner := fmt.Sprintf("the %s %s has the ID %d in the files", kind, name, here[name])
 		switch id, exists := there[name]; {
 		case !exists:
 			list = append(list, fmt.Sprintf("%s, and is missing on %s: create it there with %sadd", owner, node, kind))
 		case id != here[name]:
-			list = append(list, fmt.Sprintf("%s, and has %d on %s: change it there with %smod", owner, id, node, kind))
+			list = append(list, fmt.Sprintf("%s, and %d on %s: change it there with %smod", owner, id, node, kind))
 		}
 	}
 	return list

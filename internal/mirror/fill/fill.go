@@ -103,8 +103,15 @@ func (j *Job) write(ctx context.Context, device *os.File) error {
 	return errors.Join(j.copyTo(ctx, root), root.Close(), loop.Sync())
 }
 
+// lostAndFound is made by mkfs.ext4, and again by e2fsck. In a data directory it breaks programs such as pg_basebackup.
+const lostAndFound = "lost+found"
+
+// copyTo makes the new file system equal to the source.
 func (j *Job) copyTo(ctx context.Context, root *os.File) error {
 	fd := int(root.Fd())
+	if err := unix.Unlinkat(fd, lostAndFound, unix.AT_REMOVEDIR); err != nil && !errors.Is(err, unix.ENOENT) {
+		return fmt.Errorf("remove %s from the new file system: %w", lostAndFound, err)
+	}
 	var empty unix.Statfs_t
 	if err := unix.Fstatfs(fd, &empty); err != nil {
 		return fmt.Errorf("measure the new file system: %w", err)

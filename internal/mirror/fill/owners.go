@@ -10,8 +10,8 @@ import (
 	"srr/internal/mirror/owners"
 )
 
-// Owners returns the owners of the files, except for root and for IDs without a name. If there are too many, it
-// returns those with the lowest IDs, which applications have.
+// Owners returns the owners of the files and the accounts in their ACLs, except for root and for IDs without a name.
+// If there are too many, it returns those with the lowest IDs, which applications have.
 func (s *Source) Owners(ctx context.Context) (found api.Owners, all bool, err error) {
 	keys := func(ids map[uint32]bool) (keys []string) {
 		for _, id := range slices.Sorted(maps.Keys(ids)) {

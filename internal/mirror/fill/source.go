@@ -17,7 +17,7 @@ type Source struct {
 	Bytes int64  // that a copy needs at least
 
 	changed       map[inode]unix.StatxTimestamp // the ctime of each file, including Dir
-	users, groups map[uint32]bool               // the owners
+	users, groups map[uint32]bool               // the owners, and those in ACLs
 	links         []link
 	mounts        []string // at or below Dir
 	hasData       bool     // there is more than an empty lost+found
@@ -77,14 +77,14 @@ func (s *Source) add(path string) error {
 	s.users[stat.Uid] = true
 	s.groups[stat.Gid] = true
 	name, _ := filepath.Rel(s.Dir, path) // both are absolute
-	if name != "." && name != "lost+found" {
+	if name != "." && name != lostAndFound {
 		s.hasData = true
 	}
 	if stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0 {
 		s.mounts = append(s.mounts, path)
 	}
 	if stat.Mode&unix.S_IFMT != unix.S_IFLNK {
-		return nil
+		return s.addACLs(path)
 	}
 	target, err := os.Readlink(path)
 	s.links = append(s.links, link{name, target})

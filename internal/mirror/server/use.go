@@ -155,5 +155,6 @@ func empty(dir string) error {
 	if len(files) > 1 {
 		hidden += fmt.Sprintf(" and %d more", len(files)-1)
 	}
-	return fmt.Errorf("%s %w: %s would be hidden; move that away, and into the disk when it is mounted", dir, errNotEmpty, hidden)
+	return fmt.Errorf("%s %w: %s would be hidden; move that away, or copy it into a new disk with "+
+		"srrctl mirror create --fill", dir, errNotEmpty, hidden)
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"srr/internal/mirror"
 )
 
 // Source is a directory as it was before the copy.
@@ -71,7 +73,7 @@ func (s *Source) add(path string) error {
 		return &fs.PathError{Op: "stat", Path: path, Err: err}
 	}
 	if !s.has(inodeOf(&stat)) { // hard links count once
-		s.Bytes += int64(min(stat.Size, stat.Blocks*512))
+		s.Bytes += spaceFor(&stat)
 	}
 	s.changed[inodeOf(&stat)] = stat.Ctime
 	s.users[stat.Uid] = true
@@ -89,6 +91,15 @@ func (s *Source) add(path string) error {
 	target, err := os.Readlink(path)
 	s.links = append(s.links, link{name, target})
 	return err
+}
+
+// spaceFor returns the space for the contents of a file: whole blocks, without holes.
+func spaceFor(stat *unix.Statx_t) int64 {
+	size := int64(min(stat.Size, stat.Blocks*512))
+	if stat.Mode&unix.S_IFMT != unix.S_IFREG { // it may fit into its inode
+		return size
+	}
+	return (size + mirror.BlockSize - 1) / mirror.BlockSize * mirror.BlockSize
 }
 
 func (s *Source) has(i inode) bool {

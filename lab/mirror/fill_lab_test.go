@@ -42,8 +42,8 @@ func (b *bed) newSource() string {
 }
 
 // describeTree is a script that prints the metadata and the checksums of the directory $1.
-const describeTree = `cd "$1"; tar -c --sort=name --acls --xattrs . |
-	tar -tvv --acls --xattrs --numeric-owner --full-time; sha256sum sub/table`
+const describeTree = `cd "$1"; tar -c --sort=name --acls --xattrs --exclude=lost+found . |
+	tar -tvv --acls --xattrs --numeric-owner --full-time; sha256sum sub/table; find . ! -user daemon`
 
 // expectCopy stops the disk, and compares the file system on the standby's replica with a description.
 func (b *bed) expectCopy(want string) {

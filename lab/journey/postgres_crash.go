@@ -7,7 +7,7 @@ import (
 )
 
 // slowRecovery makes each start of PostgreSQL after a crash take ten times as long as its last clean start,
-// whose duration in microseconds replaces CLEAN. It logs these starts.
+// whose duration in microseconds replaces CLEAN. It logs these starts. The nodes do not compare files in /run.
 const slowRecovery = `cat >/usr/local/sbin/slow-recovery <<'END'
 #!/bin/sh
 /usr/lib/postgresql/15/bin/pg_controldata /var/lib/postgresql/15/main/ | grep -q 'in production' || exit 0
@@ -15,8 +15,8 @@ echo >>/run/recoveries
 sleep $((CLEAN / 100000 + 1))
 END
 chmod +x /usr/local/sbin/slow-recovery
-mkdir -p /etc/systemd/system/postgresql@15-main.service.d
-printf '[Service]\nExecStartPre=/usr/local/sbin/slow-recovery\n' >/etc/systemd/system/postgresql@15-main.service.d/slow.conf
+mkdir -p /run/systemd/system/postgresql@15-main.service.d
+printf '[Service]\nExecStartPre=/usr/local/sbin/slow-recovery\n' >/run/systemd/system/postgresql@15-main.service.d/slow.conf
 systemctl daemon-reload`
 
 // crash kills PostgreSQL on db1, and requires that srrd lets the slow recovery finish there.

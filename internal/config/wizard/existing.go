@@ -53,7 +53,7 @@ func (d *draft) checkPeers(log *history.Log) error {
 	for _, p := range current.Peers {
 		items = append(items, p.Name+"="+strings.Join(addressesOf(p, current.Links), "+"))
 	}
-	remedy := remedyFor(log, "correct an address with srrctl node address NAME=ADDRESS, or see srrctl node --help")
+	remedy := remedyFor(log, "correct an address with srrctl node address NAME=ADDRESS; nodes.md has the other changes")
 	return fmt.Errorf("--peers: cluster %s exists with other peers: %s. %s", log.Head().Cluster, strings.Join(items, ","), remedy)
 }
 
@@ -65,7 +65,7 @@ func (d *draft) checkNames(c *config.Config, log *history.Log) error {
 			cluster, c.Cluster, remedyFor(log, "its name cannot change"))
 	case d.node.Name != "" && c.Name != d.node.Name:
 		return fmt.Errorf("--name: this host is %s, not %s, in cluster %s. %s",
-			d.node.Name, c.Name, cluster, remedyFor(log, "rename a node with srrctl node replace"))
+			d.node.Name, c.Name, cluster, remedyFor(log, "rename a node with srrctl node replace OLD NEW=ADDRESS"))
 	}
 	return nil
 }

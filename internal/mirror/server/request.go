@@ -172,7 +172,7 @@ func (u *unit) examine(q *Request) (int64, error) {
 	}
 	// The source may have been renamed, so that nothing else keeps the application from starting on an empty disk.
 	if !q.Filled && !q.Overwrite && disk.HasCompleteFill(device) {
-		return 0, mirror.FaultOccupied.Errorf("%s has the copy of an interrupted srrctl mirror create --fill: "+
+		return 0, mirror.FaultOccupied.Errorf("%s has the copy of an interrupted creation with --fill: "+
 			"repeat that command, or erase the copy with --overwrite", device)
 	}
 	room, err := s.Examine(device, l.Metadata, q.Overwrite)

@@ -156,5 +156,5 @@ func empty(dir string) error {
 		hidden += fmt.Sprintf(" and %d more", len(files)-1)
 	}
 	return fmt.Errorf("%s %w: %s would be hidden; move that away, or copy it into a new disk with "+
-		"srrctl mirror create --fill", dir, errNotEmpty, hidden)
+		"srrctl mirror create SERVICE --ext4 --fill DIRECTORY", dir, errNotEmpty, hidden)
 }

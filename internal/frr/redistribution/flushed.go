@@ -9,5 +9,8 @@ func (r *Redistributor) KeepFlushed(ctx context.Context) error {
 		return err
 	}
 	defer r.unlock()
+	if is, err := r.read(ctx); err != nil || !is.router {
+		return err // `router ospf` would recreate an instance that the operator has just removed
+	}
 	return r.write(ctx, []string{"router ospf", "no ospf maxage-delay", "exit"})
 }

@@ -84,7 +84,7 @@ func (a *Announcer) keepSequenceNumbers(others *RemoteState) {
 }
 
 // postponesRemoval decides whether to restart the timer. It follows another node's flush, too, because that node's restart
-// also keeps its copies of this node's LSAs. It never prolongs an LSA from outside the cluster.
+// also keeps its copies of this node's LSAs. It never prolongs a route from outside the cluster.
 func (a *Announcer) postponesRemoval(now time.Duration, flushed []flushedLSA) bool {
 	r := &a.retention
 	before := r.flushed
@@ -92,9 +92,10 @@ func (a *Announcer) postponesRemoval(now time.Duration, flushed []flushedLSA) bo
 	var hasOwn, hasNew, hasForeign bool
 	for _, l := range flushed {
 		_, isService := a.wants[l.addr]
+		isNew := before != nil && !before[l] // otherwise each start of srrd would begin another series
 		r.flushed[l] = true
 		hasOwn = hasOwn || l.router == a.RouterID
-		hasNew = hasNew || !before[l]
+		hasNew = hasNew || isNew
 		hasForeign = hasForeign || !isService
 	}
 	if now >= r.until {

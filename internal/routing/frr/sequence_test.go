@@ -57,3 +57,9 @@ func TestConstantMovesLetFlushedLSAsBeRemoved(t *testing.T) {
 	}
 	t.Error("want a pause in which ospfd's timer expires, and restarts after it")
 }
+
+func TestRestartsOfSrrdLetFlushedLSAsBeRemoved(t *testing.T) {
+	if newPostponer()(time.Second, ownFlush) {
+		t.Error("want no restart of the timer for a flush that precedes srrd's start")
+	}
+}

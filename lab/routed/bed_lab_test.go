@@ -183,6 +183,22 @@ func (b *bed) awaitDeadInterval(node string) {
 	b.Eventually("the dead interval", func() bool { return !b.Lab.HasRoute("cl", lost.RouterID) })
 }
 
+// metricOf returns the metric of a server's route.
+func (b *bed) metricOf(node string) (metric int) {
+	out, err := b.Lab.Vtysh(b.Ctx, node, fmt.Sprintf("show ip ospf database external %s self-originate", address))
+	b.Must(err)
+	_, value, _ := strings.Cut(out, "Metric:")
+	if _, err := fmt.Sscan(value, &metric); err != nil {
+		b.Fatalf("want a metric in the LSA of %s:\n%s", node, out)
+	}
+	return metric
+}
+
+// awaitRoomToUndercut lets the metric recover from a series of faults. Until then, the routers' timers decide.
+func (b *bed) awaitRoomToUndercut() {
+	b.Eventually("a metric that may be undercut", func() bool { return b.metricOf(b.holder) >= 995 })
+}
+
 // forgetFlushedIn sets when an ospfd next removes its flushed LSAs, which otherwise is a matter of chance.
 func (b *bed) forgetFlushedIn(node string, seconds int) {
 	_, err := b.Lab.Vtysh(b.Ctx, node, "configure", "router ospf", fmt.Sprint("ospf maxage-delay ", seconds))

@@ -37,6 +37,7 @@ var steps = []step{
 	{"a standby loses power", func(b *bed) { b.movesNothing(b.powerOff(b.anyStandby())) }},
 	{"a standby is cut off", func(b *bed) { b.movesNothing(b.cut(b.anyStandby())) }},
 	{"a standby is cut off behind its router", func(b *bed) { b.cutBranch(b.cut) }},
+	{"the link to a standby's router flaps", (*bed).flapBranch},
 	{"a standby is cut off one way behind its router", func(b *bed) { b.cutBranch(b.cutOneWay) }},
 	{"a standby is cut off one way", func(b *bed) { b.movesNothing(b.cutOneWay(b.anyStandby())) }},
 	{"the holder is cut off one way", (*bed).cutHolderOneWay},
@@ -118,6 +119,7 @@ func (b *bed) awaitSuccessor() response {
 
 // failsOver requires a successor, and that it stays after the repair.
 func (b *bed) failsOver(fault func(node string) (repair func())) {
+	b.awaitRoomToUndercut()
 	repair := fault(b.holder)
 	first := b.awaitSuccessor()
 	switch b.random.IntN(4) {
@@ -149,11 +151,29 @@ func (b *bed) cutBranch(cut func(node string) (repair func())) {
 	b.keptServing(b.holder, began)
 }
 
+// flapBranch repeats a short partition until the holder cannot lower its metric any further.
+func (b *bed) flapBranch() {
+	if b.holder == branch {
+		b.moveTo("n1")
+	}
+	began := time.Now()
+	for range 5 {
+		repair := b.cut("r2")
+		b.pause(b.faultLength())
+		if held := b.metricOf(b.holder); b.hasAddress(branch) && b.metricOf(branch) <= held {
+			b.Fatalf("the standby has metric %d, want more than the holder's %d", b.metricOf(branch), held)
+		}
+		repair()
+	}
+	b.keptServing(b.holder, began)
+}
+
 // cutHolderInBranch leaves the successor on the client's side of a long partition. It must stay.
 func (b *bed) cutHolderInBranch() {
 	if b.holder != branch {
 		b.moveTo(branch)
 	}
+	b.awaitRoomToUndercut()
 	repair := b.cut("r2")
 	first := b.awaitSuccessor()
 	b.awaitDeadInterval(branch)

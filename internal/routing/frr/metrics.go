@@ -101,11 +101,15 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		an.claim = ClaimMetric{}
 		return an, redistribution.BaseMetric
 	}
-	if silent := others.silentRivals(w.Addr); len(silent) > 0 {
+	silent := others.silentRivals(w.Addr)
+	isGuarding := w.Announce && w.Newest && an != nil && an.guard.metric != 0
+	mayUndercut := w.Announce || others.leavesRoomToGuard(w.Addr)
+	if len(silent) > 0 && mayUndercut && !isGuarding {
 		// The metric is set before the takeover: routers would discard a second LSA within MinLSArrival of the first.
 		an = cmp.Or(an, &announcement{sure: true})
 		a.metrics.byAddr[w.Addr] = an
 		an.early = !w.Announce
+		an.guard = guard{}
 		if w.Announce && w.Newest {
 			silent = append(silent, a.rivals(others, w.Addr)...)
 		}
@@ -124,11 +128,10 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		}
 		return nil, 0
 	}
-	seen := a.rivals(others, w.Addr)
-	expectsRivals := len(others.Silent) > 0 || others.Partitioned
-	guards := expectsRivals && w.Newest && a.redist.SetsMetrics()
+	seen := append(a.rivals(others, w.Addr), silent...)
+	expected := a.expectedRivals(w, others)
 	if an == nil {
-		if len(seen) == 0 && !guards {
+		if len(seen) == 0 && expected == 0 {
 			return nil, 0
 		}
 		an = &announcement{sure: true}
@@ -140,7 +143,7 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		an.beside = 0
 	}
 	want, _ := an.claim.Step(now, w.Newest || an.beside > 1, seen)
-	want = min(want, an.guard.step(now, guards, a.floodedMetric(others, w.Addr)))
+	want = min(want, an.guard.step(now, expected, a.floodedMetric(others, w.Addr)))
 	an.early = an.guard.metric != 0
 	return an, want
 }

@@ -8,16 +8,23 @@ import (
 
 	"srr/internal/doctor/frrcheck"
 	"srr/internal/frr/redistribution"
+	"srr/internal/routing"
 )
 
-// CanUndercut reports whether the routers would prefer this node's route to those of the silent members. The border
+// CanUndercut reports whether this node can and may announce a better route than the silent members. The border
 // router of an NSSA translates a route with a metric of its own. It is safe for concurrent use.
 func (a *Announcer) CanUndercut(others *RemoteState, addr netip.Addr) bool {
 	if a == nil || !a.redist.SetsMetrics() || frrcheck.Closed(a.Areas()) {
 		return false
 	}
-	best := HostRoute{Metric: redistribution.LowestMetric}
-	return !slices.ContainsFunc(others.Routes[addr], func(r HostRoute) bool { return others.Silent[r.Router] && !best.Beats(r) })
+	return others.leavesRoomToGuard(addr)
+}
+
+// leavesRoomToGuard reports whether each silent member could still go below a route that undercuts its own. It may be
+// serving beyond a partition.
+func (o *RemoteState) leavesRoomToGuard(addr netip.Addr) bool {
+	best := HostRoute{Metric: lowestGuard + 1}
+	return !slices.ContainsFunc(o.Routes[addr], func(r HostRoute) bool { return o.Silent[r.Router] && !best.Beats(r) })
 }
 
 // silentRivals are the metrics with which silent members still announce an address.
@@ -33,6 +40,10 @@ func (o *RemoteState) silentRivals(addr netip.Addr) (metrics []uint32) {
 const (
 	// guardBy is more than the step by which a successor undercuts a route.
 	guardBy = 2
+	// lowestGuard leaves a successor the room to undercut a route that cannot be withdrawn.
+	lowestGuard = redistribution.LowestMetric + 1
+	// staleFor is how long before its silence a member may have missed an LSA: a retransmission, and the detection.
+	staleFor = 20 * time.Second
 	// guardFor covers the retransmission of an LSA after a partition, for which FRR takes up to 10 s.
 	guardFor = 12 * time.Second
 )
@@ -41,24 +52,42 @@ const (
 // when the partition ends, and its withdrawal can be a retransmission late.
 type guard struct {
 	metric uint32 // 0: none
-	silent bool   // a member was, in the last step
+	rivals int    // in the last step
 	until  time.Duration
+
+	known      uint32 // the lowest metric that a member may take for the current one
+	knownUntil time.Duration
 }
 
 // step returns the highest metric to announce. flooded is the one that the routers have.
-func (g *guard) step(now time.Duration, silent bool, flooded uint32) uint32 {
-	if silent && !g.silent {
-		lowest := min(flooded, redistribution.LowestMetric+guardBy) // leaves room for failovers
-		g.metric = max(flooded-guardBy, lowest)
+func (g *guard) step(now time.Duration, rivals int, flooded uint32) uint32 {
+	if flooded <= g.known || now >= g.knownUntil {
+		g.known = flooded
+		g.knownUntil = now + staleFor
 	}
-	g.silent = silent
-	if silent {
+	if rivals > g.rivals {
+		g.metric = max(g.known-guardBy, min(g.known, lowestGuard))
+	}
+	g.rivals = rivals
+	if rivals > 0 {
 		g.until = now + guardFor
 	}
 	if now >= g.until {
 		g.metric = 0
 	}
 	return cmp.Or(g.metric, redistribution.BaseMetric)
+}
+
+// expectedRivals counts the silent members and the partition against which an address needs a guard.
+func (a *Announcer) expectedRivals(w routing.Want, others *RemoteState) int {
+	count := len(others.Silent)
+	if others.Partitioned {
+		count++
+	}
+	if count == 0 || !w.Newest || !a.redist.SetsMetrics() {
+		return 0
+	}
+	return count
 }
 
 // floodedMetric returns the metric of this node's route.

@@ -1,6 +1,7 @@
 package frr
 
 import (
+	"math/rand/v2"
 	"net/netip"
 	"testing"
 	"time"
@@ -32,8 +33,8 @@ func TestStandbyLowersItsMetricOnlyWhileTheHolderIsSilent(t *testing.T) {
 
 func TestCanUndercut(t *testing.T) {
 	for route, want := range map[HostRoute]bool{
-		{Metric: redistribution.LowestMetric + 1}:        true,
-		{Metric: redistribution.LowestMetric}:            false,
+		{Metric: 995}: true,
+		{Metric: 994}: false,
 		{Metric: redistribution.BaseMetric, Type1: true}: false,
 		{Stub: true}: false,
 	} {
@@ -51,7 +52,7 @@ func TestHolderStaysBelowASilentStandby(t *testing.T) {
 		silent        bool
 		flooded, want uint32
 	}{
-		{1, true, 1000, 998}, {9, true, 998, 998}, {20, false, 998, 998}, {21, false, 998, 1000}, {30, true, 995, 994},
+		{1, true, 1000, 998}, {9, true, 998, 998}, {20, false, 998, 998}, {21, false, 998, 1000}, {30, true, 995, 993},
 	} {
 		others := &RemoteState{Routes: map[netip.Addr][]HostRoute{silentAddr: {{Router: 1, Metric: c.flooded}}}}
 		if c.silent {
@@ -68,5 +69,70 @@ func TestHolderStaysBelowTheOtherSideOfAPartition(t *testing.T) {
 	w := routing.Want{Addr: silentAddr, Announce: true, Newest: true}
 	if _, got := a.wantedMetric(w, &RemoteState{Partitioned: true}, time.Hour); got != 998 {
 		t.Errorf("metric %d, want 998", got)
+	}
+}
+
+// guardedHolder is router 1, whose LSAs are flooded at once.
+type guardedHolder struct {
+	*Announcer
+	now    time.Duration
+	metric uint32
+	silent map[routerid.ID]bool
+}
+
+func (h *guardedHolder) run(seconds int, rivals []HostRoute) {
+	for range seconds {
+		h.now += time.Second
+		routes := append([]HostRoute{{Router: 1, Metric: h.metric}}, rivals...)
+		others := &RemoteState{Routes: map[netip.Addr][]HostRoute{silentAddr: routes}, Silent: h.silent}
+		if an, want := h.wantedMetric(routing.Want{Addr: silentAddr, Announce: true, Newest: true}, others, h.now); an != nil {
+			h.metric = want
+		}
+	}
+}
+
+// cutOffMetric returns the metric that a standby prepares beside a silent holder's route.
+func cutOffMetric(holder uint32) uint32 {
+	an, want := New(Options{}, Config{}).wantedMetric(routing.Want{Addr: silentAddr}, silentWith(HostRoute{Metric: holder}), 0)
+	if an == nil {
+		return redistribution.BaseMetric
+	}
+	return want
+}
+
+func TestRepeatedCutsNeverFavorTheStandby(t *testing.T) {
+	for name, c := range map[string]struct {
+		maxPause           int
+		overlap, lateFlush bool
+	}{
+		"in quick succession":           {maxPause: 3},
+		"while the metric rises":        {maxPause: 60},
+		"of one standby after another":  {maxPause: 60, overlap: true},
+		"before the withdrawal arrives": {maxPause: 3, lateFlush: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for seed := range uint64(50) {
+				random := rand.New(rand.NewPCG(seed, 0))
+				h := guardedHolder{Announcer: New(Options{RouterID: 1}, Config{}), metric: redistribution.BaseMetric}
+				h.silent = map[routerid.ID]bool{}
+				var lingering []HostRoute
+				for cut := range 6 {
+					standby := HostRoute{Router: 2 + routerid.ID(len(h.silent)), Metric: cutOffMetric(h.metric)}
+					h.run(3+random.IntN(4), lingering) // until the holder notices
+					h.silent[standby.Router] = true
+					h.run(3+random.IntN(20), lingering)
+					if h.metric >= standby.Metric {
+						t.Fatalf("seed %d, cut %d: the holder has metric %d, want less than %d", seed, cut+1, h.metric, standby.Metric)
+					}
+					if !c.overlap {
+						clear(h.silent)
+					}
+					if c.lateFlush {
+						lingering = []HostRoute{standby}
+					}
+					h.run(random.IntN(c.maxPause), lingering)
+				}
+			}
+		})
 	}
 }

@@ -119,6 +119,7 @@ func (n *Network) remoteState(there map[netip.Addr][]frr.HostRoute, all []remote
 	known := n.host.Core().Others()
 	o := &frr.RemoteState{Routes: there, Up: map[routerid.ID]bool{}, Serving: make([]frr.Serving, 0, len(all))}
 	o.Silent = n.silentMembers()
+	o.WithoutOSPF = n.membersWithoutOSPF()
 	o.Partitioned = n.host.Core().ExpectsRivalRoutes()
 	for _, routes := range there {
 		for _, r := range routes {

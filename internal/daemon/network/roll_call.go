@@ -86,6 +86,20 @@ func (n *Network) silentMembers() map[routerid.ID]bool {
 	return silent
 }
 
+// membersWithoutOSPF returns the members that have lost ospfd and take part in roll calls, which may have left their
+// routes with a lowered metric.
+func (n *Network) membersWithoutOSPF() map[routerid.ID]bool {
+	known := n.host.Core().Others()
+	members := map[routerid.ID]bool{}
+	for _, p := range known.Nodes() {
+		takesPart := p.Record != nil && p.Record.Node.RollCall.Number != 0
+		if takesPart && p.Flags.Has(medium.WithoutOSPF) && known.Up(p.ID) {
+			members[p.ID] = true
+		}
+	}
+	return members
+}
+
 // reportDivertible tells the core whose clients this node could draw away from the silent members.
 func (n *Network) reportDivertible(others *frr.RemoteState) {
 	c := n.host.Config()

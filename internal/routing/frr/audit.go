@@ -26,6 +26,8 @@ type RemoteState struct {
 	Serving []Serving
 	// Partitioned: members beyond a partition may announce the addresses, too, and should not win when it ends.
 	Partitioned bool
+	// WithoutOSPF are the members that have lost ospfd, and cannot withdraw their routes.
+	WithoutOSPF map[routerid.ID]bool
 }
 
 // Serving is an address of a service that runs on another node, which can be reached.

@@ -101,19 +101,19 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		an.claim = ClaimMetric{}
 		return an, redistribution.BaseMetric
 	}
-	silent := others.silentRivals(w.Addr)
+	lingering := others.lingeringRivals(w.Addr)
 	isGuarding := w.Announce && w.Newest && an != nil && an.guard.metric != 0
 	mayUndercut := w.Announce || others.leavesRoomToGuard(w.Addr)
-	if len(silent) > 0 && mayUndercut && !isGuarding {
+	if len(lingering) > 0 && mayUndercut && !isGuarding {
 		// The metric is set before the takeover: routers would discard a second LSA within MinLSArrival of the first.
 		an = cmp.Or(an, &announcement{sure: true})
 		a.metrics.byAddr[w.Addr] = an
 		an.early = !w.Announce
 		an.guard = guard{}
 		if w.Announce && w.Newest {
-			silent = append(silent, a.rivals(others, w.Addr)...)
+			lingering = append(lingering, a.rivals(others, w.Addr)...)
 		}
-		want, _ := an.claim.Step(now, true, silent)
+		want, _ := an.claim.Step(now, true, lingering)
 		return an, want
 	}
 	if an != nil && an.early && !w.Announce {
@@ -128,7 +128,7 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		}
 		return nil, 0
 	}
-	seen := append(a.rivals(others, w.Addr), silent...)
+	seen := append(a.rivals(others, w.Addr), lingering...)
 	expected := a.expectedRivals(w, others)
 	if an == nil {
 		if len(seen) == 0 && expected == 0 {

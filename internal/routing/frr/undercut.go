@@ -27,10 +27,11 @@ func (o *RemoteState) leavesRoomToGuard(addr netip.Addr) bool {
 	return !slices.ContainsFunc(o.Routes[addr], func(r HostRoute) bool { return o.Silent[r.Router] && !best.Beats(r) })
 }
 
-// silentRivals are the metrics with which silent members still announce an address.
-func (o *RemoteState) silentRivals(addr netip.Addr) (metrics []uint32) {
+// lingeringRivals are the metrics of the routes to an address that will not be withdrawn in a takeover.
+func (o *RemoteState) lingeringRivals(addr netip.Addr) (metrics []uint32) {
 	for _, r := range o.Routes[addr] {
-		if o.Silent[r.Router] && !r.Stub {
+		lingers := o.Silent[r.Router] || o.WithoutOSPF[r.Router]
+		if lingers && !r.Stub {
 			metrics = append(metrics, r.Metric)
 		}
 	}

@@ -136,3 +136,14 @@ func TestRepeatedCutsNeverFavorTheStandby(t *testing.T) {
 		})
 	}
 }
+
+func TestFirstLSAUndercutsAHolderWithoutOSPFd(t *testing.T) {
+	for metric := uint32(lowestGuard); metric <= redistribution.BaseMetric; metric++ {
+		others := silentWith(HostRoute{Metric: metric})
+		others.WithoutOSPF = others.Silent
+		others.Silent = nil
+		if _, got := New(Options{}, Config{}).wantedMetric(routing.Want{Addr: silentAddr}, others, time.Second); got != metric-1 {
+			t.Errorf("the standby prepares metric %d, want %d", got, metric-1)
+		}
+	}
+}

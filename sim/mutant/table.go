@@ -254,7 +254,7 @@ var mutants = []mutant{
 	bug("forget a deadline", "node/schedule.go",
 		"{\n\t\tn.schedule.timers.SetIfEarlier(u, t)", "&& n.schedule.timers.Len() == 0 {\n\t\tn.schedule.timers.SetIfEarlier(u, t)"),
 	bug("do not look when a node is gone", "node/membership/reach.go",
-		"v.emit(Event{Kind: change, Node: id})", "if _ = change; !up {\n\t\treturn\n\t}"),
+		"v.emit(Event{Kind: NodeLost, Node: id})", "return"),
 	bug("leave an expired failure failed", "node/stopping.go",
 		"n.expire(i, service.FailureExpired)", "_ = service.FailureExpired"),
 

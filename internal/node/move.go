@@ -175,6 +175,8 @@ func (n *Node) acceptMove(u *unit, id routerid.ID) (when string, err error) {
 		return "; it waits: " + b.String(), nil
 	case n.whyJobIsAwaited(u) != "" && id != u.incumbent().Node:
 		return "; it waits: " + n.whyJobIsAwaited(u), nil
+	case v.holder != 0 && n.awaitsMetrics(u):
+		return "; it waits: " + metricsUnsettled, nil
 	case u.Strict && n.condition.votersWait:
 		return "; it waits until the voters grant a new lease", nil
 	}

@@ -39,12 +39,23 @@ func holderKeepsServing(n *Node, u *unit) objection {
 	if why := n.whyJobIsAwaited(u); why != "" && !n.isFailover(u) {
 		return objection{detail: v.holder.String() + " keeps it: " + why}
 	}
+	if n.awaitsMetrics(u) {
+		return objection{detail: v.holder.String() + " keeps it: " + metricsUnsettled, until: n.peers.MetricsSettleAt()}
+	}
 	decision := selection.ForFailback.If(n.byPreference(u) && !u.hasLostWeight())
 	why := n.whyHolderWaits(u, &v.order[v.self], decision, u.Strict && !n.isFailover(u))
 	if why == "" {
 		return objection{}
 	}
 	return objection{detail: v.holder.String() + " keeps it, since this node could not start it yet: " + why}
+}
+
+const metricsUnsettled = "the routes are still converging after a server was lost or has returned"
+
+// awaitsMetrics reports whether a planned move waits for the routers. One that has just received a new metric would
+// discard the withdrawal of that route, and FRR does not retransmit it.
+func (n *Node) awaitsMetrics(u *unit) bool {
+	return n.takesRollCalls() && n.now.Boot < n.peers.MetricsSettleAt() && !n.isFailover(u)
 }
 
 func (n *Node) needsLeaseFirst(u *unit) bool { return u.Strict && !holdsAny(u) && !n.isFailover(u) }

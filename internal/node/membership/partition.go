@@ -19,6 +19,8 @@ const rejoinWithin = 6 * time.Second
 type partitions struct {
 	before       map[routerid.ID]map[routerid.ID]medium.Reach // for each node, what was reachable until its loss
 	smallerUntil time.Duration                                // see OnSmallerSideUntil
+
+	unsettledSince, unsettledUntil time.Duration // see MetricsSettleAt
 }
 
 // side is the size of one side of a partition.
@@ -34,6 +36,7 @@ func (v *View) notePartitions(before map[routerid.ID]medium.Reach) {
 	if s.before == nil {
 		s.before = map[routerid.ID]map[routerid.ID]medium.Reach{}
 	}
+	wasPartitioned := v.Partitioned()
 	for _, p := range v.all {
 		takesPart := p.Record != nil && p.Record.Node.RollCall.Number != 0
 		if takesPart && before[p.ID].IsRouted() && !v.Routed(p.ID) {
@@ -49,6 +52,9 @@ func (v *View) notePartitions(before map[routerid.ID]medium.Reach) {
 		case here.isSmallerThan(there):
 			s.smallerUntil = Never
 		}
+	}
+	if v.Partitioned() != wasPartitioned {
+		v.expectMetricChanges()
 	}
 }
 
@@ -76,3 +82,22 @@ func (v *View) Partitioned() bool { return len(v.net.partitions.before) > 0 }
 
 // OnSmallerSideUntil returns until when this node counts as cut off by a partition: Never while that lasts.
 func (v *View) OnSmallerSideUntil() time.Duration { return v.net.partitions.smallerUntil }
+
+const (
+	// metricsSettleIn covers the 12 s for which a holder keeps a lowered metric, ospfd's delay of 5 s, and MinLSArrival.
+	metricsSettleIn = 20 * time.Second
+	// maxUnsettled keeps a flapping member from holding up planned moves forever.
+	maxUnsettled = time.Minute
+)
+
+// expectMetricChanges notes that a member's silence has begun or ended, to which the holders adapt their metrics.
+func (v *View) expectMetricChanges() {
+	s := &v.net.partitions
+	if v.now >= s.unsettledUntil {
+		s.unsettledSince = v.now
+	}
+	s.unsettledUntil = min(v.now+metricsSettleIn, s.unsettledSince+maxUnsettled)
+}
+
+// MetricsSettleAt returns when the routers have the holders' last changes of metrics.
+func (v *View) MetricsSettleAt() time.Duration { return v.net.partitions.unsettledUntil }

@@ -45,6 +45,9 @@ func (v *View) reachChanged(id routerid.ID, was medium.Reach) {
 	if was.Silence >= medium.Overdue {
 		p.OverdueUntil = v.now
 	}
+	if (was.Silence >= medium.Overdue) != (is.Silence >= medium.Overdue) {
+		v.expectMetricChanges()
+	}
 	switch {
 	case v.Up(id) && !wasUp:
 		v.emit(Event{Kind: NodeFound, Node: id})

@@ -84,10 +84,20 @@ func wantError(t *testing.T, err error, text string) {
 	}
 }
 
+// scenarioSlots bounds the sites that run at once. They mostly wait, so there are more than -parallel would allow. Under
+// the race detector, all together would delay a replica beyond its timeout.
+var scenarioSlots = make(chan struct{}, 6)
+
+func runScenario(t *testing.T, name string, scenario func(*testing.T)) {
+	scenarioSlots <- struct{}{}
+	defer func() { <-scenarioSlots }()
+	t.Run(name, scenario)
+}
+
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	for began := time.Now(); !holds(); time.Sleep(10 * time.Millisecond) {
-		if time.Since(began) > 2*time.Minute { // all scenarios run at once, also under the race detector
+		if time.Since(began) > 2*time.Minute { // several scenarios run at once, also under the race detector
 			t.Fatalf("not within 2 min: %s", what)
 		}
 	}

@@ -38,7 +38,7 @@ func TestFollower(t *testing.T) {
 		"hung primary": testHungPrimary, "hung standby": testHungStandby, "new primary": testNewPrimary, "split source": testSplitSource,
 		"forced without room": testForcedWithoutRoom, "open after an error": testOpenAfterError,
 	} {
-		all.Go(func() { t.Run(name, scenario) })
+		all.Go(func() { runScenario(t, name, scenario) })
 	}
 	all.Wait()
 }

@@ -26,7 +26,7 @@ func TestRestore(t *testing.T) {
 		"another disk": testRestoreToAnotherDisk, "takeover": testTakeover,
 		"pins": testPinsOfTakeover, "accepted source": testTakeoverAfterAccept, "in use": testTakeoverInUse,
 	} {
-		all.Go(func() { t.Run(name, scenario) })
+		all.Go(func() { runScenario(t, name, scenario) })
 	}
 	all.Wait()
 }

@@ -45,7 +45,7 @@ deps:
 	if [ -n "$$missing" ]; then echo "installing:$$missing"; \
 		$(SUDO) apt-get update -qq && $(SUDO) lab/agents/install.sh apt-get install -y -qq --no-install-recommends $$missing >/dev/null; fi
 
-# The tests to run before each commit; docs/testing.md has their duration. Needs root, for network
+# The tests to run before each commit; docs/internals/testing.md has their duration. Needs root, for network
 # namespaces, and uses sudo where you are not. .ci/run adds lint and the longer suites.
 test:
 	@.ci/stage deps build -j2

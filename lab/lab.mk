@@ -146,7 +146,7 @@ test-guests: lab-build guests
 	@$(MAKE) --no-print-directory deps PACKAGES="keepalived ipvsadm"
 	$(GO) test -tags lab -count 1 -p 1 -timeout 60m -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/guest ./lab/disk
 
-# docs/postgresql.md on two Debian guests and a witness, while a client writes (docs/lab.md).
+# docs/postgresql.md on two Debian guests and a witness, while a client writes (docs/internals/lab.md).
 # JOURNEY=short ends after the first power cut. JOURNEY=faults injects FAULTS random faults instead,
 # drawn by SEED. The system and the packages are built side by side.
 # BUSY_LOOPS=2 runs that many busy loops beside any journey with guests.

@@ -107,7 +107,7 @@ func TestImportDirection(t *testing.T) {
 	for _, p := range packages(t) {
 		name := p.name()
 		if layerOf(name) < 0 {
-			t.Errorf("the folder of %s is in no layer, want it in folderLayers and in docs/architecture.md", name)
+			t.Errorf("the folder of %s is in no layer, want it in folderLayers and in docs/internals/architecture.md", name)
 			continue
 		}
 		for _, path := range p.Imports {

@@ -257,7 +257,7 @@ var activations = map[string]service.Activation{
 }
 
 // spec defaults to AS scope: a node cannot know whether the others are in its area, and a service whose records do not
-// reach it counts as free (docs/decisions/ospf.md).
+// reach it counts as free (docs/internals/decisions/ospf.md).
 func (s ScopeValue) spec() service.Scope {
 	switch {
 	case s.Area != nil:

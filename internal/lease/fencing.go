@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Fencing shortens the wait for the lease of a failed node; docs/decisions/fencing.md gives the reasons for its rules.
+// Fencing shortens the wait for the lease of a failed node; docs/internals/decisions/fencing.md gives the reasons for its rules.
 // The caller provides SetFenceDevices and SetPeers, calls AgentRuns after each Tick, and reports to AgentExited.
 
 // PeerState is what this node knows of another one, apart from the voters.

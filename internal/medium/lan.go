@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// LANReport is the author's evidence about the LANs of a service's addresses (docs/decisions/lans.md). It is zero while
+// LANReport is the author's evidence about the LANs of a service's addresses (docs/internals/decisions/lans.md). It is zero while
 // nothing is in doubt.
 type LANReport struct {
 	// Silent are the addresses on whose LAN the gateway does not respond to the author, or no host does.

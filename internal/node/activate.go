@@ -122,7 +122,7 @@ func (n *Node) refused(e medium.Refused) {
 	}
 	n.medium.refusal = "ospfd refuses this node's records: " + e.Err.Error()
 	if !n.medium.up {
-		return // nothing starts until the medium is back, and then a new incarnation begins (docs/decisions/placement.md)
+		return // nothing starts until the medium is back, and then a new incarnation begins (docs/internals/decisions/placement.md)
 	}
 	for _, i := range n.order { // instance records are invalid without the node record
 		if i.state == service.Injected {

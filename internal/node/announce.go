@@ -176,7 +176,7 @@ func (n *Node) inMediumGrace(i *instance) bool {
 
 // addressExpired reports whether the inherited address of an adopted service has expired. It is not renewed until the
 // medium has this daemon's record, and expires before the dead_after that the peers count from the previous daemon's
-// last record. Otherwise a crash loop could renew it forever (docs/decisions/holds.md). An address that this node
+// last record. Otherwise a crash loop could renew it forever (docs/internals/decisions/holds.md). An address that this node
 // withdrew, when cut off or in a conflict, has not expired.
 func (n *Node) addressExpired(i *instance) bool {
 	return i.serving.inherited && i.address.reported && !i.address.Announced && n.mayAnnounce(i)

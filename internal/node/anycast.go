@@ -10,7 +10,7 @@ import (
 
 // An anycast service runs on every node that has it. Its instances neither outrank nor block each other, but an
 // instance that is not anycast does both, as usual. One rule replaces the election: a failed check or a drain
-// withdraws the route only while Spec.Anycast other instances serve (docs/decisions/placement.md).
+// withdraws the route only while Spec.Anycast other instances serve (docs/internals/decisions/placement.md).
 
 const (
 	// yieldQuiet is how long an instance waits after the echo of its intent to withdraw. Instances that fail or are

@@ -7,7 +7,7 @@ import (
 )
 
 // Anti-affinity is a preference: a node floods preference 0 for a unit while it runs a service that the unit avoids.
-// Each node changes only its own records, so versions without anti-affinity rank alike (docs/decisions/placement.md).
+// Each node changes only its own records, so versions without anti-affinity rank alike (docs/internals/decisions/placement.md).
 
 // antiAffinity relates a unit to the other units of this node.
 type antiAffinity struct {

@@ -14,7 +14,7 @@ import (
 // A definition that cannot change while its service is active takes three steps on each node: the core deactivates the
 // instance, the caller replaces the definition, and the core activates it again. Standbys do so at once. The holder follows
 // when the new definition can start, and the others wait for its return, so that the service stops and starts once
-// (docs/decisions/placement.md).
+// (docs/internals/decisions/placement.md).
 
 // Change is the pending replacement of a definition. The service must also be in Options.Awaited.
 type Change struct {

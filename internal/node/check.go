@@ -50,7 +50,7 @@ type Starting struct {
 func (Starting) isInput() {}
 
 // awaitCheck requests the first check after a start or a restart. The service may be down until its start timeout has
-// passed (docs/decisions/placement.md).
+// passed (docs/internals/decisions/placement.md).
 func (n *Node) awaitCheck(i *instance) {
 	if i.spec.Ranked && !i.spec.WithAddresses { // this check runs continuously
 		return

@@ -19,7 +19,7 @@ func (n *Node) noteConfigMismatch(u *unit) {
 
 // noteDiffering tracks the nodes whose configuration differs from the reference. A change of the reference changes
 // the ranks, and a claim made under the old ranks may still be in transit, so this node waits briefly before it
-// claims (docs/decisions/placement.md).
+// claims (docs/internals/decisions/placement.md).
 func (n *Node) noteDiffering(u *unit) {
 	same := func(id routerid.ID) bool {
 		return slices.ContainsFunc(u.view.order, func(c selection.Candidate) bool { return c.Node == id && c.SameConfig })

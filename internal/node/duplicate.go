@@ -7,7 +7,7 @@ import (
 	"srr/internal/medium"
 )
 
-// duplicate tracks another node that uses this node's router ID (docs/decisions/holds.md).
+// duplicate tracks another node that uses this node's router ID (docs/internals/decisions/holds.md).
 type duplicate struct {
 	here        bool
 	incarnation uint64        // of its newest node record

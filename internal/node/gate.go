@@ -135,7 +135,7 @@ func (n *Node) gateClosedBecause() (string, time.Duration) {
 	alone := g.since + n.opt.AloneAfter
 	if !n.opt.StartCutOff {
 		// A node that was cut off receives the records that it missed only after the first neighbor is Full
-		// (docs/decisions/placement.md).
+		// (docs/internals/decisions/placement.md).
 		alone = max(g.since, fullSince) + n.opt.AloneAfter
 	}
 	if why := n.announcer.whyUnable(); why != "" {

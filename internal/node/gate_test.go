@@ -48,7 +48,7 @@ func TestGate(t *testing.T) {
 }
 
 // TestGateAfterLong: a node that was cut off for longer than AloneAfter still joins only after it has the peers'
-// records, not when the first neighbor is Full (docs/decisions/placement.md).
+// records, not when the first neighbor is Full (docs/internals/decisions/placement.md).
 func TestGateAfterLong(t *testing.T) {
 	const router = routerid.ID(0x0a0000fb)
 	at := node.Now{Boot: time.Hour, Wall: wallStart}

@@ -10,7 +10,7 @@ import (
 )
 
 // A failing gateway test is a guess about the clients. It counts only while another node is better off, and this node then
-// floods Unreached, by which all versions rank (docs/decisions/paths.md).
+// floods Unreached, by which all versions rank (docs/internals/decisions/paths.md).
 
 // hooksEndWithin is how long after a move the former holder may still have a route that the service has set.
 const hooksEndWithin = 10 * time.Second

@@ -56,7 +56,7 @@ func (n *Node) whyNotDrained(i *instance) string {
 }
 
 // yieldsInMaintenance reports whether a unit yields despite maintenance. Maintenance protects only working services: a dead one
-// yields to a node that has run it since a network partition, as does one that has never had its addresses (docs/decisions/placement.md).
+// yields to a node that has run it since a network partition, as does one that has never had its addresses (docs/internals/decisions/placement.md).
 func (n *Node) yieldsInMaintenance(u *unit) bool {
 	v := &u.view
 	if u.contest.yields.applies() && n.yieldsUnserved(u) {

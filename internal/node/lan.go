@@ -12,7 +12,7 @@ import (
 )
 
 // The routing driver probes the LANs of the addresses, and decides whether this node's link is dead. The core relays its
-// evidence between the nodes, and acts where there is no verdict (docs/decisions/lans.md).
+// evidence between the nodes, and acts where there is no verdict (docs/internals/decisions/lans.md).
 
 // LANReports is the sum of the other nodes' reports about the LANs of a service.
 type LANReports struct {

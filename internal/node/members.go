@@ -110,7 +110,7 @@ func (n *Node) stoppingCritical(u *unit) string {
 }
 
 // criticalGone names a critical member that is no longer active here. One that a reload added and that was never
-// active does not stop the running members (docs/decisions/placement.md).
+// active does not stop the running members (docs/internals/decisions/placement.md).
 func (n *Node) criticalGone(u *unit) string {
 	for _, i := range u.members {
 		if i.isCritical() && u.Key.Group && i.wasActive && (!i.state.Active() || i.want.inactive) {

@@ -11,7 +11,7 @@ import (
 )
 
 // orphan is a service that is no longer configured here, but may have been running when the previous daemon of this
-// boot exited (docs/decisions/holds.md). srrd cannot stop it. Unless its addresses alone release it, it is flooded as
+// boot exited (docs/internals/decisions/holds.md). srrd cannot stop it. Unless its addresses alone release it, it is flooded as
 // FailedHeld.
 type orphan struct {
 	body   medium.Instance

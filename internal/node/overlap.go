@@ -11,7 +11,7 @@ import (
 )
 
 // An overlapping move is a normal planned move, in which a better node claims and the holder yields, except that the
-// holder's stop is deferred (docs/decisions/placement.md):
+// holder's stop is deferred (docs/internals/decisions/placement.md):
 //
 //	the successor                        the holder
 //	claims

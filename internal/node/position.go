@@ -53,7 +53,7 @@ func (n *Node) serves(u *unit) bool {
 }
 
 // joins reports whether a node has started the unit, and announces none of it until its
-// join gate opens: it was cut off, or has lost its medium (docs/decisions/placement.md).
+// join gate opens: it was cut off, or has lost its medium (docs/internals/decisions/placement.md).
 func (v *view) joins(id routerid.ID) bool {
 	f := v.of(id)
 	return f.Flags&(medium.CutOff|medium.JoinGate) != 0 && !slices.ContainsFunc(f.Members, func(m *medium.Instance) bool {

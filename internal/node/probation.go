@@ -12,7 +12,7 @@ import (
 
 // After a voluntary move, an instance is on probation until clients reach it. If they do not, it fails, so the unit
 // returns, and the failure holds the move off. A holder on connected routes that falls silent begins one such move by
-// failing, too, but is a candidate again as soon as another node runs the unit (docs/decisions/paths.md).
+// failing, too, but is a candidate again as soon as another node runs the unit (docs/internals/decisions/paths.md).
 
 const (
 	// silentFor is how long the standbys must have reported an address as silent. With their three probes, that gives the

@@ -7,7 +7,7 @@ import (
 )
 
 // A program that responds after a restart with the same HTTP error as before is not starting slowly, so it need not get
-// its whole start timeout (docs/decisions/placement.md).
+// its whole start timeout (docs/internals/decisions/placement.md).
 
 // statusUnavailable is how a program says that it is still loading.
 const statusUnavailable = 503

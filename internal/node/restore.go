@@ -109,7 +109,7 @@ func HeldAny(saved map[string]Saved, boot medium.BootID) bool {
 
 // firstIncarnation returns the lower bound for a new process's incarnation: the wall clock, so that incarnations rise
 // even if the last one was not saved. It is in milliseconds, since no two runs begin within one
-// (docs/decisions/holds.md).
+// (docs/internals/decisions/holds.md).
 func (n *Node) firstIncarnation() uint64 { return uint64(max(n.now.Wall.UnixMilli(), 0)) }
 
 // adoptOrphan stops an orphan that a reload has configured again, before it can be started.

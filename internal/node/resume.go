@@ -10,7 +10,7 @@ import (
 )
 
 // A service whose processes are gone, and whose cleanup has failed for good, resumes on its node. It stays in held states
-// throughout, so it neither releases its lease nor counts as stopped (docs/decisions/fencing.md).
+// throughout, so it neither releases its lease nor counts as stopped (docs/internals/decisions/fencing.md).
 
 // resumeMin is the first back-off, which doubles with each start that fails.
 const resumeMin = time.Second

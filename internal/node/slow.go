@@ -11,7 +11,7 @@ import (
 
 // A service whose check times out may hang, or may be overloaded and still serve its clients. One restart and one
 // attempt on each other node cure a hang. More would only add to an overload, so the service then stays where it is
-// (docs/decisions/placement.md).
+// (docs/internals/decisions/placement.md).
 
 // slowness is what has been tried against the timeouts of a started service.
 type slowness struct {

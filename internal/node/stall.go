@@ -8,7 +8,7 @@ import (
 )
 
 // While this node stalls for longer than the tolerance, the others may take its services over. Afterwards it closes its
-// join gate and listens (docs/decisions/placement.md). Meanwhile it stops nothing, claims nothing, and renews only the
+// join gate and listens (docs/internals/decisions/placement.md). Meanwhile it stops nothing, claims nothing, and renews only the
 // addresses that have not expired. takeover.go decides what happens to a service that another node has started.
 
 const (

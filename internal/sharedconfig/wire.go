@@ -5,7 +5,7 @@ import (
 	"srr/internal/sharedconfig/history"
 )
 
-// The requests of the protocol, all POST with JSON. See docs/protocol.md.
+// The requests of the protocol, all POST with JSON. See docs/internals/protocol.md.
 const (
 	// PathPrefix is where Replica.Handler is mounted, on the peer port or a witness's vote port.
 	PathPrefix   = "/cluster/v1/"

@@ -379,7 +379,7 @@ func srrdKillMany(ctx context.Context, e *env) (trial.Trial, error) {
 	}, nil
 }
 
-// unwatched is how long after its own start srrd treats a silent node as detached (docs/decisions/holds.md).
+// unwatched is how long after its own start srrd treats a silent node as detached (docs/internals/decisions/holds.md).
 const unwatched = 7 * time.Second
 
 // srrdEnd kills srrd, without a restart.

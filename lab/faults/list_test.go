@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-var updateList = flag.Bool("update", false, "write docs/faults.md anew")
+var updateList = flag.Bool("update", false, "write docs/internals/faults.md anew")
 
-// listed are the parts of docs/faults.md, by the first letter of the scripts.
+// listed are the parts of docs/internals/faults.md, by the first letter of the scripts.
 var listed = []struct{ letters, title string }{
 	{"a", "Machines and srrd"},
 	{"b", "Links and networks"},
@@ -23,11 +23,11 @@ var listed = []struct{ letters, title string }{
 	{"yz", "Scripts with a dedicated cluster"},
 }
 
-// TestListed: docs/faults.md has the title of each script.
+// TestListed: docs/internals/faults.md has the title of each script.
 //
 //go:generate go test . -run TestListed -update
 func TestListed(t *testing.T) {
-	const name = "../../docs/faults.md"
+	const name = "../../docs/internals/faults.md"
 	scripts, err := filepath.Glob("testdata/*.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -69,6 +69,6 @@ runs the scripts whose names begin with b1. [Testing](testing.md#faults) lists t
 		return
 	}
 	if page, err := os.ReadFile(name); err != nil || string(page) != b.String() {
-		t.Errorf("docs/faults.md is not current: go generate ./lab/faults (%v)", err)
+		t.Errorf("docs/internals/faults.md is not current: go generate ./lab/faults (%v)", err)
 	}
 }

@@ -34,7 +34,7 @@ var packageDir, _ = os.Getwd()
 func RequireRoot(t *testing.T) {
 	t.Helper()
 	if os.Geteuid() != 0 {
-		t.Fatal("this test makes namespaces: run it as root, or by its target in docs/testing.md")
+		t.Fatal("this test makes namespaces: run it as root, or by its target in docs/internals/testing.md")
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"srr/internal/mirror/history/historytest"
 )
 
-// The invariants of a follower, as docs/decisions/follower.md lists them. feeder.explains checks the content of a new point.
+// The invariants of a follower, as docs/internals/decisions/follower.md lists them. feeder.explains checks the content of a new point.
 
 // checkPoints checks that each point still has its content, and that none is missing that must be kept.
 func (f *follower) checkPoints() {

@@ -1,4 +1,4 @@
-// Package property has the invariants of every run: one file per property of docs/testing.md, The simulator. A property
+// Package property has the invariants of every run: one file per property of docs/internals/testing.md, The simulator. A property
 // checks the true state of hosts and network, not a daemon's own view, unless that view is its subject.
 package property
 

@@ -218,7 +218,7 @@ const (
 	// GoodClocks: the boot-time clock is at most MaxDrift wrong.
 	GoodClocks Assumption = "boot-time clocks are good to 2 %"
 	// KnownPast: a machine has its state file, or a wall clock that was not set back. Otherwise its incarnation may be
-	// an outdated one (docs/decisions/holds.md), which the others ignore.
+	// an outdated one (docs/internals/decisions/holds.md), which the others ignore.
 	KnownPast Assumption = "a machine has its state file, or a wall clock that was not set back"
 	// HonestOperator: a service that is confirmed as stopped does not run.
 	HonestOperator Assumption = "what an operator confirms as stopped does not run"

@@ -18,7 +18,7 @@ import (
 const agreeAfter = 2 * time.Second
 
 // checkSPF compares the routers that ospfd can reach, on which all decisions are based, with srrd's own SPF calculation
-// on the cached database. It is only a diagnostic (docs/decisions/ospf.md).
+// on the cached database. It is only a diagnostic (docs/internals/decisions/ospf.md).
 func (n *Network) checkSPF(ctx context.Context) (doctor.Finding, error) {
 	var f doctor.Finding
 	for began := time.Now(); ; {

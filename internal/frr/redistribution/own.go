@@ -26,7 +26,7 @@ func (r *running) ours() bool {
 
 // shortcut is the sequence number of the first entry. While no address has a metric below the base, it matches the same
 // routes as the last entry, which saves ospfd nine list lookups per address whenever one appears
-// (docs/decisions/ospf.md). Otherwise it matches nothing.
+// (docs/internals/decisions/ospf.md). Otherwise it matches nothing.
 const shortcut = LowestMetric - 1
 
 // wantedLines are the lines of our route-map's entry, which has its metric as

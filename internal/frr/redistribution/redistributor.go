@@ -1,6 +1,6 @@
 // Package redistribution makes FRR's ospfd announce service addresses: it redistributes connected routes, filtered to
 // exactly these addresses by a route-map and prefix-lists named SRR. Only the running configuration changes, and the
-// operator's configuration is preserved (docs/decisions/ospf.md).
+// operator's configuration is preserved (docs/internals/decisions/ospf.md).
 package redistribution
 
 import (

@@ -21,7 +21,7 @@ const (
 	// update that is visible sooner was not delayed by it.
 	minLSArrival = time.Second
 	// flushable is the age from which every router accepts the flush of an LSA. An earlier one may be lost for good
-	// (docs/decisions/ospf.md).
+	// (docs/internals/decisions/ospf.md).
 	flushable = minLSArrival + 100*time.Millisecond
 )
 

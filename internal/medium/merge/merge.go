@@ -1,4 +1,4 @@
-// Package merge combines OSPF and the peer links into one medium (docs/decisions/media.md). It is pure: package
+// Package merge combines OSPF and the peer links into one medium (docs/internals/decisions/media.md). It is pure: package
 // daemon/network runs the two media.
 //
 // OSPF decides whether the medium is up, and whether a member is reachable. The peer links add a second path for

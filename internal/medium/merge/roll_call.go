@@ -10,7 +10,7 @@ import (
 	"srr/internal/medium"
 )
 
-// The roll call detects the loss of a member before the routers do (docs/decisions/media.md). A node that lacks the
+// The roll call detects the loss of a member before the routers do (docs/internals/decisions/media.md). A node that lacks the
 // heartbeats of a member calls it in its node record, and the member replies with a new node record. It is lost if none
 // arrives while this node's own router keeps responding.
 

@@ -10,7 +10,7 @@ import (
 )
 
 // A node that is lost together with a router may still serve on the other side of a partition. OSPF does not tell where
-// the clients are, so the side with fewer routers counts as the one that is cut off (docs/decisions/media.md).
+// the clients are, so the side with fewer routers counts as the one that is cut off (docs/internals/decisions/media.md).
 
 // rejoinWithin is how long after the routers of the other side its nodes may become reachable.
 const rejoinWithin = 6 * time.Second

@@ -208,7 +208,7 @@ func InSet(b *medium.Instance) bool {
 func (p *Node) compare(id routerid.ID) int { return cmp.Compare(p.ID, id) }
 
 // complete reports whether the node has settled, and all its records are here: of the same
-// services, not just as many (docs/decisions/holds.md).
+// services, not just as many (docs/internals/decisions/holds.md).
 func (p *Node) complete() bool {
 	if p.Record == nil || !p.Record.Node.Flags.Has(medium.Settled) {
 		return false
@@ -217,7 +217,7 @@ func (p *Node) complete() bool {
 }
 
 // alive reports whether any record of the node exists. ospfd flushes all of them when srrd exits, so srrd counts as
-// alive until the last one is gone (docs/decisions/holds.md).
+// alive until the last one is gone (docs/internals/decisions/holds.md).
 func (p *Node) alive() bool { return p.Record != nil || p.tally.early > 0 }
 
 // Instance is the known state of one service on another node. Only View.Hold determines whether that node may hold
@@ -280,7 +280,7 @@ func (p *Node) names() []string { return slices.Sorted(maps.Keys(p.instances)) }
 // hasRecord reports whether there is any record of the instance.
 func (s *Instance) hasRecord() bool { return s.Record != nil || s.early != nil }
 
-// identity tracks whether one machine or two use a router ID (docs/decisions/holds.md). Boot IDs are never reused, so
+// identity tracks whether one machine or two use a router ID (docs/internals/decisions/holds.md). Boot IDs are never reused, so
 // a superseded boot that reappears is a second machine.
 type identity struct {
 	boot         medium.BootID   // of the latest node record

@@ -155,7 +155,7 @@ func (f *Facts) strict() bool {
 
 // memberBar checks the members. Each critical one must be active and not failed; if none is critical, one usable
 // member with its dependencies suffices. A member that is inactive where the unit runs was added later, and does not
-// stop it (docs/decisions/placement.md).
+// stop it (docs/internals/decisions/placement.md).
 func (f *Facts) memberBar(u *Unit) Bar {
 	failed, standby, runs := false, false, holdsStarted(f.Members)
 	for _, m := range f.Members {
@@ -207,7 +207,7 @@ func (f *Facts) state(name string) service.State {
 
 // Reference returns the instances of the unit's holder, whose digests the other nodes are compared with, or nil if
 // there is no holder. Among several, the newest claim wins, then the router ID. A node that is only starting does not
-// count, since yielding would change the reference that made it yield (docs/decisions/placement.md).
+// count, since yielding would change the reference that made it yield (docs/internals/decisions/placement.md).
 func Reference(all []Facts) []*medium.Instance {
 	var best *Facts
 	var claim uint64

@@ -10,7 +10,7 @@ import (
 
 // Elsewhere is a reachable node's record of a service that it has in a different unit, because the nodes disagree
 // about its group. Neither node is a candidate for the other's unit, so they are compared by the service alone
-// (docs/decisions/placement.md).
+// (docs/internals/decisions/placement.md).
 type Elsewhere struct {
 	Node     routerid.ID
 	Flags    medium.NodeFlags

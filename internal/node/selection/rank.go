@@ -151,7 +151,7 @@ func first(a bool) int {
 }
 
 // idleInMaintenance reports whether the node is in maintenance and does not hold the unit. It then ranks below all
-// other eligible nodes, even those that are held off (docs/decisions/placement.md).
+// other eligible nodes, even those that are held off (docs/internals/decisions/placement.md).
 func (c *Candidate) idleInMaintenance() bool { return c.Maintained && c.Hold != HoldsUnit }
 
 // notHeldOff reports whether the node holds the unit or is not held off by an expired failure.

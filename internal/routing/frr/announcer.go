@@ -1,5 +1,5 @@
 // Package frr announces service addresses through FRR's ospfd: the kernel gets them on lo, and ospfd, which
-// redistributes them, is kept configured to advertise them to all routers (docs/decisions/ospf.md).
+// redistributes them, is kept configured to advertise them to all routers (docs/internals/decisions/ospf.md).
 //
 // The path from the kernel to the routers can fail silently, so the state of ospfd and zebra is audited within a second
 // of each change.

@@ -14,7 +14,7 @@ import (
 )
 
 // After a topology change other than the loss of a holder, routers have the new path to this node at once, but update
-// the routes to its addresses a second later unless those are re-originated (docs/decisions/ospf.md).
+// the routes to its addresses a second later unless those are re-originated (docs/internals/decisions/ospf.md).
 const (
 	topologyQuiet   = 100 * time.Millisecond // all routers have computed their paths
 	topologyLimit   = 300 * time.Millisecond // upper bound while changes continue, to stay within that second

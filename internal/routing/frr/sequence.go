@@ -15,7 +15,7 @@ import (
 
 // An ospfd removes all its flushed LSAs by one timer, up to a minute after a flush. If the originator is first, an address
 // that returns starts with the initial sequence number, and another router's flushed copy displaces it. So the
-// originator's timer is restarted after a flush (docs/decisions/ospf.md).
+// originator's timer is restarted after a flush (docs/internals/decisions/ospf.md).
 const (
 	flushedFor = time.Minute // the length of that timer
 	// maxPostponed bounds a series of restarts, during which flushed opaque LSAs accumulate.

@@ -12,7 +12,7 @@ import (
 )
 
 // bgpd announces each address by a `network` line, which is there only while the address is
-// (docs/decisions/peers.md). With `bgp network import-check`, the default, the line counts only while
+// (docs/internals/decisions/peers.md). With `bgp network import-check`, the default, the line counts only while
 // the kernel has the address, so the route ends with its lifetime.
 type bgpd struct{}
 

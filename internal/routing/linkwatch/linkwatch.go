@@ -2,7 +2,7 @@
 //
 // A switch port can keep its carrier and forward nothing. So each node probes the LANs of the service addresses: a
 // standby probes the holder, and all probe the gateway, or else any neighbor. Silence alone proves nothing, since those may
-// be gone. A link is dead only if they stay silent while they respond to another node (docs/decisions/lans.md).
+// be gone. A link is dead only if they stay silent while they respond to another node (docs/internals/decisions/lans.md).
 package linkwatch
 
 import (

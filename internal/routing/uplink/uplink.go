@@ -1,5 +1,5 @@
 // Package uplink describes whether clients can reach this node. It is pure: package lan reads the routes
-// and probes the gateway (docs/decisions/paths.md).
+// and probes the gateway (docs/internals/decisions/paths.md).
 package uplink
 
 import (

@@ -1,5 +1,5 @@
 // Package history has the rules of a shared cluster's history: a graph of signed revisions, which is linear unless
-// servers have committed on both sides of a partition. See docs/decisions/shared.md.
+// servers have committed on both sides of a partition. See docs/internals/decisions/shared.md.
 package history
 
 import (

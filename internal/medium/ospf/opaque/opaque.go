@@ -4,7 +4,7 @@
 // Every version of a record takes a fresh opaque ID: an LSA that is updated in
 // place waits up to 5 s in ospfd, and a restarted ospfd brings old payloads back
 // under the IDs that they had. The new LSA is originated first, then the old one
-// is flushed. docs/protocol.md describes what is on the wire.
+// is flushed. docs/internals/protocol.md describes what is on the wire.
 //
 // It is pure: ospfd's notifications and responses go in (HandleNotification, HandleResponse), requests and events come
 // out (Step), and the time is an argument. medium/ospf connects it to FRR, sim/host to a simulated network.

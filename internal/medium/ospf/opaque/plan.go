@@ -103,7 +103,7 @@ func urgency(r *medium.Record) int {
 }
 
 // urgency is the record's urgency, except that the first origination on a connection is never idle: an adopted address
-// survives only once it is flooded (docs/decisions/holds.md).
+// survives only once it is flooded (docs/internals/decisions/holds.md).
 func (o *outbox) urgency(r *medium.Record) int {
 	if o.sent[r.Key()] == nil {
 		return min(urgency(r), idle-1)

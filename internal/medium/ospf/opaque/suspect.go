@@ -23,7 +23,7 @@ type lostNeighbor struct {
 }
 
 // suspects are the neighbors that this router has lost (by BFD or hellos), even if SPF still reaches them. They are a
-// hint for operators and other nodes; no service is started or stopped because of it (docs/decisions/ospf.md).
+// hint for operators and other nodes; no service is started or stopped because of it (docs/internals/decisions/ospf.md).
 type suspects map[routerid.ID]lostNeighbor
 
 // linkDown clears the suspects that were lost on a local interface that has gone down.

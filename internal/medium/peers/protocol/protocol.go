@@ -1,5 +1,5 @@
 // Package protocol is the state machine of the medium in which nodes talk to each other directly
-// (docs/decisions/peers.md). It is pure: package peers has the sockets.
+// (docs/internals/decisions/peers.md). It is pure: package peers has the sockets.
 //
 // Each node subscribes to each other one, and gets its records as a stream and its heartbeats as datagrams. As with
 // OSPF, host and daemon failures are distinguished: a host is reachable while its kernel responds, and its records

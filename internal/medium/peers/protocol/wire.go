@@ -15,7 +15,7 @@ import (
 	"srr/internal/medium"
 )
 
-// A stream is messages: type u8, length u16, body (docs/protocol.md, Between peers).
+// A stream is messages: type u8, length u16, body (docs/internals/protocol.md, Between peers).
 const (
 	typeHello  = 1 // JSON
 	typeRecord = 2

@@ -109,6 +109,7 @@ func (b *bothMedia) reportListener(event medium.Event) {
 
 // configure follows the configuration and the certificates of the peers.
 func (b *bothMedia) configure() []peers.Peer {
+	unidentified := b.n.unidentifiedPeers() // first, so that a peer whose certificate arrives now is not missed
 	self, others := b.n.members()
 	var ids []routerid.ID
 	for _, p := range others {
@@ -123,6 +124,7 @@ func (b *bothMedia) configure() []peers.Peer {
 	closed := frrcheck.Closed(b.n.ospf.Areas())
 	b.mu.Lock()
 	b.merger.Configure(ids, areas)
+	b.merger.SetUnidentified(unidentified)
 	b.merger.SetClosed(closed)
 	b.merger.SetRollCall(b.n.host.Config().Medium.Heartbeats, b.n.host.Config().Tolerance)
 	b.mu.Unlock()

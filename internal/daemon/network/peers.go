@@ -73,6 +73,17 @@ func (n *Network) members() (self peers.Peer, others []peers.Peer) {
 	return self, known
 }
 
+// unidentifiedPeers counts the other peers whose certificate is not known yet.
+func (n *Network) unidentifiedPeers() (count int) {
+	_, others := splitPeers(n.host.Config().Config)
+	for _, p := range others {
+		if n.opt.Identity.Named(p.Name).Kind == "" {
+			count++
+		}
+	}
+	return count
+}
+
 // splitPeers returns this node and the other peers.
 func splitPeers(c *config.Config) (self peers.Peer, others []peers.Peer) {
 	for _, p := range c.Peers {

@@ -32,11 +32,12 @@ type Merger struct {
 	floor       uint64                       // incarnations up to this one are not sent to the peers
 	highest     uint64                       // incarnation of this node that a peer knows
 
-	records    map[medium.Key]*entry
-	outOfScope map[medium.Key]medium.Record // from the peer links; a reload may add their area
-	members    map[routerid.ID]*member      // the configured peers
-	ospf       routing
-	reach      map[routerid.ID]medium.Reach // as last reported; nil: not since OSPF connected
+	records      map[medium.Key]*entry
+	outOfScope   map[medium.Key]medium.Record // from the peer links; a reload may add their area
+	members      map[routerid.ID]*member      // the configured peers
+	unidentified int                          // see SetUnidentified
+	ospf         routing
+	reach        map[routerid.ID]medium.Reach // as last reported; nil: not since OSPF connected
 
 	events []medium.Event
 }
@@ -57,6 +58,9 @@ func (m *Merger) Configure(others []routerid.ID, areas []uint32) {
 		m.member(id)
 	}
 }
+
+// SetUnidentified counts the configured peers that are no members yet, since their router IDs are unknown.
+func (m *Merger) SetUnidentified(count int) { m.unidentified = count }
 
 // SetClosed tells whether all areas of this node are stub areas or NSSAs.
 func (m *Merger) SetClosed(closed bool) { m.closed = closed }

@@ -183,6 +183,17 @@ func TestRouterWithoutOpaqueLSAs(t *testing.T) {
 	b.want("9 by adjacency map[:3]")
 }
 
+// At a first start, a peer whose certificate has not arrived may already run a service.
+func TestUnidentifiedPeerDelaysTheJoin(t *testing.T) {
+	b := newBench(t)
+	b.SetUnidentified(1)
+	b.ospf(reaches(), medium.Up{}, adjacent)
+	b.peers(seen("", 1), reaches(other))
+	b.want("2 by peer link map[:1]")
+	b.wait(convergeWithin)
+	b.want("2 by peer link, 9 by adjacency map[:1]")
+}
+
 func TestSlowConvergenceOpensNoGate(t *testing.T) {
 	b := newBench(t)
 	b.ospf(reaches(), medium.Up{}, seen("", 1), adjacent)

@@ -162,7 +162,8 @@ func (m *Merger) noteOpaqueless(now time.Duration) {
 	if r.listed || r.floods {
 		r.opaqueless = waited && (r.opaqueless || linked > 0)
 	} else {
-		r.opaqueless = r.opaqueless || waited || linked > 0 && linked == len(m.members)
+		allLinked := linked > 0 && linked == len(m.members)+m.unidentified
+		r.opaqueless = r.opaqueless || waited || allLinked
 	}
 }
 

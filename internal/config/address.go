@@ -161,6 +161,7 @@ func (s *Service) setAddresses(all []ServiceAddress) {
 			s.LAN[a.Addr], s.OnLAN = a.LAN, true
 		}
 	}
+	s.OnlyOnLAN = s.OnLAN && len(s.LAN) == len(s.Addresses)
 	slices.SortFunc(s.Addresses, netip.Addr.Compare)
 }
 

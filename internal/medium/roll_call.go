@@ -4,12 +4,17 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"time"
 
 	"srr/internal/base/routerid"
 )
 
 // MaxCalled is how many members one node record calls.
 const MaxCalled = 8
+
+// GuardFor is how long a holder keeps a lowered metric after a member's silence. It covers the retransmission of an LSA
+// after a partition, for which FRR takes up to 10 s.
+const GuardFor = 12 * time.Second
 
 // SourceRollCall is the Reach.Source of a member whose Silence is Lost.
 const SourceRollCall = "heartbeats and LSAs"

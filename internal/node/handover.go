@@ -69,7 +69,12 @@ func (n *Node) yieldsInMaintenance(u *unit) bool {
 // claimed it in time. A claim stops it earlier, as Outranked. An anycast unit has no successor to wait for.
 func (n *Node) handOver(u *unit) bool {
 	awaitsVoters := u.Strict && n.condition.votersWait
-	return u.Anycast || awaitsVoters || !n.couldLeave(u) || n.now.Boot >= n.admin.leaveAt+handOverFor
+	return u.Anycast || awaitsVoters || !n.couldLeave(u) || n.now.Boot >= n.handOverUntil(u)
+}
+
+// handOverUntil counts from the moment at which a successor may claim.
+func (n *Node) handOverUntil(u *unit) time.Duration {
+	return max(n.admin.leaveAt, n.metricsSettleAt(u)) + handOverFor
 }
 
 // handOverFor is how long a leaving node waits for a better one to claim.
@@ -100,7 +105,7 @@ func (n *Node) checkDaemonStop() {
 				n.mark(i.unit)
 			}
 		case service.Starting, service.Started:
-			n.wakeAt(i.unit, n.admin.leaveAt+handOverFor)
+			n.wakeAt(i.unit, n.handOverUntil(i.unit))
 		}
 	}
 }

@@ -424,6 +424,7 @@ func (w *world) service(name string, opts []string) {
 			}
 		case "lan":
 			s.OnLAN = true
+			s.OnlyOnLAN = true
 		case "address-only":
 			s.Primitives = [service.NumPrimitives]bool{}
 		case "joins":

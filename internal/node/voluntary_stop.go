@@ -40,7 +40,7 @@ func holderKeepsServing(n *Node, u *unit) objection {
 		return objection{detail: v.holder.String() + " keeps it: " + why}
 	}
 	if n.awaitsMetrics(u) {
-		return objection{detail: v.holder.String() + " keeps it: " + metricsUnsettled, until: n.peers.MetricsSettleAt()}
+		return objection{detail: v.holder.String() + " keeps it: " + metricsUnsettled, until: n.metricsSettleAt(u)}
 	}
 	decision := selection.ForFailback.If(n.byPreference(u) && !u.hasLostWeight())
 	why := n.whyHolderWaits(u, &v.order[v.self], decision, u.Strict && !n.isFailover(u))
@@ -55,7 +55,16 @@ const metricsUnsettled = "the routes are still converging after a server was los
 // awaitsMetrics reports whether a planned move waits for the routers. One that has just received a new metric would
 // discard the withdrawal of that route, and FRR does not retransmit it.
 func (n *Node) awaitsMetrics(u *unit) bool {
-	return n.takesRollCalls() && n.now.Boot < n.peers.MetricsSettleAt() && !n.isFailover(u)
+	return n.now.Boot < n.metricsSettleAt(u) && !n.isFailover(u)
+}
+
+// metricsSettleAt returns when the routers have the last metrics of a unit's host routes; 0: these never change.
+func (n *Node) metricsSettleAt(u *unit) time.Duration {
+	hasHostRoute := func(i *instance) bool { return len(i.spec.Addresses) > 0 && !i.spec.OnlyOnLAN }
+	if !n.takesRollCalls() || !slices.ContainsFunc(u.members, hasHostRoute) {
+		return 0
+	}
+	return n.peers.MetricsSettleAt()
 }
 
 func (n *Node) needsLeaseFirst(u *unit) bool { return u.Strict && !holdsAny(u) && !n.isFailover(u) }

@@ -11,6 +11,7 @@ type Spec struct {
 	Name      string       // the key: same name, same service; ^[a-z0-9][a-z0-9_-]{0,31}$
 	Addresses []netip.Addr // virtual addresses; none: a resource
 	OnLAN     bool         // one of them at least is taken over on a LAN, and is no host route
+	OnlyOnLAN bool         // all of them are
 	Group     string       // "" if the service is a unit of its own
 	DependsOn []string     // services of the same group that must run first
 	Critical  bool         // for a group member: if it stops, the group stops on this node

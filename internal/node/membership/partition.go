@@ -84,8 +84,8 @@ func (v *View) Partitioned() bool { return len(v.net.partitions.before) > 0 }
 func (v *View) OnSmallerSideUntil() time.Duration { return v.net.partitions.smallerUntil }
 
 const (
-	// metricsSettleIn covers the 12 s for which a holder keeps a lowered metric, ospfd's delay of 5 s, and MinLSArrival.
-	metricsSettleIn = 20 * time.Second
+	// metricsSettleIn covers a holder's lowered metric, ospfd's delay of 5 s, and MinLSArrival.
+	metricsSettleIn = medium.GuardFor + 8*time.Second
 	// maxUnsettled keeps a flapping member from holding up planned moves forever.
 	maxUnsettled = time.Minute
 )

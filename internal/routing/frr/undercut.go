@@ -8,6 +8,7 @@ import (
 
 	"srr/internal/doctor/frrcheck"
 	"srr/internal/frr/redistribution"
+	"srr/internal/medium"
 	"srr/internal/routing"
 )
 
@@ -45,8 +46,6 @@ const (
 	lowestGuard = redistribution.LowestMetric + 1
 	// staleFor is how long before its silence a member may have missed an LSA: a retransmission, and the detection.
 	staleFor = 20 * time.Second
-	// guardFor covers the retransmission of an LSA after a partition, for which FRR takes up to 10 s.
-	guardFor = 12 * time.Second
 )
 
 // guard keeps a holder's route below the one that a silent member may announce beyond a partition. That route arrives
@@ -71,7 +70,7 @@ func (g *guard) step(now time.Duration, rivals int, flooded uint32) uint32 {
 	}
 	g.rivals = rivals
 	if rivals > 0 {
-		g.until = now + guardFor
+		g.until = now + medium.GuardFor
 	}
 	if now >= g.until {
 		g.metric = 0

@@ -12,27 +12,10 @@ import (
 // comment is not shown to readers.
 var comment = regexp.MustCompile(`(?s)<!--.*?-->`)
 
-// contributing is the first page for contributors.
-const contributing = "../CONTRIBUTING.md"
-
-// operatorPages lists the pages that contributors do not have under Internals.
+// operatorPages lists the manual, which the package installs.
 func operatorPages(t *testing.T) []string {
 	t.Helper()
-	internals := internals(t)
-	return slices.DeleteFunc(pages(t), func(page string) bool {
-		return filepath.Dir(page) != "." || strings.Contains(internals, "](docs/"+page+")")
-	})
-}
-
-// internals returns the section that lists the pages for contributors.
-func internals(t *testing.T) string {
-	t.Helper()
-	_, section, found := strings.Cut(read(t, contributing), "\n## Internals\n")
-	if !found {
-		t.Fatalf("%s has no section Internals", contributing)
-	}
-	section, _, _ = strings.Cut(section, "\n## ")
-	return section
+	return slices.DeleteFunc(pages(t), func(page string) bool { return filepath.Dir(page) != "." })
 }
 
 // TestOperatorPages: an operator has the package and no source tree, and finds the past in one place.

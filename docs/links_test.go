@@ -2,12 +2,10 @@ package docs
 
 import (
 	"bytes"
-	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -21,20 +19,25 @@ var (
 	reference = regexp.MustCompile(`\bdocs/([\w/-]+\.md)(?:#([\w-]+)|, \\?"([A-Z][^"\\\n]*)|, ([A-Z][\w ,]*)\))?`)
 )
 
-// pages lists the manual, with the design decisions.
+// pages lists the manual and the pages on internals.
 func pages(t *testing.T) []string {
 	t.Helper()
-	top, err := filepath.Glob("*.md")
-	below, err2 := filepath.Glob("*/*.md")
-	if err := errors.Join(err, err2); err != nil {
+	var all []string
+	err := filepath.WalkDir(".", func(file string, _ fs.DirEntry, err error) error {
+		if filepath.Ext(file) == ".md" {
+			all = append(all, file)
+		}
+		return err
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
-	return append(top, below...)
+	return all
 }
 
 // TestLinks: every file and heading exists that the README or the manual links to.
 func TestLinks(t *testing.T) {
-	for _, file := range append(pages(t), "../README.md", contributing) {
+	for _, file := range append(pages(t), "../README.md", "../CONTRIBUTING.md") {
 		for _, m := range link.FindAllStringSubmatch(read(t, file), -1) {
 			name, anchor, _ := strings.Cut(m[1], "#")
 			if strings.Contains(name, "://") {
@@ -53,18 +56,21 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestIndex: a reader finds every page. The index has those for operators, except for the changelog.
+// TestIndex: a reader finds every page. The manual and the internals each have an index.
 func TestIndex(t *testing.T) {
-	forOperators := operatorPages(t)
 	for _, page := range pages(t) {
-		from, target := "README.md", page
+		from := "README.md"
+		target, isInternal := strings.CutPrefix(page, "internals/")
 		switch {
 		case page == "README.md":
 			continue
 		case page == "changelog.md":
 			from = "upgrading.md"
-		case !slices.Contains(forOperators, page):
-			from, target = contributing, "docs/"+page
+		case page == "internals/README.md":
+			from = "../CONTRIBUTING.md"
+			target = "docs/" + page
+		case isInternal:
+			from = "internals/README.md"
 		}
 		if !strings.Contains(read(t, from), "]("+target+")") {
 			t.Errorf("%s has no link to %s", from, page)
@@ -75,7 +81,7 @@ func TestIndex(t *testing.T) {
 // TestReferences: every page and heading exists that code, templates, scripts or contrib refer to.
 func TestReferences(t *testing.T) {
 	found := 0
-	for _, root := range []string{"cmd", "contrib", "internal", "lab", "sim", "docs/examples", "Makefile", "run", ".ci"} {
+	for _, root := range []string{"cmd", "contrib", "internal", "lab", "sim", "docs", "Makefile", "run", ".ci"} {
 		err := filepath.WalkDir("../"+root, func(file string, entry fs.DirEntry, err error) error {
 			if err != nil || !entry.Type().IsRegular() {
 				return err
@@ -109,8 +115,8 @@ func TestReferences(t *testing.T) {
 // do not count, since they only lead to the answer.
 func TestSearchTerms(t *testing.T) {
 	var text strings.Builder
-	for _, page := range pages(t) {
-		if page != "README.md" && page != "glossary.md" && filepath.Dir(page) == "." {
+	for _, page := range operatorPages(t) {
+		if page != "README.md" && page != "glossary.md" {
 			text.WriteString(strings.ToLower(strings.Join(strings.Fields(read(t, page)), " ")))
 		}
 	}

@@ -1,4 +1,4 @@
-# SRR. `./run TARGET` installs make first, where it is missing.
+# SRR. `make help` lists the targets. `./run TARGET` installs make first, where it is missing.
 
 GO ?= go
 SUDO := $(if $(filter 0,$(shell id -u)),,sudo -E)
@@ -15,18 +15,28 @@ PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-
 # What the browser tests need besides.
 BROWSER_PACKAGES := chromium fonts-dejavu-core
 
-.PHONY: all build clients deps test shard test-all lint supply unit unit-short unit-seeded race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short schedules sim-crash sim-long sim-month sim-crowd mutants mutants-daemon fuzz fuzz-short generate clean
+## Building and testing (docs/internals/testing.md has the durations)
+.PHONY: all help build clients deps test shard test-all lint supply unit unit-short unit-seeded race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short schedules sim-crash sim-long sim-month sim-crowd mutants mutants-daemon fuzz fuzz-short generate clean
 
 all: build
 
+# Lists each rule that ends in "## TEXT", under the last line "## HEADING". Rules without a text are steps of others.
+DAILY := build test lint unit lab generate demo deb lab-down clean
+help:
+	@awk -F ':.* ## ' -v daily=' $(DAILY) ' ' \
+		/^## / { rest = rest "\n" substr($$0, 4) ":\n" } \
+		/^[a-z-]+:.* ## / { line[$$1] = sprintf("  %-24s %s\n", $$1, $$2); if (!index(daily, " " $$1 " ")) rest = rest line[$$1] } \
+		END { print "Daily:"; n = split(daily, names, " "); for (i = 1; i <= n; i++) printf "%s", line[names[i]]; printf "%s", rest } \
+	' $(MAKEFILE_LIST)
+
 # Every other target needs Go.
-ifneq ($(filter-out deps install install-files uninstall clean,$(or $(MAKECMDGOALS),all)),)
+ifneq ($(filter-out help deps install install-files uninstall clean,$(or $(MAKECMDGOALS),all)),)
 GO_PROBLEM := $(shell contrib/packages/go-problem.sh $(GO))
 $(if $(GO_PROBLEM),$(error $(GO_PROBLEM)))
 endif
 
 # The version names the commit, so Go need not ask git. The licenses are for `make install`, which may have no Go.
-build:
+build: ## srrd, srrctl and srr-lab, in build/
 	@mkdir -p build
 	@contrib/packages/licenses.sh build/third-party-licenses.gz
 	version=$$(contrib/packages/version.sh) && \
@@ -34,12 +44,12 @@ build:
 
 # srrctl as a remote client, in build/OS-ARCH.
 CLIENTS ?= darwin-arm64 darwin-amd64 windows-amd64
-clients:
+clients: ## srrctl for macOS and Windows
 	version=$$(contrib/packages/version.sh) && for c in $(CLIENTS); do \
 		GOOS=$${c%-*} GOARCH=$${c#*-} $(GO) build -buildvcs=false -ldflags "-X srr/internal/base/version.stamp=$$version" -o build/$$c/ ./cmd/srrctl || exit 1; done
 
 # The daemons of these packages are neither started nor enabled.
-deps:
+deps: ## install the Debian packages that the tests need
 	@missing=""; for p in $(PACKAGES); do \
 		dpkg-query -W -f '$${Status}' $$p 2>/dev/null | grep -q 'ok installed' || missing="$$missing $$p"; done; \
 	if [ -n "$$missing" ]; then echo "installing:$$missing"; \
@@ -47,25 +57,25 @@ deps:
 
 # The tests to run before each commit; docs/internals/testing.md has their duration. Needs root, for network
 # namespaces, and uses sudo where you are not. .ci/run adds lint and the longer suites.
-test:
+test: ## before each commit: unit tests, a short simulation, two real failovers
 	@.ci/stage deps build -j2
 	@for stage in unit-short sim-short lab-failover; do .ci/stage $$stage || exit 1; done
 
 # One of the parts of the long suites that .ci/shards lists, chosen by the day. LINE=3 runs the third.
-shard:
+shard: ## today's part of the long suites; LINE=3 selects another
 	@.ci/shard $(LINE)
 
 # Every suite but sim-long and schedules, roughly the shortest first: about twelve hours. A failure does not stop the rest.
 ALL_SUITES := test lint unit race sim sim-crash lab lab-test browser fuzz-short flood-short supply lab-containers demo-anycast versus-keepalived crowd lab-agents journey-postgres journey-certificates \
 	journey-day-two journey-ansible journey-storage-witness journey-from-pacemaker journey-shared-disk journey-nfs journey-applications journey-follower sim-crowd lab-faults lab-routed journey-faults test-guests test-packages lab-strict lab-soak sim-month mutants mutants-daemon lab-busy fuzz flood lab-frr
-test-all:
+test-all: ## every suite but sim-long and schedules
 	@failed=""; for suite in $(ALL_SUITES); do $(MAKE) --no-print-directory $$suite || failed="$$failed $$suite"; done; \
 	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
 
 # These are bound by the CPU, and memory is cheaper than garbage collection.
 build lint unit unit-short unit-seeded race race-build sim sim-short schedules mutants-daemon: export GOGC = 400
 
-lint:
+lint: ## gofumpt, go vet and staticcheck
 	@fmt=$$($(GO) tool gofumpt -l $$(git ls-files '*.go')); [ -z "$$fmt" ] || { echo "not formatted:"; echo "$$fmt"; exit 1; }
 	$(GO) vet -tags lab,browser,crowd ./...
 	$(GO) tool staticcheck -tags lab,browser,crowd ./...
@@ -74,7 +84,7 @@ lint:
 
 # Whoever builds it again gets the same programs: the last commit, twice, in other
 # places, once without a cache. Three minutes.
-supply:
+supply: ## check that the build is reproducible
 	@dir=$$(mktemp -d) && trap "rm -rf $$dir" EXIT && git clone -q --no-hardlinks . $$dir/commit && \
 	for cache in $$($(GO) env GOCACHE) $$dir/empty; do \
 		copy=$$(mktemp -d -p $$dir) && git clone -q --no-hardlinks $$dir/commit $$copy && \
@@ -86,6 +96,8 @@ UNIT_TEST = $(GO) test -p 6 -timeout 10m
 # These tests access files millions of times. To cache their results, the go command would examine each access.
 UNCACHED := srr/internal/daemon/daemontest srr/internal/daemon srr/internal/identity
 CACHED = $(filter-out $(UNCACHED),$(shell $(GO) list -e ./...))
+unit: ## the tests that need no root, with all seeds
+unit-short: ## the unit tests with a tenth of their seeds
 unit unit-short:
 	@failed=0; $(UNIT_TEST) $(CACHED) || failed=1; $(UNIT_TEST) -count 1 $(UNCACHED) && exit $$failed
 
@@ -94,7 +106,7 @@ unit-short: UNIT_TEST += -short
 
 # The packages for which -short makes a difference, with all seeds. `make sim` plays those of package daemon.
 SEEDED_FILES = $(shell grep -rlE 'seedtest\.Count|testing\.Short' --include='*_test.go' .)
-unit-seeded:
+unit-seeded: ## only the seeded unit tests, with all seeds
 	$(UNIT_TEST) -count 1 $(filter-out ./internal/daemon/,$(sort $(dir $(SEEDED_FILES))))
 
 # These packages and their slow tests run in one goroutine, so the race detector adds nothing to `make unit`.
@@ -105,7 +117,7 @@ SEQUENTIAL_TESTS := TestOneTruth|TestHintsCanBeTyped|TestAlertRules|TestLargeLis
 RACE_PACKAGES = $(shell $(GO) list ./internal/... ./lab/... | grep -vxE 'srr/internal/($(SEQUENTIAL)|daemon/daemontest)')
 
 # Tests start their own binary as a helper, which would sleep for a second before each exit.
-race:
+race: ## the unit tests under the race detector
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -count 1 -p 4 -timeout 20m -skip '^($(SEQUENTIAL_TESTS))$$' $(RACE_PACKAGES)
 
 # Compiles those tests into the build cache.
@@ -134,7 +146,7 @@ lab-run = { $(GO) test -tags lab -count 1 -p $(1) -timeout 15m -exec "$(SUDO)" -
 		END { if (!ran && !code) print "no test matches"; exit code || !ran }'
 
 ifdef LAB_RUN
-lab: lab-compile
+lab: lab-compile ## tests with real daemons in namespaces; LAB_RUN=REGEXP selects some
 	@$(call lab-run,1,$(LAB_PACKAGES),$(LAB_RUN),^TestFlood$$)
 else
 lab: lab-compile
@@ -158,28 +170,28 @@ lab-subtest = $(GO) test -tags lab -count 1 -timeout 10m -v -exec "$(SUDO)" -run
 	awk '{ print } /--- PASS: $(2)\/$(3) / { ran = 1 } /^ok / { ok = 1 } END { exit !(ran && ok) }'
 
 # Two tests of `make lab`: a failover after a power cut, with OSPF and on a LAN.
-lab-failover: lab-build
+lab-failover: lab-build ## one real failover with OSPF, and one on a LAN
 	@$(call lab-subtest,./lab/cluster,TestCluster,power)
 	@$(call lab-subtest,./lab/networks,TestFaults,power_off)
 
 # 200 browsers watch a node, another one, and none, in turn, while a third dies with 500
 # services: five to ten minutes.
-crowd: lab-build
+crowd: lab-build ## 200 browsers on the console during a failover
 	$(GO) test -tags lab,crowd -count 1 -timeout 20m -v -exec "$(SUDO)" -run TestCrowd ./lab/console
 
 # A viewer floods each route of a node's console: 2.5 hours. ROUTE=POST or SHARD=1/3 takes a part.
 FLOOD ?= 60s
-flood: lab-build
+flood: lab-build ## flood each route of the console, with limits on latency
 	FLOOD=$(FLOOD) $(GO) test -tags lab -count 1 -timeout 4h -v -exec "$(SUDO)" -run 'TestFlood/$(ROUTE)' ./lab/console -shard $(SHARD)
 
 # The same for two seconds a route, without the limits on latency: seven minutes.
-flood-short: lab-build
+flood-short: lab-build ## the same for two seconds a route, without those limits
 	$(GO) test -tags lab -count 1 -timeout 30m -exec "$(SUDO)" -run 'TestFlood/$(ROUTE)' ./lab/console -shard $(SHARD)
 
 # The console in a real browser, alone and on a cluster of the lab: two minutes.
 # Pictures of all pages are left in build/screenshots.
 BROWSER_FILES = $(shell grep -l '^//go:build browser' internal/console/*_test.go)
-browser: lab-build
+browser: lab-build ## the console in Chromium
 	@$(MAKE) --no-print-directory deps PACKAGES="$(PACKAGES) $(BROWSER_PACKAGES)"
 	$(GO) test -tags browser -count 1 -timeout 10m -run '$(call tests-in,$(BROWSER_FILES))' ./internal/console
 	$(GO) test -tags browser -count 1 -run TestDemoInBrowser ./cmd/srrd
@@ -187,7 +199,7 @@ browser: lab-build
 
 # The README's picture, from the browser test of srrd demo. It needs $(BROWSER_PACKAGES).
 .PHONY: screenshot
-screenshot:
+screenshot: ## renew the README's picture
 	$(GO) test -tags browser -count 1 -run TestDemoInBrowser ./cmd/srrd
 	cp build/screenshots/demo-failover-1360.png docs/console.png
 
@@ -196,7 +208,7 @@ screenshot:
 SEEDS ?= 2000
 JOBS ?= $(shell nproc)
 sim: FROM ?= 0
-sim: lab-build
+sim: lab-build ## simulated clusters with fixed seeds; SEEDS=N sets how many
 	build/srrd sim --from $(FROM) --seeds $$(($(SEEDS) - $(FROM))) --jobs $(JOBS)
 	GOMAXPROCS=$(JOBS) $(GO) test ./internal/medium/peers/protocol -run TestSchedules -seeds $(SEEDS) -timeout 0
 	GOMAXPROCS=$(JOBS) $(GO) test ./internal/daemon -run 'TestHealthyHolder|TestLossOfOneNetwork' -seeds $$(($(SEEDS) / 70 + 1)) -timeout 0
@@ -206,43 +218,43 @@ sim: lab-build
 # that each day plays others.
 schedules: SEEDS = 1000
 schedules: FROM ?= $(shell expr $$(date +%s) / 86400 '*' 10000)
-schedules:
+schedules: ## the whole daemon under random faults, with new seeds each day
 	$(GO) test ./internal/daemon/daemontest -run TestSchedules -from $(FROM) -seeds $(SEEDS) -timeout 0
 
 # A crash at 80 steps of each scenario, where `make unit` takes a few.
-sim-crash:
+sim-crash: ## simulated crashes in each scenario
 	$(GO) test ./sim -run TestCrashAtEveryStep -crash-points 80
 
-sim-short: lab-build
+sim-short: lab-build ## the first 50 seeds of the simulator
 	build/srrd sim --seeds 50 --jobs $(shell nproc)
 
 sim-long: SEEDS = 1000000
 sim-long: FROM ?= $(shell expr $$(date +%s) / 86400 '*' 10000000)
-sim-long: build
+sim-long: build ## a million new seeds, overnight
 	build/srrd sim --from $(FROM) --seeds $(SEEDS) --jobs $(shell nproc)
 
 # Two nodes with 1,000 checked services for 30 days: nothing that they keep may grow.
-sim-month:
+sim-month: ## check for leaks in a simulated month
 	$(GO) test ./sim -run 'TestLife$$' -life 720h -services 1000 -timeout 0 -v
 
 # 201 nodes with 10,000 services lose one. Each of them holds all records, so it needs 13 GB.
-sim-crowd:
+sim-crowd: ## a failover among 201 simulated nodes; needs 13 GB
 	GOMEMLIMIT=12GiB $(GO) test ./sim -run 'TestCrowd$$' -crowd-nodes 201 -crowd-services 10000 -timeout 0 -v
 
 # Plants bugs in the core; the simulator must find each. SHARD=2/12 plants the second twelfth of them.
 SHARD ?= 1/1
-mutants:
+mutants: ## mutation tests of the core
 	$(GO) run ./sim/mutant -shard $(SHARD)
 
 # Plants bugs in the daemon; the schedules that CI plays in the virtual cluster must find each.
-mutants-daemon:
+mutants-daemon: ## mutation tests of the daemon
 	$(GO) run ./sim/mutant -daemon -shard $(SHARD)
 
 # Two minutes for each parser and state machine, eighty minutes in all; FUZZTIME=10m for the night.
 # FUZZ=keepalived takes those with that in their path or name, and SHARD=1/4 a part. Go before 1.27 may take the
 # end of the time for a failure, and say nothing but "context deadline exceeded" (golang/go#75804): that is no finding.
 FUZZTIME ?= 2m
-fuzz:
+fuzz: ## fuzz each parser and state machine; FUZZ=NAME selects some
 	@log=$$(mktemp) && trap "rm -f $$log" EXIT && \
 	targets=$$(grep -roE '^func Fuzz\w*' --include='*_test.go' internal sim | sed 's/:func//' | grep -E '$(FUZZ)') || \
 		{ echo "no fuzz test has $(FUZZ) in its path or name" >&2; exit 1; }; \
@@ -253,17 +265,17 @@ fuzz:
 	done
 
 # What a broken parser shows at once, from a fixed seed.
-fuzz-short:
+fuzz-short: ## the same with 5,000 inputs from a fixed seed
 	@GODEBUG=fuzzseed=1 $(MAKE) --no-print-directory fuzz FUZZTIME=5000x FUZZFLAGS='-parallel 1'
 
 # What is generated and kept in the repository: CLI reference, configuration
 # reference and its manual page, JSON Schemas, OpenAPI document.
-generate:
+generate: ## rewrite the generated references and schemas
 	$(GO) generate ./...
 	$(GO) run ./internal/config/schema
 	$(GO) run ./internal/api/openapi
 
-clean:
+clean: ## remove build/
 	rm -rf build
 
 include lab/lab.mk

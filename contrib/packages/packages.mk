@@ -4,9 +4,10 @@
 
 ARCHITECTURES ?= amd64 arm64
 
+## Packages
 .PHONY: packages deb
 
-packages: build
+packages: build ## build and lint the deb and the rpm, in build/packages
 	@command -v dpkg-deb >/dev/null || { echo "the packages are built on Debian or Ubuntu, the rpm too (docs/install.md)" >&2; exit 1; }
 	@$(MAKE) --no-print-directory deps PACKAGES="rpm lintian rpmlint"
 	contrib/packages/build.sh build/packages $(ARCHITECTURES)
@@ -15,7 +16,7 @@ packages: build
 	@ls -l build/packages
 
 # Only the deb for this host's architecture. It needs neither root nor the linters.
-deb: build
+deb: build ## only the deb for this host, without root
 	@command -v dpkg-deb >/dev/null || { echo "the packages are built on Debian or Ubuntu, the rpm too (docs/install.md)" >&2; exit 1; }
 	RPM=no contrib/packages/build.sh build/packages $$(dpkg --print-architecture)
 	@ls -l build/packages
@@ -25,7 +26,7 @@ deb: build
 SYSTEM ?= bookworm
 
 .PHONY: test-readme
-test-readme:
+test-readme: ## the README's first service, after make packages
 	@ls build/packages/srr_*_amd64.deb >/dev/null || { echo "run 'make packages ARCHITECTURES=amd64' first" >&2; exit 1; }
 	@$(MAKE) --no-print-directory deps PACKAGES="mmdebstrap iproute2"
 	$(SUDO) lab/packages/rootfs.sh $(SYSTEM) $(CURDIR)/build/system-$(SYSTEM)
@@ -37,7 +38,7 @@ test-readme:
 SYSTEMS ?= bookworm trixie
 
 .PHONY: test-packages
-test-packages: build build/released-4c35378/build/srrd
+test-packages: build build/released-4c35378/build/srrd ## install, upgrade and remove the deb on fresh systems
 	@command -v dpkg-deb >/dev/null || { echo "the packages are built on Debian or Ubuntu, the rpm too (docs/install.md)" >&2; exit 1; }
 	@$(MAKE) --no-print-directory deps PACKAGES="rpm mmdebstrap"
 	@for n in 1 2; do VERSION=$$n.0 contrib/packages/build.sh build/packages-$$n amd64 >/dev/null || exit 1; done

@@ -9,11 +9,12 @@
 GO ?= go
 BUILD ?= build
 
+## Installation
 .PHONY: install install-files uninstall
 
 # Only the owner of the source tree builds. sudo usually has no Go in its PATH, git refuses the repository of another
 # user, and root would leave files that the owner cannot replace.
-install:
+install: ## install the files of the deb; takes DESTDIR and PREFIX
 	@if [ -O . ] && [ -z "$$(contrib/packages/go-problem.sh $(GO))" ]; then $(MAKE) --no-print-directory build; \
 	else contrib/packages/check-built.sh $(BUILD); fi
 	contrib/packages/files.sh install
@@ -23,5 +24,5 @@ install:
 install-files:
 	contrib/packages/files.sh install
 
-uninstall:
+uninstall: ## remove them, but keep configuration and state
 	contrib/packages/files.sh uninstall

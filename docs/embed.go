@@ -3,7 +3,7 @@ package docs
 
 import "embed"
 
-// Files are the documents.
+// Files are the manual, and the pages on internals without the design decisions.
 //
-//go:embed *.md openapi.json
+//go:embed *.md internals/*.md openapi.json
 var Files embed.FS

@@ -61,6 +61,11 @@ func TestDocumentsNameCommands(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	internals, err := filepath.Glob("../../docs/internals/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	pages = append(pages, internals...)
 	code := regexp.MustCompile("(?s)```.*?```|`[^`]+`")
 	found := 0
 	for _, page := range append(pages, "../../README.md") {

@@ -59,9 +59,11 @@ install_data() {
 # The manual is laid out as in the source tree, so that its links work. The schemas themselves are with the data,
 # because a host can be set up to install no documentation.
 install_manual() {
-	install -m 0644 -t "$1" README.md CONTRIBUTING.md NOTICE
+	install -m 0644 -t "$1" README.md NOTICE
+	# The internals and the lab are not installed, so links to them become text.
+	sed -E 's,\[([^]]*)\]\(((docs/internals|lab)/[^)#]*)[^)]*\),\1 (\2 in the source tree),g' CONTRIBUTING.md >"$1/CONTRIBUTING.md"
 	rm -rf "$1/docs"
-	find docs -type d | while read -r dir; do
+	find docs -path docs/internals -prune -o -type d -print | while read -r dir; do
 		mkdir -p "$1/$dir"
 		find "$dir" -maxdepth 1 -type f ! -name '*.go' ! -name '*.schema.json' -exec install -m 0644 -t "$1/$dir" {} +
 	done

@@ -16,6 +16,11 @@ func TestDocumentsAreValid(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	internals, err := filepath.Glob("../../docs/internals/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	pages = append(pages, internals...)
 	example := regexp.MustCompile("(?ms)^( *)```yaml\n( *(?:services|notify|console|cluster):.*?)^ *```$")
 	leased := regexp.MustCompile(`mirror:|exclusion: strict`)
 	n := 0

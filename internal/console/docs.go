@@ -6,6 +6,7 @@ import (
 	"html/template"
 	"io/fs"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -21,8 +22,12 @@ import (
 	"srr/docs"
 )
 
-// documents are the files of the manual, sorted by name, which puts the index README.md first.
-var documents, _ = fs.Glob(docs.Files, "*") // the pattern is valid
+// documents are the paths of the embedded files. The index README.md is the first.
+var documents = func() []string {
+	top, _ := fs.Glob(docs.Files, "*.*") // the patterns are valid
+	internals, _ := fs.Glob(docs.Files, "internals/*")
+	return append(top, internals...)
+}()
 
 // licence lists the licence files.
 var licence = []string{"LICENSE", "NOTICE"}
@@ -37,7 +42,7 @@ var manual = func() map[string]func() (template.HTML, error) {
 				if err != nil {
 					return "", err
 				}
-				return renderMarkdown(source)
+				return renderMarkdown(path.Dir(name), source)
 			})
 		}
 	}
@@ -84,14 +89,15 @@ func (s *Server) manualPage(v *visit) (page, error) {
 // the renderer escapes text and omits raw HTML.
 var scrollable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<div class="scroll" tabindex="0"><table>`, "</table>", "</table></div>")
 
-func renderMarkdown(source []byte) (template.HTML, error) {
+// renderMarkdown renders a page whose links are relative to dir.
+func renderMarkdown(dir string, source []byte) (template.HTML, error) {
 	md := goldmark.New(
 		// The default is a style attribute, which the content security policy forbids.
 		goldmark.WithExtensions(extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))),
 		goldmark.WithParserOptions(parser.WithAutoHeadingID()),
 	)
 	root := md.Parser().Parse(text.NewReader(source), parser.WithContext(parser.NewContext(parser.WithIDs(headingIDs{}))))
-	unlinkAbsent(root)
+	unlinkAbsent(dir, root)
 	var b bytes.Buffer
 	if err := md.Renderer().Render(&b, source, root); err != nil {
 		return "", fmt.Errorf("render the document: %w", err)
@@ -100,23 +106,23 @@ func renderMarkdown(source []byte) (template.HTML, error) {
 }
 
 // unlinkAbsent leaves only the text of links to files that are in the source tree but not in the program.
-func unlinkAbsent(parent ast.Node) {
+func unlinkAbsent(dir string, parent ast.Node) {
 	for n := parent.FirstChild(); n != nil; {
 		next := n.NextSibling()
-		if link, ok := n.(*ast.Link); ok && !linkable(string(link.Destination)) {
+		if link, ok := n.(*ast.Link); ok && !linkable(dir, string(link.Destination)) {
 			for link.HasChildren() {
 				parent.InsertBefore(parent, link, link.FirstChild())
 			}
 			parent.RemoveChild(parent, link)
 		}
-		unlinkAbsent(n)
+		unlinkAbsent(dir, n)
 		n = next
 	}
 }
 
-func linkable(destination string) bool {
+func linkable(dir, destination string) bool {
 	file, _, _ := strings.Cut(destination, "#")
-	return file == "" || slices.Contains(documents, file) || strings.HasPrefix(file, "https://")
+	return file == "" || slices.Contains(documents, path.Join(dir, file)) || strings.HasPrefix(file, "https://")
 }
 
 // headingIDs makes anchors as GitHub does, which the manual's links are written for. It counts how

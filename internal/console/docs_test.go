@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,10 +29,10 @@ func TestReleasedDocumentURLs(t *testing.T) {
 		}
 		fields := strings.Fields(line)
 		name, anchors := fields[0], fields[1:]
-		if movedPages[name] != "" {
-			continue
-		}
 		got := s.get(c, "/docs/"+name)
+		if got.status == http.StatusFound {
+			got = s.get(c, got.header.Get("Location"))
+		}
 		if got.status != http.StatusOK || len(got.body) < 100 {
 			t.Errorf("%s: status %d, %d bytes; want the page, or an entry in movedPages", name, got.status, len(got.body))
 		}
@@ -110,10 +111,25 @@ func TestManualIsRendered(t *testing.T) {
 			t.Errorf("%s has the id %q twice", name, id)
 		}
 		for _, m := range manualLink.FindAllStringSubmatch(article, -1) {
-			file, anchor := cmp.Or(m[1], name), m[2]
-			if !strings.HasPrefix(file, "https://") && (!slices.Contains(documents, file) || anchor != "" && !strings.Contains(pages[file], ` id="`+anchor+`"`)) {
+			if strings.HasPrefix(m[1], "https://") {
+				continue
+			}
+			file := path.Join(path.Dir(name), cmp.Or(m[1], path.Base(name)))
+			anchor := m[2]
+			lacksAnchor := anchor != "" && !strings.Contains(pages[file], ` id="`+anchor+`"`)
+			if !slices.Contains(documents, file) || lacksAnchor {
 				t.Errorf("%s links to %s#%s", name, file, anchor)
 			}
+		}
+	}
+}
+
+func TestInternalsKeepTheirLinks(t *testing.T) {
+	s := newSite(t)
+	body := s.get(s.as("viewer"), "/docs/internals/faults.md").body
+	for _, target := range []string{"../runbook.md", "testing.md#faults"} {
+		if !strings.Contains(body, `<a href="`+target+`"`) {
+			t.Errorf("want a link to %s", target)
 		}
 	}
 }
@@ -125,7 +141,7 @@ func TestRenderMarkdown(t *testing.T) {
 		"<script>x</script>":                         "<!-- raw HTML omitted -->\n",
 		"`<pre>`":                                    "<p><code>&lt;pre&gt;</code></p>\n",
 	} {
-		if got, err := renderMarkdown([]byte(source)); err != nil || string(got) != want {
+		if got, err := renderMarkdown(".", []byte(source)); err != nil || string(got) != want {
 			t.Errorf("%q: %q, %v", source, got, err)
 		}
 	}

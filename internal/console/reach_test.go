@@ -30,7 +30,7 @@ var reaches = []struct {
 		"GET /{$}", "GET /services", "GET /services/{service}", "GET /nodes", "GET /nodes/{node}", "GET /members", "GET /configuration", "GET /live", "GET /metrics", "GET /v1/snapshot", "GET /v1/watch", "GET /v1/quorum",
 	}},
 	{"The state and worst problem of the other clusters in `console.clusters`", []string{"GET /clusters"}},
-	{"The manual and static files", []string{"GET /information", "GET /docs/{file}", "GET /static/{file}"}},
+	{"The manual and static files", []string{"GET /information", "GET /docs/{file...}", "GET /static/{file}"}},
 	{"Logout", []string{"POST /logout"}},
 	{"The event journal and availability statistics", []string{"GET /events", "GET /past", "GET /availability", "GET /v1/events", "GET /v1/past", "GET /v1/availability", "GET /v1/periods"}},
 	{"The network topology, and the host's setup", []string{"GET /map", "GET /lsdb", "GET /nodes/{node}/about", "GET /v1/lsdb", "GET /v1/doctor", "GET /v1/about"}},

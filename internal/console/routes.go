@@ -69,7 +69,7 @@ type route struct {
 func (s *Server) routes() []route {
 	rs := []route{
 		{"GET /live", identity.Viewer, s.watching(s.serveLive)},
-		{"GET /docs/{file}", identity.Viewer, s.document},
+		{"GET /docs/{file...}", identity.Viewer, s.document},
 		{"GET /metrics", identity.Viewer, s.metrics},
 		{"GET /static/{file}", identity.Viewer, s.static},
 		{"POST /logout", identity.Viewer, s.logOut},

@@ -17,7 +17,7 @@ var examples = map[string]string{
 	"GET /v1/periods":                "/v1/periods?service=dns",
 	"GET /nodes/{node}/about":        "/nodes/n1/about",
 	"GET /nodes/{node}":              "/nodes/n2",
-	"GET /docs/{file}":               "/docs/operating.md",
+	"GET /docs/{file...}":            "/docs/operating.md",
 	"GET /act":                       "/act?verb=move&unit=group/shop",
 	"GET /change":                    "/change?do=remove&subject=service/dns",
 	"GET /history/{id}":              "/history/" + apitest.ShopShared().Revision.ID,
@@ -203,7 +203,7 @@ func TestDocumentsAreServed(t *testing.T) {
 	if body := s.get(c, "/docs/LICENSE").body; !strings.Contains(body, "Apache License") {
 		t.Errorf("the licence: %.80s", body)
 	}
-	for _, name := range []string{"embed.go", "decisions", "licence.go"} {
+	for _, name := range []string{"embed.go", "internals", "internals/decisions/core.md", "licence.go"} {
 		if got := s.get(c, "/docs/"+name); got.status != http.StatusNotFound {
 			t.Errorf("%s: %d", name, got.status)
 		}

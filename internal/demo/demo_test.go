@@ -227,7 +227,7 @@ func TestWhatIf(t *testing.T) {
 // TestEveryPage: each page works or says that it is not simulated, and all carry the notice.
 func TestEveryPage(t *testing.T) {
 	s := newStage(t)
-	fill := strings.NewReplacer("{$}", "", "{service}", "db", "{node}", "n2", "{id}", "1", "{file}", "README.md")
+	fill := strings.NewReplacer("{$}", "", "{service}", "db", "{node}", "n2", "{id}", "1", "{file...}", "README.md")
 	for _, pattern := range console.Routes() {
 		path, isGet := strings.CutPrefix(fill.Replace(pattern), "GET ")
 		if !isGet || regexp.MustCompile(`^/(v1/|api/|static/|metrics$|map$)`).MatchString(path) {

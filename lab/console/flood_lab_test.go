@@ -71,7 +71,8 @@ func filled(route string) watchertest.Request {
 		"/v1/explain": "unit=vip", "/v1/outputs": "service=web", "/v1/checks": "service=web", "/v1/status": "service=web",
 		"/v1/events": "service=nothing", "/v1/past": "at=2026-11-26T12:00:00Z", "/live": "view=/", "/nodes/n1": "doctor=now",
 	}
-	path := strings.NewReplacer("{$}", "", "{service}", "web", "{node}", "n1", "{path...}", "snapshot", "{file}", "operating.md").Replace(pattern)
+	path := strings.NewReplacer("{$}", "", "{service}", "web", "{node}", "n1", "{path...}", "snapshot",
+		"{file}", "operating.md", "{file...}", "operating.md").Replace(pattern)
 	path = wildcard.ReplaceAllString(path, "x")
 	if asks[path] != "" {
 		path += "?" + asks[path]

@@ -35,7 +35,7 @@ func TestListed(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(`# Fault injection tests
 
-This page is for developers. To diagnose a cluster, see the [runbook](runbook.md).
+This page is for developers. To diagnose a cluster, see the [runbook](../runbook.md).
 
 Each script in lab/faults/testdata injects a fault into a real cluster and checks the outcome. ` + "`make lab-faults FAULT=b1`" + `
 runs the scripts whose names begin with b1. [Testing](testing.md#faults) lists the checks that follow every script.

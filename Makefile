@@ -104,10 +104,11 @@ unit unit-short:
 # Every test, but the seeded ones with a tenth of their seeds (package seedtest).
 unit-short: UNIT_TEST += -short
 
-# The packages for which -short makes a difference, with all seeds. `make sim` plays those of package daemon.
+# The tests for which -short makes a difference, with all seeds. `make sim` plays those of package daemon.
 SEEDED_FILES = $(shell grep -rlE 'seedtest\.Count|testing\.Short' --include='*_test.go' .)
+SEEDED_PACKAGES = $(filter-out ./internal/daemon/,$(sort $(dir $(SEEDED_FILES))))
 unit-seeded: ## only the seeded unit tests, with all seeds
-	$(UNIT_TEST) -count 1 $(filter-out ./internal/daemon/,$(sort $(dir $(SEEDED_FILES))))
+	tests=$$(.ci/seeded-tests $(SEEDED_PACKAGES)) && $(UNIT_TEST) -count 1 -run "$$tests" $(SEEDED_PACKAGES)
 
 # These packages and their slow tests run in one goroutine, so the race detector adds nothing to `make unit`.
 SEQUENTIAL := node|mirror|lease|sharedconfig/history|medium/ospf/opaque|medium/peers/protocol|status

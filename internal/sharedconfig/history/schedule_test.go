@@ -239,8 +239,10 @@ func (w *world) verify() (forked bool) {
 // TestSchedules runs clusters of 2 to 32 servers. One seed runs as -run 'TestSchedules/^17$'.
 func TestSchedules(t *testing.T) {
 	acknowledged, forks, removals := 0, 0, 0
+	played := 0
 	for seed := range seedtest.Count(*seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			played++
 			w := &world{Rand: rand.New(rand.NewPCG(uint64(seed), 44)), t: t, nodes: map[string]*simNode{}, reckless: seed%2 == 1}
 			l := found([]int{2, 3, 3, 3, 4, 5, 5, 7, 3, 32}[seed/2%10])
 			for _, name := range l.Trust(l.Head()).Servers() {
@@ -256,7 +258,7 @@ func TestSchedules(t *testing.T) {
 		})
 	}
 	t.Logf("%d commits, %d forks, %d removals", acknowledged, forks, removals)
-	playsAllSeeds := !testing.Short() && flag.Lookup("test.run").Value.String() == ""
+	playsAllSeeds := !testing.Short() && played == *seeds
 	if playsAllSeeds && acknowledged > 0 && forks+removals == 0 {
 		t.Error("the schedules reach neither a fork nor a removal")
 	}

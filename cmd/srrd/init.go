@@ -56,11 +56,12 @@ servers, the first three by name vote. To keep using ospfd, add --router-ids;
 --frr-only sets up FRR beforehand, on each server. To correct a mistake before any other
 server has joined, stop srrd and repeat the command with --force: other peers, another
 cluster name or another service found the cluster anew. Later, init refuses other peers.`,
-		Example: `  srrd init
-  srrd init --yes --cluster shop --service web --address 10.71.100.1 --kind make
-  srrd init --yes --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2 \
+		Example: `  srrd init --shared --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2,n3=192.0.2.3
+  srrd init --yes --shared --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2 \
       --service web --address 192.0.2.80/24 --command nginx.service
-  srrd init --yes --shared --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2,n3=192.0.2.3`,
+  srrd init --frr-only --ospf-interface eth0
+  srrd init --yes --shared --cluster shop --peers n1=10.71.1.1,n2=10.71.2.1 \
+      --router-ids n1=10.71.1.1,n2=10.71.2.1`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.File = *path

@@ -45,7 +45,7 @@ func (a *app) listFenceDevices(ctx context.Context) error {
 	case a.format == formatJSON:
 		err = writeJSON(a.Out, append([]api.FenceDevice{}, devices...), "  ")
 	case len(devices) == 0:
-		a.print.line(text("No other node has a fence device: see the key fencing in srr.yaml."))
+		a.print.line(text("No other node has a fence device: see the key fencing in the shared settings (srr.yaml if unshared)."))
 	default:
 		a.print.printFenceDevices(devices, a.Now())
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // dailyCommands come first in "srrctl --help", in this order.
-var dailyCommands = []string{"status", "show", "explain", "events", "move", "stop", "start", "restart", "clear", "drain", "undrain", "config", "doctor"}
+var dailyCommands = []string{"status", "show", "explain", "events", "move", "stop", "run", "restart", "clear", "drain", "undrain", "config", "doctor"}
 
 const overviewEnd = `
 Add --help to a command for its details. "srrctl help --all" also describes

@@ -56,6 +56,7 @@ const rootExample = `  srrctl status                       what is wrong, and wh
 const (
 	groupInspect = "look"
 	groupService = "service"
+	groupDisk    = "disk"
 	groupNode    = "node"
 	groupShared  = "shared"
 	groupCluster = "cluster"
@@ -82,6 +83,7 @@ func (a *app) root() *cobra.Command {
 	root.AddGroup(
 		&cobra.Group{ID: groupInspect, Title: "Look:"},
 		&cobra.Group{ID: groupService, Title: "Services and groups:"},
+		&cobra.Group{ID: groupDisk, Title: "Mirrored disks:"},
 		&cobra.Group{ID: groupNode, Title: "This node:"},
 		&cobra.Group{ID: groupShared, Title: "Shared cluster:"},
 		&cobra.Group{ID: groupCluster, Title: "Certificates and access:"},
@@ -96,12 +98,13 @@ func (a *app) root() *cobra.Command {
 	}
 	add(groupInspect, clusterWide(a.status(), a.nodes(), a.services(), a.groups(), a.show(), a.explain(), a.whatIf(), a.survives(), a.watch())...)
 	add(groupInspect, a.events(), a.availability(), a.output(), a.lsdb(), a.doctor())
-	add(groupInspect, clusterWide(a.quorum(), a.mirror())...)
+	add(groupInspect, clusterWide(a.quorum())...)
 	for _, c := range a.declared("") {
 		add(c.GroupID, c)
 	}
 	add(groupService, a.configure())
-	add(groupService, a.follower())
+	add(groupDisk, clusterWide(a.mirror())...)
+	add(groupDisk, a.follower())
 	add(groupShared, a.config(), a.node(), a.cluster())
 	add(groupCluster, a.authority(), a.token(), a.join(), a.login(), a.contexts())
 	add(groupOther, a.completion(), a.versionCommand(), a.support(), a.genDocs())

@@ -19,7 +19,7 @@ import (
 
 // StorageVoter is a storage witness in quorum.voters.
 type StorageVoter struct {
-	// A shared block device, or a file on an NFS or SMB mount.
+	// A shared block device, or a file on an NFS or (untested) SMB mount.
 	Device string `yaml:"device" need:"required" is:"path"`
 }
 
@@ -51,7 +51,7 @@ func DeviceRefusal(path string) (what, hint string) {
 	case !utf8.ValidString(path) || strings.ContainsFunc(path, func(r rune) bool { return !unicode.IsPrint(r) }):
 		return fmt.Sprintf("%q has a character that is not printable", Clip(path)), "use another name of the device"
 	case path == "/":
-		return "/ is a directory", "name a block device, or a file on an NFS or SMB mount"
+		return "/ is a directory", "name a block device, or a file on an NFS or (untested) SMB mount"
 	case path != filepath.Clean(path):
 		return fmt.Sprintf("%q is not in its shortest form", Clip(path)), "write " + filepath.Clean(path)
 	case strings.HasPrefix(path, "/dev/srr/"):

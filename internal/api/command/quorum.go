@@ -19,7 +19,7 @@ has it, and the default port is 8444. srrd must be running on the new voter, wit
 certificate of this cluster and the same quorum.voters.
 
 The third voter of two servers can be a storage witness, given as NAME=/PATH: a shared
-block device, or a file on an NFS or SMB mount. Unless the cluster is shared, first put
+block device, or a file on NFS or SMB (untested). Unless the cluster is shared, first put
 it into quorum.voters on both servers, and run "srrctl reload-config" on both. The
 command initialises blank storage, and never overwrites other data.
 

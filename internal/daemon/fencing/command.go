@@ -35,7 +35,11 @@ func (f *Fencing) Fence(ctx context.Context, r api.FenceRequest) (api.Reply, err
 	case r.Node == f.host.Config().Name:
 		return api.Reply{}, refusal("a node cannot switch its own power", "run the command on another server")
 	case d == nil:
-		return api.Reply{}, refusal(r.Node+" has no fence device", "srrctl fence lists the devices; add one under fencing in srr.yaml")
+		place := "srr.yaml"
+		if f.host.Config().Shared != nil {
+			place = "the shared settings"
+		}
+		return api.Reply{}, refusal(r.Node+" has no fence device", "srrctl fence lists the devices; add one under fencing in "+place)
 	case active && !(r.On && f.abandon(ctx, r.Node)):
 		return api.Reply{}, refusal(r.Node+" is being fenced", "wait, then see srrctl fence")
 	}

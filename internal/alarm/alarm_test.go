@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -93,6 +94,16 @@ func TestKindsAreComplete(t *testing.T) {
 			if declared[code] == 0 {
 				t.Errorf("%q explains %q, which is not declared", k.Code, code)
 			}
+		}
+	}
+}
+
+// TestTimesAreNumbers: a reader in a terminal cannot follow a link to the timers.
+func TestTimesAreNumbers(t *testing.T) {
+	vague := regexp.MustCompile(`(?i)\b(a while|in time|some (time|minutes)|shortly|briefly)\b|timers\.md#alarms`)
+	for _, k := range alarm.Kinds {
+		if found := vague.FindString(k.Means + " " + k.Do); found != "" {
+			t.Errorf("%s says %q, want a time from times.go", k.Code, found)
 		}
 	}
 }

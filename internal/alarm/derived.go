@@ -31,7 +31,7 @@ var (
 	Stalled = declare(Kind{
 		Code: "stalled", Severity: Warning, Derived: true,
 		Advice: "if that is routine there, set tolerance (docs/timers.md)",
-		Means:  "The node was recently paused or starved of CPU time.",
+		Means:  "The node was paused or starved of CPU time in the last " + span(StalledFor) + ".",
 		Do:     "Look for a snapshot, a live migration or an overload at that time. If that is routine, set a [`tolerance`](timers.md).",
 	})
 	Detached = declare(Kind{

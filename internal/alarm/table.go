@@ -1,5 +1,7 @@
 package alarm
 
+import "srr/internal/base/tolerance"
+
 // The alarms, in the order of docs/alarms.md, which go generate ./internal/alarm writes from this table.
 var (
 	Medium = declare(Kind{
@@ -28,13 +30,13 @@ var (
 	PeerLink = declare(Kind{
 		Code: "peer-link", Severity: Warning,
 		Advice: "run srrctl doctor on both nodes",
-		Means:  "Another node has a different `peers` list in its configuration file, the two nodes reject each other's certificates, or their TLS handshake times out. After a TLS error, the peer is considered alive: only its strict services fail over, when their leases expire, and a node that is connected to no peer starts only the services that it already holds. A revoked peer is [soon](timers.md#nodes) considered unreachable. After a timeout, the peer is considered silent, and its services may be started a second time (split brain).",
+		Means:  "Another node has a different `peers` list in its configuration file, the two nodes reject each other's certificates, or their TLS handshake times out. After a TLS error, the peer is considered alive: only its strict services fail over, when their leases expire, and a node that is connected to no peer starts only the services that it already holds. A revoked peer is considered unreachable after " + span(RevokedFailover) + ". After a timeout, the peer is considered silent, and its services may be started a second time (split brain).",
 		Do:     "Run `srrctl doctor` on both nodes. For certificate problems, see [damaged files](security.md#damaged-files). On a removed node, stop srrd. In an unshared cluster, use [the same `peers`](unshared.md#changing-the-peers) on all nodes.",
 	})
 	Routing = declare(Kind{
 		Code: "routing", Severity: Critical,
 		Advice: "srrctl doctor",
-		Means:  "This node cannot announce addresses, so it starts no service. Either ospfd does not respond, or your own `redistribute connected` statement filters the addresses. Running services continue. [If the fault lasts](timers.md#networks), those that cannot be announced fail over to other nodes.",
+		Means:  "This node cannot announce addresses, so it starts no service. Either ospfd does not respond, or your own `redistribute connected` statement filters the addresses. Running services continue. After " + plusTolerance(RoutingFailover) + ", those that cannot be announced fail over to other nodes.",
 		Do:     "Enter the route-map lines that the alarm shows. srrd keeps checking.",
 	})
 	Unreached = declare(Kind{
@@ -53,7 +55,7 @@ var (
 		Code: "redistribution", Severity: Warning,
 		Advice: "run srrctl drain before systemctl reload frr, which removes these lines (docs/routed.md#ospf)",
 		Means:  "The configuration lines that srrd adds to ospfd were removed, and srrd has restored them. In between, routers had no routes to the service addresses of this node.",
-		Do:     "The usual cause is `systemctl reload frr`; [drain the node first](routed.md#what-srrd-configures). The alarm ends [by itself](timers.md#alarms).",
+		Do:     "The usual cause is `systemctl reload frr`; [drain the node first](routed.md#what-srrd-configures). The alarm ends after " + span(RedistributionFor) + ".",
 	})
 	Announcement = declare(Kind{
 		Code: "announcement", Severity: Critical, Common: true,
@@ -88,7 +90,7 @@ var (
 	MediumMissing = declare(Kind{
 		Code: "medium-missing", Severity: Warning,
 		Advice: "check capability opaque on all routers, the OSPF neighbors of that node, and its peer port",
-		Means:  "The cluster uses [both OSPF and peer links](routed.md#peer-links-beside-ospf), and one of them has not delivered the state of the named node [for some time](timers.md#alarms). Failover works as long as the other one does. Without an OSPF route, the node counts as failed.",
+		Means:  "The cluster uses [both OSPF and peer links](routed.md#peer-links-beside-ospf), and one of them has not delivered the state of the named node for " + span(MediumMissingAfter) + ". Failover works as long as the other one does. Without an OSPF route, the node counts as failed.",
 		Do:     "Enable opaque LSAs on all routers between the nodes, repair the node's OSPF adjacency, or open its peer port. If the routers cannot forward opaque LSAs, use [connected routes](routed.md#connected-routes) without the section `medium`.",
 	})
 	DuplicateID = declare(Kind{
@@ -124,13 +126,13 @@ var (
 	NotAccepting = declare(Kind{
 		Code: "not-accepting", Severity: Warning, About: "SERVICE",
 		Advice: "if it hangs: srrctl restart SERVICE",
-		Means:  "Connections to the port of a `tcp` check wait in the accept queue, and the program takes none. The check passes until the queue is full, because the kernel completes the handshake. The program hangs, or is at its connection limit, so srrd restarts nothing. A port that is forwarded by NAT is not watched.",
+		Means:  "Connections to the port of a `tcp` check wait in the accept queue, and the program has taken none for " + plusTolerance(NotAcceptingAfter) + ". The check passes until the queue is full, because the kernel completes the handshake. The program hangs, or is at its connection limit, so srrd restarts nothing. A port that is forwarded by NAT is not watched.",
 		Do:     "`ss -ltnp` shows the queue and the program. Restart the program, or raise its limit. For an automatic recovery, use a check that needs a response.",
 	})
 	StopHangs = declare(Kind{
 		Code: "stop-hangs", Severity: Critical, About: "SERVICE",
 		Advice: "kill the program unless it is saving data; set timeouts.stop to limit this wait",
-		Means:  "The health check has failed, and the restart or failover waits for the program to stop. Without `timeouts.stop`, a systemd unit has its own `TimeoutStopSec=`, which may be unlimited.",
+		Means:  "The health check has failed, and the restart or failover has waited " + span(StopHangsAfter) + " plus twice the `tolerance` for the program to stop. Without `timeouts.stop`, a systemd unit has its own `TimeoutStopSec=`, which may be unlimited.",
 		Do:     "Unless the program is saving its data, end it, such as with `systemctl kill -s KILL UNIT`. Set `timeouts.stop` to the longest time that a clean stop may take; srrd then kills the program itself. A unit without `TimeoutStopSec=` still gets 90 s in a restart; a drop-in lowers that.",
 	})
 	Last = declare(Kind{
@@ -157,7 +159,7 @@ var (
 		Code: "unit-at-boot", Severity: Warning, About: "SERVICE",
 		Advice: "systemctl disable UNIT",
 		Means:  "The systemd unit of the service is started at boot, before srrd can decide where it runs. After a reboot of a standby, the service runs on two nodes until srrd stops it.",
-		Do:     "Run `systemctl disable UNIT`, which does not stop a running service. For a mount unit from `/etc/fstab`, add the option `noauto` and run `systemctl daemon-reload`. The alarm ends [shortly afterwards](timers.md#alarms).",
+		Do:     "Run `systemctl disable UNIT`, which does not stop a running service. For a mount unit from `/etc/fstab`, add the option `noauto` and run `systemctl daemon-reload`. The alarm ends within " + span(PreflightEvery) + ".",
 	})
 	Address = declare(Kind{
 		Code: "address", Severity: Warning, About: "SERVICE",
@@ -192,7 +194,7 @@ var (
 	Unsettled = declare(Kind{
 		Code: "unsettled", Severity: Warning, Common: true,
 		Advice: "report this bug, with the output of: srrctl status; srrctl events --all",
-		Means:  "srrd could not reach a placement decision for a service or group. This is a bug in srrd. The service or group is left unchanged [for a while](timers.md#alarms).",
+		Means:  "srrd could not reach a placement decision for a service or group. This is a bug in srrd. The service or group is left unchanged for " + span(UnsettledFor) + ".",
 		Do:     "Report the bug, with the output of `srrctl explain SERVICE` and `srrctl events --all`.",
 	})
 	Differs = declare(Kind{
@@ -212,12 +214,12 @@ var (
 		Code: "not-enabled", Severity: Warning,
 		Advice: "systemctl enable srrd",
 		Means:  "srrd runs under systemd, but is not started at boot. After a reboot, this node would not rejoin the cluster.",
-		Do:     "Run `systemctl enable srrd`. The alarm ends [shortly afterwards](timers.md#alarms).",
+		Do:     "Run `systemctl enable srrd`. The alarm ends within " + span(PreflightEvery) + ".",
 	})
 	NotDurable = declare(Kind{
 		Code: "not-durable", Severity: Warning, LogName: "state",
 		Advice: "free space on the file system of the state directory, and check its disk",
-		Means:  "The state file cannot be written, or its disk [does not respond](timers.md#alarms). Services continue, but recorded failures, stops and moves would be lost if srrd restarted.",
+		Means:  "The state file cannot be written, or its disk has not responded for " + plusTolerance(NotDurableAfter) + ". Services continue, but recorded failures, stops and moves would be lost if srrd restarted.",
 		Do:     "Check `df -h /var/lib/srr` and the health of the disk. srrd resumes writing as soon as it can.",
 	})
 	Tolerance = declare(Kind{
@@ -229,7 +231,7 @@ var (
 	Record = declare(Kind{
 		Code: "record", Severity: Warning, About: "ROUTER-ID", Common: true,
 		Advice: "srrctl lsdb --raw --advertiser ROUTER-ID",
-		Means:  "A record from another node cannot be decoded: it is corrupt, or comes from a newer version of srrd. The alarm ends [some minutes](timers.md#alarms) after the last such record.",
+		Means:  "A record from another node cannot be decoded: it is corrupt, or comes from a newer version of srrd. The alarm ends " + span(RecordFor) + " after the last such record.",
 		Do:     "Upgrade this node, or inspect the record with `srrctl lsdb --advertiser ROUTER-ID --raw`.",
 	})
 	Signature = declare(Kind{
@@ -253,12 +255,12 @@ var (
 	Console = declare(Kind{
 		Code: "console", Severity: Warning,
 		Advice: "journalctl -u srrd; the command line still works on this node",
-		Means:  "The web console of this node has been down [for some time](timers.md#alarms): its process keeps exiting, or its listen address cannot be bound. Services are not affected.",
+		Means:  "The web console of this node has been down for " + span(ConsoleAfter) + ": its process keeps exiting, or its listen address cannot be bound. Services are not affected.",
 		Do:     "Check that the address in `console.listen` belongs to this host and that the port is free. Otherwise, `journalctl -u srrd` shows why the process exits. srrd keeps retrying; local `srrctl` and the consoles of other nodes still work.",
 	})
 	Certificate = declare(Kind{
 		Code: "certificate", Severity: Warning,
-		Means: "A certificate, the CA or the CRL expires soon, has expired or is not valid yet; this node's certificate was revoked; or a file in `/etc/srr/pki` is damaged. Members that know each other's keys keep working with expired certificates, but browsers refuse them.",
+		Means: "A certificate or the CRL expires within " + span(CertificateWarning) + " (a short-lived certificate: within a sixth of its lifetime), or the CA within " + span(CAWarning) + "; one of them has expired or is not valid yet; this node's certificate was revoked; or a file in `/etc/srr/pki` is damaged. Members that know each other's keys keep working with expired certificates, but browsers refuse them.",
 		Do:    "Run the command that the alarm shows, and check the system clock. See [certificates](security.md#certificates).",
 	})
 	Renewal = declare(Kind{
@@ -336,13 +338,13 @@ var (
 	Voter = declare(Kind{
 		Code: "voter", Severity: Warning, About: "NODE", Doctor: true, Common: true,
 		Advice: "srrctl quorum",
-		Means:  "A voter has not responded to this node [for some time](timers.md#alarms), has lost its voting state, or cannot write to its disk. A voter that cannot write renews leases, but does not count for a failover. Strict services continue as long as a majority remains.",
-		Do:     "If it cannot write, free space in its `paths.state` or repair the disk; the alarm ends with the voter's [next test](timers.md#leases). Otherwise repair the voter, or replace it with `srrctl quorum replace OLD NEW=ADDRESS`. Readmit a voter that has lost its state with `srrctl quorum replace NODE NODE`.",
+		Means:  "A voter has not responded to this node for " + span(VoterAfter) + ", has lost its voting state, or cannot write to its disk. A voter that cannot write renews leases, but does not count for a failover. Strict services continue as long as a majority remains.",
+		Do:     "If it cannot write, free space in its `paths.state` or repair the disk; the alarm ends with the voter's next test, within " + span(VoterTestEvery) + ". Otherwise repair the voter, or replace it with `srrctl quorum replace OLD NEW=ADDRESS`. Readmit a voter that has lost its state with `srrctl quorum replace NODE NODE`.",
 	})
 	StorageWitness = declare(Kind{
 		Code: "storage-witness", Severity: Warning, About: "NAME", Doctor: true, Common: true,
 		Advice: "repair the storage, or this node's access to it; srrctl quorum shows its state",
-		Means:  "[For some time](timers.md#alarms), this node has been unable to use the storage witness, the path has led to other storage than the one that was admitted, or the two servers have not seen each other's writes. Strict services continue, but the loss of a server can stop them. For storage that is configured and does not vote yet, it is a notice.",
+		Means:  "For " + span(VoterAfter) + ", this node has been unable to use the storage witness, the path has led to other storage than the one that was admitted, or the two servers have not seen each other's writes. Strict services continue, but the loss of a server can stop them. For storage that is configured and does not vote yet, it is a notice.",
 		Do:     "Repair the cause that the alarm names; the alarm then ends by itself. Admit storage that was replaced or erased with `srrctl quorum replace NAME NAME`. Change to other storage with `srrctl quorum replace NAME NEW=/PATH`, or to a witness host with `srrctl quorum replace NAME NEW=ADDRESS`.",
 	})
 	Alone = declare(Kind{
@@ -354,7 +356,7 @@ var (
 	TwoHistories = declare(Kind{
 		Code: "two-histories", Severity: Critical, Doctor: true, Common: true,
 		Advice: "check the data of the strict services, and find out what was restored; srrctl show MIRROR lists the replicas",
-		Means:  "Both servers of a storage witness have continued alone, because the storage or a server was restored from a snapshot, or the storage has lost a write. One history survives, and the replicas of the other server are set aside. When that is done, the alarm remains as a notice [for a while](timers.md#alarms), or until srrd restarts.",
+		Means:  "Both servers of a storage witness have continued alone, because the storage or a server was restored from a snapshot, or the storage has lost a write. One history survives, and the replicas of the other server are set aside. When that is done, the alarm remains as a notice for " + span(TwoHistoriesFor) + ", or until srrd restarts.",
 		Do:     "See [two histories](strict.md#two-histories).",
 	})
 	Voters = declare(Kind{
@@ -366,7 +368,7 @@ var (
 	Lease = declare(Kind{
 		Code: "lease", Severity: Critical, About: "SERVICE", Common: true,
 		Advice: "srrctl quorum",
-		Means:  "This node could not renew the service's lease with a majority of the voters [in time](timers.md#leases), so it stops the service (self-fencing). Another node may start the service after the lease has expired.",
+		Means:  "This node could not renew the service's lease with a majority of the voters, so it stops the service (self-fencing). With `quorum.stop-time`, that happens " + plusTolerance(tolerance.RenewalMargin) + " after the last renewal. Otherwise it happens after half of the lease, by default " + span(tolerance.StopAfter(tolerance.DefaultLease, 0)) + ". Another node may start the service after the lease has expired.",
 		Do:     "`srrctl quorum` shows which voters do not respond, and why.",
 	})
 	Fence = declare(Kind{
@@ -384,7 +386,7 @@ var (
 	WatchdogObserved = declare(Kind{
 		Code: "watchdog-observed", Severity: Warning, Doctor: true,
 		Advice: "a faster stop, or a longer quorum.stop-time; journalctl -t srrd shows when it happened",
-		Means:  "With `watchdog: required`, this node would have been reset [recently](timers.md#alarms): a lease was running out, and its services were not verified to have stopped.",
+		Means:  "With `watchdog: required`, this node would have been reset in the last " + span(WatchdogObservedFor) + ": a lease was running out, and its services were not verified to have stopped.",
 		Do:     "`journalctl -t srrd` shows when. Shorten the `stop` action or raise [`quorum.stop-time`](timers.md#leases) before you require the [watchdog](fencing.md#watchdog).",
 	})
 	NoWatchdog = declare(Kind{
@@ -447,13 +449,13 @@ var (
 	DiskStalled = declare(Kind{
 		Code: "disk-stalled", Severity: Critical, About: "SERVICE",
 		Advice: "check the storage below that device: dmesg",
-		Means:  "The device of the primary's replica has not responded [in time](timers.md#mirrored-disks-and-followers), and no other node can take over: its replica is outdated or does not respond either, or the service is disabled there. A diskless primary raises it for the last up-to-date replica. Reads and writes wait, and do not fail as long as this node holds the lease.",
+		Means:  "The device of the primary's replica has not responded for " + plusTolerance(DiskStalledAfter) + " (or `mirror.timeout`, if longer), and no other node can take over: its replica is outdated or does not respond either, or the service is disabled there. A diskless primary raises it for the last up-to-date replica. Reads and writes wait, and do not fail as long as this node holds the lease.",
 		Do:     "Restore the path to the storage; the application then continues. If another up-to-date replica responds first, the service fails over. See [failing devices](disk.md#failing-devices).",
 	})
 	SlowReplica = declare(Kind{
 		Code: "slow-replica", Severity: Warning, About: "SERVICE",
 		Advice: "check the device of that node, and the link to it",
-		Means:  "A replica keeps answering [much later](timers.md#alarms) than the fastest one, but within `mirror.timeout`. Every write waits for it.",
+		Means:  "A replica keeps answering at least " + span(SlowReplicaLag) + " later than the fastest one, but within `mirror.timeout`. Every write waits for it. The alarm begins when these delays add up to " + span(SlowReplicaAfter) + ".",
 		Do:     "On the node that the alarm names, check the device (`iostat -x`, the kernel log, the SMART data) and the link to the primary. If it is the primary, move the disk. To continue without that replica, set `mirror.timeout` below its delay, or run `srrctl mirror remove SERVICE NODE`; fewer nodes can then take over. `srrctl mirror add SERVICE NODE --overwrite` brings a removed replica back.",
 	})
 	FollowerBehind = declare(Kind{
@@ -514,7 +516,7 @@ var (
 	MirrorHung = declare(Kind{
 		Code: "mirror-hung", Severity: Warning,
 		Advice: "journalctl -t srrd",
-		Means:  "The mirror process sent no status [in time](timers.md#mirrored-disks-and-followers), and srrd killed and replaced it. Writes waited meanwhile, and a client of a `socket` lost its connection. The alarm ends [by itself](timers.md#alarms).",
+		Means:  "The mirror process sent no status for " + span(MirrorHungAfter) + " (" + span(MirrorStarvedAfter) + " if it was waiting for a CPU) plus the `tolerance`, and srrd killed and replaced it. Writes waited meanwhile, and a client of a `socket` lost its connection. The alarm ends after " + span(MirrorHungFor) + ".",
 		Do:     "Find out what stopped the process: a signal, a debugger, a frozen control group, or a device that hangs (`dmesg`). Check that clients of a `socket` have reconnected.",
 	})
 )

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/clock"
 	"srr/internal/base/sdnotify"
 	"srr/internal/daemon/subsystem"
@@ -23,7 +24,7 @@ const (
 	// stallLimit is how late a tick may be before that counts as a stall.
 	stallLimit = time.Second
 	// diskHangAfter is how long a write may be pending without an alarm.
-	diskHangAfter = 5 * time.Second
+	diskHangAfter = alarm.NotDurableAfter
 )
 
 // mailbox connects the other goroutines to the loop.

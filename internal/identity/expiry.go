@@ -7,6 +7,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"srr/internal/alarm"
 )
 
 // Warning describes a certificate or file that has stopped working, or soon will.
@@ -19,8 +21,8 @@ type Warning struct {
 
 // How long before expiry warnings begin.
 const (
-	warnNode = 30 * 24 * time.Hour
-	warnCA   = 180 * 24 * time.Hour // every certificate must be issued anew
+	warnNode = alarm.CertificateWarning
+	warnCA   = alarm.CAWarning // every certificate must be issued anew
 )
 
 // ExpiresSoon reports whether a user should replace a certificate.

@@ -1,12 +1,16 @@
 package mirror
 
-import "time"
+import (
+	"time"
+
+	"srr/internal/alarm"
+)
 
 const (
 	// slowResponse is the lag behind the fastest replica from which a response counts as slow.
-	slowResponse = 400 * time.Millisecond
+	slowResponse = alarm.SlowReplicaLag
 	// slowTotal is how long applications must wait for slow responses, within two sweeps, before that is reported.
-	slowTotal = 5 * time.Second
+	slowTotal = alarm.SlowReplicaAfter
 )
 
 // lag tracks how long applications wait for a replica that responds late, but within the timeout.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 )
@@ -12,7 +13,7 @@ const (
 	gateQuiet    = time.Second            // the view must be stable for this long before the gate opens
 	joinQuiet    = 250 * time.Millisecond // delay of starts after joining, plus up to the same again as jitter
 	rankQuiet    = 50 * time.Millisecond  // delay of starts after a change of this node's rank
-	shutOutAfter = 12 * time.Second       // how long the router may refuse announcements; it is retried every 2 s
+	shutOutAfter = alarm.RoutingFailover  // how long the router may refuse announcements; it is retried every 2 s
 	// cutOffAfter is for how long no OSPF neighbor may be Full before the node withdraws. When a
 	// designated router dies, the adjacency with its backup may be built anew (measured: within 50 ms).
 	cutOffAfter = 200 * time.Millisecond

@@ -10,7 +10,7 @@ func (n *Node) noteHungStop(i *instance) {
 		return
 	}
 	called := i.call.deadline - i.spec.Timeout[p]
-	end := called + stopWithin + n.allowance(service.Restart)
+	end := called + n.hungStopLimit()
 	n.wakeAt(i.unit, end)
 	i.faults.stopHangs = n.now.Boot >= end
 }

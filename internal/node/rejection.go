@@ -14,7 +14,7 @@ const (
 	// maxRejected bounds the alarms about rejected records, since any router can flood records under any author.
 	maxRejected = 16
 	// rejectedFor is how long such an alarm remains after the last rejected record.
-	rejectedFor = 5 * time.Minute
+	rejectedFor = alarm.RecordFor
 )
 
 // rejectionKey identifies an alarm about rejected records by author and cause.

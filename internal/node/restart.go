@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/service"
 )
 
@@ -77,7 +78,9 @@ func (n *Node) expireRestarts(i *instance) {
 func canRestart(s *service.Spec) bool { return s.Primitives[service.Restart] || !hasProcesses(s) }
 
 // stopWithin is how long a recovery may take to end the former processes while a standby is ready.
-const stopWithin = 5 * time.Second
+const stopWithin = alarm.StopHangsAfter
+
+func (n *Node) hungStopLimit() time.Duration { return stopWithin + n.allowance(service.Restart) }
 
 // scheduleRestart makes a restart pending.
 func (n *Node) scheduleRestart(i *instance, at time.Duration, why string) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/timerheap"
 )
 
@@ -104,7 +105,7 @@ const maxRounds = 1000
 // keeps serving the other units.
 func (n *Node) suspendUnsettled() {
 	s := &n.schedule
-	s.unsettledUntil = n.now.Boot + time.Minute
+	s.unsettledUntil = n.now.Boot + alarm.UnsettledFor
 	var names []string
 	for _, u := range s.take() {
 		names = append(names, u.Key.String())

@@ -3,6 +3,7 @@ package node
 import (
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/tolerance"
 	"srr/internal/service"
 )
@@ -13,7 +14,7 @@ import (
 
 const (
 	// selfDoubtFor is how long a node sets the SelfDoubt flag after a stall.
-	selfDoubtFor = 10 * time.Second
+	selfDoubtFor = alarm.StalledFor
 	// renewEvery is the interval at which the caller renews the addresses and looks for a stall.
 	renewEvery = time.Second
 )

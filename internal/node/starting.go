@@ -61,7 +61,7 @@ func (n *Node) awaitStart(i *instance) {
 		return
 	}
 	if n.now.Boot >= n.callDeadline(i) {
-		n.fail(i, service.FailStartTimeout, service.Result{Text: "start did not finish in time"}, service.DeadlinePassed)
+		n.fail(i, service.FailStartTimeout, service.Result{Text: "start did not finish within timeouts.start"}, service.DeadlinePassed)
 		return
 	}
 	n.wakeAt(i.unit, n.callDeadline(i))

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/clock"
 )
 
@@ -16,7 +17,7 @@ import (
 // its disk, with a file of its own: the votes and their count of saves are not touched, and a failed test
 // holds up no renewal.
 const (
-	testEvery = time.Minute // rarely enough for an SD card
+	testEvery = alarm.VoterTestEvery // rarely enough for an SD card
 	// testTimeout is when a test write counts as hung.
 	testTimeout = 15 * time.Second
 	testFile    = "write-test"

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"srr/internal/agent"
+	"srr/internal/alarm"
 	"srr/internal/base/clock"
 	"srr/internal/medium"
 	"srr/internal/node"
@@ -18,7 +19,7 @@ import (
 
 const (
 	// Every is the interval at which a source is validated while all its needs are met.
-	Every = 30 * time.Second
+	Every = alarm.PreflightEvery
 	// Retry is the interval otherwise. It is longer, up to Every, if validation would take more than one part in
 	// retryShare of the time.
 	Retry      = 3 * time.Second

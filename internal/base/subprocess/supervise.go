@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"time"
+
+	"srr/internal/alarm"
 )
 
 const (
@@ -12,7 +14,7 @@ const (
 	// maxPause bounds the restart backoff, since clients may be waiting for the helper.
 	maxPause = 500 * time.Millisecond
 	// Lasting is how long a helper must keep failing before an operator is alerted.
-	Lasting = time.Minute
+	Lasting = alarm.ConsoleAfter
 )
 
 // Supervise keeps a helper running until ctx ends. run runs it once, and must return when its context ends. It is

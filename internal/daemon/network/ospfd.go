@@ -124,7 +124,7 @@ func (r restoration) String() string {
 }
 
 // restorationShown is how long the alarm lasts: the cause may recur.
-const restorationShown = 10 * time.Minute
+const restorationShown = alarm.RedistributionFor
 
 func (r restoration) alarms(now time.Time) []subsystem.Alarm {
 	if r.at.IsZero() || now.Sub(r.at) > restorationShown {

@@ -11,7 +11,7 @@ import (
 )
 
 // silentFor is how long a voter may be silent without an alarm: its srrd or its host may be restarting.
-const silentFor = 15 * time.Second
+const silentFor = alarm.VoterAfter
 
 // Tick implements subsystem.Subsystem.
 func (q *Quorum) Tick(now time.Duration) {

@@ -41,7 +41,7 @@ func aloneAlarm(now time.Duration, s *status, self string) api.Alarm {
 }
 
 // mergeShownFor is how long a notice recalls a merge. A replica that was set aside has an alarm of its own.
-const mergeShownFor = 24 * time.Hour
+const mergeShownFor = alarm.TwoHistoriesFor
 
 // historiesAlarm has no text unless both servers have continued alone.
 func historiesAlarm(now time.Duration, p *pairStatus, self string) api.Alarm {

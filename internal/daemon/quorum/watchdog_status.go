@@ -15,7 +15,7 @@ import (
 )
 
 // expiryShown is how long the alarm about an observed expiry lasts.
-const expiryShown = 24 * time.Hour
+const expiryShown = alarm.WatchdogObservedFor
 
 // watchdogState is what the loop knows about the watchdog.
 type watchdogState struct {

@@ -22,7 +22,7 @@ import (
 // A queue is stuck if it has not become shorter for stuckAfter, and has grown by stuckGrowth. That of a busy program may
 // keep its length, apart from the connection of one check.
 const (
-	stuckAfter  = 10 * time.Second
+	stuckAfter  = alarm.NotAcceptingAfter
 	stuckGrowth = 2
 )
 

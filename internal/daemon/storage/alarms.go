@@ -47,7 +47,7 @@ func (st *Storage) raise(code alarm.Code, service, text, advice string) {
 }
 
 // hungShown is how long the alarm lasts after a hung mirror process was replaced.
-const hungShown = 15 * time.Minute
+const hungShown = alarm.MirrorHungFor
 
 // checkMirrors recomputes the alarms, and follows resyncs and verifications.
 func (st *Storage) checkMirrors() {

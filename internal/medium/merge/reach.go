@@ -4,6 +4,7 @@ import (
 	"maps"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 )
@@ -21,7 +22,7 @@ const (
 	// explainedWithin is how long after the flush of its LSAs a member reports the loss of its ospfd.
 	explainedWithin = 2 * time.Second
 	// missingAfter is how long one medium may lack a member that the other one has, before that is a fault.
-	missingAfter = 15 * time.Second
+	missingAfter = alarm.MediumMissingAfter
 )
 
 // routing is the state of the current OSPF session.

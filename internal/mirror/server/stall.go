@@ -6,12 +6,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/clock"
 	"srr/internal/mirror"
 )
 
 // hangTime is how long a call to a device may take before the device counts as hung, besides the tolerance.
-const hangTime = 10 * time.Second
+const hangTime = alarm.DiskStalledAfter
 
 // stalls counts the calls that hang on a device. A node with such a device cannot become primary, and its mirror
 // process cannot be replaced.

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/subprocess"
 	"srr/internal/transport"
 )
@@ -107,8 +108,8 @@ func (c *Client) sendDesired(ctx context.Context, ch *channel) error {
 // the whole host counts as one sample. Both limits grow by the tolerance.
 const (
 	sampleInterval = time.Second
-	blockedLimit   = 8 * time.Second // while it is stopped or blocked
-	starvedLimit   = time.Minute     // while it runs or waits for a CPU
+	blockedLimit   = alarm.MirrorHungAfter    // while it is stopped or blocked
+	starvedLimit   = alarm.MirrorStarvedAfter // while it runs or waits for a CPU
 )
 
 // silence is the sampled time without a status.

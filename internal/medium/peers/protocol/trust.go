@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/base/routerid"
 )
 
@@ -13,7 +14,7 @@ const (
 	// distrustFor is how long a TLS error counts. It outlasts a restart of srrd there, and its addresses.
 	distrustFor = 10 * time.Second
 	// revokedFor is how long a revoked peer has to fetch the CRL and stop its services. Then it counts as unreachable.
-	revokedFor = 10 * time.Second
+	revokedFor = alarm.RevokedFailover
 )
 
 // trust is the TLS error state of a peer. An open stream resets it.

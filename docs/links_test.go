@@ -37,7 +37,7 @@ func pages(t *testing.T) []string {
 
 // TestLinks: every file and heading exists that the README or the manual links to.
 func TestLinks(t *testing.T) {
-	for _, file := range append(pages(t), "../README.md", "../CONTRIBUTING.md") {
+	for _, file := range append(pages(t), "../README.md", "../CONTRIBUTING.md", "../SECURITY.md", "../lab/README.md") {
 		for _, m := range link.FindAllStringSubmatch(read(t, file), -1) {
 			name, anchor, _ := strings.Cut(m[1], "#")
 			if strings.Contains(name, "://") {

@@ -59,7 +59,7 @@ install_data() {
 # The manual is laid out as in the source tree, so that its links work. The schemas themselves are with the data,
 # because a host can be set up to install no documentation.
 install_manual() {
-	install -m 0644 -t "$1" README.md NOTICE
+	install -m 0644 -t "$1" README.md SECURITY.md NOTICE
 	# The internals and the lab are not installed, so links to them become text.
 	sed -E 's,\[([^]]*)\]\(((docs/internals|lab)/[^)#]*)[^)]*\),\1 (\2 in the source tree),g' CONTRIBUTING.md >"$1/CONTRIBUTING.md"
 	rm -rf "$1/docs"

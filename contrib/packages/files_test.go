@@ -11,7 +11,7 @@ import (
 // builtTree is a source tree after `make build`. Scripts take the place of the programs and of Go, because only the
 // layout matters here; `make test-readme` runs the real package.
 func builtTree(t *testing.T) tree {
-	tr := copyTree(t, "Makefile", "lab/lab.mk", "go.mod", "README.md", "CONTRIBUTING.md", "NOTICE", "contrib", "docs", "internal/base/version")
+	tr := copyTree(t, "Makefile", "lab/lab.mk", "go.mod", "README.md", "CONTRIBUTING.md", "SECURITY.md", "NOTICE", "contrib", "docs", "internal/base/version")
 	tr.write("cmd/srrd/main.go", "package main\n")
 	for _, file := range []string{"srrd", "srrctl", "third-party-licenses.gz"} {
 		tr.write("build/"+file, "#!/bin/sh\necho "+file+" \"$@\"\n")
@@ -61,6 +61,21 @@ func TestInstallMatchesDeb(t *testing.T) {
 	tr.run("zcmp", "root/usr/share/man/man5/srr.yaml.5.gz", "contrib/packages/srr.yaml.5")
 	if copies := tr.run("find", "root", "-type", "f", "-name", "srr.schema.json"); copies != "root/usr/share/srr/srr.schema.json" {
 		t.Errorf("copies of the schema:\n%s", copies)
+	}
+}
+
+// TestMakeHelp: the help needs no Go, and describes each daily target and each suite.
+func TestMakeHelp(t *testing.T) {
+	tr := builtTree(t)
+	help := tr.run("make", "help", "GO=missing")
+	if !strings.HasPrefix(help, "Daily:\n  build ") {
+		t.Errorf("want the daily targets first:\n%s", help)
+	}
+	targets := tr.run("make", "GO_PROBLEM=", "--eval", "list: ; @echo $(DAILY) $(ALL_SUITES)", "list")
+	for target := range strings.FieldsSeq(targets) {
+		if !strings.Contains(help, "\n  "+target+" ") {
+			t.Errorf("the help lacks %s, want \"## TEXT\" after its rule", target)
+		}
 	}
 }
 

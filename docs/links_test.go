@@ -123,7 +123,7 @@ func TestSearchTerms(t *testing.T) {
 	for _, term := range []string{
 		"split brain", "fencing", "stonith", "watchdog", "virtual ip", "floating ip", "failback", "gratuitous arp",
 		"tiebreaker", "qdevice", "synchronous", "resync", "active/passive", "anti-affinity", "troubleshooting",
-		"web ui", "rename", "uninstall", "ntp", "selinux",
+		"web ui", "rename", "uninstall", "ntp", "selinux", "two_node", "qnetd", "pcmk_host_map", "resilient hashing",
 	} {
 		if !strings.Contains(text.String(), term) {
 			t.Errorf("no page mentions %q", term)

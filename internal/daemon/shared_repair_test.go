@@ -97,7 +97,7 @@ func TestStrictInTwoSteps(t *testing.T) {
 		c := newSharedCluster(t, 3)
 		n1, n3 := c.members[0], c.members[2]
 		n1.change(applying("  job: {addresses: [203.0.113.1]}\n"))
-		time.Sleep(10 * time.Second) // so that the exit of n3 does not meet the rollout
+		time.Sleep(10 * time.Second) // peers distrust the exit of a node that has been reachable for under 6 s
 		n3.halt()
 		n1.change(applying("  job: {addresses: [203.0.113.1], nodes: [n1, n2]}\n"))
 		strict := applying("  job: {addresses: [203.0.113.1], nodes: [n1, n2], exclusion: strict}\n")

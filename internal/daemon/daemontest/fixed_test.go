@@ -121,6 +121,10 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Voters: ThreeServers, Preferred: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"reboot @db", "wait 60s"},
 		},
+		"a server without a carrier yields to one that only doubts its gateway": {
+			Features: Features{Voters: WitnessHost, Routed: true, Redundant: true},
+			Steps:    []string{"gateway-down @db", "wait 31s", "link-down @db", "wait 25s"},
+		},
 	} {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })
 	}

@@ -55,6 +55,17 @@ var (
 			return j.anyServer(func(m *member) bool { return j.runsAlone(o, m) && !j.anyOther(m, j.isUp) })
 		},
 	}
+	// unprobedDoubt: the holder has only a doubt, and no standby has a path on which its probes could confirm that.
+	unprobedDoubt = &limit{
+		citation: citation{"addresses.md", "A **doubt** is the warning"},
+		holds: func(j *judge, o *observed) bool {
+			canProbe := func(m *member) bool { return j.isUp(m) && !j.hosts[m].noGateway.heldWithin(pathRepair) }
+			return j.site.Routed && j.anyServer(func(m *member) bool {
+				works := o.runsOn(m.Host) && o.worksOn(m.Host)
+				return works && j.hasOnlyDoubt(m) && !j.hasNoRoute(m) && !j.anyOther(m, canProbe)
+			})
+		},
+	}
 	afterReboot = &limit{
 		citation: citation{"monitoring.md", "only a warning while a host that has just rebooted may still run the service"},
 		holds: func(j *judge, o *observed) bool {
@@ -72,7 +83,7 @@ func (j *judge) runsAlone(o *observed, m *member) bool {
 }
 
 // pageLimits suspend the rules NotCritical and NoPage.
-var pageLimits = []*limit{beyondGateway, falseEvidence, twoSides, lastServer, afterReboot}
+var pageLimits = []*limit{beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, afterReboot}
 
 // recordLimit lets a recorded duration be shorter or longer than the client's.
 type recordLimit struct {
@@ -95,6 +106,7 @@ var recordLimits = []*recordLimit{
 		citation: lastServer.citation,
 		holds:    func(j *judge, o *observed) bool { return lastServer.holds(j, o) && o.isDown() },
 	}},
+	{limit: unprobedDoubt, shorter: anyLength},
 	{limit: falseEvidence, longer: anyLength},
 	{longer: anyLength, kind: api.EventFailover, limit: &limit{
 		citation: citation{"monitoring.md", "A node that takes over counts the former one as down from its last heartbeat"},

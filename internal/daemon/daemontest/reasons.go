@@ -72,6 +72,14 @@ var reasons = []*reason{
 		},
 	},
 	{
+		name:     "a fault, where another server has only a doubt",
+		citation: citation{"addresses.md", "and its services move to a node without one"},
+		holds: func(j *judge, _ *observed, m *member) bool {
+			mayBeReached := func(other *member) bool { return j.isUp(other) && j.hasOnlyDoubt(other) && !j.hasNoRoute(other) }
+			return j.site.Routed && j.hasNoRoute(m) && j.anyOther(m, mayBeReached)
+		},
+	},
+	{
 		name:     "an expired address",
 		citation: citation{"placement.md", "which adopts them if their addresses have not expired"},
 		holds: func(j *judge, _ *observed, m *member) bool {

@@ -227,6 +227,11 @@ func (j *judge) hasOnlyDoubt(m *member) bool {
 	return !j.site.RoutingCheck && j.hasFault(m, routedDoubts...)
 }
 
+// hasNoRoute reports whether a server with connected routes has a fault that needs no guess.
+func (j *judge) hasNoRoute(m *member) bool {
+	return j.hasFault(m, "link-down", "switch-reboot", "no-default-route")
+}
+
 // isJoining reports whether a server has no srrd, or may still listen after a start, a stall or its isolation.
 func (j *judge) isJoining(m *member) bool {
 	h := j.hosts[m]

@@ -136,12 +136,15 @@ func TestLostState(t *testing.T) {
 	}
 }
 
-var seeds = flag.Uint64("seeds", 60, "how many schedules TestSchedules plays")
+var (
+	seeds = flag.Uint64("seeds", 60, "how many schedules TestSchedules plays")
+	from  = flag.Uint64("from", 0, "the first of them")
+)
 
 // TestSchedules: whatever has failed, in the end each node reaches those to which there is a path, through one other
 // node at most, and has their records.
 func TestSchedules(t *testing.T) {
-	for seed := range seedtest.Count(*seeds) {
+	for seed := *from; seed < *from+seedtest.Count(*seeds); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := newWorld(t, seed, 2+int(seed%3))
 			w.loss = w.random.IntN(30)

@@ -28,7 +28,10 @@ func TestOperatorPages(t *testing.T) {
 	}{
 		{
 			"(?m)(?:`|^ *|sudo |&& |; )\\bmake\\s+(?:" + makeTargets(t) + ")\\b[\\w-]*", "name make targets only in the pages on internals",
-			map[string][]string{"install.md": {"make deb", "make packages", "make build", "make clients", "make install", "make uninstall"}},
+			map[string][]string{
+				"benchmarks.md": {"make bench"},
+				"install.md":    {"make deb", "make packages", "make build", "make clients", "make install", "make uninstall"},
+			},
 		},
 		{`\./run \w+|\bgo (?:test|run|generate)\b|\bsrr-lab\b|\bTest[A-Z]\w+`, "name tests and developers' tools only in the pages on internals", nil},
 		{`\b(?:4c35378|1593725|a640330)|(?i:\bcommits?` + words + "`?" + `[0-9a-f]{7,40}\b)`, "name a version as upgrading.md does, not by its commit", nil},

@@ -5,7 +5,7 @@ GO ?= go
 LAB_SUDO := $(if $(filter 0,$(shell id -u)),,sudo)
 
 ## Lab (lab/README.md)
-.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench bench-clients numbers lab-test lab-faults lab-routed lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-storage-witness journey-from-pacemaker journey-nfs journey-applications journey-follower journey-files journey-system journey-packages versus-keepalived lab-keepalived
+.PHONY: lab-build lab-released demo demo-lan demo-strict lab-strict lab-containers bench bench-matrix lab-test lab-faults lab-routed lab-agents lab-frr lab-soak lab-busy lab-down guests demo-disk bench-disk bench-drbd bench-takeover test-guests journey-postgres journey-faults journey-certificates journey-day-two journey-ansible journey-shared-disk journey-storage-witness journey-from-pacemaker journey-nfs journey-applications journey-follower journey-files journey-system journey-packages versus-keepalived lab-keepalived
 
 # The lab runs the programs of `make build`, so that they are compiled once.
 lab-build: build
@@ -53,19 +53,18 @@ lab-containers: lab-build ## containers with Podman and Docker
 	@$(LAB_SUDO) lab/agents/install.sh $(MAKE) --no-print-directory deps PACKAGES="iproute2 iptables podman runc containernetworking-plugins busybox-static"
 	$(GO) test -tags lab -count 1 -timeout 15m -v -exec "$(LAB_SUDO)" -run '$(LAB_RUN)' ./lab/containers
 
-# The gaps in figures, into build/bench.json: about six hours. What the file
-# holds is not measured again; see build/srr-lab bench --help for a part of it.
-bench: lab-build ## measure the figures of docs/benchmarks.md
+# It also writes the README's headlines, and needs an idle machine. PARTS='pings mirror' measures only those tables.
+BENCH_PACKAGES := frr iproute2 nftables systemd mmdebstrap keepalived corosync pacemaker pacemaker-cli-utils resource-agents \
+	fio qemu-utils qemu-system-common
+bench: lab-build ## measure and write the tables of docs/benchmarks.md
+	@$(MAKE) --no-print-directory deps PACKAGES="$(BENCH_PACKAGES)"
+	$(LAB_SUDO) lab/applications/system.sh build/debian-bench "nginx postgresql"
+	@$(LAB_SUDO) build/srr-lab bench $(PARTS)
+
+# What build/bench.json holds is not measured again; see build/srr-lab bench-matrix --help for a part of it.
+bench-matrix: lab-build ## measure every fault with every set of timers, beside its floor: six hours
 	@$(GO) test -run '^$$' -bench NodeLoss -benchtime 1x -count 20 ./internal/node | $(LAB_SUDO) build/srr-lab record
-	@$(LAB_SUDO) build/srr-lab bench; failed=$$?; $(LAB_SUDO) build/srr-lab bench-rest && exit $$failed
-
-# What TCP clients wait for with the defaults of SRR, keepalived and Pacemaker: eight minutes.
-bench-clients: lab-build
-	@$(LAB_SUDO) build/srr-lab bench-clients
-
-# The tables of figures in docs/benchmarks.md and the README, from build/bench.json.
-numbers: lab-build
-	build/srr-lab numbers
+	@$(LAB_SUDO) build/srr-lab bench-matrix; failed=$$?; $(LAB_SUDO) build/srr-lab bench-rest && exit $$failed
 
 # The tests of the lab's own tools, one package at a time: they run BFD at 20 ms.
 lab-test: lab-build ## the lab's own tools

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -45,57 +46,33 @@ not measured again unless asked.`,
 	return cmd
 }
 
-// benchmarkClients compares the failovers that TCP clients see.
-func benchmarkClients() *cobra.Command {
-	o := bench.ClientOptions{Log: os.Stderr}
+// benchmark writes the figures of the manual.
+func benchmark() *cobra.Command {
+	o := bench.PageOptions{Log: os.Stdout}
 	cmd := &cobra.Command{
-		Use:   "bench-clients",
-		Short: "Compare how long TCP clients wait with the defaults of SRR, keepalived and Pacemaker",
-		Long: `bench-clients cuts the power of the active node at a random moment, and prints the time
-until a new, a busy and a waiting connection is served. The products run side by side,
-for about eight minutes. Missing packages are installed.`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := absolute(&o.SRRD); err != nil {
+		Use:   "bench [PART]...",
+		Short: "Measure the tables of docs/benchmarks.md, and write them and the README's headlines",
+		Long: `bench runs at the top of the source tree, on an idle machine. It writes each table when its
+part has ended, and continues after a failure. "make bench" first installs what it needs.
+
+Parts: ` + strings.Join(bench.Parts(), ", "),
+		Example:   "  srr-lab bench -n 1 applications",
+		ValidArgs: bench.Parts(),
+		Args:      cobra.OnlyValidArgs,
+		RunE: func(cmd *cobra.Command, parts []string) error {
+			self, err := os.Executable()
+			if err := errors.Join(err, absolute(&o.SRRD), absolute(&o.System)); err != nil {
 				return err
 			}
-			return bench.MeasureClients(cmd.Context(), o, cmd.OutOrStdout())
+			o.Parts = parts
+			o.SlowDisk = []string{self, "bench-disk", "slow-disk"}
+			return bench.WritePage(cmd.Context(), o)
 		},
 	}
 	f := cmd.Flags()
-	f.IntVarP(&o.N, "count", "n", 12, "trials of each product")
-	f.IntVar(&o.Parallel, "parallel", 3, "trials of each product at a time")
-	f.Uint64Var(&o.Seed, "seed", 1, "of the moments of the faults")
-	f.StringVar(&o.SRRD, "srrd", "build/srrd", "path of srrd")
-	return cmd
-}
-
-// numbers updates the tables of a document from the results.
-func numbers() *cobra.Command {
-	var from string
-	cmd := &cobra.Command{
-		Use:   "numbers [DOCUMENT]…",
-		Short: "Write the results of bench into the tables of documents",
-		Long: `numbers writes the results of bench into documents: all of them between the lines
-<!-- numbers --> and <!-- /numbers -->, the most important ones between <!-- headlines -->
-and <!-- /headlines -->. Without DOCUMENT: docs/benchmarks.md and README.md.`,
-		RunE: func(_ *cobra.Command, args []string) error {
-			f, err := bench.Open(from)
-			if err != nil {
-				return err
-			}
-			if len(args) == 0 {
-				args = []string{"docs/benchmarks.md", "README.md"}
-			}
-			for _, name := range args {
-				if err := f.WriteNumbers(name); err != nil {
-					return err
-				}
-			}
-			return nil
-		},
-	}
-	cmd.Flags().StringVar(&from, "from", "build/bench.json", "file of the results")
+	f.UintVarP(&o.N, "count", "n", 0, "trials of each row (default: 3 to 10, depending on the part)")
+	f.StringVar(&o.SRRD, "srrd", "build/srrd", "path of srrd, with srrctl beside it")
+	f.StringVar(&o.System, "system", "build/debian-bench", "the root file system with nginx and PostgreSQL")
 	return cmd
 }
 
@@ -104,7 +81,7 @@ func record() *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:     "record",
-		Short:   "Add the time to decide, from a Go benchmark on standard input, to the results of bench",
+		Short:   "Add the time to decide, from a Go benchmark on standard input, to the results of bench-matrix",
 		Example: "  go test -run '^$' -bench NodeLoss -benchtime 1x -count 20 ./internal/node | srr-lab record",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -123,16 +100,16 @@ func record() *cobra.Command {
 	return cmd
 }
 
-func benchmark() *cobra.Command {
+func benchmarkMatrix() *cobra.Command {
 	o := bench.Options{Log: os.Stdout}
 	var names strings.Builder
 	for _, c := range bench.Cases() {
 		fmt.Fprintf(&names, "  %-22s %s\n", c[0], c[1])
 	}
 	cmd := &cobra.Command{
-		Use:   "bench",
+		Use:   "bench-matrix",
 		Short: "Measure the downtime that a client sees after each kind of fault",
-		Long: `bench measures how long a client goes without an answer, with probes every 2 ms,
+		Long: `bench-matrix measures how long a client goes without an answer, with probes every 2 ms,
 from the first that is lost to the next that is answered. It breaks each thing n
 times and writes the statistics to a file, case by case: what the file holds
 already is not measured again unless asked. Everything together takes about six
@@ -141,7 +118,7 @@ hours.
 Cases:
 ` + names.String() + `
 The gap of many addresses is the time to the answer of the last.`,
-		Example: "  srr-lab bench --cases power-off,planned-move --timers bfd20 -n 5",
+		Example: "  srr-lab bench-matrix --cases power-off,planned-move --timers bfd20 -n 5",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := absolute(&o.SRRD); err != nil {

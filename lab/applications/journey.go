@@ -28,6 +28,7 @@ type Options struct {
 type journey struct {
 	Options
 	began   time.Time
+	dir     string // has the files of the hosts
 	apps    []*application
 	active  *host // where the applications should run
 	standby *host
@@ -46,27 +47,17 @@ func Run(ctx context.Context, o Options) (err error) {
 			return fmt.Errorf("%s defines only %d of the services %v", o.Page, len(apps), o.Only)
 		}
 	}
-	j := &journey{
-		Options: o, began: time.Now(), apps: apps,
-		active:  &host{name: "n1", address: "192.0.2.1"},
-		standby: &host{name: "n2", address: "192.0.2.2"},
-		client:  &host{name: "client", address: "192.0.2.200"},
-	}
-	dir, err := os.MkdirTemp("/var/tmp", "srr-applications-")
-	if err != nil {
-		return err
-	}
-	defer func() {
-		for _, h := range slices.Backward(j.hosts()) { // the switch goes last
-			err = errors.Join(err, h.close())
-		}
-		err = errors.Join(err, os.RemoveAll(dir))
-	}()
+	j := newJourney(o)
+	j.apps = apps
+	defer func() { err = errors.Join(err, j.close()) }()
 	j.say("create the cluster")
-	if err := j.bootHosts(ctx, dir); err != nil {
+	if err := j.bootHosts(ctx); err != nil {
 		return err
 	}
-	if err := j.foundCluster(ctx); err != nil {
+	if err := j.foundCluster(ctx, 3*time.Second); err != nil {
+		return err
+	}
+	if err := j.addWitness(ctx); err != nil {
 		return err
 	}
 	j.say("follow %s", o.Page)
@@ -77,6 +68,22 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	return j.report()
+}
+
+func newJourney(o Options) *journey {
+	return &journey{
+		Options: o, began: time.Now(),
+		active:  &host{name: "n1", address: "192.0.2.1"},
+		standby: &host{name: "n2", address: "192.0.2.2"},
+		client:  &host{name: "client", address: "192.0.2.200"},
+	}
+}
+
+func (j *journey) close() (err error) {
+	for _, h := range slices.Backward(j.hosts()) { // the switch goes last
+		err = errors.Join(err, h.close())
+	}
+	return errors.Join(err, os.RemoveAll(j.dir))
 }
 
 func (j *journey) hosts() []*host { return []*host{j.client, j.active, j.standby} }

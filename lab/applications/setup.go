@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"time"
 
 	"srr/lab/machine"
 )
@@ -23,16 +24,20 @@ var (
 	joinCommand = regexp.MustCompile(`srrctl join \S+`)
 )
 
-// bootHosts starts the hosts, with their files in dir, connects them, and installs SRR.
-func (j *journey) bootHosts(ctx context.Context, dir string) error {
-	shared := filepath.Join(dir, "shared")
+// bootHosts starts the hosts, connects them, and installs SRR.
+func (j *journey) bootHosts(ctx context.Context) (err error) {
+	j.dir, err = os.MkdirTemp("/var/tmp", "srr-applications-")
+	if err != nil {
+		return err
+	}
+	shared := filepath.Join(j.dir, "shared")
 	if err := errors.Join(os.Mkdir(shared, 0o755), os.MkdirAll(j.Logs, 0o755)); err != nil {
 		return err
 	}
 	for _, h := range j.hosts() {
 		h.journal = filepath.Join(j.Logs, h.name+".log")
 		h.hardware = machine.Hardware{
-			Root: j.System, Disk: filepath.Join(dir, h.name), Directories: []string{shared, "/dev/net"},
+			Root: j.System, Disk: filepath.Join(j.dir, h.name), Directories: []string{shared, "/dev/net"},
 		}
 		if err := h.powerOn(ctx); err != nil {
 			return err
@@ -71,18 +76,15 @@ func (j *journey) installSRR(h *host) error {
 	return errors.Join(errs...)
 }
 
-// foundCluster leaves the standby drained, so that all services start on the same node.
-func (j *journey) foundCluster(ctx context.Context) error {
-	const found = `srrd init --yes --shared --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2 --tolerance 3s
+func (j *journey) foundCluster(ctx context.Context, tolerance time.Duration) error {
+	const found = `srrd init --yes --shared --cluster shop --peers n1=192.0.2.1,n2=192.0.2.2 --tolerance %v
 		systemctl enable --now srrd`
-	if err := j.join(ctx, j.standby, found, "srrctl status | grep '2 of 2 nodes up'"); err != nil {
-		return err
-	}
-	const addWitness = "srrctl node add client=192.0.2.200 --witness --yes"
-	if err := j.join(ctx, j.client, addWitness, "srrctl quorum | grep '3 of 3 voters'"); err != nil {
-		return err
-	}
-	return j.standby.run(ctx, "srrctl drain")
+	return j.join(ctx, j.standby, fmt.Sprintf(found, tolerance), "srrctl status | grep '2 of 2 nodes up'")
+}
+
+func (j *journey) addWitness(ctx context.Context) error {
+	const add = "srrctl node add client=192.0.2.200 --witness --yes"
+	return j.join(ctx, j.client, add, "srrctl quorum | grep '3 of 3 voters'")
 }
 
 // join runs on h the command that the script invite prints, and waits until the script joined succeeds.
@@ -124,6 +126,9 @@ func (j *journey) follow(ctx context.Context, a *application) error {
 
 // startApplications follows the page, and stores the clients' data.
 func (j *journey) startApplications(ctx context.Context) error {
+	if err := j.standby.run(ctx, "srrctl drain"); err != nil { // all services start on the same node
+		return err
+	}
 	j.each(func(a *application) error { return j.follow(ctx, a) })
 	j.await(ctx, func(a *application) error { return j.active.runs(ctx, a) })
 	j.each(func(a *application) error {

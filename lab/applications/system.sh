@@ -1,17 +1,18 @@
 #!/bin/sh
-# system.sh DIRECTORY
+# system.sh DIRECTORY [PACKAGES]
 #
 # Builds the root file system of journey-applications, unless this script has already built it: Debian 12 with the
 # applications of docs/applications.md and their clients. The package files stay in /debs. Needs root and mmdebstrap.
+# PACKAGES replaces the applications; each list needs its own directory.
 set -eu
 
 dir=$1
 if cmp -s "$0" "$dir/system.sh"; then
 	exit 0
 fi
-packages="systemd systemd-sysv dbus kmod iproute2 iputils-ping procps psmisc netbase curl e2fsprogs
-	haproxy apache2 mariadb-server postgresql redis-server samba smbclient postfix bind9 bind9-dnsutils dnsmasq
+applications="haproxy apache2 mariadb-server postgresql redis-server samba smbclient postfix bind9 bind9-dnsutils dnsmasq
 	isc-dhcp-server busybox mosquitto mosquitto-clients openvpn openssh-server"
+packages="systemd systemd-sysv dbus kmod iproute2 iputils-ping procps psmisc netbase curl e2fsprogs ${2:-$applications}"
 mirror=$("$(dirname "$0")/../debian-mirror.sh")
 rm -rf "$dir"
 # shellcheck disable=SC2016 # mmdebstrap gives $1 to its hooks

@@ -7,160 +7,174 @@ import (
 	"io"
 	"math"
 	"math/rand/v2"
-	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"srr/lab"
-	"srr/lab/demo/install"
 	"srr/lab/poll"
 )
 
-// ClientOptions configure MeasureClients.
-type ClientOptions struct {
-	SRRD     string // path of srrd
-	N        int    // trials of each product
-	Parallel int    // labs of each product at a time
-	Seed     uint64 // of the moments of the faults
-	Log      io.Writer
-}
-
 const (
-	// The fault comes at a random moment within OSPF's hello interval, the longest period of any product.
-	faultAfter  = 2 * time.Second
-	faultWithin = 10 * time.Second
+	// faultAfter is the least age of the open connections at a fault.
+	faultAfter = 2 * time.Second
 	// hangsAfter is how long open connections are awaited once a new one has been served.
 	hangsAfter = 20 * time.Second
-	trialLimit = 5 * time.Minute
+	trialLimit = 4 * time.Minute
 )
 
-// waits are the seconds from a fault until a new, a busy and a waiting connection is served; +Inf: the client hangs.
-type waits [3]float64
+// waits are the seconds from a fault until a new, a busy and, if the protocol has one, a waiting connection is served.
+// +Inf: the client hangs.
+type waits []float64
 
-// MeasureClients cuts the power of each product's active node, and prints what clients wait for as a Markdown table.
-// Each trial has a new lab. A trial that fails is reported, and is not repeated.
-func MeasureClients(ctx context.Context, o ClientOptions, out io.Writer) error {
-	if o.N < 1 || o.Parallel < 1 {
-		return errors.New("measure clients: --count and --parallel must be at least 1")
-	}
-	if err := lab.Requirements(); err != nil {
-		return err
-	}
-	err := install.Packages(ctx, o.Log, "keepalived", "corosync", "pacemaker", "pacemaker-cli-utils", "resource-agents")
-	if err != nil {
-		return err
-	}
-	all := products(o.SRRD)
-	results := make([][]waits, len(all))
-	errs := make([]error, len(all))
-	var running sync.WaitGroup
-	for k, p := range all {
-		running.Go(func() { results[k], errs[k] = p.measure(ctx, o) })
-	}
-	running.Wait()
-	fmt.Fprintln(out, "| seconds: median (range) | trials | a new connection | a busy one | a waiting one |")
-	fmt.Fprintln(out, "|---|--:|--:|--:|--:|")
-	for k, p := range all {
-		fmt.Fprintln(out, clientRow(p.name, results[k]))
-	}
-	return errors.Join(errs...)
+// series is a repeated trial, each time in a new cluster.
+type series struct {
+	rows     []string
+	trials   int
+	parallel int
+	trial    func(context.Context) ([]waits, error) // a result for each row, up to the first failure
 }
 
-func (p product) measure(ctx context.Context, o ClientOptions) (results []waits, err error) {
-	random := rand.New(rand.NewPCG(o.Seed, 0))
+// measureClients runs the series side by side, and returns their table. A trial that fails is not repeated.
+func measureClients(ctx context.Context, log io.Writer, all []series) (string, error) {
+	rows := make([]string, len(all))
+	errs := make([]error, len(all))
+	var running sync.WaitGroup
+	for k, s := range all {
+		running.Go(func() { rows[k], errs[k] = s.measure(ctx, log) })
+	}
+	running.Wait()
+	head := tableHead("seconds: median (maximum)", "n", "new connection", "busy", "waiting")
+	return head + strings.Join(rows, ""), errors.Join(errs...)
+}
+
+func (s series) measure(ctx context.Context, log io.Writer) (rows string, err error) {
+	results := make([][]waits, len(s.rows))
 	var mu sync.Mutex
 	var trials errgroup.Group
-	trials.SetLimit(o.Parallel)
-	for k := 0; k < o.N && ctx.Err() == nil; k++ {
-		delay := faultAfter + time.Duration(random.Int64N(int64(faultWithin)))
+	trials.SetLimit(s.parallel)
+	for range s.trials {
 		trials.Go(func() error {
-			w, err := p.trial(ctx, delay)
-			if err != nil {
-				fmt.Fprintf(o.Log, "%s: failed: %v\n", p.name, err)
-				return fmt.Errorf("measure %s: %w", p.name, err)
+			if ctx.Err() != nil {
+				return ctx.Err()
 			}
-			fmt.Fprintf(o.Log, "%s: %s / %s / %s\n", p.name, waitText(w[0]), waitText(w[1]), waitText(w[2]))
+			ctx, cancel := context.WithTimeout(ctx, trialLimit)
+			defer cancel()
+			measured, err := s.trial(ctx)
 			mu.Lock()
 			defer mu.Unlock()
-			results = append(results, w)
-			return nil
+			for k, w := range measured {
+				fmt.Fprintf(log, "%s: %.2f\n", s.rows[k], w)
+				results[k] = append(results[k], w)
+			}
+			if err != nil {
+				err = fmt.Errorf("%s: %w", s.rows[min(len(measured), len(s.rows)-1)], err)
+				fmt.Fprintln(log, "failed:", err)
+			}
+			return err
 		})
 	}
 	err = trials.Wait()
-	return results, err
+	for k, name := range s.rows {
+		rows += clientRow(name, results[k])
+	}
+	return rows, err
 }
 
-func (p product) trial(ctx context.Context, delay time.Duration) (_ waits, err error) {
-	ctx, cancel := context.WithTimeout(ctx, trialLimit)
+// fault ends the service on one node, after which the same or another one serves.
+type fault struct {
+	from, to string
+	within   time.Duration // it comes at a random moment of this period
+	inject   func() error
+}
+
+func (c tcpClient) measure(ctx context.Context, f fault) (waits, error) {
+	clients, cancel := context.WithCancel(ctx)
 	defer cancel()
-	l, err := lab.Up(ctx, lab.Options{Topology: p.topology, Timers: "default"})
+	open, err := c.awaitFault(clients, f)
 	if err != nil {
-		return waits{}, err
+		return nil, err
 	}
-	defer func() { err = errors.Join(err, l.Close()) }()
-	if err := errors.Join(serveName(ctx, l, activeNode), serveName(ctx, l, standbyNode), l.WaitReady(ctx)); err != nil {
-		return waits{}, err
+	began := time.Now()
+	var injection errgroup.Group
+	injection.Go(func() error { // a command may return later than the service
+		err := f.inject()
+		if err != nil {
+			cancel()
+		}
+		return err
+	})
+	if f.from == f.to {
+		_ = injection.Wait() // until then, the old process may respond
 	}
-	if err := p.start(ctx, l); err != nil {
-		return waits{}, err
-	}
-	return tcpClient{l, netip.AddrPortFrom(p.address, namePort)}.measurePowerLoss(ctx, delay)
-}
-
-func (c tcpClient) measurePowerLoss(ctx context.Context, delay time.Duration) (waits, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	if c.servedBy(ctx, activeNode).IsZero() {
-		return waits{}, errors.New("the active node does not serve the client")
-	}
-	busy, errBusy := c.keepOpen(ctx, quickRequest)
-	waiting, errWaiting := c.keepOpen(ctx, endlessRequest)
-	if err := errors.Join(errBusy, errWaiting, poll.Sleep(ctx, delay)); err != nil {
-		return waits{}, err
-	}
-	if c.ask(ctx) != activeNode {
-		return waits{}, errors.New("the address has moved before the fault")
-	}
-	fault := time.Now()
-	if err := c.lab.Unplug(activeNode); err != nil {
-		return waits{}, err
-	}
-	back := c.servedBy(ctx, standbyNode)
-	if back.IsZero() {
-		return waits{}, errors.New("the standby does not take over")
-	}
+	served := []time.Time{c.servedBy(clients, f.to)}
 	defer time.AfterFunc(hangsAfter, cancel).Stop()
-	var w waits
-	for k, at := range []time.Time{back, <-busy, <-waiting} {
-		w[k] = at.Sub(fault).Seconds()
-		if at.IsZero() {
+	for _, connection := range open {
+		served = append(served, <-connection)
+	}
+	if err := errors.Join(injection.Wait(), ctx.Err()); err != nil {
+		return nil, fmt.Errorf("wait until %s serves: %w", f.to, err)
+	}
+	w := make(waits, len(served))
+	for k, at := range served {
+		switch {
+		case at.IsZero():
 			w[k] = math.Inf(1)
+		case at.Before(began):
+			return nil, errors.New("a connection broke before the fault")
+		default:
+			w[k] = at.Sub(began).Seconds()
 		}
 	}
 	return w, nil
 }
 
+// awaitFault opens the busy and the waiting connection, and returns at the moment for the fault.
+func (c tcpClient) awaitFault(ctx context.Context, f fault) (open []<-chan time.Time, err error) {
+	if c.servedBy(ctx, f.from).IsZero() {
+		return nil, fmt.Errorf("%s does not serve the client", f.from)
+	}
+	for _, message := range []string{c.quick, c.endless} {
+		if message == "" {
+			continue
+		}
+		connection, err := c.keepOpen(ctx, message, f.to)
+		if err != nil {
+			return nil, err
+		}
+		open = append(open, connection)
+	}
+	if err := poll.Sleep(ctx, faultAfter+rand.N(f.within)); err != nil {
+		return nil, err
+	}
+	if c.ask(ctx) != f.from {
+		return nil, fmt.Errorf("%s has stopped serving before the fault", f.from)
+	}
+	return open, nil
+}
+
 func clientRow(name string, trials []waits) string {
-	row := fmt.Sprintf("| %s | %d |", name, len(trials))
-	if len(trials) == 0 {
-		return row + " | | |"
-	}
-	for kind := range len(waits{}) {
-		var times []float64
-		for _, w := range trials {
-			times = append(times, w[kind])
+	var times [3][]float64
+	for _, w := range trials {
+		for kind, seconds := range w {
+			times[kind] = append(times[kind], seconds)
 		}
-		slices.Sort(times)
-		row += " " + waitText(quantile(times, 0.5))
-		if !math.IsInf(times[0], 1) {
-			row += fmt.Sprintf(" (%s to %s)", waitText(times[0]), waitText(slices.Max(times)))
-		}
-		row += " |"
 	}
-	return row
+	return tableRow(name, fmt.Sprint(len(trials)), waitCell(times[0]), waitCell(times[1]), waitCell(times[2]))
+}
+
+func waitCell(times []float64) string {
+	if len(times) == 0 {
+		return ""
+	}
+	slices.Sort(times)
+	median := quantile(times, 0.5)
+	if math.IsInf(median, 1) {
+		return waitText(median)
+	}
+	return fmt.Sprintf("%s (%s)", waitText(median), waitText(slices.Max(times)))
 }
 
 func waitText(seconds float64) string {

@@ -28,22 +28,56 @@ type product struct {
 }
 
 func products(srrd string) []product {
-	onLAN := cluster.Config{Binary: srrd}
-	onOSPF := cluster.Config{Binary: srrd, Peers: true, Signatures: "require", Detection: "heartbeats"}
+	physical := cluster.Config{Binary: srrd}
+	virtual := cluster.Config{Binary: srrd, Tolerance: initTolerance}
+	onOSPF := cluster.Config{Binary: srrd, Tolerance: initTolerance, Peers: true, Signatures: "require", Detection: "heartbeats"}
 	route := lab.ServiceAddr(0)
 	return []product{
-		{"SRR on a LAN", "lan", peerAddr, srrPair(onLAN, peerAddr.String()+"/24")},
-		{"keepalived", "lan", peerAddr, startKeepalivedPair},
-		{"Pacemaker", "lan", peerAddr, startPacemakerPair},
-		{"SRR on OSPF", "star", route, srrPair(onOSPF, route.String())},
+		{rowPhysical, "lan", peerAddr, srrPair(physical, peerAddr.String()+"/24")},
+		{rowVirtual, "lan", peerAddr, srrPair(virtual, peerAddr.String()+"/24")},
+		{rowKeepalived, "lan", peerAddr, startKeepalivedPair},
+		{rowPacemaker, "lan", peerAddr, startPacemakerPair},
+		{rowOSPF, "star", route, srrPair(onOSPF, route.String())},
 	}
+}
+
+// measureAddresses cuts the power of each product's active node.
+func measureAddresses(ctx context.Context, o PageOptions) (string, error) {
+	var all []series
+	for _, p := range products(o.SRRD) {
+		all = append(all, series{rows: []string{p.name}, trials: o.trials(9), parallel: 3, trial: p.trial})
+	}
+	return measureClients(ctx, o.Log, all)
+}
+
+func (p product) trial(ctx context.Context) (_ []waits, err error) {
+	l, err := lab.Up(ctx, lab.Options{Topology: p.topology, Timers: "default"})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, l.Close()) }()
+	if err := errors.Join(serveName(ctx, l, activeNode), serveName(ctx, l, standbyNode), l.WaitReady(ctx)); err != nil {
+		return nil, err
+	}
+	if err := p.start(ctx, l); err != nil {
+		return nil, err
+	}
+	client := tcpClient{nameProtocol, l.NodeNamespace("cl"), netip.AddrPortFrom(p.address, namePort)}
+	w, err := client.measure(ctx, fault{
+		from: activeNode, to: standbyNode,
+		within: 10 * time.Second, // OSPF's hello interval, the longest period of any product
+		inject: func() error { return l.Unplug(activeNode) },
+	})
+	if err != nil {
+		return nil, err
+	}
+	return []waits{w}, nil
 }
 
 func srrPair(base cluster.Config, address string) func(context.Context, *lab.Lab) error {
 	return func(ctx context.Context, l *lab.Lab) (err error) {
 		c := base
 		c.Apart = true
-		c.Tolerance = initTolerance
 		c.Services = []cluster.Service{{
 			Name:     "vip",
 			On:       cluster.Preferences{activeNode: 150, standbyNode: 100},

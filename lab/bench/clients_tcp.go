@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"regexp"
 	"time"
 
 	"srr/lab"
@@ -13,10 +14,20 @@ import (
 )
 
 const (
-	namePort       = 5432
-	quickRequest   = 'q' // is answered with the name of the node
-	endlessRequest = 'w' // is never answered, like a long query
-	requestEvery   = 50 * time.Millisecond
+	namePort     = 5432
+	requestEvery = 50 * time.Millisecond
+)
+
+// protocol is what a client sends to a kind of server.
+type protocol struct {
+	login   string // begins a connection
+	quick   string // is answered with a match of servedByNode
+	endless string // is never answered, like a long query; "": there is no such request
+}
+
+var (
+	nameProtocol = protocol{quick: "q", endless: "w"}
+	servedByNode = regexp.MustCompile(`served by (\w+)\n`)
 )
 
 // serveName runs the server on a node until ctx ends.
@@ -43,40 +54,48 @@ func respond(conn net.Conn, node string) {
 		if _, err := conn.Read(b); err != nil {
 			return
 		}
-		if b[0] == quickRequest {
-			_, _ = io.WriteString(conn, node) // the next read fails, too
+		if string(b) == nameProtocol.quick {
+			_, _ = fmt.Fprintln(conn, "served by", node) // the next read fails, too
 		}
 	}
 }
 
-// tcpClient connects from the lab's client with the kernel's defaults, and thus without keepalives.
+// tcpClient connects with the kernel's defaults, and thus without keepalives.
 type tcpClient struct {
-	lab    *lab.Lab
-	server netip.AddrPort
+	protocol
+	namespace string
+	server    netip.AddrPort
 }
 
 // dial returns a connection that ends with ctx.
 func (c tcpClient) dial(ctx context.Context) (conn net.Conn, err error) {
-	err = lab.InNamespace(c.lab.NodeNamespace("cl"), func() error {
+	err = lab.InNamespace(c.namespace, func() error {
 		conn, err = (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp4", c.server.String())
 		return err
 	})
 	if err == nil {
 		context.AfterFunc(ctx, func() { conn.Close() })
+		_, err = io.WriteString(conn, c.login)
 	}
 	return conn, err
 }
 
 // request returns the node that responds; "" if the connection ends.
-func request(conn net.Conn, kind byte) string {
-	if _, err := conn.Write([]byte{kind}); err != nil {
+func request(conn net.Conn, message string) string {
+	if _, err := io.WriteString(conn, message); err != nil {
 		return ""
 	}
-	name := make([]byte, len(activeNode))
-	if _, err := io.ReadFull(conn, name); err != nil {
-		return ""
+	var response []byte
+	for buffer := make([]byte, 1024); ; {
+		n, err := conn.Read(buffer)
+		if err != nil {
+			return ""
+		}
+		response = append(response, buffer[:n]...)
+		if m := servedByNode.FindSubmatch(response); m != nil {
+			return string(m[1])
+		}
 	}
-	return string(name)
 }
 
 // ask returns the node that serves a new connection, or "".
@@ -87,7 +106,7 @@ func (c tcpClient) ask(ctx context.Context) string {
 	if err != nil {
 		return ""
 	}
-	return request(conn, quickRequest)
+	return request(conn, c.quick)
 }
 
 // servedBy opens connections until a node serves one, and returns that time; zero if ctx ends first.
@@ -114,18 +133,18 @@ func (c tcpClient) servedBy(ctx context.Context, node string) time.Time {
 	}
 }
 
-// keepOpen sends requests until its connection breaks, and then delivers the result of servedBy for the standby.
-func (c tcpClient) keepOpen(ctx context.Context, kind byte) (<-chan time.Time, error) {
+// keepOpen repeats a request until its connection breaks, and then delivers the result of servedBy for the next node.
+func (c tcpClient) keepOpen(ctx context.Context, message, next string) (<-chan time.Time, error) {
 	conn, err := c.dial(ctx)
 	if err != nil {
 		return nil, err
 	}
-	served := make(chan time.Time, 1)
+	result := make(chan time.Time, 1)
 	go func() {
-		for request(conn, kind) != "" {
+		for request(conn, message) != "" {
 			_ = poll.Sleep(ctx, requestEvery) // the connection ends with ctx
 		}
-		served <- c.servedBy(ctx, standbyNode)
+		result <- c.servedBy(ctx, next)
 	}()
-	return served, nil
+	return result, nil
 }

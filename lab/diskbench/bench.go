@@ -24,6 +24,8 @@ type Options struct {
 	// SlowDisk is the command that calls [ServeSlowDisk] with its last two arguments.
 	SlowDisk []string
 	Out      io.Writer
+	// Measured, if set, also receives the medians of each row. 0: that subject does not take part.
+	Measured func(row string, srr, peer, floor float64)
 }
 
 // subject is an implementation under test.
@@ -126,7 +128,11 @@ func (b *bed) measure(ctx context.Context, rows []row) (err error) {
 				return fmt.Errorf("measure %s: %w", r.name, err)
 			}
 		}
-		fmt.Fprint(b.Out, r.line(medians(rounds)))
+		m := medians(rounds)
+		fmt.Fprint(b.Out, r.line(m))
+		if b.Measured != nil {
+			b.Measured(r.name, m[srr], m[peer], m[floor])
+		}
 	}
 	fmt.Fprintln(b.Out)
 	return nil

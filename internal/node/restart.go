@@ -170,13 +170,17 @@ func (u *unit) releasedByAddress() bool {
 }
 
 // restartAfterRequest starts a unit that somebody has stopped, since a package does not start a disabled unit again.
-// It reports false where handleFailure would not restart at all.
+// It reports false where handleFailure would not restart at all, and in a loop of such stops.
 func (n *Node) restartAfterRequest(i *instance, text string) bool {
 	if n.maintenance() || i.unit.overlap.from != 0 || !canRestart(&i.spec) {
 		return false
 	}
-	i.exits.requests = n.appendNow(i.exits.requests, len(restartBackoff))
-	n.scheduleRestart(i, n.now.Boot+restartBackoff[len(i.exits.requests)-1], string(service.StopRequested)+": "+text)
+	i.exits.requests = n.appendNow(i.exits.requests, stopLoopFrom)
+	if len(i.exits.requests) == stopLoopFrom {
+		return false
+	}
+	backoff := restartBackoff[min(len(i.exits.requests), len(restartBackoff))-1]
+	n.scheduleRestart(i, n.now.Boot+backoff, string(service.StopRequested)+": "+text)
 	i.restart.recovers = true
 	i.restart.needed = true
 	return true

@@ -22,6 +22,22 @@ func TestRequestedStopUsesNoRestart(t *testing.T) {
 	}
 }
 
+func TestOnlyALoopOfRequestedStopsFailsOver(t *testing.T) {
+	for pause, wantMove := range map[time.Duration]bool{10 * time.Second: true, 2 * time.Minute: false} {
+		w, out := serving(func(s *service.Spec) { s.Restarts = 1 })
+		hasMoved := false
+		for k := 0; k < 15 && !hasMoved; k++ {
+			w.hosts["n1"].step(node.Died{Service: "web", Requested: true})
+			w.commands("run 5s; check n1 web up")
+			hasMoved = stateOf(w.hosts["n2"], "web") == service.Started
+			w.run(pause)
+		}
+		if hasMoved != wantMove {
+			t.Errorf("with %v between the stops, a failover is %t, want %t:\n%s", pause, hasMoved, wantMove, out)
+		}
+	}
+}
+
 func TestCrashLoopRaisesAnAlarm(t *testing.T) {
 	w, out := serving(func(*service.Spec) {})
 	h := w.hosts["n1"]

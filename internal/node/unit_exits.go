@@ -18,6 +18,10 @@ func (Crashed) isInput() {}
 // crashLoopFrom is how many crashes within the restart window raise the alarm.
 const crashLoopFrom = 3
 
+// stopLoopFrom is the requested stop within the restart window from which each counts as a failure. A package upgrade
+// needs up to four. More come from a fault of this host, such as a crash that systemd passes on through other units.
+const stopLoopFrom = 9
+
 // unitExits are the times of the latest exits of a systemd unit that use up no restart.
 type unitExits struct {
 	crashes, requests []time.Duration

@@ -27,9 +27,51 @@ func TestRequestedStop(t *testing.T) {
 		w := b.observed(a)
 		systemctl(t, verb, a.unit)
 		eventually(t, "the end is not seen", func() bool { return w.observe(t.Context()) != "" })
-		if got := w.stopWasRequested(); got != want {
+		if got := w.stopWasRequested(t.Context()); got != want {
 			t.Errorf("systemctl %s: requested is %t, want %t", verb, got, want)
 		}
+	}
+}
+
+// TestPropagatedCrashIsNoRequest: the unit gets a stop job in both cases.
+func TestPropagatedCrashIsNoRequest(t *testing.T) {
+	for _, c := range []struct {
+		name, tie, verb string
+		want            bool
+	}{{"crashed", "BindsTo", "kill", false}, {"upgraded", "Requires", "stop", true}} {
+		b := newBench(t)
+		base := b.unit(c.name+"-base.service", sleeps).unit
+		engine := b.unit(c.name+"-engine.service", sleeps, "[Unit]", c.tie+"="+base, "After="+base).unit
+		w := b.observed(b.unit(c.name+".service", sleeps, "[Unit]", "Requires="+engine, "After="+engine))
+		systemctl(t, c.verb, base)
+		eventually(t, "the end is not seen", func() bool { return w.observe(t.Context()) != "" })
+		if got := w.stopWasRequested(t.Context()); got != c.want {
+			t.Errorf("%s: requested is %t, want %t", c.name, got, c.want)
+		}
+	}
+}
+
+func TestRuntimeLimitIsNoCrash(t *testing.T) {
+	b := newBench(t)
+	a := b.unit("recycled.service", sleeps, "Restart=always", "RuntimeMaxSec=1", "RestartSec=2")
+	a.Crashed = func(text string) { t.Errorf("the watch reports the crash %q, want none", text) }
+	w := b.observed(a)
+	eventually(t, "it is not restarted", func() bool {
+		w.observe(t.Context())
+		return w.crashes[a.unit].restarts > 0
+	})
+}
+
+// TestListenerOnAnEphemeralPort: only its age tells it from a task that sends a datagram.
+func TestListenerOnAnEphemeralPort(t *testing.T) {
+	b := newBench(t)
+	const start = "ExecStart=sh -c 'systemd-socket-activate -d -l 127.0.0.1:51820 true &'"
+	young := b.observed(b.unit("high-port.service", "Type=oneshot", "RemainAfterExit=yes", start)).program[0]
+	old := young
+	old.activeSince -= presumedJobTime
+	eventually(t, "a lasting socket is no listener", func() bool { return b.bus.listens(old) })
+	if b.bus.listens(young) {
+		t.Error("the socket of a new task is a listener, want it to count as a sender")
 	}
 }
 
@@ -79,7 +121,7 @@ func TestRefusedRestartOfASocket(t *testing.T) {
 	systemctl(t, "start", program.unit)
 	systemctl(t, "restart", "--no-block", w.unit)
 	eventually(t, "the end is not seen", func() bool { return w.observe(t.Context()) != "" })
-	if !w.stopWasRequested() {
+	if !w.stopWasRequested(t.Context()) {
 		t.Error("it counts as a death, want a requested stop")
 	}
 }

@@ -28,16 +28,18 @@ func (b *Bus) listens(s state) bool {
 			}
 		}
 	}
+	hasLasted := monotonic()-s.activeSince >= presumedJobTime
 	for _, table := range []string{"tcp", "tcp6", "udp", "udp6", "unix"} {
-		if tables != "" && hasListener(tables, table, inodes) {
+		if tables != "" && hasListener(tables, table, inodes, hasLasted) {
 			return true
 		}
 	}
 	return false
 }
 
-// hasListener searches a table of sockets (proc_net(5)) for a listener with one of the inodes.
-func hasListener(dir, table string, inodes map[string]bool) bool {
+// hasListener searches a table of sockets (proc_net(5)) for a listener with one of the inodes. An ephemeral UDP
+// port counts only in a unit that has lasted longer than a task.
+func hasListener(dir, table string, inodes map[string]bool, hasLasted bool) bool {
 	const (
 		addressField, stateField, unixInodeField, inodeField = 1, 3, 6, 9
 		tcpListens, udpUnconnected, unixListens              = "0A", "07", "00010000"
@@ -58,7 +60,8 @@ func hasListener(dir, table string, inodes map[string]bool) bool {
 		case len(row) <= inodeField:
 		case strings.HasPrefix(table, "udp"):
 			_, port, _ := strings.Cut(row[addressField], ":")
-			found = row[stateField] == udpUnconnected && port < firstEphemeralPort && inodes[row[inodeField]]
+			isServer := port < firstEphemeralPort || hasLasted
+			found = row[stateField] == udpUnconnected && isServer && inodes[row[inodeField]]
 		case row[stateField] != tcpListens:
 			return false // only connections follow, which may be many
 		default:

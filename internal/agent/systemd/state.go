@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
+	"math"
 	"path/filepath"
 	"strings"
 	"time"
@@ -26,12 +27,14 @@ type state struct {
 	job                     uint32 // ID of the job that it has; 0: none
 	starts, stops           uint64 // TimeoutStartUSec, TimeoutStopUSec
 	remains                 bool   // RemainAfterExit
+	hasRuntimeMax           bool   // RuntimeMaxUSec is finite
 	// pulls are the units that its start activates; parts are those that systemd stops with it.
 	pulls, parts []string
 	triggers     []string // TriggeredBy: the sockets, timers and paths that start it
 	triggered    []string // see triggeredServices
 	recurs       bool     // see triggersRepeatedly
 	bindsTo      []string // BindsTo
+	requires     []string // Requires
 	wholes       []string // its names, and the units with which it stops
 
 	invocation     string        // InvocationID, which changes with each start; empty: it has not run
@@ -62,6 +65,7 @@ func (b *Bus) state(ctx context.Context, unit string) (s state, err error) {
 	s.triggered = triggeredServices(p)
 	s.recurs = triggersRepeatedly(p)
 	s.bindsTo, _ = p["BindsTo"].([]string)
+	s.requires, _ = p["Requires"].([]string)
 	s.wholes = wholes(p)
 	invocation, _ := p["InvocationID"].([]byte)
 	s.invocation = hex.EncodeToString(invocation)
@@ -77,6 +81,8 @@ func (b *Bus) state(ctx context.Context, unit string) (s state, err error) {
 	s.status, _ = p["ExecMainStatus"].(int32)
 	s.starts, _ = p["TimeoutStartUSec"].(uint64)
 	s.stops, _ = p["TimeoutStopUSec"].(uint64)
+	runtimeMax, isService := p["RuntimeMaxUSec"].(uint64)
+	s.hasRuntimeMax = isService && runtimeMax != math.MaxUint64
 	if job, _ := p["Job"].([]any); len(job) > 0 {
 		s.job, _ = job[0].(uint32)
 	}

@@ -27,7 +27,7 @@ func (a *Agent) Watch(ctx context.Context) agent.Exit {
 	for {
 		if cause := w.observe(ctx); cause != "" {
 			a.markFailure(service.Start) // it may have failed right after a start that succeeded
-			return agent.Exit{Text: cause, Requested: w.stopWasRequested()}
+			return agent.Exit{Text: cause, Requested: w.stopWasRequested(ctx)}
 		}
 		if !w.wait(ctx) {
 			return agent.Exit{}

@@ -39,6 +39,7 @@ func TestOperatorPages(t *testing.T) {
 			`(?i)\bfirst\s+release|\bbefore\s+1\.0\.0|\bversion\s+1\.0\.0|\b1\.0\.0\s+or\s+later|\b2026\s+build`, "move it to upgrading.md",
 			map[string][]string{"upgrading.md": {""}, "changelog.md": {""}},
 		},
+		{`\]\((?:\.\./|internals/)[^)]*`, "link only to the manual, since the package has no internals", nil},
 		{`: missed\b`, "give the figure, and keep goals in measuring.md", nil},
 	}
 	for _, page := range operatorPages(t) {

@@ -1,6 +1,7 @@
 package packages
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -61,6 +62,22 @@ func TestInstallMatchesDeb(t *testing.T) {
 	tr.run("zcmp", "root/usr/share/man/man5/srr.yaml.5.gz", "contrib/packages/srr.yaml.5")
 	if copies := tr.run("find", "root", "-type", "f", "-name", "srr.schema.json"); copies != "root/usr/share/srr/srr.schema.json" {
 		t.Errorf("copies of the schema:\n%s", copies)
+	}
+}
+
+// TestInstalledManual: the internals are left out, and no link leads to a missing file.
+func TestInstalledManual(t *testing.T) {
+	tr := builtTree(t)
+	tr.run("make", "install", "GO=missing", "DESTDIR=root")
+	doc := filepath.Join(tr.dir, "root/usr/share/doc/srr")
+	tr.run("test", "!", "-e", doc+"/docs/internals")
+	relativeLink := regexp.MustCompile(`\]\(([\w./-]+)[#)]`)
+	for page := range strings.SplitSeq(tr.run("find", doc, "-name", "*.md"), "\n") {
+		for _, m := range relativeLink.FindAllStringSubmatch(read(t, page), -1) {
+			if _, err := os.Stat(filepath.Join(filepath.Dir(page), m[1])); err != nil {
+				t.Errorf("%s links to %s, want only links to installed files", filepath.Base(page), m[1])
+			}
+		}
 	}
 }
 

@@ -59,12 +59,12 @@ BENCH_PACKAGES := frr iproute2 nftables systemd mmdebstrap keepalived corosync p
 bench: lab-build ## measure and write the tables of docs/benchmarks.md
 	@$(MAKE) --no-print-directory deps PACKAGES="$(BENCH_PACKAGES)"
 	$(LAB_SUDO) lab/applications/system.sh build/debian-bench "nginx postgresql"
-	@$(LAB_SUDO) build/srr-lab bench $(PARTS)
+	@$(LAB_SUDO) build/srr-lab bench-page $(PARTS)
 
-# What build/bench.json holds is not measured again; see build/srr-lab bench-matrix --help for a part of it.
+# What build/bench.json holds is not measured again; see build/srr-lab bench --help for a part of it.
 bench-matrix: lab-build ## measure every fault with every set of timers, beside its floor: six hours
 	@$(GO) test -run '^$$' -bench NodeLoss -benchtime 1x -count 20 ./internal/node | $(LAB_SUDO) build/srr-lab record
-	@$(LAB_SUDO) build/srr-lab bench-matrix; failed=$$?; $(LAB_SUDO) build/srr-lab bench-rest && exit $$failed
+	@$(LAB_SUDO) build/srr-lab bench; failed=$$?; $(LAB_SUDO) build/srr-lab bench-rest && exit $$failed
 
 # The tests of the lab's own tools, one package at a time: they run BFD at 20 ms.
 lab-test: lab-build ## the lab's own tools

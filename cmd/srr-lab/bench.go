@@ -46,17 +46,17 @@ not measured again unless asked.`,
 	return cmd
 }
 
-// benchmark writes the figures of the manual.
-func benchmark() *cobra.Command {
+// benchmarkPage writes the figures of the manual.
+func benchmarkPage() *cobra.Command {
 	o := bench.PageOptions{Log: os.Stdout}
 	cmd := &cobra.Command{
-		Use:   "bench [PART]...",
+		Use:   "bench-page [PART]...",
 		Short: "Measure the tables of docs/benchmarks.md, and write them and the README's headlines",
-		Long: `bench runs at the top of the source tree, on an idle machine. It writes each table when its
+		Long: `bench-page runs at the top of the source tree, on an idle machine. It writes each table when its
 part has ended, and continues after a failure. "make bench" first installs what it needs.
 
 Parts: ` + strings.Join(bench.Parts(), ", "),
-		Example:   "  srr-lab bench -n 1 applications",
+		Example:   "  srr-lab bench-page -n 1 applications",
 		ValidArgs: bench.Parts(),
 		Args:      cobra.OnlyValidArgs,
 		RunE: func(cmd *cobra.Command, parts []string) error {
@@ -76,12 +76,41 @@ Parts: ` + strings.Join(bench.Parts(), ", "),
 	return cmd
 }
 
+// numbers updates the tables of a document from the results.
+func numbers() *cobra.Command {
+	var from string
+	cmd := &cobra.Command{
+		Use:   "numbers [DOCUMENT]…",
+		Short: "Write the results of bench into the tables of documents",
+		Long: `numbers writes the results of bench into documents: all of them between the lines
+<!-- numbers --> and <!-- /numbers -->, the most important ones between <!-- headlines -->
+and <!-- /headlines -->. Without DOCUMENT, it prints them.`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			f, err := bench.Open(from)
+			if err != nil {
+				return err
+			}
+			if len(args) == 0 {
+				f.Print(cmd.OutOrStdout())
+			}
+			for _, name := range args {
+				if err := f.WriteNumbers(name); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&from, "from", "build/bench.json", "file of the results")
+	return cmd
+}
+
 // record adds the core's own benchmark to the results.
 func record() *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:     "record",
-		Short:   "Add the time to decide, from a Go benchmark on standard input, to the results of bench-matrix",
+		Short:   "Add the time to decide, from a Go benchmark on standard input, to the results of bench",
 		Example: "  go test -run '^$' -bench NodeLoss -benchtime 1x -count 20 ./internal/node | srr-lab record",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -107,9 +136,9 @@ func benchmarkMatrix() *cobra.Command {
 		fmt.Fprintf(&names, "  %-22s %s\n", c[0], c[1])
 	}
 	cmd := &cobra.Command{
-		Use:   "bench-matrix",
+		Use:   "bench",
 		Short: "Measure the downtime that a client sees after each kind of fault",
-		Long: `bench-matrix measures how long a client goes without an answer, with probes every 2 ms,
+		Long: `bench measures how long a client goes without an answer, with probes every 2 ms,
 from the first that is lost to the next that is answered. It breaks each thing n
 times and writes the statistics to a file, case by case: what the file holds
 already is not measured again unless asked. Everything together takes about six
@@ -118,7 +147,7 @@ hours.
 Cases:
 ` + names.String() + `
 The gap of many addresses is the time to the answer of the last.`,
-		Example: "  srr-lab bench-matrix --cases power-off,planned-move --timers bfd20 -n 5",
+		Example: "  srr-lab bench --cases power-off,planned-move --timers bfd20 -n 5",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := absolute(&o.SRRD); err != nil {

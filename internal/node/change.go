@@ -113,6 +113,8 @@ func (n *Node) keepsDefinition(i *instance, c Change) objection {
 		return objection{detail: "other servers are still receiving the change", until: n.admin.rollout.until}
 	case c.Kind == Removed:
 		return objection{}
+	case c.Kind == Redefined && n.isAboutToJoin() && u.contest.since == 0: // it would move, and might then fail back
+		return objection{detail: "this node is still joining"}
 	}
 	if why := n.whyJobIsAwaited(u); why != "" {
 		return objection{detail: why}
@@ -121,6 +123,11 @@ func (n *Node) keepsDefinition(i *instance, c Change) objection {
 		return objection{detail: n.peers.NameOf(id) + " switches first"}
 	}
 	return objection{detail: n.whyNoSuccessor(i, c)}
+}
+
+// isAboutToJoin reports whether a new srrd only listens for the other nodes, which ends by itself.
+func (n *Node) isAboutToJoin() bool {
+	return n.gate.first && n.medium.up && n.announcer.whyUnable() == ""
 }
 
 // switchingPeer returns a node that may be between two definitions of the unit, or 0.

@@ -6,6 +6,7 @@ import (
 
 	"srr/internal/medium"
 	"srr/internal/node/selection"
+	"srr/internal/routing/uplink"
 )
 
 // drawLot replaces this node's claim with a lot once another node has started the unit, so that it has no advantage
@@ -30,7 +31,8 @@ func (n *Node) claim(u *unit, relieved formerHolder) {
 	u.claimedVacant = u.view.holder == 0
 	u.commanded = u.moveHere()
 	u.unservedInMaintenance = n.maintenance()
-	u.doubt = doubt{tookOver: n.peers.LostHolder(u.Unit)}
+	mayMissHolder := u.hearsNoOther() && u.anyPath(uplink.Path.HasFault) // a new srrd has seen none that it could lose
+	u.doubt = doubt{tookOver: mayMissHolder || n.peers.LostHolder(u.Unit)}
 	u.doubt.unconfirmed = u.view.holder == 0 && n.holderMayServe(u)
 	mayBeIsolated := n.carrierOnly() || u.doubt.unconfirmed
 	switch {
@@ -39,6 +41,11 @@ func (n *Node) claim(u *unit, relieved formerHolder) {
 	case u.doubt.unconfirmed && !selection.IsLot(u.claim): // a start that it gave up has left it a newer claim
 		n.setClaim(u, selection.Lot(u.Key, n.opt.RouterID, u.claim))
 	}
+}
+
+// hearsNoOther reports whether no other node that has the unit is reachable.
+func (u *unit) hearsNoOther() bool {
+	return !slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool { return f.Reachable })
 }
 
 // moveKind tells what an operator's move asks of its target.
@@ -96,7 +103,8 @@ type doubt struct {
 // meet again.
 func (n *Node) giveUpClaim(u *unit) {
 	d := &u.doubt
-	d.tookOver = d.tookOver && slices.ContainsFunc(u.view.facts, func(f selection.Facts) bool { return !f.Reachable })
+	isLost := func(f selection.Facts) bool { return !f.Reachable }
+	d.tookOver = d.tookOver && (u.hearsNoOther() || slices.ContainsFunc(u.view.facts, isLost))
 	if now := d.tookOver && !u.Strict && !u.Anycast && holdsStarted(u) && u.doubtsPath(); now != d.now {
 		d.now = now
 		d.changedAt = n.now.Boot

@@ -19,6 +19,9 @@ func (n *Network) LastResponse(service string, holder routerid.ID) time.Duration
 			return at
 		}
 	}
+	if s := n.host.Config().Service(service); s == nil || !n.hasPathForProbes(s) {
+		return 0
+	}
 	if o := n.prober.services[service]; o != nil && o.answer.holder == holder && o.answer.hasFailedSince {
 		return o.answer.at
 	}

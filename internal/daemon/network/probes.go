@@ -81,16 +81,14 @@ func (n *Network) subjects() map[string]subject {
 		if len(s.Addresses) == 0 || s.Anycast > 0 {
 			continue
 		}
-		p, here := where[s.Name], n.applied.routes[s.Name]
+		p := where[s.Name]
 		t := n.targets[s.Name]
 		one := subject{definition: t.definition, claim: p.claim, every: probeEvery, rival: n.foreign.rivals[s.Name], starting: p.starting}
 		if len(t.checks) > 0 {
 			one.every = max(probeEvery, s.Check.Interval)
 		}
 		state, _ := n.host.Core().State(s.Name)
-		// Its probes may fail for that reason alone.
-		lacksRoute := !s.OnLAN && n.paths.hostLacksGateway() || here.Path.LacksRoute() && n.doubtsGateway(s)
-		fit := routed && !lacksRoute && !here.Path.HasFault() && here.LAN.Split == 0 && state.Active() && !state.Held()
+		fit := routed && n.hasPathForProbes(s) && state.Active() && !state.Held()
 		if fit && s.OutsideProbes && p.holders == 1 && p.standbys < maxWitnesses {
 			one.holder = p.holder
 		}
@@ -103,6 +101,13 @@ func (n *Network) subjects() map[string]subject {
 	return all
 }
 
+// hasPathForProbes is false if the probes of a service may fail because of this node alone.
+func (n *Network) hasPathForProbes(s *config.Service) bool {
+	here := n.applied.routes[s.Name]
+	lacksRoute := !s.OnLAN && n.paths.hostLacksGateway() || here.Path.LacksRoute() && n.doubtsGateway(s)
+	return !lacksRoute && !here.Path.HasFault() && here.LAN.Split == 0
+}
+
 // stepProbes processes the results of the last second, begins the probes that are due, and publishes changes.
 func (n *Network) stepProbes(now time.Duration) {
 	t := n.prober
@@ -111,7 +116,7 @@ func (n *Network) stepProbes(now time.Duration) {
 		if !n.isOutside(r.service) {
 			r.up, r.failed = medium.Probes{}, medium.Probes{}
 		}
-		if n.gateway.Load().Lossy() { // this node's own link may have lost the probes
+		if n.mayHaveLostProbes(r.service) {
 			r.failed = medium.Probes{}
 		}
 		t.record(r)
@@ -128,6 +133,14 @@ func (n *Network) stepProbes(now time.Duration) {
 	n.publishProbes(t.changes())
 	n.checkSilent()
 	n.responses.saveIfDue(now)
+}
+
+// mayHaveLostProbes reports whether this node's own link or default route has a fault that does not count yet.
+func (n *Network) mayHaveLostProbes(name string) bool {
+	s := n.host.Config().Service(name)
+	isRoutePending := n.paths.gateways[n.paths.hostOrigin()].Test == medium.GatewayPending
+	needsRoute := s != nil && isRouted(s)
+	return needsRoute && isRoutePending || n.gateway.Load().Lossy()
 }
 
 // isOutside is false while this node owns the addresses, as in a trial, and would answer its own probes.

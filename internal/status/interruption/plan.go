@@ -58,7 +58,10 @@ func (t *tracked) noteMaintenance(c *causes, svc *api.Service) {
 	case n.Has(api.FlagMaintenance):
 		t.isMaintained = true
 	case t.isMaintained && n.ReportsDisruptions && !old.Evidence.Disrupted && isRestarting(old, &t.holder):
-		t.record = record{began: t.began, noticed: c.snapshot.At, cause: restarted(t.holder.name), isWritten: t.isWritten}
+		t.record = record{
+			began: t.began, noticed: c.snapshot.At, cause: restarted(t.holder.name), isWritten: t.isWritten,
+			sight: sight{isUncertain: t.isUncertain},
+		}
 	}
 }
 

@@ -75,7 +75,8 @@ func (t *tracked) follow(c *causes, svc *api.Service) (e api.Event) {
 	t.noteLeaving(c, svc)
 	t.noteSight(c, svc)
 	// A service whose srrd is detached or silent is not presumed to be down.
-	isDown := svc.Served.Answer == api.AnswerNo || svc.Why == api.WhyNotHeard || svc.Why == api.WhyNoQuorum
+	isHolderLost := svc.Why == api.WhyNotHeard || svc.Why == api.WhyUnclear && c.isLost(t.holder.id)
+	isDown := svc.Served.Answer == api.AnswerNo || isHolderLost || svc.Why == api.WhyNoQuorum
 	if isDown && !t.isOpen() {
 		t.noticed = now
 		t.isOutage = !t.isOrdered(c, svc)
@@ -138,7 +139,7 @@ func (t *tracked) served(c *causes, svc *api.Service) (e api.Event) {
 	case t.wasOutOfSight(c, svc, &next):
 		e = t.withdraw(next.name)
 	case next.id == t.holder.id, t.holder.id == 0, next.id == 0:
-		t.noteReturn(&next)
+		t.noteReturn(svc, &next)
 		isStart := t.servedSince.IsZero() && !t.isOutage
 		isWorthTelling := now.Sub(t.began) >= shortestOutage || t.setback != ""
 		if t.isOpen() && isWorthTelling && !isStart {

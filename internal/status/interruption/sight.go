@@ -8,6 +8,7 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/service"
+	"srr/internal/status/diagnosis"
 )
 
 // sight is whether this node can tell that a service is down.
@@ -54,6 +55,7 @@ func (t *tracked) reviewProbes(c *causes, svc *api.Service) {
 	case !slices.ContainsFunc(t.probers, hasPath):
 		t.isUncertain = true
 	case n != nil && n.State == api.NodeDown && !t.isWritten:
+		t.holderLost = true
 		if heard := c.facts.LastResponse(svc.Name, t.holder.id); heard.After(t.began) && heard.Before(t.noticed) {
 			t.began = heard
 		}
@@ -96,7 +98,8 @@ func (t *tracked) noteSight(c *causes, svc *api.Service) {
 	}
 	t.isUnclear = svc.Why == api.WhyUnclear
 	t.noteHidden(svc)
-	mayBeReplaced := len(t.hidden) > 0 && old != nil && old.Runs() && old.Has(api.FlagUnreached)
+	isUnreached := old != nil && old.Runs() && old.Has(api.FlagUnreached)
+	mayBeReplaced := isUnreached && (len(t.hidden) > 0 || diagnosis.Isolation(c.snapshot) != "")
 	t.isUncertain = t.isUncertain || mayBeReplaced
 	stillAnswers := svc.Runs == api.Running && svc.Served.Cause == api.CauseNotSeen
 	switch {
@@ -112,9 +115,10 @@ func (t *tracked) noteSight(c *causes, svc *api.Service) {
 }
 
 // noteReturn settles what the return of a lost holder proves. One that has kept running may have served its clients.
-func (t *tracked) noteReturn(next *holder) {
+// So may one whose lease no other node has obtained.
+func (t *tracked) noteReturn(svc *api.Service, next *holder) {
 	if t.holderLost {
-		t.isUncertain = t.hasContinued(next) || t.hasMissedEnd(next)
+		t.isUncertain = t.hasContinued(next) || t.hasMissedEnd(next) || svc.Strict()
 	}
 }
 
@@ -142,10 +146,10 @@ func (t *tracked) otherHolder(svc *api.Service, self routerid.ID) *api.Instance 
 	return nil
 }
 
-// isAdopted reports whether the service has run on this node through the restart of srrd.
+// isAdopted reports whether the service has run on this node through the restart of srrd, and still works.
 func (c *causes) isAdopted(svc *api.Service) bool {
 	own := svc.On(c.snapshot.RouterID)
-	return own != nil && own.Reason == string(service.Adopted)
+	return own != nil && own.Reason == string(service.Adopted) && !own.Evidence.Disrupted
 }
 
 // isActivating reports whether a service that no node offers is about to be offered by this one.

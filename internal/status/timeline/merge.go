@@ -184,7 +184,11 @@ func accountOf(all []Entry, next *Entry) *Entry {
 		isOpen := e.Ended.IsZero() || next.Ended.IsZero()
 		lastedTogether := isOpen && (beganTogether || overlaps)
 		lacksNodes := e.From == "" || next.From == "" // srrd has started during the outage
-		endedTogether := !isOpen && (e.To == next.To || lacksNodes) && e.Ended.Sub(next.Ended).Abs() <= e.tolerance(next)
+		hasSameEnd := e.To == next.To
+		if lacksNodes && e.From != next.From { // only the times tell it from a failback that follows
+			hasSameEnd = overlaps
+		}
+		endedTogether := !isOpen && hasSameEnd && e.Ended.Sub(next.Ended).Abs() <= e.tolerance(next)
 		isRepeated := !e.Ended.IsZero() && slices.Contains(e.accounts, next.observer)
 		if (e.From == next.From || lacksNodes) && !isRepeated && (lastedTogether || endedTogether) {
 			return e
@@ -228,6 +232,8 @@ func (e *Entry) isBetterThan(other *Entry) bool {
 		return other.IsUncertain
 	case (e.From == "") != (other.From == ""):
 		return other.From == ""
+	case e.IsUncertain && (e.observer == e.From) != (other.observer == other.From): // a holder notices its isolation late
+		return other.observer == other.From
 	case e.IsUncertain:
 		return e.Began.After(other.Began)
 	case e.To == "": // only a standby knows when an address fell silent

@@ -125,6 +125,46 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Voters: WitnessHost, Routed: true, Redundant: true},
 			Steps:    []string{"gateway-down @db", "wait 31s", "link-down @db", "wait 25s"},
 		},
+		"a new srrd without a carrier takes nothing when that returns": {
+			Features: Features{Voters: ThreeServers, ManagementGateway: true},
+			Steps:    []string{"move n2 web", "wait 26s", "repair move", "move n3 web", "wait 26s", "repair move", "link-down n2", "wait 300ms", "kill n2", "wait 25s"},
+		},
+		"a new srrd joins before it restarts a service for a change": {
+			Features: Features{Routed: true, RoutingCheck: true, Preferred: true, Shared: true},
+			Steps:    []string{"after 1.5s kill-under-load @web", "edit !web web", "wait 26s"},
+		},
+		"the timeline keeps an outage that a failback follows": {
+			Features: Features{Voters: StorageWitness, Routed: true, Preferred: true, StopTime: true, Shared: true},
+			Steps:    []string{"link-down @db", "wait 31s", "reboot @db", "wait 25s"},
+		},
+		"the timeline of a server without quorum has only an upper bound": {
+			Features: Features{Voters: StorageWitness, Preferred: true, Shared: true, Tolerance: 3 * time.Second},
+			Steps:    []string{"partial-partition @db", "wait 35s", "reboot @db", "wait 34s"},
+		},
+		"the timeline ignores the last probe of a standby without a route": {
+			Features: Features{Routed: true, Redundant: true},
+			Steps:    []string{"no-default-route !web", "wait 31s", "break @web web", "wait 25s"},
+		},
+		"the timeline keeps an upper bound when maintenance mode ends": {
+			Features: Features{Preferred: true},
+			Steps:    []string{"maintenance @web", "wait 6.9s", "kill-all n1", "die @web web", "wait 34s"},
+		},
+		"the timeline of a new srrd without a carrier has only an upper bound": {
+			Features: Features{Voters: ThreeServers, ManagementGateway: true, Preferred: true, Proxy: true},
+			Steps:    []string{"link-down n1", "wait 300ms", "kill-all n1", "wait 25s"},
+		},
+		"the timeline has no outage when a standby loses its default route": {
+			Features: Features{Routed: true, Redundant: true, Tolerance: 3 * time.Second},
+			Steps:    []string{"no-default-route !web", "wait 35s"},
+		},
+		"the loss of the holder is an outage although a standby is unknown": {
+			Features: Features{Voters: ThreeServers, Preferred: true},
+			Steps:    []string{"reboot n1", "wait 200ms", "stop-srrd n1", "wait 26s", "power-off @web", "wait 26s"},
+		},
+		"the timeline prefers the upper bound of a standby to that of an isolated holder": {
+			Features: Features{Voters: StorageWitness, StopTime: true, Tolerance: 5 * time.Second},
+			Steps:    []string{"link-down @db", "wait 200ms", "short-outage !db", "wait 40s"},
+		},
 	} {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })
 	}

@@ -123,7 +123,7 @@ func (j *judge) showsOnlyInAttempt(s *step, o *observed) bool {
 // checkArrival judges where a service has continued after a handover.
 func (j *judge) checkArrival(o *observed, at *member) {
 	h := o.handover
-	if o.isGivenUpFor("a restart", "a change") && at == h.from { // A failback is still to come.
+	if o.isGivenUpFor("a restart", "a change", "the end of its lease") && at == h.from { // A failback is still to come.
 		delete(o.spent, reasonKey{reason: failback, server: at})
 	}
 	if h == nil || h.reason.target == nil || !h.isSoleReason || !j.isAsPlanned(o) {

@@ -57,12 +57,23 @@ var (
 	}
 	// unprobedDoubt: the holder has only a doubt, and no standby has a path on which its probes could confirm that.
 	unprobedDoubt = &limit{
-		citation: citation{"addresses.md", "A **doubt** is the warning"},
+		citation: citation{"addresses.md", "A **doubt** raises the warning"},
 		holds: func(j *judge, o *observed) bool {
-			canProbe := func(m *member) bool { return j.isUp(m) && !j.hosts[m].noGateway.heldWithin(pathRepair) }
 			return j.site.Routed && j.anyServer(func(m *member) bool {
 				works := o.runsOn(m.Host) && o.worksOn(m.Host)
-				return works && j.hasOnlyDoubt(m) && !j.hasNoRoute(m) && !j.anyOther(m, canProbe)
+				return works && j.hasOnlyDoubt(m) && !j.hasNoRoute(m) && !j.anyOther(m, j.canProbe)
+			})
+		},
+	}
+	// unseenSilence: a srrd that starts beside a silent holder cannot tell that from a detached one, which still serves.
+	unseenSilence = &limit{
+		citation: citation{"monitoring.md", "records an outage only if it finds the service down afterwards"},
+		holds: func(j *judge, o *observed) bool {
+			return !o.strict && j.anyServer(func(m *member) bool {
+				return j.anyOther(m, func(holder *member) bool {
+					hasStartedSince := j.hosts[m].down.last.After(j.hosts[holder].silent.began)
+					return hasStartedSince && j.isSilentHolder(o, m, holder) && j.hosts[m].down.heldWithin(detachFor+joinTime)
+				})
 			})
 		},
 	}
@@ -82,8 +93,13 @@ func (j *judge) runsAlone(o *observed, m *member) bool {
 	return j.isUp(m) && o.runsOn(m.Host) && o.worksOn(m.Host) && j.hearsNoPeer(m)
 }
 
+// canProbe reports whether a server has the route that the probes of a host route need.
+func (j *judge) canProbe(m *member) bool {
+	return j.isUp(m) && !j.hosts[m].noGateway.heldWithin(pathRepair)
+}
+
 // pageLimits suspend the rules NotCritical and NoPage.
-var pageLimits = []*limit{beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, afterReboot}
+var pageLimits = []*limit{beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, unseenSilence, afterReboot}
 
 // recordLimit lets a recorded duration be shorter or longer than the client's.
 type recordLimit struct {
@@ -104,7 +120,11 @@ var recordLimits = []*recordLimit{
 	{limit: beyondGateway, shorter: anyLength, longer: anyLength},
 	{shorter: anyLength, limit: &limit{
 		citation: lastServer.citation,
-		holds:    func(j *judge, o *observed) bool { return lastServer.holds(j, o) && o.isDown() },
+		holds: func(j *judge, o *observed) bool {
+			began := o.outages.of(j.site.observableClient()).began
+			hasWatched := func(m *member) bool { return !j.hosts[m].down.heldWithin(time.Since(began)) }
+			return o.isDown() && j.anyServer(func(m *member) bool { return j.runsAlone(o, m) && !j.anyOther(m, hasWatched) })
+		},
 	}},
 	{limit: unprobedDoubt, shorter: anyLength},
 	{limit: falseEvidence, longer: anyLength},
@@ -126,12 +146,29 @@ var recordLimits = []*recordLimit{
 			return j.anyStep(func(s *step) bool { return s.is("rename") && s.concerns(o) && (o.outdated || s.isOutstanding()) })
 		},
 	}},
+	{shorter: anyLength, limit: &limit{
+		citation: citation{"monitoring.md", "An outage begins at the last sign of service: a heartbeat"},
+		holds:    (*judge).wasLostBeforeCheck,
+	}},
 	{shorter: probeInterval, longer: 2 * probeInterval, limit: &limit{
 		citation: citation{"monitoring.md", "Its duration is exact to the interval of that sign"},
 		holds:    during(pathFaults...),
 	}},
 	{shorter: anyLength, limit: &limit{
 		citation: citation{"monitoring.md", "it counts from the detection"},
-		holds:    during("stall-all", "switch-reboot"),
+		holds: func(j *judge, o *observed) bool {
+			isUnprobed := func(s *step) bool {
+				return s.is(pathFaults...) && s.isOutstanding() && o.runsOn(s.node.Host) && !j.anyOther(s.node, j.canProbe)
+			}
+			return during("stall-all", "switch-reboot")(j, o) || j.site.Routed && j.anyStep(isUnprobed)
+		},
 	}},
+}
+
+// wasLostBeforeCheck reports whether a server has just been lost, before its check could find a failure of the program.
+func (j *judge) wasLostBeforeCheck(o *observed) bool {
+	return j.anyStep(func(s *step) bool {
+		isUndetected := s.is("hang", "wrong") && s.concerns(o) && time.Since(s.beganAt) < s.detection(j.site.Features)
+		return isUndetected && (!j.isUp(s.node) || j.hosts[s.node].isolated.holds)
+	})
 }

@@ -115,10 +115,11 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 			}
 		}
 	}
-	if !s.is("session-down") || j.site.RoutingCheck {
+	needsProbes := s.is("session-down") || j.site.Routed && s.is(routedDoubts...)
+	if !needsProbes || j.site.RoutingCheck {
 		return at
 	}
-	if outage := o.outages.of(j.site.clients[0]); s.lastedUntil(outage.began) {
+	if outage := o.outages.of(j.site.clients[0]); s.is("session-down") && s.lastedUntil(outage.began) {
 		at = latest(at, outage.began)
 	}
 	for _, start := range o.programs {

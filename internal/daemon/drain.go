@@ -25,7 +25,7 @@ func (d *Daemon) drainNode(ctx context.Context, c api.Command) (api.Reply, error
 func (d *Daemon) requestReboot(ctx context.Context, c api.Command) (reply api.Reply, err error) {
 	host := cmp.Or(c.Witness, d.config.Load().Name)
 	loopErr := d.inLoop(ctx, func() {
-		err = d.reboots.Request(host)
+		err = d.reboots.Request(host, c.StopRest)
 		d.publish()
 		request := d.snapshot.Load().RebootOf(host)
 		reply = api.Reply{Text: "the cluster can do without " + host}

@@ -30,10 +30,10 @@ only the response to the request is printed. When --timeout expires, it lists th
 remaining services and exits with 5. After a timeout, Ctrl-C or a lost connection to
 srrd, the command fails but the drain continues.
 
-With --for-reboot, it first waits until the cluster needs neither the host's vote nor
-its replicas, by default for 10 minutes, and a failed preflight refuses it. NODE may be
-a witness. Until the host has rebooted or is undrained, the same command for another
-host counts it as absent.`,
+With --for-reboot, it first waits until a standby is up and the cluster needs neither
+the host's vote nor its replicas, by default for 10 minutes. A failed preflight refuses
+it. NODE may be a witness. Until the host has rebooted or is undrained, the same command
+for another host counts it as absent.`,
 			Example: `  srrctl drain --for-reboot && apt full-upgrade && srrctl drain --for-reboot && reboot
   srrctl drain n2 --timeout 5m || srrctl undrain n2
   srrctl drain --stop --reason "new mainboard"`,

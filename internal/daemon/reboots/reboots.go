@@ -31,6 +31,7 @@ type request struct {
 	Boot    medium.BootID `json:"boot,omitzero"`    // zero: not known yet
 	Ticket  uint32        `json:"ticket,omitempty"` // 0: none was drawn yet
 	Granted bool          `json:"granted,omitempty"`
+	Stops   bool          `json:"stops,omitempty"` // the drain stops the services that cannot move
 }
 
 // Reboots is the subsystem. Its methods are called in the loop, except for Run and Close.
@@ -64,14 +65,15 @@ func New(host subsystem.Host, stateDir string, bootOf func(witness string) mediu
 func (r *Reboots) Close(ctx context.Context) error { return r.file.Wait(ctx) }
 
 // Request asks to reboot a host, unless that was done before.
-func (r *Reboots) Request(host string) error {
-	switch {
-	case slices.ContainsFunc(r.requests, func(q request) bool { return q.Host == host }):
+func (r *Reboots) Request(host string, stops bool) error {
+	switch k := slices.IndexFunc(r.requests, func(q request) bool { return q.Host == host }); {
+	case k >= 0:
+		r.requests[k].Stops = stops
 	case len(r.requests) == medium.MaxReboots:
 		text := fmt.Sprintf("this server already holds %d requests to reboot", medium.MaxReboots)
 		return &api.Refusal{Rule: "busy", Text: text, Advice: "srrctl undrain " + r.requests[0].Host}
 	default:
-		r.requests = append(r.requests, request{Host: host})
+		r.requests = append(r.requests, request{Host: host, Stops: stops})
 	}
 	r.advance()
 	return nil

@@ -33,6 +33,9 @@ func whyWait(s *api.Snapshot, q request) string {
 	if why := diagnosis.WhyNeeded(s, q.Host, ahead); why != "" {
 		return "it is the turn of " + strings.Join(ahead, " and ") + " to reboot, and " + why + "; " + advice
 	}
+	if why := diagnosis.AwaitedStandby(s, q.Host); why != "" && !q.Stops {
+		return why
+	}
 	lagsBehind := func(n api.Node) bool {
 		clock := n.Evidence.Reboots.Clock
 		return n.State == api.NodeUp && clock != 0 && clock < q.Ticket

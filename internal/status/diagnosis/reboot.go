@@ -124,16 +124,49 @@ func (a *absence) lacksNode(svc *api.Service) string {
 	offered := svc.Select((*api.Instance).Offered)
 	isOnHost := slices.ContainsFunc(offered, func(i *api.Instance) bool { return i.Node == a.host })
 	isShared := slices.ContainsFunc(offered, func(i *api.Instance) bool { return slices.Contains(a.ahead, i.Node) })
+	if isOnHost && isShared && !a.hasEnoughNodes(svc) {
+		return svc.Name + " needs " + a.host
+	}
+	return ""
+}
+
+func (a *absence) hasEnoughNodes(svc *api.Service) bool {
 	needed := 1
 	if svc.Anycast != nil {
 		needed = svc.Anycast.Min
 	}
-	remaining := slices.DeleteFunc(offered, func(i *api.Instance) bool {
+	remaining := slices.DeleteFunc(svc.Select((*api.Instance).Offered), func(i *api.Instance) bool {
 		n := a.nodes[i.RouterID]
-		return !a.stays(i.Node) || hasGivenUp(i) || n == nil || n.Has(api.FlagDrained) || n.Has(api.FlagMaintenance)
+		return !a.stays(i.Node) || hasGivenUp(i) || n == nil || !hasJoined(n) || n.Has(api.FlagDrained) || n.Has(api.FlagMaintenance)
 	})
-	if isOnHost && isShared && len(remaining) < needed {
-		return svc.Name + " needs " + a.host
+	return len(remaining) >= needed
+}
+
+// AwaitedStandby describes a service that can leave a host only when an absent server is back; "": there is none.
+func AwaitedStandby(s *api.Snapshot, host string) string {
+	a := &absence{view: newView(s), host: host}
+	for k := range s.Services {
+		svc := &s.Services[k]
+		runsOnHost := slices.ContainsFunc(svc.Running(), func(i *api.Instance) bool { return i.Node == host })
+		if !runsOnHost || a.hasEnoughNodes(svc) {
+			continue
+		}
+		for k := range s.Nodes {
+			if n := &s.Nodes[k]; !hasJoined(n) && wasStandby(svc, n) {
+				return svc.Name + " needs " + host + " until " + n.Title() + " is back"
+			}
+		}
 	}
 	return ""
+}
+
+// hasJoined can be false for a minute after a boot, while the node's OSPF adjacency forms.
+func hasJoined(n *api.Node) bool { return n.State == api.NodeUp && !n.Has(api.FlagJoinGate) }
+
+// wasStandby is for an absent node. One that has shut down has no instances, so only the verdict names it.
+func wasStandby(svc *api.Service, n *api.Node) bool {
+	if i := svc.On(n.RouterID); i != nil {
+		return i.Offered()
+	}
+	return svc.Protected != nil && svc.Protected.Node == n.Title()
 }

@@ -27,3 +27,28 @@ func TestReplicaIsNeeded(t *testing.T) {
 		}
 	}
 }
+
+func TestStandbyIsAwaited(t *testing.T) {
+	for name, c := range map[string]struct {
+		state  string // of n2
+		flags  []string
+		offers bool
+		want   bool
+	}{
+		"it is ready":                       {state: api.NodeUp, offers: true},
+		"it is down":                        {state: api.NodeDown, offers: true, want: true},
+		"it is up, and waits for a router":  {state: api.NodeUp, flags: []string{api.FlagJoinGate}, offers: true, want: true},
+		"it is drained":                     {state: api.NodeUp, flags: []string{api.FlagDrained}, offers: true},
+		"it is down, and lacks the service": {state: api.NodeDown},
+	} {
+		web := api.Service{Name: "web", Instances: []api.Instance{{RouterID: 1, Node: "n1", State: "active/started"}}}
+		if c.offers {
+			web.Instances = append(web.Instances, api.Instance{RouterID: 2, Node: "n2", State: "active/stopped"})
+		}
+		s := &api.Snapshot{Services: []api.Service{web}}
+		s.Nodes = []api.Node{{RouterID: 1, Name: "n1", State: api.NodeUp}, {RouterID: 2, Name: "n2", State: c.state, Flags: c.flags}}
+		if why := diagnosis.AwaitedStandby(s, "n1"); (why != "") != c.want {
+			t.Errorf("%s: AwaitedStandby() = %q, want a reason: %t", name, why, c.want)
+		}
+	}
+}

@@ -1,11 +1,9 @@
 package bench
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 )
 
@@ -85,18 +83,16 @@ func (f *File) WriteNumbers(path string) error {
 	}
 	found := false
 	for _, t := range tables {
-		begin, end := []byte("<!-- "+t.name+" -->\n"), []byte("<!-- /"+t.name+" -->\n")
-		before, rest, ok := bytes.Cut(text, begin)
-		_, after, ok2 := bytes.Cut(rest, end)
-		if !ok || !ok2 {
+		table := t.text(f)
+		updated, hasMarkers := withPassage(string(text), t.name, table)
+		if !hasMarkers {
 			continue
 		}
 		found = true
-		table := t.text(f)
 		if table == "" {
 			return errors.New("write numbers: nothing was measured; run make bench-matrix")
 		}
-		text = slices.Concat(before, begin, []byte(table), end, after)
+		text = []byte(updated)
 	}
 	if !found {
 		return fmt.Errorf("write numbers to %s: no line <!-- numbers --> and, below, <!-- /numbers -->", path)

@@ -50,7 +50,7 @@ func TestWriteNumbers(t *testing.T) {
 	}
 }
 
-// TestEveryCaseIsDescribed: docs/benchmarks.md describes every case, and every row of the README is a case.
+// TestEveryCaseIsDescribed: the table describes every case, and every headline is a case.
 func TestEveryCaseIsDescribed(t *testing.T) {
 	for _, c := range cases {
 		n := 0

@@ -68,13 +68,18 @@ func replacePassage(file, name, text string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	content, found := withPassage(string(old), name, text)
+	if !found {
+		return "", fmt.Errorf("write %s: want the lines <!-- %s --> and <!-- /%[2]s -->", file, name)
+	}
+	return content, os.WriteFile(file, []byte(content), 0o644)
+}
+
+// withPassage returns a document with text between the markers of that name, if it has them.
+func withPassage(document, name, text string) (_ string, found bool) {
 	begin := "<!-- " + name + " -->\n"
 	end := "<!-- /" + name + " -->\n"
-	before, rest, _ := strings.Cut(string(old), begin)
+	before, rest, _ := strings.Cut(document, begin)
 	_, after, found := strings.Cut(rest, end)
-	if !found {
-		return "", fmt.Errorf("write %s: want the lines %q and %q", file, begin, end)
-	}
-	content := before + begin + text + end + after
-	return content, os.WriteFile(file, []byte(content), 0o644)
+	return before + begin + text + end + after, found
 }

@@ -67,7 +67,7 @@ var (
 	}
 	// unseenSilence: a srrd that starts beside a silent holder cannot tell that from a detached one, which still serves.
 	unseenSilence = &limit{
-		citation: citation{"monitoring.md", "records an outage only if it finds the service down afterwards"},
+		citation: citation{"timers.md", "That peer then counts as detached"},
 		holds: func(j *judge, o *observed) bool {
 			return !o.strict && j.anyServer(func(m *member) bool {
 				return j.anyOther(m, func(holder *member) bool {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/netip"
@@ -79,6 +80,7 @@ type Options struct {
 // Medium implements medium.Medium. The goroutine of Run owns the core; other goroutines post closures to it.
 type Medium struct {
 	Options
+	process   uint64 // see protocol.Hello
 	list      atomic.Pointer[peerList]
 	nextPeers chan *peerList // the latest arguments of SetPeers
 	inbox     chan func(now time.Duration)
@@ -109,7 +111,7 @@ func New(o Options) *Medium {
 	m := &Medium{
 		Options: o, nextPeers: make(chan *peerList, 1), streams: map[routerid.ID]context.CancelFunc{},
 		inbox: make(chan func(time.Duration), 256), wanted: make(chan []medium.Record, 1),
-		listChanged: make(chan struct{}, 1),
+		listChanged: make(chan struct{}, 1), process: rand.Uint64(),
 	}
 	m.list.Store(newPeerList(o.Self, o.Others, nil))
 	m.connections.Store(&connectionList{replaced: make(chan struct{})})

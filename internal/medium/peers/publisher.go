@@ -132,7 +132,7 @@ func (s *session) publish(conn *transport.Conn, name string, hello protocol.Hell
 		}
 	}
 	defer report(false)
-	s.post(s.ctx, func(now time.Duration) { s.core.HandleSubscriber(now, s.named(name).ID) })
+	s.post(s.ctx, func(now time.Duration) { s.core.HandleSubscriber(now, s.named(name).ID, hello) })
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	go func() { // the subscriber sends nothing more; read only to detect the close

@@ -208,7 +208,10 @@ func (s *session) handshake(ctx context.Context, raw net.Conn, p Peer, alpn stri
 }
 
 func (m *Medium) hello(to Peer) protocol.Hello {
-	return protocol.Hello{Heartbeat: m.Heartbeat, Highest: m.published.Load().snapshot.Highest(to.ID), Peers: m.list.Load().addresses}
+	return protocol.Hello{
+		Heartbeat: m.Heartbeat, Highest: m.published.Load().snapshot.Highest(to.ID), Process: m.process,
+		Peers: m.list.Load().addresses,
+	}
 }
 
 // differences describes how another node's peer list differs from this node's; "" if they are equal.

@@ -54,6 +54,7 @@ type peer struct {
 	// Its srrd.
 	trust           trust
 	stream          stream
+	process         uint64 // that sends the stream; see Hello
 	via             routerid.ID
 	retryAt         time.Duration
 	openedAt        time.Duration // when the stream opened
@@ -161,13 +162,14 @@ func (c *Core) HandleDetour(now time.Duration, id routerid.ID) {
 
 // HandleSubscriber notes that a node has subscribed to this one, and probes it at once unless a stream from it exists.
 // An old stream is reopened: the peer may have given up both connections during a stall that this node could not notice,
-// and its news would then arrive only after the idle timeout.
-func (c *Core) HandleSubscriber(now time.Duration, id routerid.ID) {
+// and its news would then arrive only after the idle timeout. So is a stream from the srrd of a former boot.
+func (c *Core) HandleSubscriber(now time.Duration, id routerid.ID, h Hello) {
 	p := c.peer(id)
 	if p == nil {
 		return
 	}
-	if p.connected() && now >= p.openedAt+Patience {
+	mayBeDead := now >= p.openedAt+Patience || h.Process != p.process
+	if p.connected() && mayBeDead {
 		c.disconnect(p)
 	}
 	if p.stream == closed {
@@ -177,7 +179,9 @@ func (c *Core) HandleSubscriber(now time.Duration, id routerid.ID) {
 
 // HandleHello handles the first message of a peer's stream.
 func (c *Core) HandleHello(now time.Duration, id routerid.ID, h Hello) {
-	c.peer(id).interval = max(c.opt.Heartbeat, h.Heartbeat)
+	p := c.peer(id)
+	p.interval = max(c.opt.Heartbeat, h.Heartbeat)
+	p.process = h.Process
 	c.checkIncarnation(now, h.Highest)
 }
 

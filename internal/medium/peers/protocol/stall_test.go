@@ -77,7 +77,7 @@ func TestReopenForSubscriber(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	a, b := w.hosts[0], w.hosts[1]
 	old := a.following[b.id]
-	a.core.HandleSubscriber(w.now, b.id)
+	a.core.HandleSubscriber(w.now, b.id, b.hello(a))
 	a.due = true
 	w.run(interval)
 	fresh := a.following[b.id]

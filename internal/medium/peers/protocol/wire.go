@@ -38,6 +38,8 @@ type Hello struct {
 	Heartbeat time.Duration  `json:"heartbeat_ns"`
 	// Highest is the highest incarnation of the receiver that the sender has seen.
 	Highest uint64 `json:"highest,omitempty"`
+	// Process is a random number that changes when the sender's srrd restarts; 0: version 1.1.0 or older.
+	Process uint64 `json:"process,omitempty"`
 	// Peers is the sender's configured peer list.
 	Peers map[string]netip.AddrPort `json:"peers,omitempty"`
 }

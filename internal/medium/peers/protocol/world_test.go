@@ -33,6 +33,7 @@ type host struct {
 	id        routerid.ID
 	on        bool
 	core      *Core // nil: srrd does not run
+	process   uint64
 	due       bool
 	frozen    bool                 // srrd does not run, while its clock does
 	paused    bool                 // with frozen: neither does the kernel
@@ -50,6 +51,10 @@ type host struct {
 	losses  map[routerid.ID][]time.Duration
 	silent  map[routerid.ID][]time.Duration // since when a peer was reported silent, for each flush of its record a
 	alone   bool                            // it has lost the last peer, and was not cut off
+}
+
+func (h *host) hello(to *host) Hello {
+	return Hello{Heartbeat: interval, Highest: h.core.Snapshot().Highest(to.id), Process: h.process}
 }
 
 type subscription struct {
@@ -101,7 +106,7 @@ func (w *world) start(h *host) {
 	*h = host{
 		id: h.id, on: true, core: New(o), due: true, blocked: h.blocked, unlisted: h.unlisted, version: h.version,
 		following: map[routerid.ID]*subscription{}, records: map[medium.Key]medium.Version{}, losses: map[routerid.ID][]time.Duration{},
-		silent: map[routerid.ID][]time.Duration{},
+		silent: map[routerid.ID][]time.Duration{}, process: h.process + 1,
 	}
 	h.core.Listening(w.now)
 }
@@ -190,8 +195,8 @@ func (w *world) carry(h, author *host, s *subscription) {
 		return
 	}
 	if s.sent == nil {
-		h.core.HandleHello(w.now, author.id, Hello{Heartbeat: interval, Highest: author.core.Snapshot().Highest(h.id)})
-		author.core.HandleSubscriber(w.now, h.id)
+		h.core.HandleHello(w.now, author.id, author.hello(h))
+		author.core.HandleSubscriber(w.now, h.id, h.hello(author))
 		author.due = true
 	}
 	u, err := ReadUpdate(bytes.NewReader(author.core.Snapshot().AppendUpdate(nil, s.sent)), "main", author.id)

@@ -79,8 +79,8 @@ func (p *Plan) breakStandby(c *cluster, r *rand.Rand) {
 	p.Faults = append(steps, p.Faults...)
 }
 
-// unknownChecks returns "HOST SERVICE" for each check that cannot run at the end of the faults.
-func (p *Plan) unknownChecks() (places []string) {
+// undecidedChecks returns "HOST SERVICE" for each check that cannot run or times out at the end of the faults.
+func (p *Plan) undecidedChecks() (places []string) {
 	for _, s := range p.Faults {
 		words := strings.Fields(s.Text)
 		if words[0] != "check" {
@@ -88,7 +88,7 @@ func (p *Plan) unknownChecks() (places []string) {
 		}
 		place := words[1] + " " + words[2]
 		places = slices.DeleteFunc(places, func(other string) bool { return other == place })
-		if words[3] == "unknown" {
+		if words[3] == "unknown" || words[3] == "hang" {
 			places = append(places, place)
 		}
 	}
@@ -119,7 +119,7 @@ func (p *Plan) repair(c *cluster, r *rand.Rand) {
 	for _, h := range core {
 		say("mend %s", h)
 	}
-	for _, place := range p.unknownChecks() { // their timeout would end only in the calm
+	for _, place := range p.undecidedChecks() { // check.unknown-timeout and timeouts.start would end only in the calm
 		if !slices.Contains(core, strings.Fields(place)[0]) {
 			say("check %s down", place)
 		}

@@ -30,6 +30,7 @@ import (
 	"srr/internal/node/apply"
 	"srr/internal/notify"
 	"srr/internal/platform"
+	"srr/internal/status"
 	"srr/internal/status/availability"
 	"srr/internal/status/tracking"
 )
@@ -73,6 +74,7 @@ type Daemon struct {
 	shutdown     shutdown
 	diskFault    string        // as last reported to the core
 	longestStall time.Duration // see lateness
+	lastStall    status.Stall
 }
 
 // parts are what New opens. They do not change afterwards.

@@ -11,6 +11,7 @@ import (
 	"srr/internal/base/sdnotify"
 	"srr/internal/daemon/subsystem"
 	"srr/internal/node"
+	"srr/internal/status"
 )
 
 const (
@@ -171,7 +172,7 @@ func (d *Daemon) tick(last time.Duration) time.Duration {
 	} else {
 		sdnotify.Notify("WATCHDOG=1")
 	}
-	d.noteStall(lateness(last, now))
+	d.noteStall(last, now)
 	for _, s := range d.subsystems {
 		s.Tick(now)
 	}
@@ -190,11 +191,13 @@ func lateness(lastTick, now time.Duration) time.Duration {
 }
 
 // noteStall records the lateness of a tick, and reports a stall to the log and the core.
-func (d *Daemon) noteStall(late time.Duration) {
+func (d *Daemon) noteStall(lastTick, now time.Duration) {
+	late := lateness(lastTick, now)
 	d.longestStall = max(d.longestStall, late)
 	if late <= stallLimit {
 		return
 	}
+	d.lastStall = status.Stall{Began: lastTick, Ended: now}
 	d.log.Warn("srrd or its host has stalled", "took", late.Round(time.Millisecond), "tolerance", d.config.Load().Tolerance)
 	d.host.Step(node.Paused{For: late})
 }

@@ -174,7 +174,7 @@ func (d *Daemon) build() api.Snapshot {
 		Software: d.opt.Software, Console: d.config.Load().Console.Advertised, Now: time.Now(), Boot: v.coreAt,
 		Addresses: d.network.States(), Describe: d.describe, Disk: d.storage.Disk, Expected: d.expectedNodes(),
 		Probing: d.network.Probing, LastResponse: d.network.LastResponse, Incomplete: d.incomplete(),
-		Pair: status.Pair{Storage: storage, Alone: alone},
+		Pair: status.Pair{Storage: storage, Alone: alone}, LastStall: d.lastStall,
 	})
 	d.saveRoster()
 	d.services.ObserveHolders(&v.core)

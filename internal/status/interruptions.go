@@ -58,3 +58,15 @@ func (c *catalog) LastResponse(name string, holder routerid.ID) time.Time {
 	}
 	return c.src.Now.Add(at - c.src.Boot)
 }
+
+// Stall is a period in which srrd or its host has not run, on the core's clock.
+type Stall struct{ Began, Ended time.Duration }
+
+// LastStall implements interruption.Facts.
+func (c *catalog) LastStall() (began, ended time.Time) {
+	s := c.src.LastStall
+	if s == (Stall{}) {
+		return time.Time{}, time.Time{}
+	}
+	return c.src.Now.Add(s.Began - c.src.Boot), c.src.Now.Add(s.Ended - c.src.Boot)
+}

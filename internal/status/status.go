@@ -39,6 +39,7 @@ type Source struct {
 	// LastResponse returns when a service or its holder last responded to this node, on the core's clock; 0: it has not
 	// fallen silent. It may be nil.
 	LastResponse func(service string, holder routerid.ID) time.Duration
+	LastStall    Stall
 	// Incomplete are the services of this node that lack a file or a unit.
 	Incomplete map[string]bool
 	// Expected are the nodes that the configuration names, whether they are heard or not.

@@ -165,6 +165,14 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Voters: StorageWitness, StopTime: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"link-down @db", "wait 200ms", "short-outage !db", "wait 40s"},
 		},
+		"a reboot is noticed although the stream from that host is new": {
+			Features: Features{Voters: StorageWitness, Groups: true},
+			Steps:    []string{"kill @web", "wait 500ms", "power-off @web", "wait 100ms", "repair power-off", "wait 26s"},
+		},
+		"the timeline includes the pause of a server that continues alone": {
+			Features: Features{Voters: StorageWitness, Preferred: true, ShortLease: true},
+			Steps:    []string{"power-off n1", "wait 8.9s", "repair power-off", "wait 100ms", "pause n2", "wait 26s"},
+		},
 	} {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })
 	}

@@ -1,6 +1,7 @@
 package interruption
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -32,8 +33,9 @@ type sight struct {
 func (t *tracked) noteBeginning(c *causes, svc *api.Service) {
 	t.began = t.lastSign(c, svc)
 	isUnordered := t.isOutage || t.cause.rank > rankPlanned
-	if isUnordered && !t.unknownSince.IsZero() && t.began.Sub(t.unknownSince) >= shortestOutage {
-		t.began = t.unknownSince
+	unknownSince := cmp.Or(t.unknownSince, t.stalledSince(c))
+	if isUnordered && !unknownSince.IsZero() && t.began.Sub(unknownSince) >= shortestOutage {
+		t.began = unknownSince
 		t.isUncertain = true
 	}
 	if svc.Served.Cause != api.CauseNoAnswer {
@@ -42,6 +44,16 @@ func (t *tracked) noteBeginning(c *causes, svc *api.Service) {
 	for _, i := range svc.Select(func(i *api.Instance) bool { return i.ProbeResults.Silent != medium.Probes{} }) {
 		t.probers = append(t.probers, i.RouterID)
 	}
+}
+
+// stalledSince returns the beginning of a stall of this node after which it has found its own service down; otherwise zero.
+func (t *tracked) stalledSince(c *causes) time.Time {
+	began, ended := c.facts.LastStall()
+	wasServedHere := t.holder.id == c.snapshot.RouterID && t.servedSince.Before(began)
+	if wasServedHere && t.began.Sub(ended) < shortestOutage {
+		return began
+	}
+	return time.Time{}
 }
 
 // reviewProbes corrects an interruption that the probes have found before its cause was detected.

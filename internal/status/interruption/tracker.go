@@ -17,6 +17,8 @@ import (
 type Facts interface {
 	// LastResponse returns when a service or its holder last responded, if it has fallen silent since; otherwise zero.
 	LastResponse(service string, holder routerid.ID) time.Time
+	// LastStall returns the last period in which this node has not run; zero: there was none.
+	LastStall() (began, ended time.Time)
 	// MoveTimeout returns how long the stop and the start of a service may take together.
 	MoveTimeout(service string) time.Duration
 }

@@ -174,7 +174,7 @@ func (d *Daemon) build() api.Snapshot {
 		Software: d.opt.Software, Console: d.config.Load().Console.Advertised, Now: time.Now(), Boot: v.coreAt,
 		Addresses: d.network.States(), Describe: d.describe, Disk: d.storage.Disk, Expected: d.expectedNodes(),
 		Probing: d.network.Probing, LastResponse: d.network.LastResponse, Incomplete: d.incomplete(),
-		Pair: status.Pair{Storage: storage, Alone: alone}, LastStall: d.lastStall,
+		Pair: status.Pair{Storage: storage, Alone: alone}, Tolerance: d.config.Load().Tolerance, LastStall: d.lastStall,
 	})
 	d.saveRoster()
 	d.services.ObserveHolders(&v.core)
@@ -215,7 +215,6 @@ func (d *Daemon) complete(s api.Snapshot) api.Snapshot {
 	s.Shared = d.shared.View()
 	s.MemberAlarms = slices.Concat(s.MemberAlarms, d.witnesses.View())
 	s.LongestStallSeconds = d.longestStall.Round(time.Millisecond).Seconds()
-	s.ToleranceSeconds = d.config.Load().Tolerance.Seconds()
 	s.Shutdown = d.shutdown.shown
 	s.Reboots = d.reboots.View(&s)
 	s.Drift = d.comparison.View()

@@ -39,6 +39,7 @@ type Source struct {
 	// LastResponse returns when a service or its holder last responded to this node, on the core's clock; 0: it has not
 	// fallen silent. It may be nil.
 	LastResponse func(service string, holder routerid.ID) time.Duration
+	Tolerance    time.Duration
 	LastStall    Stall
 	// Incomplete are the services of this node that lack a file or a unit.
 	Incomplete map[string]bool
@@ -85,6 +86,7 @@ func (v *View) Snapshot(src *Source) api.Snapshot {
 	s := api.Snapshot{
 		Cluster: src.Cluster, RouterID: src.RouterID, Node: src.Name, Software: src.Software, At: src.Now,
 		Medium: mediumView(src), Gate: gateView(&src.Core.Self), Alarms: v.alarmViews(src),
+		ToleranceSeconds: src.Tolerance.Seconds(),
 	}
 	v.gate.set(s.Gate.State, src.Now)
 	s.Gate.Since = v.gate.at

@@ -173,6 +173,10 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Voters: StorageWitness, Preferred: true, ShortLease: true},
 			Steps:    []string{"power-off n1", "wait 8.9s", "repair power-off", "wait 100ms", "pause n2", "wait 26s"},
 		},
+		"the timeline includes the tolerance for a lost carrier": {
+			Features: Features{Voters: WitnessHost, Redundant: true, Preferred: true, Tolerance: 5 * time.Second},
+			Steps:    []string{"link-down @db", "wait 400ms", "short-outage !db", "wait 40s"},
+		},
 	} {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })
 	}

@@ -110,6 +110,8 @@ func (t *tracked) lastSign(c *causes, svc *api.Service) time.Time {
 		at = at.Add(-old.Undetected)
 	} else if responded := c.facts.LastResponse(svc.Name, t.holder.id); !responded.IsZero() {
 		at = responded
+	} else if old != nil && old.Has(api.FlagUnreached) { // A node reports a lost path only after the tolerance.
+		at = at.Add(-c.snapshot.Tolerance())
 	}
 	if at.Before(t.servedSince) {
 		return t.servedSince

@@ -63,7 +63,9 @@ func (n *Node) stepDisruption(i *instance) {
 	if !i.evidence.disruption.is {
 		return
 	}
-	isOver := i.unit.intent.Kind == medium.IntentStopped || i.unit.view.healthyHolder() != 0
+	// A failing ranking check keeps the evidence, since an address alone fails over between two snapshots of the others.
+	isReplaced := i.unit.view.healthyHolder() != 0 && !i.unhealthy()
+	isOver := i.unit.intent.Kind == medium.IntentStopped || isReplaced
 	if i.state == service.Started {
 		isHealthy := !i.spec.HasCheck || i.floodedHealth() == service.Up && i.check.every == 0
 		isOver = isHealthy && !i.restart.due && !i.restart.died

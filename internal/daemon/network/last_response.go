@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"time"
 
 	"srr/internal/base/routerid"
@@ -28,7 +29,7 @@ func (n *Network) LastResponse(service string, holder routerid.ID) time.Duration
 	return 0
 }
 
-// lastAnswer is the last round of probes in which a holder has lost no address.
+// lastAnswer is the last round of probes in which a holder has lost no address, or else the first round.
 type lastAnswer struct {
 	holder         routerid.ID
 	at             time.Duration
@@ -38,6 +39,7 @@ type lastAnswer struct {
 func (o *observed) noteAnswer(r roundResult) {
 	round := medium.ProbeResults{Answered: r.up, Silent: r.failed, Proven: o.current.Proven}
 	if round.Lost() != 0 {
+		o.answer = cmp.Or(o.answer, lastAnswer{holder: o.holder, at: o.begunAt})
 		o.answer.hasFailedSince = true
 	} else if r.up != (medium.Probes{}) {
 		o.answer = lastAnswer{holder: o.holder, at: o.begunAt}

@@ -177,6 +177,14 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Voters: WitnessHost, Redundant: true, Preferred: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"link-down @db", "wait 400ms", "short-outage !db", "wait 40s"},
 		},
+		"the timeline includes the failed checks before an address fails over": {
+			Features: Features{Voters: WitnessHost, Preferred: true, Proxy: true},
+			Steps:    []string{"wrong-everywhere @proxy proxy", "wait 26s"},
+		},
+		"the timeline of a new srrd counts from its first failed probe": {
+			Features: Features{Voters: WitnessHost, Redundant: true, Preferred: true, StopTime: true, Tolerance: 3 * time.Second},
+			Steps:    []string{"dead-port @db", "wait 800ms", "kill-all !db", "wait 34s"},
+		},
 	} {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })
 	}

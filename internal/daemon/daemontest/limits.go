@@ -113,7 +113,7 @@ const anyLength = testTimeout
 // pathFaults are the verbs that only probes may notice.
 var pathFaults = []string{
 	"link-down", "dead-port", "short-outage", "switch-reboot", "session-down", "no-default-route", "gateway-down",
-	"short-pause", "reboot",
+	"short-pause", "reboot", "stall-all",
 }
 
 var recordLimits = []*recordLimit{

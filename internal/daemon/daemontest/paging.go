@@ -109,7 +109,9 @@ func (j *judge) isSameSide(p, failure page) bool {
 	if failure.sender == nil || isClosed(failure.sender.process.Killed()) {
 		return true
 	}
-	return j.hears(j.site.member(p.node.Host.Name), j.site.member(failure.node.Host.Name), 0)
+	sender := j.site.member(p.node.Host.Name)
+	isStalled := j.hasFault(sender, "stall-all") // which stops the main loops, but not the notices
+	return isStalled || j.hears(sender, j.site.member(failure.node.Host.Name), 0)
 }
 
 // isAllPlanned reports whether only planned operations have happened since the cluster was green, and all have succeeded.

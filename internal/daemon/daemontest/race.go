@@ -67,6 +67,9 @@ func (j *judge) noteRace() {
 
 func (j *judge) canBid(m *member) bool { return j.canWrite(m) && !j.hasFault(m, "storage-hang") }
 
+// hasLostGateway reports a doubt that lowers the standing of a server; see docs/internals/decisions/storage-witness.md.
+func (j *judge) hasLostGateway(m *member) bool { return m.gateway.IsValid() && !j.reachesGateway(m) }
+
 // deservesToWin follows "One server continues alone" in docs/strict.md: the better path wins, and then the lease.
 func (j *judge) deservesToWin(m *member) bool {
 	peer := j.site.otherServer(m)
@@ -75,7 +78,7 @@ func (j *judge) deservesToWin(m *member) bool {
 	if !apart.holds || j.hosts[m].silent.heldWithin(raceTime+joinTime) || j.hosts[m].worseOff.heldWithin(raceTime) {
 		return false
 	}
-	if m.gateway.IsValid() && !j.reachesGateway(m) {
+	if j.hasLostGateway(m) {
 		return false
 	}
 	hasAllLeases := true

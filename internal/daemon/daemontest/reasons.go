@@ -194,6 +194,7 @@ func (j *judge) hasLostLease(m *member) bool {
 	hasLostRace := j.race.winner != nil && j.race.winner != m && !j.race.isWrong
 	noRoute := j.contact(m, j.site.otherServer(m)).noRoute
 	isApart := j.site.Voters == StorageWitness && noRoute.hasCounted(leaseLapse(j.site.Features))
-	isLosingRace := isApart && j.race.winner == nil && j.hosts[m].worseOff.heldWithin(reconnectTime)
+	letsPeerBid := j.hosts[m].worseOff.heldWithin(reconnectTime) || j.hasLostGateway(m)
+	isLosingRace := isApart && j.race.winner == nil && letsPeerBid
 	return hasLostRace || isLosingRace || j.hosts[m].lapsed.heldWithin(reconnectTime)
 }

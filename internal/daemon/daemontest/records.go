@@ -3,10 +3,12 @@ package daemontest
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/journal"
 	"srr/internal/status/timeline"
 )
 
@@ -130,16 +132,36 @@ func (j *judge) checkTimeline(o *observed, down span, entries []timeline.Entry) 
 	}
 }
 
-// readJournals returns the events of the running servers after a time, by the name of the service.
+// saveJournal keeps the events of a server whose disks are about to be erased: it may be the only one to have seen an outage.
+func (s *site) saveJournal(m *member) {
+	ctx := s.T.Context()
+	log, err := journal.OpenLog(filepath.Join(m.Dir, "state", "events"), journal.LogOptions{})
+	s.must(err)
+	for e, err := range log.Events(ctx, journal.Query{}) {
+		s.must(err)
+		m.lostEvents = append(m.lostEvents, api.Event(e))
+	}
+	s.must(log.Close(ctx))
+}
+
+// summaries returns the events of a server's timeline, with those that saveJournal has kept.
+func (s *site) summaries(m *member) []api.Event {
+	events := slices.DeleteFunc(slices.Clone(m.lostEvents), func(e api.Event) bool { return !e.IsSummary() })
+	if m.Running() {
+		for e, err := range m.API.Events(s.T.Context(), api.EventQuery{Summary: true}) {
+			s.must(err)
+			events = append(events, e)
+		}
+	}
+	return events
+}
+
+// readJournals returns the events of the servers after a time, by the name of the service.
 func (s *site) readJournals(since time.Time) map[string][]api.Event {
 	events := map[string][]api.Event{}
 	for _, m := range s.servers {
-		if !m.Running() {
-			continue
-		}
-		for e, err := range m.API.Events(s.T.Context(), api.EventQuery{Since: since.Add(time.Millisecond), Summary: true}) {
-			s.must(err)
-			if e.Service == "" {
+		for _, e := range s.summaries(m) {
+			if e.Service == "" || !e.Time.After(since) {
 				continue
 			}
 			s.logAt(e.Time, fmt.Sprintf("the journal of %s has %s %s, %gs, uncertain=%t: %s",

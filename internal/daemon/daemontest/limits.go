@@ -77,6 +77,17 @@ var (
 			})
 		},
 	}
+	// awaitedLease: after an ordered exit, a standby is starting the service, and waits for a voter that has restarted.
+	awaitedLease = &limit{
+		citation: citation{"monitoring.md", "A planned interruption becomes an outage when a step fails"},
+		holds: func(j *judge, o *observed) bool {
+			isRestart := func(s *step) bool {
+				return s.is("kill", "kill-all", "kill-under-load", "upgrade", "reboot") && s.lastedWithin(leaseExpiry(j.site.Features)+slowestRenewal)
+			}
+			hasQuorum := func(m *member) bool { return j.isUp(m) && !j.hosts[m].noQuorum.holds }
+			return o.strict && o.isGivenUpFor("the exit of srrd") && j.anyServer(hasQuorum) && j.anyStep(isRestart)
+		},
+	}
 	afterReboot = &limit{
 		citation: citation{"monitoring.md", "only a warning while a host that has just rebooted may still run the service"},
 		holds: func(j *judge, o *observed) bool {
@@ -99,7 +110,9 @@ func (j *judge) canProbe(m *member) bool {
 }
 
 // pageLimits suspend the rules NotCritical and NoPage.
-var pageLimits = []*limit{beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, unseenSilence, afterReboot}
+var pageLimits = []*limit{
+	beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, unseenSilence, awaitedLease, afterReboot,
+}
 
 // recordLimit lets a recorded duration be shorter or longer than the client's.
 type recordLimit struct {

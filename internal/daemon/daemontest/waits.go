@@ -177,7 +177,11 @@ var waitsForPrograms = []*wait{
 	{
 		citation: citation{"timers.md", "The standbys wait for a node that restarts a service with a new definition"},
 		holds: func(j *judge, o *observed, _ *member) bool {
-			return o.isGivenUpFor("a change") && time.Since(o.handover.at) < comeback(j.site.Features)
+			isConcurrent := func(s *step) bool { // so that the change may have come first
+				return s.isChange() && s.concerns(o) && s.beganAt.Before(o.handover.at) && s.doneAt.IsZero()
+			}
+			isChanged := o.isGivenUpFor("a change") || o.isGivenUpFor("a better path") && j.anyStep(isConcurrent)
+			return isChanged && time.Since(o.handover.at) < comeback(j.site.Features)
 		},
 	},
 	{

@@ -269,21 +269,27 @@ func (p *promotion) startHere(ctx context.Context, s *follower.Status) error {
 	return p.report(s, fmt.Sprintf("%s starts on %s. For a second replica: srrctl mirror add %[1]s NODE, or srrctl mirror discard %[1]s NODE for one that is set aside", name, node))
 }
 
-// acceptTime is how long a promotion waits for the lease of the disk in this host's cluster.
+// acceptTime is how long a promotion waits until this host's cluster can accept the disk.
 const acceptTime = 2 * time.Minute
 
-// accept waits while a node holds the lease, as for a probe or a stop. The service is down at both sites meanwhile.
+// acceptWaits says what a promotion waits for, by the rule of the refusal.
+var acceptWaits = map[string]string{
+	"in-use":      "waiting until this cluster has released the lease of ", // as for a probe or a stop
+	"no-response": "waiting for the mirror process of ",                    // it starts only when the disk is defined
+}
+
+// accept waits out the refusals that end by themselves. The service is down at both sites meanwhile.
 func (p *promotion) accept(ctx context.Context) error {
 	change := api.MirrorChange{Do: api.MirrorAccept, Service: p.local.Name, Node: p.local.node, Accepted: true}
 	end := time.Now().Add(acceptTime)
 	for isFirst := true; ; isFirst = false {
 		_, err := p.client.ChangeMirror(ctx, change)
 		refusal, isRefused := errors.AsType[*api.Refusal](err)
-		isHeld := isRefused && refusal.Rule == "in-use"
-		if !isHeld || time.Now().After(end) || !clock.Pause(ctx, time.Second) {
+		isTransient := isRefused && acceptWaits[refusal.Rule] != ""
+		if !isTransient || time.Now().After(end) || !clock.Pause(ctx, time.Second) {
 			return err
 		}
-		p.tell(isFirst, "waiting until this cluster has released the lease of "+p.local.Name)
+		p.tell(isFirst, acceptWaits[refusal.Rule]+p.local.Name)
 	}
 }
 

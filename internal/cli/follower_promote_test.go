@@ -30,10 +30,10 @@ func (r *refusingOnce) ChangeMirror(context.Context, api.MirrorChange) (api.Repl
 	return api.Reply{}, nil
 }
 
-// TestPromotionWaitsForLease: the source has stopped by then, so a lease that is about to end must not fail the command.
-func TestPromotionWaitsForLease(t *testing.T) {
+// TestPromotionWaits: the source has stopped by then, so a transient refusal must not fail the command.
+func TestPromotionWaits(t *testing.T) {
 	t.Parallel()
-	for rule, want := range map[string]int32{"in-use": 2, "mirror": 1} {
+	for rule, want := range map[string]int32{"in-use": 2, "no-response": 2, "mirror": 1} {
 		daemon := &refusingOnce{fakeMirror: &fakeMirror{Fake: apitest.NewFake()}, rule: rule}
 		_, socket := apitest.Serve(t, daemon, daemon)
 		a := &app{client: client.New(socket), format: formatJSON}
@@ -43,8 +43,8 @@ func TestPromotionWaitsForLease(t *testing.T) {
 		if got := daemon.asked.Load(); got != want {
 			t.Errorf("after a refusal by the rule %s the daemon was asked %d times, want %d", rule, got, want)
 		}
-		if (err == nil) != (rule == "in-use") {
-			t.Errorf("after a refusal by the rule %s the error is %v, want one unless that was for the lease", rule, err)
+		if (err == nil) != (want > 1) {
+			t.Errorf("after a refusal by the rule %s the error is %v, want one unless that ends by itself", rule, err)
 		}
 	}
 }

@@ -173,6 +173,11 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 		loss = rebuildLoss(c, &r)
 		r, err = s.rebuild(c)
 		r.Losses = k.Recoveries
+	case err != nil && s.silent[c.Node] != "":
+		return "", &api.Refusal{
+			Rule: "no-response", Text: "the voters have no record of " + c.Service + ", and " + c.Node + " does not respond",
+			List: lines, Advice: "repeat the command when its mirror process runs; srrd there starts it for a defined mirror",
+		}
 	case err != nil:
 		return "", &api.Refusal{
 			Rule: "mirror", Text: "the voters have no record of " + c.Service + ", and no replica was found on " + api.Truncate(c.Node, 64), List: lines,

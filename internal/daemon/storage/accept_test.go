@@ -33,7 +33,8 @@ func TestAccept(t *testing.T) {
 		"stale":      {record("a", 9), "n1", nil, []string{"snapshot", "it had reached generation 9", "n3: down"}, true},
 		"up to date": {record("a", 7), "n1", nil, []string{"nothing has to be accepted"}, false},
 		"set aside":  {diverged.String(), "n1", nil, []string{"n1 was set aside", "epoch 40; up to date, but may lack writes that n1 has"}, true},
-		"no replica": {"", "n3", nil, []string{"no replica was found on n3", "n2: generation 9"}, false},
+		"no replica": {"", "n4", nil, []string{"no replica was found on n4", "n2: generation 9"}, false},
+		"silent":     {"", "n3", nil, []string{"n3 does not respond"}, false},
 		"old name":   {"", "n1", map[string]string{id: "former"}, []string{"n2 has this mirror as the service former"}, false},
 	} {
 		s := survey{found: map[string]*server.Inspection{"n1": head("a", 7), "n2": head("b", 9)}, silent: map[string]string{"n3": "down"}}

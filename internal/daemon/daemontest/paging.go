@@ -121,7 +121,8 @@ func (j *judge) isAllPlanned() bool {
 		isCutShort := s.isChange() && j.anyStep(func(exit *step) bool { // no standby may have the definition yet
 			return exit.is("stop-srrd") && exit.beganAt.After(s.beganAt) && exit.beganAt.Before(s.doneAt)
 		})
-		isFaultless := isOrdered && s.hasSucceeded && !isCutShort
+		stopsLastServer := s.is("stop-srrd") && !j.anyOther(s.node, j.isUp) // an outage without shutdown --stop
+		isFaultless := isOrdered && s.hasSucceeded && !isCutShort && !stopsLastServer
 		return s.lastedUntil(j.recoveredAt) && !isFaultless
 	}
 	return !j.anyStep(isUnplanned) && !j.leftDownAt.After(j.recoveredAt)

@@ -88,6 +88,35 @@ func (w *Watcher) pastOutages(s *api.Snapshot) (out []draft) {
 
 func wasReportedAtShutdown(x *api.Interruption) bool { return x.Restored && !x.Uncertain }
 
+// disprovedOutages resolves the failures of the previous srrd whose services turn out to have been served elsewhere, as
+// when a partition ends. The other side has seen no outage, so no other node would.
+func (w *Watcher) disprovedOutages(s *api.Snapshot) (out []draft) {
+	before := w.inherited
+	w.inherited = map[string]bool{}
+	for i := range s.Services {
+		switch svc := &s.Services[i]; {
+		case svc.HasOutage() && wasReportedAtShutdown(svc.Interruption):
+			w.inherited[svc.Name] = true
+		case !before[svc.Name], !w.owesFailure(svc):
+		case !svc.Served.Yes():
+			w.inherited[svc.Name] = true
+		case wasServedOutOfSight(s, svc):
+			n := Notice{Event: Return, Subject: svc.Name, At: s.At, Text: "resolved: it is served on " + svc.Served.Node}
+			out = append(out, outageDraft(n))
+		}
+	}
+	return out
+}
+
+// wasServedOutOfSight takes a served service whose outage was restored. Otherwise pastOutages reports its end.
+func wasServedOutOfSight(s *api.Snapshot, svc *api.Service) bool {
+	x := svc.Interruption
+	if isWithdrawn := x == nil || !x.Restored; isWithdrawn {
+		return true
+	}
+	return x.Uncertain && svc.Served.Node != s.Node
+}
+
 // failedPlans reports the planned interruptions that have failed and then ended before their level had settled. That
 // happens when a start times out, and the former node starts the service quickly.
 func (w *Watcher) failedPlans(s *api.Snapshot) (out []draft) {

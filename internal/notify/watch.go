@@ -56,6 +56,8 @@ type Watcher struct {
 	past     map[string]bool               // the services that pastOutages has handled
 	plans    map[string]time.Time          // the beginnings of the interruptions that failedPlans follows
 	now      time.Duration                 // of the last step
+
+	inherited map[string]bool // the services that disprovedOutages follows
 }
 
 type key struct {
@@ -111,7 +113,7 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 		return nil
 	}
 	w.now = now
-	out := append(w.pastOutages(s), w.failedPlans(s)...)
+	out := slices.Concat(w.pastOutages(s), w.disprovedOutages(s), w.failedPlans(s))
 	for _, n := range w.failovers(s) {
 		out = append(out, draft{Notice: n})
 	}

@@ -185,6 +185,10 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Voters: WitnessHost, Redundant: true, Preferred: true, StopTime: true, Tolerance: 3 * time.Second},
 			Steps:    []string{"dead-port @db", "wait 800ms", "kill-all !db", "wait 34s"},
 		},
+		"a new srrd resolves the failure that its predecessor has sent in a partition": {
+			Features: Features{Voters: ThreeServers, StopTime: true},
+			Steps:    []string{"block-peers @db", "wait 25s", "rolling-upgrade !db", "wait 25s", "repair block-peers", "wait 40s"},
+		},
 	} {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })
 	}

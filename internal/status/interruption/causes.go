@@ -49,6 +49,7 @@ type causes struct {
 	facts    Facts
 	isBlind  bool
 	nodes    map[routerid.ID]*api.Node
+	unheard  []routerid.ID // since srrd started here, so that no service has an instance of them
 	// These are built on demand.
 	units    map[service.Unit]*api.Unit
 	members  map[service.Unit][]*api.Service
@@ -58,7 +59,11 @@ type causes struct {
 func newCauses(s *api.Snapshot, facts Facts) *causes {
 	c := &causes{snapshot: s, facts: facts, isBlind: diagnosis.Blind(s), nodes: map[routerid.ID]*api.Node{}}
 	for i := range s.Nodes {
-		c.nodes[s.Nodes[i].RouterID] = &s.Nodes[i]
+		n := &s.Nodes[i]
+		c.nodes[n.RouterID] = n
+		if n.Source == api.SourceNotHeard {
+			c.unheard = append(c.unheard, n.RouterID)
+		}
 	}
 	return c
 }

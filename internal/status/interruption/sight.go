@@ -74,7 +74,12 @@ func (t *tracked) reviewProbes(c *causes, svc *api.Service) {
 	}
 }
 
-func (t *tracked) noteHidden(svc *api.Service) {
+func (t *tracked) noteHidden(c *causes, svc *api.Service) {
+	for _, id := range c.unheard {
+		if !slices.Contains(t.hidden, id) {
+			t.hidden = append(t.hidden, id)
+		}
+	}
 	for k := range svc.Instances {
 		i := &svc.Instances[k]
 		switch at := slices.Index(t.hidden, i.RouterID); {
@@ -109,7 +114,7 @@ func (t *tracked) noteSight(c *causes, svc *api.Service) {
 		t.unknownSince = time.Time{}
 	}
 	t.isUnclear = svc.Why == api.WhyUnclear
-	t.noteHidden(svc)
+	t.noteHidden(c, svc)
 	isUnreached := old != nil && old.Runs() && old.Has(api.FlagUnreached)
 	mayBeReplaced := isUnreached && (len(t.hidden) > 0 || diagnosis.Isolation(c.snapshot) != "")
 	t.isUncertain = t.isUncertain || mayBeReplaced

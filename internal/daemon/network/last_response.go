@@ -23,7 +23,7 @@ func (n *Network) LastResponse(service string, holder routerid.ID) time.Duration
 	if s := n.host.Config().Service(service); s == nil || !n.hasPathForProbes(s) {
 		return 0
 	}
-	if o := n.prober.services[service]; o != nil && o.answer.holder == holder && o.answer.hasFailedSince {
+	if o := n.prober.services[service]; o != nil && o.answer.holder == holder && o.answer.datesOutage() {
 		return o.answer.at
 	}
 	return 0
@@ -34,6 +34,16 @@ type lastAnswer struct {
 	holder         routerid.ID
 	at             time.Duration
 	hasFailedSince bool
+	wasOverruled   bool // the holder has responded to another standby since
+}
+
+func (a lastAnswer) datesOutage() bool { return a.hasFailedSince && !a.wasOverruled }
+
+// isOverruled reports whether another standby confirms what a round has lost, after it has had the time to fail too.
+func (o *observed) isOverruled(round medium.ProbeResults) bool {
+	round.Answered = round.Answered.Or(o.confirmed)
+	detection := 2*o.every + silentAfter*slowFailure
+	return round.Lost() == 0 && o.begunAt > o.answer.at+detection
 }
 
 func (o *observed) noteAnswer(r roundResult) {
@@ -41,6 +51,7 @@ func (o *observed) noteAnswer(r roundResult) {
 	if round.Lost() != 0 {
 		o.answer = cmp.Or(o.answer, lastAnswer{holder: o.holder, at: o.begunAt})
 		o.answer.hasFailedSince = true
+		o.answer.wasOverruled = o.answer.wasOverruled || o.isOverruled(round)
 	} else if r.up != (medium.Probes{}) {
 		o.answer = lastAnswer{holder: o.holder, at: o.begunAt}
 	}

@@ -51,6 +51,7 @@ type subject struct {
 	every      time.Duration
 	rival      routerid.ID
 	proven     medium.Probes // by other nodes; adopted, so that it outlasts a restart of any one srrd
+	confirmed  medium.Probes // succeed from other standbys
 }
 
 // definition identifies the probes of a service. What was proven for another one does not count.

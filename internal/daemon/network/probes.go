@@ -37,6 +37,7 @@ type placement struct {
 	claim    uint64        // the newest of the holders
 	standbys int           // that come before this node as witnesses
 	proven   medium.Probes // by the nodes with the same definition
+	answered medium.Probes // to the other standbys, by that claim
 }
 
 func (n *Network) placements() map[string]placement {
@@ -63,6 +64,13 @@ func (n *Network) placements() map[string]placement {
 			p.standbys++
 		}
 		all[i.Service] = p
+	}
+	for _, r := range known.Counted() {
+		i := r.Instance
+		if p := all[i.Service]; known.Up(r.Author) && i.ProbeResults.Claim == p.claim {
+			p.answered = p.answered.Or(i.ProbeResults.Answered)
+			all[i.Service] = p
+		}
 	}
 	return all
 }
@@ -91,6 +99,7 @@ func (n *Network) subjects() map[string]subject {
 		fit := routed && n.hasPathForProbes(s) && state.Active() && !state.Held()
 		if fit && s.OutsideProbes && p.holders == 1 && p.standbys < maxWitnesses {
 			one.holder = p.holder
+			one.confirmed = p.answered
 		}
 		if s.OutsideProbes && (one.holder != 0 || state.Held()) {
 			remembered, _ := n.responses.proven(t)

@@ -16,12 +16,14 @@ type contact struct {
 	// These describe the last end of srrd there. They do not apply while it runs.
 	sawExit bool               // this server has seen it exit in order
 	sawIdle map[*observed]bool // it has seen that another server had the service
+	// respondedAt is when the address last responded there. With a cached ARP entry, it does even after its expiry.
+	respondedAt map[*observed]time.Time
 }
 
 func (j *judge) contact(from, to *member) *contact {
 	key := contactKey{from: from, to: to}
 	if j.contacts[key] == nil {
-		j.contacts[key] = &contact{sawIdle: map[*observed]bool{}}
+		j.contacts[key] = &contact{sawIdle: map[*observed]bool{}, respondedAt: map[*observed]time.Time{}}
 	}
 	return j.contacts[key]
 }
@@ -42,6 +44,11 @@ func (j *judge) noteContact(from, to *member) {
 	c.unseen.note(c.noRoute.holds || !j.isUp(from) || j.hasFault(from, "block-peers"))
 	c.unheard.note(c.unseen.holds || j.hosts[to].silent.holds || j.hosts[from].silent.holds)
 	c.apart.note(c.unheard.hasHeldFor(shortestFault(j.site.Features) - requestInterval))
+	for _, o := range j.services {
+		if j.hosts[to].silent.holds && from.Host.Reach(o.address) == to.Host {
+			c.respondedAt[o] = time.Now()
+		}
+	}
 	switch {
 	case j.isUp(to):
 		isHeard := !c.unheard.heldWithin(joinTime)

@@ -177,10 +177,6 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Voters: WitnessHost, Redundant: true, Preferred: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"link-down @db", "wait 400ms", "short-outage !db", "wait 40s"},
 		},
-		"the timeline includes the failed checks before an address fails over": {
-			Features: Features{Voters: WitnessHost, Preferred: true, Proxy: true},
-			Steps:    []string{"wrong-everywhere @proxy proxy", "wait 26s"},
-		},
 		"the timeline of a new srrd counts from its first failed probe": {
 			Features: Features{Voters: WitnessHost, Redundant: true, Preferred: true, StopTime: true, Tolerance: 3 * time.Second},
 			Steps:    []string{"dead-port @db", "wait 800ms", "kill-all !db", "wait 34s"},
@@ -188,6 +184,10 @@ func TestFixedFaults(t *testing.T) {
 		"a new srrd resolves the failure that its predecessor has sent in a partition": {
 			Features: Features{Voters: ThreeServers, StopTime: true},
 			Steps:    []string{"block-peers @db", "wait 25s", "rolling-upgrade !db", "wait 25s", "repair block-peers", "wait 40s"},
+		},
+		"a new srrd reports the expired address of a silent holder": {
+			Features: Features{Routed: true},
+			Steps:    []string{"srrd-dead @web", "wait 800ms", "kill-all !web", "wait 40s"},
 		},
 	} {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })

@@ -65,14 +65,15 @@ var (
 			})
 		},
 	}
-	// unseenSilence: a srrd that starts beside a silent holder cannot tell that from a detached one, which still serves.
-	unseenSilence = &limit{
-		citation: citation{"timers.md", "That peer then counts as detached"},
+	// awaitedProbes: a srrd that starts beside a silent holder learns only from its probes that the address has expired.
+	awaitedProbes = &limit{
+		citation: citation{"operating.md", "A service is not served if a probe fails three times in a row or for 8 s"},
 		holds: func(j *judge, o *observed) bool {
 			return !o.strict && j.anyServer(func(m *member) bool {
 				return j.anyOther(m, func(holder *member) bool {
 					hasStartedSince := j.hosts[m].down.last.After(j.hosts[holder].silent.began)
-					return hasStartedSince && j.isSilentHolder(o, m, holder) && j.hosts[m].down.heldWithin(detachFor+joinTime)
+					hasResponded := time.Since(j.contact(m, holder).respondedAt[o]) < probeFailure
+					return hasStartedSince && hasResponded && j.isSilentHolder(o, m, holder)
 				})
 			})
 		},
@@ -82,10 +83,13 @@ var (
 		citation: citation{"monitoring.md", "A planned interruption becomes an outage when a step fails"},
 		holds: func(j *judge, o *observed) bool {
 			isRestart := func(s *step) bool {
-				return s.is("kill", "kill-all", "kill-under-load", "upgrade", "reboot") && s.lastedWithin(leaseExpiry(j.site.Features)+slowestRenewal)
+				isRecent := s.lastedWithin(leaseExpiry(j.site.Features) + slowestRenewal)
+				return isRecent && s.is("kill", "kill-all", "kill-under-load", "upgrade", "reboot")
 			}
-			hasQuorum := func(m *member) bool { return j.isUp(m) && !j.hosts[m].noQuorum.holds }
-			return o.strict && o.isGivenUpFor("the exit of srrd") && j.anyServer(hasQuorum) && j.anyStep(isRestart)
+			mayStart := func(m *member) bool {
+				return m != o.handover.from && j.isUp(m) && !j.hosts[m].noQuorum.holds && !j.mayHaveFailed(o, m)
+			}
+			return o.strict && o.isGivenUpFor("the exit of srrd") && j.anyServer(mayStart) && j.anyStep(isRestart)
 		},
 	}
 	afterReboot = &limit{
@@ -111,7 +115,7 @@ func (j *judge) canProbe(m *member) bool {
 
 // pageLimits suspend the rules NotCritical and NoPage.
 var pageLimits = []*limit{
-	beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, unseenSilence, awaitedLease, afterReboot,
+	beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, awaitedProbes, awaitedLease, afterReboot,
 }
 
 // recordLimit lets a recorded duration be shorter or longer than the client's.

@@ -32,6 +32,7 @@ const (
 	pathRepair        = 5 * time.Second
 	slowestRenewal    = time.Second
 	probeInterval     = 3 * time.Second
+	probeFailure      = 8 * time.Second
 	preflightInterval = 30 * time.Second
 
 	// noticeDelay is how long a problem lasts before it is notified, and quietAfterJoin how long a new srrd notifies none.

@@ -194,7 +194,8 @@ func (j *judge) hasLostLease(m *member) bool {
 	hasLostRace := j.race.winner != nil && j.race.winner != m && !j.race.isWrong
 	noRoute := j.contact(m, j.site.otherServer(m)).noRoute
 	isApart := j.site.Voters == StorageWitness && noRoute.hasCounted(leaseLapse(j.site.Features))
-	letsPeerBid := j.hosts[m].worseOff.heldWithin(reconnectTime) || j.hasLostGateway(m)
+	hasSoleDoubt := j.hasLostGateway(m) && j.reachesGateway(j.site.otherServer(m))
+	letsPeerBid := j.hosts[m].worseOff.heldWithin(reconnectTime) || hasSoleDoubt
 	isLosingRace := isApart && j.race.winner == nil && letsPeerBid
 	return hasLostRace || isLosingRace || j.hosts[m].lapsed.heldWithin(reconnectTime)
 }

@@ -47,6 +47,7 @@ type subject struct {
 	definition definition
 	holder     routerid.ID // 0: this node does not probe it now
 	claim      uint64      // of the holder
+	isPresumed bool        // see membership.View.PresumedHolder
 	starting   bool        // the holder's own check has not passed, so a failed probe says nothing about its path
 	every      time.Duration
 	rival      routerid.ID
@@ -125,6 +126,15 @@ func (o *observed) follow(s subject) {
 	}
 	o.subject, o.current.Rival = s, s.rival
 	o.current.Proven = o.current.Proven.Or(s.proven)
+}
+
+// presume directs the probes at a holder without a record, if there is one. They must not count against a successor's claim.
+func (s *subject) presume(holder routerid.ID) {
+	if holder != 0 {
+		s.holder = holder
+		s.claim = 0
+		s.isPresumed = true
+	}
 }
 
 func (s subject) sameTarget(o subject) bool {

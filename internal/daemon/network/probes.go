@@ -96,8 +96,12 @@ func (n *Network) subjects() map[string]subject {
 			one.every = max(probeEvery, s.Check.Interval)
 		}
 		state, _ := n.host.Core().State(s.Name)
-		fit := routed && n.hasPathForProbes(s) && state.Active() && !state.Held()
-		if fit && s.OutsideProbes && p.holders == 1 && p.standbys < maxWitnesses {
+		canProbe := routed && n.hasPathForProbes(s) && state.Active() && s.OutsideProbes
+		switch {
+		case !canProbe:
+		case p.holder == 0 && state != service.Started: // Only a probe tells a detached holder from a dead one.
+			one.presume(n.host.Core().Others().PresumedHolder(s.Name))
+		case p.holders == 1 && !state.Held() && p.standbys < maxWitnesses:
 			one.holder = p.holder
 			one.confirmed = p.answered
 		}
@@ -214,7 +218,7 @@ func (n *Network) probeRound(s *config.Service, targets map[int]netip.AddrPort, 
 func (n *Network) checkSilent() {
 	silent := map[routerid.ID][]netip.Addr{}
 	for name, o := range n.prober.services {
-		if lost := o.current.Lost(); lost != 0 {
+		if lost := o.current.Lost(); lost != 0 && !o.isPresumed {
 			silent[o.holder] = append(silent[o.holder], lost.Select(n.host.Config().Service(name).Addresses)...)
 		}
 	}

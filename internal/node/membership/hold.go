@@ -166,6 +166,17 @@ func (v *View) Hold(p *Node, name string) Hold {
 	return h
 }
 
+// PresumedHolder returns a node that holds a service only because it may be detached: its srrd has been silent since
+// before this one started. It returns 0 if there is none.
+func (v *View) PresumedHolder(name string) routerid.ID {
+	for _, p := range v.all {
+		if p.identity.lastRecordAt == 0 && v.Hold(p, name).why == silent {
+			return p.ID
+		}
+	}
+	return 0
+}
+
 // leaseProtected reports whether a lease protects the service, so that a node's silence need not be interpreted.
 func (v *View) leaseProtected(name string, s *Instance) bool {
 	if s.Record != nil && !s.Record.Instance.Flags.Has(medium.Strict) {

@@ -174,3 +174,9 @@ func (c *causes) isActivating(svc *api.Service) bool {
 	own := svc.On(c.snapshot.RouterID)
 	return svc.Why == api.WhyNotOffered && own != nil && own.Activating
 }
+
+// hasLostAddress reports whether an address of the service no longer responds to this node's probes.
+func (c *causes) hasLostAddress(svc *api.Service) bool {
+	own := svc.On(c.snapshot.RouterID)
+	return own != nil && own.ProbeResults.Lost() != 0
+}

@@ -47,7 +47,7 @@ func (r *Tracker) Observe(s *api.Snapshot, facts Facts) (events []api.Event) {
 			events = append(events, e)
 		}
 		svc.Interruption = t.last
-		mayStillRunThere := t.wasElsewhere && t.isUnseen && svc.Why == api.WhyUnclear
+		mayStillRunThere := t.wasElsewhere && t.isUnseen && svc.Why == api.WhyUnclear && !c.hasLostAddress(svc)
 		if t.isOpen() && !mayStillRunThere {
 			svc.Interruption = t.view()
 		}

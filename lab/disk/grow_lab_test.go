@@ -105,15 +105,18 @@ await 'srrctl show $fs | grep -qF [UU]'
 cp /bin/busybox /srv/$fs/precious`)
 }
 
-// trim expects fstrim to free the space of a deleted file on both replicas.
+// trim expects fstrim to free the space of a deleted file on both replicas. The file is large against the metadata that
+// a grown file system writes meanwhile.
 func (g *growBed) trim(fs string) {
 	g.Helper()
 	g.run(fs, `
 [ "$(queue max_sectors_kb) $(queue nr_requests) $(queue discard_max_bytes)" = "128 32 67108864" ]
-for i in 1 2 3 4; do cat /bin/busybox; done >/srv/$fs/large; sync`)
+for i in $(seq 12); do cat /bin/busybox; done >/srv/$fs/large; sync`)
 	before := g.allocated(fs)
 	g.run(fs, "rm /srv/$fs/large; sync; sleep 1; sync; fstrim /srv/$fs")
-	if after := g.allocated(fs); before[0]-after[0] < 6<<10 || before[1]-after[1] < 6<<10 {
+	after := g.allocated(fs)
+	g.Logf("%s: fstrim has freed %d and %d KiB", fs, before[0]-after[0], before[1]-after[1])
+	if before[0]-after[0] < 18<<10 || before[1]-after[1] < 18<<10 {
 		g.Errorf("%s: the replicas took %v KiB, and take %v after fstrim", fs, before, after)
 	}
 }

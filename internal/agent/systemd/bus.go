@@ -43,6 +43,10 @@ type Dial func(changed func(unit string)) (*dbus.Conn, error)
 // updated.
 type Bus struct {
 	census census
+	// enclosing has the scopes of helpers that are being created. The queries of definitions yield to them.
+	enclosing precedence
+	// urgent has those, the scopes of services, probes and preflights. Reloads and the comparison of files yield to them.
+	urgent precedence
 
 	dial   Dial
 	cgroup string // where systemd's root cgroup is mounted

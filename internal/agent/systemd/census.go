@@ -72,17 +72,25 @@ func (c *census) take(ctx context.Context, conn *sd.Conn) error {
 	return nil
 }
 
-// readWholes returns the names of a unit, and the units with which it stops.
+// wholeProperties list the names of a unit, and the units with which it stops.
+var wholeProperties = []string{"Names", "PartOf", "BindsTo", "StopPropagatedFrom"}
+
+// readWholes queries them one by one. For all properties at once, systemd would search the directories of unit files.
 func readWholes(ctx context.Context, conn *sd.Conn, unit string) ([]string, error) {
-	p, err := conn.GetUnitPropertiesContext(ctx, unit)
-	if err != nil && !refused(err) { // refused: it has been unloaded meanwhile
-		return nil, err
+	properties := map[string]any{}
+	for _, name := range wholeProperties {
+		switch p, err := conn.GetUnitPropertyContext(ctx, unit, name); {
+		case err == nil:
+			properties[name] = p.Value.Value()
+		case !refused(err): // refused: the unit has been unloaded meanwhile, or this systemd lacks the property
+			return nil, err
+		}
 	}
-	return append(wholes(p), unit), nil
+	return append(wholes(properties), unit), nil
 }
 
 func wholes(properties map[string]any) (names []string) {
-	for _, property := range []string{"Names", "PartOf", "BindsTo", "StopPropagatedFrom"} {
+	for _, property := range wholeProperties {
 		units, _ := properties[property].([]string)
 		names = append(names, units...)
 	}

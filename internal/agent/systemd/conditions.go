@@ -131,6 +131,7 @@ func (c Conditions) Reload(ctx context.Context, connect func() (*Bus, error)) er
 	}
 	bus, err := connect()
 	if err == nil {
+		bus.urgent.yield(ctx)
 		err = bus.query(ctx, func(conn *sd.Conn) error { return conn.ReloadContext(ctx) })
 	}
 	if err != nil {

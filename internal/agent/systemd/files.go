@@ -37,6 +37,7 @@ func (a *Agent) Files(ctx context.Context) ([]agent.Files, error) {
 
 func (f *unitFiles) addUnit(ctx context.Context, b *Bus, unit string, seen map[string]bool) error {
 	seen[unit] = true
+	b.urgent.yield(ctx)
 	p, err := b.readDefinition(ctx, unit)
 	if err != nil {
 		return err

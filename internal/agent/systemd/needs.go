@@ -56,6 +56,7 @@ func (b *Bus) validateUnits(ctx context.Context, units []string) []error {
 }
 
 func (b *Bus) list(ctx context.Context, units []string) (listed []sd.UnitStatus, err error) {
+	b.enclosing.yield(ctx)
 	err = b.query(ctx, func(conn *sd.Conn) (err error) {
 		listed, err = conn.ListUnitsByNamesContext(ctx, units)
 		return err

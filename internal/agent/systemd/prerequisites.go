@@ -63,7 +63,10 @@ func (p *prerequisites) validate(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readLimit)
 	defer cancel()
 	d := &definition{read: time.Now(), versions: map[string]int64{}, group: p.mounts, mounts: append(agent.Mounts{"/run"}, p.mounts...)}
-	if err := d.add(ctx, p.bus, p.unit, map[string]bool{p.unit: true}); err != nil {
+	release := p.bus.urgent.take()
+	err := d.add(ctx, p.bus, p.unit, map[string]bool{p.unit: true})
+	release()
+	if err != nil {
 		return &agent.Unvalidated{Why: "query systemd: " + err.Error()}
 	}
 	p.known = d
@@ -161,6 +164,7 @@ func (b *Bus) readDefinition(ctx context.Context, unit string) (p map[string]any
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+	b.enclosing.yield(ctx)
 	err = b.query(ctx, func(conn *sd.Conn) (err error) {
 		p, err = conn.GetAllPropertiesContext(ctx, unit)
 		return err

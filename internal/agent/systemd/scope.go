@@ -156,6 +156,7 @@ func (s *scopes) scope(service string) (*scope, error) {
 
 // hold puts a holder into the scope that a previous srrd has left, or into a new one.
 func (s *scopes) hold(ctx context.Context, service string) (*holder, error) {
+	defer s.bus.urgent.take()()
 	if _, err := os.Stat(s.Dir(service)); err != nil {
 		return s.start(ctx, service)
 	}
@@ -281,6 +282,8 @@ func (s *scopes) Close() error {
 // Enclose moves a process of srrd into a scope of its own, in no slice of services. When the
 // host goes down, systemd leaves it alone until srrd has ended, as the scopes of services.
 func (b *Bus) Enclose(ctx context.Context, pid int, scope, description string) error {
+	defer b.enclosing.take()()
+	defer b.urgent.take()()
 	ps := []sd.Property{
 		sd.PropDescription(description),
 		property("PIDs", []uint32{uint32(pid)}),

@@ -225,6 +225,7 @@ func (a *Agent) showStatus(ctx context.Context) service.Result {
 
 // Probe finds the service running if any member is not down or has processes, or if its stop has failed.
 func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
+	defer a.bus.urgent.take()()
 	m, err := a.members(ctx)
 	if err != nil {
 		return agent.Found{}, err

@@ -35,5 +35,5 @@ type FillPlan struct {
 	MkfsOptions []string `json:"mkfs_options,omitempty"`
 }
 
-// RuleNotReady refuses a step of a fill for lack of a response from the voters or a node. It may be repeated.
+// RuleNotReady refuses a mirror command for lack of a response from the voters or a node. It may be repeated.
 const RuleNotReady = "not-ready"

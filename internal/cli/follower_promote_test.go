@@ -3,8 +3,6 @@
 package cli
 
 import (
-	"context"
-	"sync/atomic"
 	"testing"
 
 	"srr/internal/api"
@@ -15,20 +13,6 @@ import (
 	"srr/internal/mirror/follower"
 	"srr/internal/mirror/history"
 )
-
-// refusingOnce is a daemon that refuses the first change of a mirror by a rule.
-type refusingOnce struct {
-	*fakeMirror
-	rule  string
-	asked atomic.Int32
-}
-
-func (r *refusingOnce) ChangeMirror(context.Context, api.MirrorChange) (api.Reply, error) {
-	if r.asked.Add(1) == 1 {
-		return api.Reply{}, &api.Refusal{Rule: r.rule, Text: "not now"}
-	}
-	return api.Reply{}, nil
-}
 
 // TestPromotionWaits: the source has stopped by then, so a transient refusal must not fail the command.
 func TestPromotionWaits(t *testing.T) {

@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
 	"srr/internal/mirror/fill"
 	"srr/internal/mirror/server"
 )
@@ -114,20 +112,7 @@ func (f *filling) create(ctx context.Context) (reply api.Reply, err error) {
 		"repeat the command with --fill %s", cause, f.change.Service, source)
 }
 
-// readyWait is how long a step waits for voters and nodes, which may have been configured a moment ago.
-const readyWait = time.Minute
-
 func (f *filling) step(ctx context.Context, step string) (api.Reply, error) {
 	f.change.Fill.Step = step
-	view := progressView{app: f.app}
-	defer view.clear()
-	for began := time.Now(); ; {
-		reply, err := f.client.ChangeMirror(ctx, f.change)
-		refusal, refused := errors.AsType[*api.Refusal](err)
-		if !refused || refusal.Rule != api.RuleNotReady || time.Since(began) > readyWait {
-			return reply, err
-		}
-		view.show([]progress{{what: "waiting:", waits: refusal.Text}})
-		clock.Pause(ctx, pendingEvery) // If ctx has ended, the next request fails.
-	}
+	return f.whenReady(ctx, func() (api.Reply, error) { return f.client.ChangeMirror(ctx, f.change) })
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -102,6 +103,35 @@ func TestResyncWait(t *testing.T) {
 				t.Errorf("exit code %d: %q %q", code, out, errOut)
 			}
 		})
+	}
+}
+
+// refusingOnce is a daemon that refuses the first change of a mirror by a rule.
+type refusingOnce struct {
+	*fakeMirror
+	rule  string
+	asked atomic.Int32
+}
+
+func (r *refusingOnce) ChangeMirror(context.Context, api.MirrorChange) (api.Reply, error) {
+	if r.asked.Add(1) == 1 {
+		return api.Reply{}, &api.Refusal{Rule: r.rule, Text: "not now"}
+	}
+	return api.Reply{}, nil
+}
+
+// TestCommandsWaitForTheMirrorProcess: it starts only when the disk is defined, which may have been a moment ago.
+func TestCommandsWaitForTheMirrorProcess(t *testing.T) {
+	t.Parallel()
+	for _, verb := range []string{"create", "adopt"} {
+		for rule, want := range map[string]int{api.RuleNotReady: exitOK, "mirror": exitRefused} {
+			daemon := &refusingOnce{fakeMirror: &fakeMirror{Fake: apitest.NewFake()}, rule: rule}
+			_, socket := apitest.Serve(t, daemon, daemon)
+			s := &shell{fake: daemon.Fake, socket: socket, env: map[string]string{"SRR_SOCKET": socket}}
+			if code, _, errOut := s.run(t.Context(), "mirror", verb, "disk"); code != want {
+				t.Errorf("%s after a refusal by the rule %s: exit code %d, want %d: %s", verb, rule, code, want, errOut)
+			}
+		}
 	}
 }
 

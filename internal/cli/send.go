@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"srr/internal/api"
 	"srr/internal/api/command"
+	"srr/internal/base/clock"
 )
 
 // sends makes cmd send its command, and print the reply.
@@ -39,7 +41,7 @@ func (a *app) send(ctx context.Context, spec *command.Spec, v command.Values) (a
 	if err != nil {
 		return api.Reply{}, err
 	}
-	reply, err := a.client.Send(ctx, change)
+	reply, err := a.whenReady(ctx, func() (api.Reply, error) { return a.client.Send(ctx, change) })
 	if err != nil && ctx.Err() != nil {
 		return reply, interrupted(change)
 	}
@@ -53,6 +55,24 @@ func (a *app) send(ctx context.Context, spec *command.Spec, v command.Values) (a
 	}
 	v.Set(command.Confirmed, cmp.Or(refusal.Phrase, "true"))
 	return a.send(ctx, spec, v)
+}
+
+// readyWait is how long a command waits for voters and mirror processes, which may have been configured a moment ago.
+const readyWait = time.Minute
+
+// whenReady repeats a request while it is refused by api.RuleNotReady, and shows the reason meanwhile.
+func (a *app) whenReady(ctx context.Context, request func() (api.Reply, error)) (api.Reply, error) {
+	view := progressView{app: a}
+	defer view.clear()
+	for began := time.Now(); ; {
+		reply, err := request()
+		refusal, refused := errors.AsType[*api.Refusal](err)
+		if !refused || refusal.Rule != api.RuleNotReady || time.Since(began) > readyWait {
+			return reply, err
+		}
+		view.show([]progress{{what: "waiting:", waits: refusal.Text}})
+		clock.Pause(ctx, pendingEvery) // If ctx has ended, the next request fails.
+	}
 }
 
 // interrupted is the error after Ctrl-C. It does not wrap the context's error, because the command must fail: the

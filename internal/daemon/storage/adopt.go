@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
 	"srr/internal/api"
@@ -106,6 +107,9 @@ func (a *adoption) size() int64 {
 // judge refuses unless the device is known to have the newest data, or the operator accepts the doubts.
 func (a *adoption) judge(recorded bool) error {
 	own, err := candidate(a.answers[0], a.failed[0])
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		return notReady(fmt.Errorf("the device of %s cannot be adopted: %w", a.Node, err))
+	}
 	if err != nil {
 		return &api.Refusal{Rule: "mirror", Text: "the device of " + a.Node + " cannot be adopted: " + err.Error(), Advice: "fix that, and give the command again"}
 	}

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"strings"
+	"syscall"
 	"testing"
 
 	"srr/internal/api"
@@ -123,5 +124,16 @@ func TestAdoptionOfOutdatedReplica(t *testing.T) {
 		if r, is := errors.AsType[*api.Refusal](err); !is || !strings.Contains(strings.Join(r.List, "\n"), want) {
 			t.Errorf("no %q in %#v", want, err)
 		}
+	}
+}
+
+func TestAdoptionBeforeTheMirrorProcessListens(t *testing.T) {
+	a := adoption{
+		MirrorChange: &api.MirrorChange{Service: "disk", Node: "n1"},
+		nodes:        []string{"n1"}, answers: make([]server.Response, 1), failed: []error{syscall.ECONNREFUSED},
+	}
+	_, err := a.record(lease.Value{}, "m", "a")
+	if r, is := errors.AsType[*api.Refusal](err); !is || r.Rule != api.RuleNotReady {
+		t.Errorf("the error is %#v, want a refusal that srrctl waits out", err)
 	}
 }

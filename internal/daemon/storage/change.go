@@ -248,6 +248,7 @@ func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
 		Advice: "move the other mirrored disks off this node, so that the process is replaced, or give the command on another node",
 	}
 	if failed[0] != nil {
+		r.Rule = api.RuleNotReady
 		r.Text = fmt.Sprintf("srrd may not open %s, and the mirror process could not be asked: %v", c.spec.Device, failed[0])
 		r.Advice = "try again in a few seconds; the log of srrd says why the process does not listen"
 	}

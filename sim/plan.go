@@ -44,8 +44,22 @@ func NewPlan(seed uint64) *Plan {
 	p.breakStandby(c, script.Stream(seed, "standby"))
 	p.breakAnycast(c, script.Stream(seed, "anycast faults"))
 	p.repair(c, script.Stream(seed, "repair"))
-	p.End = calmBefore + calmFor
+	p.End = calmBefore + p.failingStarts() + calmFor
 	return p
+}
+
+// failingStarts returns how much the repair phase is extended for checks that stay broken. A service may be tried on
+// each such host in turn, and its check has timeouts.start to pass there (docs/timers.md).
+func (p *Plan) failingStarts() time.Duration {
+	const (
+		startTimeout = time.Minute
+		withinRepair = 2 // starts for which repairFor has room
+	)
+	hosts := map[string]bool{}
+	for _, place := range p.unrepairedChecks("down", "hang", "unknown") {
+		hosts[strings.Fields(place)[0]] = true
+	}
+	return time.Duration(max(len(hosts)-withinRepair, 0)) * startTimeout
 }
 
 // String is the whole plan as a script.
@@ -79,8 +93,8 @@ func (p *Plan) breakStandby(c *cluster, r *rand.Rand) {
 	p.Faults = append(steps, p.Faults...)
 }
 
-// undecidedChecks returns "HOST SERVICE" for each check that cannot run or times out at the end of the faults.
-func (p *Plan) undecidedChecks() (places []string) {
+// unrepairedChecks returns "HOST SERVICE" for each check outside the core that the faults leave in one of these modes.
+func (p *Plan) unrepairedChecks(modes ...string) (places []string) {
 	for _, s := range p.Faults {
 		words := strings.Fields(s.Text)
 		if words[0] != "check" {
@@ -88,7 +102,7 @@ func (p *Plan) undecidedChecks() (places []string) {
 		}
 		place := words[1] + " " + words[2]
 		places = slices.DeleteFunc(places, func(other string) bool { return other == place })
-		if words[3] == "unknown" || words[3] == "hang" {
+		if slices.Contains(modes, words[3]) && !slices.Contains(p.Core, words[1]) {
 			places = append(places, place)
 		}
 	}
@@ -119,10 +133,8 @@ func (p *Plan) repair(c *cluster, r *rand.Rand) {
 	for _, h := range core {
 		say("mend %s", h)
 	}
-	for _, place := range p.undecidedChecks() { // check.unknown-timeout and timeouts.start would end only in the calm
-		if !slices.Contains(core, strings.Fields(place)[0]) {
-			say("check %s down", place)
-		}
+	for _, place := range p.unrepairedChecks("unknown") { // their timeout would end only in the calm
+		say("check %s down", place)
 	}
 	at += 40 * time.Second
 	if c.slow {

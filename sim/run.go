@@ -80,7 +80,7 @@ func execute(p *Plan, w *script.World, watch *property.Watch, stop func() bool) 
 	for _, phase := range []struct {
 		steps []script.Step
 		end   time.Duration
-	}{{build, 0}, {p.Faults, settleFor + faultsFor}, {p.Repair, calmBefore}} {
+	}{{build, 0}, {p.Faults, settleFor + faultsFor}, {p.Repair, p.End - calmFor}} {
 		if err := w.Run(phase.steps, phase.end, stop); err != nil || stop() {
 			return err
 		}

@@ -29,6 +29,13 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
+// TestManyBrokenChecks: a group is tried on five hosts whose checks hang, and comes to rest on a repaired one.
+func TestManyBrokenChecks(t *testing.T) {
+	if r := Run(t.Context(), NewPlan(208200088), nil); r.Failed() {
+		t.Errorf("%s, want no violation", r.First())
+	}
+}
+
 // TestRepeatable: a seed determines a run, byte for byte.
 func TestRepeatable(t *testing.T) {
 	for s := range seedtest.Count(uint64(4)) {

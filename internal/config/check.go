@@ -73,6 +73,7 @@ func (v *validator) check(s *ServiceSection, a kinds.Spec) CheckSpec {
 	switch c.Kind {
 	case CheckTCP:
 		c.Targets = v.targets(s, &k.TCP, string(k.TCP), 0)
+		v.warnOfBlockedHost(k, a.Unit, c.Targets)
 	case CheckHTTP:
 		v.http(s, &c)
 	case CheckDNS:
@@ -93,6 +94,19 @@ func (v *validator) check(s *ServiceSection, a kinds.Spec) CheckSpec {
 		v.leader(s, &c)
 	}
 	return c
+}
+
+const mysqlPort = 3306
+
+var mysqlUnit = regexp.MustCompile(`^(mariadb|mysqld?)[.@]`)
+
+// warnOfBlockedHost warns of a TCP check that MariaDB and MySQL count against max_connect_errors. They exempt loopback.
+func (v *validator) warnOfBlockedHost(k *CheckSection, unit string, targets []netip.AddrPort) {
+	isCounted := func(t netip.AddrPort) bool { return t.Port() == mysqlPort && !t.Addr().IsLoopback() }
+	if mysqlUnit.MatchString(unit) && slices.ContainsFunc(targets, isCounted) {
+		v.adviseAt(v.where(&k.TCP), "use a command check with mariadb-admin ping or mysqladmin ping",
+			"unless it has skip-name-resolve, %s blocks the nodes after 100 connections without a login (error 1129)", unit)
+	}
 }
 
 // leader rejects a check that cannot detect whether this node is the leader.

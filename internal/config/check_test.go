@@ -85,3 +85,21 @@ func TestPrimitiveCheckIsTheDefault(t *testing.T) {
 		}
 	}
 }
+
+func TestTCPCheckOfMariaDB(t *testing.T) {
+	for keys, want := range map[string]string{
+		"unit: mariadb.service, check: {tcp: 3306}":             "error 1129",
+		"unit: mysqld@a.service, check: {tcp: 3306}":            "error 1129",
+		`unit: mariadb.service, check: {tcp: "127.0.0.1:3306"}`: "",
+		"unit: mariadb.service, check: {tcp: 9200}":             "",
+		"unit: haproxy.service, check: {tcp: 3306}":             "",
+	} {
+		c := mustLoadOn(t, "n1", "services: {db: {addresses: [192.0.2.80/24], "+keys+"}}")
+		wantDoubt(t, c, want)
+		for _, w := range c.Warnings {
+			if !w.Advisory {
+				t.Errorf("%s: the warning refuses a change, want only advice", keys)
+			}
+		}
+	}
+}

@@ -237,6 +237,11 @@ func (l *loader) failAt(p Position, hint, format string, args ...any) {
 	})
 }
 
+// adviseAt records a warning about a choice that may be deliberate; see Problem.Advisory.
+func (l *loader) adviseAt(p Position, hint, format string, args ...any) {
+	l.warnings = append(l.warnings, Problem{Position: p, Message: fmt.Sprintf(format, args...), Hint: hint, Advisory: true})
+}
+
 // warnAt records a warning: srrd accepts the setting, but new configurations should not use it.
 func (l *loader) warnAt(p Position, hint, format string, args ...any) {
 	l.warnings = append(l.warnings, Problem{Position: p, Message: fmt.Sprintf(format, args...), Hint: hint})

@@ -62,10 +62,9 @@ func (v *validator) startsAfterStorage(name string, storage []string) {
 	}
 	needed := v.dependenciesOf(name)
 	if !slices.ContainsFunc(storage, func(other string) bool { return needed[other] }) {
-		v.warnAt(v.where(&s.DependsOn, s), "add "+storage[0]+" to its depends-on: the members of a group have no other order",
+		v.adviseAt(v.where(&s.DependsOn, s), "add "+storage[0]+" to its depends-on: the members of a group have no other order",
 			"%s does not depend on %s, the storage of group %s: it may start before the storage is ready, and write below the mount point",
 			name, strings.Join(storage, " or "), s.Group)
-		v.warnings[len(v.warnings)-1].Advisory = true
 	}
 }
 

@@ -22,9 +22,11 @@ import (
 const (
 	// partsTimeout bounds the query of one service's units.
 	partsTimeout = 5 * time.Second
-	// reloadTimeout bounds a daemon-reload, and reloadPause is the least time between two.
-	reloadTimeout = time.Minute
-	reloadPause   = 2 * time.Second
+	// reloadTimeout bounds a daemon-reload, including its wait for more urgent requests. It only guards against a lost
+	// response: systemd completes a slow reload anyway, and runs no job while it repeats one.
+	reloadTimeout = 5 * time.Minute
+	// reloadPause is the least time between two reloads.
+	reloadPause = 2 * time.Second
 )
 
 // conditions keeps systemd from starting the units of the services in node.Output.Barred; see systemd.Conditions.

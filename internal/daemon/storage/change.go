@@ -442,7 +442,8 @@ func (st *Storage) mirrorCreation(c *mirrorJob) (func(lease.Value) (string, erro
 	}
 	size, unfit := c.room() // An existing mirror is the better reason, so the edit reports it.
 	if len(c.nodes) == 1 {
-		return nil, fmt.Errorf("only %s offers %s, and a mirrored disk needs a second node: configure it there, too, and wait until srrctl status shows that node as up", c.Node, c.Service)
+		return nil, fmt.Errorf("only %s offers %s, and a mirrored disk needs a second node: start that node or "+
+			"configure the disk there, and wait until srrctl status shows the node as up", c.Node, c.Service)
 	}
 	r, err := mirror.Create(c.nodes, c.Node, size, c.Make, c.Overwrite, newID)
 	if err != nil {

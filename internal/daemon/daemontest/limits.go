@@ -57,7 +57,7 @@ var (
 	}
 	// unprobedDoubt: the holder has only a doubt, and no standby has a path on which its probes could confirm that.
 	unprobedDoubt = &limit{
-		citation: citation{"addresses.md", "A **doubt** raises the warning"},
+		citation: citation{"monitoring.md", "stays a warning while no standby can probe"},
 		holds: func(j *judge, o *observed) bool {
 			return j.site.Routed && j.anyServer(func(m *member) bool {
 				works := o.runsOn(m.Host) && o.worksOn(m.Host)

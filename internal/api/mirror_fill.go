@@ -34,6 +34,3 @@ type FillPlan struct {
 	Mount       string   `json:"mount,omitempty"`
 	MkfsOptions []string `json:"mkfs_options,omitempty"`
 }
-
-// RuleNotReady refuses a mirror command for lack of a response from the voters or a node. It may be repeated.
-const RuleNotReady = "not-ready"

@@ -272,10 +272,16 @@ func (p *promotion) startHere(ctx context.Context, s *follower.Status) error {
 // acceptTime is how long a promotion waits until this host's cluster can accept the disk.
 const acceptTime = 2 * time.Minute
 
-// acceptWaits says what a promotion waits for, by the rule of the refusal.
-var acceptWaits = map[string]string{
-	"in-use":      "waiting until this cluster has released the lease of ", // as for a probe or a stop
-	"no-response": "waiting for the mirror process of ",                    // it starts only when the disk is defined
+// awaited returns what a promotion waits for after an error of accept; empty: the error is final.
+func (p *promotion) awaited(err error) string {
+	switch refusal, isRefused := errors.AsType[*api.Refusal](err); {
+	case !isRefused:
+	case refusal.Rule == "in-use": // as for a probe or a stop
+		return "waiting until this cluster has released the lease of " + p.local.Name
+	case refusal.Transient:
+		return "waiting for the mirror process of " + p.local.Name
+	}
+	return ""
 }
 
 // accept waits out the refusals that end by themselves. The service is down at both sites meanwhile.
@@ -284,12 +290,11 @@ func (p *promotion) accept(ctx context.Context) error {
 	end := time.Now().Add(acceptTime)
 	for isFirst := true; ; isFirst = false {
 		_, err := p.client.ChangeMirror(ctx, change)
-		refusal, isRefused := errors.AsType[*api.Refusal](err)
-		isTransient := isRefused && acceptWaits[refusal.Rule] != ""
-		if !isTransient || time.Now().After(end) || !clock.Pause(ctx, time.Second) {
+		awaited := p.awaited(err)
+		if awaited == "" || time.Now().After(end) || !clock.Pause(ctx, time.Second) {
 			return err
 		}
-		p.tell(isFirst, acceptWaits[refusal.Rule]+p.local.Name)
+		p.tell(isFirst, awaited)
 	}
 }
 

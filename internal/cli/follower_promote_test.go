@@ -17,18 +17,25 @@ import (
 // TestPromotionWaits: the source has stopped by then, so a transient refusal must not fail the command.
 func TestPromotionWaits(t *testing.T) {
 	t.Parallel()
-	for rule, want := range map[string]int32{"in-use": 2, "no-response": 2, "mirror": 1} {
-		daemon := &refusingOnce{fakeMirror: &fakeMirror{Fake: apitest.NewFake()}, rule: rule}
+	for name, c := range map[string]struct {
+		refusal api.Refusal
+		asked   int32
+	}{
+		"held lease":       {api.Refusal{Rule: "in-use", Text: "not now"}, 2},
+		"starting process": {api.Refusal{Rule: "mirror", Text: "not now", Transient: true}, 2},
+		"final refusal":    {api.Refusal{Rule: "mirror", Text: "never"}, 1},
+	} {
+		daemon := &refusingOnce{fakeMirror: &fakeMirror{Fake: apitest.NewFake()}, refusal: c.refusal}
 		_, socket := apitest.Serve(t, daemon, daemon)
 		a := &app{client: client.New(socket), format: formatJSON}
 		p := &promotion{followerCommands: &followerCommands{app: a}, local: &localDisk{node: "n1", Service: &api.Service{Name: "disk"}}}
 		err := p.accept(t.Context())
 		a.client.Close()
-		if got := daemon.asked.Load(); got != want {
-			t.Errorf("after a refusal by the rule %s the daemon was asked %d times, want %d", rule, got, want)
+		if got := daemon.asked.Load(); got != c.asked {
+			t.Errorf("%s: the daemon was asked %d times, want %d", name, got, c.asked)
 		}
-		if (err == nil) != (want > 1) {
-			t.Errorf("after a refusal by the rule %s the error is %v, want one unless that ends by itself", rule, err)
+		if (err == nil) != (c.asked > 1) {
+			t.Errorf("%s: the error is %v, want one unless the refusal ends by itself", name, err)
 		}
 	}
 }

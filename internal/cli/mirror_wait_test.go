@@ -106,16 +106,16 @@ func TestResyncWait(t *testing.T) {
 	}
 }
 
-// refusingOnce is a daemon that refuses the first change of a mirror by a rule.
+// refusingOnce is a daemon that refuses the first change of a mirror.
 type refusingOnce struct {
 	*fakeMirror
-	rule  string
-	asked atomic.Int32
+	refusal api.Refusal
+	asked   atomic.Int32
 }
 
 func (r *refusingOnce) ChangeMirror(context.Context, api.MirrorChange) (api.Reply, error) {
 	if r.asked.Add(1) == 1 {
-		return api.Reply{}, &api.Refusal{Rule: r.rule, Text: "not now"}
+		return api.Reply{}, &r.refusal
 	}
 	return api.Reply{}, nil
 }
@@ -124,12 +124,13 @@ func (r *refusingOnce) ChangeMirror(context.Context, api.MirrorChange) (api.Repl
 func TestCommandsWaitForTheMirrorProcess(t *testing.T) {
 	t.Parallel()
 	for _, verb := range []string{"create", "adopt"} {
-		for rule, want := range map[string]int{api.RuleNotReady: exitOK, "mirror": exitRefused} {
-			daemon := &refusingOnce{fakeMirror: &fakeMirror{Fake: apitest.NewFake()}, rule: rule}
+		for isTransient, want := range map[bool]int{true: exitOK, false: exitRefused} {
+			refusal := api.Refusal{Rule: "mirror", Text: "not now", Transient: isTransient}
+			daemon := &refusingOnce{fakeMirror: &fakeMirror{Fake: apitest.NewFake()}, refusal: refusal}
 			_, socket := apitest.Serve(t, daemon, daemon)
 			s := &shell{fake: daemon.Fake, socket: socket, env: map[string]string{"SRR_SOCKET": socket}}
 			if code, _, errOut := s.run(t.Context(), "mirror", verb, "disk"); code != want {
-				t.Errorf("%s after a refusal by the rule %s: exit code %d, want %d: %s", verb, rule, code, want, errOut)
+				t.Errorf("%s after the refusal %+v: exit code %d, want %d: %s", verb, refusal, code, want, errOut)
 			}
 		}
 	}

@@ -60,14 +60,14 @@ func (a *app) send(ctx context.Context, spec *command.Spec, v command.Values) (a
 // readyWait is how long a command waits for voters and mirror processes, which may have been configured a moment ago.
 const readyWait = time.Minute
 
-// whenReady repeats a request while it is refused by api.RuleNotReady, and shows the reason meanwhile.
+// whenReady repeats a request while its refusal is transient, and shows the reason meanwhile.
 func (a *app) whenReady(ctx context.Context, request func() (api.Reply, error)) (api.Reply, error) {
 	view := progressView{app: a}
 	defer view.clear()
 	for began := time.Now(); ; {
 		reply, err := request()
 		refusal, refused := errors.AsType[*api.Refusal](err)
-		if !refused || refusal.Rule != api.RuleNotReady || time.Since(began) > readyWait {
+		if !refused || !refusal.Transient || time.Since(began) > readyWait {
 			return reply, err
 		}
 		view.show([]progress{{what: "waiting:", waits: refusal.Text}})

@@ -173,10 +173,11 @@ func (s survey) accept(c *mirrorJob, k lease.Value) (string, error) {
 		loss = rebuildLoss(c, &r)
 		r, err = s.rebuild(c)
 		r.Losses = k.Recoveries
-	case err != nil && s.silent[c.Node] != "":
+	case err != nil && c.isLocal && s.silent[c.Node] != "":
 		return "", &api.Refusal{
-			Rule: "no-response", Text: "the voters have no record of " + c.Service + ", and " + c.Node + " does not respond",
-			List: lines, Advice: "repeat the command when its mirror process runs; srrd there starts it for a defined mirror",
+			Rule: "mirror", List: lines, Transient: true,
+			Text:   "the voters have no record of " + c.Service + ", and this node's mirror process does not respond",
+			Advice: "try again in a few seconds; the log of srrd says why the process does not listen",
 		}
 	case err != nil:
 		return "", &api.Refusal{

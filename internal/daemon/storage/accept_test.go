@@ -33,8 +33,7 @@ func TestAccept(t *testing.T) {
 		"stale":      {record("a", 9), "n1", nil, []string{"snapshot", "it had reached generation 9", "n3: down"}, true},
 		"up to date": {record("a", 7), "n1", nil, []string{"nothing has to be accepted"}, false},
 		"set aside":  {diverged.String(), "n1", nil, []string{"n1 was set aside", "epoch 40; up to date, but may lack writes that n1 has"}, true},
-		"no replica": {"", "n4", nil, []string{"no replica was found on n4", "n2: generation 9"}, false},
-		"silent":     {"", "n3", nil, []string{"n3 does not respond"}, false},
+		"no replica": {"", "n3", nil, []string{"no replica was found on n3", "n2: generation 9"}, false},
 		"old name":   {"", "n1", map[string]string{id: "former"}, []string{"n2 has this mirror as the service former"}, false},
 	} {
 		s := survey{found: map[string]*server.Inspection{"n1": head("a", 7), "n2": head("b", 9)}, silent: map[string]string{"n3": "down"}}
@@ -125,5 +124,24 @@ func TestAcceptBeforeFirstStart(t *testing.T) {
 	data, err := survey{found: map[string]*server.Inspection{"n1": {Head: &h}}}.accept(j, lease.Value{Data: r.String()})
 	if got, _ := mirror.Parse(data); err != nil || got.MayStartFrom("n1", h.Generation) != nil || got.Of("n1").Overwrite {
 		t.Errorf("%s, %v", data, err)
+	}
+}
+
+// TestAcceptWaitsOnlyForLocalProcess: that one may be starting, while another node may be gone for good.
+func TestAcceptWaitsOnlyForLocalProcess(t *testing.T) {
+	for _, isLocal := range []bool{true, false} {
+		j := job(api.MirrorAccept, "n1")
+		j.isLocal = isLocal
+		_, err := survey{silent: map[string]string{"n1": "connection refused"}}.accept(j, lease.Value{})
+		refusal, isRefused := errors.AsType[*api.Refusal](err)
+		if !isRefused {
+			t.Fatalf("local %v: the error is %v, want a refusal", isLocal, err)
+		}
+		if refusal.Transient != isLocal {
+			t.Errorf("local %v: transient is %v, want the same", isLocal, refusal.Transient)
+		}
+		if refusal.Rule != "mirror" {
+			t.Errorf("local %v: the rule is %q, want the released \"mirror\"", isLocal, refusal.Rule)
+		}
 	}
 }

@@ -133,7 +133,7 @@ func TestAdoptionBeforeTheMirrorProcessListens(t *testing.T) {
 		nodes:        []string{"n1"}, answers: make([]server.Response, 1), failed: []error{syscall.ECONNREFUSED},
 	}
 	_, err := a.record(lease.Value{}, "m", "a")
-	if r, is := errors.AsType[*api.Refusal](err); !is || r.Rule != api.RuleNotReady {
+	if r, is := errors.AsType[*api.Refusal](err); !is || !r.Transient {
 		t.Errorf("the error is %#v, want a refusal that srrctl waits out", err)
 	}
 }

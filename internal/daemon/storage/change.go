@@ -29,6 +29,8 @@ type mirrorJob struct {
 	*api.MirrorChange
 	spec  mirrored.Spec
 	nodes []string // that have the service; the command's node comes first
+	// isLocal: the command's node is this one.
+	isLocal bool
 	// checkNodes fails if one of the nodes reports that its device cannot hold a new replica of that size.
 	checkNodes func(nodes []string, size int64) error
 	// latest and localLatest: the mirror processes that checkNodes and room have reached support the latest format.
@@ -102,7 +104,7 @@ func (st *Storage) ChangeMirror(ctx context.Context, c api.MirrorChange) (reply 
 		c.Node = st.host.Config().Name
 	}
 	nodes := nodesWith(st.host.Snapshot(), c.Service, c.Node, st.host.Config().SharedNodes(c.Service)...)
-	job := &mirrorJob{MirrorChange: &c, spec: spec, nodes: nodes}
+	job := &mirrorJob{MirrorChange: &c, spec: spec, nodes: nodes, isLocal: c.Node == st.host.Config().Name}
 	if c.Do == api.MirrorAdopt {
 		if reply, err = st.adoptDevice(ctx, job); err != nil {
 			err = refusedMirror(c.Service, err)
@@ -248,7 +250,7 @@ func (st *Storage) localRoom(ctx context.Context, c *mirrorJob) (int64, error) {
 		Advice: "move the other mirrored disks off this node, so that the process is replaced, or give the command on another node",
 	}
 	if failed[0] != nil {
-		r.Rule = api.RuleNotReady
+		r.Transient = true
 		r.Text = fmt.Sprintf("srrd may not open %s, and the mirror process could not be asked: %v", c.spec.Device, failed[0])
 		r.Advice = "try again in a few seconds; the log of srrd says why the process does not listen"
 	}

@@ -72,7 +72,9 @@ func (st *Storage) fillMirror(ctx context.Context, c *mirrorJob) (api.Reply, err
 }
 
 func notReady(err error) error {
-	return &api.Refusal{Rule: api.RuleNotReady, Text: err.Error(), Advice: "see srrctl status, and give the command again"}
+	return &api.Refusal{
+		Rule: "mirror", Text: err.Error(), Advice: "see srrctl status, and give the command again", Transient: true,
+	}
 }
 
 // checkFillNodes refuses if a standby could not use the copy. After the copy, a node that fails gets its replica later.

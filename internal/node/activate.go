@@ -67,9 +67,9 @@ func (n *Node) activated(i *instance, r service.Result) {
 
 // advanceDeactivated floods the instance as stopped and leaving for a while, flushes its record, and calls
 // `deactivate` once the peers have had time to notice. Clients wait for an instance that comes back while no other node
-// has the unit, so it skips the delays that it can.
+// serves the unit, so it skips the delays that it can.
 func (n *Node) advanceDeactivated(i *instance) {
-	hurries := i.switching.returns && i.unit.view.holder == 0
+	hurries := i.switching.returns && !i.unit.view.served()
 	flushAt := i.since + flushAfter
 	if hurries && n.opt.Direct {
 		flushAt = i.since + directFlushAfter

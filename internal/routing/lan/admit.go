@@ -71,11 +71,10 @@ func (a *Announcer) admit(w routing.Want, c *claim) (routing.Want, routing.State
 
 // carrierFault returns the zero State if the link has its carrier.
 func (a *Announcer) carrierFault(w routing.Want, l link) routing.State {
-	since, down := a.down[l.name]
-	if !down {
+	if _, down := a.down[l.name]; !down {
 		return routing.State{}
 	}
-	return a.unable(w, fmt.Errorf("%s has no carrier", l.name), a.now() >= since+lostAfter+a.tolerance)
+	return a.unable(w, fmt.Errorf("%s has no carrier", l.name), a.isCarrierLost(l))
 }
 
 // claim continues c, or begins a claim if there is none on that interface.

@@ -28,25 +28,27 @@ type Announcer struct {
 	slack     time.Duration // see SetHeartbeat
 
 	// Owned by the goroutine of Set.
-	want      []routing.Want           // of the last Set
-	begun     bool                     // Set was called before
-	stale     bool                     // host is to be read again
-	idle      bool                     // the last Set has only prepared for the addresses of LANs, and found no fault
-	ready     map[string]error         // interfaces prepared since then, with the result
-	down      map[string]time.Duration // since when an interface has no carrier
-	promoting map[string]bool          // interfaces on which promote_secondaries was checked since host was read
-	connected map[attachment]bool      // where the host has had an address of its own since srrd began
+	want      []routing.Want      // of the last Set
+	begun     bool                // Set was called before
+	idle      bool                // the last Set has only prepared for the addresses of LANs, and found no fault
+	ready     map[string]error    // interfaces prepared since then, with the result
+	promoting map[string]bool     // interfaces on which promote_secondaries was checked since host was read
+	connected map[attachment]bool // where the host has had an address of its own since srrd began
 
-	mu       sync.Mutex // guards the fields that Set, Run and the packet readers share
-	host     *host
-	conn     *packetConn
-	proxies  map[linkFamily]*proxy
-	claims   map[netip.Addr]*claim
-	monitors map[int]*monitor // by interface index
-	budget   linkwatch.Budget
-	macs     macTable
-	gateways []linkGateway
-	news     bool // the result of Set has changed
+	mu    sync.Mutex // guards the fields that Set, Run and the packet readers share
+	host  *host
+	stale bool                     // host is to be read again
+	down  map[string]time.Duration // since when an interface has no carrier
+	// carrierTestAt is the earliest time for the next test of awaitCarrier.
+	carrierTestAt time.Duration
+	conn          *packetConn
+	proxies       map[linkFamily]*proxy
+	claims        map[netip.Addr]*claim
+	monitors      map[int]*monitor // by interface index
+	budget        linkwatch.Budget
+	macs          macTable
+	gateways      []linkGateway
+	news          bool // the result of Set has changed
 }
 
 // New returns an announcer in front of another one, which it closes. Now is the boot clock.
@@ -87,7 +89,7 @@ func (a *Announcer) step() (wait time.Duration, news bool) {
 	if a.conn != nil {
 		a.conn.CatchUp()
 	}
-	next := a.stepWatches()
+	next := min(a.stepWatches(), a.awaitCarrier())
 	asked := map[*proxy]bool{}
 	began := a.now()
 	for addr, c := range a.claims {
@@ -231,9 +233,11 @@ func (a *Announcer) refreshHost() (err error) {
 	return nil
 }
 
-// Renew implements routing.Announcer. It has the interfaces reread, which nothing else does.
+// Renew implements routing.Announcer. It has the interfaces reread.
 func (a *Announcer) Renew() (news bool, err error) {
+	a.mu.Lock()
 	a.stale = true
+	a.mu.Unlock()
 	news, err = a.Announcer.Renew()
 	onLAN := slices.ContainsFunc(a.want, func(w routing.Want) bool { return w.LAN.Is() })
 	return news || onLAN && !a.staysIdle(), err

@@ -308,11 +308,7 @@ func (a *Announcer) Carrier() bool {
 		}
 	}
 	a.mu.Unlock()
-	if len(used) == 0 {
-		return false
-	}
-	all, _ := a.kernel.Interfaces() // unreadable: no carrier is known
-	return slices.ContainsFunc(all, func(i net.Interface) bool { return used[i.Index] && i.Flags&net.FlagRunning != 0 })
+	return len(used) > 0 && a.anyHasCarrier(func(index int) bool { return used[index] })
 }
 
 // IsServiceAddr reports whether an address is that of a service. Safe for concurrent use.

@@ -6,7 +6,6 @@ import (
 
 	"srr/internal/medium"
 	"srr/internal/node/selection"
-	"srr/internal/routing/uplink"
 )
 
 // drawLot replaces this node's claim with a lot once another node has started the unit, so that it has no advantage
@@ -31,7 +30,7 @@ func (n *Node) claim(u *unit, relieved formerHolder) {
 	u.claimedVacant = u.view.holder == 0
 	u.commanded = u.moveHere()
 	u.unservedInMaintenance = n.maintenance()
-	mayMissHolder := u.hearsNoOther() && u.anyPath(uplink.Path.HasFault) // a new srrd has seen none that it could lose
+	mayMissHolder := u.hearsNoOther() && u.doubtsPath() // a new srrd has seen none that it could lose
 	u.doubt = doubt{tookOver: mayMissHolder || n.peers.LostHolder(u.Unit)}
 	u.doubt.unconfirmed = u.view.holder == 0 && n.holderMayServe(u)
 	mayBeIsolated := n.carrierOnly() || u.doubt.unconfirmed

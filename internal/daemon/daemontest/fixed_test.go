@@ -189,6 +189,18 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Routed: true},
 			Steps:    []string{"srrd-dead @web", "wait 800ms", "kill-all !web", "wait 40s"},
 		},
+		"a standby hurries its change while the holder has no carrier": {
+			Features: Features{Redundant: true, Preferred: true, Groups: true, Shared: true},
+			Steps:    []string{"link-down @web", "wait 500ms", "edit @web web", "wait 26s"},
+		},
+		"a holder notices its carrier before a standby that took over without one returns": {
+			Features: Features{ManagementGateway: true, Preferred: true},
+			Steps:    []string{"switch-reboot @web", "wait 25s"},
+		},
+		"a new srrd that was isolated does not outbid the holder": {
+			Features: Features{Voters: ThreeServers, NoGateway: true, Groups: true, Hooks: true, Tolerance: 3 * time.Second},
+			Steps:    []string{"dead-port !web", "wait 600ms", "kill-all @web", "wait 34s", "repair dead-port", "wait 10s"},
+		},
 	} {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })
 	}

@@ -69,14 +69,6 @@ func (a *Announcer) admit(w routing.Want, c *claim) (routing.Want, routing.State
 	return w, fault
 }
 
-// carrierFault returns the zero State if the link has its carrier.
-func (a *Announcer) carrierFault(w routing.Want, l link) routing.State {
-	if _, down := a.down[l.name]; !down {
-		return routing.State{}
-	}
-	return a.unable(w, fmt.Errorf("%s has no carrier", l.name), a.isCarrierLost(l))
-}
-
 // claim continues c, or begins a claim if there is none on that interface.
 func (a *Announcer) claim(w routing.Want, l link, c *claim) *claim {
 	if c == nil || c.link.index != l.index {

@@ -1,9 +1,12 @@
 package lan
 
 import (
+	"fmt"
 	"net"
 	"slices"
 	"time"
+
+	"srr/internal/routing"
 )
 
 // carrierTestEvery is shorter than peers need to reconnect.
@@ -13,10 +16,10 @@ const carrierTestEvery = 50 * time.Millisecond
 // the fault when its peers reconnect would yield a service that works. A loss that does not count yet is left to Renew,
 // so that a flapping link still causes a failover. It returns the time of the next test. The lock is held.
 func (a *Announcer) awaitCarrier() (next time.Duration) {
-	var awaited []int
+	awaited := map[int]bool{}
 	for _, c := range a.claims {
-		if !c.link.carrier && a.isCarrierLost(c.link) && !slices.Contains(awaited, c.link.index) {
-			awaited = append(awaited, c.link.index)
+		if !c.link.carrier && a.isCarrierLost(c.link) {
+			awaited[c.link.index] = true
 		}
 	}
 	if len(awaited) == 0 {
@@ -24,12 +27,20 @@ func (a *Announcer) awaitCarrier() (next time.Duration) {
 	}
 	if now := a.now(); now >= a.carrierTestAt {
 		a.carrierTestAt = now + carrierTestEvery
-		if a.anyHasCarrier(func(index int) bool { return slices.Contains(awaited, index) }) {
+		if a.anyHasCarrier(awaited) {
 			a.stale = true
 			a.news = true
 		}
 	}
 	return a.carrierTestAt
+}
+
+// carrierFault returns the zero State if the link has its carrier.
+func (a *Announcer) carrierFault(w routing.Want, l link) routing.State {
+	if _, down := a.down[l.name]; !down {
+		return routing.State{}
+	}
+	return a.unable(w, fmt.Errorf("%s has no carrier", l.name), a.isCarrierLost(l))
 }
 
 // isCarrierLost reports whether an interface has been without carrier for long enough to cause a failover.
@@ -38,8 +49,25 @@ func (a *Announcer) isCarrierLost(l link) bool {
 	return isDown && a.now() >= since+lostAfter+a.tolerance
 }
 
-// anyHasCarrier reports whether one of the selected interfaces has its carrier at this moment.
-func (a *Announcer) anyHasCarrier(isSelected func(index int) bool) bool {
+// Carrier reports whether the interface of any address has its carrier at this moment. Safe for concurrent use.
+func (a *Announcer) Carrier() bool {
+	used := map[int]bool{}
+	a.mu.Lock()
+	for _, w := range a.want {
+		if w.LAN.Is() && a.host != nil {
+			if l, err := a.host.find(w.Addr, w.LAN); err == nil {
+				used[l.index] = true
+			} else if parent, there := a.host.links[w.LAN.Created.Parent]; there {
+				used[parent.index] = true
+			}
+		}
+	}
+	a.mu.Unlock()
+	return len(used) > 0 && a.anyHasCarrier(used)
+}
+
+// anyHasCarrier reports whether one of these interfaces has its carrier at this moment.
+func (a *Announcer) anyHasCarrier(indexes map[int]bool) bool {
 	all, _ := a.kernel.Interfaces() // unreadable: no carrier is known
-	return slices.ContainsFunc(all, func(i net.Interface) bool { return isSelected(i.Index) && i.Flags&net.FlagRunning != 0 })
+	return slices.ContainsFunc(all, func(i net.Interface) bool { return indexes[i.Index] && i.Flags&net.FlagRunning != 0 })
 }

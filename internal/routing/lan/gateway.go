@@ -294,23 +294,6 @@ func senderFor(gateway netip.Addr, name string, host []subnet.Connected) netip.A
 // Close closes the sockets.
 func (g *Gateway) Close() error { return g.conn.Close() }
 
-// Carrier reports whether the interface of any address has its carrier at this moment. Safe for concurrent use.
-func (a *Announcer) Carrier() bool {
-	used := map[int]bool{}
-	a.mu.Lock()
-	for _, w := range a.want {
-		if w.LAN.Is() && a.host != nil {
-			if l, err := a.host.find(w.Addr, w.LAN); err == nil {
-				used[l.index] = true
-			} else if parent, there := a.host.links[w.LAN.Created.Parent]; there {
-				used[parent.index] = true
-			}
-		}
-	}
-	a.mu.Unlock()
-	return len(used) > 0 && a.anyHasCarrier(func(index int) bool { return used[index] })
-}
-
 // IsServiceAddr reports whether an address is that of a service. Safe for concurrent use.
 func (a *Announcer) IsServiceAddr(addr netip.Addr) bool {
 	a.mu.Lock()

@@ -18,12 +18,13 @@ type agreement struct {
 }
 
 // check returns how the servers differ, once they have for too long.
-func (a *agreement) check(s *site) (differences string) {
+func (a *agreement) check(j *judge) (differences string) {
 	var worst []api.Severity
-	for _, m := range s.servers {
-		snap, err := m.API.Snapshot(s.T.Context())
+	for _, m := range j.site.servers {
+		snap, err := m.API.Snapshot(j.site.T.Context())
 		isDown := func(n api.Node) bool { return n.State != api.NodeUp }
-		if err != nil || diagnosis.Blind(&snap) || slices.ContainsFunc(snap.Nodes, isDown) {
+		isStalled := j.has(m, "stall-all") // it hears nothing, and no other server notices that
+		if err != nil || isStalled || diagnosis.Blind(&snap) || slices.ContainsFunc(snap.Nodes, isDown) {
 			worst = nil
 			break
 		}

@@ -201,6 +201,10 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Voters: ThreeServers, NoGateway: true, Groups: true, Hooks: true, Tolerance: 3 * time.Second},
 			Steps:    []string{"dead-port !web", "wait 600ms", "kill-all @web", "wait 34s", "repair dead-port", "wait 10s"},
 		},
+		"stalled servers need not agree on the severity": {
+			Features: Features{Proxy: true, Tolerance: 5 * time.Second},
+			Steps:    []string{"wait 5s", "short-outage @proxy", "wait 4.9s", "stall-all @proxy", "wait 20s"},
+		},
 	} {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })
 	}

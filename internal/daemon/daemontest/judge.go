@@ -138,7 +138,7 @@ func (j *judge) begin() (end func()) {
 	repeat(requestInterval, func() { j.checkStatus(ctx) })
 	var severities agreement
 	repeat(statusInterval, func() {
-		if differences := severities.check(j.site); differences != "" {
+		if differences := severities.check(j); differences != "" {
 			j.report(Disagree, "", "want one worst severity on all servers:"+differences)
 		}
 	})

@@ -26,5 +26,6 @@ func (j *judge) isReadyForFailback(o *observed, m *member) bool {
 	}
 	hasPath := !j.hosts[m].noPath.of(j.site.clients[0]).heldWithin(worksFor)
 	hasDoubt := j.site.Routed && !j.site.RoutingCheck && j.hosts[m].noGateway.heldWithin(worksFor)
-	return hasPath && !hasDoubt && j.isUnhindered(o) && j.isWilling(o, m)
+	holderHadRoute := j.had(o, o.holder, gatewayLoss(j.site.Features), "temporary-route") // its loss counts only after that
+	return hasPath && !hasDoubt && !holderHadRoute && j.isUnhindered(o) && j.isWilling(o, m)
 }

@@ -1,6 +1,9 @@
 package daemontest
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 var (
 	managed        = Features{Routed: true, ManagementGateway: true, ManagementPeers: true}
@@ -14,6 +17,14 @@ var doubts = map[string]func() Schedule{
 		func(f Features) bool { return f.Voters == NoVoters && f.Preferred }, "temporary-route !proxy", "wrong @proxy proxy"),
 	"a route that the holder once had moves nothing": written(bareLAN,
 		"temporary-route @proxy; wait 10s"),
+	"a holder that has lost its route yields to a standby that gains one": written(bareLAN,
+		"temporary-route @proxy; wait 30s; temporary-route !proxy; wait 20s"),
+	"a holder without its default route tolerates a short loss of carrier": written(
+		Features{
+			Voters: ThreeServers, Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true,
+			Tolerance: 3 * time.Second,
+		},
+		"no-default-route @db; wait 35s; link-down @db; wait 34s"),
 	"a ping filter prevents no failover": written(bareLAN,
 		"filter-pings n1; wait 45s; repair filter-pings; wait 10s; wrong @proxy proxy; wait 15s"),
 	"a ping filter moves no virtual IP": written(Features{ManagementGateway: true},

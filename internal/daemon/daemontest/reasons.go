@@ -72,6 +72,14 @@ var reasons = []*reason{
 		},
 	},
 	{
+		name:     "a route that only another server still has",
+		citation: citation{"addresses.md", "A doubt only hands a service to a node that is better off now"},
+		holds: func(j *judge, _ *observed, m *member) bool {
+			hasLostRoute := j.anyStep(func(s *step) bool { return s.is("temporary-route") && s.hits(m) && !s.isOutstanding() })
+			return hasLostRoute && j.anyOther(m, func(other *member) bool { return j.hasFault(other, "temporary-route") })
+		},
+	},
+	{
 		name:     "a fault, where another server has only a doubt",
 		citation: citation{"addresses.md", "and its services move to a node without one"},
 		holds: func(j *judge, _ *observed, m *member) bool {

@@ -32,10 +32,16 @@ var familyNames = [...]string{"IPv4", "IPv6"}
 
 // uplinkWatch is the state of the gateway tests.
 type uplinkWatch struct {
-	testers  map[lan.Origin]*uplink.Tester
-	hops     map[lan.Origin][]uplink.Hop
-	routerAt [2]time.Duration // when the tables last showed a router
-	allAt    time.Duration    // when all links were last looked up
+	testers map[lan.Origin]*uplink.Tester
+	hops    map[lan.Origin][]uplink.Hop
+	routers [2]routerWatch
+	allAt   time.Duration // when all links were last looked up
+}
+
+// routerWatch follows the other routes of one family while its default route has failed.
+type routerWatch struct {
+	seenAt time.Duration // when the tables last showed a router; 0: none has outlasted the default route
+	filter uplink.Filter
 }
 
 // lookUp reads the next hops of the host, and of each link with a virtual IP. After an error the last ones stay.
@@ -93,11 +99,18 @@ func (n *Network) lacksRouter(w *uplinkWatch, gateways map[lan.Origin]uplink.Gat
 	now := n.host.SinceBoot()
 	for family, number := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
 		g := gateways[lan.Origin{Family: family}]
-		if hasFailed := g.WasLost || g.Test == medium.GatewaySilent; hasFailed && now >= w.routerAt[family]+lookUpAllEvery {
-			lacks[family] = !n.host.Interfaces.HasRouter(number)
-			if !lacks[family] {
-				w.routerAt[family] = now
-			}
+		hasFailed := g.WasLost || g.Test == medium.GatewaySilent
+		switch r := &w.routers[family]; {
+		case !hasFailed:
+			*r = routerWatch{}
+		case r.seenAt != 0 && now < r.seenAt+lookUpAllEvery:
+		case n.host.Interfaces.HasRouter(number):
+			*r = routerWatch{seenAt: now}
+		case r.seenAt == 0: // the test of the default route has filtered this fault
+			lacks[family] = true
+		default:
+			v := r.filter.Step(now, n.host.Config().Tolerance, uplink.Verdict{Answer: uplink.No})
+			lacks[family] = v.Answer == uplink.No
 		}
 	}
 	return lacks

@@ -205,6 +205,12 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Proxy: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"wait 5s", "short-outage @proxy", "wait 4.9s", "stall-all @proxy", "wait 20s"},
 		},
+		"probes count although a former holder without its management network serves": {
+			Features: Features{
+				Voters: ThreeServers, Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true, Preferred: true,
+			},
+			Steps: []string{"management-down @web", "wait 50s", "srrd-dead @db", "wait 15s"},
+		},
 	} {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/base/routerid"
 	"srr/internal/service"
@@ -184,7 +185,7 @@ func (v *view) locate(svc *api.Service) Where {
 		return Where{Runs: api.NotRunning, Why: api.WhyNotOffered}
 	case len(here) == 0:
 		return Where{api.NotKnown, lost, api.WhyNotHeard}
-	case !slices.ContainsFunc(here, func(i *api.Instance) bool { return !v.justStarted(i) }):
+	case !slices.ContainsFunc(here, func(i *api.Instance) bool { return !v.justStarted(i) || v.lacksQuorumFor(i) }):
 		return Where{Runs: api.NotRunning, Why: api.WhyJoining}
 	case mayBeElsewhere && here[0].Has(api.FlagStrict) && v.inMinority(): // the others may have a quorum
 		return Where{api.NotKnown, lost, api.WhyNoQuorum}
@@ -206,6 +207,13 @@ func (v *view) stopped(svc *api.Service) bool {
 func (v *view) inMinority() bool {
 	self := v.nodes[v.RouterID]
 	return self != nil && self.Has(api.FlagNoQuorum)
+}
+
+// lacksQuorumFor reports whether an instance needs a quorum, and the responding node has given up waiting for one.
+func (v *view) lacksQuorumFor(i *api.Instance) bool {
+	isOwn := i.RouterID == v.RouterID
+	isQuorum := func(a api.Alarm) bool { return a.Code == string(alarm.Quorum) }
+	return isOwn && i.Has(api.FlagStrict) && slices.ContainsFunc(v.Alarms, isQuorum)
 }
 
 func (v *view) whyUnclear(on []*api.Instance) api.Why {

@@ -3,6 +3,7 @@ package diagnosis_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -71,5 +72,17 @@ func TestSplitMayRunTwice(t *testing.T) {
 	s.Services, s.Units = s.Services[:1], s.Units[:1]
 	if warns() {
 		t.Error("a warning for a strict service")
+	}
+}
+
+func TestRejoiningDoesNotHideALostQuorum(t *testing.T) {
+	s := apitest.TwoDown()
+	s.Nodes[0].GateSince = s.At.Add(-time.Second)
+	if why := diagnosis.LocateAll(&s)[0].Why; why != api.WhyNoQuorum {
+		t.Errorf("with the alarm: %q, want %q", why, api.WhyNoQuorum)
+	}
+	s.Alarms = nil // a new srrd raises it only after half a lease
+	if why := diagnosis.LocateAll(&s)[0].Why; why != api.WhyJoining {
+		t.Errorf("before the alarm: %q, want %q", why, api.WhyJoining)
 	}
 }

@@ -395,3 +395,9 @@ func TestComesBackInTime(t *testing.T) {
 		}
 	}
 }
+
+func TestMaintenanceDefersTheRepetitionOfAFailedRestart(t *testing.T) {
+	if r := Run(t.Context(), NewPlan(208210394), nil); r.Failed() {
+		t.Errorf("%s, want no violation", r.First())
+	}
+}

@@ -32,6 +32,7 @@ type noHarm struct {
 	ran       map[process]time.Duration    // when the host last ran or announced it
 	relieved  map[*host.Host]bool          // an operator has drained it, stopped its srrd, or begun maintenance
 	restarted map[process]time.Duration    // when a restart in place was last scheduled
+	owed      map[process]bool             // a restart has failed, and maintenance mode may defer its repetition
 	stray     map[process]time.Duration    // when it was last a stray, or its probe failed
 	upset     time.Duration                // when a step last concerned a host or the network, rather than a service
 	ospfd     map[*host.Host]time.Duration // when ospfd was last killed, stopped or resumed
@@ -41,7 +42,7 @@ func newNoHarm(t *truth) *noHarm {
 	return &noHarm{
 		truth: t, faulty: map[process]time.Duration{}, claimed: map[process]time.Duration{}, restarted: map[process]time.Duration{},
 		stray: map[process]time.Duration{}, ospfd: map[*host.Host]time.Duration{}, ran: map[process]time.Duration{},
-		relieved: map[*host.Host]bool{},
+		relieved: map[*host.Host]bool{}, owed: map[process]bool{},
 	}
 }
 
@@ -83,6 +84,9 @@ func (p *noHarm) see(e *host.Effect) string {
 		p.claimed[process{e.Host, e.Service}] = e.At
 		p.ran[process{e.Host, e.Service}] = e.At
 	}
+	if e.Kind == host.Said {
+		p.noteFailedRestart(e)
+	}
 	if e.Kind == host.Said && e.Event.Reason == service.Restarting {
 		p.restarted[process{e.Host, e.Event.Subject}] = e.At
 		if cause, _, recovers := strings.Cut(e.Event.Detail, ": "); recovers && !p.fails(e.Host, e.Event.Subject) {
@@ -104,6 +108,20 @@ func (p *noHarm) see(e *host.Effect) string {
 		return ""
 	}
 	return fmt.Sprintf("%s gives up %s without cause: %s (%s)", e.Host.Name, s.Name, e.Event.Reason, e.Event.Detail)
+}
+
+// noteFailedRestart lets a failed restart count as a fault until it is repeated, or the service leaves its state.
+func (p *noHarm) noteFailedRestart(e *host.Effect) {
+	one := process{e.Host, e.Event.Subject}
+	switch {
+	case e.Event.Kind == node.EventState:
+		delete(p.owed, one)
+	case e.Event.Reason == service.PrimitiveFailed && strings.HasPrefix(e.Event.Detail, service.Restart.String()):
+		p.owed[one] = true
+	case e.Event.Reason == service.Restarting && p.owed[one]:
+		delete(p.owed, one)
+		p.faulty[one] = e.At
+	}
 }
 
 func (p *noHarm) justified(h *host.Host, s *service.Spec, stop *node.Event) bool {

@@ -124,7 +124,7 @@ type Refusal struct {
 	Down []string `json:"down,omitempty"`
 	// NeedsOverwrite: a device has data on it, which the same mirror change erases with Overwrite.
 	NeedsOverwrite bool `json:"needs_overwrite,omitempty"`
-	// Transient: the voters or a mirror process may only be starting, so the same command may succeed shortly.
+	// Transient: the voters or a mirror process may only be starting, or a stop is in progress, so the same command may succeed shortly.
 	Transient bool `json:"transient,omitempty"`
 }
 

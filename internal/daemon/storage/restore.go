@@ -11,6 +11,7 @@ import (
 	"srr/internal/lease"
 	"srr/internal/mirror"
 	"srr/internal/mirror/server"
+	"srr/internal/service"
 )
 
 // consentValid is how long the token of a restore admits a connection.
@@ -25,10 +26,7 @@ func (st *Storage) consentToRestore(ctx context.Context, c *api.MirrorChange) (a
 		return api.Reply{}, err
 	}
 	if r.HasGood() && !st.awaitStopped(ctx, c.Service) {
-		return api.Reply{}, &api.Refusal{
-			Rule: "in-use", Text: c.Service + " is not stopped, and a restore replaces its data",
-			Advice: "srrctl stop " + st.host.Config().Service(c.Service).Unit().Name + ", and try again when it has stopped",
-		}
+		return api.Reply{}, stillInUse(st.host.Snapshot(), st.host.Config().Service(c.Service).Unit(), c.Service)
 	}
 	token, err := st.newToken(ctx, c, &r)
 	if err != nil {
@@ -50,6 +48,17 @@ func (st *Storage) consentToRestore(ctx context.Context, c *api.MirrorChange) (a
 		Text:  fmt.Sprintf("a follower may replace the data of %s once. There, within an hour, run srrctl follow restore POINT, and enter this token:", c.Service),
 		Token: token.String(),
 	}, nil
+}
+
+// stillInUse refuses a restore. If a stop is in progress, srrctl waits for it: a database may need far more than a request.
+func stillInUse(s *api.Snapshot, unit service.Unit, name string) *api.Refusal {
+	u := s.Unit(unit)
+	return &api.Refusal{
+		Rule:      "in-use",
+		Text:      name + " is not stopped, and a restore replaces its data",
+		Advice:    "srrctl stop " + unit.Name + ", and try again when it has stopped",
+		Transient: u != nil && u.Stopped(),
+	}
 }
 
 // awaitStopped is isStopped, after a short wait for a stop that is in progress.

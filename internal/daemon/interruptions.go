@@ -53,7 +53,9 @@ func (d *Daemon) openInterruptions(dir string) {
 			return f.Wait(ctx)
 		}
 		if d.view.sequence > 0 {
-			d.saveInterruptions(interruption.Save(d.snapshot.Load()))
+			last := interruption.Save(d.snapshot.Load())
+			last.ShutDown = true
+			d.saveInterruptions(last)
 		}
 		return f.Wait(ctx)
 	})

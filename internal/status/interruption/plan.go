@@ -42,7 +42,8 @@ func (t *tracked) hasPlanFailed(c *causes, svc *api.Service) bool {
 		t.idleSince = now
 		return hasFault
 	}
-	if u.isBusy || c.isBlind && t.holder.id == 0 || t.idleSince.IsZero() {
+	awaitsPeers := t.holder.id == 0 && (c.isBlind || svc.Why == api.WhyUnclear) // as a node does after its own start
+	if u.isBusy || awaitsPeers || t.idleSince.IsZero() {
 		t.idleSince = now
 	}
 	hasFault = hasFault || t.isObstructed(svc)

@@ -16,6 +16,7 @@ import (
 type sight struct {
 	isRestored   bool // see api.Interruption
 	wasElsewhere bool // it is restored, and another node was serving
+	mayBeOrdered bool // it was elsewhere, and this node had shut down in order, as before a shutdown of all servers
 	isUnseen     bool // this node was off, cut off or without quorum, and has seen no start since
 	isUncertain  bool // see api.Interruption
 	holderSilent bool // the holder's host responds, but its srrd has reported no stop

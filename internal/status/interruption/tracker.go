@@ -72,6 +72,7 @@ type Saved struct {
 	Served    []string                    `json:"served,omitempty"`    // at that time
 	Elsewhere []string                    `json:"elsewhere,omitempty"` // those of them that another node ran
 	Open      map[string]api.Interruption `json:"open,omitempty"`
+	ShutDown  bool                        `json:"shut_down,omitempty"` // this node has left the cluster in order
 }
 
 // Save extracts that from a snapshot.
@@ -106,6 +107,7 @@ func (saved *Saved) IsOutdated(next Saved) bool {
 }
 
 // Restore presumes that each service has been down since it was saved. That is withdrawn if it is found running.
+// A standby that has shut down in order may have missed the holder's --stop, so it allows for a start as planned.
 func (r *Tracker) Restore(saved Saved, now time.Time) {
 	r.services = map[string]*tracked{}
 	restore := func(name string, x api.Interruption) {
@@ -125,6 +127,8 @@ func (r *Tracker) Restore(saved Saved, now time.Time) {
 	for _, name := range saved.Elsewhere {
 		if t := r.services[name]; t != nil {
 			t.wasElsewhere = true
+			t.mayBeOrdered = saved.ShutDown
+			t.isOutage = !saved.ShutDown
 		}
 	}
 	for name, x := range saved.Open {

@@ -22,7 +22,7 @@ type Request struct {
 	// OwnTimeout means that the operator configured no Timeout. An agent that knows the service's own timeout uses
 	// that.
 	OwnTimeout bool
-	// StopTimeout is when a restart with OwnTimeout kills the former processes; 0: the service's own timeout decides.
+	// StopTimeout is when the restart of a unit kills the former processes; 0: the service's own timeout decides.
 	StopTimeout time.Duration
 	// JobTimeout is how long a stop first waits for a scheduled job. Timeout begins afterwards.
 	JobTimeout time.Duration

@@ -189,7 +189,7 @@ func (v *validator) service(name string) Service {
 			Timeout:    s.timeouts(),
 			Checking:   service.Checking{UnknownTimeout: s.Check.UnknownTimeout},
 			Recovery: service.Recovery{
-				Restarts: s.Restarts.Max, RestartWindow: s.Restarts.Within,
+				Restarts: s.Restarts.Max, RestartWindow: s.Restarts.Within, RestartKills: s.Restarts.Kill,
 				FailureTimeout: s.FailureTimeout, FailureMax: v.failureMax(s),
 				OnMediumLoss: s.OnMediumLoss.Keep, NeedsMedium: v.has(&s.OnMediumLoss), FenceOnStopFailure: s.OnStopFailure == "fence",
 				RequiresFencing: s.Fencing == "required",

@@ -66,7 +66,7 @@ services:
     check: {interval: 1s, timeout: 2s, fall: 3, rise: 4, unknown-timeout: 5s}
     timeouts: {activate: 1s, deactivate: 2s, start: 3s, stop: 4s, reload: 5s, restart: 6s, join: 7s, leave: 8s, failed: 9s, status: 10s, publish: 11s}
     publish: [/q, web]
-    restarts: {max: 1, within: 2m}
+    restarts: {max: 1, within: 2m, kill: true}
     failure-timeout: 3m
     failure-timeout-max: 4m
     on-medium-loss: {keep: 5s}
@@ -82,7 +82,7 @@ services:
 		Name: "web", Addresses: s.Addresses, Group: "g", Preference: 7, Priority: 8,
 		Scope: service.Scope{Kind: service.ScopeArea, Area: 1}, Activation: service.ActivateManual,
 		Checking:  service.Checking{HasCheck: true, CheckInterval: time.Second, Rise: 4, UnknownTimeout: 5 * time.Second},
-		Recovery:  service.Recovery{Restarts: 1, RestartWindow: 2 * time.Minute, FailureTimeout: 3 * time.Minute, FailureMax: 4 * time.Minute, OnMediumLoss: 5 * time.Second, NeedsMedium: true},
+		Recovery:  service.Recovery{Restarts: 1, RestartWindow: 2 * time.Minute, RestartKills: true, FailureTimeout: 3 * time.Minute, FailureMax: 4 * time.Minute, OnMediumLoss: 5 * time.Second, NeedsMedium: true},
 		DeadAfter: 8 * time.Second, Digest: s.Digest,
 	}
 	for _, p := range []service.Primitive{service.Start, service.Stop, service.Check, service.Publish} {

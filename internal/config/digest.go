@@ -96,6 +96,7 @@ func live(s *Service) []property {
 		{"check.unknown-timeout", DurationText(s.UnknownTimeout)},
 		{"restarts.max", fmt.Sprint(s.Restarts)},
 		{"restarts.within", DurationText(s.RestartWindow)},
+		{"restarts.kill", fmt.Sprint(s.RestartKills)},
 		{"failure-timeout-max", DurationText(s.FailureMax)},
 		{"dead-after", DurationText(s.DeadAfter)},
 		{"on-medium-loss", mediumLossText(&s.Recovery)},

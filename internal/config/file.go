@@ -272,7 +272,7 @@ type TimeoutsSection struct {
 	Deactivate time.Duration `yaml:"deactivate" min:"100ms" max:"24h"`
 	// Timeout for the start action, including retries. After a start or a restart, the health check has the same time again to succeed. If it is not set, the start of a systemd unit gets its TimeoutStartSec, and the check the default.
 	Start time.Duration `yaml:"start" min:"100ms" max:"24h"`
-	// Timeout for the stop action, including retries. Default for a systemd unit: its TimeoutStopSec.
+	// Timeout for the stop action, including retries. Default for a systemd unit: its TimeoutStopSec. It applies to the restart of a unit only with `restarts.kill`.
 	Stop time.Duration `yaml:"stop" min:"100ms" max:"24h"`
 	// Timeout for the reload action.
 	Reload time.Duration `yaml:"reload" min:"100ms" max:"24h"`
@@ -296,6 +296,8 @@ type RestartsSection struct {
 	Max int `yaml:"max" min:"0" max:"100"`
 	// Time window in which restarts are counted.
 	Within time.Duration `yaml:"within" min:"1s" max:"24h"`
+	// Whether the restart after a failure kills a [systemd unit](agents.md#systemd-units) that has not stopped within `timeouts.stop`, instead of waiting for its `TimeoutStopSec=`.
+	Kill bool `yaml:"kill"`
 }
 
 // CheckSection is the section check of a service: one of tcp, http, dns,

@@ -68,10 +68,11 @@ func (n *Node) request(i *instance, p service.Primitive, reason service.Reason) 
 	return false
 }
 
-// recoveryStopTimeout applies a configured stop timeout to the recovery of a systemd unit, which may have no limit itself.
+// recoveryStopTimeout returns after which time a recovery kills the program; 0: never. That needs restarts.kill, since a
+// program whose check fails may still be saving its data.
 func (n *Node) recoveryStopTimeout(i *instance, p service.Primitive) time.Duration {
-	onlyStopIsLimited := i.spec.OwnTimeout[service.Restart] && !i.spec.OwnTimeout[service.Stop]
-	if p != service.Restart || !i.restart.needed || !onlyStopIsLimited {
+	isRecovery := p == service.Restart && i.restart.needed
+	if !isRecovery || !i.spec.RestartKills {
 		return 0
 	}
 	return i.spec.Timeout[service.Stop] + n.allowance(service.Stop)

@@ -35,3 +35,31 @@ func TestHungStopRaisesAnAlarm(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyRestartsKillLimitsTheStopOfARecovery(t *testing.T) {
+	const stopTimeout = 7 * time.Second
+	for _, c := range []struct {
+		kills   bool
+		command string
+		want    time.Duration
+	}{
+		{false, "check n1 web down", 0},
+		{true, "check n1 web down", stopTimeout},
+		{true, "do n1 restart web", 0},
+	} {
+		w, out := serving(func(s *service.Spec) {
+			s.Restarts = 1
+			s.RestartKills = c.kills
+			s.OwnTimeout[service.Restart] = true
+			s.Timeout[service.Stop] = stopTimeout
+		})
+		w.commands("behave n1 web restart hang;" + c.command + "; run 2s")
+		call := w.hosts["n1"].wantedCalls["web"]
+		if call.Primitive != service.Restart {
+			t.Fatalf("%q: want a restart, got %+v:\n%s", c.command, call, out)
+		}
+		if call.StopTimeout != c.want {
+			t.Errorf("restarts.kill %t, %q: the stop timeout is %v, want %v", c.kills, c.command, call.StopTimeout, c.want)
+		}
+	}
+}

@@ -102,6 +102,8 @@ type host struct {
 	rounds    map[string]int      // of checks: an older one ends
 	probes    map[string]uint64   // the IDs that are being served
 	heard     map[medium.Key]bool // the holds last reported to this daemon
+
+	wantedCalls map[string]node.Call // those of the last output
 }
 
 // carrierOnly is the part of the network of a host that has nothing but the carrier of its LAN.
@@ -630,6 +632,7 @@ func (h *host) refuse(r medium.Record) {
 }
 
 func (h *host) applyCalls(o node.Output) {
+	h.wantedCalls = o.Calls
 	for _, name := range slices.Sorted(maps.Keys(o.Calls)) {
 		if c := o.Calls[name]; h.calls[name] != c.ID {
 			h.calls[name] = c.ID

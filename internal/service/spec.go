@@ -81,6 +81,7 @@ type StandbyCheck struct {
 type Recovery struct {
 	Restarts       int // recoveries in place within RestartWindow before the instance fails
 	RestartWindow  time.Duration
+	RestartKills   bool          // the stop timeout also limits the stop within a recovery of a systemd unit
 	FailureTimeout time.Duration // first time-out of a failure; doubles up to FailureMax
 	FailureMax     time.Duration
 	// PublishEvery is the period at which `publish` repairs the external entry; 0: it is called only on events.

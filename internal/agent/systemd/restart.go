@@ -65,7 +65,6 @@ const stoppedPoll = 250 * time.Millisecond
 // stop timeout it kills those that are still stopping, and systemd goes on with their start.
 func (a *Agent) superviseStop(ctx context.Context, before members, req agent.Request) {
 	began := time.Now()
-	timeout := a.recoveryStopTimeout(ctx, req)
 	killed := map[string]bool{} // once each, so that ExecStopPost= can clean up
 	hasStopped := func(old state) bool {
 		s, err := a.bus.state(ctx, old.id)
@@ -75,7 +74,7 @@ func (a *Agent) superviseStop(ctx context.Context, before members, req agent.Req
 		if s.down() || s.invocation != old.invocation {
 			return true
 		}
-		isOverdue := timeout != 0 && time.Since(began) >= timeout
+		isOverdue := req.StopTimeout != 0 && time.Since(began) >= req.StopTimeout
 		if isOverdue && s.active == "deactivating" && !killed[s.id] {
 			err = a.bus.query(ctx, func(conn *sd.Conn) error {
 				return conn.KillUnitWithTarget(ctx, s.id, sd.All, int32(syscall.SIGKILL))
@@ -91,17 +90,4 @@ func (a *Agent) superviseStop(ctx context.Context, before members, req agent.Req
 		left = slices.DeleteFunc(left, hasStopped)
 	}
 	req.ReportStopped()
-}
-
-// recoveryStopTimeout returns 0 for a unit with systemd's default timeout. That ends a hang too, and released definitions
-// rely on getting it in a restart, whatever their timeouts.stop.
-func (a *Agent) recoveryStopTimeout(ctx context.Context, req agent.Request) time.Duration {
-	if req.StopTimeout == 0 {
-		return 0
-	}
-	own, err := a.bus.timeouts(ctx, a.unit)
-	if err != nil || own[service.Stop] <= req.StopTimeout {
-		return 0
-	}
-	return req.StopTimeout
 }

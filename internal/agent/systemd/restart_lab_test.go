@@ -31,12 +31,12 @@ func TestStopByOthersDoesNotFailARestart(t *testing.T) {
 	b.call(a, service.Restart, service.OK, false, "")
 }
 
-func TestRestartKeepsTheDefaultStopTimeout(t *testing.T) {
+func TestRestartKeepsTheUnitsStopTimeout(t *testing.T) {
 	b := newBench(t)
 	a := b.unit("saving.service", sleeps, "WorkingDirectory="+t.TempDir(),
 		"ExecStartPre=mkdir unsaved", "ExecStop=sh -c 'sleep 1 && rmdir unsaved'")
 	b.call(a, service.Start, service.OK, false, "")
-	req := agent.Request{Primitive: service.Restart, Timeout: b.timeout, OwnTimeout: true, StopTimeout: time.Millisecond}
+	req := agent.Request{Primitive: service.Restart, Timeout: b.timeout, OwnTimeout: true}
 	if res := a.Call(t.Context(), req); res.Outcome != service.OK {
 		t.Errorf("the restart: %+v, want it to let the program save its data", res)
 	}

@@ -32,7 +32,7 @@ type noHarm struct {
 	ran       map[process]time.Duration    // when the host last ran or announced it
 	relieved  map[*host.Host]bool          // an operator has drained it, stopped its srrd, or begun maintenance
 	restarted map[process]time.Duration    // when a restart in place was last scheduled
-	owed      map[process]bool             // a restart has failed, and maintenance mode may defer its repetition
+	owed      map[process]bool             // a restart has failed in maintenance mode, which defers its repetition
 	stray     map[process]time.Duration    // when it was last a stray, or its probe failed
 	upset     time.Duration                // when a step last concerned a host or the network, rather than a service
 	ospfd     map[*host.Host]time.Duration // when ospfd was last killed, stopped or resumed
@@ -117,7 +117,7 @@ func (p *noHarm) noteFailedRestart(e *host.Effect) {
 	case e.Event.Kind == node.EventState:
 		delete(p.owed, one)
 	case e.Event.Reason == service.PrimitiveFailed && strings.HasPrefix(e.Event.Detail, service.Restart.String()):
-		p.owed[one] = true
+		p.owed[one] = maintained(e.Host)
 	case e.Event.Reason == service.Restarting && p.owed[one]:
 		delete(p.owed, one)
 		p.faulty[one] = e.At

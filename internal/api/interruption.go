@@ -15,6 +15,8 @@ type Interruption struct {
 	Uncertain bool `json:"uncertain,omitempty"`
 	// Restored: it began before srrd on the responding node started.
 	Restored bool `json:"restored,omitempty"`
+	// MayBePlanned: the responding node had shut down in order and left the service to another, so it may have missed a --stop.
+	MayBePlanned bool `json:"may_be_planned,omitempty"`
 }
 
 // Lasts reports whether there is an interruption that has not ended.

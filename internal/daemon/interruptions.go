@@ -53,9 +53,7 @@ func (d *Daemon) openInterruptions(dir string) {
 			return f.Wait(ctx)
 		}
 		if d.view.sequence > 0 {
-			last := interruption.Save(d.snapshot.Load())
-			last.ShutDown = true
-			d.saveInterruptions(last)
+			d.saveInterruptions(interruption.Save(d.snapshot.Load()))
 		}
 		return f.Wait(ctx)
 	})

@@ -66,28 +66,26 @@ func followsShutdown(p *api.Problem, s *api.Snapshot) bool {
 }
 
 // pastOutages reports the outages that began before this srrd started, and ended before it would have reported them.
-// The node that serves does that. A failure was sent before only if a server has seen the beginning. An interruption that
-// is only presumed to be planned gets a return, since the holder may have sent a failure at its shutdown.
+// The node that serves does that. A failure was sent before only if a server has seen the beginning. One that may be
+// planned gets only a return, in case the holder has sent a failure at its shutdown.
 func (w *Watcher) pastOutages(s *api.Snapshot) (out []draft) {
 	for i := range s.Services {
 		svc := &s.Services[i]
 		x := svc.Interruption
-		if x == nil || !x.Restored || x.Lasts() || isKnownAsPlanned(x) || w.past[svc.Name] {
+		if x == nil || !x.Restored || x.Lasts() || x.Planned || w.past[svc.Name] {
 			continue
 		}
 		w.past[svc.Name] = true
 		if !w.owesFailure(svc) || svc.Served.Node != s.Node || diagnosis.IsMaintained(s, svc) {
 			continue
 		}
-		if !x.Planned && !wasReportedAtShutdown(x) {
+		if !wasReportedAtShutdown(x) && !x.MayBePlanned {
 			out = append(out, pastFailure(svc))
 		}
 		out = append(out, pastReturn(svc))
 	}
 	return out
 }
-
-func isKnownAsPlanned(x *api.Interruption) bool { return x.Planned && !x.Uncertain }
 
 func wasReportedAtShutdown(x *api.Interruption) bool { return x.Restored && !x.Uncertain }
 

@@ -43,7 +43,6 @@ func (s *site) noticesAfterStart(m *member, wait time.Duration) (events []notify
 func TestStartAfterShutdownWithStopSendsNoFailure(t *testing.T) {
 	for name, features := range map[string]Features{
 		"local files": {Preferred: true},
-		"slow start":  {Preferred: true, Shared: true, LongStart: true},
 		"witness":     {Preferred: true, Shared: true, Voters: WitnessHost},
 		"routed":      {Preferred: true, Routed: true, Voters: WitnessHost},
 	} {
@@ -68,17 +67,56 @@ func TestStartAfterShutdownWithStopSendsNoFailure(t *testing.T) {
 	}
 }
 
-func TestStandbyThatCannotStartAfterAShutdownSendsFailure(t *testing.T) {
+func TestStartAfterAHandoverAndShutdownSendsNoFailure(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		s := newSite(t, Features{Preferred: true, Shared: true})
+		s.setUp()
+		first := s.servers[0]
+		last := s.servers[1]
+		s.services[0].setBehavior(last.Host, platformtest.Behavior{StartTime: 5 * time.Second}) // the first exits before that
+		s.shutDownInOrder(first)
+		time.Sleep(s.SettleTime())
+		s.expectOutput(last, "shutdown --stop --yes", 0)
+		time.Sleep(10 * time.Minute)
+		last.Host.PowerOff()
+		if sent := s.noticesAfterStart(first, time.Minute); slices.Contains(sent, notify.Failure) {
+			t.Errorf("want no failure, got %v", sent)
+		}
+	})
+}
+
+func TestSecondRebootAfterShutdownWithStopSendsNoFailure(t *testing.T) {
 	Run(t, func(t *testing.T) {
 		s := newSite(t, Features{Preferred: true, Shared: true})
 		s.setUp()
 		holder, standby := s.shutDownStandbyFirst(true)
 		holder.Host.PowerOff()
-		s.services[0].setBehavior(standby.Host, platformtest.Behavior{Broken: true})
-		if sent := s.noticesAfterStart(standby, time.Minute); !slices.Contains(sent, notify.Failure) {
-			t.Errorf("want a failure, got %v", sent)
+		s.noticesAfterStart(standby, 2*time.Second)
+		s.shutDownInOrder(standby)
+		if sent := s.noticesAfterStart(standby, time.Minute); slices.Contains(sent, notify.Failure) {
+			t.Errorf("want no failure, got %v", sent)
 		}
 	})
+}
+
+func TestStandbyReportsAHolderThatWasLostInItsAbsence(t *testing.T) {
+	for name, behavior := range map[string]platformtest.Behavior{
+		"start fails":   {Broken: true},
+		"start is slow": {StartTime: 25 * time.Second},
+	} {
+		runCase(t, name, func(t *testing.T) {
+			s := newSite(t, Features{Preferred: true, Shared: true})
+			s.setUp()
+			standby := s.servers[1]
+			s.shutDownInOrder(standby)
+			s.servers[0].Host.PowerOff()
+			time.Sleep(10 * time.Minute)
+			s.services[0].setBehavior(standby.Host, behavior)
+			if sent := s.noticesAfterStart(standby, 20*time.Second); !slices.Contains(sent, notify.Failure) {
+				t.Errorf("want a failure, got %v", sent)
+			}
+		})
+	}
 }
 
 func TestStandbyReportsTheEndOfAnOutageThatItMissed(t *testing.T) {

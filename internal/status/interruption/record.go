@@ -142,7 +142,7 @@ func (t *tracked) served(c *causes, svc *api.Service) (e api.Event) {
 		e = t.withdraw(next.name)
 	case next.id == t.holder.id, t.holder.id == 0, next.id == 0:
 		t.noteReturn(svc, &next)
-		isStart := t.servedSince.IsZero() && !t.isOutage && !t.mayBeOrdered
+		isStart := t.servedSince.IsZero() && !t.isOutage
 		isWorthTelling := now.Sub(t.began) >= shortestOutage || t.setback != ""
 		if t.isOpen() && isWorthTelling && !isStart {
 			e = t.event(api.EventOutageOver, now)
@@ -214,7 +214,7 @@ func (t *tracked) noteLeaving(c *causes, svc *api.Service) {
 func (r *record) view() *api.Interruption {
 	x := &api.Interruption{
 		Began: r.began, Cause: r.cause.text, Planned: !r.isOutage, Accepted: r.isAccepted && !r.isOutage,
-		Uncertain: r.isUncertain, Restored: r.isRestored,
+		Uncertain: r.isUncertain, Restored: r.isRestored, MayBePlanned: r.mayBePlanned,
 	}
 	if r.setback != "" {
 		x.Cause += "; " + r.setback
@@ -226,8 +226,7 @@ func (r *record) view() *api.Interruption {
 
 func (t *tracked) event(kind string, now time.Time) api.Event {
 	x := t.view()
-	e := api.Event{Kind: kind, Reason: kind, Origin: t.holder.name, Detail: x.Cause, Uncertain: x.Uncertain}
-	e.Planned = x.Planned && !t.mayBeOrdered // the timeline excuses only what is known to be ordered
+	e := api.Event{Kind: kind, Reason: kind, Origin: t.holder.name, Detail: x.Cause, Planned: x.Planned, Uncertain: x.Uncertain}
 	if t.isOpen() {
 		e.TookSeconds = max(now.Sub(t.began), 0).Round(time.Millisecond).Seconds()
 	}

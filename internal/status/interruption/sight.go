@@ -16,7 +16,7 @@ import (
 type sight struct {
 	isRestored   bool // see api.Interruption
 	wasElsewhere bool // it is restored, and another node was serving
-	mayBeOrdered bool // it was elsewhere, and this node had shut down in order, as before a shutdown of all servers
+	mayBePlanned bool // see api.Interruption
 	isUnseen     bool // this node was off, cut off or without quorum, and has seen no start since
 	isUncertain  bool // see api.Interruption
 	holderSilent bool // the holder's host responds, but its srrd has reported no stop
@@ -174,6 +174,13 @@ func (c *causes) isAdopted(svc *api.Service) bool {
 func (c *causes) isActivating(svc *api.Service) bool {
 	own := svc.On(c.snapshot.RouterID)
 	return svc.Why == api.WhyNotOffered && own != nil && own.Activating
+}
+
+// awaitsHolder reports whether a restored interruption is no news yet, because a silent node may still run the service.
+// An address that does not respond disproves that, unless the operator may have stopped it.
+func (t *tracked) awaitsHolder(c *causes, svc *api.Service) bool {
+	mayStillRunThere := t.wasElsewhere && !c.hasLostAddress(svc)
+	return t.isUnseen && svc.Why == api.WhyUnclear && (mayStillRunThere || t.mayBePlanned)
 }
 
 // hasLostAddress reports whether an address of the service no longer responds to this node's probes.

@@ -47,8 +47,7 @@ func (r *Tracker) Observe(s *api.Snapshot, facts Facts) (events []api.Event) {
 			events = append(events, e)
 		}
 		svc.Interruption = t.last
-		mayStillRunThere := t.wasElsewhere && t.isUnseen && svc.Why == api.WhyUnclear && !c.hasLostAddress(svc)
-		if t.isOpen() && !mayStillRunThere {
+		if t.isOpen() && !t.awaitsHolder(c, svc) {
 			svc.Interruption = t.view()
 		}
 		if t.isOpen() && svc.Served.Cause != api.CauseNotSeen {
@@ -78,6 +77,9 @@ type Saved struct {
 // Save extracts that from a snapshot.
 func Save(s *api.Snapshot) Saved {
 	saved := Saved{At: s.At, Open: map[string]api.Interruption{}}
+	if self := s.NodeNamed(s.Node); self != nil {
+		saved.ShutDown = self.Has(api.FlagLeaving)
+	}
 	for i := range s.Services {
 		switch svc := &s.Services[i]; {
 		case !svc.Local, svc.Served.Cause == api.CauseStopped:
@@ -107,7 +109,6 @@ func (saved *Saved) IsOutdated(next Saved) bool {
 }
 
 // Restore presumes that each service has been down since it was saved. That is withdrawn if it is found running.
-// A standby that has shut down in order may have missed the holder's --stop, so it allows for a start as planned.
 func (r *Tracker) Restore(saved Saved, now time.Time) {
 	r.services = map[string]*tracked{}
 	restore := func(name string, x api.Interruption) {
@@ -117,7 +118,7 @@ func (r *Tracker) Restore(saved Saved, now time.Time) {
 		r.services[name] = &tracked{record: record{
 			began: x.Began, noticed: now, cause: cause{rankFailure, api.Truncate(x.Cause, maxCause)},
 			isOutage: !x.Accepted, isAccepted: x.Accepted,
-			sight: sight{isRestored: true, isUnseen: true, isUncertain: x.Uncertain},
+			sight: sight{isRestored: true, isUnseen: true, isUncertain: x.Uncertain, mayBePlanned: x.MayBePlanned},
 		}}
 	}
 	const unobserved = "no running server has seen it served"
@@ -127,13 +128,12 @@ func (r *Tracker) Restore(saved Saved, now time.Time) {
 	for _, name := range saved.Elsewhere {
 		if t := r.services[name]; t != nil {
 			t.wasElsewhere = true
-			t.mayBeOrdered = saved.ShutDown
-			t.isOutage = !saved.ShutDown
+			t.mayBePlanned = saved.ShutDown
 		}
 	}
 	for name, x := range saved.Open {
 		if x.Planned && !x.Accepted { // another node was about to serve it
-			x = api.Interruption{Began: x.Began, Uncertain: true}
+			x = api.Interruption{Began: x.Began, Uncertain: true, MayBePlanned: saved.ShutDown}
 		}
 		x.Cause = cmp.Or(x.Cause, unobserved)
 		restore(name, x)

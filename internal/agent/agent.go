@@ -28,6 +28,8 @@ type Request struct {
 	JobTimeout time.Duration
 	// EndsJob makes a stop end a scheduled job that could outlast the service.
 	EndsJob bool
+	// KillsTriggered applies the Timeout of a stop to a unit that a socket, timer or path unit only triggers.
+	KillsTriggered bool
 	// ByAddress means that the withdrawal of its addresses releases the service, so no node waits for its cleanup.
 	ByAddress bool
 	// Interval is the period of a check.

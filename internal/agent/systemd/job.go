@@ -122,6 +122,9 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 	a.noteProcesses(before)
 	res := a.job(limit, (*sd.Conn).StopUnitContext)
 	a.awaitMembers(limit)
+	if limit.Err() != nil && !req.KillsTriggered {
+		a.awaitSpared(ctx, before)
+	}
 	if ctx.Err() != nil {
 		return cannotRun(errors.New("cancelled"))
 	}
@@ -129,7 +132,7 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 	verifyCtx, cancel := clock.WithTimeout(ctx, a.bus.allow(killGrace))
 	defer cancel()
 	m, err := a.members(verifyCtx)
-	gone := err == nil && len(a.bus.running(m)) == 0
+	gone := err == nil && len(a.running(m)) == 0
 	if err == nil && m[0].load == "not-found" {
 		res = service.Result{} // a unit that does not exist needs no stop
 	}
@@ -218,7 +221,7 @@ func (a *Agent) Kill(ctx context.Context) bool {
 	defer cancel()
 	for first := true; ; first = false {
 		m, err := a.members(ctx)
-		running := a.bus.running(m)
+		running := a.running(m)
 		if err == nil && len(running) == 0 && !(first && m.busy()) { // a start may be queued
 			return a.history.failedStop(m) == ""
 		}

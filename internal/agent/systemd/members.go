@@ -102,11 +102,6 @@ func (m members) names() (names []string) {
 // busy reports whether systemd has a job for any of them.
 func (m members) busy() bool { return slices.ContainsFunc(m, func(s state) bool { return s.job != 0 }) }
 
-// running returns the members that are not down, or have processes left.
-func (b *Bus) running(m members) members {
-	return slices.DeleteFunc(slices.Clone(m), func(s state) bool { return s.down() && b.empty(s) })
-}
-
 // daemon reports whether the unit is one that keeps processes while it is active.
 func (s state) daemon() bool {
 	kind := path.Ext(s.id)

@@ -46,15 +46,9 @@ func (m members) withoutLooseJobs(units []string) members {
 	if len(m.scheduled()) == 0 {
 		return m
 	}
-	var kept members
-	for queue := append([]string{m[0].id}, units...); len(queue) > 0; queue = queue[1:] {
-		isNext := func(s state) bool { return s.id == queue[0] }
-		if k := slices.IndexFunc(m, isNext); k >= 0 && !slices.ContainsFunc(kept, isNext) {
-			kept = append(kept, m[k])
-			queue = slices.Concat(queue, m[k].parts, slices.DeleteFunc(slices.Clone(m[k].triggered), m.isLooseJob))
-		}
-	}
-	return kept
+	return m.reachable(func(s state) []string {
+		return slices.Concat(s.parts, slices.DeleteFunc(slices.Clone(s.triggered), m.isLooseJob))
+	}, units...)
 }
 
 // withJobs adds the jobs that Agent.members has left out.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"srr/internal/agent"
 	"srr/internal/service"
@@ -23,6 +24,51 @@ func TestServiceOfASocketIsAPart(t *testing.T) {
 		systemctl(t, "start", program.unit)
 		b.call(a, p, service.OK, p == service.Stop, "")
 		b.probe(program, false)
+	}
+}
+
+// listening starts a socket and its service, and returns their agents.
+func (b *bench) listening(name string, isStrict bool, lines ...string) (socket, program *Agent) {
+	b.t.Helper()
+	program = b.unit(name+".service", lines...)
+	b.write(name+".socket", "[Socket]\nListenStream=/run/"+name+".sock\n")
+	socket = b.agent(name + ".socket")
+	socket.SparesJobs = func() bool { return !isStrict }
+	b.call(socket, service.Start, service.OK, false, "")
+	systemctl(b.t, "start", program.unit)
+	return socket, program
+}
+
+func TestServiceOfASocketKeepsItsStopTimeout(t *testing.T) {
+	b := newBench(t)
+	for name, c := range map[string]struct{ isStrict, kills, wantSaved bool }{
+		"patient": {wantSaved: true},
+		"leased":  {isStrict: true},
+		"killing": {kills: true},
+	} {
+		saved := "/run/" + name + ".saved"
+		saveTime := "1000"
+		if c.wantSaved {
+			saveTime = "2"
+		}
+		socket, _ := b.listening(name, c.isStrict, sleeps, "ExecStop=sh -c 'sleep "+saveTime+" && touch "+saved+"'")
+		req := agent.Request{Primitive: service.Stop, Timeout: time.Second, KillsTriggered: c.kills}
+		if res := socket.Call(t.Context(), req); !res.Verified {
+			t.Errorf("%s: %+v, want a verified stop", name, res)
+		}
+		if _, err := os.Stat(saved); (err == nil) != c.wantSaved {
+			t.Errorf("%s: the program has saved its data: %t, want %t", name, err == nil, c.wantSaved)
+		}
+	}
+}
+
+func TestServiceOfASocketKeepsItsKillMode(t *testing.T) {
+	b := newBench(t)
+	for name, isStrict := range map[string]bool{"sessions": false, "strict-sessions": true} {
+		socket, program := b.listening(name, isStrict, sleeps, "KillMode=process", "ExecStartPost=sh -c 'sleep 1000 &'")
+		b.call(socket, service.Stop, service.OK, true, "")
+		b.probe(socket, false)
+		b.probe(program, !isStrict)
 	}
 }
 

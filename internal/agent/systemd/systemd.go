@@ -30,7 +30,7 @@ type Agent struct {
 	Crashed func(text string)
 	// JobChanged is told of the scheduled jobs, during Watch. It may be nil.
 	JobChanged func(service.Job)
-	// SparesJobs reports whether a scheduled job may outlast the service; see withoutLooseJobs. It may be nil.
+	// SparesJobs reports whether the service needs no lease; see withoutLooseJobs and spared. It may be nil.
 	SparesJobs func() bool
 
 	bus         *Bus
@@ -233,7 +233,7 @@ func (a *Agent) Probe(ctx context.Context) (agent.Found, error) {
 	if cause := a.history.failedStop(m); cause != "" {
 		return agent.Found{Running: true, Text: cause}, nil
 	}
-	running := a.bus.running(m)
+	running := a.running(m)
 	s := append(running, m[0])[0]
 	return agent.Found{Running: len(running) > 0, Text: "unit " + s.id + " is " + s.why()}, nil
 }

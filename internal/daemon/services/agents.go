@@ -119,6 +119,7 @@ func (sv *Services) request(c node.Call) agent.Request {
 	if s := sv.host.Config().Service(c.Service); s != nil {
 		r.Env.Addresses, r.Env.Group = s.Addresses, s.Group
 		r.OwnTimeout = s.OwnTimeout[c.Primitive]
+		r.KillsTriggered = s.RestartKills
 		r.ByAddress = s.Release == service.ReleaseAddress && r.Env.Epoch == 0
 		if r.Env.Epoch != 0 && (c.Primitive == service.Start || c.Primitive == service.Restart) {
 			r.Lease = func(ctx context.Context) error {

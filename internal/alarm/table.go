@@ -131,7 +131,7 @@ var (
 	})
 	StopHangs = declare(Kind{
 		Code: "stop-hangs", Severity: Critical, About: "SERVICE",
-		Advice: "kill the program unless it is saving data; set timeouts.stop and restarts.kill to limit this wait",
+		Advice: "wait if the program is saving data, otherwise kill it; timeouts.stop with restarts.kill limits this wait",
 		Means:  "The health check has failed, and the restart or failover has waited " + span(StopHangsAfter) + " plus twice the `tolerance` for the program to stop. By default, a systemd unit has its own `TimeoutStopSec=`, which may be unlimited.",
 		Do:     "Unless the program is saving its data, end it, such as with `systemctl kill -s KILL UNIT`. Set `timeouts.stop` to the longest time that a clean stop may take, and for a unit also `restarts: {kill: true}`; srrd then kills the program itself.",
 	})

@@ -222,6 +222,7 @@ func (v *validator) service(name string) Service {
 		out.OwnTimeout[service.Start] = !v.has(&t.Start)
 		out.OwnTimeout[service.Stop] = !v.has(&t.Stop)
 		out.OwnTimeout[service.Restart] = !v.has(&t.Restart)
+		out.RestartReportsStop = true
 	}
 	if v.byEngine(s) && !v.has(&s.Check.UnknownTimeout) {
 		out.UnknownTimeout = 0

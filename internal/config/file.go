@@ -296,7 +296,7 @@ type RestartsSection struct {
 	Max int `yaml:"max" min:"0" max:"100"`
 	// Time window in which restarts are counted.
 	Within time.Duration `yaml:"within" min:"1s" max:"24h"`
-	// Whether the restart after a failure kills a [systemd unit](agents.md#systemd-units) that has not stopped within `timeouts.stop`, or 30 s without that key, instead of waiting for its `TimeoutStopSec=`.
+	// Whether a restart kills a [systemd unit](agents.md#systemd-units) that has not stopped within `timeouts.stop`, or 30 s without that key, instead of waiting for its `TimeoutStopSec=`.
 	Kill bool `yaml:"kill"`
 }
 

@@ -59,7 +59,7 @@ func (n *Node) request(i *instance, p service.Primitive, reason service.Reason) 
 		n.mark(i.unit)
 		return true
 	}
-	c := Call{Primitive: p, Timeout: i.spec.Timeout[p], StopTimeout: n.recoveryStopTimeout(i, p), Reason: reason}
+	c := Call{Primitive: p, Timeout: i.spec.Timeout[p], StopTimeout: n.restartStopTimeout(i, p), Reason: reason}
 	if p == service.Stop {
 		c.JobTimeout = n.jobTimeout(i)
 		c.EndsJob = i.isStoppedByOperator()
@@ -68,11 +68,10 @@ func (n *Node) request(i *instance, p service.Primitive, reason service.Reason) 
 	return false
 }
 
-// recoveryStopTimeout returns after which time a recovery kills the program; 0: never. That needs restarts.kill, since a
+// restartStopTimeout returns after which time a restart kills the program; 0: never. That needs restarts.kill, since a
 // program whose check fails may still be saving its data.
-func (n *Node) recoveryStopTimeout(i *instance, p service.Primitive) time.Duration {
-	isRecovery := p == service.Restart && i.restart.needed
-	if !isRecovery || !i.spec.RestartKills {
+func (n *Node) restartStopTimeout(i *instance, p service.Primitive) time.Duration {
+	if p != service.Restart || !i.spec.RestartKills {
 		return 0
 	}
 	return i.spec.Timeout[service.Stop] + n.allowance(service.Stop)

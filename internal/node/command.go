@@ -263,6 +263,9 @@ func (n *Node) nodeVerb(c Command) (string, error) {
 			n.admin.evacuates = true
 			n.markAll()
 		}
+		if c.Accepts {
+			return "the services of this node move to other nodes or stop, then srrd exits", nil
+		}
 		return "the services of this node move to other nodes, then srrd exits", nil
 	case Detach:
 		n.admin.flags |= medium.Detached

@@ -22,8 +22,7 @@ func (i *instance) stopAfterFailedCheck() (_ service.Primitive, stops bool) {
 		return service.Stop, checkFailed && i.stopping.called && !i.stopping.stopped && !i.stopping.released
 	}
 	// The `restart` of a script does not tell when its stop has ended, and is always bounded.
-	isUnit := i.spec.OwnTimeout[service.Restart] || i.spec.OwnTimeout[service.Stop]
-	return service.Restart, isUnit && i.recoversFromCheck() && i.call.id != 0 && !i.restart.stopped
+	return service.Restart, i.spec.RestartReportsStop && i.recoversFromCheck() && i.call.id != 0 && !i.restart.stopped
 }
 
 // recoversFromCheck reports whether the instance is to be stopped or restarted because its check has failed.

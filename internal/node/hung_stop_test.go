@@ -25,7 +25,7 @@ func TestHungStopRaisesAnAlarm(t *testing.T) {
 		w, out := serving(func(s *service.Spec) {
 			s.Release = service.ReleaseVerified
 			s.Restarts = c.restarts
-			s.OwnTimeout[service.Restart] = true
+			s.RestartReportsStop = true
 			s.Timeout[service.Restart] = time.Hour
 		})
 		w.commands("behave n1 web restart hang; behave n1 web stop hang;" + c.commands)
@@ -36,7 +36,7 @@ func TestHungStopRaisesAnAlarm(t *testing.T) {
 	}
 }
 
-func TestOnlyRestartsKillLimitsTheStopOfARecovery(t *testing.T) {
+func TestOnlyRestartsKillLimitsTheStopOfARestart(t *testing.T) {
 	const stopTimeout = 7 * time.Second
 	for _, c := range []struct {
 		kills   bool
@@ -45,7 +45,8 @@ func TestOnlyRestartsKillLimitsTheStopOfARecovery(t *testing.T) {
 	}{
 		{false, "check n1 web down", 0},
 		{true, "check n1 web down", stopTimeout},
-		{true, "do n1 restart web", 0},
+		{false, "do n1 restart web", 0},
+		{true, "do n1 restart web", stopTimeout},
 	} {
 		w, out := serving(func(s *service.Spec) {
 			s.Restarts = 1

@@ -346,7 +346,7 @@ func (n *Node) restarted(i *instance, r service.Result) {
 	}
 	i.check.health, i.check.unknownAt = service.Unknown, n.now.Boot
 	if wasRecovering {
-		n.emitCall(i, service.Restarted, "")
+		n.emitCall(i, service.Restarted, r.Text)
 	}
 }
 

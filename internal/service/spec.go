@@ -30,6 +30,8 @@ type Spec struct {
 	Timeout [NumPrimitives]time.Duration
 	// OwnTimeout is set if the agent enforces its own timeout in place of Timeout, as systemd does for a unit.
 	OwnTimeout [NumPrimitives]bool
+	// RestartReportsStop is set if the agent tells when a restart has ended the former processes, as that of a unit does.
+	RestartReportsStop bool
 	Checking
 	Recovery
 	Handover
@@ -81,7 +83,7 @@ type StandbyCheck struct {
 type Recovery struct {
 	Restarts       int // recoveries in place within RestartWindow before the instance fails
 	RestartWindow  time.Duration
-	RestartKills   bool          // the stop timeout also limits the stop within a recovery of a systemd unit
+	RestartKills   bool          // the stop timeout also limits the stop within a restart of a systemd unit
 	FailureTimeout time.Duration // first time-out of a failure; doubles up to FailureMax
 	FailureMax     time.Duration
 	// PublishEvery is the period at which `publish` repairs the external entry; 0: it is called only on events.

@@ -21,6 +21,8 @@ const (
 	awaitEvery = 100 * time.Millisecond // for members that are stopping
 )
 
+const killedText = "killed: it did not exit by itself"
+
 type jobMethod func(c *sd.Conn, ctx context.Context, unit, mode string, done chan<- string) (int, error)
 
 // job queues a job for the unit and waits for its end. A retry joins the first job if that still runs, and is a no-op
@@ -140,7 +142,7 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 		gone = a.Kill(ctx)
 		m = a.membersOr(ctx, m)
 		if gone && (late || res.Outcome == service.OK) {
-			res = service.Result{Text: "killed: it did not exit by itself"}
+			res = service.Result{Text: killedText}
 		}
 	}
 	a.noteFailedCleanups(ctx, m, req.ByAddress)

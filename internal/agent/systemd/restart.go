@@ -4,6 +4,7 @@ import (
 	"context"
 	"path"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -18,7 +19,8 @@ import (
 func (a *Agent) restart(ctx context.Context, before members, req agent.Request) service.Result {
 	socket := before[0]
 	listeners := before.socketServices()
-	go a.superviseStop(ctx, append(before.program(), listeners...), req)
+	var hasKilled atomic.Bool
+	go a.superviseStop(ctx, append(before.program(), listeners...), req, &hasKilled)
 	if len(listeners) > 0 && !slices.Contains(socket.parts, listeners[0].id) { // a socket does not start beside its service
 		a.requestStop(ctx, members{socket})
 		a.requestStop(ctx, listeners)
@@ -33,7 +35,11 @@ func (a *Agent) restart(ctx context.Context, before members, req agent.Request) 
 			result, err = a.runJob(ctx, (*sd.Conn).StartUnitContext)
 		}
 	}
-	return a.jobResult(ctx, result, err)
+	res := a.jobResult(ctx, result, err)
+	if res.Outcome == service.OK && hasKilled.Load() {
+		res.Text = killedText
+	}
+	return res
 }
 
 func (s state) hasNoJob() bool { return s.job == 0 }
@@ -63,7 +69,7 @@ const stoppedPoll = 250 * time.Millisecond
 
 // superviseStop tells the caller of a restart when no unit is left in the invocation that it had before. After the
 // stop timeout it kills those that are still stopping, and systemd goes on with their start.
-func (a *Agent) superviseStop(ctx context.Context, before members, req agent.Request) {
+func (a *Agent) superviseStop(ctx context.Context, before members, req agent.Request, hasKilled *atomic.Bool) {
 	began := time.Now()
 	killed := map[string]bool{} // once each, so that ExecStopPost= can clean up
 	hasStopped := func(old state) bool {
@@ -76,6 +82,7 @@ func (a *Agent) superviseStop(ctx context.Context, before members, req agent.Req
 		}
 		isOverdue := req.StopTimeout != 0 && time.Since(began) >= req.StopTimeout
 		if isOverdue && s.active == "deactivating" && !killed[s.id] {
+			hasKilled.Store(true) // first, since the restart may end before the response arrives
 			err = a.bus.query(ctx, func(conn *sd.Conn) error {
 				return conn.KillUnitWithTarget(ctx, s.id, sd.All, int32(syscall.SIGKILL))
 			})

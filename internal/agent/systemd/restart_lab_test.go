@@ -19,8 +19,12 @@ func TestStopTimeoutEndsAHangInARestart(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), b.timeout)
 	defer cancel()
 	req := agent.Request{Primitive: service.Restart, Timeout: b.timeout, OwnTimeout: true, StopTimeout: time.Millisecond}
-	if res := a.Call(ctx, req); res.Outcome != service.OK {
+	res := a.Call(ctx, req)
+	if res.Outcome != service.OK {
 		t.Errorf("the restart: %+v, want it to kill the program and succeed", res)
+	}
+	if res.Text != killedText {
+		t.Errorf("the restart says %q, want it to report the kill", res.Text)
 	}
 }
 

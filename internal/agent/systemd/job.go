@@ -125,7 +125,7 @@ func (a *Agent) stop(ctx, limit context.Context, req agent.Request) service.Resu
 	res := a.job(limit, (*sd.Conn).StopUnitContext)
 	a.awaitMembers(limit)
 	if limit.Err() != nil && !req.KillsTriggered {
-		a.awaitSpared(ctx, before)
+		res = a.awaitSpared(ctx, before, res)
 	}
 	if ctx.Err() != nil {
 		return cannotRun(errors.New("cancelled"))

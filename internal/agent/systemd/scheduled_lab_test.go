@@ -62,6 +62,16 @@ func TestServiceOfASocketKeepsItsStopTimeout(t *testing.T) {
 	}
 }
 
+func TestStopOfASocketOutlastsAStopOfItsService(t *testing.T) {
+	b := newBench(t)
+	socket, program := b.listening("stopping", false, sleeps, "ExecStop=sleep 3")
+	systemctl(t, "stop", "--no-block", program.unit) // as in a recovery that has been given up
+	res := socket.Call(t.Context(), agent.Request{Primitive: service.Stop, Timeout: time.Second})
+	if res.Outcome != service.OK {
+		t.Errorf("%+v, want the stop to succeed", res)
+	}
+}
+
 func TestServiceOfASocketKeepsItsKillMode(t *testing.T) {
 	b := newBench(t)
 	for name, isStrict := range map[string]bool{"sessions": false, "strict-sessions": true} {

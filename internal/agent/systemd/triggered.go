@@ -3,6 +3,11 @@ package systemd
 import (
 	"context"
 	"slices"
+
+	sd "github.com/coreos/go-systemd/v22/dbus"
+
+	"srr/internal/base/clock"
+	"srr/internal/service"
 )
 
 // A unit that a socket, timer or path unit merely triggers would outlive its trigger in systemd. srrd stops it, but unless
@@ -38,9 +43,16 @@ func (a *Agent) running(m members) members {
 	})
 }
 
-// awaitSpared gives the spared members the rest of their own stop timeouts.
-func (a *Agent) awaitSpared(ctx context.Context, m members) {
+// awaitSpared gives the spared members the rest of their own stop timeouts. It takes and returns the result of the
+// configured unit's stop job, which systemd may have queued behind theirs.
+func (a *Agent) awaitSpared(ctx context.Context, m members, res service.Result) service.Result {
 	spared := a.spared(m)
 	a.requestStop(ctx, spared)
 	a.awaitAll(ctx, spared, state.hasNoJob)
+	if len(spared) == 0 || res.Outcome == service.OK {
+		return res
+	}
+	ctx, cancel := clock.WithTimeout(ctx, a.bus.allow(killGrace))
+	defer cancel()
+	return a.job(ctx, (*sd.Conn).StopUnitContext)
 }

@@ -8,7 +8,7 @@ import (
 
 // TestFixedFaults plays the schedules of faults that have been fixed, and that the seeds of CI may not draw.
 func TestFixedFaults(t *testing.T) {
-	for name, s := range map[string]Schedule{
+	playFixed(t, map[string]Schedule{
 		"no hook runs for an address that returns after a stall": {
 			Features: Features{Hooks: true},
 			Steps:    []string{"stall-all n1", "wait 26s"},
@@ -201,6 +201,12 @@ func TestFixedFaults(t *testing.T) {
 			Features: Features{Voters: ThreeServers, NoGateway: true, Groups: true, Hooks: true, Tolerance: 3 * time.Second},
 			Steps:    []string{"dead-port !web", "wait 600ms", "kill-all @web", "wait 34s", "repair dead-port", "wait 10s"},
 		},
+		"the timeline may miss a lost route of a holder in a split brain": {
+			Features: Features{
+				Voters: StorageWitness, Routed: true, RoutingCheck: true, Preferred: true, Fencing: true, Tolerance: 5 * time.Second,
+			},
+			Steps: []string{"block-peers @db", "wait 41s", "no-default-route @db", "wait 41s"},
+		},
 		"stalled servers need not agree on the severity": {
 			Features: Features{Proxy: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"wait 5s", "short-outage @proxy", "wait 4.9s", "stall-all @proxy", "wait 20s"},
@@ -211,7 +217,12 @@ func TestFixedFaults(t *testing.T) {
 			},
 			Steps: []string{"management-down @web", "wait 50s", "srrd-dead @db", "wait 15s"},
 		},
-	} {
+	})
+}
+
+// playFixed plays named schedules, in which no rule may be violated.
+func playFixed(t *testing.T, schedules map[string]Schedule) {
+	for name, s := range schedules {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, s) })
 	}
 }

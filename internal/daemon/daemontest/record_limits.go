@@ -1,0 +1,86 @@
+package daemontest
+
+import (
+	"time"
+
+	"srr/internal/api"
+)
+
+// recordLimit lets a recorded duration be shorter or longer than the client's.
+type recordLimit struct {
+	*limit
+	shorter, longer time.Duration
+	kind            string // of the events to which it applies; empty: all
+}
+
+const anyLength = testTimeout
+
+// pathFaults are the verbs that only probes may notice.
+var pathFaults = []string{
+	"link-down", "dead-port", "short-outage", "switch-reboot", "session-down", "no-default-route", "gateway-down",
+	"short-pause", "reboot", "stall-all",
+}
+
+var recordLimits = []*recordLimit{
+	{limit: beyondGateway, shorter: anyLength, longer: anyLength},
+	{shorter: anyLength, limit: &limit{
+		citation: lastServer.citation,
+		holds: func(j *judge, o *observed) bool {
+			began := o.outages.of(j.site.observableClient()).began
+			hasWatched := func(m *member) bool { return !j.hosts[m].down.heldWithin(time.Since(began)) }
+			return o.isDown() && j.anyServer(func(m *member) bool { return j.runsAlone(o, m) && !j.anyOther(m, hasWatched) })
+		},
+	}},
+	{shorter: anyLength, limit: &limit{ // the other side probes its own instance
+		citation: twoSides.citation,
+		holds: func(j *judge, o *observed) bool {
+			hasNoRoute := func(m *member) bool { return j.runsAlone(o, m) && j.hasNoRoute(m) }
+			return o.isDown() && twoSides.holds(j, o) && j.anyServer(hasNoRoute)
+		},
+	}},
+	{limit: unprobedDoubt, shorter: anyLength},
+	{limit: falseEvidence, longer: anyLength},
+	{longer: anyLength, kind: api.EventFailover, limit: &limit{
+		citation: citation{"monitoring.md", "A node that takes over counts the former one as down from its last heartbeat"},
+		holds: func(j *judge, o *observed) bool {
+			holder := j.server(o.service, j.site.observableClient())
+			isApart := func(m *member) bool { return j.isUp(m) && j.contact(m, holder).unheard.holds }
+			return holder != nil && j.anyOther(holder, isApart)
+		},
+	}},
+	{shorter: anyLength, limit: &limit{
+		citation: citation{"monitoring.md", "A service that a command or a key has stopped has none"},
+		holds:    func(_ *judge, o *observed) bool { return len(o.stoppedOn) > 0 },
+	}},
+	{shorter: anyLength, limit: &limit{
+		citation: citation{"monitoring.md", "A renamed service counts as a new one"},
+		holds: func(j *judge, o *observed) bool {
+			return j.anyStep(func(s *step) bool { return s.is("rename") && s.concerns(o) && (o.outdated || s.isOutstanding()) })
+		},
+	}},
+	{shorter: anyLength, limit: &limit{
+		citation: citation{"monitoring.md", "An outage begins at the last sign of service: a heartbeat"},
+		holds:    (*judge).wasLostBeforeCheck,
+	}},
+	{shorter: probeInterval, longer: 2 * probeInterval, limit: &limit{
+		citation: citation{"monitoring.md", "Its duration is exact to the interval of that sign"},
+		holds:    during(pathFaults...),
+	}},
+	{shorter: anyLength, limit: &limit{
+		citation: citation{"monitoring.md", "it counts from the detection"},
+		holds: func(j *judge, o *observed) bool {
+			isUnprobed := func(s *step) bool {
+				return s.is(pathFaults...) && s.isOutstanding() && o.runsOn(s.node.Host) && !j.anyOther(s.node, j.canProbe)
+			}
+			return during("stall-all", "switch-reboot")(j, o) || j.site.Routed && j.anyStep(isUnprobed)
+		},
+	}},
+}
+
+// wasLostBeforeCheck reports whether a server has just been lost, before its check could find a failure of the program.
+func (j *judge) wasLostBeforeCheck(o *observed) bool {
+	return j.anyStep(func(s *step) bool {
+		isUndetected := s.is("hang", "wrong") && s.concerns(o) && time.Since(s.beganAt) < s.detection(j.site.Features)
+		return isUndetected && (!j.isUp(s.node) || j.hosts[s.node].isolated.holds)
+	})
+}

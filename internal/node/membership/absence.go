@@ -51,7 +51,7 @@ func (v *View) dropRecord(p *Node, name string) {
 	fresh := v.recordIsCurrent(p, name)
 	leaving := (p.Flags.Has(medium.NodeLeaving) || b.Flags.Has(medium.Leaving)) && fresh
 	a := v.absenceOf(p, r)
-	if v.now < p.UpSince+lateBy { // the record may be stale, and the node detached since
+	if v.mayHaveMissedDetach(p, name) {
 		a.deadAfter = v.Silence(b.DeadAfter)
 	}
 	a.watched, a.held = fresh, b.Holds() && v.Routed(p.ID) && p.Of(name).receivedAt >= p.UpSince
@@ -90,6 +90,13 @@ func (v *View) dropEarly(p *Node, name string) {
 // records briefly after it rejoins.
 func (v *View) recordIsCurrent(p *Node, name string) bool {
 	return v.isCurrent(p) && p.Of(name).receivedAt >= p.UpSince
+}
+
+// mayHaveMissedDetach reports whether a node may have detached after its last known record of a service. OSPF can deliver
+// a stale record from another router's database, but a peer's stream begins with the current ones.
+func (v *View) mayHaveMissedDetach(p *Node, name string) bool {
+	isFromNewStream := v.Direct && p.Of(name).receivedAt >= p.UpSince
+	return v.now < p.UpSince+lateBy && !isFromNewStream
 }
 
 // isCurrent reports whether a node has been reachable for long enough that its latest records have arrived.

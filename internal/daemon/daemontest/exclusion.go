@@ -13,9 +13,11 @@ import (
 // checkExclusion judges a start. No member of the group of a strict service may then run on another host.
 func (j *judge) checkExclusion(o *observed, start platformtest.Event) {
 	for _, other := range o.programs {
-		// Until a change to strict has succeeded, a partition can hide the instance without a lease.
+		// Until a change to strict has succeeded, and once a change from strict has begun, a partition can hide an instance.
 		isApart := j.contact(j.site.member(start.Host.Name), j.site.member(other.Host.Name)).apart.heldWithin(reconnectTime)
-		mustBeAlone := o.exclusive || other.Guarded || start.Guarded && !isApart
+		isNoLongerStrict := !o.strict && !start.Guarded
+		mustAwaitLease := other.Guarded && !(isApart && isNoLongerStrict)
+		mustBeAlone := o.exclusive || mustAwaitLease || start.Guarded && !isApart
 		if mustBeAlone && other.Host != start.Host {
 			const format = "%s starts on %s while %s runs on %s, want one host"
 			j.violate(RunsTwice, o.id, fmt.Sprintf(format, start.Service, start.Host.Name, other.Service, other.Host.Name))

@@ -122,6 +122,12 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 	if outage := o.outages.of(j.site.clients[0]); s.is("session-down") && s.lastedUntil(outage.began) {
 		at = latest(at, outage.began)
 	}
+	for _, repaired := range j.steps { // A standby probes once its route is usable again.
+		isOfOnlyStandby := repaired.is("no-default-route") && repaired.node != s.node && len(j.site.servers) == 2
+		if isOfOnlyStandby && !repaired.isOutstanding() && s.lastedUntil(repaired.repairedAt) {
+			at = latest(at, repaired.repairedAt.Add(pathRepair))
+		}
+	}
 	for _, start := range o.programs {
 		if start.Host == s.node.Host && s.lastedUntil(start.At) {
 			at = latest(at, start.At.Add(j.stopAndStart(o, start.At)))

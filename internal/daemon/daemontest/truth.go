@@ -145,6 +145,7 @@ func (j *judge) mayHaveFailed(o *observed, m *member) bool {
 		causesFailure := s.is(illnesses...) || s.is("stop-fails", "session-down", "filter-pings")
 		isDoubt := j.site.Routed && !j.site.RoutingCheck && s.is(routedDoubts...)
 		hasFailedTrial := isDoubt && o.plannedAt.After(s.beganAt)
-		return (causesFailure || hasFailedTrial) && s.concerns(o) && s.hits(m) && s.sawOutage[o] && s.lastedUntil(j.recoveredAt)
+		hasHadEffect := s.sawOutage[o] || s.is(illnesses...) && slices.Contains(s.active, o) // also beside another instance
+		return (causesFailure || hasFailedTrial) && s.concerns(o) && s.hits(m) && hasHadEffect && s.lastedUntil(j.recoveredAt)
 	})
 }

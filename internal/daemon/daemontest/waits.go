@@ -76,6 +76,28 @@ var waitsForNodes = []*wait{
 		lingers: joinTime,
 	},
 	{
+		citation: citation{"placement.md", "`dead-after: 0` is the default with `release: verified`"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			wasStrictThere := func(s *step) bool {
+				return s.is("edit-exclusion") && s.concerns(o) && j.anyOther(m, func(other *member) bool {
+					return j.isSilentHolder(o, m, other) && s.lastedUntil(j.hosts[other].silent.began)
+				})
+			}
+			return !o.strict && j.anyStep(wasStrictThere)
+		},
+		lingers: joinTime,
+	},
+	{
+		citation: citation{"timers.md", "A repaired default route, gateway or `routing.check` is usable again"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			mayRankFirst := func(other *member) bool {
+				hasJustReturned := !j.hasFault(other, "short-outage") && j.had(o, other, pathRepair, "short-outage")
+				return hasJustReturned && !o.ran.of(other).heldWithin(pathRepair) && j.isUp(other)
+			}
+			return j.site.RoutingCheck && j.anyOther(m, mayRankFirst)
+		},
+	},
+	{
 		citation: citation{"timers.md", "1 min; the takeover follows 2 s later"},
 		holds: func(j *judge, o *observed, m *member) bool {
 			return !o.strict && j.anyOther(m, func(other *member) bool {

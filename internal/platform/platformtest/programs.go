@@ -139,7 +139,27 @@ func (p *Process) openAgent(s *kinds.Spec, h *kinds.Host) (agent.Agent, error) {
 	return &programAgent{process: p, service: s.Service, definition: s.String()}, nil
 }
 
+// Call repeats a check that has timed out in a pause. A real srrd does that itself, but it notices a pause by a late
+// timer, and no timer is late here.
 func (a *programAgent) Call(ctx context.Context, req agent.Request) service.Result {
+	began := time.Now()
+	result := a.attempt(ctx, req)
+	isLateCheck := req.Primitive == service.Check && result.Outcome == service.TimedOut
+	if !isLateCheck || !a.process.wasPausedSince(began) {
+		return result
+	}
+	if err := a.process.sleep(ctx, 0); err != nil {
+		return process.CannotRun(err)
+	}
+	return a.attempt(ctx, req)
+}
+
+func (p *Process) wasPausedSince(t time.Time) bool {
+	defer p.lock()()
+	return p.kernel.resumeAt.After(t)
+}
+
+func (a *programAgent) attempt(ctx context.Context, req agent.Request) service.Result {
 	limited, cancel := context.WithTimeout(ctx, req.Timeout)
 	defer cancel()
 	err := a.process.run(limited, a.service+" "+req.Primitive.String())

@@ -126,6 +126,9 @@ func (j *judge) checkArrival(o *observed, at *member) {
 	if o.isGivenUpFor("a restart", "a change", "the end of its lease") && at == h.from { // A failback is still to come.
 		delete(o.spent, reasonKey{reason: failback, server: at})
 	}
+	if o.isGivenUpFor("a restart") && o.outdated { // The change has not reached that server yet.
+		delete(o.spent, reasonKey{reason: changedDefinition, server: at})
+	}
 	if h == nil || h.reason.target == nil || !h.isSoleReason || !j.isAsPlanned(o) {
 		return
 	}

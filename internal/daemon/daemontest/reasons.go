@@ -170,14 +170,16 @@ var reasons = []*reason{
 		isPlanned: true,
 		target:    inPlace,
 	},
-	{
-		name:      "a change",
-		citation:  citation{"operating.md", "The active node then restarts the service once"},
-		holds:     func(_ *judge, o *observed, _ *member) bool { return o.outdated },
-		isPlanned: true,
-		target:    inPlace,
-	},
+	changedDefinition,
 	failback,
+}
+
+var changedDefinition = &reason{
+	name:      "a change",
+	citation:  citation{"operating.md", "The active node then restarts the service once"},
+	holds:     func(_ *judge, o *observed, _ *member) bool { return o.outdated },
+	isPlanned: true,
+	target:    inPlace,
 }
 
 var failback = &reason{

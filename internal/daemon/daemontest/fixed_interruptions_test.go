@@ -15,5 +15,12 @@ func TestFixedFaultsOfInterruptions(t *testing.T) {
 			Features: Features{Voters: ThreeServers, Shared: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"after 2.35s restart @web web", "edit !web web", "wait 20s"},
 		},
+		"a holder without its gateway waits for the bid of a peer that fails meanwhile": {
+			Features: Features{
+				Voters: StorageWitness, Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true,
+				ShortLease: true,
+			},
+			Steps: []string{"management-down @db", "wait 800ms", "reboot !db", "wait 100ms", "repair management-down", "wait 26s"},
+		},
 	})
 }

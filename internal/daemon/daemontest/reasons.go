@@ -45,6 +45,11 @@ var reasons = []*reason{
 		},
 	},
 	{
+		name:     "a peer that has failed in the race",
+		citation: citation{"strict.md", "A server fails while the two are bidding. | The other one may have to wait for its return"},
+		holds:    func(j *judge, o *observed, m *member) bool { return o.strict && j.awaitsFailedBidder(m) },
+	},
+	{
 		name:     "a late change to strict",
 		citation: citation{"operating.md", "can still run twice in a partition until that restart"},
 		holds: func(_ *judge, o *observed, m *member) bool {
@@ -208,4 +213,18 @@ func (j *judge) hasLostLease(m *member) bool {
 	letsPeerBid := j.hosts[m].worseOff.heldWithin(reconnectTime) || hasSoleDoubt
 	isLosingRace := isApart && j.race.winner == nil && letsPeerBid
 	return hasLostRace || isLosingRace || j.hosts[m].lapsed.heldWithin(reconnectTime)
+}
+
+// awaitsFailedBidder reports whether a server without its gateway has left the race for the storage witness to a peer
+// that still had its own, and that has just failed.
+func (j *judge) awaitsFailedBidder(m *member) bool {
+	if j.site.Voters != StorageWitness || j.race.winner != nil {
+		return false
+	}
+	other := j.site.otherServer(m)
+	apart := j.contact(m, other).noRoute
+	peer := j.hosts[other]
+	hasFailedInRace := peer.down.began.After(apart.began) && time.Since(peer.down.began) < leaseLength(j.site.Features)
+	wasBetterOff := j.hasLostGateway(m) && peer.noGateway.began.After(apart.began)
+	return apart.hasCounted(leaseLapse(j.site.Features)) && hasFailedInRace && wasBetterOff
 }

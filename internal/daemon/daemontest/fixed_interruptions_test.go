@@ -22,5 +22,12 @@ func TestFixedFaultsOfInterruptions(t *testing.T) {
 			},
 			Steps: []string{"management-down @db", "wait 800ms", "reboot !db", "wait 100ms", "repair management-down", "wait 26s"},
 		},
+		"a new srrd does not adopt a service whose address has long been withdrawn": {
+			Features: Features{Voters: ThreeServers, NoGateway: true, Tolerance: 3 * time.Second},
+			Steps: []string{
+				"block-peers @web", "wait 300ms", "switch-reboot !web", "wait 4.9s", "repair block-peers", "wait 700ms",
+				"kill @web", "wait 35s",
+			},
+		},
 	})
 }

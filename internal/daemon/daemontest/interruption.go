@@ -37,6 +37,7 @@ func (j *judge) checkLoss(o *observed, e platformtest.Event) {
 	case e.Detail == platformtest.ByCrash, e.Detail == platformtest.ByPowerCut:
 		o.holder = nil
 	case hasExpired, isUnreached: // The program still works.
+		o.withdrawnAt = e.At
 	default:
 		j.interrupt(o, e.String())
 	}

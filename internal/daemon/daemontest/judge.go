@@ -55,6 +55,8 @@ type observed struct {
 	ran       periods[*member]
 	reachedAt time.Time
 	outages   periods[*serviceClient]
+	// withdrawnAt is when the holder has last lost the address, and kept the program.
+	withdrawnAt time.Time
 	// handover is the interruption in progress; nil: there is none, or SRR has not caused it.
 	handover  *handover
 	plannedAt time.Time          // of the last planned one

@@ -95,8 +95,12 @@ var reasons = []*reason{
 	{
 		name:     "an expired address",
 		citation: citation{"placement.md", "which adopts them if their addresses have not expired"},
-		holds: func(j *judge, _ *observed, m *member) bool {
-			return j.hosts[m].down.hasCounted(addressExpiry(j.site.Features) - renewalInterval)
+		holds: func(j *judge, o *observed, m *member) bool {
+			down := j.hosts[m].down
+			lifetime := addressExpiry(j.site.Features) - renewalInterval
+			isWithdrawn := o.withdrawnAt.After(o.reachedAt) && !m.Host.Announces(o.address)
+			wasNotRenewed := isWithdrawn && down.last.Sub(o.withdrawnAt) >= lifetime
+			return down.hasCounted(lifetime) || down.heldWithin(reconnectTime) && wasNotRenewed
 		},
 	},
 	{

@@ -29,5 +29,9 @@ func TestFixedFaultsOfInterruptions(t *testing.T) {
 				"kill @web", "wait 35s",
 			},
 		},
+		"a standby whose port was briefly dead does not displace the holder": {
+			Features: Features{ManagementGateway: true, Tolerance: 3 * time.Second},
+			Steps:    []string{"dead-port !web", "wait 7.2s", "repair dead-port", "wait 10s"},
+		},
 	})
 }

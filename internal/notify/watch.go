@@ -93,6 +93,7 @@ type subject struct {
 	worst    api.Problem   // of the current level; if that is fine, the previous one
 	outage   string        // the text of its failure, if that was an outage whose end has not been reported
 	isRepeat bool          // that outage was reported before this srrd started
+	hasPaged bool          // this node has sent the failure
 }
 
 // draft is a notice before those that are alike are merged.
@@ -133,13 +134,17 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 		if w.due(x) > now {
 			continue
 		}
+		speaks := k.own || w.speaker == s.RouterID
+		owesReturn := x.hasPaged && x.outage != "" // the present speaker may never have counted that outage as reported
 		for _, n := range x.report(incidents()) {
-			if k.own || w.speaker == s.RouterID {
+			isOwed := owesReturn && n.Event == Return
+			if speaks || isOwed {
 				out = append(out, n)
 			} else {
 				w.unsure = append(w.unsure, unsure{n, now})
 			}
 		}
+		x.hasPaged = speaks && x.reported == failed
 	}
 	return condense(out)
 }

@@ -1,0 +1,18 @@
+package daemontest
+
+import (
+	"testing"
+	"time"
+)
+
+// TestFixedFaultsOfReports is TestFixedFaults for the status, the notices and the hooks.
+func TestFixedFaultsOfReports(t *testing.T) {
+	playFixed(t, map[string]Schedule{
+		"the end of an outage is reported although the new speaker has held its failure back": {
+			Features: Features{
+				Voters: StorageWitness, Routed: true, Redundant: true, Preferred: true, Shared: true, Tolerance: 5 * time.Second,
+			},
+			Steps: []string{"power-off n1", "wait 10s", "reboot n2", "repair power-off", "wait 45s"},
+		},
+	})
+}

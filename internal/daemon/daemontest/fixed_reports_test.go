@@ -14,5 +14,11 @@ func TestFixedFaultsOfReports(t *testing.T) {
 			},
 			Steps: []string{"power-off n1", "wait 10s", "reboot n2", "repair power-off", "wait 45s"},
 		},
+		"hooks follow a rename whose command has lost its connection": {
+			Features: Features{
+				Voters: StorageWitness, Redundant: true, StopTime: true, Shared: true, Hooks: true, Tolerance: 3 * time.Second,
+			},
+			Steps: []string{"after 1.2s upgrade n1", "rename n1 web", "wait 10s"},
+		},
 	})
 }

@@ -3,6 +3,7 @@ package daemontest
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	"srr/internal/notify/hooks"
 	"srr/internal/platform/platformtest"
@@ -62,9 +63,19 @@ func (j *judge) checkHooksAtRest() {
 	defer j.lock()()
 	for key, h := range j.hooks {
 		o := j.services[idOf(key.service)]
-		announces := key.service == o.name && key.host.Announces(o.address)
+		announces := key.service == o.startedName() && key.host.Announces(o.address)
 		if isMaster := h.last == hooks.Master; isMaster != announces {
 			j.violate(WrongHook, o.id, fmt.Sprintf("the last hook on %s was %s, want master only with the address", key.host.Name, h.last))
 		}
 	}
+}
+
+// startedName is the name under which the service was last started. A rename may succeed although its command has failed.
+func (o *observed) startedName() string {
+	for _, start := range slices.Backward(o.starts) {
+		if start.Service != o.dependency() {
+			return start.Service
+		}
+	}
+	return o.name
 }

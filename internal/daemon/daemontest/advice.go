@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"srr/internal/alarm"
 	"srr/internal/api"
 	"srr/internal/status/diagnosis"
 )
@@ -56,6 +57,7 @@ func (p *player) obey(m *member) {
 	problems := diagnosis.Problems(&s)
 	at := slices.IndexFunc(problems, func(problem api.Problem) bool { return problem.Action != nil })
 	if at < 0 {
+		p.forgetRoute(&s, problems)
 		return
 	}
 	action := problems[at].Action
@@ -76,4 +78,21 @@ func (p *player) obey(m *member) {
 		output, code = m.Srrctl(append(args, "--yes")...)
 	}
 	p.logf("exit code %d: %s", code, strings.TrimSpace(output))
+}
+
+// forgetRoute follows docs/alarms.md#gateway: "If you have removed the route from all nodes on purpose, `systemctl restart
+// srrd` ends the warning."
+func (p *player) forgetRoute(s *api.Snapshot, problems []api.Problem) {
+	at := slices.IndexFunc(problems, func(problem api.Problem) bool { return problem.Code == alarm.Gateway })
+	if at < 0 || !p.judge.haveAllLostTheirRoutes() {
+		return
+	}
+	p.inject([]string{"upgrade", s.NodeTitle(problems[at].About.RouterID)})
+}
+
+func (j *judge) haveAllLostTheirRoutes() bool {
+	defer j.lock()()
+	return !j.anyServer(func(m *member) bool {
+		return !j.anyStep(func(s *step) bool { return s.is("temporary-route") && s.hits(m) })
+	})
 }

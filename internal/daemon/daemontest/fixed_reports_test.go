@@ -20,5 +20,9 @@ func TestFixedFaultsOfReports(t *testing.T) {
 			},
 			Steps: []string{"after 1.2s upgrade n1", "rename n1 web", "wait 10s"},
 		},
+		"a restart of srrd ends the warning of a route that all servers have lost": {
+			Features: Features{Voters: WitnessHost, Redundant: true, NoGateway: true, Proxy: true, Groups: true, Shared: true},
+			Steps:    []string{"temporary-route @proxy", "wait 31s", "temporary-route !proxy", "wait 10s"},
+		},
 	})
 }

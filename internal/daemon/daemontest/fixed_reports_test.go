@@ -24,5 +24,12 @@ func TestFixedFaultsOfReports(t *testing.T) {
 			Features: Features{Voters: WitnessHost, Redundant: true, NoGateway: true, Proxy: true, Groups: true, Shared: true},
 			Steps:    []string{"temporary-route @proxy", "wait 31s", "temporary-route !proxy", "wait 10s"},
 		},
+		"a failure stands although the other side of a partition resolves its own": {
+			Features: Features{Voters: StorageWitness, ManagementGateway: true, Preferred: true, StopTime: true, Groups: true},
+			Steps: []string{
+				"management-down @web", "wait 600ms", "partial-partition !db", "wait 900ms", "repair partial-partition", "wait 200ms",
+				"dead-port @web", "wait 1s", "repair management-down", "wait 800ms", "reboot @web", "wait 14s",
+			},
+		},
 	})
 }

@@ -2,7 +2,9 @@ package daemontest
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"srr/internal/api"
@@ -92,21 +94,24 @@ func (svc *service) subjects() []string {
 
 func (j *judge) notePage(o *observed, p page) {
 	for _, subject := range o.subjects() {
-		switch {
-		case !p.isAbout(subject), p.Event == notify.Failover:
-		case p.Event == notify.Failure:
+		if !p.isAbout(subject) || p.Event == notify.Failover {
+			continue
+		}
+		prefix := subject + " from " // each side of a partition has its own last notice
+		maps.DeleteFunc(o.paged, func(key string, failure page) bool {
+			return strings.HasPrefix(key, prefix) && j.isSameSide(p, failure)
+		})
+		if p.Event == notify.Failure {
 			j.checkFailure(o, p)
 			o.failures = append(o.failures, p)
-			o.paged[subject] = p
-		case j.isSameSide(p, o.paged[subject]):
-			delete(o.paged, subject)
+			o.paged[prefix+p.node.Host.Name] = p
 		}
 	}
 }
 
 // isSameSide reports whether a notice follows up a failure. The other side of a partition means another problem.
 func (j *judge) isSameSide(p, failure page) bool {
-	if failure.sender == nil || isClosed(failure.sender.process.Killed()) {
+	if isClosed(failure.sender.process.Killed()) {
 		return true
 	}
 	sender := j.site.member(p.node.Host.Name)

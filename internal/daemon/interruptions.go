@@ -53,7 +53,7 @@ func (d *Daemon) openInterruptions(dir string) {
 			return f.Wait(ctx)
 		}
 		if d.view.sequence > 0 {
-			d.saveInterruptions(interruption.Save(d.snapshot.Load()))
+			d.saveInterruptions(d.view.builder.SaveInterruptions(d.snapshot.Load()))
 		}
 		return f.Wait(ctx)
 	})
@@ -67,7 +67,7 @@ func (d *Daemon) saveInterruptionsIfDue() {
 		return
 	}
 	f.comparedAt = now
-	next := interruption.Save(d.snapshot.Load())
+	next := d.view.builder.SaveInterruptions(d.snapshot.Load())
 	if f.savedAt == 0 || now >= f.savedAt+saveServedEvery || f.saved.IsOutdated(next) {
 		f.savedAt = now
 		d.saveInterruptions(next)

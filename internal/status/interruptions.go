@@ -16,6 +16,9 @@ const foreignMoveTimeout = 90 * time.Second
 // Events returns what the last snapshot adds to the journal.
 func (v *View) Events() []api.Event { return v.events }
 
+// SaveInterruptions returns what the next srrd needs to continue the records. It takes the last snapshot.
+func (v *View) SaveInterruptions(s *api.Snapshot) interruption.Saved { return v.interruptions.Save(s) }
+
 // RestoreInterruptions continues the records of the previous srrd. It is called before the first snapshot.
 func (v *View) RestoreInterruptions(saved interruption.Saved, now time.Time) {
 	v.interruptions.Restore(saved, now)

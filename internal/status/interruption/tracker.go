@@ -72,11 +72,13 @@ type Saved struct {
 	Elsewhere []string                    `json:"elsewhere,omitempty"` // those of them that another node ran
 	Open      map[string]api.Interruption `json:"open,omitempty"`
 	ShutDown  bool                        `json:"shut_down,omitempty"` // this node has left the cluster in order
+	// LastSigns has those of Served that may have been down before At, with their last sign of service.
+	LastSigns map[string]time.Time `json:"last_signs,omitempty"`
 }
 
-// Save extracts that from a snapshot.
-func Save(s *api.Snapshot) Saved {
-	saved := Saved{At: s.At, Open: map[string]api.Interruption{}}
+// Save extracts that from the last snapshot.
+func (r *Tracker) Save(s *api.Snapshot) Saved {
+	saved := Saved{At: s.At, Open: map[string]api.Interruption{}, LastSigns: map[string]time.Time{}}
 	if self := s.NodeNamed(s.Node); self != nil {
 		saved.ShutDown = self.Has(api.FlagLeaving)
 	}
@@ -90,9 +92,20 @@ func Save(s *api.Snapshot) Saved {
 			if !svc.On(s.RouterID).Runs() {
 				saved.Elsewhere = append(saved.Elsewhere, svc.Name)
 			}
+			if since := r.unconfirmedSince(svc.Name); !since.IsZero() {
+				saved.LastSigns[svc.Name] = since
+			}
 		}
 	}
 	return saved
+}
+
+// unconfirmedSince returns the last sign of a service that this node has lost sight of; otherwise zero.
+func (r *Tracker) unconfirmedSince(service string) time.Time {
+	if t := r.services[service]; t != nil {
+		return cmp.Or(t.began, t.unknownSince)
+	}
+	return time.Time{}
 }
 
 // IsOutdated reports whether next has other services that are served, or other interruptions. It waits while
@@ -123,7 +136,8 @@ func (r *Tracker) Restore(saved Saved, now time.Time) {
 	}
 	const unobserved = "no running server has seen it served"
 	for _, name := range saved.Served {
-		restore(name, api.Interruption{Began: saved.At, Cause: unobserved, Uncertain: true})
+		began := cmp.Or(saved.LastSigns[name], saved.At)
+		restore(name, api.Interruption{Began: began, Cause: unobserved, Uncertain: true})
 	}
 	for _, name := range saved.Elsewhere {
 		if t := r.services[name]; t != nil {

@@ -1,0 +1,16 @@
+package daemontest
+
+import (
+	"testing"
+	"time"
+)
+
+// TestFixedFaultsOfRecords plays the schedules that have violated the rule WrongRecord.
+func TestFixedFaultsOfRecords(t *testing.T) {
+	playFixed(t, map[string]Schedule{
+		"a reboot keeps the last sign of a service whose holder is silent": {
+			Features: Features{Voters: StorageWitness, Routed: true, RoutingCheck: true, Groups: true, Tolerance: 5 * time.Second},
+			Steps:    []string{"srrd-dead !db", "wait 41s", "reboot @db", "wait 40s"},
+		},
+	})
+}

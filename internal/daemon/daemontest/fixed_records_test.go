@@ -12,5 +12,12 @@ func TestFixedFaultsOfRecords(t *testing.T) {
 			Features: Features{Voters: StorageWitness, Routed: true, RoutingCheck: true, Groups: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"srrd-dead !db", "wait 41s", "reboot @db", "wait 40s"},
 		},
+		"a standby that was paused dates an outage by its first failed probe": {
+			Features: Features{
+				Voters: ThreeServers, Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true,
+				Tolerance: 3 * time.Second,
+			},
+			Steps: []string{"wait 200ms", "pause n1", "wait 600ms", "dead-port @db", "wait 20s"},
+		},
 	})
 }

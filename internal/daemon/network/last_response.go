@@ -1,7 +1,6 @@
 package network
 
 import (
-	"cmp"
 	"time"
 
 	"srr/internal/base/routerid"
@@ -49,7 +48,11 @@ func (o *observed) isOverruled(round medium.ProbeResults) bool {
 func (o *observed) noteAnswer(r roundResult) {
 	round := medium.ProbeResults{Answered: r.up, Silent: r.failed, Proven: o.current.Proven}
 	if round.Lost() != 0 {
-		o.answer = cmp.Or(o.answer, lastAnswer{holder: o.holder, at: o.begunAt})
+		// After a gap in the rounds, as in a stall, the other standby has had no time to fail too.
+		isAfterGap := !o.answer.hasFailedSince && o.isOverruled(round)
+		if isAfterGap || o.answer == (lastAnswer{}) {
+			o.answer = lastAnswer{holder: o.holder, at: o.begunAt}
+		}
 		o.answer.hasFailedSince = true
 		o.answer.wasOverruled = o.answer.wasOverruled || o.isOverruled(round)
 	} else if r.up != (medium.Probes{}) {

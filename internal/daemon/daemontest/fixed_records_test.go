@@ -19,5 +19,9 @@ func TestFixedFaultsOfRecords(t *testing.T) {
 			},
 			Steps: []string{"wait 200ms", "pause n1", "wait 600ms", "dead-port @db", "wait 20s"},
 		},
+		"a holder that is cut off records no outage if the other side has a working instance": {
+			Features: Features{Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true},
+			Steps:    []string{"management-down @web", "wait 20s", "break @web web", "wait 20s"},
+		},
 	})
 }

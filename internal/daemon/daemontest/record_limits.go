@@ -75,6 +75,10 @@ var recordLimits = []*recordLimit{
 			return during("stall-all", "switch-reboot")(j, o) || j.site.Routed && j.anyStep(isUnprobed)
 		},
 	}},
+	{shorter: anyLength, limit: &limit{
+		citation: citation{"monitoring.md", "cut off records an outage only if it finds the service down afterwards"},
+		holds:    (*judge).failsWhileCutOff,
+	}},
 }
 
 // wasLostBeforeCheck reports whether a server has just been lost, before its check could find a failure of the program.
@@ -82,5 +86,14 @@ func (j *judge) wasLostBeforeCheck(o *observed) bool {
 	return j.anyStep(func(s *step) bool {
 		isUndetected := s.is("hang", "wrong") && s.concerns(o) && time.Since(s.beganAt) < s.detection(j.site.Features)
 		return isUndetected && (!j.isUp(s.node) || j.hosts[s.node].isolated.holds)
+	})
+}
+
+// failsWhileCutOff reports whether a failed instance on an isolated server draws the clients from one that works.
+func (j *judge) failsWhileCutOff(o *observed) bool {
+	serves := func(m *member) bool { return j.isUp(m) && m.Host.Announces(o.address) && o.worksOn(m.Host) }
+	return o.isDown() && j.anyServer(func(m *member) bool {
+		hasFailed := m.Host.Announces(o.address) && !o.worksOn(m.Host)
+		return hasFailed && j.hosts[m].isolated.holds && j.anyOther(m, serves)
 	})
 }

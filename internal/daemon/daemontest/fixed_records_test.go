@@ -23,5 +23,12 @@ func TestFixedFaultsOfRecords(t *testing.T) {
 			Features: Features{Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true},
 			Steps:    []string{"management-down @web", "wait 20s", "break @web web", "wait 20s"},
 		},
+		"a server that shuts down in a partition records the outage of its own side": {
+			Features: Features{Routed: true, RoutingCheck: true, Redundant: true, Shared: true, Tolerance: 5 * time.Second},
+			Steps: []string{
+				"block-peers @web", "wait 12s", "stop-srrd n2", "wait 41s", "repair block-peers", "wait 900ms",
+				"srrd-dead n1", "wait 800ms", "repair stop-srrd", "wait 11.7s",
+			},
+		},
 	})
 }

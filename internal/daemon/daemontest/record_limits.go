@@ -79,6 +79,10 @@ var recordLimits = []*recordLimit{
 		citation: citation{"monitoring.md", "cut off records an outage only if it finds the service down afterwards"},
 		holds:    (*judge).failsWhileCutOff,
 	}},
+	{longer: anyLength, kind: api.EventOutageOver, limit: &limit{
+		citation: twoSides.citation,
+		holds:    (*judge).shutsDownApart,
+	}},
 }
 
 // wasLostBeforeCheck reports whether a server has just been lost, before its check could find a failure of the program.
@@ -95,5 +99,14 @@ func (j *judge) failsWhileCutOff(o *observed) bool {
 	return o.isDown() && j.anyServer(func(m *member) bool {
 		hasFailed := m.Host.Announces(o.address) && !o.worksOn(m.Host)
 		return hasFailed && j.hosts[m].isolated.holds && j.anyOther(m, serves)
+	})
+}
+
+// shutsDownApart reports whether a server that shuts down has just stopped its instance, while the other side serves.
+func (j *judge) shutsDownApart(o *observed) bool {
+	holder := j.server(o.service, j.site.observableClient())
+	return holder != nil && j.anyOther(holder, func(m *member) bool {
+		hasJustStopped := o.ran.of(m).heldWithin(overhead) && j.hasFault(m, "stop-srrd")
+		return hasJustStopped && !j.hears(m, holder, 0)
 	})
 }

@@ -30,5 +30,11 @@ func TestFixedFaultsOfRecords(t *testing.T) {
 				"srrd-dead n1", "wait 800ms", "repair stop-srrd", "wait 11.7s",
 			},
 		},
+		"a lost session counts from its detection while a change keeps the standbys from probing": {
+			Features: Features{
+				Voters: ThreeServers, Routed: true, RoutingCheck: true, Preferred: true, Shared: true, Tolerance: 3 * time.Second,
+			},
+			Steps: []string{"session-down @db", "wait 200ms", "edit-exclusion @db db", "wait 20s"},
+		},
 	})
 }

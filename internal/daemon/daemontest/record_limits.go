@@ -76,6 +76,10 @@ var recordLimits = []*recordLimit{
 		},
 	}},
 	{shorter: anyLength, limit: &limit{
+		citation: citation{"monitoring.md", "it counts from the detection"},
+		holds:    (*judge).losesPathDuringChange,
+	}},
+	{shorter: anyLength, limit: &limit{
 		citation: citation{"monitoring.md", "cut off records an outage only if it finds the service down afterwards"},
 		holds:    (*judge).failsWhileCutOff,
 	}},
@@ -108,5 +112,16 @@ func (j *judge) shutsDownApart(o *observed) bool {
 	return holder != nil && j.anyOther(holder, func(m *member) bool {
 		hasJustStopped := o.ran.of(m).heldWithin(overhead) && j.hasFault(m, "stop-srrd")
 		return hasJustStopped && !j.hears(m, holder, 0)
+	})
+}
+
+// losesPathDuringChange reports whether a change has deactivated the standbys before they could probe a lost host route.
+func (j *judge) losesPathDuringChange(o *observed) bool {
+	return j.site.Routed && j.anyStep(func(fault *step) bool {
+		preventsProbes := func(s *step) bool {
+			return s.isChange() && s.concerns(o) && s.isOutstanding() && s.beganAt.Sub(fault.beganAt) < probeInterval
+		}
+		hitsHolder := fault.is(pathFaults...) && fault.isOutstanding() && o.runsOn(fault.node.Host)
+		return hitsHolder && j.anyStep(preventsProbes)
 	})
 }

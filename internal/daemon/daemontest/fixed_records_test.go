@@ -36,5 +36,9 @@ func TestFixedFaultsOfRecords(t *testing.T) {
 			},
 			Steps: []string{"session-down @db", "wait 200ms", "edit-exclusion @db db", "wait 20s"},
 		},
+		"a probe dates a power loss that is shorter than the tolerance": {
+			Features: Features{Voters: ThreeServers, Redundant: true, Tolerance: 5 * time.Second},
+			Steps:    []string{"power-off @db", "wait 2.8s", "repair power-off", "wait 30s"},
+		},
 	})
 }

@@ -1,6 +1,7 @@
 package daemontest
 
 import (
+	"slices"
 	"time"
 
 	"srr/internal/api"
@@ -66,6 +67,10 @@ var recordLimits = []*recordLimit{
 		citation: citation{"monitoring.md", "Its duration is exact to the interval of that sign"},
 		holds:    during(pathFaults...),
 	}},
+	{shorter: probeInterval, longer: probeInterval, limit: &limit{
+		citation: citation{"monitoring.md", "Its duration is exact to the interval of that sign"},
+		holds:    (*judge).hasReturnedUnnoticed,
+	}},
 	{shorter: anyLength, limit: &limit{
 		citation: citation{"monitoring.md", "it counts from the detection"},
 		holds: func(j *judge, o *observed) bool {
@@ -123,5 +128,13 @@ func (j *judge) losesPathDuringChange(o *observed) bool {
 		}
 		hitsHolder := fault.is(pathFaults...) && fault.isOutstanding() && o.runsOn(fault.node.Host)
 		return hitsHolder && j.anyStep(preventsProbes)
+	})
+}
+
+// hasReturnedUnnoticed reports whether a holder has just been powered on again, before it could count as lost.
+func (j *judge) hasReturnedUnnoticed(o *observed) bool {
+	return j.anyStep(func(s *step) bool {
+		hasReturned := s.is("power-off") && !s.isOutstanding() && slices.Contains(s.active, o)
+		return hasReturned && time.Since(s.beganAt) < hostLoss(j.site.Features)
 	})
 }

@@ -40,5 +40,9 @@ func TestFixedFaultsOfRecords(t *testing.T) {
 			Features: Features{Voters: ThreeServers, Redundant: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"power-off @db", "wait 2.8s", "repair power-off", "wait 30s"},
 		},
+		"the probes of a standby count during a short outage of its uplink": {
+			Features: Features{Voters: WitnessHost, Redundant: true, ManagementGateway: true, Tolerance: 5 * time.Second},
+			Steps:    []string{"short-outage !web", "wait 11.5s", "short-outage !web", "wait 11.5s", "short-outage !web", "wait 15s"},
+		},
 	})
 }

@@ -41,6 +41,10 @@ var recordLimits = []*recordLimit{
 	}},
 	{limit: unprobedDoubt, shorter: anyLength},
 	{limit: falseEvidence, longer: anyLength},
+	{longer: anyLength, kind: api.EventOutageOver, limit: &limit{
+		citation: falseEvidence.citation,
+		holds:    (*judge).losesProbesUnnoticed,
+	}},
 	{longer: anyLength, kind: api.EventFailover, limit: &limit{
 		citation: citation{"monitoring.md", "A node that takes over counts the former one as down from its last heartbeat"},
 		holds: func(j *judge, o *observed) bool {
@@ -136,5 +140,13 @@ func (j *judge) hasReturnedUnnoticed(o *observed) bool {
 	return j.anyStep(func(s *step) bool {
 		hasReturned := s.is("power-off") && !s.isOutstanding() && slices.Contains(s.active, o)
 		return hasReturned && time.Since(s.beganAt) < hostLoss(j.site.Features)
+	})
+}
+
+// losesProbesUnnoticed reports whether a standby has had a short outage of a LAN link, which its gateway cannot reveal.
+func (j *judge) losesProbesUnnoticed(o *observed) bool {
+	isGatewayElsewhere := !j.site.Routed && j.site.ManagementGateway
+	return isGatewayElsewhere && j.anyServer(func(m *member) bool {
+		return !o.runsOn(m.Host) && j.had(o, m, pathRepair, "short-outage")
 	})
 }

@@ -31,5 +31,9 @@ func TestFixedFaultsOfReports(t *testing.T) {
 				"dead-port @web", "wait 1s", "repair management-down", "wait 800ms", "reboot @web", "wait 14s",
 			},
 		},
+		"a server on which a service has failed is no standby for a shutdown": {
+			Features: Features{Voters: WitnessHost, Routed: true, Groups: true, Tolerance: 5 * time.Second},
+			Steps:    []string{"break @web web", "wait 20s", "repair break", "stop-srrd @web", "wait 20s"},
+		},
 	})
 }

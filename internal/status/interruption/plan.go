@@ -111,10 +111,11 @@ func (c *causes) isLost(id routerid.ID) bool {
 	return !c.isBlind && n != nil && n.State == api.NodeDown && !n.Has(api.FlagLeaving) && !n.Has(api.FlagDrained)
 }
 
-// hasStandby reports whether any reachable node still offers the service.
+// hasStandby reports whether any reachable node still offers the service, and has not failed to run it.
 func (c *causes) hasStandby(svc *api.Service) bool {
 	return len(svc.Select(func(i *api.Instance) bool {
-		return !isWithdrawn(i) && i.LastKnown.IsZero() && !c.isLeaving(i.RouterID)
+		hasFailed := i.State == service.FailedReleased.String()
+		return !isWithdrawn(i) && !hasFailed && i.LastKnown.IsZero() && !c.isLeaving(i.RouterID)
 	})) > 0
 }
 

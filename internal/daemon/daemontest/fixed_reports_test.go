@@ -35,5 +35,9 @@ func TestFixedFaultsOfReports(t *testing.T) {
 			Features: Features{Voters: WitnessHost, Routed: true, Groups: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"break @web web", "wait 20s", "repair break", "stop-srrd @web", "wait 20s"},
 		},
+		"a lost routing session is detected only once a standby probes": {
+			Features: Features{Voters: StorageWitness, Routed: true, Redundant: true, ShortLease: true},
+			Steps:    []string{"session-down !web", "wait 1.2s", "power-off @web", "wait 26s", "repair power-off", "wait 26s"},
+		},
 	})
 }

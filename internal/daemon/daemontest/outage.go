@@ -3,6 +3,7 @@ package daemontest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"srr/internal/base/clock"
@@ -133,7 +134,21 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 			at = latest(at, start.At.Add(j.stopAndStart(o, start.At)))
 		}
 	}
-	return at
+	return latest(at, j.probedSince(s.node))
+}
+
+// probedSince is when the first of the standbys that are up must have begun to probe; zero if none is up.
+func (j *judge) probedSince(holder *member) time.Time {
+	var starts []time.Time
+	for _, m := range j.site.servers {
+		if m != holder && j.isUp(m) {
+			starts = append(starts, j.hosts[m].down.last.Add(probeInterval))
+		}
+	}
+	if len(starts) == 0 {
+		return time.Time{}
+	}
+	return slices.MinFunc(starts, time.Time.Compare)
 }
 
 // stopAndStart is how long the programs take to move, with the faults that they have had since a time.

@@ -15,6 +15,9 @@ import (
 // address, and the client's next request.
 const overhead = 500 * time.Millisecond
 
+// awaitTime is how long after its join the absence of another node is only the notice "awaited".
+const awaitTime = 15 * time.Second
+
 type pathKey struct {
 	server *member
 	client *serviceClient
@@ -179,7 +182,9 @@ func (j *judge) isDetected(o *observed) bool {
 func (j *judge) detectedOutage(m *member) *observed {
 	defer j.lock()()
 	for _, svc := range j.site.services {
-		if o := j.services[svc.id]; j.isDetected(o) && !j.isJoining(m) {
+		o := j.services[svc.id]
+		awaitsPeers := j.runsAlone(o, m) && j.hosts[m].down.heldWithin(joinTime+j.site.Tolerance+awaitTime) // see lastServer
+		if j.isDetected(o) && !j.isJoining(m) && !awaitsPeers {
 			return o
 		}
 	}

@@ -28,7 +28,7 @@ func TestFixedFaultsOfReports(t *testing.T) {
 			Features: Features{Voters: StorageWitness, ManagementGateway: true, Preferred: true, StopTime: true, Groups: true},
 			Steps: []string{
 				"management-down @web", "wait 600ms", "partial-partition !db", "wait 900ms", "repair partial-partition", "wait 200ms",
-				"dead-port @web", "wait 1s", "repair management-down", "wait 800ms", "reboot @web", "wait 26s",
+				"dead-port @web", "wait 1s", "repair management-down", "wait 800ms", "reboot @web", "wait 80s",
 			},
 		},
 		"a server on which a service has failed is no standby for a shutdown": {

@@ -32,6 +32,16 @@ var recordLimits = []*recordLimit{
 			return o.isDown() && j.anyServer(func(m *member) bool { return j.runsAlone(o, m) && !j.anyOther(m, hasWatched) })
 		},
 	}},
+	{shorter: anyLength, limit: &limit{ // it has started during the outage, and the others have no quorum
+		citation: lastServer.citation,
+		holds: func(j *judge, o *observed) bool {
+			began := o.outages.of(j.site.observableClient()).began
+			hasQuorum := func(m *member) bool { return !j.hosts[m].noQuorum.holds }
+			return o.strict && o.isDown() && j.anyServer(func(m *member) bool {
+				return j.runsAlone(o, m) && j.hosts[m].down.last.After(began) && !j.anyOther(m, hasQuorum)
+			})
+		},
+	}},
 	{shorter: anyLength, limit: &limit{ // the other side probes its own instance
 		citation: twoSides.citation,
 		holds: func(j *judge, o *observed) bool {

@@ -401,3 +401,9 @@ func TestMaintenanceDefersTheRepetitionOfAFailedRestart(t *testing.T) {
 		t.Errorf("%s, want no violation", r.First())
 	}
 }
+
+func TestPrecautionaryStopOfAStoppedMemberIsNoHarm(t *testing.T) {
+	if r := Run(t.Context(), NewPlan(208220407), nil); r.Failed() {
+		t.Errorf("%s, want no violation", r.First())
+	}
+}

@@ -104,7 +104,9 @@ func (p *noHarm) see(e *host.Effect) string {
 		p.ran[process{e.Host, e.Event.Subject}] = e.At
 	}
 	s := e.Host.Spec(e.Event.Subject)
-	if s == nil || e.Event.To != service.Stopping || e.Event.From == service.Starting || p.justified(e.Host, s, e.Event) {
+	isPrecaution := e.Event.From == service.Stopped && !e.Host.Runs(e.Event.Subject) // the stop ends nothing
+	givesUp := e.Event.To == service.Stopping && e.Event.From != service.Starting && !isPrecaution
+	if s == nil || !givesUp || p.justified(e.Host, s, e.Event) {
 		return ""
 	}
 	return fmt.Sprintf("%s gives up %s without cause: %s (%s)", e.Host.Name, s.Name, e.Event.Reason, e.Event.Detail)

@@ -17,6 +17,8 @@ type Interruption struct {
 	Restored bool `json:"restored,omitempty"`
 	// MayBePlanned: the responding node had shut down in order and left the service to another, so it may have missed a --stop.
 	MayBePlanned bool `json:"may_be_planned,omitempty"`
+	// WasOutage: the previous srrd already counted it as an outage, and may have sent a failure.
+	WasOutage bool `json:"-"`
 }
 
 // Lasts reports whether there is an interruption that has not ended.

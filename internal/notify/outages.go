@@ -96,7 +96,7 @@ func (w *Watcher) disprovedOutages(s *api.Snapshot) (out []draft) {
 	w.inherited = map[string]bool{}
 	for i := range s.Services {
 		switch svc := &s.Services[i]; {
-		case svc.HasOutage() && wasReportedAtShutdown(svc.Interruption):
+		case svc.HasOutage() && svc.Interruption.WasOutage:
 			w.inherited[svc.Name] = true
 		case !before[svc.Name], !w.owesFailure(svc):
 		case !svc.Served.Yes():

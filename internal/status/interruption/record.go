@@ -214,7 +214,7 @@ func (t *tracked) noteLeaving(c *causes, svc *api.Service) {
 func (r *record) view() *api.Interruption {
 	x := &api.Interruption{
 		Began: r.began, Cause: r.cause.text, Planned: !r.isOutage, Accepted: r.isAccepted && !r.isOutage,
-		Uncertain: r.isUncertain, Restored: r.isRestored, MayBePlanned: r.mayBePlanned,
+		Uncertain: r.isUncertain, Restored: r.isRestored, MayBePlanned: r.mayBePlanned, WasOutage: r.wasOutage,
 	}
 	if r.setback != "" {
 		x.Cause += "; " + r.setback

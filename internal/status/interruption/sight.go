@@ -17,6 +17,7 @@ type sight struct {
 	isRestored   bool // see api.Interruption
 	wasElsewhere bool // it is restored, and another node was serving
 	mayBePlanned bool // see api.Interruption
+	wasOutage    bool // see api.Interruption
 	isUnseen     bool // this node was off, cut off or without quorum, and has seen no start since
 	isUncertain  bool // see api.Interruption
 	holderSilent bool // the holder's host responds, but its srrd has reported no stop

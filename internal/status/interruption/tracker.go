@@ -131,7 +131,9 @@ func (r *Tracker) Restore(saved Saved, now time.Time) {
 		r.services[name] = &tracked{record: record{
 			began: x.Began, noticed: now, cause: cause{rankFailure, api.Truncate(x.Cause, maxCause)},
 			isOutage: !x.Accepted, isAccepted: x.Accepted,
-			sight: sight{isRestored: true, isUnseen: true, isUncertain: x.Uncertain, mayBePlanned: x.MayBePlanned},
+			sight: sight{
+				isRestored: true, isUnseen: true, isUncertain: x.Uncertain, mayBePlanned: x.MayBePlanned, wasOutage: x.WasOutage,
+			},
 		}}
 	}
 	const unobserved = "no running server has seen it served"
@@ -146,6 +148,7 @@ func (r *Tracker) Restore(saved Saved, now time.Time) {
 		}
 	}
 	for name, x := range saved.Open {
+		x.WasOutage = !x.Planned
 		if x.Planned && !x.Accepted { // another node was about to serve it
 			x = api.Interruption{Began: x.Began, Uncertain: true, MayBePlanned: saved.ShutDown}
 		}

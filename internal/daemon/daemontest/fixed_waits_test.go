@@ -1,6 +1,9 @@
 package daemontest
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // TestFixedFaultsOfWaits is TestFixedFaults for the time at which a standby starts a service.
 func TestFixedFaultsOfWaits(t *testing.T) {
@@ -8,6 +11,12 @@ func TestFixedFaultsOfWaits(t *testing.T) {
 		"a standby that has just restarted takes over from a dead srrd after dead-after": {
 			Features: Features{Preferred: true},
 			Steps:    []string{"upgrade n2", "wait 3s", "srrd-dead n1", "wait 26s"},
+		},
+		"a release counts at once although the peers have only just reconnected": {
+			Features: Features{Voters: ThreeServers, NoGateway: true, Preferred: true, Shared: true, Tolerance: 3 * time.Second},
+			Steps: []string{
+				"block-peers @web", "wait 300ms", "switch-reboot !web", "wait 4.9s", "repair block-peers", "wait 700ms", "kill n1", "wait 35s",
+			},
 		},
 		"a failure on an isolated server delays the failback": {
 			Features: Features{Routed: true, Preferred: true},

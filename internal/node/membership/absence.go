@@ -51,7 +51,7 @@ func (v *View) dropRecord(p *Node, name string) {
 	fresh := v.recordIsCurrent(p, name)
 	leaving := (p.Flags.Has(medium.NodeLeaving) || b.Flags.Has(medium.Leaving)) && fresh
 	a := v.absenceOf(p, r)
-	if v.mayHaveMissedDetach(p, name) {
+	if !fresh && v.now < p.UpSince+lateBy { // the record may be stale, and the node detached since
 		a.deadAfter = v.Silence(b.DeadAfter)
 	}
 	a.watched, a.held = fresh, b.Holds() && v.Routed(p.ID) && p.Of(name).receivedAt >= p.UpSince
@@ -87,16 +87,10 @@ func (v *View) dropEarly(p *Node, name string) {
 
 // recordIsCurrent reports whether a node's last record of a service is known to be current. One from before an unreachable
 // period may be stale: the node may have started the service since, and died. A link-state database still holds such
-// records briefly after it rejoins.
+// records briefly after it rejoins, whereas a peer's stream begins with the current ones.
 func (v *View) recordIsCurrent(p *Node, name string) bool {
-	return v.isCurrent(p) && p.Of(name).receivedAt >= p.UpSince
-}
-
-// mayHaveMissedDetach reports whether a node may have detached after its last known record of a service. OSPF can deliver
-// a stale record from another router's database, but a peer's stream begins with the current ones.
-func (v *View) mayHaveMissedDetach(p *Node, name string) bool {
-	isFromNewStream := v.Direct && p.Of(name).receivedAt >= p.UpSince
-	return v.now < p.UpSince+lateBy && !isFromNewStream
+	hasCaughtUp := v.isCurrent(p) || v.Direct && v.Up(p.ID)
+	return hasCaughtUp && p.Of(name).receivedAt >= p.UpSince
 }
 
 // isCurrent reports whether a node has been reachable for long enough that its latest records have arrived.

@@ -40,6 +40,8 @@ type split struct {
 	switches  int     // of the client between them
 	isTie     bool    // they began to announce it together, and the clients could reach each
 	wasVacant bool    // no host has announced it at the last request
+
+	beganTogether bool
 }
 
 func (j *judge) noteSplit(o *observed, server *member) {
@@ -54,7 +56,11 @@ func (j *judge) noteSplit(o *observed, server *member) {
 	if isSplit && !s.announced.heldWithin(overhead) {
 		s.server = server
 		s.switches = 0
-		s.isTie = s.wasVacant && j.clientsOf(announcers[0]) == j.clientsOf(announcers[1])
+		s.isTie = false
+		s.beganTogether = s.wasVacant
+	}
+	if isSplit && s.beganTogether && j.clientsOf(announcers[0]) == j.clientsOf(announcers[1]) {
+		s.isTie = true
 	}
 	if isSplit && server != nil && server != s.server {
 		s.server = server
@@ -65,10 +71,13 @@ func (j *judge) noteSplit(o *observed, server *member) {
 }
 
 // isUndecidableSplit reports whether two hosts announce an address, and neither can know that the client uses the other
-// one: a router has chosen between their host routes, or the client has heard both on a LAN.
+// one: a router has chosen between their host routes, no gateway shows the side of the clients, or the client has heard
+// both on a LAN.
 func (j *judge) isUndecidableSplit(o *observed, m *member) bool {
 	wasApart := func(other *member) bool { return j.contact(m, other).apart.heldWithin(j.site.SettleTime()) }
-	isAmbiguous := j.site.Routed || o.split.switches > 1 || o.split.isTie
+	hasGatewayFailed := j.anyServer(func(other *member) bool { return j.hasFault(other, "gateway-down") })
+	hadNoGateway := hasGatewayFailed && !j.anyServer(j.reachesGateway)
+	isAmbiguous := j.site.Routed || hadNoGateway || o.split.switches > 1 || o.split.isTie
 	return o.split.announced.heldWithin(overhead) && isAmbiguous && j.anyOther(m, wasApart)
 }
 

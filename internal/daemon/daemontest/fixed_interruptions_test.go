@@ -8,6 +8,10 @@ import (
 // TestFixedFaultsOfInterruptions plays the schedules that have violated the rule Interrupted.
 func TestFixedFaultsOfInterruptions(t *testing.T) {
 	playFixed(t, map[string]Schedule{
+		"without any gateway, either server may keep the service after a dead port": {
+			Features: Features{Voters: ThreeServers},
+			Steps:    []string{"gateway-down @web", "wait 26s", "dead-port @web", "wait 26s", "repair dead-port", "wait 10s"},
+		},
 		"a pause of the only server fails no check": {
 			Steps: []string{"power-off !web", "wait 26s", "pause @web", "wait 26s"},
 		},

@@ -40,6 +40,14 @@ func TestFixedFaultsOfRecords(t *testing.T) {
 			Features: Features{Voters: ThreeServers, Redundant: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"power-off @db", "wait 2.8s", "repair power-off", "wait 30s"},
 		},
+		"an outage lasts until a stalled srrd has checked the restarted program": {
+			Features: Features{Preferred: true, Tolerance: 3 * time.Second},
+			Steps:    []string{"die n1 web", "wait 300ms", "stall n1", "wait 15s"},
+		},
+		"the side of a partition without quorum keeps its outage through a power failure": {
+			Features: Features{Voters: StorageWitness, Routed: true, Preferred: true, Tolerance: 5 * time.Second},
+			Steps:    []string{"partial-partition @db", "wait 41s", "power-failure @db", "wait 2s", "repair partial-partition", "wait 40s"},
+		},
 		"the probes of a standby count during a short outage of its uplink": {
 			Features: Features{Voters: WitnessHost, Redundant: true, ManagementGateway: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"short-outage !web", "wait 11.5s", "short-outage !web", "wait 11.5s", "short-outage !web", "wait 15s"},

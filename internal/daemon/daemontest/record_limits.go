@@ -14,7 +14,10 @@ type recordLimit struct {
 	kind            string // of the events to which it applies; empty: all
 }
 
-const anyLength = testTimeout
+const (
+	anyLength = testTimeout
+	maxStall  = 5 * time.Second // the longest tolerance of a schedule
+)
 
 // pathFaults are the verbs that only probes may notice.
 var pathFaults = []string{
@@ -106,6 +109,16 @@ var recordLimits = []*recordLimit{
 		citation: twoSides.citation,
 		holds:    (*judge).shutsDownApart,
 	}},
+	{longer: anyLength, kind: api.EventOutageOver, limit: &limit{
+		citation: twoSides.citation,
+		holds:    (*judge).losesPowerApart,
+	}},
+	{longer: maxStall, kind: api.EventOutageOver, limit: &limit{
+		citation: citation{"operating.md", "The service runs, its health check passes"},
+		holds: func(j *judge, o *observed) bool { // a stalled srrd runs no check
+			return j.anyServer(func(m *member) bool { return o.hasProgramOn(m) && j.hasFault(m, "stall") })
+		},
+	}},
 }
 
 // wasLostBeforeCheck reports whether a server has just been lost, before its check could find a failure of the program.
@@ -131,6 +144,13 @@ func (j *judge) shutsDownApart(o *observed) bool {
 	return holder != nil && j.anyOther(holder, func(m *member) bool {
 		hasJustStopped := o.ran.of(m).heldWithin(overhead) && j.hasFault(m, "stop-srrd")
 		return hasJustStopped && !j.hears(m, holder, 0)
+	})
+}
+
+// losesPowerApart reports whether the servers have lost power during a partition, in which one side lacked a strict service.
+func (j *judge) losesPowerApart(o *observed) bool {
+	return o.strict && j.anyServer(func(m *member) bool {
+		return j.hasFault(m, "power-failure") && j.hasFault(m, "partial-partition", "block-peers")
 	})
 }
 

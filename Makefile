@@ -216,11 +216,15 @@ sim: lab-build ## simulated clusters with fixed seeds; SEEDS=N sets how many
 	GOMAXPROCS=$(JOBS) $(GO) test ./sim/leases -seeds $(SEEDS) -stride 7 -timeout 0
 
 # The whole daemon under seeded faults and commands: three seconds of CPU time for each. The first seed is today's, so
-# that each day plays others.
+# that each day plays others. A process plays 100, because cobra keeps each srrctl, and so 8 MB of each cluster.
 schedules: SEEDS = 1000
 schedules: FROM ?= $(shell expr $$(date +%s) / 86400 '*' 10000)
 schedules: ## the whole daemon under random faults, with new seeds each day
-	$(GO) test ./internal/daemon/daemontest -run TestSchedules -from $(FROM) -seeds $(SEEDS) -timeout 0
+	failed=0; for played in $$(seq 0 100 $$(($(SEEDS) - 1))); do \
+		left=$$(($(SEEDS) - played)); \
+		$(GO) test ./internal/daemon/daemontest -run TestSchedules -timeout 0 \
+			-from $$(($(FROM) + played)) -seeds $$((left < 100 ? left : 100)) || failed=1; \
+	done; exit $$failed
 
 # A crash at 80 steps of each scenario, where `make unit` takes a few.
 sim-crash: ## simulated crashes in each scenario

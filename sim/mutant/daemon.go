@@ -79,7 +79,7 @@ func huntInVirtualCluster(ctx context.Context, overlay, bin string) (string, err
 	if found, err := playUntilFailed(ctx, bin, "TestSchedules.*"); found != "" || err != nil {
 		return found, err
 	}
-	return playUntilFailed(ctx, bin, "TestFixedFaults")
+	return playUntilFailed(ctx, bin, "TestFixedFaults.*")
 }
 
 func playUntilFailed(ctx context.Context, bin, test string) (string, error) {

@@ -12,6 +12,10 @@ func TestFixedFaultsOfWaits(t *testing.T) {
 			Features: Features{Preferred: true},
 			Steps:    []string{"upgrade n2", "wait 3s", "srrd-dead n1", "wait 26s"},
 		},
+		"a standby that has waited for a third server takes over after dead-after": {
+			Features: Features{Voters: ThreeServers, Preferred: true},
+			Steps:    []string{"power-off n3", "wait 30s", "upgrade n2", "wait 3s", "srrd-dead n1", "wait 26s"},
+		},
 		"a release counts at once although the peers have only just reconnected": {
 			Features: Features{Voters: ThreeServers, NoGateway: true, Preferred: true, Shared: true, Tolerance: 3 * time.Second},
 			Steps: []string{

@@ -87,10 +87,12 @@ func (v *View) dropEarly(p *Node, name string) {
 
 // recordIsCurrent reports whether a node's last record of a service is known to be current. One from before an unreachable
 // period may be stale: the node may have started the service since, and died. A link-state database still holds such
-// records briefly after it rejoins, whereas a peer's stream begins with the current ones.
+// records briefly after it rejoins.
 func (v *View) recordIsCurrent(p *Node, name string) bool {
-	hasCaughtUp := v.isCurrent(p) || v.Direct && v.Up(p.ID)
-	return hasCaughtUp && p.Of(name).receivedAt >= p.UpSince
+	if v.Direct { // a peer is reported reachable only after its first update, or after its records were flushed
+		return v.Up(p.ID)
+	}
+	return v.isCurrent(p) && p.Of(name).receivedAt >= p.UpSince
 }
 
 // isCurrent reports whether a node has been reachable for long enough that its latest records have arrived.

@@ -108,9 +108,7 @@ func (n *Node) giveUpClaim(u *unit) {
 		d.now = now
 		d.changedAt = n.now.Boot
 	}
-	isEvident := d.now && slices.ContainsFunc(u.members, (*instance).hasLostNeighbors) // which has outlasted the tolerance
-	isPending := d.lasts != d.now && !isEvident
-	if at := d.changedAt + answerWithin + n.opt.Tolerance; isPending && n.now.Boot < at {
+	if at := d.changedAt + answerWithin + n.opt.Tolerance; d.lasts != d.now && n.now.Boot < at {
 		n.wakeAt(u, at)
 		return
 	}
@@ -124,12 +122,6 @@ func (n *Node) giveUpClaim(u *unit) {
 // doubtsPath reports whether the latest tests do not confirm that clients reach the unit's addresses here.
 func (u *unit) doubtsPath() bool {
 	return slices.ContainsFunc(u.members, func(i *instance) bool { return !i.spec.Resource() && (i.address.Path.InDoubt() || i.lacksGateway()) })
-}
-
-// hasLostNeighbors reports whether no host responds on a LAN on which several did. A single one may be the other node.
-func (i *instance) hasLostNeighbors() bool {
-	lan := &i.address.LAN
-	return lan.Silent != 0 && lan.Neighbors[1].IsValid()
 }
 
 func (n *Node) setClaim(u *unit, claim uint64) {

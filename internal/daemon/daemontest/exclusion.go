@@ -77,8 +77,19 @@ func (j *judge) isUndecidableSplit(o *observed, m *member) bool {
 	wasApart := func(other *member) bool { return j.contact(m, other).apart.heldWithin(j.site.SettleTime()) }
 	hasGatewayFailed := j.anyServer(func(other *member) bool { return j.hasFault(other, "gateway-down") })
 	hadNoGateway := hasGatewayFailed && !j.anyServer(j.reachesGateway)
-	isAmbiguous := j.site.Routed || hadNoGateway || o.split.switches > 1 || o.split.isTie
+	isAmbiguous := j.site.Routed || hadNoGateway || j.wasBrieflyIsolated(m) || o.split.switches > 1 || o.split.isTie
 	return o.split.announced.heldWithin(overhead) && isAmbiguous && j.anyOther(m, wasApart)
+}
+
+// wasBrieflyIsolated reports whether the port of a rival without a gateway on its LAN has returned before it could be sure
+// of its isolation, which takes 2 s plus the tolerance after its takeover.
+func (j *judge) wasBrieflyIsolated(m *member) bool {
+	f := j.site.Features
+	certainAfter := hostLoss(f) + 2*time.Second + f.Tolerance + overhead
+	return (f.NoGateway || f.ManagementGateway) && j.anyStep(func(s *step) bool {
+		hasJustEnded := s.is("dead-port") && s.node != m && !s.isOutstanding() && s.lastedWithin(pathRepair)
+		return hasJustEnded && s.repairedAt.Sub(s.beganAt) < certainAfter
+	})
 }
 
 // checkSplitBrain demands that of two servers that hear each other, one gives the service up.

@@ -33,7 +33,10 @@ func TestFixedFaultsOfInterruptions(t *testing.T) {
 				"kill @web", "wait 35s",
 			},
 		},
-		"a standby whose port was briefly dead does not displace the holder": {
+		"a holder whose port is briefly dead outranks a standby that has long been isolated": {
+			Steps: []string{"dead-port n2", "wait 30s", "dead-port n1", "wait 2s", "repair dead-port", "repair dead-port", "wait 30s"},
+		},
+		"without a gateway, either server may keep the service after a briefly dead port": {
 			Features: Features{ManagementGateway: true, Tolerance: 3 * time.Second},
 			Steps:    []string{"dead-port !web", "wait 7.2s", "repair dead-port", "wait 10s"},
 		},

@@ -66,3 +66,19 @@ func TestFailedPlanIsReportedAlthoughTheServiceReturnsAtOnce(t *testing.T) {
 	x.run(n1)
 	x.want(time.Minute, "failure: web: not served for 1m0s: why", "return: web: resolved: not served for 1m0s: why")
 }
+
+func TestFormerSpeakerFollowsItsReturnWithTheWarningThatRemains(t *testing.T) {
+	x := newWorld(t, n2)
+	x.node(n3).State = api.NodeDown
+	x.after(time.Minute)
+	web := &x.s.Services[0]
+	web.Interruption = &api.Interruption{}
+	x.run(0)
+	x.want(time.Minute, "failure: web: runs nowhere")
+	x.node(n3).State = api.NodeUp
+	x.after(time.Minute)
+	x.run(n1)
+	web.Interruption = nil
+	x.s.Services[0].Instances[1].State = "active/failed"
+	x.want(time.Minute, "return: web: resolved: runs nowhere", "degraded: web: on n2: failed")
+}

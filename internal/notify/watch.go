@@ -137,8 +137,7 @@ func (w *Watcher) Step(now time.Duration, s *api.Snapshot) []Notice {
 		speaks := k.own || w.speaker == s.RouterID
 		owesReturn := x.hasPaged && x.outage != "" // the present speaker may never have counted that outage as reported
 		for _, n := range x.report(incidents()) {
-			isOwed := owesReturn && n.Event == Return
-			if speaks || isOwed {
+			if speaks || owesReturn { // with the warning that remains, so that the return is not the last word
 				out = append(out, n)
 			} else {
 				w.unsure = append(w.unsure, unsure{n, now})

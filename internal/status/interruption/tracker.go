@@ -148,7 +148,8 @@ func (r *Tracker) Restore(saved Saved, now time.Time) {
 		}
 	}
 	for name, x := range saved.Open {
-		x.WasOutage = !x.Planned
+		isPresumed := x.Restored && x.Uncertain // the previous srrd had only inherited it
+		x.WasOutage = !x.Planned && !isPresumed
 		if x.Planned && !x.Accepted { // another node was about to serve it
 			x = api.Interruption{Began: x.Began, Uncertain: true, MayBePlanned: saved.ShutDown}
 		}

@@ -1,6 +1,7 @@
 package diagnosis_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -84,5 +85,20 @@ func TestRejoiningDoesNotHideALostQuorum(t *testing.T) {
 	s.Alarms = nil // a new srrd raises it only after half a lease
 	if why := diagnosis.LocateAll(&s)[0].Why; why != api.WhyJoining {
 		t.Errorf("before the alarm: %q, want %q", why, api.WhyJoining)
+	}
+}
+
+func TestJoiningStandbyDoesNotHideAnOutage(t *testing.T) {
+	s := apitest.TwoDown()
+	s.Nodes[0].GateSince = s.At.Add(-time.Second)
+	s.Alarms = nil
+	svc := &s.Services[0]
+	svc.Interruption = &api.Interruption{Began: s.At.Add(-time.Minute)}
+	isCritical := func(p api.Problem) bool { return p.Subject == svc.Name && p.Severity == api.Critical }
+	for gate, want := range map[string]bool{api.GateOpen: true, api.GateJoining: false} {
+		s.Gate.State = gate
+		if got := slices.ContainsFunc(diagnosis.Problems(&s), isCritical); got != want {
+			t.Errorf("with this node's gate %s, a critical problem: %t, want %t", gate, got, want)
+		}
 	}
 }

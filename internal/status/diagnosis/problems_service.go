@@ -49,6 +49,9 @@ func (v *view) absenceProblems(svc *api.Service, w *Where) []finding {
 		}
 	case api.WhyJoining:
 		f = found(alarm.NotStarted, about, "not started yet: "+why)
+		if svc.HasOutage() && v.Gate.State == api.GateOpen { // this node has joined, and knows that it is down
+			f = outage(alarm.NotRunning, "not running: "+why).since(svc.DownSince).with(v.inspect("explain", svc))
+		}
 	case api.WhyChanging:
 		if v.stopped(svc) {
 			return nil

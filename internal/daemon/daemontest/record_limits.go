@@ -54,6 +54,10 @@ var recordLimits = []*recordLimit{
 	}},
 	{limit: unprobedDoubt, shorter: anyLength},
 	{limit: falseEvidence, longer: anyLength},
+	{longer: checkInterval, kind: api.EventOutageOver, limit: &limit{ // only the next check notices the repair, too
+		citation: falseEvidence.citation,
+		holds:    during("wrong", "wrong-everywhere"),
+	}},
 	{longer: anyLength, kind: api.EventOutageOver, limit: &limit{
 		citation: falseEvidence.citation,
 		holds:    (*judge).losesProbesUnnoticed,

@@ -79,8 +79,8 @@ func (n *network) switchOver() {
 	for _, m := range n.nodes {
 		n.until(m, "a healthy cluster", "srrctl status --exit-code")
 	}
-	n.awaitPage(virtualIP, "served by n1")
-	for _, to := range []string{"n2", "n1"} {
+	n.awaitPage(virtualIP, "served by n") // n2 may have joined in time to win the lot
+	for _, to := range []string{"n1", "n2", "n1"} {
 		n.sh(n.nodes[0], "srrctl move web %s", to)
 		n.awaitPage(virtualIP, "served by "+to)
 	}

@@ -86,6 +86,10 @@ func (h *holder) alive() bool {
 	}
 }
 
+// isIn reports whether there is a holder, and it runs in the cgroup. Unlike alive, it does not lag behind systemd, which
+// may remove the scope before the holder has been reaped.
+func (h *holder) isIn(group string) bool { return h != nil && cgroup.At(group).Contains(h.pid()) }
+
 // move puts the holder into another cgroup, which is created if its parent exists.
 func (h *holder) move(group string) error {
 	dir, err := openGroup(group)

@@ -113,6 +113,8 @@ func (s *scopes) Dir(service string) string {
 
 func (s *scopes) unit(service string) string { return s.slice + "-" + service + ".scope" }
 
+func (s *scopes) holderDir(service string) string { return filepath.Join(s.Dir(service), HolderGroup) }
+
 // Hold ensures that the scope of a service exists and stays.
 func (s *scopes) Hold(service string) error {
 	sc, err := s.scope(service)
@@ -121,9 +123,10 @@ func (s *scopes) Hold(service string) error {
 	}
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
-	if sc.holder.alive() {
+	if sc.holder.isIn(s.holderDir(service)) {
 		return nil
 	}
+	sc.holder.end()
 	ctx, cancel := clock.WithTimeout(context.Background(), s.bus.allow(holdTimeout))
 	defer cancel()
 	for wait := holdBackoff; ; wait = min(2*wait, maxHoldBackoff) {
@@ -169,7 +172,7 @@ func (s *scopes) hold(ctx context.Context, service string) (*holder, error) {
 	case !st.up():
 		return nil, fmt.Errorf("it is %s", st.why())
 	}
-	h, err := s.alive.spawn(filepath.Join(s.Dir(service), HolderGroup))
+	h, err := s.alive.spawn(s.holderDir(service))
 	if err != nil {
 		return nil, err
 	}
@@ -194,7 +197,7 @@ func (s *scopes) start(ctx context.Context, service string) (*holder, error) {
 	}
 	err = s.bus.startTransient(ctx, s.unit(service), s.properties(service, h.pid()))
 	if err == nil {
-		err = h.move(filepath.Join(s.Dir(service), HolderGroup))
+		err = h.move(s.holderDir(service))
 	}
 	if err != nil {
 		h.end()

@@ -184,6 +184,22 @@ func TestStopByHandIsDeath(t *testing.T) {
 	run(t, root.Group("web", "service"), "sleep", "1000")
 }
 
+// A scope is created again if its holder has left it but has not been reaped. A holder that was moved away
+// is in that state for as long as the test needs.
+func TestScopeIsRecreatedBeforeItsHolderIsReaped(t *testing.T) {
+	root := openScopes(t, "reap")
+	g := root.Group("web", "service")
+	run(t, g, "sleep", "1000")
+	if !root.Group("other", "service").Adopt(root.Group("web", HolderGroup), cgroup.All) {
+		t.Fatal("want the holder moved out of its scope")
+	}
+	systemctl(t, "stop", "reap-web.scope")
+	run(t, g, "sleep", "1000")
+	if state := active(t, "reap-web.scope"); state != "active" {
+		t.Errorf("the scope is %s, want active", state)
+	}
+}
+
 func TestScopeThatIsBeingStoppedIsWaitedFor(t *testing.T) {
 	g := openScopes(t, "wait").Group("web", "service")
 	ready := t.TempDir() + "/ready"

@@ -39,6 +39,9 @@ type Request struct {
 	Lease func(ctx context.Context) error
 	// Stopped is called during a restart, when the former processes have ended and the start begins. It may be nil.
 	Stopped func()
+	// StoppingTriggered is called when the restart of a socket has to stop a service that systemd would leave running,
+	// and that keeps its own stop timeout. It may be nil.
+	StoppingTriggered func()
 	// Env is added to the environment, see docs/agents.md: SRR_SERVICE,
 	// SRR_ADDRESSES, SRR_NODE, SRR_PEERS, SRR_GROUP, SRR_REASON, …
 	Env Env

@@ -64,3 +64,18 @@ func TestOnlyRestartsKillLimitsTheStopOfARestart(t *testing.T) {
 		}
 	}
 }
+
+func TestHungServiceOfASocketDelaysAFailoverForThreeSeconds(t *testing.T) {
+	for commands, want := range map[string]service.State{
+		"stopping-triggered n1 web; run 2.5s":                          service.Stopped,
+		"stopping-triggered n1 web; run 3.5s":                          service.Started,
+		"stopping-triggered n1 web; run 2.5s; stopped n1 web; run 10s": service.Stopped,
+		"run 3.5s": service.Stopped,
+	} {
+		w, out := serving(func(s *service.Spec) { s.RestartReportsStop = true })
+		w.commands("behave n1 web restart hang; behave n1 web stop hang; die n1 web; run 10ms;" + commands)
+		if got := stateOf(w.hosts["n2"], "web"); got != want {
+			t.Errorf("%s: web is %v on n2, want %v:\n%s", commands, got, want, out)
+		}
+	}
+}

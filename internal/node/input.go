@@ -104,6 +104,8 @@ func (n *Node) handleInput(in Input) {
 		n.stepCrashed(in)
 	case JobChanged:
 		n.stepJobChanged(in)
+	case StoppingTriggered:
+		n.stepStoppingTriggered(in)
 	case Starting:
 		n.stepStarting(in)
 	case Checked:

@@ -25,6 +25,8 @@ type restart struct {
 	// unadoptable is set while `restart` runs for a service with dependents. The call may outlive srrd, so the next
 	// srrd has to stop the service before it starts them.
 	unadoptable bool
+	// stopsTriggered: see StoppingTriggered.
+	stopsTriggered bool
 }
 
 // restartInPlace schedules a restart, and reports whether one was left.
@@ -82,6 +84,33 @@ const stopWithin = alarm.StopHangsAfter
 
 func (n *Node) hungStopLimit() time.Duration { return stopWithin + n.allowance(service.Restart) }
 
+// triggeredStopWithin replaces hungStopLimit for the service of a socket. systemd by itself refuses such a restart, so
+// 1.1.0 fails over after the backoffs of three attempts. Clients must not wait longer than that.
+const triggeredStopWithin = 3 * time.Second
+
+// restartStopLimit returns how long the stop of a recovery may delay a failover.
+func (n *Node) restartStopLimit(i *instance) time.Duration {
+	if i.restart.stopsTriggered {
+		return triggeredStopWithin
+	}
+	return n.hungStopLimit()
+}
+
+// StoppingTriggered reports that the restart of a socket waits for the stop of a service that the socket only triggers.
+type StoppingTriggered struct {
+	Service string
+	Call    uint64 // the ID of the `restart`
+}
+
+func (StoppingTriggered) isInput() {}
+
+func (n *Node) stepStoppingTriggered(in StoppingTriggered) {
+	if i := n.instances[in.Service]; i != nil && i.restart.due && in.Call == i.call.id {
+		i.restart.stopsTriggered = true
+		n.mark(i.unit)
+	}
+}
+
 // scheduleRestart makes a restart pending.
 func (n *Node) scheduleRestart(i *instance, at time.Duration, why string) {
 	i.restart.due = true
@@ -89,6 +118,7 @@ func (n *Node) scheduleRestart(i *instance, at time.Duration, why string) {
 	i.restart.began = 0
 	i.restart.recovers = false
 	i.restart.stopped = false
+	i.restart.stopsTriggered = false
 	i.check.relapse = relapse{}
 	n.cancel(i)
 	n.emitCall(i, service.Restarting, why)

@@ -234,6 +234,9 @@ func (w *world) command(line string) {
 	case "stopped": // stopped HOST SERVICE: its restart has ended the former processes
 		h := w.hosts[f[1]]
 		h.step(node.Starting{Service: f[2], Call: h.core.Output().Calls[f[2]].ID})
+	case "stopping-triggered": // stopping-triggered HOST SERVICE: its restart stops the service of a socket
+		h := w.hosts[f[1]]
+		h.step(node.StoppingTriggered{Service: f[2], Call: h.core.Output().Calls[f[2]].ID})
 	case "starting": // starting HOST SERVICE [ago=DURATION|invocation=ID]: systemd restarts it
 		in := node.Starting{Service: f[2]}
 		switch key, value, _ := strings.Cut(f[len(f)-1], "="); key {

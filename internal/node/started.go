@@ -273,7 +273,7 @@ func (n *Node) advanceRestart(i *instance) {
 	n.noteSince(&i.restart.began, mayBegin)
 	switch {
 	case n.restartHangs(i):
-		text := "the stop for a restart did not finish within " + n.hungStopLimit().String() + ", and a standby is ready"
+		text := "the stop for a restart did not finish within " + n.restartStopLimit(i).String() + ", and a standby is ready"
 		n.fail(i, service.FailRestart, service.Result{Text: text}, service.DeadlinePassed)
 	case n.unitStartHangs(i):
 		n.fail(i, service.FailRestart, service.Result{Text: "the restart did not finish within timeouts.start, and a standby is ready"}, service.DeadlinePassed)
@@ -309,7 +309,7 @@ func (n *Node) restartHangs(i *instance) bool {
 	if !stops || u.Anycast || n.maintenance() || !u.essential(i) {
 		return false
 	}
-	end := i.restart.began + n.hungStopLimit()
+	end := i.restart.began + n.restartStopLimit(i)
 	n.wakeAt(u, end)
 	return n.now.Boot >= end && u.releasedByAddress() && n.givesUpStart(i)
 }

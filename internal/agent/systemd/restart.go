@@ -22,6 +22,9 @@ func (a *Agent) restart(ctx context.Context, before members, req agent.Request) 
 	var hasKilled atomic.Bool
 	go a.superviseStop(ctx, append(before.program(), listeners...), req, &hasKilled)
 	if len(listeners) > 0 && !slices.Contains(socket.parts, listeners[0].id) { // a socket does not start beside its service
+		if req.StoppingTriggered != nil && !req.KillsTriggered {
+			req.StoppingTriggered()
+		}
 		a.requestStop(ctx, members{socket})
 		a.requestStop(ctx, listeners)
 		a.awaitAll(ctx, listeners, state.hasNoJob)

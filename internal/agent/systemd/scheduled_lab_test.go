@@ -62,6 +62,29 @@ func TestServiceOfASocketKeepsItsStopTimeout(t *testing.T) {
 	}
 }
 
+func TestRestartOfASocketReportsTheStopOfItsService(t *testing.T) {
+	b := newBench(t)
+	for name, c := range map[string]struct {
+		unit        string
+		kills, want bool
+	}{
+		"triggered": {want: true},
+		"killed":    {kills: true},
+		"requiring": {unit: "[Unit]\nRequires=requiring.socket"},
+	} {
+		socket, _ := b.listening(name, false, sleeps, c.unit)
+		isReported := false
+		req := agent.Request{Primitive: service.Restart, Timeout: time.Minute, KillsTriggered: c.kills}
+		req.StoppingTriggered = func() { isReported = true }
+		if res := socket.Call(t.Context(), req); res.Outcome != service.OK {
+			t.Errorf("%s: %+v, want the restart to succeed", name, res)
+		}
+		if isReported != c.want {
+			t.Errorf("%s: the stop is reported: %t, want %t", name, isReported, c.want)
+		}
+	}
+}
+
 func TestStopOfASocketOutlastsAStopOfItsService(t *testing.T) {
 	b := newBench(t)
 	socket, program := b.listening("stopping", false, sleeps, "ExecStop=sleep 3")

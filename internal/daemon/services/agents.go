@@ -116,6 +116,7 @@ func (sv *Services) request(c node.Call) agent.Request {
 	r.JobTimeout = c.JobTimeout
 	r.EndsJob = c.EndsJob
 	r.Stopped = func() { sv.host.Send(node.Starting{Service: c.Service, Call: c.ID}) }
+	r.StoppingTriggered = func() { sv.host.Send(node.StoppingTriggered{Service: c.Service, Call: c.ID}) }
 	if s := sv.host.Config().Service(c.Service); s != nil {
 		r.Env.Addresses, r.Env.Group = s.Addresses, s.Group
 		r.OwnTimeout = s.OwnTimeout[c.Primitive]

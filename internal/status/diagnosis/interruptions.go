@@ -42,7 +42,8 @@ func (v *view) isDown(svc *api.Service) bool {
 	}
 	// The first check after a restart in place belongs to the outage. That after a restart of srrd may disprove it.
 	isRecovering := svc.Runs == api.Running && !svc.Interruption.Uncertain
-	isKnown := svc.Served.Answer == api.AnswerNo && svc.Why != api.WhyJoining || isRecovering
+	awaitsOwnJoin := svc.Why == api.WhyJoining && v.Gate.State != api.GateOpen
+	isKnown := svc.Served.Answer == api.AnswerNo && !awaitsOwnJoin || isRecovering
 	return isKnown && !IsMaintained(v.Snapshot, svc)
 }
 

@@ -94,11 +94,16 @@ func TestJoiningStandbyDoesNotHideAnOutage(t *testing.T) {
 	s.Alarms = nil
 	svc := &s.Services[0]
 	svc.Interruption = &api.Interruption{Began: s.At.Add(-time.Minute)}
+	svc.Why = api.WhyJoining
+	svc.Served = &api.Verdict{Answer: api.AnswerNo}
 	isCritical := func(p api.Problem) bool { return p.Subject == svc.Name && p.Severity == api.Critical }
 	for gate, want := range map[string]bool{api.GateOpen: true, api.GateJoining: false} {
 		s.Gate.State = gate
 		if got := slices.ContainsFunc(diagnosis.Problems(&s), isCritical); got != want {
 			t.Errorf("with this node's gate %s, a critical problem: %t, want %t", gate, got, want)
+		}
+		if got := slices.Contains(diagnosis.Down(&s), svc.Name); got != want {
+			t.Errorf("with this node's gate %s, the headline names the service: %t, want %t", gate, got, want)
 		}
 	}
 }

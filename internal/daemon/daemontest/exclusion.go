@@ -85,7 +85,7 @@ func (j *judge) isUndecidableSplit(o *observed, m *member) bool {
 // could find the LAN silent.
 func (j *judge) wasBrieflyIsolated(m *member) bool {
 	f := j.site.Features
-	return (f.NoGateway || f.ManagementGateway) && j.anyStep(func(s *step) bool {
+	return f.lacksLANGateway() && j.anyStep(func(s *step) bool {
 		hasJustEnded := s.is("dead-port") && s.node != m && !s.isOutstanding() && s.lastedWithin(pathRepair)
 		return hasJustEnded && s.repairedAt.Sub(s.beganAt) < hostLoss(f)+2*time.Second
 	})

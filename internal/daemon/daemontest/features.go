@@ -83,6 +83,8 @@ func (f Features) hasPeersOnUplink() bool { return !f.ManagementPeers }
 // hasRouteToClient reports whether responses to the client beyond the router need no default route.
 func (f Features) hasRouteToClient() bool { return f.ManagementGateway || f.NoGateway }
 
+func (f Features) lacksLANGateway() bool { return !f.Routed && (f.ManagementGateway || f.NoGateway) }
+
 func (f Features) serverNames() (names []string) {
 	count := 2
 	if f.Voters == ThreeServers {

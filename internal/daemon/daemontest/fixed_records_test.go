@@ -8,6 +8,14 @@ import (
 // TestFixedFaultsOfRecords plays the schedules that have violated the rule WrongRecord.
 func TestFixedFaultsOfRecords(t *testing.T) {
 	playFixed(t, map[string]Schedule{
+		"a holder without a gateway records an outage only from the end of its lease": {
+			Features: Features{Voters: ThreeServers, NoGateway: true, Tolerance: 3 * time.Second},
+			Steps:    []string{"dead-port @db", "wait 13s", "repair dead-port", "wait 15s"},
+		},
+		"a standby without a gateway records the probes that its dead port has lost": {
+			Features: Features{NoGateway: true, Tolerance: 3 * time.Second},
+			Steps:    []string{"dead-port !web", "wait 3.4s", "repair dead-port", "wait 15s"},
+		},
 		"a reboot keeps the last sign of a service whose holder is silent": {
 			Features: Features{Voters: StorageWitness, Routed: true, RoutingCheck: true, Groups: true, Tolerance: 5 * time.Second},
 			Steps:    []string{"srrd-dead !db", "wait 41s", "reboot @db", "wait 40s"},

@@ -14,6 +14,10 @@ func TestFixedFaultsOfReports(t *testing.T) {
 			},
 			Steps: []string{"power-off n1", "wait 10s", "reboot n2", "repair power-off", "wait 45s"},
 		},
+		"a server that returns from a shutdown only warns while it waits for a silent holder": {
+			Features: Features{Voters: WitnessHost, Preferred: true, Proxy: true},
+			Steps:    []string{"shutdown n1", "wait 26s", "stop-srrd n2", "wait 26s", "repair shutdown", "wait 90s"},
+		},
 		"hooks follow a rename whose command has lost its connection": {
 			Features: Features{
 				Voters: StorageWitness, Redundant: true, StopTime: true, Shared: true, Hooks: true, Tolerance: 3 * time.Second,

@@ -94,6 +94,17 @@ var (
 			return o.strict && o.isGivenUpFor("the exit of srrd") && j.anyServer(mayStart) && j.anyStep(isRestart)
 		},
 	}
+	// missedShutdown: a server that was off cannot tell a stop of the holder's srrd from a shutdown --stop, which must
+	// not page; see TestStartAfterShutdownWithStopSendsNoFailure.
+	missedShutdown = &limit{
+		citation: citation{"monitoring.md", "While it waits for a reachable host without srrd, by default for a minute, it only warns"},
+		holds: func(j *judge, o *observed) bool {
+			return !o.strict && j.anyServer(func(m *member) bool {
+				hasReturned := j.isUp(m) && j.had(o, m, detachFor+joinTime, "shutdown", "stop-srrd")
+				return hasReturned && j.anyOther(m, func(holder *member) bool { return j.isSilentHolder(o, m, holder) })
+			})
+		},
+	}
 	afterReboot = &limit{
 		citation: citation{"monitoring.md", "only a warning while a host that has just rebooted may still run the service"},
 		holds: func(j *judge, o *observed) bool {
@@ -117,5 +128,6 @@ func (j *judge) canProbe(m *member) bool {
 
 // pageLimits suspend the rules NotCritical and NoPage.
 var pageLimits = []*limit{
-	beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, awaitedProbes, awaitedLease, afterReboot,
+	beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, awaitedProbes, awaitedLease, missedShutdown,
+	afterReboot,
 }

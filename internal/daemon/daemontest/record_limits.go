@@ -14,10 +14,7 @@ type recordLimit struct {
 	kind            string // of the events to which it applies; empty: all
 }
 
-const (
-	anyLength = testTimeout
-	maxStall  = 5 * time.Second // the longest tolerance of a schedule
-)
+const anyLength = testTimeout
 
 // pathFaults are the verbs that only probes may notice.
 var pathFaults = []string{
@@ -44,6 +41,10 @@ var recordLimits = []*recordLimit{
 				return j.runsAlone(o, m) && j.hosts[m].down.last.After(began) && !j.anyOther(m, hasQuorum)
 			})
 		},
+	}},
+	{shorter: anyLength, limit: &limit{ // it has no gateway to miss, and no other node obtains its lease
+		citation: lastServer.citation,
+		holds:    (*judge).regainsLeaseWithoutGateway,
 	}},
 	{shorter: anyLength, limit: &limit{ // the other side probes its own instance
 		citation: twoSides.citation,
@@ -117,12 +118,21 @@ var recordLimits = []*recordLimit{
 		citation: twoSides.citation,
 		holds:    (*judge).losesPowerApart,
 	}},
-	{longer: maxStall, kind: api.EventOutageOver, limit: &limit{
+	{longer: maxTolerance, kind: api.EventOutageOver, limit: &limit{
 		citation: citation{"operating.md", "The service runs, its health check passes"},
 		holds: func(j *judge, o *observed) bool { // a stalled srrd runs no check
 			return j.anyServer(func(m *member) bool { return o.hasProgramOn(m) && j.hasFault(m, "stall") })
 		},
 	}},
+}
+
+// regainsLeaseWithoutGateway reports whether a strict service has returned to its former holder after a dead port, which
+// no gateway on the LAN could reveal.
+func (j *judge) regainsLeaseWithoutGateway(o *observed) bool {
+	return o.strict && o.isDown() && j.site.lacksLANGateway() && j.anyStep(func(s *step) bool {
+		hasJustEnded := s.is("dead-port") && !s.isOutstanding() && s.lastedWithin(pathRepair)
+		return hasJustEnded && slices.Contains(s.active, o) && o.hasProgramOn(s.node)
+	})
 }
 
 // wasLostBeforeCheck reports whether a server has just been lost, before its check could find a failure of the program.
@@ -177,10 +187,9 @@ func (j *judge) hasReturnedUnnoticed(o *observed) bool {
 	})
 }
 
-// losesProbesUnnoticed reports whether a standby has had a short outage of a LAN link, which its gateway cannot reveal.
+// losesProbesUnnoticed reports whether a standby has just had an outage of a LAN link, which no gateway can reveal.
 func (j *judge) losesProbesUnnoticed(o *observed) bool {
-	isGatewayElsewhere := !j.site.Routed && j.site.ManagementGateway
-	return isGatewayElsewhere && j.anyServer(func(m *member) bool {
-		return !o.runsOn(m.Host) && j.had(o, m, pathRepair, "short-outage")
+	return j.site.lacksLANGateway() && j.anyServer(func(m *member) bool {
+		return !o.runsOn(m.Host) && j.had(o, m, pathRepair, "short-outage", "dead-port")
 	})
 }

@@ -31,7 +31,7 @@ func (n *Node) claim(u *unit, relieved formerHolder) {
 	u.commanded = u.moveHere()
 	u.unservedInMaintenance = n.maintenance()
 	mayMissHolder := u.hearsNoOther() && u.doubtsPath() // a new srrd has seen none that it could lose
-	u.doubt = doubt{tookOver: mayMissHolder || n.peers.LostHolder(u.Unit), sinceTakeover: true}
+	u.doubt = doubt{tookOver: mayMissHolder || n.peers.LostHolder(u.Unit)}
 	u.doubt.unconfirmed = u.view.holder == 0 && n.holderMayServe(u)
 	mayBeIsolated := n.carrierOnly() || u.doubt.unconfirmed
 	switch {
@@ -94,8 +94,6 @@ type doubt struct {
 	changedAt time.Duration
 	lasts     bool // now, a moment later: the peers may reappear after the clients
 	gaveUp    bool // the claim of the takeover, whether it had taken that or put it off
-	// sinceTakeover: no test has confirmed its path since it took over.
-	sinceTakeover bool
 	// unconfirmed: it has put off its claim, because the former holder may have kept serving; see holderMayServe.
 	unconfirmed bool
 }
@@ -110,10 +108,7 @@ func (n *Node) giveUpClaim(u *unit) {
 		d.now = now
 		d.changedAt = n.now.Boot
 	}
-	d.sinceTakeover = d.sinceTakeover && u.doubtsPath()
-	tookOverInIsolation := d.now && d.sinceTakeover && slices.ContainsFunc(u.members, (*instance).hasLostNeighbors)
-	isPending := d.lasts != d.now && !tookOverInIsolation
-	if at := d.changedAt + answerWithin + n.opt.Tolerance; isPending && n.now.Boot < at {
+	if at := d.changedAt + answerWithin + n.opt.Tolerance; d.lasts != d.now && n.now.Boot < at {
 		n.wakeAt(u, at)
 		return
 	}
@@ -127,12 +122,6 @@ func (n *Node) giveUpClaim(u *unit) {
 // doubtsPath reports whether the latest tests do not confirm that clients reach the unit's addresses here.
 func (u *unit) doubtsPath() bool {
 	return slices.ContainsFunc(u.members, func(i *instance) bool { return !i.spec.Resource() && (i.address.Path.InDoubt() || i.lacksGateway()) })
-}
-
-// hasLostNeighbors reports whether no host responds on a LAN on which several did. A single one may be the other node.
-func (i *instance) hasLostNeighbors() bool {
-	lan := &i.address.LAN
-	return lan.Silent != 0 && lan.Neighbors[1].IsValid()
 }
 
 func (n *Node) setClaim(u *unit, claim uint64) {

@@ -129,7 +129,9 @@ const firstYieldFor = 1500 * time.Millisecond
 // itself, and two impaired nodes do not take the addresses from each other.
 func (n *Node) noteYield(u *unit) {
 	impaired := slices.ContainsFunc(u.members, func(i *instance) bool {
-		return i.spec.OnLAN && (i.address.Path.HasFault() || i.hasLostNeighbors())
+		lan := &i.address.LAN
+		severalLost := lan.Silent != 0 && lan.Neighbors[1].IsValid() // a single lost neighbor may be the other node
+		return i.spec.OnLAN && (i.address.Path.HasFault() || severalLost)
 	})
 	seen := slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool { return f.Reachable })
 	contended := slices.ContainsFunc(u.members, func(i *instance) bool { return i.address.Contended })

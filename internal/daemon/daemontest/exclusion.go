@@ -81,13 +81,14 @@ func (j *judge) isUndecidableSplit(o *observed, m *member) bool {
 	return o.split.announced.heldWithin(overhead) && isAmbiguous && j.anyOther(m, wasApart)
 }
 
-// wasBrieflyIsolated reports whether the port of a rival without a gateway on its LAN has returned before its probes
-// could find the LAN silent.
+// wasBrieflyIsolated reports whether the port of a rival without a gateway on its LAN has returned before it could be sure
+// of its isolation, which takes 2 s plus the tolerance after its takeover.
 func (j *judge) wasBrieflyIsolated(m *member) bool {
 	f := j.site.Features
+	certainAfter := hostLoss(f) + 2*time.Second + f.Tolerance + overhead
 	return f.lacksLANGateway() && j.anyStep(func(s *step) bool {
 		hasJustEnded := s.is("dead-port") && s.node != m && !s.isOutstanding() && s.lastedWithin(pathRepair)
-		return hasJustEnded && s.repairedAt.Sub(s.beganAt) < hostLoss(f)+2*time.Second
+		return hasJustEnded && s.repairedAt.Sub(s.beganAt) < certainAfter
 	})
 }
 

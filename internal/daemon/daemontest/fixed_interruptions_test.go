@@ -36,11 +36,7 @@ func TestFixedFaultsOfInterruptions(t *testing.T) {
 		"a holder whose port is briefly dead outranks a standby that has long been isolated": {
 			Steps: []string{"dead-port n2", "wait 30s", "dead-port n1", "wait 2s", "repair dead-port", "repair dead-port", "wait 30s"},
 		},
-		"without a gateway, either server may keep the service if a dead port returns before it is noticed": {
-			Features: Features{ManagementGateway: true, Tolerance: 3 * time.Second},
-			Steps:    []string{"dead-port !web", "wait 4.6s", "repair dead-port", "wait 10s"},
-		},
-		"a standby that has taken over on a silent LAN does not displace the holder": {
+		"without a gateway, either server may keep the service after a briefly dead port": {
 			Features: Features{ManagementGateway: true, Tolerance: 3 * time.Second},
 			Steps:    []string{"dead-port !web", "wait 7.2s", "repair dead-port", "wait 10s"},
 		},

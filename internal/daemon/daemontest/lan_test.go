@@ -167,3 +167,32 @@ func TestVLANsFail(t *testing.T) {
 		})
 	}
 }
+
+// Without a gateway, the node that the clients have found first keeps them.
+func TestStandbyWhosePortReturnsFirstKeepsTheService(t *testing.T) {
+	for _, outage := range []time.Duration{6 * time.Second, 7 * time.Second} {
+		runCase(t, outage.String(), func(t *testing.T) {
+			s := newSite(t, Features{NoGateway: true, Tolerance: 3 * time.Second})
+			client := s.World.AddHost("neighbor")
+			s.LAN.Connect(client, 50)
+			s.setUp()
+			address := s.services[0].address
+			client.Reach(address)
+			time.Sleep(10 * time.Second)
+			holder, standby := s.servers[0], s.servers[1]
+			if standby.Host.Announces(address) {
+				holder, standby = standby, holder
+			}
+			holder.Uplink.SetState(platformtest.DeadPort)
+			standby.Uplink.SetState(platformtest.DeadPort)
+			time.Sleep(outage)
+			standby.Uplink.SetState(platformtest.LinkUp)
+			time.Sleep(3 * time.Second)
+			holder.Uplink.SetState(platformtest.LinkUp)
+			time.Sleep(10 * time.Second)
+			if !standby.Host.Announces(address) {
+				t.Errorf("%s has lost the address, want it to keep it", standby.name)
+			}
+		})
+	}
+}

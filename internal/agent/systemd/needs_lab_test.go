@@ -87,6 +87,12 @@ func TestPreflightOfPrerequisites(t *testing.T) {
 		"indirect.service": {"[Unit]\nRequires=gone.service\n[Service]\n" + sleeps, "ExecStart=/opt/gone of unit gone.service does not exist"},
 		"wrapper.target":   {"[Unit]\nWants=part.service", "ExecStart=/opt/part of unit part.service does not exist"},
 		"part.service":     {"[Unit]\nPartOf=wrapper.target\n[Service]\nExecStart=/opt/part", "ExecStart=/opt/part of unit part.service does not exist"},
+		"plain.socket":     {"[Socket]\nListenStream=/run/plain", ""},
+		"gone.socket":      {"[Socket]\nListenStream=/run/gone", "ExecStart=/opt/gone of unit gone.service does not exist"},
+		"absent.socket":    {"[Socket]\nListenStream=/run/absent", "unit absent.socket requires absent.service, which is not-found"},
+		"accepts.socket":   {"[Socket]\nListenStream=/run/accepts\nAccept=yes", ""},
+		"gone.timer":       {"[Timer]\nOnCalendar=hourly", "ExecStart=/opt/gone of unit gone.service does not exist"},
+		"mirrored.timer":   {"[Timer]\nOnCalendar=hourly", ""},
 		"changing.service": {"[Service]\nExecStart=" + program, "ExecStart=" + program + " of unit changing.service does not exist"},
 	}
 	for name, unit := range units {

@@ -125,6 +125,9 @@ func (d *definition) add(ctx context.Context, b *Bus, unit string, seen map[stri
 		}
 	}
 	required := slices.Concat(list("Requires"), list("BindsTo"))
+	if len(seen) == 1 { // the configured unit: a socket, timer or path unit is useless without its service
+		required = append(required, triggeredServices(p)...)
+	}
 	names := slices.DeleteFunc(pulls, func(name string) bool {
 		skip := seen[name] || !slices.Contains(required, name) && !slices.Contains(parts, name)
 		seen[name] = seen[name] || !skip

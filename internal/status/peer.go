@@ -103,7 +103,10 @@ func (h *peer) update(p *membership.NodeView, src *Source) {
 		}
 	}
 	h.node, h.instances = p.Node, instances
-	if b := p.Node.Node; atRest(b.Flags) && len(p.Instances) >= b.Instances {
+	// A host that shuts down is drained, and withdraws its instances before it announces that it leaves.
+	b := p.Node.Node
+	withdraws := b.Flags.Has(medium.Drained) && len(p.Instances) < len(h.offered)
+	if atRest(b.Flags) && len(p.Instances) >= b.Instances && !withdraws {
 		h.offered, h.settled = p.Instances, true
 	}
 }

@@ -164,6 +164,20 @@ func TestStoppedStandby(t *testing.T) {
 	check("n1")
 }
 
+// TestStandbyThatWithdrewItsServicesOneByOne: at a shutdown, the records of quick services vanish first.
+func TestStandbyThatWithdrewItsServicesOneByOne(t *testing.T) {
+	c := newCluster(t, 20*time.Second, "service web on=n1,n2 pref=n1:100,n2:200", "service db on=n1,n2 pref=n1:100,n2:200")
+	c.do("behave n2 db stop slow", "do n2 shutdown")
+	c.after(time.Minute)
+	c.do("power-off n2")
+	c.after(20 * time.Second)
+	for _, svc := range c.see("n1").Services {
+		if svc.Protected.Answer != api.AnswerNo {
+			t.Errorf("%s: %+v, want it unprotected", svc.Name, svc.Protected)
+		}
+	}
+}
+
 func TestNoGhosts(t *testing.T) {
 	w := newWatcher(t)
 	w.after(0, talking(2, "n2"), talking(3, "n3"))

@@ -139,11 +139,12 @@ func (n *network) routing(m *machine.Machine, id string, more ...string) {
 	n.Helper()
 	n.sh(m, `sed -i 's/^\(ospfd\|bfdd\)=no/\1=yes/; s/^ospfd_options=.*/ospfd_options="-A 127.0.0.1 -a"/' /etc/frr/daemons && systemctl restart frr`)
 	lines := append([]string{"configure terminal", "router ospf", "ospf router-id " + id, "capability opaque", "interface eth0", "ip ospf area 0"}, more...)
-	argv := []string{"vtysh"}
+	command := "vtysh"
 	for _, line := range append(lines, "end", "write memory") {
-		argv = append(argv, "-c", line)
+		command += " -c '" + line + "'"
 	}
-	n.run(m, argv...)
+	// The mgmtd of FRR 10 may still lock its datastore when the unit has started.
+	n.until(m, "FRR accepts its configuration", command)
 }
 
 // until repeats a shell command until it succeeds.

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"srr/internal/api"
+	"srr/internal/config/sketch"
 	"srr/internal/mirror/nbd/nbdtest"
 	"srr/lab/labtest"
 	"srr/lab/machine"
@@ -141,7 +142,7 @@ func (n *network) routing(m *machine.Machine, id string, more ...string) {
 	lines := append([]string{"configure terminal", "router ospf", "ospf router-id " + id, "capability opaque", "interface eth0", "ip ospf area 0"}, more...)
 	command := "vtysh"
 	for _, line := range append(lines, "end", "write memory") {
-		command += " -c '" + line + "'"
+		command += " -c " + sketch.ShellQuote(line)
 	}
 	// The mgmtd of FRR 10 may still lock its datastore when the unit has started.
 	n.until(m, "FRR accepts its configuration", command)

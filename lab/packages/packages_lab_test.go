@@ -287,6 +287,8 @@ func TestUpgrade(t *testing.T) {
 	n.until(first, "all programs run", "test $(ip -o addr show to 10.71.101.0/24 | wc -l) = 4")
 	n.sh(first, "srrctl stop stopped --reason 'for the audit' && srrctl disable disabled")
 	n.until(first, "two programs have ended", "! pgrep -f '^/usr/bin/sleep 1000[23]'")
+	// The old release stores a disable only when the deactivation has finished, as an entry without "state".
+	n.until(first, "the disable is stored", `grep -F '"instance/disabled":{"boot"' /var/lib/srr/state.jsonl`)
 	before := n.sh(first, kept)
 	for _, want := range []string{"sleep 10001", "nginx: master", "node.crt", "node.key"} {
 		if !strings.Contains(before, want) {

@@ -72,7 +72,7 @@ func (n *Node) stepReport() {
 	n.condition.evidence.Report++
 	n.stale = true
 	for _, i := range n.order {
-		i.evidence.overdue = i.checksRun() && n.now.Boot-max(i.evidence.checkedAt, i.since) > checkOverdueAfter(&i.spec)
+		i.evidence.overdue = i.checksRun() && n.clock.Age(max(i.evidence.checkedAt, i.since)) > checkOverdueAfter(&i.spec)
 		i.record.due = true
 	}
 }

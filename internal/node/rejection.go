@@ -3,10 +3,12 @@ package node
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"srr/internal/alarm"
 	"srr/internal/base/routerid"
+	"srr/internal/base/timerheap"
 	"srr/internal/medium"
 )
 
@@ -71,17 +73,7 @@ func (c *rejection) add(e medium.Rejected, at time.Time) {
 	}
 }
 
-// expire removes the entries that have timed out, and returns the next expiry time.
-func (cs rejections) expire(now time.Duration) (next time.Duration) {
-	next = never
-	for key, c := range cs {
-		switch end := c.last + rejectedFor; {
-		case c.persistent:
-		case end > now:
-			next = min(next, end)
-		default:
-			delete(cs, key)
-		}
-	}
-	return next
+// expire removes the entries that have timed out.
+func (cs rejections) expire(clock *timerheap.Clock) {
+	maps.DeleteFunc(cs, func(_ rejectionKey, c *rejection) bool { return !c.persistent && !clock.Before(c.last+rejectedFor) })
 }

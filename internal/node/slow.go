@@ -31,7 +31,8 @@ func (n *Node) noteSlowness(i *instance, in Checked) {
 	s := &i.check.slow
 	up := in.Last == service.Up || in.Last == service.Unknown && in.Health == service.Up
 	if s.upSince != 0 {
-		healthy, cured := n.now.Boot-s.upSince, max(curedAfter, 3*i.spec.CheckInterval)
+		healthy := n.clock.Age(s.upSince)
+		cured := max(curedAfter, 3*i.spec.CheckInterval)
 		if healthy >= cured {
 			s.restarted = false
 		}

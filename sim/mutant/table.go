@@ -158,7 +158,7 @@ var mutants = []mutant{
 	bug("treat absence as stopped", "node/membership/hold.go",
 		"case confirmed, a == nil, v.IsConfirmed(p.ID, name, a.boot, a.version.Incarnation):", "case confirmed, true:"),
 	bug("halve dead_after", "node/membership/hold.go",
-		"if end := a.since + a.deadAfter; end > v.now {", "if end := a.since + a.deadAfter/2; end > v.now {"),
+		"end := a.since + a.deadAfter;", "end := a.since + a.deadAfter/2;"),
 	bug("release a silent resource after a while", "node/membership/hold.go",
 		"if a.forever || a.deadAfter == 0 {", "if a.forever {"),
 	bug("wait for a node that cannot be reached", "node/membership/hold.go",
@@ -181,7 +181,7 @@ var mutants = []mutant{
 
 	// Anycast and anti-affinity.
 	bug("anycast: withdraw without a quiet time", "node/anycast.go",
-		"return n.now.Boot >= a.echoedAt+yieldQuiet && ", "return "),
+		"return n.passed(a.echoedAt+yieldQuiet) && ", "return "),
 	bug("anycast: drain in no order", "node/anycast_state.go",
 		" && f.Node > n.opt.RouterID", ""),
 	bug("anycast: count unhealthy peers", "node/anycast_state.go",
@@ -201,7 +201,7 @@ var mutants = []mutant{
 	bug("start without waiting for others", "node/rules.go",
 		"return objection{detail: i.unit.startBlocked()} }", "return objection{} }"),
 	bug("start before the join gate opens", "node/gate.go",
-		"if why != \"\" {\n\t\tn.wakeAt", "if why == \"?\" {\n\t\tn.wakeAt"),
+		"if why != \"\" {\n\t\treturn", "if why == \"?\" {\n\t\treturn"),
 	bug("ignore being cut off", "node/membership/network.go",
 		"return v.net.known && len(v.net.links.Full) == 0 && !v.StartCutOff", "return v == nil"),
 	bug("ignore a critical member that failed", "node/selection/candidate.go",
@@ -229,7 +229,7 @@ var mutants = []mutant{
 	bug("leave a strict stray running", "node/probe.go",
 		"return p.finding == Running && i.unit.Strict", "return false"),
 	bug("wait for a restart that hangs", "node/started.go",
-		"return n.now.Boot >= end && u.releasedByAddress()", "return false && u.releasedByAddress()"),
+		"return n.passed(end) && u.releasedByAddress()", "return n.passed(end) && false && u.releasedByAddress()"),
 	{"start without the address", []edit{ // its driver says first that it cannot have it
 		{"node/starting.go", "if !r.Owned {", "if r.Err == \"?\" {"},
 		{"node/starting.go", "if r.Err != \"\" && !r.Owned {", "if r.Err == \"?\" {"},

@@ -1,5 +1,5 @@
 // Package timerheap is a min-heap of deadlines, with at most one per key. The caller takes the keys that are due, and
-// sets their next deadlines.
+// sets their next deadlines. A Clock derives such a deadline from the times that a decision compares.
 package timerheap
 
 import "container/heap"

@@ -32,7 +32,7 @@ type absence struct {
 func (v *View) absenceOf(p *Node, r *medium.Record) absence {
 	b := r.Instance
 	a := absence{
-		since: v.now, deadAfter: b.DeadAfter, announced: b.DeadAfter, boot: r.Boot, version: r.Version,
+		since: v.clock.Now(), deadAfter: b.DeadAfter, announced: b.DeadAfter, boot: r.Boot, version: r.Version,
 		forever: p.Flags.Has(medium.Maintenance), uncounted: b.Scope.Kind == service.ScopeLink, strict: b.Flags.Has(medium.Strict),
 		anycast: b.Anycast.Min > 0,
 	}
@@ -51,7 +51,7 @@ func (v *View) dropRecord(p *Node, name string) {
 	fresh := v.recordIsCurrent(p, name)
 	leaving := (p.Flags.Has(medium.NodeLeaving) || b.Flags.Has(medium.Leaving)) && fresh
 	a := v.absenceOf(p, r)
-	if !fresh && v.now < p.UpSince+lateBy { // the record may be stale, and the node detached since
+	if !fresh && v.clock.Age(p.UpSince) < lateBy { // the record may be stale, and the node detached since
 		a.deadAfter = v.Silence(b.DeadAfter)
 	}
 	a.watched, a.held = fresh, b.Holds() && v.Routed(p.ID) && p.Of(name).receivedAt >= p.UpSince
@@ -96,14 +96,14 @@ func (v *View) recordIsCurrent(p *Node, name string) bool {
 }
 
 // isCurrent reports whether a node has been reachable for long enough that its latest records have arrived.
-func (v *View) isCurrent(p *Node) bool { return v.Up(p.ID) && v.now >= p.UpSince+lateBy }
+func (v *View) isCurrent(p *Node) bool { return v.Up(p.ID) && v.clock.Age(p.UpSince) >= lateBy }
 
 // mayConcern reports whether to remember a hold on a service that is not configured here, in case a reload adds it.
 // Holds of reachable nodes are kept. A hold that never expires is also kept if the node was reachable before or
 // becomes so within a minute, since routers exchange records before they have a route (measured: 10 s).
 func (v *View) mayConcern(p *Node, b *medium.Instance) bool {
 	if !v.Routed(p.ID) && !p.wasUp {
-		v.schedule(unseen, v.now+unseenFor)
+		v.schedule(unseen, v.clock.Now()+unseenFor)
 	}
 	return (v.Routed(p.ID) || b.DeadAfter == 0) && b.Holds() && p.tally.gone < maxInstances
 }
@@ -179,7 +179,7 @@ func (v *View) fallSilent(p *Node, silentFor time.Duration) {
 	}
 	for _, s := range p.instances {
 		if s.gone != nil {
-			s.gone.since = v.now - silentFor
+			s.gone.since = v.clock.Now() - silentFor
 		}
 	}
 	v.touchNode(p)
@@ -187,7 +187,7 @@ func (v *View) fallSilent(p *Node, silentFor time.Duration) {
 
 // expectFrom records that a node may hold a locally configured service without a record, starting now.
 func (v *View) expectFrom(p *Node, name string, a absence) {
-	a.since = v.now
+	a.since = v.clock.Now()
 	p.change(name, func(s *Instance) { s.gone = &a })
 	v.touch(v.local[name])
 }

@@ -26,7 +26,7 @@ func (v *View) expire(p *Node) {
 		return
 	}
 	for name, s := range p.instances {
-		if a := s.gone; a != nil && !v.counts(p, name) && (a.deadAfter > 0 || !p.wasUp && v.now >= a.since+unseenFor) {
+		if a := s.gone; a != nil && !v.counts(p, name) && (a.deadAfter > 0 || !p.wasUp && v.clock.Age(a.since) >= unseenFor) {
 			v.clearAbsence(p, name)
 		}
 	}
@@ -53,7 +53,7 @@ var checks = [...]func(*View){identities: (*View).checkIdentities, reporters: (*
 // RunTimers runs the checks that are due.
 func (v *View) RunTimers() {
 	var due [len(checks)]bool
-	for c, some := v.timers.Take(v.now); some; c, some = v.timers.Take(v.now) {
+	for c, some := v.timers.Take(v.clock.Now()); some; c, some = v.timers.Take(v.clock.Now()) {
 		due[c] = true
 	}
 	for c, do := range checks {

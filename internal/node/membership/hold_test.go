@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"srr/internal/base/routerid"
+	"srr/internal/base/timerheap"
 	"srr/internal/medium"
 	"srr/internal/service"
 )
@@ -23,7 +24,7 @@ type watched struct {
 // watch returns a view that has observed a peer running web for a minute.
 func watch() *watched {
 	w := &watched{
-		New(1, time.Hour, Options{DetachFor: time.Minute}),
+		New(1, clockAt(time.Hour), Options{DetachFor: time.Minute}),
 		medium.Record{Author: other, Boot: medium.BootID{1}, Version: medium.Version{Incarnation: 1}},
 	}
 	w.Configure("web", service.Unit{Name: "web"})
@@ -34,8 +35,14 @@ func watch() *watched {
 	return w
 }
 
+func clockAt(now time.Duration) *timerheap.Clock {
+	clock := &timerheap.Clock{}
+	clock.Set(now)
+	return clock
+}
+
 func (w *watched) wait(d time.Duration) {
-	w.At(w.now + d)
+	w.clock.Set(w.clock.Now() + d)
 	w.RunTimers()
 }
 
@@ -139,8 +146,8 @@ func TestHold(t *testing.T) {
 			w := watch()
 			c.happens(w)
 			h := w.Hold(w.Node(other), "web")
-			if h.why != c.why || c.lasts != 0 && h.Until != w.now+c.lasts {
-				t.Fatalf("reason %d (%s) for %s, want %d for %s", h.why, h, h.Until-w.now, c.why, c.lasts)
+			if h.why != c.why || c.lasts != 0 && h.Until != w.clock.Now()+c.lasts {
+				t.Fatalf("reason %d (%s) for %s, want %d for %s", h.why, h, h.Until-w.clock.Now(), c.why, c.lasts)
 			}
 			want := c.why
 			if c.lasts != 0 {

@@ -39,12 +39,12 @@ func (v *View) identify(p *Node, r *medium.Record, fresh bool) {
 		v.markDuplicate(p, Never)
 	case !fresh:
 	case other && w.returns(r.Boot), w.shared:
-		v.markDuplicate(p, v.now+lateBy)
+		v.markDuplicate(p, v.clock.Now()+lateBy)
 	case other && inSight:
-		v.markAmbiguous(p, v.now+lateBy)
+		v.markAmbiguous(p, v.clock.Now()+lateBy)
 	}
 	w.supersede(r.Boot)
-	w.lastRecordAt = v.now
+	w.lastRecordAt = v.clock.Now()
 }
 
 // markDuplicate records that two machines use the router ID.
@@ -57,7 +57,7 @@ func (v *View) markDuplicate(p *Node, until time.Duration) {
 		}
 	}
 	if !w.shared {
-		w.shared, w.sharedAt = true, v.now
+		w.shared, w.sharedAt = true, v.clock.Now()
 		v.touchNode(p)
 	}
 }
@@ -78,14 +78,14 @@ func (v *View) keepHeld(p *Node, until uint64) {
 			v.keepIfHeld(p, s.early)
 		}
 		if a := s.gone; a != nil && v.holdGone(p, a).Blocked() && v.counts(p, name) {
-			p.keep(name, a.boot, a.deadAfter, v.now)
+			p.keep(name, a.boot, a.deadAfter, v.clock.Now())
 		}
 	}
 }
 
 func (v *View) keepIfHeld(p *Node, r *medium.Record) {
 	if b := r.Instance; b != nil && b.Holds() && v.concerns(b) {
-		p.keep(b.Service, r.Boot, b.DeadAfter, v.now)
+		p.keep(b.Service, r.Boot, b.DeadAfter, v.clock.Now())
 	}
 }
 
@@ -111,7 +111,7 @@ func (p *Node) keep(name string, boot medium.BootID, deadAfter, now time.Duratio
 func (v *View) checkIdentities() {
 	for _, p := range v.all {
 		w := &p.identity
-		if w.until != 0 && w.until <= v.now {
+		if w.until != 0 && !v.clock.Before(w.until) {
 			v.resolveIdentity(p)
 		}
 		v.schedule(identities, w.until)
@@ -133,12 +133,12 @@ func (v *View) resolveIdentity(p *Node) {
 			probes := s.Record == nil && p.Record != nil && p.Flags.Has(medium.Probing)
 			for boot, h := range s.silenced {
 				switch {
-				case boot == w.boot || h.until <= v.now || s.replacesSilenced() || !h.contested && !probes:
+				case boot == w.boot || !v.clock.Before(h.until) || s.replacesSilenced() || !h.contested && !probes:
 					delete(s.silenced, boot)
 				case h.contested:
 					w.until = max(w.until, h.until)
 				default:
-					w.until = max(w.until, v.now+probePoll)
+					w.until = max(w.until, v.clock.Now()+probePoll)
 				}
 			}
 		})

@@ -68,7 +68,7 @@ func (v *View) seenNode(p *Node, r medium.Record) {
 	v.clearDisproved(p)
 	fresh := p.Record == nil || p.Record.Version.Incarnation != r.Version.Incarnation
 	if p.Record == nil {
-		v.ChangedAt = v.now // only a new author counts; updates from known ones must not keep the join gate closed
+		v.ChangedAt = v.clock.Now() // only a new author counts; updates from known ones must not keep the join gate closed
 	}
 	p.newest = r.Version
 	v.identify(p, &r, fresh)
@@ -129,7 +129,7 @@ func (v *View) seenInstance(p *Node, r medium.Record) {
 		p.here.remove(before)
 	}
 	p.here.Add(r.Instance)
-	p.change(name, func(s *Instance) { s.Record, s.receivedAt, s.oldest, s.gone = &r, v.now, r.Version, nil })
+	p.change(name, func(s *Instance) { s.Record, s.receivedAt, s.oldest, s.gone = &r, v.clock.Now(), r.Version, nil })
 	if _, reported := p.Reports(name); reported {
 		v.Unconfirm(p.ID, name)
 	}
@@ -177,7 +177,7 @@ func (v *View) Gone(e medium.Gone) {
 	}
 	v.emit(Event{Kind: Noted, Node: p.ID, Text: "srrd there is not heard any more"})
 	if v.isCurrent(p) && p.complete() {
-		p.exitedAt = v.now
+		p.exitedAt = v.clock.Now()
 	}
 	for _, name := range p.names() {
 		r := p.Of(name).Record
@@ -192,7 +192,7 @@ func (v *View) Gone(e medium.Gone) {
 	p.Record = nil
 	v.fallSilent(p, e.Silent)
 	v.touchNode(p)
-	v.ChangedAt = v.now
+	v.ChangedAt = v.clock.Now()
 }
 
 func (v *View) goneInstance(p *Node, e medium.Gone) {

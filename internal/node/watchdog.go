@@ -11,9 +11,7 @@ func (Watchdog) isInput() {}
 
 func (n *Node) stepWatchdog(in Watchdog) {
 	n.condition.watchdogRequired = in.Required
-	if n.condition.watchdogFault != in.Fault {
-		n.condition.watchdogFault = in.Fault
-		n.rerankStrict()
-	}
+	n.condition.watchdogFault = in.Fault
+	n.stale = true
 	n.markAll()
 }

@@ -23,13 +23,20 @@ type Batch struct {
 	Digest      bool // print only a hash of the trace of each run
 	Out         io.Writer
 	Display     property.Display // nil: the status shown to operators is not checked
+	// Audit makes the cores check themselves in a script, in a single seed, and in every auditEvery-th seed of a batch. It
+	// changes no run that passes; see node.Options.
+	Audit bool
 }
 
 func (b Batch) plan(seed uint64) *Plan {
 	p := NewPlan(seed)
 	p.Display = b.Display
+	p.Audit = b.Audit
 	return p
 }
+
+// auditEvery limits the cost of the audit, which makes a run more than twice as long.
+const auditEvery = 4
 
 // shownFailures bounds how many failing runs of a batch are shrunk and printed.
 const shownFailures = 3

@@ -27,6 +27,7 @@ func (b Batch) digests(ctx context.Context) bool {
 
 // run runs one seed of a batch.
 func (b Batch) run(ctx context.Context, seed uint64) *Report {
+	b.Audit = b.Audit && seed%auditEvery == 0
 	if !b.Digest {
 		return Run(ctx, b.plan(seed), nil)
 	}

@@ -22,6 +22,7 @@ type Plan struct {
 	drawn  []drawn       // kind and start of each fault
 	// Display renders the status shown to operators; nil: it is not checked.
 	Display property.Display
+	Audit   bool // see Batch
 }
 
 // The phases of a run: half an hour, and the acts after it.

@@ -26,6 +26,7 @@ func (b Batch) Replay(ctx context.Context, text string) (bool, error) {
 		fmt.Fprintln(out, e)
 		watch.See(e)
 	})
+	w.SetAudit(b.Audit)
 	tell := func(text string) { say(out, w, text) }
 	w.Replies = func(line, reply string) { tell("  " + line + ": " + reply) }
 	w.Steps = func(s script.Step) { tell("> " + s.Text) }

@@ -48,6 +48,7 @@ func Run(ctx context.Context, p *Plan, trace io.Writer) *Report {
 		}
 	}
 	w := script.New(p.Seed, observe)
+	w.SetAudit(p.Audit)
 	if trace != nil {
 		w.Replies = func(line, reply string) { say(trace, w, "  "+line+": "+reply) }
 		w.Steps = func(s script.Step) { say(trace, w, "> "+s.Text) }

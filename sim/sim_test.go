@@ -48,6 +48,17 @@ func TestRepeatable(t *testing.T) {
 	}
 }
 
+func TestAuditChangesNoRun(t *testing.T) {
+	for s := range seedtest.Count(uint64(4)) {
+		var plain, audited strings.Builder
+		Run(t.Context(), Batch{}.plan(s), &plain)
+		Run(t.Context(), Batch{Audit: true}.plan(s), &audited)
+		if plain.String() != audited.String() {
+			t.Errorf("seed %d has another trace with the audit, want the same", s)
+		}
+	}
+}
+
 // TestDigests: each seed has a hash of its own, and the seeds keep their order whichever
 // run ends first.
 func TestDigests(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 )
 
 // batch checks the status shown to operators, as srrd sim does.
-func batch(out io.Writer) Batch { return Batch{Out: out, Display: simulation.Display} }
+func batch(out io.Writer) Batch { return Batch{Out: out, Display: simulation.Display, Audit: true} }
 
 // TestFalseVerdictsAreFound: each script passes with the real status, and fails with one that is wrong in one way.
 func TestFalseVerdictsAreFound(t *testing.T) {

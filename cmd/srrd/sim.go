@@ -14,7 +14,7 @@ import (
 var errSeeds = errors.New("an invariant was violated")
 
 func simulate() *cobra.Command {
-	b := sim.Batch{Display: simulation.Display}
+	b := sim.Batch{Display: simulation.Display, Audit: true}
 	var seed uint64
 	var file string
 	cmd := &cobra.Command{

@@ -24,7 +24,7 @@ var layers = map[string]string{
 		snapshot configure reach record expiry
 		confirmation identity absence hold network address unit partition roll_call view`,
 	"node": `
-		adopt snapshot settled_address fitness explain command output node input confirm
+		adopt snapshot settled_address fitness explain command node audit evaluate output input confirm
 		resume last_resort probation stop_failure move
 		activate starting started relapse hung_stop stopping configure restore stray change
 		rules pause restart anycast avoid peer_link rollout failback lan overlap handover ranking position takeover claim config_mismatch former_holders

@@ -49,6 +49,8 @@ type Options struct {
 	Extensions []func(subsystem.Host, *network.Network) subsystem.Subsystem
 	// OnNotice sees each notice, whether or not a destination is configured. It must not block, and may be nil.
 	OnNotice func(notify.Notice)
+	// AuditCore is node.Options.Audit. Only tests set it.
+	AuditCore func(finding string)
 }
 
 // Daemon is one srrd. Its loop owns the core; other goroutines send events and requests to it.
@@ -117,7 +119,7 @@ func (d *Daemon) options() node.Options {
 		AloneAfter: c.Join.AloneAfter, StartCutOff: c.Join.StartWhenCutOff,
 		ParallelStarts: c.ParallelStarts, LeaveGrace: c.LeaveGrace, DetachFor: c.DetachFor,
 		Awaited: d.awaited(), Changes: d.shared.Changes(), Direct: c.Direct, Tolerance: c.Tolerance, Lease: c.Quorum.Lease,
-		PollsVoters: true,
+		PollsVoters: true, Audit: d.opt.AuditCore,
 	}
 }
 

@@ -75,9 +75,15 @@ func (e *NodeEvidence) QuorumWithout(name string) bool {
 // LacksVotes reports whether the author is known to have no majority of usable voters.
 func (e *NodeEvidence) LacksVotes() bool { return e.Voters > 0 && len(e.Usable) <= e.Voters/2 }
 
+// SameQuorum reports whether both say the same about voters and fence devices.
+func (e *NodeEvidence) SameQuorum(o *NodeEvidence) bool {
+	sameVoters := e.Voters == o.Voters && slices.Equal(e.Usable, o.Usable)
+	return sameVoters && e.HostID == o.HostID && slices.Equal(e.Unfenceable, o.Unfenceable)
+}
+
 func (e *NodeEvidence) same(o *NodeEvidence) bool {
-	return e.Report == o.Report && e.SoleNeighbor == o.SoleNeighbor && e.Voters == o.Voters && e.ActivationFailed == o.ActivationFailed &&
-		slices.Equal(e.Inactive, o.Inactive) && slices.Equal(e.Usable, o.Usable) && e.HostID == o.HostID && slices.Equal(e.Unfenceable, o.Unfenceable) &&
+	return e.Report == o.Report && e.SoleNeighbor == o.SoleNeighbor && e.ActivationFailed == o.ActivationFailed &&
+		slices.Equal(e.Inactive, o.Inactive) && e.SameQuorum(o) &&
 		slices.Equal(e.Alarms, o.Alarms) && e.Reboots.Same(&o.Reboots) && e.AcceptsOutage == o.AcceptsOutage
 }
 

@@ -55,6 +55,22 @@ func (n *Node) Untold() string {
 	return ""
 }
 
+// StepWithoutMarks takes an input as if its handler had forgotten to mark any unit.
+func (n *Node) StepWithoutMarks(in Input) {
+	n.handleInput(in)
+	n.schedule.take()
+}
+
+// ForgetTimers drops the timers of all units, as if their rules had set none.
+func (n *Node) ForgetTimers() {
+	for _, u := range n.units {
+		n.schedule.timers.Clear(u)
+	}
+}
+
+// SetAudit sets Options.Audit.
+func (n *Node) SetAudit(report func(finding string)) { n.opt.Audit = report }
+
 // DueAfter takes facts, and counts the units that would be evaluated because of them.
 func (n *Node) DueAfter(facts ...Input) int {
 	for _, in := range facts {

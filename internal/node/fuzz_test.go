@@ -51,6 +51,7 @@ func feed(t *testing.T, b []byte) string {
 	now := node.Now{Boot: time.Hour, Wall: wallStart}
 	n := node.New(now, node.Options{
 		Cluster: "c", Name: "n1", RouterID: 0x0a000001, Boot: medium.BootID{1}, Seed: 7, Services: fuzzed(c),
+		Audit: func(finding string) { t.Errorf("the core fails its audit %s", finding) },
 	})
 	out := ""
 	for len(c.b) > 0 {

@@ -32,18 +32,16 @@ func (n *Node) finishMove(u *unit) {
 	}
 	switch {
 	case selection.Spent(*in, u.view.members): // the host has been replaced since
-	case !in.Until.IsZero() && !n.now.Wall.Before(in.Until):
+	case !in.Until.IsZero() && n.passed(n.bootTimeOf(in.Until)):
 	case u.view.order[u.view.self].Bar == selection.BarReserved:
 	case n.stoppingCritical(u) != "" && anyFailing(u), allFailed(u):
 	case holdsStarted(u) && !u.onTwo() && n.gate.open && u.uneven != in.Version:
 	default:
-		if !in.Until.IsZero() {
-			n.wakeAt(u, n.now.Boot+in.Until.Sub(n.now.Wall))
-		}
 		return
 	}
 	u.spent = in.Version
 	n.saveUnit(u)
+	n.mark(u)
 	n.rankNodes(u)
 }
 

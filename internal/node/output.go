@@ -195,6 +195,12 @@ func (n *Node) buildHostState(o *Output) {
 	}
 }
 
+// setOutputTimers asks the questions of Output that depend on the time, so that an evaluation sets their timers.
+func (n *Node) setOutputTimers(i *instance) {
+	n.wantRoute(i)
+	n.comesBack(i)
+}
+
 // needsAddressesEarly reports whether a program is on its way from `start` to the announcement of its addresses.
 func (i *instance) needsAddressesEarly(announces bool) bool {
 	withdrawn := i.serving.ready && !announces

@@ -3,7 +3,6 @@ package node
 import (
 	"slices"
 
-	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/service"
 )
@@ -138,16 +137,12 @@ func (n *Node) probing() bool {
 
 // checkProbingPeers notes a reachable node that reports medium.Probing.
 func (n *Node) checkProbingPeers() {
-	var id routerid.ID
+	n.condition.probingPeer = 0
 	for _, p := range n.peers.Nodes() {
 		if p.Record != nil && p.Flags.Has(medium.Probing) && n.peers.Up(p.ID) {
-			id = p.ID
-			break
+			n.condition.probingPeer = p.ID
+			return
 		}
-	}
-	if id != n.condition.probingPeer {
-		n.condition.probingPeer = id
-		n.markAll()
 	}
 }
 

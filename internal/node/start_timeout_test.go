@@ -48,6 +48,16 @@ func TestRestartGetsOneStartTimeout(t *testing.T) {
 	}
 }
 
+// TestTimeoutOfStartIsReportedByRunner: only the runner's report has the program's last line of output.
+func TestTimeoutOfStartIsReportedByRunner(t *testing.T) {
+	w, out := play("hosts n1; service web; behave n1 web start hang; boot")
+	w.reportsTimeoutAfter = 100 * time.Millisecond
+	w.run(40 * time.Second)
+	if want := "alarm failed web: start timed out: killed"; !strings.Contains(out.String(), want) {
+		t.Errorf("want %q, got:\n%s", want, out)
+	}
+}
+
 // TestStartByOthersIsBounded: systemd never finishes a restart that an administrator has asked for.
 func TestStartByOthersIsBounded(t *testing.T) {
 	for own, want := range map[bool]service.State{true: service.Stopped, false: service.Started} {

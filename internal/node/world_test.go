@@ -23,6 +23,8 @@ import (
 // world runs several cores on one virtual clock. Flooding takes a millisecond,
 // the loss of a node is noticed after detect, primitives take as long as told.
 type world struct {
+	reportsTimeoutAfter time.Duration // how long the runner takes to end a call that has timed out
+
 	silentTwin *host // see guard
 	queue      event.Queue
 	hosts      map[string]*host
@@ -232,6 +234,7 @@ func (h *host) options() node.Options {
 	return node.Options{
 		Cluster: "test", Name: h.name, RouterID: h.id, Boot: h.bootID(), Seed: uint64(h.id)*7919 + uint64(h.clone),
 		ParallelStarts: h.w.parallel, Tolerance: h.w.tolerance[h.name], TerseHints: !h.w.fullHints,
+		Audit:    func(finding string) { h.w.bad = append(h.w.bad, h.w.clock()+" "+h.name+" fails its audit "+finding) },
 		Services: slices.SortedFunc(maps.Values(h.w.specs[h.name]), func(a, b service.Spec) int { return strings.Compare(a.Name, b.Name) }),
 	}
 }
@@ -661,7 +664,7 @@ func (h *host) call(c node.Call) {
 	case "fail":
 		r = service.Result{Outcome: service.Failure, Code: 1, Text: "does not work", Verified: true}
 	case "hang":
-		took = c.Timeout
+		took = c.Timeout + h.w.reportsTimeoutAfter
 		r = service.Result{Outcome: service.TimedOut, Text: "killed", Verified: true}
 	case "unverified":
 		r = service.Result{Outcome: service.Failure, Code: 2, Text: "something is left"}

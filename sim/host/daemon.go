@@ -122,12 +122,16 @@ func (d *daemon) begin(saved map[string]node.Saved, found map[string]node.Found)
 
 func (d *daemon) options() node.Options {
 	h := d.host
-	return node.Options{
+	o := node.Options{
 		Cluster: h.env.Cluster, Name: h.Name, RouterID: h.ID, Boot: h.bootID(),
 		Seed: uint64(h.ID)*7919 + uint64(d.life)*104729, Software: "sim",
 		Services: slices.Clone(h.services), AloneAfter: h.config.AloneAfter, StartCutOff: h.config.StartCutOff,
 		Tolerance: h.env.Tolerance, Lease: h.env.Lease(), TerseHints: true,
 	}
+	if h.env.Audit {
+		o.Audit = func(finding string) { h.emit(Effect{Kind: Broken, Text: "the core fails its audit " + finding}) }
+	}
+	return o
 }
 
 func (d *daemon) reload() {

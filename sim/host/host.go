@@ -30,6 +30,8 @@ type Env struct {
 	Tolerance time.Duration
 	// NoReportsUntil postpones the reports that come due, so that all flooding can end.
 	NoReportsUntil time.Duration
+	// Audit makes each core check itself; see node.Options. A finding is a Broken effect.
+	Audit bool
 
 	decoded map[*byte]*decoded // each body is decoded once, not once per machine
 }

@@ -104,6 +104,9 @@ func (w *World) Tolerance() time.Duration { return w.env.Tolerance }
 // SetTolerance sets it. No host may exist yet.
 func (w *World) SetTolerance(d time.Duration) { w.env.Tolerance = d }
 
+// SetAudit sets whether the cores that start from now on check themselves; see node.Options.
+func (w *World) SetAudit(on bool) { w.env.Audit = on }
+
 // DeadAfter returns the effective dead-after of a service.
 func (w *World) DeadAfter(s *service.Spec) time.Duration {
 	return tolerance.DeadAfter(w.env.Tolerance, s.DeadAfter)

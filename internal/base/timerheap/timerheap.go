@@ -40,6 +40,15 @@ func (a *Heap[K, T]) Clear(key K) {
 	}
 }
 
+// Get returns the deadline of a key; false if it has none.
+func (a *Heap[K, T]) Get(key K) (at T, ok bool) {
+	k, found := a.entries.index[key]
+	if !found {
+		return at, false
+	}
+	return a.entries.list[k].at, true
+}
+
 // Next returns the key with the earliest deadline, and that deadline; false if the heap is empty.
 func (a *Heap[K, T]) Next() (key K, at T, ok bool) {
 	if len(a.entries.list) == 0 {

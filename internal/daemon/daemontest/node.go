@@ -134,6 +134,7 @@ func (n *Node) open(ctx context.Context, s *srrd, host *platform.Platform) (run 
 		Config: n.ConfigPath(), Software: "test", Platform: host, Log: log,
 		Extensions: append([]func(subsystem.Host, *network.Network) subsystem.Subsystem{keepLoop}, n.Extensions...),
 		OnNotice:   n.pager.receiver(n, s),
+		AuditCore:  func(finding string) { n.cluster.T.Errorf("%s fails the audit of its core %s", n.Host.Name, finding) },
 	})
 	if only, isWitness := errors.AsType[*daemon.WitnessConfig](err); isWitness {
 		return func(ctx context.Context) error { return witness.Run(ctx, only.Config, host, log) }, nil

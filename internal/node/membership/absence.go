@@ -66,7 +66,7 @@ func (v *View) dropRecord(p *Node, name string) {
 			s.gone = nil
 		}
 	})
-	v.touchConcerned(b)
+	v.touchService(b.Service)
 	v.unindex(p, name)
 	if v.local[name] != nil {
 		v.emit(Event{Kind: Left, Node: p.ID, Service: name})
@@ -82,7 +82,7 @@ func (v *View) dropEarly(p *Node, name string) {
 		gone = &a
 	}
 	p.change(name, func(s *Instance) { s.early, s.gone = nil, gone })
-	v.touchConcerned(r.Instance)
+	v.touchService(r.Instance.Service)
 }
 
 // recordIsCurrent reports whether a node's last record of a service is known to be current. One from before an unreachable
@@ -125,8 +125,25 @@ func (p *Node) ServedUntil(name string) (time.Duration, bool) {
 // clearAbsence records that the node does not hold a service for which it has no record.
 func (v *View) clearAbsence(p *Node, name string) {
 	p.change(name, func(s *Instance) { s.gone = nil })
-	v.touchPart(p, name)
+	v.touchService(name)
 	v.unindex(p, name)
+}
+
+// coverage is how much a node's records prove about the services for which it has none; see holdGone.
+type coverage struct{ alive, complete bool }
+
+func (p *Node) coverage() coverage { return coverage{p.alive(), p.complete()} }
+
+// touchAbsences touches the units of a node's absences if its coverage has changed.
+func (v *View) touchAbsences(p *Node, was coverage) {
+	if p.tally.gone == 0 || p.coverage() == was {
+		return
+	}
+	for name, s := range p.instances {
+		if s.gone != nil {
+			v.touchService(name)
+		}
+	}
 }
 
 // applySettled applies a node's Settled flag, which states that every instance it holds has a record. The flag
@@ -141,7 +158,7 @@ func (v *View) applySettled(p *Node) {
 		case s.gone.version.Incarnation < p.Record.Version.Incarnation:
 			v.clearAbsence(p, name)
 		default:
-			v.touchPart(p, name) // see holdGone
+			v.touchService(name) // see holdGone
 		}
 	}
 }
@@ -189,7 +206,7 @@ func (v *View) fallSilent(p *Node, silentFor time.Duration) {
 func (v *View) expectFrom(p *Node, name string, a absence) {
 	a.since = v.clock.Now()
 	p.change(name, func(s *Instance) { s.gone = &a })
-	v.touch(v.local[name])
+	v.touchService(name)
 }
 
 // Silence returns how long a silent member may hold a service that it announced with deadAfter, allowing for a detach

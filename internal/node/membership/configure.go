@@ -14,10 +14,10 @@ func (v *View) Configure(name string, key service.Unit) *Unit {
 	}
 	for other, k := range v.services {
 		if k.in(key) {
-			u.add(other)
+			v.list(u, other)
 		}
 	}
-	u.add(name)
+	v.list(u, name)
 	u.members++
 	v.local[name] = u
 	v.rememberAll(name)
@@ -32,6 +32,9 @@ func (v *View) Remove(name string) {
 	u.members--
 	if u.members == 0 {
 		delete(v.units, u.Key)
+		for _, listed := range u.Services {
+			v.unlist(u, listed)
+		}
 	}
 }
 

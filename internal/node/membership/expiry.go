@@ -38,7 +38,7 @@ func (v *View) expire(p *Node) {
 
 // Size counts all entries about other nodes, a number that must stay bounded whatever they flood.
 func (v *View) Size() int {
-	sum := len(v.nodes) + len(v.services) + len(v.members) + len(v.confirmed)
+	sum := len(v.nodes) + len(v.services) + len(v.listedIn) + len(v.members) + len(v.confirmed)
 	for _, p := range v.nodes {
 		sum += len(p.instances) + p.tally.records + p.tally.early + p.tally.gone + p.tally.silenced
 	}

@@ -15,6 +15,7 @@ func (v *View) Seen(r medium.Record) {
 		return
 	}
 	p := v.ensureNode(r.Author)
+	defer v.touchAbsences(p, p.coverage())
 	switch {
 	case p.Record != nil && r.Version.Incarnation == p.Record.Version.Incarnation && r.Nonce != p.Record.Nonce:
 		v.keepIfHeld(p, &r)
@@ -73,7 +74,8 @@ func (v *View) seenNode(p *Node, r medium.Record) {
 	p.newest = r.Version
 	v.identify(p, &r, fresh)
 	old := p.Flags
-	p.Record, p.Flags = &r, r.Node.Flags
+	v.setRecord(p, &r)
+	p.Flags = r.Node.Flags
 	p.name = r.Node.Name
 	if fresh {
 		v.newIncarnation(p, r)
@@ -84,6 +86,24 @@ func (v *View) seenNode(p *Node, r medium.Record) {
 	v.emit(Event{Kind: RecordAccepted, Node: p.ID, Record: &r})
 	if fresh || old != r.Node.Flags {
 		v.touchNode(p)
+	}
+}
+
+// setRecord replaces a node record. Probes, votes and fence devices also concern the units of which the node has no record.
+func (v *View) setRecord(p *Node, r *medium.Record) {
+	body := func(r *medium.Record) *medium.Node {
+		if r == nil {
+			return &medium.Node{}
+		}
+		return r.Node
+	}
+	was, is := body(p.Record), body(r)
+	p.Record = r
+	probesDiffer := (was.Flags | is.Flags).Has(medium.Probing) && was.Flags != is.Flags
+	if probesDiffer || !was.Evidence.SameQuorum(&is.Evidence) {
+		for _, u := range v.units {
+			v.touch(u)
+		}
 	}
 }
 
@@ -115,7 +135,7 @@ func (v *View) seenInstance(p *Node, r medium.Record) {
 	if p.Record == nil || r.Version.Incarnation != p.Record.Version.Incarnation {
 		if (known.early == nil || known.early.Version.Less(r.Version)) && p.newest.Incarnation <= r.Version.Incarnation {
 			p.change(name, func(s *Instance) { s.early = &r })
-			v.touchConcerned(r.Instance)
+			v.touchService(r.Instance.Service)
 		}
 		return
 	}
@@ -167,6 +187,7 @@ func (v *View) Gone(e medium.Gone) {
 		return
 	}
 	defer v.expire(p)
+	defer v.touchAbsences(p, p.coverage())
 	v.clearDisproved(p)
 	if e.Key.Service != "" {
 		v.goneInstance(p, e)
@@ -189,7 +210,7 @@ func (v *View) Gone(e medium.Gone) {
 			p.change(name, func(s *Instance) { s.early = r }) // counts again if the node record comes back
 		}
 	}
-	p.Record = nil
+	v.setRecord(p, nil)
 	v.fallSilent(p, e.Silent)
 	v.touchNode(p)
 	v.ChangedAt = v.clock.Now()

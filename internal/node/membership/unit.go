@@ -31,9 +31,19 @@ func UnitOf(b *medium.Instance) service.Unit {
 	return service.Unit{Name: b.Service}
 }
 
-func (u *Unit) add(name string) {
+// list adds a service to the members of a unit.
+func (v *View) list(u *Unit, name string) {
 	if at, here := slices.BinarySearch(u.Services, name); !here {
 		u.Services = slices.Insert(u.Services, at, name)
+		v.listedIn[name] = append(v.listedIn[name], u)
+	}
+}
+
+// unlist undoes list in the index. The caller updates or drops the unit.
+func (v *View) unlist(u *Unit, name string) {
+	v.listedIn[name] = slices.DeleteFunc(v.listedIn[name], func(other *Unit) bool { return other == u })
+	if len(v.listedIn[name]) == 0 {
+		delete(v.listedIn, name)
 	}
 }
 
@@ -45,6 +55,7 @@ func (v *View) leaveUnit(key service.Unit, name string) {
 		return
 	}
 	u.Services = slices.DeleteFunc(u.Services, func(s string) bool { return s == name })
+	v.unlist(u, name)
 	v.touch(u)
 }
 
@@ -69,20 +80,16 @@ func (v *View) Touched() []*Unit {
 // touchNode touches every unit that a node has, or may have, a part in.
 func (v *View) touchNode(p *Node) {
 	for name, s := range p.instances {
-		switch own := v.local[name]; {
-		case s.Record != nil && own != nil && UnitOf(s.Record.Instance) == own.Key:
-			v.touch(own) // fast path for the common case, on which a failover waits
-		case s.Record != nil || s.gone != nil || len(s.silenced) > 0:
-			v.touchPart(p, name)
+		if s.hasRecord() || s.gone != nil || len(s.silenced) > 0 {
+			v.touchService(name)
 		}
 	}
 }
 
-// touchPart touches a service's local unit, and the unit in which the node has it, which may have other members here.
-func (v *View) touchPart(p *Node, name string) {
-	v.touch(v.local[name])
-	if k := v.services[name]; k != nil {
-		v.touch(v.units[k.part[p.ID].unit])
+// touchService touches every unit that lists a service. There are several if the nodes group it differently.
+func (v *View) touchService(name string) {
+	for _, u := range v.listedIn[name] {
+		v.touch(u)
 	}
 }
 
@@ -129,10 +136,9 @@ func (v *View) index(p *Node, old, b *medium.Instance) {
 		v.leaveUnit(was, b.Service)
 	}
 	if own := v.units[u]; own != nil {
-		own.add(b.Service)
-		v.touch(own)
+		v.list(own, b.Service)
 	}
-	v.touch(v.local[b.Service])
+	v.touchService(b.Service)
 }
 
 // unindex removes a node from a service's index once it has neither a record nor a hold.
@@ -194,12 +200,6 @@ func (v *View) concerns(b *medium.Instance) bool {
 func (v *View) counts(p *Node, name string) bool {
 	k := v.services[name]
 	return v.local[name] != nil || k != nil && v.units[k.part[p.ID].unit] != nil
-}
-
-// touchConcerned touches the units that a record is about.
-func (v *View) touchConcerned(b *medium.Instance) {
-	v.touch(v.units[UnitOf(b)])
-	v.touch(v.local[b.Service])
 }
 
 // Parts returns the nodes that have, or may hold, a member of a unit, sorted. The next call overwrites the slice.

@@ -37,7 +37,7 @@ func TestAuditFindsForgottenTimer(t *testing.T) {
 		t.Fatalf("with its timers, the audit has found %q, want nothing", findings)
 	}
 	n.ForgetTimers()
-	n.Step(node.Now{Boot: now.Boot + time.Minute, Wall: now.Wall.Add(time.Minute)}, node.Tick{})
+	n.Step(node.Now{Boot: now.Boot + time.Second, Wall: now.Wall.Add(time.Second)}, node.Tick{})
 	if want := "after idle time"; !strings.Contains(findings.String(), want) {
 		t.Errorf("the audit has found %q, want a change %s", findings, want)
 	}

@@ -60,9 +60,6 @@ func (n *Node) confirmChanged(e *membership.Event) {
 		n.store.forget(confirmedKey(e.Service, e.Node))
 	}
 	n.stale = true
-	if i := n.instances[e.Service]; i != nil {
-		n.mark(i.unit)
-	}
 }
 
 // confirmHere handles a confirmation that a service is stopped on this node, and reports whether it is new. It

@@ -134,14 +134,21 @@ type coverage struct{ alive, complete bool }
 
 func (p *Node) coverage() coverage { return coverage{p.alive(), p.complete()} }
 
-// touchAbsences touches the units of a node's absences if its coverage has changed.
-func (v *View) touchAbsences(p *Node, was coverage) {
-	if p.tally.gone == 0 || p.coverage() == was {
+// compareCoverage touches the services that a node may hold without a record, if its coverage has changed. This node may
+// have seen such a hold itself, or know it from a report.
+func (v *View) compareCoverage(p *Node, was coverage) {
+	if p.coverage() == was {
 		return
 	}
-	for name, s := range p.instances {
-		if s.gone != nil {
-			v.touchService(name)
+	for _, author := range v.all {
+		hasAbsences := author == p && p.tally.gone > 0
+		if !hasAbsences && author.tally.reports == 0 {
+			continue
+		}
+		for name, s := range author.instances {
+			if s.gone != nil || s.reportsUnknown() {
+				v.touchService(name)
+			}
 		}
 	}
 }

@@ -15,7 +15,7 @@ func (v *View) Seen(r medium.Record) {
 		return
 	}
 	p := v.ensureNode(r.Author)
-	defer v.touchAbsences(p, p.coverage())
+	defer v.compareCoverage(p, p.coverage())
 	switch {
 	case p.Record != nil && r.Version.Incarnation == p.Record.Version.Incarnation && r.Nonce != p.Record.Nonce:
 		v.keepIfHeld(p, &r)
@@ -187,7 +187,7 @@ func (v *View) Gone(e medium.Gone) {
 		return
 	}
 	defer v.expire(p)
-	defer v.touchAbsences(p, p.coverage())
+	defer v.compareCoverage(p, p.coverage())
 	v.clearDisproved(p)
 	if e.Key.Service != "" {
 		v.goneInstance(p, e)

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// Primitive is one operation of a service's interface (thesis, table I, and
-// the three that it lists in its text).
+// Primitive is one operation of a service's interface, which its agent performs.
 type Primitive uint8
 
 // The eleven primitives that an agent implements, and Publish, which is a separate program.

@@ -37,7 +37,7 @@ var stateNames = [numStates][2]string{
 	Deactivated:    {"deactivated", "stopped"},
 }
 
-// String returns "config state/run state", the thesis's notation.
+// String returns "config state/run state", such as "active/started".
 func (s State) String() string {
 	if s >= numStates {
 		return fmt.Sprintf("state(%d)", uint8(s))

@@ -24,9 +24,8 @@ var targets = map[string]float64{
 	"power-off-100 bfd20": 150, "power-off-1000 bfd20": 1000,
 }
 
-// thesis is Table J: the gap that the thesis measured on its own clusters, in
-// seconds, shortest, mean and longest.
-const thesis = `The thesis (Table J, seconds, min/mean/max): an independent service 1/5/9, its ospfd crashed 4/5/8.
+// prototype is the gap that SRR's prototype of 2002 had on its own clusters.
+const prototype = `The prototype of 2002 (seconds, min/mean/max): an independent service 1/5/9, its ospfd crashed 4/5/8.
 `
 
 // sorted are the entries in the order of the cases and of the timers.
@@ -38,7 +37,7 @@ func (f *File) sorted() []Entry {
 	return entries
 }
 
-// Print writes all results as a table, beside those of the thesis.
+// Print writes all results as a table, beside those of the prototype.
 func (f *File) Print(w io.Writer) {
 	fmt.Fprintln(w, "What the client sees, in milliseconds without an answer:")
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
@@ -48,7 +47,7 @@ func (f *File) Print(w io.Writer) {
 			e.Case, e.Timers, e.Medium, e.N, e.MinMS, e.MedianMS, e.P95MS, e.MaxMS, e.Lost, e.verdict())
 	}
 	_ = t.Flush()
-	fmt.Fprint(w, thesis)
+	fmt.Fprint(w, prototype)
 }
 
 // verdict compares with the target.

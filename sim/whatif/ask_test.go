@@ -29,7 +29,7 @@ service db group=shop critical deps=disk check
 service stats group=shop deps=db
 `
 
-// TestWorkedExamples simulates the examples of the thesis, and compares the predictions with the outcome.
+// TestWorkedExamples simulates typical questions, and compares the predictions with the outcome.
 func TestWorkedExamples(t *testing.T) {
 	for name, c := range map[string]struct {
 		build  string

@@ -1,5 +1,5 @@
 // Package makefile is the native agent: each primitive is a target of the same
-// name in a Makefile (thesis, chapter 6.6). Values come in the environment,
+// name in a Makefile. Values come in the environment,
 // never on a command line.
 package makefile
 

@@ -68,7 +68,7 @@ func TestClassify(t *testing.T) {
 	}
 }
 
-// TestClass is the table of the thesis.
+// TestClass: the class is the number of nines, and at most 7.
 func TestClass(t *testing.T) {
 	for unavailable, want := range map[float64]int{
 		0: 7, 1: 0, 0.5: 0, 0.11: 0, 0.1: 1, 0.09: 1, 0.01: 2, 0.001: 3, 0.0011: 2, 0.0001: 4, 1e-5: 5, 1e-6: 6, 1e-7: 7, 1e-12: 7,

@@ -29,10 +29,10 @@ func (s *Sum) share(days int) api.ServedShare {
 	return out
 }
 
-// maxClass is the highest availability class of the thesis: 3 s of downtime a year.
+// maxClass is the highest availability class: 3 s of downtime a year.
 const maxClass = 7
 
-// Class returns the availability class (number of nines) for a fraction of downtime; see table D of the thesis.
+// Class returns the availability class (number of nines) for a fraction of downtime: 3 for 0.1 %.
 func Class(unavailable float64) int {
 	if unavailable <= 0 {
 		return maxClass

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -24,8 +25,8 @@ var layers = map[string]string{
 		snapshot configure reach record expiry
 		confirmation identity absence hold network address unit partition roll_call view`,
 	"node": `
-		adopt snapshot settled_address fitness explain command node audit evaluate output input confirm
-		resume last_resort probation stop_failure move
+		doc adopt snapshot settled_address fitness explain command node audit evaluate output input confirm
+		resume last_resort trial stop_failure move
 		activate starting started relapse hung_stop stopping configure restore stray change
 		rules pause restart anycast avoid peer_link rollout failback lan overlap handover ranking position takeover claim config_mismatch former_holders
 		gateway voluntary_stop successor slow disruption view
@@ -128,6 +129,24 @@ func TestLayers(t *testing.T) {
 			if c := functions[callee]; c != nil && filepath.Dir(c.file) == filepath.Dir(f.file) && layer[c.file] < layer[f.file] {
 				t.Errorf("%s in %s.go calls %s in %s.go, which lies above it", name, f.file, callee, c.file)
 			}
+		}
+	}
+}
+
+// TestCoreDocNamesItsRules checks that each row of the tables of rules in node/doc.go names a function of the core.
+func TestCoreDocNamesItsRules(t *testing.T) {
+	doc, err := os.ReadFile("../node/doc.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := regexp.MustCompile(`(?m)^\t([a-z]+[A-Z]\w+)  `).FindAllStringSubmatch(string(doc), -1)
+	if len(rows) == 0 {
+		t.Fatal("node/doc.go lists no rule, want a table")
+	}
+	functions := core(t)
+	for _, row := range rows {
+		if functions[module+"node."+row[1]] == nil && functions["(*"+module+"node.Node)."+row[1]] == nil {
+			t.Errorf("node/doc.go lists %s, want a function of that name", row[1])
 		}
 	}
 }

@@ -70,7 +70,7 @@ func (r *Record) Key() Key {
 	return k
 }
 
-// Node is the body of a node record, the thesis's daemon announcement.
+// Node is the body of a node record, in which srrd describes its node.
 type Node struct {
 	Name     string         // host name, at most 64 bytes
 	Console  netip.AddrPort // of the API and console; zero: none
@@ -130,7 +130,7 @@ const (
 	CutOff                              // no Full neighbor: withdrawn, starts nothing
 	JoinGate                            // joined a moment ago, or its router would not announce: starts nothing yet
 	Settled                             // every instance that this daemon holds has a record by now
-	SelfDoubt                           // the process was paused or starved lately
+	Stalled                             // the process was paused or starved lately
 	NotDurable                          // the state file cannot be written
 	NodeLeaving                         // the daemon ends on purpose and holds nothing any more
 	Detached                            // the daemon ends on purpose and leaves its services running
@@ -207,7 +207,7 @@ func (v IntentVersion) Less(w IntentVersion) bool {
 	return v.Author < w.Author
 }
 
-// Instance is the body of an instance record, the thesis's service announcement.
+// Instance is the body of an instance record, in which srrd describes one service on its node.
 type Instance struct {
 	Service    string
 	Group      string

@@ -9,7 +9,7 @@ import (
 	"srr/internal/service"
 )
 
-// This file remembers where a unit can return to; see probation.go.
+// This file remembers where a unit can return to; see trial.go.
 
 // noteServer remembers the healthy holder, for lastServer.
 func (u *unit) noteServer() {

@@ -215,7 +215,7 @@ func (n *Node) wantRoute(i *instance) (own, announce bool) {
 	}
 	switch i.state {
 	case service.Stopped:
-		return i.unit.onTrial || i.address.lan.coAnnounces, i.address.lan.coAnnounces
+		return i.unit.inPrecheck || i.address.lan.coAnnounces, i.address.lan.coAnnounces
 	case service.Starting:
 		return i.starting.owns || i.address.lan.coAnnounces, i.address.lan.coAnnounces
 	case service.Started:

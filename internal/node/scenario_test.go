@@ -406,7 +406,7 @@ func (w *world) service(name string, opts []string) {
 			s.HasCheck, s.CheckInterval = true, 10*time.Second
 		case "leader", "promotable":
 			s.HasCheck, s.CheckInterval, s.Leader, s.Promotable = true, 2*time.Second, true, k == "promotable"
-		case "ranked": // ranked[=addresses|both|required]: an address with a check that runs on standbys, or in trials
+		case "ranked": // ranked[=addresses|both|required]: an address with a check that runs on standbys, or in prechecks
 			s.Primitives, s.HasCheck, s.CheckInterval = [service.NumPrimitives]bool{}, true, 2*time.Second
 			s.StandbyCheck = service.StandbyCheck{Ranked: true, OnStandby: v != "addresses", WithAddresses: v == "addresses" || v == "both", Required: v == "required"}
 		case "required":

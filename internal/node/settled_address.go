@@ -36,10 +36,10 @@ func (n *Node) isClaimedElsewhere(name string, a netip.Addr) bool {
 	})
 }
 
-// mayStillReturn reports whether a member has yet to pass the trial of a voluntary move; see probation.go.
+// mayStillReturn reports whether a member has yet to pass the trial of a voluntary move; see trial.go.
 func (n *Node) mayStillReturn(i *instance) bool {
 	u := i.unit
-	if u.relieved.node == 0 || !i.state.Held() || !n.isOnProbation(i) {
+	if u.relieved.node == 0 || !i.state.Held() || !n.isOnTrial(i) {
 		return false
 	}
 	isProbed := i.outsideResults(u.claim, nil).Proven != medium.Probes{}

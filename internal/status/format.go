@@ -20,7 +20,7 @@ var nodeFlagNames = []struct {
 	{medium.CutOff, api.FlagCutOff},
 	{medium.JoinGate, api.FlagJoinGate},
 	{medium.Settled, "settled"},
-	{medium.SelfDoubt, api.FlagSelfDoubt},
+	{medium.Stalled, api.FlagSelfDoubt},
 	{medium.NotDurable, api.FlagNotDurable},
 	{medium.NodeLeaving, api.FlagLeaving},
 	{medium.Detached, api.FlagDetached},

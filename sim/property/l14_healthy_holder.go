@@ -10,7 +10,7 @@ import (
 	"srr/sim/host"
 )
 
-// HealthyWithin is how long an address may take to find a healthy node: a check on the holder, and a trial on
+// HealthyWithin is how long an address may take to find a healthy node: a check on the holder, and a precheck on
 // each other node.
 const HealthyWithin = 45 * time.Second
 

@@ -125,8 +125,8 @@ func (d *definition) flag(flag string) error {
 		s.HasCheck, s.CheckInterval, s.UnknownTimeout = true, 10*time.Second, 5*time.Minute
 	case "standby-check", "trial-check", "required-check": // of an address without an agent
 		s.Primitives, s.HasCheck, s.CheckInterval, s.UnknownTimeout = [service.NumPrimitives]bool{}, true, 10*time.Second, 5*time.Minute
-		trial := flag == "trial-check"
-		s.StandbyCheck = service.StandbyCheck{Ranked: true, OnStandby: !trial, WithAddresses: trial, Required: flag == "required-check"}
+		precheck := flag == "trial-check"
+		s.StandbyCheck = service.StandbyCheck{Ranked: true, OnStandby: !precheck, WithAddresses: precheck, Required: flag == "required-check"}
 	case "manual":
 		s.Activation = service.ActivateManual
 	case "disabled":

@@ -10,7 +10,7 @@ import (
 	"srr/internal/service"
 )
 
-// After a voluntary move, an instance is on probation until clients reach it. If they do not, it fails, so the unit
+// After a voluntary move, an instance is on trial until clients reach it. If they do not, it fails, so the unit
 // returns, and the failure holds the move off. A holder on connected routes that falls silent begins one such move by
 // failing, too, but is a candidate again as soon as another node runs the unit (docs/internals/decisions/paths.md).
 
@@ -21,15 +21,15 @@ const (
 	// silentWithFRR takes its place where srrd verifies the route itself, which takes up to 20 s. That finding comes first,
 	// since it names the cause and ends with the repair.
 	silentWithFRR = 22 * time.Second
-	// probationFor is how long after its startup an instance can return. It covers a round of probes of 1,000 services.
-	probationFor = 2 * time.Minute
+	// trialFor is how long after its startup an instance can return. It covers a round of probes of 1,000 services.
+	trialFor = 2 * time.Minute
 	// unpublishableFor exceeds the interval and the timeout of the preflight, so that a standby's result is newer than the fault.
 	unpublishableFor = 45 * time.Second
 )
 
 const noResponse = "its address does not respond to probes from the standbys"
 
-func (n *Node) stepProbation(i *instance) {
+func (n *Node) stepTrial(i *instance) {
 	u := i.unit
 	switch {
 	case u.Anycast:
@@ -62,7 +62,8 @@ func (n *Node) weighFailedTrial(u *unit) (changed bool) {
 	return u.othersAreWorse != was
 }
 
-// watchResponses gives up an instance that passes its check, and that the standbys do not reach.
+// watchResponses gives up an instance that passes its check, and that the standbys do not reach. Nothing else
+// would end that outage.
 func (n *Node) watchResponses(i *instance) {
 	u := i.unit
 	if i.spec.Resource() {
@@ -93,7 +94,7 @@ func (n *Node) watchResponses(i *instance) {
 	wasNoWorse := !u.relieved.silent || slices.ContainsFunc(u.view.of(u.relieved.node).Members, selection.WasUnreachable)
 	lead := n.weightLead(u, u.view.of(u.relieved.node))
 	isFailover := i.spec.OnLAN && lead < 0 // a filter for pings is likelier than one for a virtual IP, and the program there may be dead
-	if n.isOnProbation(i) && wasNoWorse && !isFailover && n.mayGiveBack(i) {
+	if n.isOnTrial(i) && wasNoWorse && !isFailover && n.mayGiveBack(i) {
 		u.trialLead = min(lead, 0)
 		n.fail(i, service.FailTrial, service.Result{Text: noResponse}, service.NotReached)
 		return
@@ -103,9 +104,9 @@ func (n *Node) watchResponses(i *instance) {
 	}
 }
 
-// isOnProbation reports whether an instance has started recently, and the standbys have not reached it yet.
-func (n *Node) isOnProbation(i *instance) bool {
-	return !i.serving.responded && n.before(i.since+i.spec.Timeout[service.Start]+probationFor)
+// isOnTrial reports whether an instance has started recently, and the standbys have not reached it yet.
+func (n *Node) isOnTrial(i *instance) bool {
+	return !i.serving.responded && n.before(i.since+i.spec.Timeout[service.Start]+trialFor)
 }
 
 // forgetSilence clears the failure of an instance that has returned here, and responds again.

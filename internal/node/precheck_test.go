@@ -10,7 +10,7 @@ import (
 	"srr/internal/service"
 )
 
-func TestTrialsCountRise(t *testing.T) {
+func TestPrechecksCountRise(t *testing.T) {
 	const given = "hosts n1 n2; checked; service web ranked=addresses rise=3 pref=n1:200; boot; run 20s; check n1 web down; run 10s; "
 	flaps := []string{"check n1 web up", "run 4s", "check n1 web down", "run 2s"}
 	w, out := play(given)
@@ -41,38 +41,38 @@ func TestRequiredCheckIsTriedWithoutAHolder(t *testing.T) {
 	}
 }
 
-// onTrial returns a preferred node whose trial has begun. Checks do not run by themselves.
-func onTrial(t *testing.T, services string) *host {
+// inPrecheck returns a preferred node whose precheck has begun. Checks do not run by themselves.
+func inPrecheck(t *testing.T, services string) *host {
 	w, out := play("hosts n1 n2; " + services + "; boot n2; run 1s; check n2 web up; run 10s; boot n1; run 1s; check n1 web up; run 20s")
 	h := w.hosts["n1"]
 	if !h.routes["web"].Owned || stateOf(h, "web") != service.Stopped {
-		t.Fatalf("no trial:\n%s", out)
+		t.Fatalf("no precheck:\n%s", out)
 	}
 	return h
 }
 
 // The check of one member may ask the address of another, which the holder would answer.
-func TestTrialOwnsTheAddressesOfTheGroup(t *testing.T) {
-	h := onTrial(t, "service web ranked=addresses group=g critical pref=n1:200; service other address-only group=g critical pref=n1:200")
+func TestPrecheckOwnsTheAddressesOfTheGroup(t *testing.T) {
+	h := inPrecheck(t, "service web ranked=addresses group=g critical pref=n1:200; service other address-only group=g critical pref=n1:200")
 	if r := h.routes["other"]; !r.Owned || r.Announced {
-		t.Errorf("during the trial: %+v", r)
+		t.Errorf("during the precheck: %+v", r)
 	}
 	h.step(node.Checked{Service: "web", Health: service.Down, Last: service.Down})
 	if h.routes["other"].Owned {
-		t.Error("the address is owned after the trial")
+		t.Error("the address is owned after the precheck")
 	}
 }
 
 // A check that began before the standby owned the address may have been answered by the holder.
-func TestTrialIgnoresAnEarlierCheck(t *testing.T) {
-	h := onTrial(t, "service web ranked=both pref=n1:200")
+func TestPrecheckIgnoresAnEarlierCheck(t *testing.T) {
+	h := inPrecheck(t, "service web ranked=both pref=n1:200")
 	h.step(node.Checked{Service: "web", Health: service.Up, Last: service.Up, Took: time.Minute})
 	if stateOf(h, "web") != service.Stopped {
-		t.Error("an earlier check has ended the trial")
+		t.Error("an earlier check has ended the precheck")
 	}
 	h.step(node.Checked{Service: "web", Health: service.Up, Last: service.Up})
 	if stateOf(h, "web") == service.Stopped {
-		t.Error("a fresh check has not ended the trial")
+		t.Error("a fresh check has not ended the precheck")
 	}
 }
 

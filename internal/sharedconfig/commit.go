@@ -196,6 +196,10 @@ func (c *Change) mayDiverge() bool {
 	return c.Keep != nil || len(c.Revoked) > 0 || c.Urgent || c.Restricts || len(c.Moved) > 0
 }
 
+func (c *Change) revokes(name string) bool {
+	return slices.ContainsFunc(c.Revoked, func(m history.Member) bool { return m.Name == name })
+}
+
 // each calls f concurrently for the servers. The link of this node is nil.
 func (r *Replica) each(servers []string, f func(name string, l *link) error) map[string]error {
 	links, failed := r.currentLinks(), map[string]error{}
@@ -221,7 +225,8 @@ func (r *Replica) each(servers []string, f func(name string, l *link) error) map
 }
 
 // validateOn has all servers validate changed documents. A change of the trust alone is validated only here and on
-// the servers that it moves or names, so that no fault of another server holds it up.
+// the servers that it moves or names, so that no fault of another server holds it up. A server never applies the
+// revision that revokes it, so it is not asked.
 func (r *Replica) validateOn(ctx context.Context, v *View, servers []string, base *history.Entry, c *Change) (map[string]Verdict, error) {
 	switch {
 	case c.Urgent:
@@ -230,6 +235,7 @@ func (r *Replica) validateOn(ctx context.Context, v *View, servers []string, bas
 		concerned := slices.Concat([]string{r.opt.Name}, c.Moved, c.Validators)
 		servers = slices.DeleteFunc(slices.Clone(servers), func(name string) bool { return !slices.Contains(concerned, name) })
 	}
+	servers = slices.DeleteFunc(slices.Clone(servers), c.revokes)
 	p := &Proposal{Base: base.ID, Documents: c.Documents, Origins: c.Origins, Trust: c.Trust, Overridden: c.Overridden || c.Keep != nil, Restricts: c.Restricts}
 	p.Affected = slices.Compact(slices.Sorted(slices.Values(c.Affected)))
 	var mu sync.Mutex

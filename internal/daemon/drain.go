@@ -36,14 +36,22 @@ func (d *Daemon) requestReboot(ctx context.Context, c api.Command) (reply api.Re
 	return reply, cmp.Or(loopErr, err)
 }
 
-// undrainNode also withdraws the request to reboot. With ForReboot or a witness, it does nothing else.
+// undrainNode also withdraws the request to reboot. With ForReboot, it does nothing else. A server cancels its removal when
+// it finds itself undrained; that of a witness, which is never drained, is canceled here.
 func (d *Daemon) undrainNode(ctx context.Context, c api.Command) (api.Reply, error) {
 	self := d.config.Load().Name
 	host := cmp.Or(c.Witness, self)
 	found := false
-	switch err := d.inLoop(ctx, func() { found = d.reboots.Withdraw(host) }); {
+	err := d.inLoop(ctx, func() { found = d.reboots.Withdraw(host) })
+	wasLeaving := false
+	if err == nil && host != self && !c.ForReboot {
+		wasLeaving, err = d.shared.CancelRemoval(ctx, host)
+	}
+	switch {
 	case err != nil:
 		return api.Reply{}, err
+	case wasLeaving:
+		return api.Reply{Text: "the removal of " + host + " is canceled"}, nil
 	case host == self && !c.ForReboot:
 		return d.execute(ctx, c)
 	case found:

@@ -169,9 +169,10 @@ keys. The command is refused if the cluster would lose its quorum or the last go
 of a disk. With the name of a storage witness, it dissolves the voters of two servers that
 have no strict service.
 
-A server stays a member until its services are served elsewhere. The command is refused if
-no standby passes the preflight, and exits with 5 if a service does not come up. The removal
-then continues after a repair, unless you cancel it with undrain.
+A member stays until its services are served elsewhere, and strict services can do without
+its vote. The command is refused if no standby passes the preflight. It exits with 5 if a
+step cannot proceed, as when a service does not come up or another voter has failed. The
+removal then continues after a repair, unless you cancel it with undrain.
 
 With --compromised, the keys are revoked regardless, and the CA is replaced at once, so all
 users need new certificates. If the intruder may have used the access to the other

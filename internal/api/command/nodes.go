@@ -56,7 +56,7 @@ for another host counts it as absent.`,
 			Short: "Undo drain",
 			Long: `Makes this node, or NODE, eligible for services again. Services fail back only if it has
 the higher preference. It also ends the host's turn to reboot, and cancels a shutdown
-or a removal that still waits for its services to move.`,
+or a removal that still waits.`,
 			Example: "  srrctl undrain",
 		},
 		Params: []Param{reason, {Name: "node"}, {Name: "for_reboot", Kind: Switch}},

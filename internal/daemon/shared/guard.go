@@ -259,11 +259,11 @@ func (t *transition) checkQuorum() error {
 			}
 			continue
 		}
-		passesVote := slices.ContainsFunc(t.after.trust.Steps, func(s history.Step) bool { return s.Kind == stepVote && s.Other == v.Name })
 		if !t.before.leaves(v.Name) && t.after.leaves(v.Name) && !t.before.trust.Member(v.Name).Vacant() && !t.wasToBeReplaced(v.Name) {
 			leaving = append(leaving, v.Name)
 		}
-		if v.Fault == "" && t.responds(v.Name) && (!t.after.leaves(v.Name) || passesVote) {
+		keepsSeat := !t.after.leaves(v.Name) || passesVote(t.after.trust, v.Name)
+		if v.Fault == "" && t.responds(v.Name) && keepsSeat {
 			left++
 		}
 	}

@@ -69,8 +69,9 @@ func (s *Shared) changeMembers(ctx context.Context, q sharedconfig.Request, c *a
 	isRemoval := c.Do == api.SharedRemoveNode && !c.Compromised
 	hasBegun := v.Removed || v.Trust.Member(c.Node) == nil || isBeingRemoved(v.Trust, c.Node)
 	isOwn := hasBegun && c.Node == s.host.Config().Name // this server may no longer commit
-	wasCanceled := c.Continues && !hasBegun
-	if isRemoval && (isOwn || wasCanceled) {
+	// A repetition is not planned again: it would undo an undrain that arrives meanwhile.
+	onlyWaits := c.Continues && v.Trust.Member(c.Node) != nil
+	if isRemoval && (isOwn || onlyWaits) {
 		var result api.SharedResult
 		s.awaitRemoval(ctx, c.Node, &result)
 		return result, nil

@@ -138,7 +138,10 @@ func afterJoining(node string, steps ...[]history.Step) []history.Step {
 func (x *situation) oneAtATime(node string) error {
 	steps := x.trust.Steps
 	named := slices.ContainsFunc(steps, func(s history.Step) bool { return s.Node == node || s.Other == node })
-	if len(steps) == 0 || node != "" && (named || slices.Contains(x.trust.Servers(), node) && !x.responds(node)) {
+	m := x.trust.Member(node)
+	isAbsent := m != nil && !m.Vacant() && !x.responds(node)
+	mayBeAwaited := node != "" && named || isAbsent
+	if len(steps) == 0 || mayBeAwaited {
 		return nil
 	}
 	return refuse("busy", "wait for it, see srrctl status; or remove or replace the node that it waits for", "another change of the members is in progress: %s", describeStep(steps[0]))

@@ -3,7 +3,9 @@ package shared
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"srr/internal/alarm"
@@ -14,45 +16,136 @@ import (
 	"srr/internal/status/diagnosis"
 )
 
-// The removal of a running server begins with stepDrain. Until its services are served elsewhere, it keeps its replicas, its
-// vote and its keys.
+// The removal of a running server begins with stepDrain. Until its services are served elsewhere and the quorum can do
+// without it, it keeps its replicas, its vote and its keys. A voter may fail after that, so stepRevoke asks again.
 
 // ownDrain is the state of stepDrain on the server that leaves.
 type ownDrain struct {
 	evacuation *diagnosis.Evacuation
-	wasDrained bool
 }
 
-func (d *ownDrain) decide(now time.Duration, s *api.Snapshot, step history.Step) action {
+func (d *ownDrain) decide(now time.Duration, x *situation, step history.Step) action {
+	s := x.snapshot
 	if diagnosis.Blind(s) {
 		return action{waits: "this server does not know the state of the other nodes"}
-	}
-	n := s.NodeNamed(step.Node)
-	isDrained := n != nil && n.Has(api.FlagDrained)
-	if d.wasDrained && !isDrained && step.Other == "" {
-		return action{cancels: true}
 	}
 	if d.evacuation == nil {
 		d.evacuation = diagnosis.NewEvacuation(s, diagnosis.Departure)
 	}
-	if !isDrained {
+	if n := s.NodeNamed(step.Node); n == nil || !n.Has(api.FlagDrained) {
 		return action{verb: api.Drain}
 	}
-	d.wasDrained = true
 	p := d.evacuation.Observe(now, s)
 	if err := cmp.Or(p.Err, p.Stalled); err != nil {
 		return action{operator: err.Error()}
 	}
-	return action{done: len(p.Pending) == 0}
+	if len(p.Pending) > 0 {
+		return action{}
+	}
+	why := x.whyVoteIsNeeded(step)
+	return action{done: why == "", neededVote: why}
 }
 
-// planCanceled gives up the removal of a server that an operator has undrained.
+// decideRevoke is for a member other than this server.
+func (x *situation) decideRevoke(step history.Step) action {
+	if why := x.whyVoteIsNeeded(step); why != "" {
+		return action{neededVote: why}
+	}
+	if step.Other == "" && x.needsLeases() && x.isBackInService(step.Node) {
+		return action{waits: step.Node + " was undrained, or a service has returned to it; to continue, run srrctl drain " + step.Node}
+	}
+	return action{done: true}
+}
+
+// isBackInService reports whether the drain of a server has been undone while its revocation has waited for a voter.
+func (x *situation) isBackInService(name string) bool {
+	n := x.snapshot.NodeNamed(name)
+	if n == nil || n.State != api.NodeUp || !x.responds(name) {
+		return false
+	}
+	return !n.Has(api.FlagDrained) || slices.ContainsFunc(x.snapshot.Services, func(svc api.Service) bool { return runsOn(&svc, name) })
+}
+
+func runsOn(svc *api.Service, node string) bool {
+	return slices.ContainsFunc(svc.Running(), func(i *api.Instance) bool { return i.Node == node })
+}
+
+// whyVoteIsNeeded returns why a drain or a revocation cannot end, because strict services would lose their quorum with
+// its member; "": it can, or the step is of another kind.
+func (x *situation) whyVoteIsNeeded(step history.Step) string {
+	isDeparture := step.Kind == stepDrain || step.Kind == stepRevoke
+	isVoter := x.trust.Member(step.Node) != nil && slices.Contains(x.voters(), step.Node)
+	switch {
+	case !isDeparture, !isVoter, passesVote(x.trust, step.Node), !x.needsLeases():
+		return ""
+	case x.snapshot.Quorum == nil:
+		return x.self + " has not started its voter"
+	case x.hasNeverFormed():
+		return ""
+	}
+	return diagnosis.WhyVoteMustStay(x.snapshot, step.Node, x.responds)
+}
+
+// passesVote reports whether a step is to give the vote of a member to another one.
+func passesVote(t *history.Trust, name string) bool {
+	return slices.ContainsFunc(t.Steps, func(s history.Step) bool { return s.Kind == stepVote && s.Other == name })
+}
+
+// ownRemoval tells an undrain, which cancels the removal of this server, from a drain that has yet to begin.
+type ownRemoval struct {
+	wasDrained bool
+}
+
+func (o *ownRemoval) isCanceled(x *situation) bool {
+	if !isBeingRemoved(x.trust, x.self) {
+		o.wasDrained = false
+		return false
+	}
+	n := x.snapshot.NodeNamed(x.self)
+	if n == nil || diagnosis.Blind(x.snapshot) {
+		return false
+	}
+	o.wasDrained = o.wasDrained || n.Has(api.FlagDrained) || !awaitsDrain(x.trust, x.self)
+	return o.wasDrained && !n.Has(api.FlagDrained)
+}
+
+func awaitsDrain(t *history.Trust, name string) bool {
+	return slices.Contains(t.Steps, history.Step{Kind: stepDrain, Node: name})
+}
+
+// planCanceled gives up the removal of a member that an operator has undrained; nil if it is not being removed. The member
+// gets back the replicas that it has lost. If its vote has passed on, it stays as a spare.
 func (x *situation) planCanceled(name string) *plan {
+	if !isBeingRemoved(x.trust, name) {
+		return nil
+	}
+	others := slices.DeleteFunc(slices.Clone(x.trust.Steps), func(s history.Step) bool {
+		takesItsVote := s.Kind == stepVote && s.Other == name
+		return takesItsVote || s.Node == name && slices.Contains([]string{stepDrain, stepDrop, stepRevoke}, s.Kind)
+	})
+	var replicas []history.Step
+	if !awaitsDrain(x.trust, name) {
+		replicas = replicate(name, mirrorsOn(x.docs, name))
+	}
 	p := x.newPlan("cancel the removal of "+name+", which was undrained", nil)
-	t := p.change.Trust
-	t.Steps = t.Steps[slices.Index(t.Steps, history.Step{Kind: stepRevoke, Node: name})+1:]
-	expireDown(t)
+	p.setSteps(others, replicas)
+	expireDown(p.change.Trust)
 	return p
+}
+
+// CancelRemoval gives up the removal of a member, and reports whether there was one.
+func (s *Shared) CancelRemoval(ctx context.Context, name string) (found bool, err error) {
+	if v := s.view(); v == nil || !isBeingRemoved(v.Trust, name) {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	r, err := s.commitOwn(ctx, func(x *situation) (*plan, error) { return x.planCanceled(name), nil })
+	if refusal, ok := errors.AsType[*api.Refusal](err); ok && refusal.Rule == "majority" { // undrain has no --down
+		return false, refuse("majority", "bring the other servers back, or replace them with srrctl node replace",
+			"the removal of %s cannot be canceled without %s", name, strings.Join(refusal.Down, ", "))
+	}
+	return err == nil && r.Change != nil, err
 }
 
 // checkPreflights refuses a removal whose drain would be refused only because of a preflight or a missing member, which no wait mends.
@@ -60,8 +153,7 @@ func (s *Shared) checkPreflights(ctx context.Context, snapshot *api.Snapshot, na
 	loopErr := s.host.InLoop(ctx, func() {
 		for k := range snapshot.Services {
 			svc, core := &snapshot.Services[k], s.host.Core()
-			runsThere := slices.ContainsFunc(svc.Running(), func(i *api.Instance) bool { return i.Node == name })
-			if !runsThere || core.WhyStays(svc.Unit(), selection.ForDrain) != "" {
+			if !runsOn(svc, name) || core.WhyStays(svc.Unit(), selection.ForDrain) != "" {
 				continue
 			}
 			if why := core.WhyStays(svc.Unit(), selection.ForDeparture); why != "" {
@@ -77,46 +169,43 @@ func isBeingRemoved(t *history.Trust, name string) bool {
 	return slices.Contains(t.Steps, history.Step{Kind: stepRevoke, Node: name})
 }
 
-// awaitRemoval sets the result to pending, or to failing if the services cannot leave. A server that removes itself cannot
-// report the end, and waits only for its drain.
+// awaitRemoval sets the result to pending, or to failing if a step cannot proceed.
 func (s *Shared) awaitRemoval(ctx context.Context, name string, result *api.SharedResult) {
-	isSelf := name == s.host.Config().Name
-	drain := history.Step{Kind: stepDrain, Node: name}
+	before := s.replica.View().Trust.Steps
 	text := awaitNothing(ctx, func() string {
 		v := s.replica.View()
-		isDrained := isSelf && !slices.Contains(v.Trust.Steps, drain)
-		if v.Removed || v.Trust.Member(name) == nil || len(v.Trust.Steps) == 0 || isDrained {
+		if v.Removed || !isBeingRemoved(v.Trust, name) {
 			return ""
 		}
 		return "in progress: " + describeStep(v.Trust.Steps[0])
 	})
 	v := s.replica.View()
 	isMember := !v.Removed && v.Trust.Member(name) != nil
-	switch fault := membershipAlarm(s.host.Snapshot(), name); {
-	case isMember && fault != "" && slices.Index(v.Trust.Steps, drain) == 0:
+	// Directly after a commit, an alarm may still describe the state before it.
+	isStuck := text != "" && !result.Changed && slices.Equal(before, v.Trust.Steps)
+	switch fault := membershipAlarm(s.host.Snapshot()); {
+	case isStuck && fault != "":
 		result.Text = name + " is still a member; its removal continues after a repair, unless you run srrctl undrain " + name
 		result.Failing = append(result.Failing, fault)
 	case text != "":
 		result.Pending = true
 		result.Text = text
-	case isMember && !isBeingRemoved(v.Trust, name):
-		result.Failing = append(result.Failing, "the removal of "+name+" was canceled")
-	case result.Changed:
 	case isMember:
-		result.Text = "the services of " + name + " have moved, and the other servers complete its removal"
-	default:
+		result.Failing = append(result.Failing, "the removal of "+name+" was canceled")
+	case !result.Changed:
 		result.Text = name + " is no longer a member"
 	}
 }
 
-func membershipAlarm(s *api.Snapshot, member string) string {
+// membershipAlarm returns the text of that alarm on any server: each step has its own responsible one.
+func membershipAlarm(s *api.Snapshot) string {
 	for _, a := range s.Alarms {
-		if s.Node == member && a.Code == string(alarm.Membership) {
+		if a.Code == string(alarm.Membership) {
 			return a.Text
 		}
 	}
 	for _, a := range s.MemberAlarms {
-		if a.Member == member && a.Code == string(alarm.Membership) {
+		if a.Code == string(alarm.Membership) {
 			return a.Text
 		}
 	}

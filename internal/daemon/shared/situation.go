@@ -77,6 +77,17 @@ func (x *situation) formed() *api.Quorum {
 	return nil
 }
 
+// hasNeverFormed tells a quorum that does not exist from one that this node has not learned yet: a majority that has kept
+// its state would know a set.
+func (x *situation) hasNeverFormed() bool {
+	q := x.snapshot.Quorum
+	if q == nil || q.Set > 0 {
+		return false
+	}
+	intact := slices.DeleteFunc(slices.Clone(q.Voters), func(v api.Voter) bool { return v.Fault != "" || x.wasRevoked(v.Name) })
+	return len(intact) > len(x.voters())/2
+}
+
 // voters returns the hosts among the actual voters, or else those that are to form the quorum.
 func (x *situation) voters() (names []string) {
 	if x.formed() == nil {

@@ -54,12 +54,13 @@ func describeStep(s history.Step) string {
 // action is what a server does about a step. With the zero value it waits.
 type action struct {
 	done     bool // the step can be removed, after the command if there is one
-	cancels  bool // the removal of this server is given up
 	voters   *api.VoterChange
 	mirror   *api.MirrorChange
 	verb     api.Verb // for this node
 	waits    string   // a condition that should end by itself
 	operator string   // a command that is never automated, with its reason
+	// neededVote is why the quorum cannot do without the member that leaves.
+	neededVote string
 }
 
 // first returns the first reachable server among the names. It returns one to avoid only if there is no other.
@@ -100,8 +101,10 @@ func (x *situation) decide(s history.Step) action {
 	case s.Kind == stepVoters && s.Node == x.self: // The command was interrupted.
 		return action{done: true}
 	case x.responsible(s) != x.self:
-	case m == nil, s.Kind == stepJoin && !m.Vacant(), s.Kind == stepRevoke && s.Node != x.self:
+	case m == nil, s.Kind == stepJoin && !m.Vacant():
 		return action{done: true}
+	case s.Kind == stepRevoke && s.Node != x.self:
+		return x.decideRevoke(s)
 	case s.Kind == stepJoin:
 	case !x.responds(s.Node):
 		return action{waits: fmt.Sprintf("%s does not respond; start it, or run srrctl node remove %[1]s --down %[1]s", s.Node)}
@@ -121,10 +124,8 @@ func (x *situation) decideVote(s history.Step, m *history.Member) action {
 	case q == nil:
 		return action{waits: "this node has not started its voter"}
 	case q.Set == 0:
-		// Only the list changes, if the quorum has never formed. A majority that has kept its state would know a set.
-		intact := slices.DeleteFunc(slices.Clone(q.Voters), func(v api.Voter) bool { return v.Fault != "" || x.wasRevoked(v.Name) })
-		// A storage witness refuses a second quorum by itself.
-		if len(intact) > len(voters)/2 || s.Node == s.Other || x.hasStorage() {
+		// Only the list changes, if the quorum has never formed. A storage witness refuses a second quorum by itself.
+		if x.hasNeverFormed() || s.Node == s.Other || x.hasStorage() {
 			return action{done: true}
 		}
 		return action{waits: "the quorum has not formed; see srrctl quorum"}

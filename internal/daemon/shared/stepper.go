@@ -20,6 +20,8 @@ const (
 	stepRetry = 2 * time.Second
 	// stepPatience is how long a step waits before it raises the alarm.
 	stepPatience = 30 * time.Second
+	// votePatience replaces it while a removal waits for a voter. It outlasts a snapshot's lag and a restart of srrd.
+	votePatience = 5 * time.Second
 	// idleDelay is how long the voters must differ from the trust, since a snapshot lags behind a change.
 	idleDelay = 2 * time.Second
 )
@@ -31,6 +33,7 @@ type stepper struct {
 	since    time.Duration // when it last made progress
 	executed bool          // only its commit remains
 	drain    ownDrain
+	removal  ownRemoval
 	alarm    string
 	// relocationFault is why the last attempt to give the voters their new addresses has failed.
 	relocationFault string
@@ -65,6 +68,9 @@ func (r *stepper) pass(ctx context.Context, v *sharedconfig.View) (text string, 
 	if fault := x.addressFault(); fault != "" {
 		return fault, time.Second
 	}
+	if r.removal.isCanceled(x) {
+		return r.cancelRemoval(ctx, x.self)
+	}
 	if len(v.Trust.Steps) == 0 {
 		return r.idle(ctx, x, now), time.Second
 	}
@@ -73,7 +79,7 @@ func (r *stepper) pass(ctx context.Context, v *sharedconfig.View) (text string, 
 	}
 	a := action{done: true}
 	if step.Kind == stepDrain && step.Node == x.self {
-		a = r.drain.decide(now, x.snapshot, step)
+		a = r.drain.decide(now, x, step)
 	} else if !r.executed {
 		a = x.decide(step)
 	}
@@ -90,12 +96,24 @@ func (r *stepper) pass(ctx context.Context, v *sharedconfig.View) (text string, 
 	switch {
 	case a.operator != "":
 		return "cannot " + describeStep(step) + ": " + a.operator, pause
-	case a.waits == "":
+	case a.waits == "" && a.neededVote == "":
 		r.since = now
+	case a.neededVote != "" && now-r.since >= votePatience:
+		const remedy = "; bring the missing voter back, replace it, or cancel with srrctl undrain "
+		return "cannot remove " + step.Node + " yet: " + a.neededVote + remedy + step.Node, pause
 	case now-r.since >= stepPatience:
 		return "cannot " + describeStep(step) + " yet: " + a.waits, pause
 	}
 	return "", pause
+}
+
+// cancelRemoval returns the same as pass.
+func (r *stepper) cancelRemoval(ctx context.Context, self string) (text string, pause time.Duration) {
+	if _, err := r.CancelRemoval(ctx, self); err != nil {
+		return self + " was undrained, but " + failureText(err), stepRetry
+	}
+	r.removal = ownRemoval{}
+	return "", stepPoll
 }
 
 func needsOverwrite(err error) bool {
@@ -125,7 +143,7 @@ func (r *stepper) execute(ctx context.Context, a action) (err error) {
 	case a.verb == api.Undrain:
 		_, err = r.opt.Daemon.Do(ctx, api.Command{Verb: api.Undrain, Author: author})
 	}
-	if err != nil || !a.done && !a.cancels {
+	if err != nil || !a.done {
 		return err
 	}
 	r.executed = a.voters != nil || a.mirror != nil || r.executed
@@ -133,8 +151,8 @@ func (r *stepper) execute(ctx context.Context, a action) (err error) {
 		if len(x.trust.Steps) == 0 || x.trust.Steps[0] != r.step {
 			return nil, nil
 		}
-		if a.cancels {
-			return x.planCanceled(x.self), nil
+		if x.whyVoteIsNeeded(r.step) != "" { // The commit has just contacted all members, so it notices a loss first.
+			return nil, nil
 		}
 		return x.planFinished()
 	})

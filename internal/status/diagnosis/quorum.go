@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"srr/internal/api"
@@ -32,23 +33,53 @@ func StopWithoutOwnVote(s *api.Snapshot) (names []string) {
 	return names
 }
 
-// needsVote reports whether the voters that count have no majority once the srrd of a host has exited. A server of a
-// storage witness hands its vote over to the other one.
+// WhyVoteMustStay returns why the quorum cannot lose a voter for good now; "": it can. Of the other hosts, only those that
+// are present count. A voter that does not respond may be needed too, since it may return before the others.
+func WhyVoteMustStay(s *api.Snapshot, host string, isPresent func(name string) bool) string {
+	q := s.Quorum
+	var missing []string
+	counts := func(v *api.Voter) bool {
+		isUsable := v.Fault == "" && isPresent(v.Name) && s.TurnHolder(v.Name) == ""
+		if !isUsable {
+			missing = append(missing, v.Name)
+		}
+		if storage := q.Storage(); storage != nil && storage.Fault != "" { // A revoked server hands no vote over.
+			missing = append(missing, storage.Name)
+			return false
+		}
+		return isUsable
+	}
+	if !lacksMajorityWithout(q, host, counts) {
+		return ""
+	}
+	return "strict services need the vote of " + host + sinceMissing(missing)
+}
+
+func sinceMissing(voters []string) string {
+	if len(voters) == 0 {
+		return ""
+	}
+	return ", since that of " + joinNames(voters, "and") + " does not count (srrctl quorum)"
+}
+
+// needsVote reports whether the quorum is lost once the srrd of a host has exited.
 func needsVote(q *api.Quorum, host string, counts func(*api.Voter) bool) bool {
+	votes := slices.ContainsFunc(q.Voters, func(v api.Voter) bool { return v.Name == host && v.Responds() })
+	return votes && q.OutbidBy == "" && lacksMajorityWithout(q, host, counts)
+}
+
+// lacksMajorityWithout reports whether the other voters that count are no majority. Beside a storage witness, one server
+// can continue alone.
+func lacksMajorityWithout(q *api.Quorum, host string, counts func(*api.Voter) bool) bool {
 	others := 0
-	votes := false
 	for k := range q.Voters {
-		if v := &q.Voters[k]; v.Name == host {
-			votes = v.Responds()
-		} else if !v.IsStorage() && counts(v) {
+		if v := &q.Voters[k]; v.Name != host && !v.IsStorage() && counts(v) {
 			others++
 		}
 	}
-	switch {
-	case !votes || q.OutbidBy != "":
-		return false
-	case q.Alone != "":
-		return q.Alone == host
+	switch winner := cmp.Or(q.OutbidBy, q.Alone); {
+	case winner != "":
+		return winner == host
 	case q.Storage() != nil:
 		return others == 0
 	}

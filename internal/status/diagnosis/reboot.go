@@ -71,11 +71,7 @@ func (a *absence) lacksVote(svc *api.Service) string {
 	if !needsVote(q, a.host, counts) {
 		return ""
 	}
-	why := svc.Name + " needs the vote of " + a.host
-	if len(missing) > 0 {
-		why += ", since that of " + joinNames(missing, "and") + " does not count (srrctl quorum)"
-	}
-	return why
+	return svc.Name + " needs the vote of " + a.host + sinceMissing(missing)
 }
 
 // hasQuorum is false for a server that has not reached the voters yet, and so could take no strict service.

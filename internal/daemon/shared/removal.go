@@ -52,7 +52,8 @@ func (x *situation) decideRevoke(step history.Step) action {
 		return action{neededVote: why}
 	}
 	if step.Other == "" && x.needsLeases() && x.isBackInService(step.Node) {
-		return action{waits: step.Node + " was undrained, or a service has returned to it; to continue, run srrctl drain " + step.Node}
+		const text = " was undrained, or a service has returned to it; to continue, run srrctl drain "
+		return action{waits: step.Node + text + step.Node}
 	}
 	return action{done: true}
 }
@@ -63,7 +64,8 @@ func (x *situation) isBackInService(name string) bool {
 	if n == nil || n.State != api.NodeUp || !x.responds(name) {
 		return false
 	}
-	return !n.Has(api.FlagDrained) || slices.ContainsFunc(x.snapshot.Services, func(svc api.Service) bool { return runsOn(&svc, name) })
+	hasService := slices.ContainsFunc(x.snapshot.Services, func(svc api.Service) bool { return runsOn(&svc, name) })
+	return hasService || !n.Has(api.FlagDrained)
 }
 
 func runsOn(svc *api.Service, node string) bool {

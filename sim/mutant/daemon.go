@@ -69,7 +69,7 @@ const virtualCluster = "./internal/daemon/daemontest"
 // violation matches a schedule that the judge has failed, and its rule.
 var violation = regexp.MustCompile(`(?s)--- FAIL: (\w+)/(\S+).*? violation: ([a-z ]+):`)
 
-// huntInVirtualCluster plays the seeded and then the fixed schedules of CI until the judge fails one. It returns
+// huntInVirtualCluster plays the seeded and then the written schedules of CI until the judge fails one. It returns
 // "SCHEDULE | RULE", or "" if all pass.
 func huntInVirtualCluster(ctx context.Context, overlay, bin string) (string, error) {
 	build := exec.CommandContext(ctx, "go", "test", "-c", "-overlay", overlay, "-ldflags=-w", "-o", bin, virtualCluster)
@@ -79,7 +79,7 @@ func huntInVirtualCluster(ctx context.Context, overlay, bin string) (string, err
 	if found, err := playUntilFailed(ctx, bin, "TestSchedules.*"); found != "" || err != nil {
 		return found, err
 	}
-	return playUntilFailed(ctx, bin, "TestFixedFaults.*")
+	return playUntilFailed(ctx, bin, "TestWritten.*")
 }
 
 func playUntilFailed(ctx context.Context, bin, test string) (string, error) {

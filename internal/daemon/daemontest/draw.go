@@ -75,8 +75,6 @@ func DrawPatchDay(seed uint64) Schedule {
 
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
-const maxTolerance = 5 * time.Second
-
 func drawFeatures(r *rand.Rand) Features {
 	f := Features{
 		Voters:    Voters(r.IntN(int(votersKinds))),
@@ -84,7 +82,7 @@ func drawFeatures(r *rand.Rand) Features {
 		Redundant: r.IntN(2) == 0,
 		Shared:    r.IntN(2) == 0,
 		Hooks:     r.IntN(2) == 0,
-		Tolerance: pick(r, 0, 0, 3*time.Second, maxTolerance),
+		Tolerance: pick(r, 0, 0, 3*time.Second, 5*time.Second),
 	}
 	f.Proxy = !f.Routed && r.IntN(2) == 0
 	f.RoutingCheck = f.Routed && r.IntN(2) == 0

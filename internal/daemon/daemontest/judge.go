@@ -78,8 +78,7 @@ type observed struct {
 	unpaged, unresolved period
 	// incident is an outage that the servers can see, and that no operator has taken in hand.
 	incident  period
-	downtimes spans                   // all outages
-	limited   map[*recordLimit]*spans // when each has applied
+	downtimes spans // all outages
 }
 
 func newJudge(s *site, isKnown func(*judge, *Violation) bool) *judge {
@@ -105,7 +104,6 @@ func newJudge(s *site, isKnown func(*judge, *Violation) bool) *judge {
 			spent:     map[reasonKey]bool{},
 			waits:     periods[waitKey]{},
 			able:      periods[pathKey]{},
-			limited:   map[*recordLimit]*spans{},
 			paged:     map[string]page{},
 			stoppedOn: map[*member]bool{},
 		}
@@ -176,7 +174,7 @@ func (j *judge) request() {
 		j.checkEffects(o)
 		j.checkFailback(o)
 		j.checkPaged(o)
-		j.noteDowntime(o)
+		o.downtimes.note(o.outages.of(j.site.observableClient()).holds)
 	}
 }
 

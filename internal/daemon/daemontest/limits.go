@@ -33,11 +33,7 @@ var (
 		citation: citation{"monitoring.md", "A failing check or probe counts, even if clients are served"},
 		holds: func(j *judge, o *observed) bool {
 			isRelayed := j.site.Voters == ThreeServers && during("partial-partition")(j, o)
-			attractsProbes := func(m *member) bool { // and cannot respond to them
-				return j.had(o, m, pathRepair, "management-down") && m.Host.Announces(o.address)
-			}
-			isMisdirected := j.site.Voters == ThreeServers && j.site.Routed && j.anyServer(attractsProbes)
-			return isRelayed || isMisdirected || during("false-alarm", "filter-pings")(j, o)
+			return isRelayed || during("false-alarm", "filter-pings")(j, o)
 		},
 	}
 	// twoSides: servers that are apart both run the service.

@@ -19,9 +19,6 @@ func TestCitations(t *testing.T) {
 	for _, l := range pageLimits {
 		all = append(all, l.citation)
 	}
-	for _, l := range recordLimits {
-		all = append(all, l.citation)
-	}
 	for _, c := range all {
 		page, err := os.ReadFile(filepath.Join("../../../docs", c.page))
 		if err != nil {

@@ -26,8 +26,8 @@ func TestOverruledProbesDateNoOutage(t *testing.T) {
 			if x == nil {
 				t.Fatal("n2 has no interruption, want that of the crash")
 			}
-			if early := crashedAt.Sub(x.Began); early.Abs() > precision {
-				t.Errorf("the outage begins %v before the crash, want at most %v", early, precision)
+			if early := crashedAt.Sub(x.Began); early.Abs() > checkMargin {
+				t.Errorf("the outage begins %v before the crash, want at most %v", early, checkMargin)
 			}
 		})
 	}

@@ -146,7 +146,6 @@ func loseHost(s *step) {
 	m.Host.PowerOff()
 	m.awaitExit()
 	s.setErased(true)
-	s.site.saveJournal(m)
 	for _, path := range []string{m.pki, m.ConfigPath(), filepath.Join(m.Dir, "state")} {
 		s.site.must(os.RemoveAll(path))
 	}

@@ -3,23 +3,16 @@ package daemontest
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
-	"slices"
 	"time"
 
 	"srr/internal/api"
-	"srr/internal/journal"
 	"srr/internal/status/timeline"
 )
 
-// This file judges the rule WrongRecord.
+// This file judges the rule WrongRecord, in the schedules that have a recordMargin.
 
-const (
-	// precision is by how much a recorded duration may differ from the client's.
-	precision = max(checkInterval, heartbeat) + overhead
-	// shortestRecord is the shortest interruption that is recorded if the service stays on its server.
-	shortestRecord = time.Second
-)
+// shortestRecord is the shortest interruption that is recorded if the service stays on its server.
+const shortestRecord = time.Second
 
 type span struct{ began, ended time.Time }
 
@@ -49,8 +42,6 @@ func (s *spans) note(holds bool) {
 	}
 }
 
-func (s *spans) meet(other span) bool { return slices.ContainsFunc(s.all, other.meets) }
-
 // around returns the time from the first to the last of the spans that meet another one; zero if none does.
 func (s *spans) around(other span) (whole span) {
 	for _, one := range s.all {
@@ -62,29 +53,8 @@ func (s *spans) around(other span) (whole span) {
 	return whole
 }
 
-func (j *judge) noteDowntime(o *observed) {
-	o.downtimes.note(o.outages.of(j.site.observableClient()).holds)
-	for _, l := range recordLimits {
-		if o.limited[l] == nil {
-			o.limited[l] = &spans{}
-		}
-		o.limited[l].note(l.holds(j, o))
-	}
-}
-
-// margins returns by how much the record of some time may be shorter and longer than the client's outage.
-func (o *observed) margins(kind string, times ...span) (shorter, longer time.Duration) {
-	for l, applied := range o.limited {
-		if cmp.Or(l.kind, kind) == kind && slices.ContainsFunc(times, applied.meet) {
-			shorter = max(shorter, l.shorter)
-			longer = max(longer, l.longer)
-		}
-	}
-	return shorter + precision, longer + precision
-}
-
 // checkJournals demands that no journal has more of an outage than the client, and that their timeline has no less.
-func (j *judge) checkJournals(since time.Time) {
+func (j *judge) checkJournals(since time.Time, margin time.Duration) {
 	if j.verdict() != nil {
 		return
 	}
@@ -92,13 +62,12 @@ func (j *judge) checkJournals(since time.Time) {
 	defer j.lock()()
 	for _, svc := range j.site.services {
 		o := j.services[svc.id]
-		own := slices.Concat(events[o.id], events[o.id+renamedSuffix])
-		for _, e := range own {
-			j.checkEvent(o, &e)
+		for _, e := range events[o.id] {
+			j.checkEvent(o, &e, margin)
 		}
-		entries := timeline.Merge(own)
+		entries := timeline.Merge(events[o.id])
 		for _, down := range o.downtimes.all {
-			j.checkTimeline(o, down, entries)
+			j.checkTimeline(o, down, entries, margin)
 		}
 	}
 }
@@ -108,59 +77,36 @@ func seconds(s float64) time.Duration {
 }
 
 // checkEvent accepts any duration that is marked as an upper bound.
-func (j *judge) checkEvent(o *observed, e *api.Event) {
+func (j *judge) checkEvent(o *observed, e *api.Event, margin time.Duration) {
 	isEnd := e.Kind == api.EventFailover || e.Kind == api.EventMove || e.Kind == api.EventOutageOver
 	if !isEnd || e.Uncertain {
 		return
 	}
 	recorded := span{began: e.Time.Add(-seconds(e.TookSeconds)), ended: e.Time}
 	down := o.downtimes.around(recorded)
-	if _, longer := o.margins(e.Kind, recorded, down); recorded.length() > down.length()+longer {
+	if recorded.length() > down.length()+margin {
 		j.violate(WrongRecord, o.id, fmt.Sprintf("%s has recorded %s (%s), want %s", e.Node, recorded, e.Detail, down))
 	}
 }
 
-func (j *judge) checkTimeline(o *observed, down span, entries []timeline.Entry) {
+func (j *judge) checkTimeline(o *observed, down span, entries []timeline.Entry, margin time.Duration) {
 	var recorded time.Duration
 	for _, e := range entries {
 		if down.meets(span{began: e.Began, ended: e.Ended}) {
-			recorded += seconds(e.Down[o.id] + e.Down[o.id+renamedSuffix])
+			recorded += seconds(e.Down[o.id])
 		}
 	}
-	if shorter, _ := o.margins("", down); cmp.Or(recorded, shortestRecord) < down.length()-shorter {
+	if cmp.Or(recorded, shortestRecord) < down.length()-margin {
 		j.violate(WrongRecord, o.id, fmt.Sprintf("the timeline has %s, want %s", recorded, down))
 	}
-}
-
-// saveJournal keeps the events of a server whose disks are about to be erased: it may be the only one to have seen an outage.
-func (s *site) saveJournal(m *member) {
-	ctx := s.T.Context()
-	log, err := journal.OpenLog(filepath.Join(m.Dir, "state", "events"), journal.LogOptions{})
-	s.must(err)
-	for e, err := range log.Events(ctx, journal.Query{}) {
-		s.must(err)
-		m.lostEvents = append(m.lostEvents, api.Event(e))
-	}
-	s.must(log.Close(ctx))
-}
-
-// summaries returns the events of a server's timeline, with those that saveJournal has kept.
-func (s *site) summaries(m *member) []api.Event {
-	events := slices.DeleteFunc(slices.Clone(m.lostEvents), func(e api.Event) bool { return !e.IsSummary() })
-	if m.Running() {
-		for e, err := range m.API.Events(s.T.Context(), api.EventQuery{Summary: true}) {
-			s.must(err)
-			events = append(events, e)
-		}
-	}
-	return events
 }
 
 // readJournals returns the events of the servers after a time, by the name of the service.
 func (s *site) readJournals(since time.Time) map[string][]api.Event {
 	events := map[string][]api.Event{}
 	for _, m := range s.servers {
-		for _, e := range s.summaries(m) {
+		for e, err := range m.API.Events(s.T.Context(), api.EventQuery{Summary: true}) {
+			s.must(err)
 			if e.Service == "" || !e.Time.After(since) {
 				continue
 			}

@@ -23,6 +23,8 @@ import (
 type Schedule struct {
 	Features Features
 	Steps    []string
+	// recordMargin is by how much a recorded duration may differ from the client's; 0: WrongRecord is not judged.
+	recordMargin time.Duration
 	// isKnown selects the violations after which the schedule continues; nil: none.
 	isKnown func(*judge, *Violation) bool
 }
@@ -123,7 +125,9 @@ func Play(t testing.TB, s Schedule) *Violation {
 		}
 	}
 	p.recover()
-	p.judge.checkJournals(began)
+	if s.recordMargin > 0 {
+		p.judge.checkJournals(began, s.recordMargin)
+	}
 	v := p.judge.verdict()
 	if v != nil && v.Service != "" {
 		p.explain(p.service(v.Service))

@@ -67,7 +67,7 @@ type knownFault struct {
 	text  string // a part of that of the violation; empty: any
 	// cause recognizes the circumstances, as narrowly as the cause allows.
 	cause func(*judge, *observed) bool
-	shown func() Schedule
+	shown Schedule
 }
 
 func (k *knownFault) explains(j *judge, v *Violation) bool {
@@ -80,36 +80,11 @@ func (k *knownFault) explains(j *judge, v *Violation) bool {
 	})
 }
 
-// written returns a schedule whose steps are separated by semicolons.
-func written(f Features, steps string) func() Schedule {
-	return func() Schedule { return Schedule{Features: f, Steps: strings.Split(steps, "; ")} }
-}
-
-// drawn returns the schedule of the first seed that begins with some steps, apart from the waits between them.
-func drawn(suits func(Features) bool, steps ...string) func() Schedule {
-	const maxSeed = 200_000
-	isWait := func(step string) bool { return strings.HasPrefix(step, "wait ") }
-	return func() Schedule {
-		for seed := range uint64(maxSeed) {
-			s := Draw(seed)
-			end := slices.Index(s.Steps, "recover")
-			if end < 0 || !suits(s.Features) {
-				continue
-			}
-			s.Steps = s.Steps[:end]
-			if slices.Equal(slices.DeleteFunc(slices.Clone(s.Steps), isWait)[:len(steps)], steps) {
-				return s
-			}
-		}
-		panic(fmt.Sprintf("no seed draws %q, want one below %d", steps, maxSeed))
-	}
-}
-
 // TestKnownFaults fails when a known fault has been fixed, so that its entry cannot hide another one.
 func TestKnownFaults(t *testing.T) {
 	for _, k := range knownFaults[:seedtest.Count(len(knownFaults))] {
 		runCase(t, k.name, func(t *testing.T) {
-			s := k.shown()
+			s := k.shown
 			isShown := false
 			s.isKnown = func(j *judge, v *Violation) bool {
 				isShown = k.explains(j, v)

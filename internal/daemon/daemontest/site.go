@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/identity"
 	"srr/internal/pki/pkitest"
@@ -44,7 +43,6 @@ type member struct {
 	network    Network            // of its uplink
 	management *platformtest.Link // nil: it has none
 	erased     bool               // its disks are lost, and it has not joined again
-	lostEvents []api.Event        // of the journals on those disks
 }
 
 // newSite writes the files of a cluster. It starts no srrd.

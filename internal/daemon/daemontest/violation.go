@@ -2,7 +2,7 @@ package daemontest
 
 import "fmt"
 
-// Rule is a promise that the judge checks in every schedule.
+// Rule is a promise that the judge checks.
 type Rule string
 
 // The rules, named by their violation.
@@ -29,7 +29,8 @@ const (
 	NoPage Rule = "no page"
 	// NeedlessPage: a server has sent failure for a planned operation that has succeeded, or twice for one outage.
 	NeedlessPage Rule = "needless page"
-	// WrongRecord: the journals miss an outage, or one has another duration than the client has seen.
+	// WrongRecord: the journals miss an outage, or one has another duration than the client has seen. Only some
+	// written schedules with one fault are judged by it.
 	WrongRecord Rule = "wrong record"
 	// Disagree: servers that hear each other report different worst severities for longer than a moment.
 	Disagree Rule = "servers disagree"

@@ -7,7 +7,7 @@ import (
 )
 
 // handovers are schedules about who may take a service, and when.
-var handovers = map[string]func() Schedule{
+var handovers = map[string]Schedule{
 	"a drain waits until the voters grant a lease": written(
 		Features{Voters: WitnessHost, Shared: true, Tolerance: 3 * time.Second},
 		"rolling-upgrade @db; wait 4.7s; drain @db; wait 34s"),
@@ -70,8 +70,4 @@ var handovers = map[string]func() Schedule{
 		"after 0.5s power-off @web; edit !web web; wait 20s"),
 }
 
-func TestHandovers(t *testing.T) {
-	for name, schedule := range handovers {
-		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, schedule()) })
-	}
-}
+func TestWrittenHandovers(t *testing.T) { playWritten(t, handovers) }

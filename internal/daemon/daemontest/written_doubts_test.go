@@ -12,9 +12,10 @@ var (
 )
 
 // doubts are schedules in which a guess about the network could cause or prolong an outage.
-var doubts = map[string]func() Schedule{
-	"a route that the standby once had prevents no failover": drawn(
-		func(f Features) bool { return f.Voters == NoVoters && f.Preferred }, "temporary-route !proxy", "wrong @proxy proxy"),
+var doubts = map[string]Schedule{
+	"a route that the standby once had prevents no failover": written(
+		Features{NoGateway: true, Preferred: true, Proxy: true, Groups: true, Hooks: true},
+		"temporary-route !proxy; wait 31s; wrong @proxy proxy; wait 25s"),
 	"a route that the holder once had moves nothing": written(bareLAN,
 		"temporary-route @proxy; wait 10s"),
 	"a holder that has lost its route yields to a standby that gains one": written(bareLAN,
@@ -58,8 +59,4 @@ var doubts = map[string]func() Schedule{
 		"no-default-route !web; wait 10s; reboot @web; wait 30s"),
 }
 
-func TestDoubts(t *testing.T) {
-	for name, schedule := range doubts {
-		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, schedule()) })
-	}
-}
+func TestWrittenDoubts(t *testing.T) { playWritten(t, doubts) }

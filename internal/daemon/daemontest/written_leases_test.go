@@ -1,0 +1,27 @@
+package daemontest
+
+import (
+	"testing"
+	"time"
+)
+
+// leaseSchedules put the lease of a strict service at risk.
+var leaseSchedules = map[string]Schedule{
+	"leases are renewed while a new srrd probes its services": written(
+		Features{Voters: WitnessHost, ShortLease: true},
+		"kill-under-load @db; wait 10s"),
+	"a short lease outlasts a link that fails between a renewal and its response": written(
+		Features{Voters: WitnessHost, Redundant: true, ShortLease: true, Shared: true, Hooks: true},
+		"stop-srrd @web; wait 25.9999s; dead-port w; wait 5s"),
+	"a server whose gateway has just fallen silent fences nobody": written(
+		Features{Voters: WitnessHost, Preferred: true, StopTime: true, Fencing: true, Tolerance: 5 * time.Second},
+		"move n2 web; wait 46s; rack-uplink-down n2; wait 20s"),
+	"a holder without its gateway waits for the bid of a peer that fails meanwhile": written(
+		Features{
+			Voters: StorageWitness, Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true,
+			ShortLease: true,
+		},
+		"management-down @db; wait 800ms; reboot !db; wait 100ms; repair management-down; wait 26s"),
+}
+
+func TestWrittenLeases(t *testing.T) { playWritten(t, leaseSchedules) }

@@ -1,0 +1,41 @@
+package daemontest
+
+import (
+	"testing"
+	"time"
+)
+
+// partitionSchedules separate the servers, and decide which instance stays afterwards.
+var partitionSchedules = map[string]Schedule{
+	"after a split brain, the instance that clients reach stays": written(
+		Features{},
+		"block-peers n1; wait 25s; repair block-peers; wait 10s"),
+	"a standby in maintenance mode that has never had the address yields after a split brain": written(
+		Features{},
+		"maintenance !web; wait 5s; block-peers @web; wait 20s; repair block-peers; wait 10s"),
+	"maintenance mode protects no instance that has started behind a dead port": written(
+		Features{},
+		"dead-port n1; wait 1.7s; maintenance n1; wait 10.2s; repair dead-port; wait 10s"),
+	"a server without its uplink does not outbid the one that clients reach": written(
+		Features{Voters: ThreeServers, Redundant: true, Tolerance: 5 * time.Second},
+		"move n2 web; wait 26s; repair move; block-peers n2; wait 46s; rack-uplink-down n2; wait 46s; "+
+			"repair block-peers; wait 10s"),
+	"a new srrd that was isolated does not outbid the holder": written(
+		Features{Voters: ThreeServers, NoGateway: true, Groups: true, Hooks: true, Tolerance: 3 * time.Second},
+		"dead-port !web; wait 600ms; kill-all @web; wait 34s; repair dead-port; wait 10s"),
+	"without any gateway, either server may keep the service after a dead port": written(
+		Features{Voters: ThreeServers},
+		"gateway-down @web; wait 26s; dead-port @web; wait 26s; repair dead-port; wait 10s"),
+	"a holder whose port is briefly dead outranks a standby that has long been isolated": written(
+		Features{},
+		"dead-port n2; wait 30s; dead-port n1; wait 2s; repair dead-port; repair dead-port; wait 30s"),
+	"without a gateway, either server may keep the service after a briefly dead port": written(
+		Features{ManagementGateway: true, Tolerance: 3 * time.Second},
+		"dead-port !web; wait 7.2s; repair dead-port; wait 10s"),
+	"a release counts at once although the peers have only just reconnected": written(
+		Features{Voters: ThreeServers, NoGateway: true, Preferred: true, Shared: true, Tolerance: 3 * time.Second},
+		"block-peers @web; wait 300ms; switch-reboot !web; wait 4.9s; repair block-peers; wait 700ms; kill n1; "+
+			"wait 35s"),
+}
+
+func TestWrittenPartitions(t *testing.T) { playWritten(t, partitionSchedules) }

@@ -1,0 +1,61 @@
+package daemontest
+
+import (
+	"testing"
+	"time"
+)
+
+// pathSchedules cut a server off from its clients: a link, a port, a route or a routing session fails.
+var pathSchedules = map[string]Schedule{
+	"a standby on which a service has failed relieves a server without its uplink": written(
+		Features{Redundant: true},
+		"break @web web; wait 30s; repair break; dead-port @web; wait 40s"),
+	"with connected routes and a second link, a lost uplink fails over": written(
+		Features{Voters: WitnessHost, Routed: true, Redundant: true},
+		"link-down @db; wait 26s; repair link-down; wait 10s; dead-port @db; wait 26s"),
+	"without a gateway, a standby that was isolated takes nothing when it returns": written(
+		Features{Voters: WitnessHost, NoGateway: true, Tolerance: 3 * time.Second},
+		"dead-port !web; wait 18s; repair dead-port; wait 20s"),
+	"a lost routing session fails over": written(
+		Features{Voters: WitnessHost, Routed: true, RoutingCheck: true},
+		"session-down @db; wait 26s"),
+	"a service that falls silent for an unknown reason tries another node": written(
+		Features{Routed: true},
+		"session-down @web; wait 26s"),
+	"a lost default route fails over, and is still missed after a reboot": written(
+		Features{Preferred: true},
+		"no-default-route n1; wait 26s; reboot n1; wait 40s"),
+	"an isolated server without its default route withdraws its host routes": written(
+		Features{Routed: true, Preferred: true},
+		"no-default-route n1; wait 26s; power-off n1"),
+	"a standby that a filter separates from the server moves nothing": written(
+		Features{Voters: ThreeServers, Routed: true, Redundant: true},
+		"move n2 web; wait 26s; repair move; dead-port n1; wait 26s; partial-partition n2; wait 26s"),
+	"a server without a carrier yields to one that only doubts its gateway": written(
+		Features{Voters: WitnessHost, Routed: true, Redundant: true},
+		"gateway-down @db; wait 31s; link-down @db; wait 25s"),
+	"a new srrd without a carrier takes nothing when that returns": written(
+		Features{Voters: ThreeServers, ManagementGateway: true},
+		"move n2 web; wait 26s; repair move; move n3 web; wait 26s; repair move; link-down n2; wait 300ms; kill n2; "+
+			"wait 25s"),
+	"a holder notices its carrier before a standby that took over without one returns": written(
+		Features{ManagementGateway: true, Preferred: true},
+		"switch-reboot @web; wait 25s"),
+	"a failure on an isolated server delays the failback": written(
+		Features{Routed: true, Preferred: true},
+		"gateway-down n1; wait 31s; break n1 web; wait 25s; recover"),
+	"the probes of a standby count from the repair of its route": written(
+		Features{Routed: true, Redundant: true, Preferred: true},
+		"no-default-route n2; wait 28s; session-down n1; wait 200ms; repair no-default-route; wait 26s"),
+	"a failover waits for the best standby, whose routing session has just returned": written(
+		Features{
+			Voters: ThreeServers, Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true,
+			Preferred: true, Groups: true, Shared: true,
+		},
+		"link-down n1; wait 900ms; short-outage n2; wait 25s"),
+	"a lost routing session is detected only once a standby probes": written(
+		Features{Voters: StorageWitness, Routed: true, Redundant: true, ShortLease: true},
+		"session-down !web; wait 1.2s; power-off @web; wait 26s; repair power-off; wait 26s"),
+}
+
+func TestWrittenPaths(t *testing.T) { playWritten(t, pathSchedules) }

@@ -1,0 +1,41 @@
+package daemontest
+
+import (
+	"testing"
+	"time"
+)
+
+// restartSchedules restart srrd, or reboot or pause its host.
+var restartSchedules = map[string]Schedule{
+	"a survivor starts from its last revision": written(
+		Features{Shared: true},
+		"power-off n2; wait 5s; reboot n1; wait 40s"),
+	"a group returns after its server has rebooted within the tolerance": written(
+		Features{Groups: true, Tolerance: 5 * time.Second},
+		"reboot @web; wait 60s"),
+	"a node that has seen srrd exit ignores the doubt of one that has rebooted": written(
+		Features{Voters: ThreeServers, Groups: true, Tolerance: 5 * time.Second},
+		"move n2 web; wait 26s; repair move; stop-srrd n2; wait 46s; drain n1; wait 10s; repair drain; reboot n3; "+
+			"wait 70s"),
+	"a reboot within the tolerance leaves nothing unknown": written(
+		Features{Voters: ThreeServers, Preferred: true, Tolerance: 5 * time.Second},
+		"reboot @db; wait 60s"),
+	"a reboot is noticed although the stream from that host is new": written(
+		Features{Voters: StorageWitness, Groups: true},
+		"kill @web; wait 500ms; power-off @web; wait 100ms; repair power-off; wait 26s"),
+	"a pause of the only server fails no check": written(
+		Features{},
+		"power-off !web; wait 26s; pause @web; wait 26s"),
+	"a new srrd does not adopt a service whose address has long been withdrawn": written(
+		Features{Voters: ThreeServers, NoGateway: true, Tolerance: 3 * time.Second},
+		"block-peers @web; wait 300ms; switch-reboot !web; wait 4.9s; repair block-peers; wait 700ms; kill @web; "+
+			"wait 35s"),
+	"a standby that has just restarted takes over from a dead srrd after dead-after": written(
+		Features{Preferred: true},
+		"upgrade n2; wait 3s; srrd-dead n1; wait 26s"),
+	"a standby that has waited for a third server takes over after dead-after": written(
+		Features{Voters: ThreeServers, Preferred: true},
+		"power-off n3; wait 30s; upgrade n2; wait 3s; srrd-dead n1; wait 26s"),
+}
+
+func TestWrittenRestarts(t *testing.T) { playWritten(t, restartSchedules) }

@@ -217,12 +217,13 @@ sim: lab-build ## simulated clusters with fixed seeds; SEEDS=N sets how many
 
 # The whole daemon under seeded faults and commands: three seconds of CPU time for each. The first seed is today's, so
 # that each day plays others. A process plays 100, because cobra keeps each srrctl, and so 8 MB of each cluster.
+# With -C instead of a package, go test also shows the rates that a passing run prints.
 schedules: SEEDS = 1000
 schedules: FROM ?= $(shell expr $$(date +%s) / 86400 '*' 10000)
 schedules: ## the whole daemon under random faults, with new seeds each day
 	failed=0; for played in $$(seq 0 100 $$(($(SEEDS) - 1))); do \
 		left=$$(($(SEEDS) - played)); \
-		$(GO) test ./internal/daemon/daemontest -run TestSchedules -timeout 0 \
+		$(GO) test -C internal/daemon/daemontest -run TestSchedules -timeout 0 \
 			-from $$(($(FROM) + played)) -seeds $$((left < 100 ? left : 100)) || failed=1; \
 	done; exit $$failed
 

@@ -23,8 +23,7 @@ func (a *agreement) check(j *judge) (differences string) {
 	for _, m := range j.site.servers {
 		snap, err := m.API.Snapshot(j.site.T.Context())
 		isDown := func(n api.Node) bool { return n.State != api.NodeUp }
-		isStalled := j.has(m, "stall-all") // it hears nothing, and no other server notices that
-		if err != nil || isStalled || diagnosis.Blind(&snap) || slices.ContainsFunc(snap.Nodes, isDown) {
+		if err != nil || diagnosis.Blind(&snap) || slices.ContainsFunc(snap.Nodes, isDown) {
 			worst = nil
 			break
 		}

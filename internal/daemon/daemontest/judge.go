@@ -20,6 +20,7 @@ const (
 type judge struct {
 	site     *site
 	isKnown  func(*judge, *Violation) bool
+	count    func(Rule)    // see Schedule
 	violated chan struct{} // closed at the first violation
 
 	eventsMu sync.Mutex
@@ -70,7 +71,7 @@ type observed struct {
 	unmanaged period
 	// outdated means that its definition has changed since its last start.
 	outdated bool
-	// knownAt is when it has last suffered from a known fault.
+	// knownAt is when it was last unserved because of a known fault.
 	knownAt  time.Time
 	failures []page          // oldest first
 	paged    map[string]page // the failures whose end has not been reported, by subject
@@ -223,15 +224,22 @@ func (j *judge) report(rule Rule, service, text string) {
 	j.violate(rule, service, text)
 }
 
-// violate records the first violation that is no known fault.
+// violate records the first violation that is neither only counted nor a known fault.
 func (j *judge) violate(rule Rule, service, text string) {
 	v := &Violation{Rule: rule, Service: service, Text: text}
 	if j.violation != nil {
 		return
 	}
+	if slices.Contains(countedRules, rule) && j.hasSeveralFaults() {
+		j.site.logf("only counted, since several faults are in force: %s", v)
+		if j.count != nil {
+			j.count(rule)
+		}
+		return
+	}
 	if j.isKnown != nil && j.isKnown(j, v) {
-		if o := j.services[service]; o != nil {
-			o.knownAt = time.Now()
+		if rule == Unserved {
+			j.services[service].knownAt = time.Now()
 		}
 		return
 	}

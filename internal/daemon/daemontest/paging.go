@@ -20,8 +20,8 @@ var plannedVerbs = []string{
 	"patch", "rolling-upgrade", "restart-cluster", "remove-node",
 }
 
-// quietVerbs are the other steps that must not send failure.
-var quietVerbs = []string{"upgrade", "reload", "maintenance", "rotate-ca", "renumber", "slow", "slow-stop"}
+// quietCommands are the other operations that must not send failure.
+var quietCommands = []string{"upgrade", "reload", "maintenance", "rotate-ca", "renumber"}
 
 // noticeTime is how long a notice may take after the detection.
 const noticeTime = noticeDelay + 2*overhead
@@ -122,12 +122,12 @@ func (j *judge) isSameSide(p, failure page) bool {
 // isAllPlanned reports whether only planned operations have happened since the cluster was green, and all have succeeded.
 func (j *judge) isAllPlanned() bool {
 	isUnplanned := func(s *step) bool {
-		isOrdered := s.is(plannedVerbs...) || s.is(quietVerbs...)
+		isQuiet := s.is(plannedVerbs...) || s.is(quietCommands...) || s.is("slow", "slow-stop")
 		isCutShort := s.isChange() && j.anyStep(func(exit *step) bool { // no standby may have the definition yet
 			return exit.is("stop-srrd") && exit.beganAt.After(s.beganAt) && exit.beganAt.Before(s.doneAt)
 		})
 		stopsLastServer := s.is("stop-srrd") && !j.anyOther(s.node, j.isUp) // an outage without shutdown --stop
-		isFaultless := isOrdered && s.hasSucceeded && !isCutShort && !stopsLastServer
+		isFaultless := isQuiet && s.hasSucceeded && !isCutShort && !stopsLastServer
 		return s.lastedUntil(j.recoveredAt) && !isFaultless
 	}
 	return !j.anyStep(isUnplanned) && !j.leftDownAt.After(j.recoveredAt)

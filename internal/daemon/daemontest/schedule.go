@@ -27,6 +27,8 @@ type Schedule struct {
 	recordMargin time.Duration
 	// isKnown selects the violations after which the schedule continues; nil: none.
 	isKnown func(*judge, *Violation) bool
+	// count is called for each violation of the countedRules while several faults are in force; nil: nobody counts.
+	count func(Rule)
 }
 
 const (
@@ -116,6 +118,7 @@ func Play(t testing.TB, s Schedule) *Violation {
 		p.addLANClient()
 	}
 	p.judge = newJudge(p.site, s.isKnown)
+	p.judge.count = s.count
 	p.setUp()
 	began := time.Now()
 	defer p.judge.begin()()

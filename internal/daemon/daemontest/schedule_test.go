@@ -23,10 +23,14 @@ var (
 
 // TestSchedules plays seeded faults and commands. Only a known fault may violate a rule.
 func TestSchedules(t *testing.T) {
-	for seed := *from; seed < *from+seedtest.Count(*seeds); seed++ {
+	counted := newTally(seedtest.Count(*seeds))
+	t.Cleanup(func() { fmt.Print(counted) }) // make schedules shows it without -v
+	for seed := *from; seed < *from+counted.played; seed++ {
 		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
 			t.Logf("repeat it: go test ./internal/daemon/daemontest -run TestSchedules -from %d -seeds 1 -count 5", seed)
-			expectOnly(t, knownFaults, Draw(seed))
+			s := Draw(seed)
+			s.count = func(rule Rule) { counted.add(rule, seed) }
+			expectOnly(t, knownFaults, s)
 		})
 	}
 }

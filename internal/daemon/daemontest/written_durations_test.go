@@ -1,6 +1,7 @@
 package daemontest
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -101,3 +102,17 @@ var durationSchedules = map[string]Schedule{
 }
 
 func TestWrittenDurations(t *testing.T) { playWritten(t, durationSchedules) }
+
+func TestDurationsAreJudgedWithOneFault(t *testing.T) {
+	for name, s := range durationSchedules {
+		faults := 0
+		for _, step := range s.Steps {
+			if v := named(strings.Fields(step)[0]); len(v) > 0 && v[0].countsAsFaultIn(s.Features) {
+				faults++
+			}
+		}
+		if faults > 1 {
+			t.Errorf("%q has %d faults, want at most one", name, faults)
+		}
+	}
+}

@@ -1,8 +1,11 @@
 package daemontest
 
+import "slices"
+
 // commands are those of routine administration.
 var commands = []*verb{
 	{name: "drain", lacks: lacksDrain, do: evacuate(command("drain")), repair: command("undrain")},
+	{name: "drain-for-reboot", lacks: lacksDrain, do: evacuate(drainForReboot), repair: command("undrain")},
 	{name: "maintenance", do: command("maintenance", "on"), repair: command("maintenance", "off")},
 	{name: "reload", do: command("reload-config")},
 	{name: "restart", lacks: lacksRestart, ofService: true, do: serviceCommand("restart")},
@@ -10,6 +13,13 @@ var commands = []*verb{
 	{name: "move", lacks: lacksMove, ofService: true, ofProxy: true, do: move, repair: serviceCommand("unmove")},
 	{name: "shutdown", do: evacuate(shutDownDaemon), repair: startDaemon},
 }
+
+var (
+	// departures are the verbs that prepare for the absence of a server, so that its services could not return.
+	departures = []string{"drain-for-reboot", "shutdown", "remove-node"}
+	// drains are all verbs that move the services off a server.
+	drains = slices.Concat([]string{"drain"}, departures)
+)
 
 func command(args ...string) func(*step) { return func(s *step) { s.srrctl(args...) } }
 
@@ -25,6 +35,13 @@ func evacuate(do func(*step)) func(*step) {
 		if s.code == 0 {
 			s.judge.checkEvacuation(s, served)
 		}
+	}
+}
+
+func drainForReboot(s *step) {
+	s.srrctl("drain", "--for-reboot", "--timeout", s.site.SettleTime().String())
+	if s.code == 0 {
+		s.judge.checkSpareVote(s)
 	}
 }
 

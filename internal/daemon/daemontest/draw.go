@@ -32,7 +32,9 @@ var drawers = []func(*rand.Rand, Features) Schedule{
 // Draw returns the schedule of a seed.
 func Draw(seed uint64) Schedule {
 	r := rand.New(rand.NewPCG(seed, 0))
-	return drawers[seed%uint64(len(drawers))](r, drawFeatures(r))
+	s := drawers[seed%uint64(len(drawers))](r, drawFeatures(r))
+	s.Features.RequiresFencing = drawRequiredFencing(r, s.Features)
+	return s
 }
 
 // drawWalk returns a sequence of any steps and their repairs.
@@ -70,8 +72,12 @@ func DrawPatchDay(seed uint64) Schedule {
 	for _, name := range shuffled(r, f, plannedVerbs)[:operations] {
 		s.Steps = append(s.Steps, drawStep(r, f, named(name)[0]), "wait "+f.SettleTime().String(), "recover")
 	}
+	s.Features.RequiresFencing = drawRequiredFencing(r, f)
 	return s
 }
+
+// drawRequiredFencing comes last, since a plot may add or remove the fence devices.
+func drawRequiredFencing(r *rand.Rand, f Features) bool { return f.Fencing && r.IntN(2) == 0 }
 
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 

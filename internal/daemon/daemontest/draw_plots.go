@@ -26,8 +26,10 @@ var (
 		first: []string{
 			"stop-srrd !", "srrd-dead !", "link-down !", "dead-port !", "preflight-fails !", "late-failure !", "wrong !",
 		},
-		second: []string{"reboot @", "shutdown @", "drain @", "remove-node @", "false-alarm @", "wrong @", "hang @"},
-		pause:  untilSettled,
+		second: []string{
+			"reboot @", "shutdown @", "drain @", "drain-for-reboot @", "remove-node @", "false-alarm @", "wrong @", "hang @",
+		},
+		pause: untilSettled,
 	}
 	// harmlessThenFault: a fault must end as it would have without the event before.
 	harmlessThenFault = plot{
@@ -55,7 +57,7 @@ var (
 	restartThenMove = plot{
 		adapt:   withVoters,
 		first:   []string{"kill-all @", "rolling-upgrade @", "reboot !", "upgrade @", "disk-full @, disk-full !"},
-		second:  []string{"drain @", "move !", "shutdown @", "edit !"},
+		second:  []string{"drain @", "drain-for-reboot @", "move !", "shutdown @", "edit !"},
 		pause:   briefly,
 		service: "db",
 	}

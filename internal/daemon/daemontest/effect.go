@@ -35,9 +35,9 @@ func (s *step) isInForce() bool {
 }
 
 // isInForce reports whether a command for a server is in force, and has had the time to reach the others.
-func (j *judge) isInForce(o *observed, m *member, name string) bool {
+func (j *judge) isInForce(o *observed, m *member, names ...string) bool {
 	return j.anyStep(func(s *step) bool {
-		return s.is(name) && s.node == m && s.concerns(o) && s.isInForce() && time.Since(s.beganAt) > overhead
+		return s.is(names...) && s.node == m && s.concerns(o) && s.isInForce() && time.Since(s.beganAt) > overhead
 	})
 }
 
@@ -60,7 +60,7 @@ func (j *judge) isUnhindered(o *observed) bool {
 
 // isWilling reports whether a server would take a service from another one.
 func (j *judge) isWilling(o *observed, m *member) bool {
-	return !j.hasFault(m, "drain", "shutdown", "remove-node") && !j.mayHaveFailed(o, m)
+	return !j.hasFault(m, drains...) && !j.mayHaveFailed(o, m)
 }
 
 func lacksDrain(s *step, o *observed) string {
@@ -161,6 +161,19 @@ func (j *judge) awaitsArrival(s *step, o *observed, since time.Time) bool {
 	}
 	j.violate(NoEffect, o.id, s.name+" on "+s.node.name+" has succeeded, want the service served elsewhere")
 	return false
+}
+
+// checkSpareVote is called when a command has reported that its node may be rebooted. A pair with a storage witness
+// needs no second server.
+func (j *judge) checkSpareVote(s *step) {
+	defer j.lock()()
+	isOtherDown := func(m *member) bool { return m != s.node && !j.isUp(m) }
+	isNeeded := j.site.Voters != StorageWitness && slices.ContainsFunc(j.site.members(), isOtherDown)
+	for _, o := range j.services {
+		if isNeeded && o.exclusive && o.holder != nil && !j.hasFaultNear(s, o) {
+			j.violate(NoEffect, o.id, s.name+" on "+s.node.name+" has succeeded, want it to wait while a voter is down")
+		}
+	}
 }
 
 // noteStop lets the end of a stop spread among the servers.

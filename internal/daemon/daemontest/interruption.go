@@ -115,7 +115,7 @@ func (j *judge) showsOnlyInAttempt(s *step, o *observed) bool {
 	case "disk-full": // The voters grant a test lease before a move.
 		return h.reason.repeats || h.reason.name == "a restart"
 	case "preflight-fails": // It only warns, unless the service could not return.
-		isFinal := j.had(o, h.from, time.Since(h.at), "shutdown", "remove-node")
+		isFinal := j.had(o, h.from, time.Since(h.at), departures...)
 		return !isFinal || h.at.Sub(s.beganAt) < preflightInterval
 	}
 	return s.isLatent

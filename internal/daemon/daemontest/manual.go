@@ -39,6 +39,11 @@ const (
 	noticeDelay    = 2 * time.Second
 	quietAfterJoin = 10 * time.Second
 
+	// fenceTime is how long a virtual device takes for "off" and its confirmation.
+	fenceTime = time.Second
+	// fenceRetry is how long a repaired device may remain unused.
+	fenceRetry = 10 * time.Second
+
 	checkTimeout  = 3 * time.Second
 	checkFall     = 2
 	restartDelays = (0 + 1 + 2) * time.Second

@@ -16,7 +16,7 @@ import (
 
 // plannedVerbs are the operations that interrupt a service or a server on an operator's order.
 var plannedVerbs = []string{
-	"drain", "move", "restart", "stop", "shutdown", "stop-srrd", "edit", "edit-exclusion", "rename",
+	"drain", "drain-for-reboot", "move", "restart", "stop", "shutdown", "stop-srrd", "edit", "edit-exclusion", "rename",
 	"patch", "rolling-upgrade", "restart-cluster", "remove-node",
 }
 

@@ -44,8 +44,9 @@ var procedures = []*verb{
 }
 
 // part plays a step of a procedure, and returns its repair.
-func (s *step) part(words ...string) (repair func()) {
-	part := s.player.inject(words)
+func (s *step) part(words ...string) (repair func()) { return s.repairOf(s.player.inject(words)) }
+
+func (s *step) repairOf(part *step) func() {
 	return func() {
 		if slices.Contains(s.player.outstanding, part) {
 			s.player.repair(part)
@@ -76,14 +77,17 @@ func (s *step) shutDown(m *member) (boot func()) {
 	}
 }
 
-// patch is "Patch or reboot a node" in docs/operating.md.
+// patch is "Patch or reboot a node" in docs/operating.md. The host is not rebooted if the drain fails.
 func patch(s *step) {
-	undrain := s.part("drain", s.node.name)
+	drain := s.player.inject([]string{"drain-for-reboot", s.node.name})
+	defer s.repairOf(drain)()
+	if drain == nil || drain.code != 0 {
+		return
+	}
 	boot := s.shutDown(s.node)
 	time.Sleep(bootTime)
 	boot()
 	time.Sleep(bootTime)
-	undrain()
 }
 
 // rollingUpgrade follows docs/upgrading.md. It ends at a server that does not become green.

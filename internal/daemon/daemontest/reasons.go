@@ -158,7 +158,7 @@ var reasons = []*reason{
 		name:     "a drain",
 		citation: citation{"placement.md", "is caused by `srrctl move`, `srrctl drain`, `srrctl shutdown`"},
 		holds: func(j *judge, o *observed, m *member) bool {
-			return j.had(o, m, overhead, "drain", "shutdown", "remove-node")
+			return j.had(o, m, overhead, drains...)
 		},
 		isPlanned: true,
 	},
@@ -196,7 +196,7 @@ var failback = &reason{
 	citation: citation{"placement.md", "takes it back soon after it has rejoined"},
 	holds: func(j *judge, o *observed, m *member) bool {
 		preferred := j.site.servers[0]
-		isOverruled := j.isInForce(o, preferred, "drain") || j.isInForce(o, m, "move")
+		isOverruled := j.isInForce(o, preferred, "drain", "drain-for-reboot") || j.isInForce(o, m, "move")
 		return j.site.Preferred && m != preferred && !j.hosts[preferred].down.hasHeldFor(overhead) && !isOverruled
 	},
 	isPlanned: true,

@@ -19,7 +19,7 @@ func rareVerbs() []Schedule {
 		alone(f, "stall", "disk-slow", "disk-full", "storage-hang", "fence-down", "dependency-dies", "break"),
 		alone(shared, "edit", "rename", "bad-edit", "edit-exclusion"),
 		alone(shared, "patch", "rolling-upgrade", "restart-cluster", "rotate-ca", "renumber", "lose-host"),
-		alone(Features{Voters: WitnessHost, NoGateway: true}, "temporary-route"),
+		alone(Features{Voters: WitnessHost, NoGateway: true}, "temporary-route", "disk-hang", "add-service"),
 	}
 }
 
@@ -44,6 +44,28 @@ func TestCIHasEveryVerb(t *testing.T) {
 			t.Errorf("no seed of CI draws %s, want it in rareVerbs", v.name)
 		}
 	}
+}
+
+func TestSeedsOfCIRequireFencing(t *testing.T) {
+	if !anySeedOfCI(func(s Schedule) bool { return s.Features.RequiresFencing }) {
+		t.Error("no seed of CI has fencing: required, want one")
+	}
+}
+
+func TestSeedsOfCIDrainForReboot(t *testing.T) {
+	isDrain := func(step string) bool { return strings.HasPrefix(step, "drain-for-reboot ") }
+	if !anySeedOfCI(func(s Schedule) bool { return slices.ContainsFunc(s.Steps, isDrain) }) {
+		t.Error("no seed of CI has drain --for-reboot, want one")
+	}
+}
+
+func anySeedOfCI(matches func(Schedule) bool) bool {
+	for seed := range uint64(seedsOfCI) {
+		if matches(Draw(seed)) {
+			return true
+		}
+	}
+	return false
 }
 
 // alone does the verbs to the server of the strict service, and lets each step and each repair run its course.

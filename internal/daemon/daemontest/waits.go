@@ -110,11 +110,11 @@ var waitsForNodes = []*wait{
 		lingers: joinTime,
 	},
 	{
-		citation: citation{"timers.md", "The services of a host that has rebooted within *T* are taken over"},
+		citation: citation{"timers.md", "rebooted within *T* are taken over | 6 s after its new srrd has probed them"},
 		holds: func(j *judge, _ *observed, _ *member) bool {
 			return j.anyStep(func(s *step) bool {
 				isUnnoticed := s.repairedAt.Sub(s.beganAt) <= hostLoss(j.site.Features)
-				isHeld := s.lastedWithin(j.site.SettleTime()) && j.hosts[s.node].silent.heldWithin(rebootHold)
+				isHeld := s.lastedWithin(j.site.SettleTime()) && j.hosts[s.node].silent.heldWithin(j.probeDelay(s.node)+rebootHold)
 				return s.is("reboot", "power-off") && !s.isOutstanding() && isUnnoticed && isHeld
 			})
 		},
@@ -186,11 +186,15 @@ var waitsForLeases = []*wait{
 		citation: citation{"timers.md", "Another node starts the services | 105 % of *L*"},
 		holds: func(j *judge, o *observed, _ *member) bool {
 			return o.strict && j.anyServer(func(former *member) bool {
-				lostAt := j.lastRenewal(former)
-				wasVacant := o.outages.of(j.site.clients[0]).began.Before(lostAt.Add(overhead))
-				mayHaveHeld := o.ran.of(former).heldWithin(time.Since(lostAt)+overhead) || wasVacant
-				return mayHaveHeld && time.Since(lostAt) < leaseExpiry(j.site.Features)
+				return j.mayHaveHeldLease(o, former) && time.Since(j.lastRenewal(former)) < leaseExpiry(j.site.Features)
 			})
+		},
+	},
+	{
+		citation: citation{"fencing.md", "Another node then starts the service only after one of these, however long that takes"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			isAwaited := func(former *member) bool { return j.awaitsProof(o, m, former) }
+			return o.strict && j.site.RequiresFencing && j.anyOther(m, isAwaited)
 		},
 	},
 }
@@ -274,6 +278,15 @@ func (j *judge) isJoining(m *member) bool {
 	return h.silent.heldWithin(d) || !h.isolated.holds && h.isolated.heldWithin(d)
 }
 
+// probeDelay is how long a new srrd may wait for an unreachable member of a shared cluster, before it probes its services.
+func (j *judge) probeDelay(m *member) time.Duration {
+	isUnreachable := func(other *member) bool { return other != m && !reaches(m, other) }
+	if j.site.Shared && slices.ContainsFunc(j.site.members(), isUnreachable) {
+		return time.Second
+	}
+	return 0
+}
+
 // awaitsRetry reports whether a service cannot start on a server, or has failed there and may wait for its retry.
 func (j *judge) awaitsRetry(o *observed, m *member) bool {
 	vacantAt := latest(j.detectedAt(o, (*step).isFault), o.outages.of(j.site.clients[0]).began)
@@ -298,6 +311,26 @@ func (j *judge) lastRenewal(m *member) time.Time {
 		return latest(apart.began, j.hosts[m].silent.began)
 	}
 	return j.hosts[m].noQuorum.began
+}
+
+// mayHaveHeldLease reports whether a server may have had the lease of a service when it last lost its quorum.
+func (j *judge) mayHaveHeldLease(o *observed, m *member) bool {
+	lostAt := j.lastRenewal(m)
+	wasVacant := o.outages.of(j.site.clients[0]).began.Before(lostAt.Add(overhead))
+	return o.ran.of(m).heldWithin(time.Since(lostAt)+overhead) || wasVacant
+}
+
+// awaitsProof reports whether a server has to fence the former holder of a service, and cannot have done so yet.
+func (j *judge) awaitsProof(o *observed, m, former *member) bool {
+	if !j.hosts[former].noQuorum.holds || !j.mayHaveHeldLease(o, former) {
+		return false
+	}
+	fencing := fenceTime
+	if j.had(o, former, slowFencing, "fence-slow") {
+		fencing += slowFencing
+	}
+	isBlocked := j.had(o, former, fenceRetry+fencing, "fence-down", "maintenance")
+	return isBlocked || time.Since(j.lastRenewal(former)) < leaseExpiry(j.site.Features)+fencing
 }
 
 // restartTime is how long a server may take for delayed and failing restarts, before a service runs or fails over.

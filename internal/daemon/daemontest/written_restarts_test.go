@@ -20,6 +20,9 @@ var restartSchedules = map[string]Schedule{
 	"a reboot within the tolerance leaves nothing unknown": written(
 		Features{Voters: ThreeServers, Preferred: true, Tolerance: 5 * time.Second},
 		"reboot @db; wait 60s"),
+	"a host that reboots while a member is unreachable probes its services late": written(
+		Features{Voters: ThreeServers, Routed: true, Preferred: true, Shared: true, Tolerance: 5 * time.Second},
+		"dead-port !db; wait 41s; reboot @db; wait 40s"),
 	"a reboot is noticed although the stream from that host is new": written(
 		Features{Voters: StorageWitness, Groups: true},
 		"kill @web; wait 500ms; power-off @web; wait 100ms; repair power-off; wait 26s"),

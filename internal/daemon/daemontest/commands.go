@@ -17,8 +17,8 @@ var commands = []*verb{
 var (
 	// departures are the verbs that prepare for the absence of a server, so that its services could not return.
 	departures = []string{"drain-for-reboot", "shutdown", "remove-node"}
-	// drains are all verbs that move the services off a server.
-	drains = slices.Concat([]string{"drain"}, departures)
+	// evacuations are all verbs that move the services off a server.
+	evacuations = slices.Concat([]string{"drain"}, departures)
 )
 
 func command(args ...string) func(*step) { return func(s *step) { s.srrctl(args...) } }

@@ -31,7 +31,10 @@ func (s *step) isInForce() bool {
 		endsIt := later.isTakenBack && later.lastedUntil(s.beganAt)
 		return later != s && later.is("move", "stop") && later.service == s.service && (endsIt || later.beganAt.After(s.beganAt))
 	})
-	return s.hasSucceeded && !s.isTakenBack && !isReplaced
+	isUndrained := s.isDrain() && s.judge.anyStep(func(other *step) bool { // One undrain ends all drains of a server.
+		return other.isDrain() && other.node == s.node && other.isTakenBack && other.lastedUntil(s.beganAt)
+	})
+	return s.hasSucceeded && !s.isTakenBack && !isReplaced && !isUndrained
 }
 
 // isInForce reports whether a command for a server is in force, and has had the time to reach the others.
@@ -60,7 +63,7 @@ func (j *judge) isUnhindered(o *observed) bool {
 
 // isWilling reports whether a server would take a service from another one.
 func (j *judge) isWilling(o *observed, m *member) bool {
-	return !j.hasFault(m, drains...) && !j.mayHaveFailed(o, m)
+	return !j.hasFault(m, evacuations...) && !j.mayHaveFailed(o, m)
 }
 
 func lacksDrain(s *step, o *observed) string {

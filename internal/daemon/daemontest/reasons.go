@@ -158,7 +158,7 @@ var reasons = []*reason{
 		name:     "a drain",
 		citation: citation{"placement.md", "is caused by `srrctl move`, `srrctl drain`, `srrctl shutdown`"},
 		holds: func(j *judge, o *observed, m *member) bool {
-			return j.had(o, m, overhead, drains...)
+			return j.had(o, m, overhead, evacuations...)
 		},
 		isPlanned: true,
 	},

@@ -51,6 +51,8 @@ func (v *verb) is(names ...string) bool { return slices.Contains(names, v.name) 
 
 func (v *verb) isChange() bool { return v.is("edit", "bad-edit", "edit-exclusion", "rename") }
 
+func (v *verb) isDrain() bool { return v.is("drain", "drain-for-reboot") }
+
 func isShared(f Features) bool { return f.Shared }
 
 func hasTolerance(f Features) bool { return f.Tolerance > 0 }

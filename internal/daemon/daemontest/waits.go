@@ -193,7 +193,7 @@ var waitsForLeases = []*wait{
 	{
 		citation: citation{"fencing.md", "Another node then starts the service only after one of these, however long that takes"},
 		holds: func(j *judge, o *observed, m *member) bool {
-			isAwaited := func(former *member) bool { return j.awaitsProof(o, m, former) }
+			isAwaited := func(former *member) bool { return j.awaitsProof(o, former) }
 			return o.strict && j.site.RequiresFencing && j.anyOther(m, isAwaited)
 		},
 	},
@@ -320,10 +320,13 @@ func (j *judge) mayHaveHeldLease(o *observed, m *member) bool {
 	return o.ran.of(m).heldWithin(time.Since(lostAt)+overhead) || wasVacant
 }
 
-// awaitsProof reports whether a server has to fence the former holder of a service, and cannot have done so yet.
-func (j *judge) awaitsProof(o *observed, m, former *member) bool {
-	if !j.hosts[former].noQuorum.holds || !j.mayHaveHeldLease(o, former) {
+// awaitsProof reports whether the former holder of a service can neither have been fenced yet, nor have reported its stop.
+func (j *judge) awaitsProof(o *observed, former *member) bool {
+	if !j.mayHaveHeldLease(o, former) {
 		return false
+	}
+	if noQuorum := j.hosts[former].noQuorum; !noQuorum.holds {
+		return noQuorum.heldWithin(reconnectTime) || j.isJoining(former)
 	}
 	fencing := fenceTime
 	if j.had(o, former, slowFencing, "fence-slow") {

@@ -14,6 +14,9 @@ var handovers = map[string]Schedule{
 	"a drain waits for a voter that has restarted since the last heartbeat": written(
 		Features{Voters: WitnessHost, Tolerance: 10 * time.Second},
 		"upgrade !db; wait 5s; stop-srrd w; repair stop-srrd; wait 0.6s; drain @db; wait 5s"),
+	"the undrain after a reboot also ends an earlier drain": written(
+		Features{Preferred: true},
+		"drain n1; wait 5s; patch n1; wait 26s"),
 	"a drain waits for voters whose disks have just filled up": written(
 		Features{Voters: WitnessHost},
 		"disk-full w; disk-full @db; drain @db; wait 20s"),

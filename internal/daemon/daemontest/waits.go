@@ -114,8 +114,8 @@ var waitsForNodes = []*wait{
 		holds: func(j *judge, _ *observed, _ *member) bool {
 			return j.anyStep(func(s *step) bool {
 				isUnnoticed := s.repairedAt.Sub(s.beganAt) <= hostLoss(j.site.Features)
-				isHeld := s.lastedWithin(j.site.SettleTime()) && j.hosts[s.node].silent.heldWithin(j.probeDelay(s.node)+rebootHold)
-				return s.is("reboot", "power-off") && !s.isOutstanding() && isUnnoticed && isHeld
+				hasRebooted := s.is("reboot", "power-off") && !s.isOutstanding() && s.lastedWithin(j.site.SettleTime())
+				return hasRebooted && isUnnoticed && j.hosts[s.node].silent.heldWithin(j.probeDelay(s.node)+rebootHold)
 			})
 		},
 	},
@@ -191,7 +191,7 @@ var waitsForLeases = []*wait{
 		},
 	},
 	{
-		citation: citation{"fencing.md", "Another node then starts the service only after one of these, however long that takes"},
+		citation: citation{"fencing.md", "Another node then starts the service only after one of these"},
 		holds: func(j *judge, o *observed, m *member) bool {
 			isAwaited := func(former *member) bool { return j.awaitsProof(o, former) }
 			return o.strict && j.site.RequiresFencing && j.anyOther(m, isAwaited)

@@ -144,7 +144,7 @@ func (s *Shared) CancelRemoval(ctx context.Context, name string) (found bool, er
 	defer cancel()
 	r, err := s.commitOwn(ctx, func(x *situation) (*plan, error) { return x.planCanceled(name), nil })
 	if refusal, ok := errors.AsType[*api.Refusal](err); ok && refusal.Rule == "majority" { // undrain has no --down
-		return false, refuse("majority", "bring the other servers back, or replace them with srrctl node replace",
+		return false, refuse("majority", "bring the other servers back, or replace them with srrctl node replace NAME",
 			"the removal of %s cannot be canceled without %s", name, strings.Join(refusal.Down, ", "))
 	}
 	return err == nil && r.Change != nil, err

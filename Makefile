@@ -16,7 +16,7 @@ PACKAGES := frr nginx-light haproxy postgresql iproute2 nftables make gcc libc6-
 BROWSER_PACKAGES := chromium fonts-dejavu-core
 
 ## Building and testing (docs/internals/testing.md has the durations)
-.PHONY: all help build clients deps test shard test-all lint supply unit unit-short unit-seeded race race-build lab lab-lanes lab-serial lab-compile lab-failover crowd flood flood-short browser sim sim-short schedules sim-crash sim-long sim-month sim-crowd mutants mutants-daemon fuzz fuzz-short generate clean
+.PHONY: all help build clients deps test shard test-all lint supply unit unit-short unit-cached unit-uncached unit-seeded race race-build lab lab-lanes lab-serial lab-compile lab-failover lab-failover-ospf lab-failover-lan crowd flood flood-short browser sim sim-short schedules sim-crash sim-long sim-month sim-crowd mutants mutants-daemon fuzz fuzz-short generate clean
 
 all: build
 
@@ -92,22 +92,30 @@ supply: ## check that the build is reproducible
 	done && sort $$dir/sums && [ $$(sort -u $$dir/sums | wc -l) = 3 ]
 
 # More packages than cores: the tests of several mostly wait for leases and timers.
-UNIT_TEST = $(GO) test -p 6 -timeout 10m
+UNIT_TEST = $(GO) test -p 5 -timeout 15m
 # These tests access files millions of times. To cache their results, the go command would examine each access.
 UNCACHED := srr/internal/daemon/daemontest srr/internal/daemon srr/internal/identity
-CACHED = $(filter-out $(UNCACHED),$(shell $(GO) list -e ./...))
+# The others run beside them, the longest first.
+UNIT_LONGEST := $(addprefix srr/internal/,mirror/server pki/certsync sharedconfig/authority base/subprocess console)
+CACHED = $(UNIT_LONGEST) $(filter-out $(UNCACHED) $(UNIT_LONGEST),$(shell $(GO) list -e ./...))
 unit: ## the tests that need no root, with all seeds
 unit-short: ## the unit tests with a tenth of their seeds
 unit unit-short:
-	@failed=0; $(UNIT_TEST) $(CACHED) || failed=1; $(UNIT_TEST) -count 1 $(UNCACHED) && exit $$failed
+	@$(MAKE) --no-print-directory -k -j2 unit-uncached unit-cached UNIT_TEST='$(UNIT_TEST)'
 
-# Every test, but the seeded ones with a tenth of their seeds (package seedtest).
+unit-uncached:
+	@$(UNIT_TEST) -count 1 $(UNCACHED)
+
+unit-cached:
+	@$(UNIT_TEST) $(CACHED)
+
+# A tenth of the seeds, and none of the tests that package seedtest marks as long.
 unit-short: UNIT_TEST += -short
 
 # The tests for which -short makes a difference, with all seeds. `make sim` plays those of package daemon.
-SEEDED_FILES = $(shell grep -rlE 'seedtest\.Count|testing\.Short' --include='*_test.go' .)
+SEEDED_FILES = $(shell grep -rlE 'seedtest\.(Count|Long)|testing\.Short' --include='*_test.go' .)
 SEEDED_PACKAGES = $(filter-out ./internal/daemon/,$(sort $(dir $(SEEDED_FILES))))
-unit-seeded: ## only the seeded unit tests, with all seeds
+unit-seeded: ## only what unit-short shortens or skips, in full
 	tests=$$(.ci/seeded-tests $(SEEDED_PACKAGES)) && $(UNIT_TEST) -count 1 -run "$$tests" $(SEEDED_PACKAGES)
 
 # These packages and their slow tests run in one goroutine, so the race detector adds nothing to `make unit`.
@@ -115,15 +123,19 @@ SEQUENTIAL := node|mirror|lease|sharedconfig/history|medium/ospf/opaque|medium/p
 # Nor does it to these tests, which compare texts over simulated clusters, or parse thousands of certificates.
 SEQUENTIAL_TESTS := TestOneTruth|TestHintsCanBeTyped|TestAlertRules|TestLargeLists|TestManyMembers
 # The seeded schedules would take ten minutes; the tests of package daemon run the same virtual cluster.
-RACE_PACKAGES = $(shell $(GO) list ./internal/... ./lab/... | grep -vxE 'srr/internal/($(SEQUENTIAL)|daemon/daemontest)')
+RACE_ALL = $(shell $(GO) list ./internal/... ./lab/... | grep -vxE 'srr/internal/($(SEQUENTIAL)|daemon/daemontest)' | split -n r/$(SHARD))
+# CHANGED=FILE selects the packages of the Go files that it lists, or all if it lists go.mod. SHARD=1/3 takes a part.
+RACE_SELECTED = $(if $(CHANGED),$(shell sed -nE 's|^go\.mod$$|%|p; s|^(.*)/[^/]*\.go$$|srr/\1|p' $(CHANGED)),%)
+RACE_PACKAGES = $(filter $(RACE_SELECTED),$(RACE_ALL))
 
 # Tests start their own binary as a helper, which would sleep for a second before each exit.
 race: ## the unit tests under the race detector
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -count 1 -p 4 -timeout 20m -skip '^($(SEQUENTIAL_TESTS))$$' $(RACE_PACKAGES)
+	@packages='$(RACE_PACKAGES)'; [ -n "$$packages" ] || { echo "no package needs the race detector"; exit 0; }; \
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO) test -race -count 1 -p 4 -timeout 20m -skip '^($(SEQUENTIAL_TESTS))$$' $$packages
 
 # Compiles those tests into the build cache.
 race-build:
-	CGO_ENABLED=1 $(GO) list -race -test -deps -export $(RACE_PACKAGES) >/dev/null
+	@packages='$(RACE_PACKAGES)'; [ -z "$$packages" ] || CGO_ENABLED=1 $(GO) list -race -test -deps -export $$packages >/dev/null
 
 # Real FRR, BIRD, services and control groups in network namespaces. The tests mostly wait for protocol timers, so
 # LANES packages run at a time, the longest first. LAB_RUN=REGEXP selects tests.
@@ -172,7 +184,12 @@ lab-subtest = $(GO) test -tags lab -count 1 -timeout 10m -v -exec "$(SUDO)" -run
 
 # Two tests of `make lab`: a failover after a power cut, with OSPF and on a LAN.
 lab-failover: lab-build ## one real failover with OSPF, and one on a LAN
+	@$(MAKE) --no-print-directory -j2 --output-sync lab-failover-ospf lab-failover-lan
+
+lab-failover-ospf:
 	@$(call lab-subtest,./lab/cluster,TestCluster,power)
+
+lab-failover-lan:
 	@$(call lab-subtest,./lab/networks,TestFaults,power_off)
 
 # 200 browsers watch a node, another one, and none, in turn, while a third dies with 500

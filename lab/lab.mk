@@ -141,6 +141,11 @@ bench-drbd: lab-build guests ## compare a mirrored disk with DRBD
 bench-takeover: lab-build guests ## measure the failover of a mirrored disk
 	$(GO) test -tags lab -count 1 -timeout 45m -v -exec "$(LAB_SUDO)" -run TestTakeover ./lab/disk -times 5
 
+# One test of test-guests: a real kernel mounts a mirror, and loses its power under writes.
+.PHONY: lab-mount
+lab-mount: lab-build guests ## one mounted mirror on a real kernel in qemu
+	@$(call lab-run,1,./lab/disk,^TestKernel$$,)
+
 # Machines with a kernel of their own, on emulated processors, and their disks; LVS.
 test-guests: lab-build guests ## block devices and LVS on real kernels in qemu
 	@$(MAKE) --no-print-directory deps PACKAGES="keepalived ipvsadm"

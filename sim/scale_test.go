@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/sim/host"
 	"srr/sim/script"
 )
@@ -36,6 +37,7 @@ func crowdScript(nodes, services int) string {
 // TestCrowd: in a large cluster each service runs once. When a node loses power, its services fail over within a
 // second, and no other service moves.
 func TestCrowd(t *testing.T) {
+	seedtest.Long(t)
 	w := script.New(0, func(e *host.Effect) {
 		if e.Kind == host.Broken {
 			t.Fatal(e)

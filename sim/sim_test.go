@@ -62,6 +62,7 @@ func TestAuditChangesNoRun(t *testing.T) {
 // TestDigests: each seed has a hash of its own, and the seeds keep their order whichever
 // run ends first.
 func TestDigests(t *testing.T) {
+	seedtest.Long(t)
 	digests := func(jobs int) []string {
 		var out strings.Builder
 		if !(Batch{From: 3, Seeds: 6, Jobs: jobs, Digest: true, Out: &out}).Run(t.Context()) {
@@ -129,6 +130,7 @@ func TestPairs(t *testing.T) {
 
 // TestShrink: only the steps that cause the failure remain.
 func TestShrink(t *testing.T) {
+	seedtest.Long(t)
 	p := NewPlan(3)
 	p.Faults = slices.Insert(p.Faults, len(p.Faults)/2, script.Step{At: p.Faults[len(p.Faults)/2].At, Text: "make no sense"})
 	r := Run(t.Context(), p, nil)

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/internal/identity"
 	"srr/internal/pki/ca"
 	"srr/internal/pki/pkitest"
@@ -20,6 +21,7 @@ import (
 // Changed files are reloaded. Inconsistent ones are reported once and change nothing. An approaching expiry is reported
 // once a day.
 func TestRun(t *testing.T) {
+	seedtest.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		p := pkitest.New(t, "main")
 		dir := p.Node("n1", 1)

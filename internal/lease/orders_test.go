@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"srr/internal/base/seedtest"
 )
 
 // scene is two proposers for the same service, three voters, and the messages in flight.
@@ -166,6 +168,7 @@ func (s *scene) idle(m mail) bool {
 // TestEveryOrder delivers the messages of two proposers and three voters in every possible order, with any of them
 // lost. The two never hold the service at once.
 func TestEveryOrder(t *testing.T) {
+	seedtest.Long(t)
 	seen, held := map[string]bool{}, 0
 	for todo := []*scene{newScene(3)}; len(todo) > 0; {
 		s := todo[len(todo)-1]

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/internal/mirror"
 )
 
@@ -225,6 +226,7 @@ func TestFeedKeepsRateLimit(t *testing.T) {
 
 // TestFeedBacklogIsExact: however many writes a follower has missed, nothing else is read.
 func TestFeedBacklogIsExact(t *testing.T) {
+	seedtest.Long(t)
 	const chunk, chunks = 64 * block, 1<<17 + 64
 	b, d := followed(t, chunks*chunk)
 	b.FollowerDisconnected(b.now)

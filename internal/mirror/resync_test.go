@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/internal/mirror"
 )
 
@@ -169,6 +170,7 @@ func TestSharedBudget(t *testing.T) {
 
 // TestBacklogIsExact: however many writes a replica has missed, nothing else is read.
 func TestBacklogIsExact(t *testing.T) {
+	seedtest.Long(t)
 	const writes = 1<<17 + 50
 	b := newNetwork(t).mirror(1024*gib, "n1", "n2").hold(nil)
 	b.write(0, block)

@@ -14,12 +14,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"srr/internal/base/seedtest"
 )
 
 const sourceRoot = "../../internal"
 
 // TestMutantsFit: each mutant still matches the source, and the packages that it edits pass the type checker.
 func TestMutantsFit(t *testing.T) {
+	seedtest.Long(t)
 	fset := token.NewFileSet()
 	checker := types.Config{Importer: simulatorImporter(t, fset)}
 	for _, m := range slices.Concat(mutants, daemonMutants) {

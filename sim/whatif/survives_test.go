@@ -76,6 +76,7 @@ func TestSurvivesWithoutWhatIsNotCritical(t *testing.T) {
 
 // TestScoreIsWhatIf: the score of each failure agrees with its simulation on the whole cluster.
 func TestScoreIsWhatIf(t *testing.T) {
+	seedtest.Long(t)
 	chosen := []uint64{3, 4, 8, 12}
 	for _, seed := range chosen[:seedtest.Count(len(chosen))] {
 		r := ofSeed(t, seed)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/internal/medium"
 )
 
@@ -13,6 +14,7 @@ import (
 // and half of the time re-originates each LSA a moment later. No record is missing for as long as the other nodes'
 // timeout (7 s).
 func TestPurgedForTenMinutes(t *testing.T) {
+	seedtest.Long(t)
 	const enough = 2500 * time.Millisecond
 	for seed := range uint64(8) {
 		o := newRandomOspfd(seed, seed >= 4)

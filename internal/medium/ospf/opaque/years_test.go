@@ -4,12 +4,14 @@ import (
 	"testing"
 	"time"
 
+	"srr/internal/base/seedtest"
 	"srr/internal/medium"
 )
 
 // TestRunsForYears: a node originates more versions than there are opaque IDs. The IDs are reused, and no state of old
 // versions remains, whichever notifications ospfd sends.
 func TestRunsForYears(t *testing.T) {
+	seedtest.Long(t)
 	for _, terse := range []bool{false, true} {
 		o := newRandomOspfd(1, terse)
 		o.refuse = false

@@ -29,15 +29,6 @@ var knownFaults = []knownFault{
 			strings.Repeat("power-off n2; wait 27s; wrong n1 db; wait 3s; reboot n1; repair wrong; wait 30s; recover; ", 4)+
 				"wait 1s"),
 	},
-	{
-		// Package shared repeats a stop under the new name, but not a move.
-		name:  "a rename ends a move, so that the service fails back",
-		rules: []Rule{Interrupted, NoEffect},
-		cause: renamedDuringMove,
-		shown: written(
-			Features{Preferred: true, Shared: true},
-			"move n2 web; wait 26s; rename n1 web; wait 26s"),
-	},
 }
 
 func senderRestartedBeforeReturn(j *judge, o *observed) bool {
@@ -65,13 +56,6 @@ func restartedBeforeFailure(j *judge, o *observed) bool {
 			return owesFailure.contains(down.began)
 		})
 		return isNew && isPrompt && j.hearsNoPeer(m)
-	})
-}
-
-func renamedDuringMove(j *judge, o *observed) bool {
-	return j.site.Preferred && j.anyStep(func(move *step) bool {
-		isLaterRename := func(s *step) bool { return s.is("rename") && s.concerns(o) && s.beganAt.After(move.beganAt) }
-		return move.is("move") && move.concerns(o) && move.isInForce() && j.anyStep(isLaterRename)
 	})
 }
 

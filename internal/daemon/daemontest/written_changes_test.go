@@ -26,6 +26,9 @@ var changeSchedules = map[string]Schedule{
 	"a change leaves a service on the preferred server": written(
 		Features{Shared: true, Preferred: true},
 		"edit @web web; wait 26s; rename !web web; wait 26s"),
+	"a rename keeps a move in force": written(
+		Features{Shared: true, Preferred: true},
+		"move n2 web; wait 26s; rename n1 web; wait 26s"),
 	"renumbering a server keeps a short lease": written(
 		Features{Voters: ThreeServers, Shared: true, ShortLease: true},
 		"renumber @db; wait 10s"),

@@ -22,6 +22,7 @@ func changeOf(v *sharedconfig.View, from, to *config.Config, name string) node.C
 	if k := slices.IndexFunc(to.Services, func(s config.Service) bool { return s.ID == old.ID }); next == nil && k >= 0 {
 		c.Kind = node.Renamed
 		next = &to.Services[k]
+		c.NewName = next.Name
 	}
 	if next != nil {
 		c.Strict = config.StrictUnits(to.Services)[next.Unit()]

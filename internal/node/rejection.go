@@ -75,5 +75,8 @@ func (c *rejection) add(e medium.Rejected, at time.Time) {
 
 // expire removes the entries that have timed out.
 func (cs rejections) expire(clock *timerheap.Clock) {
+	if len(cs) == 0 {
+		return // each step asks
+	}
 	maps.DeleteFunc(cs, func(_ rejectionKey, c *rejection) bool { return !c.persistent && !clock.Before(c.last+rejectedFor) })
 }

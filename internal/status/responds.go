@@ -39,6 +39,8 @@ type outside struct {
 	hasStandbys bool                // that probe
 	anycast     bool
 	isNew       bool // it has started within witnessLag
+	// lacking are the addresses that only this node's definition has. The results at their positions concern other ones.
+	lacking medium.AddressSet
 }
 
 // The verdicts that nearly all services have. They are never modified.
@@ -57,6 +59,9 @@ func (a *assessor) assessResponse(svc *api.Service, holders []*api.Instance, o o
 	} else {
 		o.Probing = probingOfOthers(svc, &o.standbys)
 	}
+	for k, address := range o.Addresses {
+		o.lacking.Include(k, !slices.ContainsFunc(holders, func(i *api.Instance) bool { return mayHave(i, address) }))
+	}
 	o.isNew = !slices.ContainsFunc(holders, func(i *api.Instance) bool { return a.src.Now.Sub(i.Since) >= witnessLag })
 	switch v := o.responds(); v.Answer {
 	case api.AnswerYes:
@@ -66,6 +71,11 @@ func (a *assessor) assessResponse(svc *api.Service, holders []*api.Instance, o o
 	default:
 		svc.Responds = new(v)
 	}
+}
+
+// mayHave reports whether an instance has an address of this node's definition. With the same one, it may only withhold it.
+func mayHave(i *api.Instance, address netip.Addr) bool {
+	return !i.Differs || slices.ContainsFunc(i.Addresses, func(a api.Address) bool { return a.Address == address.String() })
 }
 
 // probingOfOthers infers the probes of a service that this node does not have from the results of its standbys. The
@@ -119,6 +129,8 @@ func (o *outside) address(k int) api.Verdict {
 	isLostToWitness := w.Earlier.Has(k) && w.Silent.Has(k) && !o.isNew
 	witnessMaySucceed := w.Active && !w.Silent.Has(k) && w.Fault == ""
 	switch {
+	case o.lacking.Has(k):
+		return verdict(api.AnswerUnknown, api.CauseNoProber, "%s is not probed: the active node does not have it yet", a)
 	case isLostToWitness:
 		return verdict(api.AnswerNo, api.CauseNoAnswer, "%s no longer responds to the witness", a)
 	case w.Earlier.Has(k), hasResponded && (!failsNow || o.standbys.Answered.Check.Has(k)):

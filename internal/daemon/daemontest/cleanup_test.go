@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/base/seedtest"
 	"srr/internal/platform/platformtest"
 )
 
@@ -234,7 +233,7 @@ func (l *leftover) set(fact *bool) {
 
 // TestFailedCleanupAmongFaults draws faults in which n1 stays in contact, and then one in which it does not.
 func TestFailedCleanupAmongFaults(t *testing.T) {
-	for seed := range seedtest.Count[uint64](6) {
+	for seed := range uint64(6) {
 		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			f := Features{Voters: pick(r, WitnessHost, StorageWitness, ThreeServers), Groups: true, Routed: r.IntN(3) == 0}

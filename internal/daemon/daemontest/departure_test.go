@@ -7,8 +7,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"srr/internal/base/seedtest"
 )
 
 const exitFailed = 1
@@ -146,7 +144,7 @@ func TestTurnLastsUntilTheReboot(t *testing.T) {
 
 // TestConcurrentReboots lets all members of a cluster that can spare one ask within a drawn moment.
 func TestConcurrentReboots(t *testing.T) {
-	for seed := range seedtest.Count(uint64(12)) {
+	for seed := range uint64(12) {
 		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			p := operate(t, Features{Voters: []Voters{WitnessHost, NoVoters, StorageWitness, ThreeServers}[seed%4]})
@@ -184,7 +182,7 @@ func TestMoveToAStoppedSrrd(t *testing.T) {
 
 // TestUndrainWhileRemovalWaits draws the moment, since srrctl repeats its request.
 func TestUndrainWhileRemovalWaits(t *testing.T) {
-	for seed := range seedtest.Count(6) {
+	for seed := range 6 {
 		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
 			p := operate(t, Features{Shared: true})
 			p.inject([]string{"wrong", "n2", "web"})

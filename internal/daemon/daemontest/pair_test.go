@@ -48,13 +48,13 @@ func TestSingleFaultsOfAPair(t *testing.T) {
 	}
 	stride := len(all) / int(seedtest.Count(uint64(len(all))))
 	for i := 0; i < len(all); i += stride {
-		runCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnly(t, nil, all[i]) })
+		runEachCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnly(t, nil, all[i]) })
 	}
 }
 
 // TestUnpluggedHolderLosesToASlowPeer: the storage of the standby has become slow, which the holder has yet to learn.
 func TestUnpluggedHolderLosesToASlowPeer(t *testing.T) {
-	for seed := range seedtest.Count(uint64(6)) {
+	for seed := range uint64(6) {
 		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			p := operate(t, Features{Voters: StorageWitness, ManagementGateway: true})

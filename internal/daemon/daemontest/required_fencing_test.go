@@ -7,13 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"srr/internal/base/seedtest"
 	"srr/internal/platform/platformtest"
 )
 
 // withRequiredFencing runs a test on drawn clusters with each kind of voters. The service db runs on n1.
 func withRequiredFencing(t *testing.T, seeds uint64, test func(p *player, seed uint64)) {
-	for seed := range seedtest.Count(seeds) {
+	for seed := range seeds {
 		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, uint64(len(t.Name()))))
 			f := Features{

@@ -26,7 +26,7 @@ func TestSchedules(t *testing.T) {
 	counted := newTally(seedtest.Count(*seeds))
 	t.Cleanup(func() { fmt.Print(counted) }) // make schedules shows it without -v
 	for seed := *from; seed < *from+counted.played; seed++ {
-		runCase(t, fmt.Sprint(seed), func(t *testing.T) {
+		runEachCase(t, fmt.Sprint(seed), func(t *testing.T) {
 			t.Logf("repeat it: go test ./internal/daemon/daemontest -run TestSchedules -from %d -seeds 1 -count 5", seed)
 			s := Draw(seed)
 			s.count = func(rule Rule) { counted.add(rule, seed) }
@@ -39,7 +39,7 @@ func TestSchedules(t *testing.T) {
 func TestSchedulesOfPatchDays(t *testing.T) {
 	for seed := *from; seed < *from+seedtest.Count(*seeds); seed++ {
 		if seed%10 == 0 {
-			runCase(t, fmt.Sprint(seed), func(t *testing.T) { expectOnly(t, knownFaults, DrawPatchDay(seed)) })
+			runEachCase(t, fmt.Sprint(seed), func(t *testing.T) { expectOnly(t, knownFaults, DrawPatchDay(seed)) })
 		}
 	}
 }
@@ -86,7 +86,7 @@ func (k *knownFault) explains(j *judge, v *Violation) bool {
 
 // TestKnownFaults fails when a known fault has been fixed, so that its entry cannot hide another one.
 func TestKnownFaults(t *testing.T) {
-	for _, k := range knownFaults[:seedtest.Count(len(knownFaults))] {
+	for _, k := range knownFaults {
 		runCase(t, k.name, func(t *testing.T) {
 			s := k.shown
 			isShown := false

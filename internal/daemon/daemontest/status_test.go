@@ -39,10 +39,6 @@ func (s *site) expectOutput(m *member, command string, wantCode int, want ...str
 	return output
 }
 
-func runCase(t *testing.T, name string, test func(*testing.T)) {
-	t.Run(name, func(t *testing.T) { Run(t, test) })
-}
-
 func (s *site) restartAll() {
 	for _, m := range s.servers {
 		m.Kill()

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"srr/internal/base/seedtest"
 )
 
 // rareVerbs has the verbs that the seeds of CI are unlikely to draw. After break, status must advise srrctl clear.
@@ -25,7 +23,7 @@ func rareVerbs() []Schedule {
 
 func TestRareVerbs(t *testing.T) {
 	all := rareVerbs()
-	for i, s := range all[:seedtest.Count(len(all))] {
+	for i, s := range all {
 		runCase(t, fmt.Sprint(i), func(t *testing.T) { expectOnly(t, nil, s) })
 	}
 }

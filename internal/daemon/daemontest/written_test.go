@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"srr/internal/base/seedtest"
 )
 
 // written returns a schedule whose steps are separated by semicolons.
@@ -14,10 +12,9 @@ func written(f Features, steps string) Schedule {
 	return Schedule{Features: f, Steps: strings.Split(steps, "; ")}
 }
 
-// playWritten plays named schedules, in which no rule may be violated. With -short, it plays a tenth of them.
+// playWritten plays named schedules, in which no rule may be violated.
 func playWritten(t *testing.T, schedules map[string]Schedule) {
-	names := slices.Sorted(maps.Keys(schedules))
-	for _, name := range names[:seedtest.Count(len(names))] {
+	for _, name := range slices.Sorted(maps.Keys(schedules)) {
 		runCase(t, name, func(t *testing.T) { expectOnly(t, nil, schedules[name]) })
 	}
 }

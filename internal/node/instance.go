@@ -65,8 +65,9 @@ type entry struct {
 // phase holds the data specific to one state. Every transition resets it.
 type phase struct {
 	starting struct {
-		owns   bool // the addresses should be owned
-		called bool // `start` was called
+		owns       bool // the addresses should be owned
+		called     bool // `start` was called
+		isRepeated bool // it has returned "not finished"
 	}
 	serving struct { // started
 		inherited          bool          // its address is still the previous srrd's; see addressExpired

@@ -87,3 +87,15 @@ func TestUnchangedCheckChangesNoOutput(t *testing.T) {
 		}
 	}
 }
+
+// TestNoPrecheckWhileNoMemberMayStart: an operator has stopped the dependency of the address.
+func TestNoPrecheckWhileNoMemberMayStart(t *testing.T) {
+	w, out := play("hosts n1 n2; checked; service app group=g pref=n1:200; service vip ranked=addresses required group=g deps=app pref=n1:200; " +
+		"boot; run 20s; do n1 stop app --member; run 10s")
+	for range 5000 {
+		w.run(time.Millisecond)
+		if _, isChecked := w.hosts["n1"].core.Output().Checks["vip"]; isChecked {
+			t.Fatalf("vip is checked at %s, want no precheck:\n%s", w.clock(), out)
+		}
+	}
+}

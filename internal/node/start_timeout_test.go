@@ -50,11 +50,16 @@ func TestRestartGetsOneStartTimeout(t *testing.T) {
 
 // TestTimeoutOfStartIsReportedByRunner: only the runner's report has the program's last line of output.
 func TestTimeoutOfStartIsReportedByRunner(t *testing.T) {
-	w, out := play("hosts n1; service web; behave n1 web start hang; boot")
-	w.reportsTimeoutAfter = 100 * time.Millisecond
-	w.run(40 * time.Second)
-	if want := "alarm failed web: start timed out: killed"; !strings.Contains(out.String(), want) {
-		t.Errorf("want %q, got:\n%s", want, out)
+	for delay, want := range map[time.Duration]string{
+		4 * time.Second: "start timed out: killed",
+		time.Hour:       "start timed out: start did not finish within timeouts.start",
+	} {
+		w, out := play("hosts n1; service web; behave n1 web start hang; boot")
+		w.reportsTimeoutAfter = delay
+		w.run(45 * time.Second)
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("the runner reports after %v: want %q, got:\n%s", delay, want, out)
+		}
 	}
 }
 

@@ -677,6 +677,10 @@ func (h *host) call(c node.Call) {
 		r = service.Result{Outcome: service.NotFinished, Recall: time.Second}
 	case "slow":
 		took = 3 * time.Second
+		if took > c.Timeout && !h.w.specs[h.name][c.Service].OwnTimeout[c.Primitive] {
+			took = c.Timeout
+			r = service.Result{Outcome: service.TimedOut, Text: "killed", Verified: true}
+		}
 	}
 	if c.Primitive == service.Start && !c.Kill && !h.procs[c.Service] { // a recall goes on with what has begun
 		h.procs[c.Service] = true

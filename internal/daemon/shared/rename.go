@@ -10,6 +10,8 @@ import (
 	"srr/internal/api"
 	"srr/internal/config"
 	"srr/internal/config/document"
+	"srr/internal/medium"
+	"srr/internal/node"
 	"srr/internal/service"
 	"srr/internal/sharedconfig"
 	"srr/internal/sharedconfig/history"
@@ -114,6 +116,7 @@ func (c *converger) carryOver(ctx context.Context, before, after *config.Config,
 		if u := s.Unit(old.Unit()); u != nil && u.Stopped() && s.Unit(next.Unit()) == nil {
 			c.do(ctx, api.Command{Verb: api.Stop, Unit: next.Unit(), Reason: u.Intent.Reason})
 		}
+		c.endRevivedIntent(ctx, s, old.Unit(), next.Unit())
 		if old.Name == next.Name {
 			continue
 		}
@@ -123,6 +126,25 @@ func (c *converger) carryOver(ctx context.Context, before, after *config.Config,
 		if verb, ok := activationOf(s, old.Name, wasActive[old.Name]); ok {
 			c.do(ctx, api.Command{Verb: verb, Service: next.Name})
 		}
+	}
+}
+
+// endRevivedIntent ends a stop or move that a unit has only because the state file remembers it from an earlier use of its
+// name.
+func (c *converger) endRevivedIntent(ctx context.Context, before *api.Snapshot, old, next service.Unit) {
+	was := before.Unit(old)
+	if was == nil || was.Stopped() || before.Unit(next) != nil {
+		return
+	}
+	var is node.Explanation
+	_ = c.host.InLoop(ctx, func() { is, _ = c.host.Core().Explain(c.host.Now(), next) })
+	isMoved := is.Intent.Kind == medium.IntentPrefer && !is.MoveSpent
+	isInherited := was.Moved() != nil && was.Moved().Node == is.Intent.Target
+	switch {
+	case is.Intent.Kind == medium.IntentStopped:
+		c.do(ctx, api.Command{Verb: api.Run, Unit: next})
+	case isMoved && !isInherited:
+		c.do(ctx, api.Command{Verb: api.Unmove, Unit: next})
 	}
 }
 

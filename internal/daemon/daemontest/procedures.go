@@ -81,7 +81,13 @@ func (s *step) shutDown(m *member) (boot func()) {
 func patch(s *step) {
 	drain := s.player.inject([]string{"drain-for-reboot", s.node.name})
 	defer s.repairOf(drain)()
-	if drain == nil || drain.code != 0 {
+	if drain == nil {
+		return
+	}
+	if drain.code != 0 {
+		if s.undisturbed {
+			s.judge.report(WrongResponse, "", "drain --for-reboot on "+s.node.name+" fails in an undisturbed cluster, want success")
+		}
 		return
 	}
 	boot := s.shutDown(s.node)

@@ -29,7 +29,8 @@ Exit codes:
      printed
   5  "status --exit-code", "doctor", "survives", "quorum" or "fence" found a problem,
      "mirror verify --wait" left differences, "mirror grow" is incomplete,
-     a reachable server cannot apply a shared change, or a --timeout expired
+     "node remove" cannot proceed, a reachable server cannot apply a shared change,
+     or a --timeout expired
 
 Environment:
   SRR_SOCKET  the daemon's socket, unless --socket is given

@@ -53,6 +53,7 @@ func (d *Daemon) undrainNode(ctx context.Context, c api.Command) (api.Reply, err
 	case wasLeaving:
 		return api.Reply{Text: "the removal of " + host + " is canceled"}, nil
 	case host == self && !c.ForReboot:
+		d.shared.ExpectDrained()
 		return d.execute(ctx, c)
 	case found:
 		return api.Reply{Text: "the request to reboot " + host + " is withdrawn"}, nil

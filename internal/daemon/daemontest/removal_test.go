@@ -131,6 +131,7 @@ func TestUndrainKeepsTheReplacementOfAVoter(t *testing.T) {
 		p := stallRemoval(t, WitnessHost, "n2", "during the drain", "w")
 		n2 := p.member("n2")
 		p.expectOutput(n2, "node replace w --yes", 0)
+		p.expectOutput(n2, "node remove n1 --yes", exitDegraded, "has to wait for srrctl join on w")
 		p.expectOutput(n2, "undrain n1", 0)
 		time.Sleep(5 * time.Second)
 		p.expectOutput(n2, "status", 0, "remaining steps: wait for srrctl join on w, then readmit w as a voter\n")
@@ -200,4 +201,40 @@ func TestHealthyClusterLosesAVoter(t *testing.T) {
 			p.expectRemoved("n1", p.member("n2"))
 		})
 	}
+}
+
+func TestRemovalIgnoresTheBadPathOfTheServerThatLeaves(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := operate(t, Features{Voters: WitnessHost, Shared: true})
+		p.member("w").Host.SetIgnored(p.member("n1").Host)
+		time.Sleep(time.Minute)
+		p.expectOutput(p.member("n2"), "node remove n1 --yes", 0)
+		p.expectRemoved("n1", p.member("n2"))
+	})
+}
+
+// TestUndrainOutlastsARestart: the cancellation cannot be committed until the other server is back.
+func TestUndrainOutlastsARestart(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := operate(t, Features{Voters: WitnessHost, Shared: true})
+		p.inject([]string{"slow-stop", "n1", "db"})
+		time.AfterFunc(2*time.Second, func() { powerOff(p.on("n2")) })
+		p.expectOutput(p.member("n1"), "node remove n1 --yes", exitDegraded, "n1 is still a member")
+		p.expectOutput(p.member("n1"), "undrain", 0)
+		time.Sleep(5 * time.Second)
+		kill(p.on("n1"))
+		time.Sleep(p.SettleTime())
+		powerOn(p.on("n2"))
+		time.Sleep(2 * p.SettleTime())
+		p.expectOutput(p.member("n2"), "config history", 0, "cancel the removal of n1")
+	})
+}
+
+func TestRefusalsDuringARemovalNameTheWayOut(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := stallRemoval(t, ThreeServers, "n2", "during the drain", "n3")
+		for _, command := range []string{"node add w9=192.0.2.99 --witness", "node remove n3 --down n3"} {
+			p.expectOutput(p.member("n2"), command+" --yes", exitRefused, "srrctl undrain n1", "srrctl node replace")
+		}
+	})
 }

@@ -1,6 +1,7 @@
 package shared
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -270,8 +271,9 @@ func (t *transition) checkQuorum() error {
 	if leaving == nil || left > len(q.Voters)/2 {
 		return nil
 	}
-	return refuse("quorum", "bring the other voters back, or add a member first; see srrctl quorum",
-		"without %s only %d of %d voters respond, and strict services need a majority", strings.Join(leaving, ", "), left, len(q.Voters))
+	remedy := cmp.Or(waysOutOfRemoval(t.before.trust), "bring the other voters back, or add a member first; see srrctl quorum")
+	return refuse("quorum", remedy,
+		"without %s only %d of %d voters would respond, and strict services need a majority", strings.Join(leaving, ", "), left, len(q.Voters))
 }
 
 // wasToBeReplaced reports whether a member has a successor, to which an earlier step passes its vote.

@@ -1,6 +1,7 @@
 package shared
 
 import (
+	"cmp"
 	"crypto/rand"
 	"fmt"
 	"maps"
@@ -144,7 +145,8 @@ func (x *situation) oneAtATime(node string) error {
 	if len(steps) == 0 || mayBeAwaited {
 		return nil
 	}
-	return refuse("busy", "wait for it, see srrctl status; or remove or replace the node that it waits for", "another change of the members is in progress: %s", describeStep(steps[0]))
+	remedy := cmp.Or(waysOutOfRemoval(x.trust), "wait for it, see srrctl status; or remove or replace the node that it waits for")
+	return refuse("busy", remedy, "another change of the members is in progress: %s", describeStep(steps[0]))
 }
 
 // warnOfCAKey advises a rotation if a member that leaves has the key of the CA.

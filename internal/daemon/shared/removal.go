@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"srr/internal/alarm"
@@ -82,10 +83,19 @@ func (x *situation) whyVoteIsNeeded(step history.Step) string {
 		return ""
 	case x.snapshot.Quorum == nil:
 		return x.self + " has not started its voter"
-	case x.hasNeverFormed():
+	case x.hasNeverFormed(), step.Node == x.self && x.anotherServerKeepsQuorum():
 		return ""
 	}
 	return diagnosis.WhyVoteMustStay(x.snapshot, step.Node, x.responds)
+}
+
+// anotherServerKeepsQuorum reports whether a server that stays has a majority without this one, which may be leaving because
+// of its own bad path to a voter. The revocation asks again on such a server.
+func (x *situation) anotherServerKeepsQuorum() bool {
+	return slices.ContainsFunc(x.snapshot.Nodes, func(n api.Node) bool {
+		stays := n.Name != x.self && n.State == api.NodeUp && x.responds(n.Name)
+		return stays && n.Evidence.QuorumWithout(x.self)
+	})
 }
 
 // passesVote reports whether a step is to give the vote of a member to another one.
@@ -95,20 +105,30 @@ func passesVote(t *history.Trust, name string) bool {
 
 // ownRemoval tells an undrain, which cancels the removal of this server, from a drain that has yet to begin.
 type ownRemoval struct {
-	wasDrained bool
+	hasBegun atomic.Bool // from then on, a server that is not drained has been undrained
+}
+
+// ExpectDrained makes this server cancel its removal unless it is drained. An undrain calls it, and so does the start of
+// srrd, whose predecessor may have been unable to commit a cancellation.
+func (s *Shared) ExpectDrained() {
+	if v := s.view(); v != nil && isBeingRemoved(v.Trust, s.host.Config().Name) {
+		s.removal.hasBegun.Store(true)
+	}
 }
 
 func (o *ownRemoval) isCanceled(x *situation) bool {
 	if !isBeingRemoved(x.trust, x.self) {
-		o.wasDrained = false
+		o.hasBegun.Store(false)
 		return false
 	}
 	n := x.snapshot.NodeNamed(x.self)
 	if n == nil || diagnosis.Blind(x.snapshot) {
 		return false
 	}
-	o.wasDrained = o.wasDrained || n.Has(api.FlagDrained) || !awaitsDrain(x.trust, x.self)
-	return o.wasDrained && !n.Has(api.FlagDrained)
+	if n.Has(api.FlagDrained) || !awaitsDrain(x.trust, x.self) {
+		o.hasBegun.Store(true)
+	}
+	return o.hasBegun.Load() && !n.Has(api.FlagDrained)
 }
 
 func awaitsDrain(t *history.Trust, name string) bool {
@@ -185,7 +205,11 @@ func (s *Shared) awaitRemoval(ctx context.Context, name string, result *api.Shar
 	isMember := !v.Removed && v.Trust.Member(name) != nil
 	// Directly after a commit, an alarm may still describe the state before it.
 	isStuck := text != "" && !result.Changed && slices.Equal(before, v.Trust.Steps)
-	switch fault := membershipAlarm(s.host.Snapshot()); {
+	fault := membershipAlarm(s.host.Snapshot())
+	if isStuck && fault == "" && before[0].Kind == stepJoin { // that wait raises no alarm
+		fault = "the removal has to " + describeStep(before[0])
+	}
+	switch {
 	case isStuck && fault != "":
 		result.Text = name + " is still a member; its removal continues after a repair, unless you run srrctl undrain " + name
 		result.Failing = append(result.Failing, fault)
@@ -212,4 +236,15 @@ func membershipAlarm(s *api.Snapshot) string {
 		}
 	}
 	return ""
+}
+
+// waysOutOfRemoval returns the remedy for a change that a pending removal rules out; "": none is pending.
+func waysOutOfRemoval(t *history.Trust) string {
+	k := slices.IndexFunc(t.Members, func(m history.Member) bool { return isBeingRemoved(t, m.Name) })
+	if k < 0 {
+		return ""
+	}
+	name := t.Members[k].Name
+	return name + " is being removed: wait for that, cancel it with srrctl undrain " + name +
+		", or replace a member that has failed with srrctl node replace NAME"
 }

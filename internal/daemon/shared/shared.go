@@ -57,6 +57,7 @@ type Shared struct {
 	progress    atomic.Pointer[progress]
 	revocations revocations
 	rollout     rollout
+	removal     ownRemoval
 	// exchanging is set while a quorum command on this server needs its stepVoters.
 	exchanging atomic.Bool
 	// The loop owns these.
@@ -93,6 +94,7 @@ func New(host subsystem.Host, opt Options) *Shared {
 		Local: func() (map[string]string, error) { return host.Config().LocalDocuments() }, Log: host.Log,
 		Changed: s.wakeConverger, Reserved: s.beginRollout,
 	})
+	s.ExpectDrained()
 	return s
 }
 

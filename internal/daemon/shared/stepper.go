@@ -33,7 +33,6 @@ type stepper struct {
 	since    time.Duration // when it last made progress
 	executed bool          // only its commit remains
 	drain    ownDrain
-	removal  ownRemoval
 	alarm    string
 	// relocationFault is why the last attempt to give the voters their new addresses has failed.
 	relocationFault string
@@ -90,7 +89,8 @@ func (r *stepper) pass(ctx context.Context, v *sharedconfig.View) (text string, 
 	if err := r.execute(ctx, a); err != nil {
 		pause, a.waits = stepRetry, failureText(err)
 		if a.mirror != nil && a.mirror.Do == api.MirrorAdd && needsOverwrite(err) {
-			a.operator = a.waits + "; to erase that device, run srrctl " + a.mirror.CommandLine() + " --overwrite on " + x.self
+			// The command comes first, since the other servers show only the beginning of an alarm.
+			a.operator = "to erase its device, run srrctl " + a.mirror.CommandLine() + " --overwrite on " + x.self + "; " + a.waits
 		}
 	}
 	switch {
@@ -112,7 +112,7 @@ func (r *stepper) cancelRemoval(ctx context.Context, self string) (text string, 
 	if _, err := r.CancelRemoval(ctx, self); err != nil {
 		return self + " was undrained, but " + failureText(err), stepRetry
 	}
-	r.removal = ownRemoval{}
+	r.removal.hasBegun.Store(false)
 	return "", stepPoll
 }
 

@@ -38,10 +38,14 @@ func StopWithoutOwnVote(s *api.Snapshot) (names []string) {
 func WhyVoteMustStay(s *api.Snapshot, host string, isPresent func(name string) bool) string {
 	q := s.Quorum
 	var missing []string
+	rebooting := ""
 	counts := func(v *api.Voter) bool {
-		isUsable := v.Fault == "" && isPresent(v.Name) && s.TurnHolder(v.Name) == ""
+		isUsable := v.Fault == "" && isPresent(v.Name)
 		if !isUsable {
 			missing = append(missing, v.Name)
+		} else if s.TurnHolder(v.Name) != "" {
+			isUsable = false
+			rebooting = ", while " + v.Name + " has its turn to reboot"
 		}
 		if storage := q.Storage(); storage != nil && storage.Fault != "" { // A revoked server hands no vote over.
 			missing = append(missing, storage.Name)
@@ -52,7 +56,7 @@ func WhyVoteMustStay(s *api.Snapshot, host string, isPresent func(name string) b
 	if !lacksMajorityWithout(q, host, counts) {
 		return ""
 	}
-	return "strict services need the vote of " + host + sinceMissing(missing)
+	return "strict services need the vote of " + host + sinceMissing(missing) + rebooting
 }
 
 func sinceMissing(voters []string) string {

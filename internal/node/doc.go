@@ -14,7 +14,8 @@ A [Node] is a pure state machine: it has no goroutine, does no I/O, and reads no
 	}
 
 [Node.Command] and [Node.Reconfigure] take the place of Step for an operator's command and for a reload. Output is the
-desired state of the host, so applying it twice or late is harmless.
+desired state of the host, so applying it twice or late is harmless. With Options.PollsVoters, the owner also serves
+[Node.TakeVoterPoll].
 
 # Model
 
@@ -29,15 +30,17 @@ drain, or a failback.
 
 Other words have one meaning each:
 
+	claim      a node's announcement that it starts a unit, with a number that decides between two such nodes
 	hold       a peer may still run a service, so nobody else starts it
 	precheck   a standby's fresh health check before it displaces a holder (rank_check.go)
 	trial      the time after a voluntary move in which it can be undone (trial.go)
 	doubt      the gateway test fails, which is only a guess about the clients (gateway.go)
 	isolation  this node has taken over, and may be the side of a partition without clients (claim.go)
 	contest    the unit is started on two nodes that reach each other (takeover.go)
-	stall      srrd has not run for longer than the tolerance (stall.go)
-	probe      a search for a service that runs although srrd has not started it (probe.go); "from outside",
-	           a standby's test of the holder's address
+	stall      srrd has not run for longer than the tolerance, the time that must have no consequence (stall.go)
+	probe      a search for a service that runs although srrd has not started it (probe.go)
+
+A standby's test of the holder's address is always called a probe from outside.
 
 # Evaluation
 
@@ -63,8 +66,7 @@ comparison.
 
 # Rules that hold back or undo a voluntary move
 
-The successor applies these before it claims, so they also protect a holder of an earlier version. Only the first two,
-and the precheck of a required check, can delay a failover from a lost node. T is the tolerance.
+The successor applies these before it claims, so they also protect a holder of an earlier version. T is the tolerance.
 
 	rule                 waits for                                    prevents
 	rankJustChanged      50 ms after a change of this node's rank,    two nodes start, since each ranks by the
@@ -84,7 +86,11 @@ and the precheck of a required check, can delay a failover from a lost node. T i
 	failbackDelayed      failback-delay                               a second interruption soon after a failover
 	lanUnconfirmed       a few seconds of responses on each LAN       a failback to a port that forwards nothing yet
 	notPrechecked        a passed check, at most 1 s old              a move to a program that has died meanwhile
+	leaseNotReturned     the release of this node's ending lease      a reset by the watchdog after a verified stop
 	votersHaveConfirmed  a poll of the voters, at most 50 ms old      a stop of a strict unit that gets no new lease
+
+Of these, only rankJustChanged, networkChanges, leaseNotReturned and the precheck of a required check can delay a failover
+from a lost node.
 
 These undo a move that has begun:
 

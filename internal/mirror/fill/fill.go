@@ -103,25 +103,9 @@ func (j *Job) write(ctx context.Context, device *os.File) error {
 	return errors.Join(j.copyTo(ctx, root), root.Close(), loop.Sync())
 }
 
-// lostAndFound is made by mkfs.ext4. e2fsck reports an error without it.
-const lostAndFound = "lost+found"
-
-// chownLostAndFound gives it to the owner of the source. Programs such as pg_basebackup fail if they cannot read it.
-func (j *Job) chownLostAndFound(root int) error {
-	var source unix.Stat_t
-	if err := unix.Stat(j.Source.Dir, &source); err != nil {
-		return fmt.Errorf("stat %s: %w", j.Source.Dir, err)
-	}
-	err := unix.Fchownat(root, lostAndFound, int(source.Uid), int(source.Gid), unix.AT_SYMLINK_NOFOLLOW)
-	if err != nil && !errors.Is(err, unix.ENOENT) {
-		return fmt.Errorf("change the owner of %s in the new file system: %w", lostAndFound, err)
-	}
-	return nil
-}
-
 func (j *Job) copyTo(ctx context.Context, root *os.File) error {
 	fd := int(root.Fd())
-	if err := j.chownLostAndFound(fd); err != nil {
+	if err := j.adoptLostAndFound(fd); err != nil {
 		return err
 	}
 	var empty unix.Statfs_t

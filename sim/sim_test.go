@@ -420,3 +420,11 @@ func TestPrecautionaryStopOfAStoppedMemberIsNoHarm(t *testing.T) {
 		t.Errorf("%s, want no violation", r.First())
 	}
 }
+
+// TestWithdrawnAnycastRestartsOnTime: its next restart is due when an earlier one leaves the window, without any input.
+func TestWithdrawnAnycastRestartsOnTime(t *testing.T) {
+	seedtest.Long(t)
+	if r := Run(t.Context(), Batch{Audit: true}.plan(980), nil); r.Failed() {
+		t.Errorf("%s, want no violation", r.First())
+	}
+}

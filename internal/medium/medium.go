@@ -58,7 +58,9 @@ type Reach struct {
 	Untrusted bool
 	// InOtherArea: an area border router reports it.
 	InOtherArea bool
-	Silence     Silence
+	// LacksHeartbeats: OSPF has a route to the member, and its peer link is down. It is set only with roll calls.
+	LacksHeartbeats bool
+	Silence         Silence
 	// FrozenSince is set for a Lost member whose kernel still responds: since when its srrd has been silent.
 	FrozenSince time.Duration
 }

@@ -64,3 +64,14 @@ func parseRollCall(v []byte) (c RollCall, err error) {
 	}
 	return c, err
 }
+
+// Side is where a node finds itself in a partition that the routers have confirmed. Each node decides that alone, so both
+// sides can be the larger one, as on a tie, or the smaller one.
+type Side uint8
+
+// The sides.
+const (
+	NoPartition Side = iota
+	SmallerSide
+	LargerSide
+)

@@ -3,6 +3,7 @@ package node_test
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
@@ -49,9 +50,9 @@ func (w *world) addRouters(h *host, reach map[routerid.ID]medium.Reach) {
 }
 
 // setNetworks puts the other hosts into other areas, and tells how many networks this one reaches there, at how many distances.
-func (h *host) setNetworks(networks, distances string) {
-	areas := node.OtherAreas{Nearest: 1}
-	if _, err := fmt.Sscan(networks+" "+distances, &areas.Networks, &areas.Distances); err != nil {
+func (h *host) setNetworks(numbers []string) {
+	var areas node.OtherAreas
+	if _, err := fmt.Sscan(strings.Join(numbers, " ")+" 1", &areas.Networks, &areas.Distances, &areas.Nearest); err != nil {
 		panic(err)
 	}
 	h.isAloneInArea = true

@@ -107,10 +107,13 @@ func (w *world) command(line string) {
 		clear(w.hosts[f[1]].saved)
 	case "roll-call": // roll-call HOST called|lost|over SERVICE…
 		w.hosts[f[1]].rollCall(f[2], f[3:])
+	case "heartbeats": // heartbeats HOST missing|back
+		w.hosts[f[1]].lacksHeartbeats = f[2] == "missing"
+		w.levels(w.hosts[f[1]])
 	case "routers": // routers HOST COUNT
 		w.hosts[f[1]].setRouters(f[2])
-	case "networks": // networks HOST COUNT DISTANCES
-		w.hosts[f[1]].setNetworks(f[2], f[3])
+	case "networks": // networks HOST COUNT DISTANCES [NEAREST]
+		w.hosts[f[1]].setNetworks(f[2:])
 	case "stand-in": // stand-in HOST: its peer links stand in for ospfd
 		h := w.hosts[f[1]]
 		links, _ := h.core.Others().Links()

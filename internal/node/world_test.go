@@ -66,10 +66,11 @@ const (
 
 // host is one machine: its daemon's core, and what is real on it.
 type host struct {
-	routers       int          // that are on its side of any partition; see addRouters
-	unseen        medium.Reach // of the hosts that it does not see; see rollCall
-	isAloneInArea bool
-	isEarly       bool // early-address has an effect
+	routers         int          // that are on its side of any partition; see addRouters
+	unseen          medium.Reach // of the hosts that it does not see; see rollCall
+	isAloneInArea   bool
+	lacksHeartbeats bool // of the hosts that it has routes to
+	isEarly         bool // early-address has an effect
 
 	w         *world
 	name      string
@@ -440,6 +441,7 @@ func (w *world) levels(h *host) {
 		for _, o := range w.hosts {
 			if r, isRouted := routers[o.id]; isRouted {
 				r.InOtherArea = h.isAloneInArea
+				r.LacksHeartbeats = h.lacksHeartbeats
 				routers[o.id] = r
 			}
 		}

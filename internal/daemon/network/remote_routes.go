@@ -122,10 +122,14 @@ func (n *Network) remoteState(there map[netip.Addr][]frr.HostRoute, all []remote
 	o := &frr.RemoteState{Routes: there, Up: map[routerid.ID]bool{}, Serving: make([]frr.Serving, 0, len(all))}
 	o.Silent = n.silentMembers()
 	o.WithoutOSPF = n.membersWithoutOSPF()
-	o.Partitioned = n.host.Core().ExpectsRivalRoutes()
+	o.Side = n.host.Core().Side()
+	o.LackHeartbeats = map[routerid.ID]bool{}
 	for _, routes := range there {
 		for _, r := range routes {
 			o.Up[r.Router] = known.Up(r.Router)
+			if known.Reachable()[r.Router].LacksHeartbeats {
+				o.LackHeartbeats[r.Router] = true
+			}
 		}
 	}
 	for _, s := range all {

@@ -193,15 +193,16 @@ func (m *Merger) stepRollCall(now time.Duration, reach map[routerid.ID]medium.Re
 		stage := m.stepCall(now, id, mayCall && len(called) < medium.MaxCalled)
 		incoming := &m.members[id].incoming
 		incoming.step(now)
+		r := reach[id]
+		r.LacksHeartbeats = mayCall && r.IsRouted() && !m.members[id].linked
 		switch {
 		case stage != medium.NotCalled:
 			called = append(called, id)
-		case mayCall && incoming.isDeaf && reach[id].IsRouted():
+		case mayCall && incoming.isDeaf && r.IsRouted():
 			stage = medium.Overdue
-		default:
+		case !r.LacksHeartbeats:
 			continue
 		}
-		r := reach[id]
 		if stage == medium.Lost {
 			r = medium.Reach{State: medium.ReachDown, Source: medium.SourceRollCall, InOtherArea: r.InOtherArea}
 			r.FrozenSince = m.members[id].call.frozenSince

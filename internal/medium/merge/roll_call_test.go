@@ -192,6 +192,21 @@ func TestLiveMemberRepliesDespiteLostLSAs(t *testing.T) {
 	})
 }
 
+func TestMemberThatRepliesStillLacksHeartbeats(t *testing.T) {
+	eachPair(t, func(p *pair) {
+		p.a.link(false)
+		p.run(time.Second)
+		p.wantStage(medium.NotCalled)
+		if !p.a.reach[other].LacksHeartbeats {
+			p.Error("want LacksHeartbeats while the peer link is down")
+		}
+		p.a.link(true)
+		if p.a.reach[other].LacksHeartbeats {
+			p.Error("want no LacksHeartbeats with a peer link")
+		}
+	})
+}
+
 func TestDeafMemberIsOverdueBeforeItTakesOver(t *testing.T) {
 	eachPair(t, func(p *pair) {
 		p.b.deaf = true

@@ -16,6 +16,7 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/base/subnet"
 	"srr/internal/frr/redistribution"
+	"srr/internal/medium"
 )
 
 // RemoteState is this node's view of the other nodes' routes and services.
@@ -24,8 +25,9 @@ type RemoteState struct {
 	Up      map[routerid.ID]bool       // the reachable routers in Routes
 	Silent  map[routerid.ID]bool       // the members that do not reply to a roll call, and whose routes still count
 	Serving []Serving
-	// Partitioned: members beyond a partition may announce the addresses, too, and should not win when it ends.
-	Partitioned bool
+	Side    medium.Side // of a partition, beyond which members may announce the addresses, too
+	// LackHeartbeats are the reachable members whose peer link is down.
+	LackHeartbeats map[routerid.ID]bool
 	// WithoutOSPF are the members that have lost ospfd, and cannot withdraw their routes.
 	WithoutOSPF map[routerid.ID]bool
 }

@@ -135,7 +135,7 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		}
 		return nil, 0
 	}
-	seen := append(a.rivals(others, w.Addr), lingering...)
+	seen := append(a.rivalsToUndercut(others, w.Addr), lingering...)
 	expected := a.expectedRivals(w, others)
 	if an == nil {
 		if len(seen) == 0 && expected == (rivalry{}) {
@@ -164,11 +164,26 @@ func (a *Announcer) hasSuccessor(w routing.Want, an *announcement, others *Remot
 // rivals are the metrics with which others announce an address.
 func (a *Announcer) rivals(others *RemoteState, addr netip.Addr) (metrics []uint32) {
 	for _, r := range others.Routes[addr] {
-		if r.Router != a.RouterID && !r.Stub && others.Up[r.Router] {
+		if a.isRival(others, r) {
 			metrics = append(metrics, r.Metric)
 		}
 	}
 	return metrics
+}
+
+// rivalsToUndercut leaves a tie in place until heartbeats show that the rival's clients could be served from here.
+func (a *Announcer) rivalsToUndercut(others *RemoteState, addr netip.Addr) (metrics []uint32) {
+	for _, r := range others.Routes[addr] {
+		staysTied := others.LackHeartbeats[r.Router] && r.Metric == a.floodedMetric(others, addr)
+		if a.isRival(others, r) && !staysTied {
+			metrics = append(metrics, r.Metric)
+		}
+	}
+	return metrics
+}
+
+func (a *Announcer) isRival(others *RemoteState, r HostRoute) bool {
+	return r.Router != a.RouterID && !r.Stub && others.Up[r.Router]
 }
 
 // handsOver reports whether another node is handing an address over.

@@ -12,6 +12,7 @@ import (
 	"srr/internal/doctor/hostcheck"
 	"srr/internal/identity"
 	"srr/internal/pki/enrol"
+	"srr/internal/sharedconfig/setup"
 )
 
 // enrolIfFit uses a token, unless this host does not meet the requirements of the role that the token grants. A host
@@ -30,7 +31,7 @@ func (a *app) enrolIfFit(ctx context.Context, t enrol.Token, mainFile string) (e
 	if faults == nil {
 		unfit = enrol.UnfitForNothing
 	}
-	e, err := enrol.JoinUnless(ctx, a.network(), t, unfit)
+	e, err := enrol.JoinAs(ctx, a.network(), t, enrol.Host{Unfit: unfit, Name: setup.MemberName(mainFile)})
 	if errors.Is(err, enrol.ErrUnfit) && faults != nil {
 		return e, fmt.Errorf("this host cannot be a server of the cluster, and the token is still valid: %w", faults)
 	}

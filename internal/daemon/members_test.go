@@ -82,6 +82,31 @@ func TestJoinOnTheWrongHost(t *testing.T) {
 	})
 }
 
+// TestJoinOnAClone: the host still has the srr.yaml of its original.
+func TestJoinOnAClone(t *testing.T) {
+	daemontest.Run(t, func(t *testing.T) {
+		c := foundCluster(t)
+		n1 := c.members[0]
+		clone := c.newHost("n2", 2)
+		original, err := os.ReadFile(n1.ConfigPath())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(clone.ConfigPath(), original, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		added := n1.change(api.SharedChange{Do: api.SharedAddNode, New: clone.seat()})
+		out, _ := clone.srrctl("join", strings.TrimPrefix(added.Join, "srrctl join "))
+		if !strings.Contains(out, "the token is still valid") {
+			t.Fatalf("want a refusal that keeps the token, got:\n%s", out)
+		}
+		if err := os.Remove(clone.ConfigPath()); err != nil {
+			t.Fatal(err)
+		}
+		clone.join(added)
+	})
+}
+
 // TestReplaceTheFounder: the host that has created the CA is destroyed, and reinstalled under its name.
 func TestReplaceTheFounder(t *testing.T) {
 	daemontest.Run(t, func(t *testing.T) {

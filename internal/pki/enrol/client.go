@@ -47,11 +47,11 @@ const joinTimeout = timeout + AdmitTimeout
 
 // Join makes keys and has them certified. Nothing is written.
 func Join(ctx context.Context, t Token) (Enrolled, error) {
-	return JoinUnless(ctx, sockets.Host{}, t, UnfitForNothing)
+	return JoinAs(ctx, sockets.Host{}, t, Host{})
 }
 
-// JoinUnless is Join for a host that may be unfit for a role. It returns ErrUnfit if the token grants that role.
-func JoinUnless(ctx context.Context, network sockets.Dialer, t Token, unfit Unfit) (Enrolled, error) {
+// JoinAs is Join for a host that may not suit the token. It returns ErrUnfit if the host is unfit for the granted role.
+func JoinAs(ctx context.Context, network sockets.Dialer, t Token, host Host) (Enrolled, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	keys, err := ca.NewPrivateKeys()
@@ -69,7 +69,7 @@ func JoinUnless(ctx context.Context, network sockets.Dialer, t Token, unfit Unfi
 		return Enrolled{}, fmt.Errorf("enroll at %s: %w", t.Server, err)
 	}
 	defer conn.Close()
-	e, err := enrolOver(ctx, conn, t, keys, unfit)
+	e, err := enrolOver(ctx, conn, t, keys, host)
 	if err != nil {
 		return Enrolled{}, fmt.Errorf("enroll at %s: %w", t.Server, err)
 	}
@@ -96,7 +96,7 @@ func dialTLS(ctx context.Context, network sockets.Dialer, address string, config
 }
 
 // enrolOver enrols over one connection, to which the HMACs are bound.
-func enrolOver(ctx context.Context, conn *tls.Conn, t Token, keys ca.PrivateKeys, unfit Unfit) (Enrolled, error) {
+func enrolOver(ctx context.Context, conn *tls.Conn, t Token, keys ca.PrivateKeys, host Host) (Enrolled, error) {
 	state := conn.ConnectionState()
 	binding, err := Binding(&state)
 	if err != nil {
@@ -106,7 +106,7 @@ func enrolOver(ctx context.Context, conn *tls.Conn, t Token, keys ca.PrivateKeys
 	if err != nil {
 		return Enrolled{}, err
 	}
-	q.unfit = unfit
+	q.host = host
 	a, err := post(ctx, conn, t.Server, q)
 	if err != nil {
 		return Enrolled{}, err
@@ -142,9 +142,7 @@ func post(ctx context.Context, conn net.Conn, server string, q *request) (*enrol
 	if err != nil {
 		return nil, err
 	}
-	if q.unfit != UnfitForNothing {
-		r.URL.RawQuery = unfitParameter + "=" + string(q.unfit)
-	}
+	r.URL.RawQuery = q.host.query()
 	r.Header.Set("Content-Type", "application/json")
 	only := &http.Transport{
 		DialTLSContext:    func(context.Context, string, string) (net.Conn, error) { return conn, nil },

@@ -283,7 +283,7 @@ func port(t *testing.T, address string) string {
 func TestNoCAHere(t *testing.T) {
 	h := &Handler{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 	var f *fault
-	if _, _, err := h.enrol(t.Context(), &request{}, nil, UnfitForNothing); !errors.As(err, &f) || f.code != http.StatusNotFound {
+	if _, _, err := h.enrol(t.Context(), &request{}, nil, Host{}); !errors.As(err, &f) || f.code != http.StatusNotFound {
 		t.Errorf("%v", err)
 	}
 }

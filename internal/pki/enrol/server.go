@@ -117,7 +117,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (*enrolResponse,
 	select { // wait rather than refuse: an unauthenticated client may hold the slot
 	case h.turn <- struct{}{}:
 		defer func() { <-h.turn }()
-		return h.enrol(r.Context(), &q, binding, Unfit(r.URL.Query().Get(unfitParameter)))
+		return h.enrol(r.Context(), &q, binding, hostOf(r.URL.Query()))
 	case <-r.Context().Done():
 		return nil, none, &fault{http.StatusServiceUnavailable, busy}
 	}
@@ -125,7 +125,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) (*enrolResponse,
 
 const busy = "another node is being enrolled"
 
-func (h *Handler) enrol(ctx context.Context, q *request, binding []byte, unfit Unfit) (*enrolResponse, ca.Node, error) {
+func (h *Handler) enrol(ctx context.Context, q *request, binding []byte, host Host) (*enrolResponse, ca.Node, error) {
 	now := time.Now()
 	if h.Now != nil {
 		now = h.Now()
@@ -135,8 +135,8 @@ func (h *Handler) enrol(ctx context.Context, q *request, binding []byte, unfit U
 		return nil, ca.Node{}, err
 	}
 	c.Close()
-	if unfit.excludes(t.Node, h.OSPF) {
-		return nil, t.Node, errUnfit
+	if err := host.check(t.Node, h.OSPF); err != nil {
+		return nil, t.Node, err
 	}
 	keys, err := q.keys()
 	if err != nil {

@@ -70,7 +70,7 @@ type request struct {
 	Records []byte     `json:"records"` // the same
 	MAC     []byte     `json:"mac"`
 
-	unfit Unfit // the client sends it in the URL
+	host Host // the client sends it in the URL
 }
 
 // enrolResponse is the body of an enrolment response, in PEM.

@@ -55,6 +55,23 @@ type MainFile struct {
 	Text          string // without paths
 }
 
+// membership is the part of a main file that says whose it is.
+type membership struct {
+	Cluster string
+	Shared  bool
+	Node    struct{ Name string } // by default that of the peer with a local address
+}
+
+// MemberName returns the member of a shared cluster that a main file names; "": none, or the file cannot be read.
+func MemberName(path string) string {
+	var has membership
+	text, err := os.ReadFile(path)
+	if err != nil || yaml.Unmarshal(text, &has) != nil || !has.Shared {
+		return ""
+	}
+	return has.Node.Name
+}
+
 // Check reports whether the file exists, and why an existing one does not suit the member.
 func (f *MainFile) Check() (exists bool, err error) {
 	text, err := os.ReadFile(f.Path)
@@ -63,11 +80,7 @@ func (f *MainFile) Check() (exists bool, err error) {
 	} else if err != nil {
 		return true, err
 	}
-	var has struct {
-		Cluster string
-		Shared  bool
-		Node    struct{ Name string } // by default that of the peer with a local address
-	}
+	var has membership
 	if err := yaml.Unmarshal(text, &has); err != nil {
 		return true, fmt.Errorf("%s has errors: see srrd check-config", f.Path)
 	}

@@ -74,8 +74,12 @@ func (j *judge) hearsNoPeer(m *member) bool {
 }
 
 // isSilentHolder reports whether a server reaches the host of another one, which has no srrd and may still run a service.
+// That lasts until it can have noticed the loss of that host, as after fencing.
 func (j *judge) isSilentHolder(o *observed, m, other *member) bool {
 	c := j.contact(m, other)
 	isKnownIdle := c.sawExit && !o.hasProgramOn(other) || c.sawIdle[o]
-	return j.hosts[other].silent.holds && !c.unseen.holds && !isKnownIdle
+	silent := j.hosts[other].silent
+	wasSeenSilent := c.unseen.began.After(silent.began.Add(reconnectTime))
+	isLossUnnoticed := c.noRoute.holds && wasSeenSilent && !c.unseen.hasHeldFor(hostLoss(j.site.Features))
+	return silent.holds && (!c.unseen.holds || isLossUnnoticed) && !isKnownIdle
 }

@@ -29,6 +29,44 @@ var knownFaults = []knownFault{
 			strings.Repeat("power-off n2; wait 27s; wrong n1 db; wait 3s; reboot n1; repair wrong; wait 30s; recover; ", 4)+
 				"wait 1s"),
 	},
+	{
+		// A server that is cut off reports that itself. The others know nothing of that notice, and send only failover.
+		name:  "no return follows if a server that was cut off loses its power",
+		rules: []Rule{NoPage},
+		text:  "want a notice that this is over",
+		cause: senderWasPoweredOff,
+		shown: written(
+			Features{Voters: ThreeServers, ManagementGateway: true, Preferred: true, RequiresFencing: true, Fencing: true},
+			"stop-fails @db db; link-down @db; wait 800ms; fence-slow @db; wait 25s; recover; wait 30s"),
+	},
+	{
+		// The lease of lease.guardSilence is then the longest, and a voter that has restarted waits for 105 % of that.
+		name:  "a restarted voter waits a second longer with fence devices and a long tolerance",
+		rules: []Rule{Unserved},
+		cause: awaitsSilenceGuard,
+		shown: written(
+			Features{Voters: StorageWitness, StopTime: true, Fencing: true, Tolerance: 5 * time.Second},
+			"wait 40s; reboot @db; wait 30s"),
+	},
+}
+
+func senderWasPoweredOff(j *judge, o *observed) bool {
+	failure := o.failures[len(o.failures)-1]
+	sender := j.site.member(failure.node.Host.Name)
+	wasCutOff := j.anyStep(func(s *step) bool {
+		return s.is("link-down", "dead-port") && s.hits(sender) && s.lastedUntil(failure.sentAt)
+	})
+	return wasCutOff && isClosed(failure.sender.process.Killed())
+}
+
+func awaitsSilenceGuard(j *judge, o *observed) bool {
+	f := j.site.Features
+	guard := 2*f.Tolerance + 5*time.Second
+	hasLongerGuard := f.Fencing && f.StopTime && guard > leaseLength(f)
+	isQuiet := func(m *member) bool {
+		return j.isUp(m) && j.hosts[m].down.heldWithin(guard*105/100+slowestRenewal+2*overhead)
+	}
+	return o.strict && hasLongerGuard && j.anyServer(isQuiet)
 }
 
 func senderRestartedBeforeReturn(j *judge, o *observed) bool {

@@ -69,6 +69,16 @@ var reasons = []*reason{
 		},
 	},
 	{
+		name:     "a lost carrier, before the standby's dead port is detected",
+		citation: citation{"lan.md", "they detect this in 2 to 3 s plus the tolerance"},
+		holds: func(j *judge, _ *observed, m *member) bool {
+			isUndetected := func(s *step) bool {
+				return s.is("dead-port") && !s.hits(m) && time.Since(s.beganAt) < portLoss(j.site.Features)
+			}
+			return j.hasFault(m, "link-down") && j.anyStep(isUndetected)
+		},
+	},
+	{
 		name:     "a doubt",
 		citation: citation{"addresses.md", "A doubt only hands a service to a node that is better off now"},
 		holds: func(j *judge, _ *observed, m *member) bool {

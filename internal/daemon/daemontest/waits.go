@@ -224,6 +224,16 @@ var waitsForPrograms = []*wait{
 		},
 	},
 	{
+		// An operator's restart of a program that cannot start any more is such a failure.
+		citation: citation{"timers.md", "A failed service is restarted in place | after 0, 1 and 2 s"},
+		holds: func(j *judge, o *observed, _ *member) bool {
+			return j.anyStep(func(s *step) bool {
+				isBroken := s.is("restart") && s.concerns(o) && j.had(o, s.node, 0, "break", "preflight-fails")
+				return isBroken && time.Since(s.beganAt) < j.restartTime(o, s.node)
+			})
+		},
+	},
+	{
 		citation: citation{"placement.md", "If the check fails and no other node can run the service, it keeps running"},
 		holds: func(j *judge, o *observed, m *member) bool {
 			return j.failures(o, m) > maxRestarts && o.runsOn(m.Host) && !o.worksOn(m.Host)

@@ -7,6 +7,9 @@ import (
 
 // pathSchedules cut a server off from its clients: a link, a port, a route or a routing session fails.
 var pathSchedules = map[string]Schedule{
+	"a server without a carrier cannot know yet that the standby's port is dead": written(
+		Features{Voters: WitnessHost, Redundant: true, ManagementGateway: true},
+		"dead-port !web; wait 100ms; link-down @web; wait 3s; repair link-down; wait 26s"),
 	"a standby on which a service has failed relieves a server without its uplink": written(
 		Features{Redundant: true},
 		"break @web web; wait 30s; repair break; dead-port @web; wait 40s"),

@@ -7,6 +7,12 @@ import (
 
 // restartSchedules restart srrd, or reboot or pause its host.
 var restartSchedules = map[string]Schedule{
+	"a new srrd fences a silent holder before its probes have failed": written(
+		Features{Voters: StorageWitness, RequiresFencing: true, Fencing: true, Tolerance: 5 * time.Second},
+		"srrd-dead @db; wait 900ms; kill-all !db; wait 40s"),
+	"the restart of a program that cannot start any more fails over": written(
+		Features{},
+		"preflight-fails @web web; wait 26s; restart @web web; wait 26s"),
 	"a survivor starts from its last revision": written(
 		Features{Shared: true},
 		"power-off n2; wait 5s; reboot n1; wait 40s"),

@@ -209,8 +209,8 @@ func (i Instance) tidy() Instance {
 	if i.Paused != 0 && len(i.Attributes) > MaxAttributes-pausedSize { // the largest record has no other room for it
 		limit -= pausedSize
 	}
-	i.Failure.Text = tidyText(i.Failure.Text, limit)
-	i.Evidence.Fault = tidyText(i.Evidence.Fault, maxFault)
+	i.Failure.Text = tidyMessage(i.Failure.Text, limit)
+	i.Evidence.Fault = tidyMessage(i.Evidence.Fault, maxFault)
 	i.Intent = i.Intent.tidy()
 	return i
 }

@@ -274,14 +274,14 @@ func TestTooLarge(t *testing.T) {
 
 func TestTextsAreCutAndCleaned(t *testing.T) {
 	r := goldenRecords()["instance"]
-	in := strings.Repeat("x", maxFailure-1) + "€ and more"
+	in := strings.Repeat("x", maxFailure-4) + "€ and more"
 	r.Instance.Failure.Text = in
 	r.Instance.Intent.Reason = "a\x1b[31m\nb\xff"
 	got, err := Decode(cluster, r.Author, mustEncode(t, r))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := strings.Repeat("x", maxFailure-1); got.Instance.Failure.Text != want {
+	if want := strings.Repeat("x", maxFailure-4) + "..."; got.Instance.Failure.Text != want {
 		t.Errorf("cut to %q", got.Instance.Failure.Text)
 	}
 	if want := "a?[31m?b?"; got.Instance.Intent.Reason != want {

@@ -42,6 +42,15 @@ func tidyText(s string, limit int) string {
 	return s[:cut]
 }
 
+// tidyMessage is tidyText for a text that an operator may copy a command from. It marks a cut.
+func tidyMessage(s string, limit int) string {
+	const mark = "..."
+	if whole := tidyText(s, limit+utf8.UTFMax); len(whole) <= limit {
+		return whole
+	}
+	return tidyText(s, limit-len(mark)) + mark
+}
+
 // checkText rejects a text that tidyText would change, because it would reach logs and terminals.
 func checkText(what, s string, limit int) error {
 	if len(s) > limit {

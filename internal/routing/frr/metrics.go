@@ -10,6 +10,7 @@ import (
 
 	"srr/internal/base/clock"
 	"srr/internal/frr/redistribution"
+	"srr/internal/medium"
 	"srr/internal/routing"
 )
 
@@ -28,6 +29,8 @@ type metrics struct {
 	seen   *RemoteState  // in the last check; nil: there was a Set since
 	busy   bool          // a batch is in flight
 	resume time.Duration // the end of the pause after the last batch
+
+	distances distances
 }
 
 // announcement is the metric state of one of our addresses.
@@ -66,6 +69,7 @@ func (m *metrics) recheck() {
 // the same address, so that clients go to it while the others withdraw. An anycast address has the base metric.
 func (a *Announcer) adjustMetrics(others *RemoteState) {
 	m, now := &a.metrics, clock.SinceBoot()
+	m.distances.step(now, others, a.LSDB)
 	if m.busy || now < max(m.from, m.resume) || m.seen == others && len(m.byAddr) == 0 {
 		return
 	}
@@ -136,13 +140,17 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		return nil, 0
 	}
 	seen := append(a.rivalsToUndercut(others, w.Addr), lingering...)
-	expected := a.expectedRivals(w, others)
+	expected := a.expectedRivals(now, w, others)
 	if an == nil {
 		if len(seen) == 0 && expected == (rivalry{}) {
 			return nil, 0
 		}
 		an = &announcement{sure: true}
 		a.metrics.byAddr[w.Addr] = an
+	}
+	if others.Side == medium.SmallerSide && len(seen) == 0 && expected == (rivalry{}) {
+		an.claim = ClaimMetric{}
+		an.guard = guard{}
 	}
 	// A handover is over before the second check, unless the holder cannot withdraw its route.
 	an.beside++

@@ -55,14 +55,10 @@ const (
 
 // guard keeps a holder's route below the one that a silent member may announce beyond a partition. That route arrives
 // when the partition ends, and its withdrawal can be a retransmission late.
-//
-// Once the routers have confirmed the partition, both sides start from the metric of the former holder, and the smaller
-// side stays one above the larger. On a tie the metrics are equal, so that each router keeps using the nearer node.
 type guard struct {
-	metric    uint32 // 0: none
-	rivals    int    // in the last step
-	isSmaller bool   // its side of the last partition
-	until     time.Duration
+	metric uint32 // 0: none
+	rivals int    // in the last step
+	until  time.Duration
 
 	known      uint32 // the lowest metric that a member may take for the current one
 	knownUntil time.Duration
@@ -75,51 +71,43 @@ func (g *guard) step(now time.Duration, expected rivalry, flooded uint32) uint32
 		g.known = flooded
 		g.knownUntil = now + staleFor
 	}
-	isPartitioned := expected.side != medium.NoPartition
 	switch {
 	case expected.silent > g.rivals:
-		g.lower(g.known)
-	case isPartitioned && g.metric == 0:
-		g.lower(cmp.Or(expected.lost, g.known))
+		g.metric = guardedFrom(g.known)
+	case expected.isPartitioned && g.metric == 0:
+		g.metric = guardedFrom(max(g.known, expected.tiesWith))
 	}
 	g.rivals = expected.silent
-	if isPartitioned {
-		g.isSmaller = expected.side == medium.SmallerSide
-	}
 	if expected != (rivalry{}) {
 		g.until = now + medium.GuardFor
 	}
-	switch {
-	case now >= g.until:
+	if now >= g.until {
 		g.metric = 0
-		return redistribution.BaseMetric
-	case g.isSmaller:
-		return g.metric + 1
 	}
-	return g.metric
+	return cmp.Or(g.metric, redistribution.BaseMetric)
 }
 
-func (g *guard) lower(from uint32) {
-	g.metric = max(from-guardBy, min(from, lowestGuard))
-	g.isSmaller = false
-}
+func guardedFrom(metric uint32) uint32 { return max(metric-guardBy, min(metric, lowestGuard)) }
 
 // rivalry is what an address needs a guard against.
 type rivalry struct {
-	silent int // members
-	side   medium.Side
-	lost   uint32 // the last metric of a holder beyond the partition; 0: none
+	silent        int  // members
+	isPartitioned bool // and this node is on the larger side
+	// tiesWith is the last metric of the holder that this node has replaced, if its own side's routers need no lower one
+	// than that holder's guard. Each side then keeps its clients until the healed link works in both directions.
+	tiesWith uint32
 }
 
-func (a *Announcer) expectedRivals(w routing.Want, others *RemoteState) rivalry {
-	expected := rivalry{silent: len(others.Silent), side: others.Side}
+func (a *Announcer) expectedRivals(now time.Duration, w routing.Want, others *RemoteState) rivalry {
+	expected := rivalry{silent: len(others.Silent), isPartitioned: others.Side == medium.LargerSide}
 	if expected == (rivalry{}) || !w.Newest || !a.redist.SetsMetrics() {
 		return rivalry{}
 	}
 	for _, r := range others.Routes[w.Addr] {
 		isLost := r.Router != a.RouterID && !r.Stub && !others.Up[r.Router]
-		if isLost {
-			expected.lost = min(cmp.Or(expected.lost, redistribution.BaseMetric), max(r.Metric, redistribution.LowestMetric))
+		isReplaced := isLost && r.Metric == a.floodedMetric(others, w.Addr)+1
+		if expected.isPartitioned && isReplaced && a.metrics.distances.isNearerThan(now, r.Router, a.LSDB) {
+			expected.tiesWith = r.Metric
 		}
 	}
 	return expected

@@ -65,29 +65,11 @@ func TestHolderStaysBelowASilentStandby(t *testing.T) {
 	}
 }
 
-// partitionedMetric returns the metric of router 1, once a roll call has ended in a partition.
-func partitionedMetric(side medium.Side, isSuccessor bool) uint32 {
+func TestHolderStaysBelowTheOtherSideOfAPartition(t *testing.T) {
 	a := New(Options{RouterID: 1}, Config{})
 	w := routing.Want{Addr: silentAddr, Announce: true, Newest: true}
-	others := silentWith(HostRoute{Metric: redistribution.BaseMetric})
-	if !isSuccessor {
-		others.Routes = map[netip.Addr][]HostRoute{}
-	}
-	_, metric := a.wantedMetric(w, others, time.Hour)
-	others.Routes[silentAddr] = append(others.Routes[silentAddr], HostRoute{Router: 1, Metric: metric})
-	others.Silent = nil
-	others.Side = side
-	_, metric = a.wantedMetric(w, others, time.Hour+10*time.Second)
-	return metric
-}
-
-func TestMetricInAPartitionDependsOnlyOnTheSide(t *testing.T) {
-	for side, want := range map[medium.Side]uint32{medium.SmallerSide: 999, medium.LargerSide: 998} {
-		for _, isSuccessor := range []bool{false, true} {
-			if got := partitionedMetric(side, isSuccessor); got != want {
-				t.Errorf("side %d, successor %t: metric %d, want %d", side, isSuccessor, got, want)
-			}
-		}
+	if _, got := a.wantedMetric(w, &RemoteState{Side: medium.LargerSide}, time.Hour); got != 998 {
+		t.Errorf("metric %d, want 998", got)
 	}
 }
 

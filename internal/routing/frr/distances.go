@@ -1,0 +1,64 @@
+package frr
+
+import (
+	"time"
+
+	"srr/internal/base/routerid"
+	"srr/internal/medium"
+	"srr/internal/ospf/lsdb"
+	"srr/internal/ospf/spf"
+)
+
+// distances tells which node the routers will prefer when a partition ends with equal metrics (RFC 2328, section 16.4).
+// That needs the links from before the partition, which the database still has when a member falls silent.
+type distances struct {
+	whole     *lsdb.DB // nil: no member has been silent lately
+	keepUntil time.Duration
+	isSilent  bool                 // a member, in the last step
+	isNearer  map[routerid.ID]bool // by rival; a cache
+}
+
+func (d *distances) step(now time.Duration, others *RemoteState, db *LSDB) {
+	wasSilent := d.isSilent
+	d.isSilent = len(others.Silent) > 0
+	switch {
+	case d.isSilent && !wasSilent:
+		d.whole = db.Clone()
+		d.isNearer = map[routerid.ID]bool{}
+	case wasSilent:
+		d.keepUntil = now + staleFor
+	case now >= d.keepUntil:
+		d.whole = nil
+	}
+}
+
+// isNearerThan reports whether all routers that this node still reaches are known to be nearer to it than to a rival.
+func (d *distances) isNearerThan(now time.Duration, rival routerid.ID, db *LSDB) bool {
+	if d.whole == nil {
+		return false
+	}
+	if _, isKnown := d.isNearer[rival]; !isKnown {
+		d.isNearer[rival] = routersPrefer(now, db, spf.NewTopology(d.whole, now), rival)
+	}
+	return d.isNearer[rival]
+}
+
+func routersPrefer(now time.Duration, db *LSDB, whole *spf.Topology, rival routerid.ID) bool {
+	left := spf.Reachability(db.Clone(), now, db.self)
+	isLeft := func(id routerid.ID) bool { return left[id].NextHops != nil }
+	if whole.Reachability(db.self)[rival].Source == spf.FromType4 && hasHiddenRouters(db.OtherAreas(isLeft)) {
+		return false
+	}
+	for router := range left {
+		paths := whole.Reachability(router)
+		own, reachesSelf := paths[db.self]
+		theirs, reachesRival := paths[rival]
+		if !reachesSelf || !reachesRival || own.Cost >= theirs.Cost {
+			return false
+		}
+	}
+	return true
+}
+
+// hasHiddenRouters reports whether the routes lead beyond the border routers.
+func hasHiddenRouters(areas medium.OtherAreas) bool { return areas.Distances > 1 }

@@ -1,0 +1,69 @@
+package frr
+
+import (
+	"testing"
+	"time"
+
+	"srr/internal/base/clock"
+	"srr/internal/base/routerid"
+	"srr/internal/medium"
+	"srr/internal/ospf/lsdb"
+	"srr/internal/ospf/packet"
+	"srr/internal/routing"
+)
+
+// The two sites form the chain successor – ownRouter – farRouter – formerHolder.
+const successor, formerHolder, ownRouter, farRouter routerid.ID = 1, 2, 3, 4
+
+// setLinks installs the router LSA of a router with point-to-point links, by the neighbors' costs.
+func setLinks(t *testing.T, db *LSDB, id routerid.ID, costs map[routerid.ID]uint16) {
+	body := &packet.Router{}
+	for neighbor, cost := range costs {
+		body.Links = append(body.Links, packet.RouterLink{ID: packet.Quad(neighbor), Type: packet.LinkPointToPoint, Metric: cost})
+	}
+	l := packet.LSA{Header: packet.Header{Age: 1, Type: packet.TypeRouter, AdvRouter: id, ID: packet.Quad(id), Seq: 5}, Body: body}
+	raw, err := l.Seal()
+	if err != nil {
+		t.Fatal(err)
+	}
+	db.Update(lsdb.Where{}, raw)
+}
+
+// metricAfterTakeover returns the successor's metric once the routers have confirmed the loss of the link between them.
+func metricAfterTakeover(t *testing.T, side medium.Side, costToSuccessor uint16) uint32 {
+	db := NewLSDB(successor)
+	setLinks(t, db, successor, map[routerid.ID]uint16{ownRouter: 10})
+	setLinks(t, db, ownRouter, map[routerid.ID]uint16{successor: costToSuccessor, farRouter: 10})
+	setLinks(t, db, farRouter, map[routerid.ID]uint16{ownRouter: 10, formerHolder: 10})
+	setLinks(t, db, formerHolder, map[routerid.ID]uint16{farRouter: 10})
+	a := New(Options{RouterID: successor, LSDB: db}, Config{})
+	others := silentWith(HostRoute{Metric: 1000})
+	step := func(now time.Duration) uint32 {
+		a.metrics.distances.step(now, others, db)
+		_, metric := a.wantedMetric(routing.Want{Addr: silentAddr, Announce: true, Newest: true}, others, now)
+		return metric
+	}
+	began := clock.SinceBoot()
+	others.Routes[silentAddr] = append(others.Routes[silentAddr], HostRoute{Router: successor, Metric: step(began)})
+	setLinks(t, db, ownRouter, map[routerid.ID]uint16{successor: costToSuccessor})
+	others.Silent = nil
+	others.Side = side
+	return step(began + 30*time.Second)
+}
+
+func TestSuccessorsMetricInAPartition(t *testing.T) {
+	for name, c := range map[string]struct {
+		side medium.Side
+		cost uint16
+		want uint32
+	}{
+		"it ties with the former holder's guard":        {medium.LargerSide, 10, 998},
+		"its router is as near to the former holder":    {medium.LargerSide, 20, 997},
+		"its router is nearer to the former holder":     {medium.LargerSide, 100, 997},
+		"on the smaller side it returns to the default": {medium.SmallerSide, 10, 1000},
+	} {
+		if got := metricAfterTakeover(t, c.side, c.cost); got != c.want {
+			t.Errorf("%s: metric %d, want %d", name, got, c.want)
+		}
+	}
+}

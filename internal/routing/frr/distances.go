@@ -46,11 +46,19 @@ func (d *distances) isNearerThan(now time.Duration, rival routerid.ID, db *LSDB)
 func routersPrefer(now time.Duration, db *LSDB, whole *spf.Topology, rival routerid.ID) bool {
 	left := spf.Reachability(db.Clone(), now, db.self)
 	isLeft := func(id routerid.ID) bool { return left[id].NextHops != nil }
-	if whole.Reachability(db.self)[rival].Source == spf.FromType4 && hasHiddenRouters(db.OtherAreas(isLeft)) {
+	fromSelf := whole.Reachability(db.self)
+	toRival := fromSelf[rival]
+	if toRival.Source == spf.FromType4 && hasHiddenRouters(db.OtherAreas(isLeft)) {
 		return false
 	}
-	for router := range left {
+	for router, path := range left {
+		if path.Source == spf.FromType4 {
+			continue // It follows its border router.
+		}
 		paths := whole.Reachability(router)
+		if router == toRival.Border { // It does not route by its own summaries.
+			paths[rival] = spf.Path{Cost: toRival.Cost - fromSelf[router].Cost}
+		}
 		own, reachesSelf := paths[db.self]
 		theirs, reachesRival := paths[rival]
 		if !reachesSelf || !reachesRival || own.Cost >= theirs.Cost {

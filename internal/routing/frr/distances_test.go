@@ -15,18 +15,25 @@ import (
 // The two sites form the chain successor – ownRouter – farRouter – formerHolder.
 const successor, formerHolder, ownRouter, farRouter routerid.ID = 1, 2, 3, 4
 
-// setLinks installs the router LSA of a router with point-to-point links, by the neighbors' costs.
-func setLinks(t *testing.T, db *LSDB, id routerid.ID, costs map[routerid.ID]uint16) {
-	body := &packet.Router{}
-	for neighbor, cost := range costs {
-		body.Links = append(body.Links, packet.RouterLink{ID: packet.Quad(neighbor), Type: packet.LinkPointToPoint, Metric: cost})
-	}
-	l := packet.LSA{Header: packet.Header{Age: 1, Type: packet.TypeRouter, AdvRouter: id, ID: packet.Quad(id), Seq: 5}, Body: body}
+func install(t *testing.T, db *LSDB, kind packet.Type, by, id routerid.ID, body packet.Body) {
+	l := packet.LSA{Header: packet.Header{Age: 1, Type: kind, AdvRouter: by, ID: packet.Quad(id), Seq: 5}, Body: body}
 	raw, err := l.Seal()
 	if err != nil {
 		t.Fatal(err)
 	}
-	db.Update(lsdb.Where{}, raw)
+	db.Update(lsdb.Where{Area: 1}, raw)
+}
+
+// setLinks installs the router LSA of a router with point-to-point links, by the neighbors' costs.
+func setLinks(t *testing.T, db *LSDB, id routerid.ID, costs map[routerid.ID]uint16) {
+	body := &packet.Router{}
+	if id == ownRouter {
+		body.Flags = packet.RouterB
+	}
+	for neighbor, cost := range costs {
+		body.Links = append(body.Links, packet.RouterLink{ID: packet.Quad(neighbor), Type: packet.LinkPointToPoint, Metric: cost})
+	}
+	install(t, db, packet.TypeRouter, id, id, body)
 }
 
 // metricAfterTakeover returns the successor's metric once the routers have confirmed the loss of the link between them.
@@ -64,6 +71,20 @@ func TestSuccessorsMetricInAPartition(t *testing.T) {
 	} {
 		if got := metricAfterTakeover(t, c.side, c.cost); got != c.want {
 			t.Errorf("%s: metric %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestDistanceToAnotherArea(t *testing.T) {
+	for cost, want := range map[uint16]bool{10: true, 20: false} {
+		db := NewLSDB(successor)
+		setLinks(t, db, successor, map[routerid.ID]uint16{ownRouter: 10})
+		setLinks(t, db, ownRouter, map[routerid.ID]uint16{successor: cost})
+		install(t, db, packet.TypeSummaryASBR, ownRouter, formerHolder, &packet.Summary{Metric: 20})
+		var d distances
+		d.step(clock.SinceBoot(), silentWith(HostRoute{}), db)
+		if got := d.isNearerThan(clock.SinceBoot(), formerHolder, db); got != want {
+			t.Errorf("with cost %d at the border router: nearer is %t, want %t", cost, got, want)
 		}
 	}
 }

@@ -114,7 +114,9 @@ func (p *printer) printService(s *api.Snapshot, svc *api.Service) {
 		p.printVerdict("responds", "", r, diagnosis.LevelUnconfirmed, s.At)
 	}
 	p.printVerdict("protected", protected, svc.Protected, diagnosis.ProtectedLevel(svc.Protected), s.At)
-	p.facts("failover", svc.Detection.String())
+	if svc.Protected == nil || svc.Protected.Cause != api.CauseNoStandby {
+		p.facts("failover", svc.Detection.String())
+	}
 	interval := ""
 	if svc.CheckIntervalSeconds > 0 {
 		interval = "every " + short(time.Duration(svc.CheckIntervalSeconds*float64(time.Second)))

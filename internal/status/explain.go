@@ -109,6 +109,8 @@ func placementReason(s *api.Snapshot, e *node.Explanation, on routerid.ID) strin
 		return fmt.Sprintf(", and serves until %s has taken it over", s.NodeTitle(e.Candidates[0].Node))
 	case k > 0 && e.FailbackDelay == service.NeverFailBack && e.Candidates[k].Against >= selection.RuleConfig:
 		return fmt.Sprintf(", although %s ranks better: it does not fail back (failback-delay: never)", s.NodeTitle(e.Candidates[0].Node))
+	case k > 0 && e.Delayed != "":
+		return fmt.Sprintf(", although %s ranks better: the move waits, as %s", s.NodeTitle(e.Candidates[0].Node), e.Delayed)
 	case k > 0:
 		return fmt.Sprintf(", although %s ranks better: that node has not taken it over yet", s.NodeTitle(e.Candidates[0].Node))
 	case len(e.Candidates) == 1:

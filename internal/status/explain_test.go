@@ -41,3 +41,14 @@ func TestExplainWithoutMajority(t *testing.T) {
 		t.Errorf("changes: %q", v.Changes)
 	}
 }
+
+func TestExplainSaysWhyAMoveWaits(t *testing.T) {
+	const holder, why = 0x0a000001, "the routes are still converging"
+	e := node.Explanation{Unit: service.Unit{Name: "web"}, Delayed: why, Candidates: []node.RankedCandidate{
+		{Candidate: selection.Candidate{Node: 0x0a000002}},
+		{Candidate: selection.Candidate{Node: holder, Hold: selection.HoldsUnit}, Against: selection.RuleNotDrained},
+	}}
+	if got := placementReason(&api.Snapshot{}, &e, holder); !strings.HasSuffix(got, why) {
+		t.Errorf("got %q, want the reason of the wait", got)
+	}
+}

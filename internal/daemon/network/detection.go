@@ -28,11 +28,11 @@ func (n *Network) watchTimers(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
 		case <-n.adjacenciesChanged:
+			n.readTimers(ctx)
+			clock.Pause(ctx, bfdSettlesIn)
 		case <-time.After(readTimersEvery):
 		case <-ctx.Done():
 		}
-		n.readTimers(ctx)
-		clock.Pause(ctx, bfdSettlesIn)
 		n.readTimers(ctx)
 	}
 }

@@ -46,7 +46,7 @@ func (n *Node) stepTrial(i *instance) {
 // this one off no longer, since that would prevent a failover. It reports whether that has changed.
 func (n *Node) weighFailedTrial(u *unit) (changed bool) {
 	was := u.othersAreWorse
-	u.othersAreWorse = slices.ContainsFunc(u.members, func(i *instance) bool { return i.failure.Code.IsOfTrial() })
+	u.othersAreWorse = u.hasFailedTrial()
 	for k := 1; u.othersAreWorse && k < len(u.view.facts); k++ {
 		f := &u.view.facts[k]
 		if len(f.Members) == 0 {
@@ -60,6 +60,10 @@ func (n *Node) weighFailedTrial(u *unit) (changed bool) {
 		u.othersAreWorse = lead < u.trialLead || n.obstacles(u, u.view.candidate(f.Node)).Any(selection.ForHoldOff)
 	}
 	return u.othersAreWorse != was
+}
+
+func (u *unit) hasFailedTrial() bool {
+	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.failure.Code.IsOfTrial() })
 }
 
 // watchResponses gives up an instance that passes its check, and that the standbys do not reach. Nothing else

@@ -19,7 +19,8 @@ func (j *judge) checkEffects(o *observed) {
 		lack := s.lacks(s, o)
 		p := s.ineffective.of(o)
 		p.note(lack != "" && j.isUnhindered(o))
-		if p.hasHeldFor(j.stopAndStart(o, p.began) + j.site.drainTime(o.service)) {
+		earliestStop := p.began.Add(-longStop) // a slow one lasts, although that fault is repaired
+		if p.hasHeldFor(j.stopAndStart(o, earliestStop) + j.site.drainTime(o.service)) {
 			j.violate(NoEffect, o.id, fmt.Sprintf("%s on %s has succeeded, but %s", s.name, s.node.name, lack))
 		}
 	}

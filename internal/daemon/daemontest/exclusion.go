@@ -77,7 +77,10 @@ func (j *judge) isUndecidableSplit(o *observed, m *member) bool {
 	wasApart := func(other *member) bool { return j.contact(m, other).apart.heldWithin(j.site.SettleTime()) }
 	hasGatewayFailed := j.anyServer(func(other *member) bool { return j.hasFault(other, "gateway-down") })
 	hadNoGateway := hasGatewayFailed && !j.anyServer(j.reachesGateway)
-	isAmbiguous := j.site.Routed || hadNoGateway || j.wasBrieflyIsolated(m) || o.split.switches > 1 || o.split.isTie
+	lostGatewayWithPeer := j.site.ManagementGateway && j.anyStep(func(s *step) bool {
+		return s.is("management-off") && j.anyOther(m, func(other *member) bool { return s.spans(j.contact(m, other).noRoute.began) })
+	})
+	isAmbiguous := j.site.Routed || hadNoGateway || lostGatewayWithPeer || j.wasBrieflyIsolated(m) || o.split.switches > 1 || o.split.isTie
 	return o.split.announced.heldWithin(overhead) && isAmbiguous && j.anyOther(m, wasApart)
 }
 

@@ -62,6 +62,8 @@ func (s *step) lastedUntil(t time.Time) bool { return s.isOutstanding() || !s.re
 
 func (s *step) lastedWithin(d time.Duration) bool { return s.lastedUntil(time.Now().Add(-d)) }
 
+func (s *step) spans(t time.Time) bool { return s.beganAt.Before(t) && s.lastedUntil(t) }
+
 func (s *step) hits(m *member) bool {
 	if s.onAllServers {
 		return m != s.site.witness

@@ -48,6 +48,15 @@ var knownFaults = []knownFault{
 			Features{Voters: StorageWitness, StopTime: true, Fencing: true, Tolerance: 5 * time.Second},
 			"wait 40s; reboot @db; wait 30s"),
 	},
+	{
+		// A voter counts the holder's silence only while it hears the standby; see lease.Voter.isSilent.
+		name:  "a standby that was cut off too waits for half a lease before it fences",
+		rules: []Rule{Unserved},
+		cause: awaitsSilenceAfterReconnect,
+		shown: written(
+			Features{Voters: WitnessHost, Routed: true, RoutingCheck: true, RequiresFencing: true, Fencing: true, Tolerance: 3 * time.Second},
+			"gateway-down !db; wait 35s; link-down @db; wait 34s; repair gateway-down; wait 30s"),
+	},
 }
 
 func senderWasPoweredOff(j *judge, o *observed) bool {
@@ -69,15 +78,27 @@ func awaitsSilenceGuard(j *judge, o *observed) bool {
 	return o.strict && hasLongerGuard && j.anyServer(isQuiet)
 }
 
+func awaitsSilenceAfterReconnect(j *judge, o *observed) bool {
+	silence := leaseExpiry(j.site.Features)/2 + reconnectTime + fenceTime + 2*overhead
+	hasJustReturned := func(m *member) bool {
+		noQuorum := j.hosts[m].noQuorum
+		return !noQuorum.holds && noQuorum.heldWithin(silence) && !j.hosts[m].down.heldWithin(silence)
+	}
+	return o.strict && j.site.RequiresFencing && j.anyServer(hasJustReturned)
+}
+
 func senderRestartedBeforeReturn(j *judge, o *observed) bool {
 	failure := o.failures[len(o.failures)-1]
 	sender := j.site.member(failure.node.Host.Name)
-	return slices.ContainsFunc(o.downtimes.all, func(down span) bool {
-		owesReturn := span{began: down.ended.Add(-overhead), ended: down.ended.Add(noticeTime)}
-		return down.ended.After(failure.sentAt) && j.anyStep(func(s *step) bool {
+	isRestartedAt := func(end time.Time) bool {
+		owesReturn := span{began: end.Add(-2 * overhead), ended: end.Add(noticeTime)}
+		return end.After(failure.sentAt) && j.anyStep(func(s *step) bool {
 			return s.restartsDaemon && s.hits(sender) && owesReturn.contains(s.beganAt)
 		})
-	})
+	}
+	afterOutage := slices.ContainsFunc(o.downtimes.all, func(down span) bool { return isRestartedAt(down.ended) })
+	afterFalseAlarm := j.anyStep(func(s *step) bool { return s.is("filter-pings", "false-alarm") && isRestartedAt(s.repairedAt) })
+	return afterOutage || afterFalseAlarm
 }
 
 func restartedBeforeFailure(j *judge, o *observed) bool {

@@ -191,6 +191,14 @@ var waitsForLeases = []*wait{
 		},
 	},
 	{
+		// A holder without a path gives its lease up by not renewing it, if it cannot hear its successor.
+		citation: citation{"timers.md", "Another node starts the services | 105 % of *L*"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			isUnreleased := o.strict && o.isGivenUpFor("a better path") && !j.hears(m, o.handover.from, 0)
+			return isUnreleased && time.Since(o.handover.at) < leaseExpiry(j.site.Features)-leaseLapse(j.site.Features)
+		},
+	},
+	{
 		citation: citation{"fencing.md", "Another node then starts the service only after one of these"},
 		holds: func(j *judge, o *observed, m *member) bool {
 			isAwaited := func(former *member) bool { return j.awaitsProof(o, former) }

@@ -7,6 +7,9 @@ import (
 
 // pathSchedules cut a server off from its clients: a link, a port, a route or a routing session fails.
 var pathSchedules = map[string]Schedule{
+	"a rename causes no second trial move": written(
+		Features{Routed: true, RoutingCheck: true, ManagementPeers: true, ManagementGateway: true, Shared: true, Tolerance: 3 * time.Second},
+		"filter-pings !web; wait 35s; rename @web web; wait 35s"),
 	"a server without a carrier cannot know yet that the standby's port is dead": written(
 		Features{Voters: WitnessHost, Redundant: true, ManagementGateway: true},
 		"dead-port !web; wait 100ms; link-down @web; wait 3s; repair link-down; wait 26s"),

@@ -10,6 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// plainClient is the last byte of the client's address on the plain LAN.
+const plainClient = 10
+
 // Plain is one switch with three hosts, their gateway r1, and the client. No node runs FRR, all have IPv6 too, and
 // their kernels have the defaults of distributions.
 func Plain() Topology {
@@ -22,19 +25,25 @@ func Plain() Topology {
 	add("n1", Host, 1)
 	add("n2", Host, 2)
 	add("n3", Host, 3)
-	add("cl", Client, 10)
+	add("cl", Client, plainClient)
 	return t
 }
 
-// PlainFive is Plain with two more hosts, n4 and n5.
-func PlainFive() Topology {
-	t := Plain()
-	t.Name = "lan-five"
-	for _, host := range []int{4, 5} {
-		l := link("eth0", "A", "10.71.1", host, 0, 0)
-		t.Nodes = append(t.Nodes, Node{Name: fmt.Sprint("n", host), Kind: Host, RouterID: l.Addr.Addr(), Links: []Link{l}})
+// PlainWithHosts is Plain with further hosts, from n4 on.
+func PlainWithHosts(name string, hosts int) func() Topology {
+	return func() Topology {
+		t := Plain()
+		t.Name = name
+		for host := len(t.Hosts()) + 1; host <= hosts; host++ {
+			number := host
+			if number >= plainClient {
+				number++
+			}
+			l := link("eth0", "A", "10.71.1", number, 0, 0)
+			t.Nodes = append(t.Nodes, Node{Name: fmt.Sprint("n", host), Kind: Host, RouterID: l.Addr.Addr(), Links: []Link{l}})
+		}
+		return t
 	}
-	return t
 }
 
 // Uplink is Plain with a second switch, B, as a pair of routers or firewalls has it: the hosts are on it

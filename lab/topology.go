@@ -89,7 +89,8 @@ func ServiceAddr(i int) netip.Addr {
 // Topologies by name.
 var Topologies = map[string]func() Topology{
 	"two": Two, "areas": Areas, "rough": Rough, "witness": Witness, "guests": Guests, "guest": OneGuest, "pair": TwoGuests,
-	"lan": Plain, "lan-five": PlainFive, "uplink": Uplink, "vlans": VLANs, "trunk": Trunk, "dual": DualStack, "bgp": Fabric,
+	"lan": Plain, "lan-five": PlainWithHosts("lan-five", 5), "lan-32": PlainWithHosts("lan-32", 32),
+	"uplink": Uplink, "vlans": VLANs, "trunk": Trunk, "dual": DualStack, "bgp": Fabric,
 	"ecmp": ECMP, "ecmp-dual": ECMPDualStack, "ecmp-bgp": ECMPFabric,
 	"star": Star, "star-no-opaque": StarWithoutOpaque, "star-stub": StarInStubArea, "star-plain": PlainStar, "star-managed": ManagedStar,
 	"star-branch": StarWithBranch, "star-branch-bird": withBIRD(StarWithBranch, "r2"),

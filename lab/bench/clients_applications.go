@@ -39,7 +39,7 @@ var nginx = application{
 	protocol: protocol{quick: "GET / HTTP/1.1\r\nHost: shop\r\n\r\n"},
 	steps: []step{
 		{rowCrash, "n1", "n1", "systemctl kill --signal KILL nginx", ""},
-		{rowMove, "n1", "n2", "srrctl move web n2", ""},
+		{"nginx: planned move", "n1", "n2", "srrctl move web n2", ""},
 		{rowCheck, "n2", "n1", "touch /run/broken", "rm /run/broken; srrctl clear web"},
 		{"nginx: power loss", "n1", "n2", "", ""},
 	},

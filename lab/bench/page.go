@@ -43,6 +43,8 @@ var stages = [][]part{
 	{{"addresses", measureAddresses}},
 	{{"applications", measureApplications}, {"rest", measureCostAtRest}},
 	{{"patch-day", measurePatchDays}},
+	{{"large-failover", measureLargeFailover}},
+	{{"large-rest", measureLargeAtRest}},
 	{{"pings", measurePings}},
 	{{"mirror", measureMirror}},
 }

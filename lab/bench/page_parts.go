@@ -71,14 +71,16 @@ func measureMirror(ctx context.Context, o PageOptions) (string, error) {
 	return table, err
 }
 
+// restSeconds is the period of the garbage collector.
+const restSeconds = 120
+
 func measureCostAtRest(ctx context.Context, o PageOptions) (string, error) {
-	const seconds = 120 // the period of the garbage collector
 	clusters := []struct {
 		row string
 		key restKey
 	}{
-		{"one on a LAN, without a check", restKey{services: 1, seconds: seconds, check: "none", lan: true}},
-		{"1,000 on OSPF, each with an ICMP check every 10 s", restKey{services: 1000, seconds: seconds, check: "icmp"}},
+		{"one on a LAN, without a check", restKey{services: 1, seconds: restSeconds, check: "none", lan: true}},
+		{"1,000 on OSPF, each with an ICMP check every 10 s", restKey{services: 1000, seconds: restSeconds, check: "icmp"}},
 	}
 	rows := make([]string, len(clusters))
 	errs := make([]error, len(clusters))

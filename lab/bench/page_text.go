@@ -15,7 +15,7 @@ const (
 	rowPacemaker  = "Pacemaker on a LAN"
 	rowOSPF       = "SRR on OSPF, virtual machines"
 	rowCrash      = "nginx: crash, restarted in place"
-	rowMove       = "nginx: planned move"
+	rowPatchDay   = "nginx, short connections"
 	rowCheck      = "nginx: failed health check"
 	rowDatabase   = "PostgreSQL: power loss"
 	rowTuned      = "power loss, OSPF with BFD"
@@ -27,7 +27,7 @@ var headlines = []struct{ row, unit, text string }{
 	{rowKeepalived, "s", "*the same with keepalived*"},
 	{rowPacemaker, "s", "*the same with Pacemaker*"},
 	{rowOSPF, "s", "a server loses power, and its address moves to another subnet by OSPF"},
-	{rowMove, "s", "you move nginx"},
+	{rowPatchDay, "requests fail", "you patch both nginx servers under load"},
 	{rowCrash, "s", "nginx crashes, and is restarted"},
 	{rowCheck, "s", "nginx fails its health check with status 502, and fails over"},
 	{rowDatabase, "s", "a PostgreSQL server loses power"},
@@ -50,12 +50,12 @@ func publish(name, text string) error {
 	return err
 }
 
-// headlineTable repeats the first median of each row, which follows the number of trials.
+// headlineTable repeats the first figure of each row, which follows the number of trials.
 func headlineTable(page string) string {
-	table := tableHead("what happens", "served again after")
+	table := tableHead("what happens", "outage")
 	for _, h := range headlines {
-		median := regexp.MustCompile(`\| ` + regexp.QuoteMeta(h.row) + ` \| \d+ \| ([\d.]+)`)
-		if m := median.FindStringSubmatch(page); m != nil {
+		figure := regexp.MustCompile(`\| ` + regexp.QuoteMeta(h.row) + ` \| \d+ \| ([\d.]+(?: of \d+)?)`)
+		if m := figure.FindStringSubmatch(page); m != nil {
 			table += tableRow(h.text, m[1]+" "+h.unit)
 		}
 	}

@@ -83,20 +83,33 @@ type restKey struct {
 	services, seconds int
 	check             string
 	strict, lan       bool
+	large             bool // 32 servers instead of three, with the tolerance of virtual machines
 }
 
-func (r *Rest) key() restKey { return restKey{r.Services, r.Seconds, r.Check, r.Strict, r.LAN} }
+func (r *Rest) key() restKey {
+	return restKey{services: r.Services, seconds: r.Seconds, check: r.Check, strict: r.Strict, lan: r.LAN}
+}
+
+func (k restKey) topology() string {
+	switch {
+	case k.large:
+		return largeTopology
+	case k.lan:
+		return "lan"
+	}
+	return "two"
+}
 
 // plan lists the measurements to make.
 func (o *RestOptions) plan() []restKey {
 	var all []restKey
 	for _, check := range o.Checks {
 		for _, size := range o.Sizes {
-			all = append(all, restKey{size, int(o.Time.Seconds()), check, o.Strict, o.LAN})
+			all = append(all, restKey{services: size, seconds: int(o.Time.Seconds()), check: check, strict: o.Strict, lan: o.LAN})
 		}
 	}
 	if o.Flooding > 0 && !o.LAN {
-		all = append(all, restKey{floodedSize, int(o.Flooding.Seconds()), "icmp", o.Strict, false})
+		all = append(all, restKey{services: floodedSize, seconds: int(o.Flooding.Seconds()), check: "icmp", strict: o.Strict})
 	}
 	return all
 }
@@ -156,11 +169,7 @@ func openRest(o RestOptions) (out []Rest, err error) {
 }
 
 func measureRest(ctx context.Context, o RestOptions, of restKey) (r Rest, err error) {
-	topology := "two"
-	if of.lan {
-		topology = "lan"
-	}
-	l, err := lab.Up(ctx, lab.Options{Topology: topology, Timers: "hello"}) // nothing fails, and BFD costs a CPU
+	l, err := lab.Up(ctx, lab.Options{Topology: of.topology(), Timers: "hello"}) // nothing fails, and BFD costs a CPU
 	if err != nil {
 		return r, err
 	}
@@ -281,10 +290,20 @@ func savedSince(dir string, moment time.Time) (n int, err error) {
 	return n, err
 }
 
-// restConfig gives a third of the services to each node, by preference; the other nodes are standbys.
+func hostNames(l *lab.Lab) (names []string) {
+	for _, n := range l.Topology().Hosts() {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
+// restConfig gives an equal share of the services to each node, by preference; the other nodes are standbys.
 func restConfig(l *lab.Lab, srrd string, of restKey) (cluster.Config, error) {
 	c := cluster.Config{Binary: srrd, Restart: restart}
-	hosts := []string{"n1", "n2", "n3"}
+	if of.large {
+		c.Tolerance = initTolerance
+	}
+	hosts := hostNames(l)
 	makefile := filepath.Join(filepath.Dir(l.EchoProgram()), "Makefile")
 	err := os.WriteFile(makefile, []byte("activate deactivate start stop reload restart join leave failed status check:\n\t@true\n"), 0o644)
 	if err != nil {

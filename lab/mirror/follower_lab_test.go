@@ -28,7 +28,7 @@ const followerDir = "state-follow"
 func newSites(t *testing.T) *bed {
 	t.Helper()
 	lab.Topologies["two-sites"] = func() lab.Topology {
-		top := lab.PlainFive()
+		top := lab.Topologies["lan-five"]()
 		top.Name = "two-sites"
 		top.Hosts()[2].Kind = lab.Voter
 		at := netip.MustParsePrefix("10.71.1.6/24")

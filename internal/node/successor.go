@@ -12,9 +12,11 @@ import (
 
 // This file answers "could another node take it?". The table in selection/obstacle.go says what each decision refuses.
 
+func (u *unit) isHeldElsewhere() bool { return u.view.holder != 0 && !holdsAny(u) }
+
 // incumbent returns the node that would give the unit up.
 func (u *unit) incumbent() *selection.Candidate {
-	if u.view.holder != 0 && !holdsAny(u) {
+	if u.isHeldElsewhere() {
 		return u.view.candidate(u.view.holder)
 	}
 	return &u.view.order[u.view.self]
@@ -112,6 +114,12 @@ func (n *Node) WhyStays(key service.Unit, decision selection.Obstacles) string {
 		return n.whyStays(u, decision)
 	}
 	return "it is not configured on this node"
+}
+
+// CanRunElsewhere reports whether another node holds the unit, or a decision would find one for it.
+func (n *Node) CanRunElsewhere(key service.Unit, decision selection.Obstacles) bool {
+	u := n.units[key]
+	return u != nil && (u.isHeldElsewhere() || n.whyStays(u, decision) == "")
 }
 
 // needsClear reports whether a hold-off keeps an operator's move away. That of a failed trial does not; see overruleGuesses.

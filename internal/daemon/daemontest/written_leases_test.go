@@ -7,6 +7,9 @@ import (
 
 // leaseSchedules put the lease of a strict service at risk.
 var leaseSchedules = map[string]Schedule{
+	"a preferred server whose disk hangs takes nothing back": written(
+		Features{Voters: WitnessHost, Preferred: true, Tolerance: 5 * time.Second},
+		"disk-hang @db; wait 5.7s; block-peers !db; wait 41s; repair block-peers; wait 41s"),
 	"leases are renewed while a new srrd probes its services": written(
 		Features{Voters: WitnessHost, ShortLease: true},
 		"kill-under-load @db; wait 10s"),

@@ -24,7 +24,7 @@ func (q *Quorum) Observe(s *api.Snapshot) {
 		movable := map[string]bool{}
 		for i := range q.strict {
 			u := &q.strict[i]
-			if q.host.Core().WhyStays(u.unit, selection.ForHungDisk) == "" {
+			if q.host.Core().CanRunElsewhere(u.unit, selection.ForHungDisk) {
 				movable[u.key] = true
 			}
 		}

@@ -50,7 +50,8 @@ var (
 	lastServer = &limit{
 		citation: citation{"limits.md", "A node that hears no other may not notice that clients cannot reach it"},
 		holds: func(j *judge, o *observed) bool {
-			return j.anyServer(func(m *member) bool { return j.runsAlone(o, m) && !j.anyOther(m, j.isUp) })
+			mayProbe := func(other *member) bool { return j.isUp(other) && !j.hosts[other].isolated.holds }
+			return j.anyServer(func(m *member) bool { return j.runsAlone(o, m) && !j.anyOther(m, mayProbe) })
 		},
 	}
 	// unprobedDoubt: the holder has only a doubt, and no standby has a path on which its probes could confirm that.

@@ -226,7 +226,8 @@ func (j *judge) hasLostLease(m *member) bool {
 	hasSoleDoubt := j.hasLostGateway(m) && j.reachesGateway(j.site.otherServer(m))
 	letsPeerBid := j.hosts[m].worseOff.heldWithin(reconnectTime) || hasSoleDoubt
 	isLosingRace := isApart && j.race.winner == nil && letsPeerBid
-	return hasLostRace || isLosingRace || j.hosts[m].lapsed.heldWithin(reconnectTime)
+	bidsTooLate := isApart && leaseLength(j.site.Features) == shortLease && j.hasFault(m, "disk-slow") // both take 2 s
+	return hasLostRace || isLosingRace || bidsTooLate || j.hosts[m].lapsed.heldWithin(reconnectTime)
 }
 
 // awaitsFailedBidder reports whether a server without its gateway has left the race for the storage witness to a peer

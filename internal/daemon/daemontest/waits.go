@@ -141,6 +141,15 @@ var waitsForNodes = []*wait{
 		},
 	},
 	{
+		citation: citation{"operating.md", "their results are only reported"},
+		holds: func(j *judge, o *observed, _ *member) bool {
+			return j.anyServer(func(m *member) bool {
+				awaitsCheck := j.had(o, m, checkInterval+checkTimeout, "maintenance")
+				return awaitsCheck && o.runsOn(m.Host) && !o.worksOn(m.Host)
+			})
+		},
+	},
+	{
 		citation: citation{"operating.md", "Stop the service; start it again"},
 		holds:    func(_ *judge, o *observed, m *member) bool { return o.stoppedOn[m] },
 	},

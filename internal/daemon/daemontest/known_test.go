@@ -81,8 +81,9 @@ func awaitsSilenceGuard(j *judge, o *observed) bool {
 func awaitsSilenceAfterReconnect(j *judge, o *observed) bool {
 	silence := leaseExpiry(j.site.Features)/2 + reconnectTime + fenceTime + 2*overhead
 	hasJustReturned := func(m *member) bool {
-		noQuorum := j.hosts[m].noQuorum
-		return !noQuorum.holds && noQuorum.heldWithin(silence) && !j.hosts[m].down.heldWithin(silence)
+		h := j.hosts[m]
+		hasEnded := func(p *period) bool { return !p.holds && p.heldWithin(silence) }
+		return (hasEnded(&h.noQuorum) || hasEnded(&h.isolated)) && !h.down.heldWithin(silence)
 	}
 	return o.strict && j.site.RequiresFencing && j.anyServer(hasJustReturned)
 }

@@ -150,7 +150,10 @@ var reasons = []*reason{
 		citation: citation{"addresses.md", "an address is silent that was not silent on the former node"},
 		holds: func(j *judge, o *observed, _ *member) bool {
 			return j.anyStep(func(s *step) bool {
-				metMove := s.beganAt.Sub(o.plannedAt).Abs() < trialMove(j.site.Features)
+				isNear := func(move time.Time) bool { return s.beganAt.Sub(move).Abs() < trialMove(j.site.Features) }
+				metMove := isNear(o.plannedAt) || j.anyStep(func(exit *step) bool { // srrd drains its node first
+					return exit.is("stop-srrd") && !exit.isOutstanding() && isNear(exit.beganAt)
+				})
 				return s.is("filter-pings") && s.lastedWithin(reconnectTime) && metMove
 			})
 		},

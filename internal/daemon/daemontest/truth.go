@@ -12,14 +12,16 @@ import (
 
 // hostState is the recent past of a member.
 type hostState struct {
-	down      period // srrd does not run
-	silent    period // srrd does not run, or has stalled
-	isolated  period // it reaches neither a peer nor its gateway
-	noGateway period
-	noQuorum  period // it could not renew a lease
-	lapsed    period // that has lasted until its services stop
-	worseOff  period // more clients reach another server
-	noPath    periods[*serviceClient]
+	down        period // srrd does not run
+	silent      period // srrd does not run, or has stalled
+	isolated    period // it reaches neither a peer nor its gateway
+	noGateway   period
+	noQuorum    period // it could not renew a lease
+	cannotRenew period // that, or a pair is stalled
+	unrenewed   period // that, with the gaps that are too short for a renewal
+	lapsed      period // that has lasted until its services stop
+	worseOff    period // more clients reach another server
+	noPath      periods[*serviceClient]
 }
 
 func (j *judge) noteHosts() {
@@ -37,9 +39,27 @@ func (j *judge) noteHosts() {
 		j.hosts[m].worseOff.note(j.anyOther(m, isBetter))
 		j.hosts[m].noGateway.note(!j.reachesGateway(m))
 		j.hosts[m].isolated.note(j.hearsNoPeer(m) && !j.reachesGateway(m))
-		j.hosts[m].noQuorum.note(j.hosts[m].silent.holds || !j.hasMajority(m, j.isUp))
-		j.hosts[m].lapsed.note(j.hosts[m].noQuorum.hasHeldFor(leaseLapse(j.site.Features) - requestInterval))
+		j.hosts[m].noQuorum.note(j.hosts[m].silent.holds || !j.hasMajority(m, j.votes))
+		j.noteLapse(m)
 	}
+}
+
+// noteLapse adds up stalls that follow each other, although each is within the tolerance.
+func (j *judge) noteLapse(m *member) {
+	h := j.hosts[m]
+	isStalled := func(server *member) bool { return j.hasFault(server, "short-pause", "short-outage") }
+	needsBoth := j.site.Voters == StorageWitness && j.race.winner == nil
+	h.cannotRenew.note(h.noQuorum.holds || needsBoth && j.anyServer(isStalled))
+	h.unrenewed.note(h.cannotRenew.heldWithin(slowestRenewal))
+	h.lapsed.note(h.cannotRenew.holds && h.unrenewed.hasHeldFor(leaseLapse(j.site.Features)-requestInterval))
+}
+
+// votes reports whether a member is up, and has had the time to become a voter again after its removal.
+func (j *judge) votes(m *member) bool {
+	hasJustJoined := func(s *step) bool {
+		return s.is("remove-node") && s.node == m && !s.isOutstanding() && s.lastedWithin(2*joinTime)
+	}
+	return j.isUp(m) && !j.anyStep(hasJustJoined)
 }
 
 func (j *judge) anyServer(matches func(*member) bool) bool {

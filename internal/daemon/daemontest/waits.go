@@ -305,10 +305,10 @@ func (j *judge) isJoining(m *member) bool {
 	return h.silent.heldWithin(d) || !h.isolated.holds && h.isolated.heldWithin(d)
 }
 
-// probeDelay is how long a new srrd may wait for an unreachable member of a shared cluster, before it probes its services.
+// probeDelay is how long a new srrd may wait for an unreachable member, before it has probed and reported its services.
 func (j *judge) probeDelay(m *member) time.Duration {
 	isUnreachable := func(other *member) bool { return other != m && !reaches(m, other) }
-	if j.site.Shared && slices.ContainsFunc(j.site.members(), isUnreachable) {
+	if slices.ContainsFunc(j.site.members(), isUnreachable) {
 		return time.Second
 	}
 	return 0

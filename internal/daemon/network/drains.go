@@ -45,7 +45,7 @@ func (n *Network) CheckSupport(next *config.Config) error {
 	if older := n.host.OlderServer(medium.LevelOfLANOverlap); older != "" {
 		return &api.Refusal{
 			Rule: "overlap", Advice: "upgrade or start it first",
-			Text: "overlap for a virtual IP needs a version after 1.2.0 on all servers, but " + older +
+			Text: "overlap for a virtual IP needs version 1.3.0 or later on all servers, but " + older +
 				" runs an older one or has not been heard",
 		}
 	}

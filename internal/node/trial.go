@@ -62,10 +62,6 @@ func (n *Node) weighFailedTrial(u *unit) (changed bool) {
 	return u.othersAreWorse != was
 }
 
-func (u *unit) hasFailedTrial() bool {
-	return slices.ContainsFunc(u.members, func(i *instance) bool { return i.failure.Code.IsOfTrial() })
-}
-
 // watchResponses gives up an instance that passes its check, and that the standbys do not reach. Nothing else
 // would end that outage.
 func (n *Node) watchResponses(i *instance) {

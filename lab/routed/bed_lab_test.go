@@ -24,6 +24,8 @@ const (
 	heartbeat = 250 * time.Millisecond
 	// helloWithin separates two cuts. Without a hello in between, they would add up to the dead interval.
 	helloWithin = 11 * time.Second
+	// viewWithin covers the second in which srrd notices a changed route.
+	viewWithin = 2 * time.Second
 	// branch is the server behind the second router.
 	branch = "n3"
 )
@@ -219,9 +221,11 @@ func (b *bed) metricOf(node string) (metric int) {
 	return metric
 }
 
-// awaitRoomToUndercut lets the metric recover from a series of faults. Until then, the routers' timers decide.
+// awaitRoomToUndercut lets the metric recover from a series of faults, and the standbys notice that. Until then, the
+// routers' timers decide.
 func (b *bed) awaitRoomToUndercut() {
 	b.Eventually("a metric that may be undercut", func() bool { return b.metricOf(b.holder) >= 995 })
+	b.pause(viewWithin)
 }
 
 // forgetFlushedIn sets when an ospfd next removes its flushed LSAs, which otherwise is a matter of chance.

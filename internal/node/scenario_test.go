@@ -110,6 +110,9 @@ func (w *world) command(line string) {
 	case "heartbeats": // heartbeats HOST missing|back
 		w.hosts[f[1]].lacksHeartbeats = f[2] == "missing"
 		w.levels(w.hosts[f[1]])
+	case "unheard": // unheard HOST: the other hosts keep calling it
+		w.hosts[f[1]].isUnheard = true
+		w.levels(w.hosts[f[1]])
 	case "routers": // routers HOST COUNT
 		w.hosts[f[1]].setRouters(f[2])
 	case "networks": // networks HOST COUNT DISTANCES [NEAREST]

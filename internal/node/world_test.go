@@ -70,6 +70,7 @@ type host struct {
 	unseen          medium.Reach // of the hosts that it does not see; see rollCall
 	isAloneInArea   bool
 	lacksHeartbeats bool // of the hosts that it has routes to
+	isUnheard       bool // those hosts are overdue, because they do not receive its replies
 	isEarly         bool // early-address has an effect
 
 	w         *world
@@ -442,12 +443,18 @@ func (w *world) levels(h *host) {
 			if r, isRouted := routers[o.id]; isRouted {
 				r.InOtherArea = h.isAloneInArea
 				r.LacksHeartbeats = h.lacksHeartbeats
+				if h.isUnheard {
+					r.Silence = medium.Overdue
+				}
 				routers[o.id] = r
 			}
 		}
 		w.addRouters(h, routers)
 	}
 	h.step(node.Medium{Event: links})
+	if h.isUnheard && maps.Equal(routers, h.told) {
+		return // The end of a partition in one direction changes nothing here.
+	}
 	h.told = routers
 	h.step(node.Medium{Event: medium.Reachable{Routers: routers}})
 }

@@ -40,6 +40,7 @@ var steps = []step{
 	{"a standby is cut off behind its router", func(b *bed) { b.cutBranch(b.cut) }},
 	{"the link to a standby's router flaps", (*bed).flapBranch},
 	{"a standby is cut off one way behind its router", func(b *bed) { b.cutBranch(b.cutOneWay) }},
+	{"the link to a standby's router flaps one way", (*bed).flapBranchInbound},
 	{"a standby is cut off one way", func(b *bed) { b.movesNothing(b.cutOneWay(b.anyStandby())) }},
 	{"the holder is cut off one way", (*bed).cutHolderOneWay},
 	{"the holder is cut off behind its router", (*bed).cutHolderInBranch},
@@ -173,6 +174,21 @@ func (b *bed) flapBranch() {
 			b.Fatalf("the standby has metric %d, want more than the holder's %d", b.metricOf(branch), held)
 		}
 		repair()
+	}
+	b.keptServing(b.holder, began)
+}
+
+// flapBranchInbound cuts again at about the time when the holder's metric rises. The standby's route keeps arriving.
+func (b *bed) flapBranchInbound() {
+	if b.holder == branch {
+		b.moveTo("n1")
+	}
+	began := time.Now()
+	for _, cut := range []func(node string) (repair func()){b.cutOutbound, b.cutInbound, b.cutInbound} {
+		repair := cut("r2")
+		b.pause(b.faultLength())
+		repair()
+		b.pause(b.seconds(11, 16))
 	}
 	b.keptServing(b.holder, began)
 }

@@ -14,6 +14,14 @@ import (
 // RollCallStage returns the stage of the roll call for a node.
 func (v *View) RollCallStage(id routerid.ID) medium.Silence { return v.net.reach[id].Silence }
 
+// OverdueUntil returns when a known node was last overdue in a roll call, or lost by one. That may be now.
+func (v *View) OverdueUntil(id routerid.ID) time.Duration {
+	if v.RollCallStage(id) >= medium.Overdue {
+		return v.clock.Now()
+	}
+	return v.nodes[id].overdueUntil
+}
+
 // Routed reports whether a node can be reached, regardless of a roll call.
 func (v *View) Routed(id routerid.ID) bool { return v.net.reach[id].IsRouted() }
 

@@ -56,21 +56,39 @@ const (
 // guard keeps a holder's route below the one that a silent member may announce beyond a partition. That route arrives
 // when the partition ends, and its withdrawal can be a retransmission late.
 type guard struct {
-	metric uint32 // 0: none
-	rivals int    // in the last step
-	until  time.Duration
+	metric  uint32 // 0: none
+	rivals  int    // that it is for
+	until   time.Duration
+	flooded uint32 // in the last step
 
 	known      uint32 // the lowest metric that a member may take for the current one
 	knownUntil time.Duration
 }
 
-// step returns the highest metric to announce. flooded is the one that the routers have. A partition that confirms a
-// silence brings no further rival.
+// step is called once a second, and returns the highest metric to announce. flooded is the one that the routers have.
 func (g *guard) step(now time.Duration, expected rivalry, flooded uint32) uint32 {
 	if flooded <= g.known || now >= g.knownUntil {
 		g.known = flooded
 		g.knownUntil = now + staleFor
 	}
+	if expected != (rivalry{}) {
+		g.until = now + medium.GuardFor
+	}
+	// The routers would discard an LSA within MinLSArrival of the last, and get it again only after the rival's route.
+	isJustFlooded := g.flooded != 0 && flooded != g.flooded
+	g.flooded = flooded
+	g.rivals = min(g.rivals, expected.silent)
+	if !isJustFlooded {
+		g.lower(expected)
+	}
+	if now >= g.until {
+		g.metric = 0
+	}
+	return cmp.Or(g.metric, redistribution.BaseMetric)
+}
+
+// lower takes one step for each new rival. A partition that confirms a silence brings none.
+func (g *guard) lower(expected rivalry) {
 	switch {
 	case expected.silent > g.rivals:
 		g.metric = guardedFrom(g.known)
@@ -78,13 +96,6 @@ func (g *guard) step(now time.Duration, expected rivalry, flooded uint32) uint32
 		g.metric = guardedFrom(max(g.known, expected.tiesWith))
 	}
 	g.rivals = expected.silent
-	if expected != (rivalry{}) {
-		g.until = now + medium.GuardFor
-	}
-	if now >= g.until {
-		g.metric = 0
-	}
-	return cmp.Or(g.metric, redistribution.BaseMetric)
 }
 
 func guardedFrom(metric uint32) uint32 { return max(metric-guardBy, min(metric, lowestGuard)) }

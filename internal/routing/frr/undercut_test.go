@@ -53,7 +53,12 @@ func TestHolderStaysBelowASilentStandby(t *testing.T) {
 		silent        bool
 		flooded, want uint32
 	}{
-		{1, true, 1000, 998}, {9, true, 998, 998}, {20, false, 998, 998}, {21, false, 998, 1000}, {30, true, 995, 993},
+		{1, true, 1000, 998},
+		{9, true, 998, 998},
+		{20, false, 998, 998},
+		{21, false, 998, 1000},
+		{29, false, 995, 1000},
+		{30, true, 995, 993},
 	} {
 		others := &RemoteState{Routes: map[netip.Addr][]HostRoute{silentAddr: {{Router: 1, Metric: c.flooded}}}}
 		if c.silent {
@@ -62,6 +67,17 @@ func TestHolderStaysBelowASilentStandby(t *testing.T) {
 		if _, got := a.wantedMetric(w, others, c.now*time.Second); got != c.want {
 			t.Errorf("metric %d after %d s, want %d", got, c.now, c.want)
 		}
+	}
+}
+
+func TestGuardKeepsItsDistanceFromARise(t *testing.T) {
+	var g guard
+	g.step(time.Second, rivalry{}, 998)
+	if got := g.step(2*time.Second, rivalry{silent: 1}, 1000); got != 1000 {
+		t.Errorf("metric %d within a second of the rise, want 1000: the routers would discard a new LSA", got)
+	}
+	if got := g.step(3*time.Second, rivalry{silent: 1}, 1000); got != 996 {
+		t.Errorf("metric %d a second later, want 996", got)
 	}
 }
 

@@ -110,6 +110,8 @@ func (w *world) command(line string) {
 	case "heartbeats": // heartbeats HOST missing|back
 		w.hosts[f[1]].lacksHeartbeats = f[2] == "missing"
 		w.levels(w.hosts[f[1]])
+	case "drop-record": // drop-record HOST AUTHOR SERVICE: its newest version had come only by a peer link, which has closed
+		w.hosts[f[1]].dropRecord(medium.Key{Author: w.hosts[f[2]].id, Service: f[3]})
 	case "unheard": // unheard HOST: the other hosts keep calling it
 		w.hosts[f[1]].isUnheard = true
 		w.levels(w.hosts[f[1]])

@@ -394,10 +394,15 @@ func (h *host) forget(o *host) {
 		if now, ok := o.flood[k]; k.Author != o.id || ok && !now.Version.Less(r.Version) || o.cloneFloods(r) {
 			continue
 		}
-		delete(h.lsdb, k)
-		if h.core != nil && h.medium {
-			h.step(node.Medium{Event: medium.Gone{Key: k, Version: r.Version}})
-		}
+		h.dropRecord(k)
+	}
+}
+
+func (h *host) dropRecord(k medium.Key) {
+	version := h.lsdb[k].Version
+	delete(h.lsdb, k)
+	if h.core != nil && h.medium {
+		h.step(node.Medium{Event: medium.Gone{Key: k, Version: version}})
 	}
 }
 

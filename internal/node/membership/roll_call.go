@@ -76,7 +76,16 @@ func (v *View) reportPartner(p *Node, names []string) {
 func (v *View) HolderMissedRollCall(u *Unit) bool {
 	return slices.ContainsFunc(v.all, func(p *Node) bool {
 		r := v.net.reach[p.ID]
-		return r.Silence == medium.Lost && r.FrozenSince == 0 && p.reportsHeld(u)
+		return r.Silence == medium.Lost && r.FrozenSince == 0 && (p.reportsHeld(u) || p.lastReportedHeld(u))
+	})
+}
+
+// lastReportedHeld reports whether a record that held a unit has disappeared, as when the peer link closes that had the
+// only copy.
+func (p *Node) lastReportedHeld(u *Unit) bool {
+	return slices.ContainsFunc(u.Services, func(name string) bool {
+		gone := p.Of(name).gone
+		return gone != nil && gone.held
 	})
 }
 

@@ -110,7 +110,9 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		an.announcedAt = now
 	}
 	lingering := others.lingeringRivals(w.Addr)
-	isGuarding := w.Announce && w.Newest && an != nil && an.guard.metric != 0
+	// A node that announced the address before the silence began is no successor. A lingering route is then that of a
+	// standby whose withdrawal is late, and the guard applies.
+	isGuarding := w.Announce && w.Newest && an != nil && an.guard.flooded != 0
 	mayUndercut := w.Announce || others.leavesRoomToGuard(w.Addr)
 	if len(lingering) > 0 && mayUndercut && !isGuarding {
 		// The metric is set before the takeover: routers would discard a second LSA within MinLSArrival of the first.

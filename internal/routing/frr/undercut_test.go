@@ -70,6 +70,20 @@ func TestHolderStaysBelowASilentStandby(t *testing.T) {
 	}
 }
 
+func TestHolderGuardsAgainstAStandbyWhoseWithdrawalIsLate(t *testing.T) {
+	a := New(Options{RouterID: 1}, Config{})
+	w := routing.Want{Addr: silentAddr, Announce: true, Newest: true}
+	others := silentWith(HostRoute{Metric: 999})
+	others.Routes[silentAddr] = append(others.Routes[silentAddr], HostRoute{Router: 1, Metric: 998})
+	others.Up = map[routerid.ID]bool{2: true}
+	answering := *others
+	answering.Silent = nil
+	a.wantedMetric(w, &answering, time.Second)
+	if _, got := a.wantedMetric(w, others, 20*time.Second); got != 996 {
+		t.Errorf("metric %d, want 996: the standby will announce 997", got)
+	}
+}
+
 func TestGuardKeepsItsDistanceFromARise(t *testing.T) {
 	var g guard
 	g.step(time.Second, rivalry{}, 998)

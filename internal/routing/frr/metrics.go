@@ -161,6 +161,7 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 	}
 	want, _ := an.claim.Step(now, w.Newest || an.beside > 1, seen)
 	want = min(want, an.guard.step(now, expected, a.floodedMetric(others, w.Addr)))
+	an.guard.noteWanted(now, want)
 	an.early = an.guard.metric != 0
 	return an, want
 }

@@ -51,6 +51,8 @@ const (
 	lowestGuard = redistribution.LowestMetric + 1
 	// staleFor is how long before its silence a member may have missed an LSA: a retransmission, and the detection.
 	staleFor = 20 * time.Second
+	// floodedAfter is ospfd's default delay for a metric that is not urgent.
+	floodedAfter = 5 * time.Second
 )
 
 // guard keeps a holder's route below the one that a silent member may announce beyond a partition. That route arrives
@@ -63,6 +65,17 @@ type guard struct {
 
 	known      uint32 // the lowest metric that a member may take for the current one
 	knownUntil time.Duration
+
+	wanted  uint32        // the metric to announce, after the last step
+	risesAt time.Duration // when ospfd floods its last increase
+}
+
+// noteWanted follows each step with the resulting metric.
+func (g *guard) noteWanted(now time.Duration, metric uint32) {
+	if g.wanted != 0 && metric > g.wanted {
+		g.risesAt = now + floodedAfter
+	}
+	g.wanted = metric
 }
 
 // step is called once a second, and returns the highest metric to announce. flooded is the one that the routers have.
@@ -76,9 +89,10 @@ func (g *guard) step(now time.Duration, expected rivalry, flooded uint32) uint32
 	}
 	// The routers would discard an LSA within MinLSArrival of the last, and get it again only after the rival's route.
 	isJustFlooded := g.flooded != 0 && flooded != g.flooded
+	isRising := g.risesAt != 0 && (now-g.risesAt).Abs() < time.Second/2
 	g.flooded = flooded
 	g.rivals = min(g.rivals, expected.silent)
-	if !isJustFlooded {
+	if !isJustFlooded && !isRising {
 		g.lower(expected)
 	}
 	if now >= g.until {

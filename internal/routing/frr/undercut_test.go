@@ -95,6 +95,18 @@ func TestGuardKeepsItsDistanceFromARise(t *testing.T) {
 	}
 }
 
+func TestGuardAwaitsARiseThatOSPFdIsAboutToFlood(t *testing.T) {
+	var g guard
+	g.noteWanted(time.Second, 998)
+	g.noteWanted(2*time.Second, 1000)
+	if got := g.step(7*time.Second, rivalry{silent: 1}, 998); got != 1000 {
+		t.Errorf("metric %d when the rise is due, want 1000: the routers would discard a new LSA", got)
+	}
+	if got := g.step(8*time.Second, rivalry{silent: 1}, 998); got != 996 {
+		t.Errorf("metric %d a second later, want 996", got)
+	}
+}
+
 func TestHolderStaysBelowTheOtherSideOfAPartition(t *testing.T) {
 	a := New(Options{RouterID: 1}, Config{})
 	w := routing.Want{Addr: silentAddr, Announce: true, Newest: true}

@@ -24,8 +24,8 @@ const (
 	heartbeat = 250 * time.Millisecond
 	// helloWithin separates two cuts. Without a hello in between, they would add up to the dead interval.
 	helloWithin = 11 * time.Second
-	// viewWithin covers the second in which srrd notices a changed route.
-	viewWithin = 2 * time.Second
+	// viewWithin covers a retransmitted LSA, and the second in which srrd notices a changed route.
+	viewWithin = 12 * time.Second
 	// branch is the server behind the second router.
 	branch = "n3"
 )
@@ -108,7 +108,8 @@ func (b *bed) settle() {
 		if len(owners) != 1 || !slices.Equal(owners, serving) {
 			return fmt.Sprintf("%v have the address, and %v serve the client", owners, serving)
 		}
-		for _, node := range b.servers {
+		// Each server is asked twice: one may lose a route while another is joining.
+		for _, node := range slices.Repeat(b.servers, 2) {
 			if out, code := b.Srrctl(node, "status", "--exit-code"); code != 0 {
 				return out
 			}
@@ -221,11 +222,9 @@ func (b *bed) metricOf(node string) (metric int) {
 	return metric
 }
 
-// awaitRoomToUndercut lets the metric recover from a series of faults, and the standbys notice that. Until then, the
-// routers' timers decide.
+// awaitRoomToUndercut lets the metric recover from a series of faults. Until then, the routers' timers decide.
 func (b *bed) awaitRoomToUndercut() {
 	b.Eventually("a metric that may be undercut", func() bool { return b.metricOf(b.holder) >= 995 })
-	b.pause(viewWithin)
 }
 
 // forgetFlushedIn sets when an ospfd next removes its flushed LSAs, which otherwise is a matter of chance.

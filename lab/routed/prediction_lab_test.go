@@ -29,8 +29,13 @@ func (b *bed) prepareLoss() loss {
 	b.awaitRoomToUndercut()
 	b.awaitHello()
 	predicted := map[string]api.Detection{}
+	noticedAt := time.Now().Add(viewWithin)
 	for _, node := range b.standbys() {
 		predicted[node] = b.predictionOf(node)
+		for predicted[node].By != api.ByHeartbeats && time.Now().Before(noticedAt) {
+			b.pause(time.Second)
+			predicted[node] = b.predictionOf(node)
+		}
 	}
 	return loss{began: time.Now(), predicted: predicted}
 }

@@ -106,6 +106,9 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		an.claim = ClaimMetric{}
 		return an, redistribution.BaseMetric
 	}
+	if an == nil && w.Announce {
+		an = a.adoptMetric(others, w.Addr, now)
+	}
 	if an != nil && w.Announce {
 		an.announcedAt = now
 	}
@@ -164,6 +167,21 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 	an.guard.noteWanted(now, want)
 	an.early = an.guard.metric != 0
 	return an, want
+}
+
+// adoptMetric takes over a metric that a previous srrd has lowered, so that it recovers. It returns nil if there is none.
+func (a *Announcer) adoptMetric(others *RemoteState, addr netip.Addr, now time.Duration) *announcement {
+	for _, r := range others.Routes[addr] {
+		isOwn := r.Router == a.RouterID && !r.Stub && a.redist.SetsMetrics()
+		isLowered := redistribution.LowestMetric <= r.Metric && r.Metric < redistribution.BaseMetric
+		if isOwn && isLowered {
+			an := &announcement{set: r.Metric, sure: true}
+			an.claim = ClaimMetric{below: redistribution.BaseMetric - r.Metric, rival: now}
+			a.metrics.byAddr[addr] = an
+			return an
+		}
+	}
+	return nil
 }
 
 // hasSuccessor reports whether another node has taken over an address with a lowered metric. The withdrawal must be over,

@@ -84,6 +84,22 @@ func TestHolderGuardsAgainstAStandbyWhoseWithdrawalIsLate(t *testing.T) {
 	}
 }
 
+func TestMetricOfAPreviousSrrdRecovers(t *testing.T) {
+	a := New(Options{RouterID: 1}, Config{})
+	w := routing.Want{Addr: silentAddr, Announce: true, Newest: true}
+	others := &RemoteState{Routes: map[netip.Addr][]HostRoute{silentAddr: {{Router: 1, Metric: 994}}}}
+	if _, got := a.wantedMetric(w, others, time.Second); got != 994 {
+		t.Errorf("metric %d after the start, want 994: a router may still have the rival's route", got)
+	}
+	an, got := a.wantedMetric(w, others, time.Second+rivalMemory)
+	if got != redistribution.BaseMetric {
+		t.Fatalf("metric %d after a minute without rivals, want the base", got)
+	}
+	if !an.due(got) {
+		t.Error("the base metric is not due, want it sent to ospfd")
+	}
+}
+
 func TestGuardKeepsItsDistanceFromARise(t *testing.T) {
 	var g guard
 	g.step(time.Second, rivalry{}, 998)

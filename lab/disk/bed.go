@@ -53,6 +53,8 @@ type bedOptions struct {
 	srrd  string        // for nodes that are not guests
 	fast  bool          // takeover: fast
 	lease time.Duration // 0: the default
+
+	tolerance time.Duration
 }
 
 // newBed boots the guests, makes the disk with an empty file system, and begins to write.
@@ -65,7 +67,7 @@ func newBed(ctx context.Context, l *lab.Lab, o bedOptions) (b *bed, err error) {
 		o.Data = dataSize
 	}
 	b = &bed{lab: l, size: o.Data}
-	c := cluster.Config{Binary: o.srrd, Restart: time.Second, PKI: pki, Quorum: cluster.ThreeVoters}
+	c := cluster.Config{Binary: o.srrd, Restart: time.Second, PKI: pki, Quorum: cluster.ThreeVoters, Tolerance: o.tolerance}
 	if o.lease != 0 {
 		c.Quorum = fmt.Sprintf("%s, lease: %v}", strings.TrimSuffix(c.Quorum, "}"), o.lease)
 	}

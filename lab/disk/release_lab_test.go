@@ -18,7 +18,8 @@ server() { ps -o pid,args | awk '/[m]irror-helper \/run/ { print $1; exit }'; }
 
 // TestRelease tests the handover of a mounted disk, with a real kernel. The cases share one boot.
 func TestRelease(t *testing.T) {
-	ctx, b := start(t, "guest", bedOptions{lease: time.Minute}) // an emulated srrd restarts slowly
+	// An emulated srrd restarts slowly, and stalls for seconds while the guest writes.
+	ctx, b := start(t, "guest", bedOptions{lease: time.Minute, tolerance: 10 * time.Second})
 	if err := b.awaitInSync(ctx, len(nodes)); err != nil {
 		t.Fatal(err)
 	}

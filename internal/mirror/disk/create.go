@@ -8,15 +8,33 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"srr/internal/mirror"
 )
 
+// A claim can outlast Close for a moment: the kernel drops the reference of an AIO request only after it has reported the
+// completion, and a child process has all files until it executes its program.
+const (
+	claimAttempts = 30
+	claimPause    = 10 * time.Millisecond
+)
+
 // open opens a device exclusively, bypassing the page cache: below a file system, writes must not need memory that only
 // other writes can free.
-func open(path string) (*os.File, bool, error) {
+func open(path string) (f *os.File, isDevice bool, err error) {
+	for range claimAttempts {
+		if f, isDevice, err = openOnce(path); mirror.CodeOf(err) != mirror.FaultInUse {
+			break
+		}
+		time.Sleep(claimPause)
+	}
+	return f, isDevice, err
+}
+
+func openOnce(path string) (*os.File, bool, error) {
 	f, err := openDirect(path, os.O_RDWR)
 	if err != nil {
 		return nil, false, err

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"srr/internal/mirror"
 )
@@ -49,6 +51,22 @@ func open1(t *testing.T, path string) *Disk {
 	}
 	t.Cleanup(func() { d.Close() })
 	return d
+}
+
+func TestOpenWaitsForAClaimThatIsBeingReleased(t *testing.T) {
+	path := file(t, 9<<20)
+	synctest.Test(t, func(t *testing.T) {
+		former, _, err := open(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.AfterFunc(50*time.Millisecond, func() { former.Close() })
+		f, _, err := open(path)
+		if err != nil {
+			t.Fatalf("%v, want the file once the former claim is released", err)
+		}
+		f.Close()
+	})
 }
 
 // TestRemembers: header, bitmap and data persist after the device is closed, and a torn head falls back to the previous

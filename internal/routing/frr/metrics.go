@@ -171,17 +171,15 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 
 // adoptMetric takes over a metric that a previous srrd has lowered, so that it recovers. It returns nil if there is none.
 func (a *Announcer) adoptMetric(others *RemoteState, addr netip.Addr, now time.Duration) *announcement {
-	for _, r := range others.Routes[addr] {
-		isOwn := r.Router == a.RouterID && !r.Stub && a.redist.SetsMetrics()
-		isLowered := redistribution.LowestMetric <= r.Metric && r.Metric < redistribution.BaseMetric
-		if isOwn && isLowered {
-			an := &announcement{set: r.Metric, sure: true}
-			an.claim = ClaimMetric{below: redistribution.BaseMetric - r.Metric, rival: now}
-			a.metrics.byAddr[addr] = an
-			return an
-		}
+	metric := a.ownMetric(others, addr)
+	isLowered := redistribution.LowestMetric <= metric && metric < redistribution.BaseMetric
+	if !isLowered || !a.redist.SetsMetrics() {
+		return nil
 	}
-	return nil
+	an := &announcement{set: metric, sure: true}
+	an.claim = ClaimMetric{below: redistribution.BaseMetric - metric, rival: now}
+	a.metrics.byAddr[addr] = an
+	return an
 }
 
 // hasSuccessor reports whether another node has taken over an address with a lowered metric. The withdrawal must be over,

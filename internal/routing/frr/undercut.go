@@ -140,9 +140,14 @@ func (a *Announcer) expectedRivals(now time.Duration, w routing.Want, others *Re
 
 // floodedMetric returns the metric of this node's route.
 func (a *Announcer) floodedMetric(others *RemoteState, addr netip.Addr) uint32 {
+	return min(max(a.ownMetric(others, addr), redistribution.LowestMetric), redistribution.BaseMetric)
+}
+
+// ownMetric is floodedMetric without the limits of the metrics that srrd sets.
+func (a *Announcer) ownMetric(others *RemoteState, addr netip.Addr) uint32 {
 	for _, r := range others.Routes[addr] {
 		if r.Router == a.RouterID && !r.Stub {
-			return min(max(r.Metric, redistribution.LowestMetric), redistribution.BaseMetric)
+			return r.Metric
 		}
 	}
 	return redistribution.BaseMetric

@@ -33,14 +33,14 @@ func (c RollCall) Same(o RollCall) bool {
 	return c.Number == o.Number && slices.Equal(c.Called, o.Called)
 }
 
-// Silence is the stage of the roll call for a member to which OSPF has a route.
+// Silence is the stage of the roll call for a member to which OSPF has a route, or that may have one to this node.
 type Silence uint8
 
 // The stages.
 const (
 	NotCalled Silence = iota
 	Called            // its heartbeats have ended
-	Overdue           // it does not reply, although this node's router does; or it does not receive this node's replies
+	Overdue           // it does not reply, although this node's router does; or it may be calling this node in vain
 	Lost              // it has not replied in time; its ReachState is ReachDown
 )
 

@@ -161,9 +161,11 @@ func (b *bed) dropPeerLinks(node string) (repair func()) {
 	return b.filter(node, "heartbeats", "meta l4proto {tcp, udp} ip saddr 10.0.0.0/24 ip daddr 10.0.0.0/24 drop")
 }
 
-// dropLSAs drops Link State Updates. Hellos pass.
+// dropUpdates drops Link State Updates. Hellos pass.
+const dropUpdates = "ip protocol 89 @nh,168,8 4 drop"
+
 func (b *bed) dropLSAs(node string) (repair func()) {
-	return b.filter(node, "updates", "ip protocol 89 @nh,168,8 4 drop")
+	return b.filter(node, "updates", dropUpdates)
 }
 
 func (b *bed) awaitHello() { b.pause(time.Until(b.repairedAt.Add(helloWithin))) }

@@ -39,6 +39,7 @@ var steps = []step{
 	{"a standby is cut off", func(b *bed) { b.movesNothing(b.cut(b.anyStandby())) }},
 	{"a standby is cut off behind its router", func(b *bed) { b.cutBranch(b.cut) }},
 	{"the link to a standby's router flaps", (*bed).flapBranch},
+	{"a standby is cut off while it rejoins", (*bed).cutRejoiningBranch},
 	{"a standby is cut off one way behind its router", func(b *bed) { b.cutBranch(b.cutOneWay) }},
 	{"the link to a standby's router flaps one way", (*bed).flapBranchInbound},
 	{"a standby is cut off one way", func(b *bed) { b.movesNothing(b.cutOneWay(b.anyStandby())) }},
@@ -170,11 +171,39 @@ func (b *bed) flapBranch() {
 	for range 5 {
 		repair := b.cut("r2")
 		b.pause(b.faultLength())
-		if held := b.metricOf(b.holder); b.hasAddress(branch) && b.metricOf(branch) <= held {
-			b.Fatalf("the standby has metric %d, want more than the holder's %d", b.metricOf(branch), held)
-		}
+		b.wantHolderPreferred()
 		repair()
 	}
+	b.keptServing(b.holder, began)
+}
+
+func (b *bed) wantHolderPreferred() {
+	if held := b.metricOf(b.holder); b.hasAddress(branch) && b.metricOf(branch) <= held {
+		b.Fatalf("the standby has metric %d, want more than the holder's %d", b.metricOf(branch), held)
+	}
+}
+
+// cutRejoiningBranch cuts off a rebooted standby that has a route to the holder, while the holder has none back.
+func (b *bed) cutRejoiningBranch() {
+	if b.holder == branch {
+		b.moveTo("n1")
+	}
+	began := time.Now()
+	powerOn := b.powerOff(branch)
+	b.awaitDeadInterval(branch)
+	passUpdates := b.filterAt("r2", "updates", "oifname eth0 "+dropUpdates, "output")
+	powerOn()
+	holder, err := b.Lab.Topology().Node(b.holder)
+	b.Must(err)
+	b.Eventually("a route from the standby to the holder", func() bool {
+		return b.Exec(branch, "ip", "route", "show", holder.RouterID.String()) != ""
+	})
+	b.pause(b.seconds(4, 8))
+	repair := b.cut("r2")
+	passUpdates()
+	b.pause(b.faultLength())
+	b.wantHolderPreferred()
+	repair()
 	b.keptServing(b.holder, began)
 }
 

@@ -27,6 +27,8 @@ func (n *Network) checkSPF(ctx context.Context) (doctor.Finding, error) {
 		if err := n.host.InLoop(ctx, func() { theirs, self = n.host.Core().Others().Reachable(), n.host.Config().RouterID }); err != nil {
 			return f, err
 		}
+		theirs = maps.Clone(theirs)
+		maps.DeleteFunc(theirs, func(_ routerid.ID, r medium.Reach) bool { return !r.IsRouted() })
 		db := n.lsdb.Clone()
 		if db.Len() == 0 {
 			return doctor.Finding{Name: "reachability", Level: doctor.Unknown, Is: "the database of ospfd has not been received yet"}, nil

@@ -63,6 +63,7 @@ type member struct {
 
 	call     call
 	incoming incomingCall
+	rejoin   rejoin
 }
 
 func (m *Merger) member(id routerid.ID) *member {

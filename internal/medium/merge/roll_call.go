@@ -30,6 +30,8 @@ const (
 	callEvery = time.Second
 	// overdueAfter exceeds the time in which the peer links recover after a repair of this node's own link.
 	overdueAfter = 2 * time.Second
+	// deadInterval is OSPF's usual RouterDeadInterval (RFC 2328, appendix C.3).
+	deadInterval = 40 * time.Second
 )
 
 // rollCall is this node's side of the roll call.
@@ -77,6 +79,25 @@ func (c *incomingCall) step(now time.Duration) {
 		c.since = cmp.Or(c.since, now)
 		c.isDeaf = now >= c.since+deafAfter
 	}
+}
+
+// rejoin tracks a member whose srrd is alive while OSPF has no route to it, as after a reboot. It may already have a route
+// to this node, and then takes the services over if the peer link ends. It counts as overdue until its routers decide.
+type rejoin struct {
+	isAlive      bool // a node record has arrived since its route was lost
+	overdueUntil time.Duration
+}
+
+func (j *rejoin) step(now time.Duration, isRouted, isLinked bool) (isOverdue bool) {
+	switch {
+	case isRouted:
+		*j = rejoin{}
+	case !isLinked:
+		j.isAlive = false
+	case j.isAlive:
+		j.overdueUntil = now + deadInterval
+	}
+	return !isLinked && now < j.overdueUntil
 }
 
 // SetRollCall sets whether this node takes part in roll calls, and the longest stall that a member may have.
@@ -159,6 +180,7 @@ func (m *Merger) noteNodeRecord(r *medium.Record) {
 	if p == nil {
 		return
 	}
+	p.rejoin.isAlive = m.records[r.Key()].floodedByOSPF() // otherwise it could not call
 	p.incoming.isNew = true
 	if !isCall {
 		p.incoming = incomingCall{}
@@ -191,21 +213,23 @@ func (m *Merger) stepRollCall(now time.Duration, reach map[routerid.ID]medium.Re
 	}
 	for _, id := range slices.Sorted(maps.Keys(m.members)) {
 		stage := m.stepCall(now, id, mayCall && len(called) < medium.MaxCalled)
-		incoming := &m.members[id].incoming
-		incoming.step(now)
+		p := m.members[id]
+		p.incoming.step(now)
+		isCutWhileRejoining := p.rejoin.step(now, m.ospf.routes[id].State != medium.ReachDown, p.linked)
 		r := reach[id]
-		r.LacksHeartbeats = mayCall && r.IsRouted() && !m.members[id].linked
+		isDeaf := p.incoming.isDeaf && r.IsRouted()
+		r.LacksHeartbeats = mayCall && r.IsRouted() && !p.linked
 		switch {
 		case stage != medium.NotCalled:
 			called = append(called, id)
-		case mayCall && incoming.isDeaf && r.IsRouted():
+		case mayCall && (isDeaf || isCutWhileRejoining):
 			stage = medium.Overdue
 		case !r.LacksHeartbeats:
 			continue
 		}
 		if stage == medium.Lost {
 			r = medium.Reach{State: medium.ReachDown, Source: medium.SourceRollCall, InOtherArea: r.InOtherArea}
-			r.FrozenSince = m.members[id].call.frozenSince
+			r.FrozenSince = p.call.frozenSince
 		}
 		r.Silence = stage
 		reach[id] = r

@@ -223,6 +223,32 @@ func TestDeafMemberIsOverdueBeforeItTakesOver(t *testing.T) {
 	})
 }
 
+func TestMemberCutOffWhileItRejoinsIsOverdue(t *testing.T) {
+	eachPair(t, func(p *pair) {
+		p.a.hear(reaches(router))
+		p.b.flood(medium.RollCall{Number: 1})
+		p.run(time.Second + p.upTo(10*time.Second))
+		p.wantStage(medium.NotCalled)
+		p.switchOffB()
+		p.run(deadInterval - time.Second)
+		p.wantStage(medium.Overdue)
+		p.wantNoLoss()
+		p.wantStage(medium.NotCalled)
+	})
+}
+
+func TestMemberThatTheRoutersLoseFirstIsNotOverdue(t *testing.T) {
+	eachPair(t, func(p *pair) {
+		p.b.flood(medium.RollCall{Number: 1})
+		p.run(time.Second)
+		p.a.hear(reaches(router))
+		p.run(p.upTo(2 * time.Second))
+		p.switchOffB()
+		p.run(time.Second)
+		p.wantStage(medium.NotCalled)
+	})
+}
+
 func TestCallStartsOverAfterAGap(t *testing.T) {
 	gaps := map[string]func(*pair){
 		"stall": func(p *pair) { p.now += 2*time.Second + p.upTo(time.Minute) },

@@ -25,13 +25,13 @@ const (
 // open opens a device exclusively, bypassing the page cache: below a file system, writes must not need memory that only
 // other writes can free.
 func open(path string) (f *os.File, isDevice bool, err error) {
-	for range claimAttempts {
-		if f, isDevice, err = openOnce(path); mirror.CodeOf(err) != mirror.FaultInUse {
-			break
+	for attempt := 1; ; attempt++ {
+		f, isDevice, err = openOnce(path)
+		if mirror.CodeOf(err) != mirror.FaultInUse || attempt == claimAttempts {
+			return f, isDevice, err
 		}
 		time.Sleep(claimPause)
 	}
-	return f, isDevice, err
 }
 
 func openOnce(path string) (*os.File, bool, error) {

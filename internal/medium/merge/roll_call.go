@@ -84,7 +84,7 @@ func (c *incomingCall) step(now time.Duration) {
 // rejoin tracks a member whose srrd is alive while OSPF has no route to it, as after a reboot. It may already have a route
 // to this node, and then takes the services over if the peer link ends. It counts as overdue until its routers decide.
 type rejoin struct {
-	isAlive      bool // a node record has arrived since its route was lost
+	mayCall      bool // so says a node record that has arrived since its route was lost
 	overdueUntil time.Duration
 }
 
@@ -93,8 +93,8 @@ func (j *rejoin) step(now time.Duration, isRouted, isLinked bool) (isOverdue boo
 	case isRouted:
 		*j = rejoin{}
 	case !isLinked:
-		j.isAlive = false
-	case j.isAlive:
+		j.mayCall = false
+	case j.mayCall:
 		j.overdueUntil = now + deadInterval
 	}
 	return !isLinked && now < j.overdueUntil
@@ -180,7 +180,11 @@ func (m *Merger) noteNodeRecord(r *medium.Record) {
 	if p == nil {
 		return
 	}
-	p.rejoin.isAlive = m.records[r.Key()].floodedByOSPF() // otherwise it could not call
+	const away = medium.CutOff | medium.WithoutOSPF | medium.NodeLeaving | medium.Detached
+	p.rejoin.mayCall = r.Node.Flags&away == 0 && m.records[r.Key()].floodedByOSPF()
+	if !p.rejoin.mayCall {
+		p.rejoin = rejoin{}
+	}
 	p.incoming.isNew = true
 	if !isCall {
 		p.incoming = incomingCall{}

@@ -237,6 +237,24 @@ func TestMemberCutOffWhileItRejoinsIsOverdue(t *testing.T) {
 	})
 }
 
+func TestMemberThatCannotCallIsNotOverdue(t *testing.T) {
+	for _, flags := range []medium.NodeFlags{medium.CutOff, medium.WithoutOSPF, medium.NodeLeaving, medium.Detached} {
+		t.Run(fmt.Sprint(flags), func(t *testing.T) {
+			eachPair(t, func(p *pair) {
+				p.a.hear(reaches(router))
+				p.b.flood(medium.RollCall{Number: 1})
+				p.run(time.Second)
+				p.b.flags = flags
+				p.b.flood(medium.RollCall{Number: 2})
+				p.run(time.Second + p.upTo(time.Minute))
+				p.switchOffB()
+				p.run(time.Second)
+				p.wantStage(medium.NotCalled)
+			})
+		})
+	}
+}
+
 func TestMemberThatTheRoutersLoseFirstIsNotOverdue(t *testing.T) {
 	eachPair(t, func(p *pair) {
 		p.b.flood(medium.RollCall{Number: 1})

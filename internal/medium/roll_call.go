@@ -12,7 +12,7 @@ import (
 // MaxCalled is how many members one node record calls.
 const MaxCalled = 8
 
-// GuardFor is how long a holder keeps a lowered metric after a member's silence. It covers the retransmission of an LSA
+// GuardFor is how long a holder at least keeps a lowered metric after a member's silence. It covers the retransmission of an LSA
 // after a partition, for which FRR takes up to 10 s.
 const GuardFor = 12 * time.Second
 

@@ -163,8 +163,9 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		an.beside = 0
 	}
 	want, _ := an.claim.Step(now, w.Newest || an.beside > 1, seen)
-	want = min(want, an.guard.step(now, expected, a.floodedMetric(others, w.Addr)))
-	an.guard.noteWanted(now, want)
+	flooded := a.floodedMetric(others, w.Addr)
+	want = min(want, an.guard.step(now, expected, flooded))
+	an.guard.isRising = others.HasRollCalls && want > flooded
 	an.early = an.guard.metric != 0
 	return an, want
 }
@@ -239,9 +240,9 @@ func (an *announcement) answered(err error, stale bool) (news bool) {
 // due again. missed means that ospfd had all of them, so any line entered had been removed externally.
 func (a *Announcer) setMetrics(due map[netip.Addr]*announcement, missed bool) {
 	metrics, from := map[netip.Prefix]uint32{}, a.metrics.from
-	isUrgent := false // a guard must precede the rival's route
+	isUrgent := false
 	for addr, an := range due {
-		isUrgent = isUrgent || an.guard.metric != 0
+		isUrgent = isUrgent || an.guard.isUrgent()
 		metrics[netip.PrefixFrom(addr, addr.BitLen())] = an.set
 	}
 	a.metrics.busy = true

@@ -51,8 +51,8 @@ const (
 	lowestGuard = redistribution.LowestMetric + 1
 	// staleFor is how long before its silence a member may have missed an LSA: a retransmission, and the detection.
 	staleFor = 20 * time.Second
-	// floodedAfter is ospfd's default delay for a metric that is not urgent.
-	floodedAfter = 5 * time.Second
+	// guardLasts outlasts the wait of a node that yields, and the withdrawal of its route.
+	guardLasts = medium.GuardFor + 5*time.Second
 )
 
 // guard keeps a holder's route below the one that a silent member may announce beyond a partition. That route arrives
@@ -66,17 +66,12 @@ type guard struct {
 	known      uint32 // the lowest metric that a member may take for the current one
 	knownUntil time.Duration
 
-	wanted  uint32        // the metric to announce, after the last step
-	risesAt time.Duration // when ospfd floods its last increase
+	isRising bool // the wanted metric is higher than the flooded one
 }
 
-// noteWanted follows each step with the resulting metric.
-func (g *guard) noteWanted(now time.Duration, metric uint32) {
-	if g.wanted != 0 && metric > g.wanted {
-		g.risesAt = now + floodedAfter
-	}
-	g.wanted = metric
-}
+// isUrgent reports whether ospfd must flood the metric at once. A guard must precede the rival's route. A rise that ospfd
+// floods late could coincide with the next guard, and hold that up for too long.
+func (g *guard) isUrgent() bool { return g.metric != 0 || g.isRising }
 
 // step is called once a second, and returns the highest metric to announce. flooded is the one that the routers have.
 func (g *guard) step(now time.Duration, expected rivalry, flooded uint32) uint32 {
@@ -85,14 +80,13 @@ func (g *guard) step(now time.Duration, expected rivalry, flooded uint32) uint32
 		g.knownUntil = now + staleFor
 	}
 	if expected != (rivalry{}) {
-		g.until = now + medium.GuardFor
+		g.until = now + guardLasts
 	}
 	// The routers would discard an LSA within MinLSArrival of the last, and get it again only after the rival's route.
 	isJustFlooded := g.flooded != 0 && flooded != g.flooded
-	isRising := g.risesAt != 0 && (now-g.risesAt).Abs() < time.Second/2
 	g.flooded = flooded
 	g.rivals = min(g.rivals, expected.silent)
-	if !isJustFlooded && !isRising {
+	if !isJustFlooded {
 		g.lower(expected)
 	}
 	if now >= g.until {

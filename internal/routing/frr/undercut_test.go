@@ -55,8 +55,8 @@ func TestHolderStaysBelowASilentStandby(t *testing.T) {
 	}{
 		{1, true, 1000, 998},
 		{9, true, 998, 998},
-		{20, false, 998, 998},
-		{21, false, 998, 1000},
+		{25, false, 998, 998},
+		{26, false, 998, 1000},
 		{29, false, 995, 1000},
 		{30, true, 995, 993},
 	} {
@@ -111,15 +111,17 @@ func TestGuardKeepsItsDistanceFromARise(t *testing.T) {
 	}
 }
 
-func TestGuardAwaitsARiseThatOSPFdIsAboutToFlood(t *testing.T) {
-	var g guard
-	g.noteWanted(time.Second, 998)
-	g.noteWanted(2*time.Second, 1000)
-	if got := g.step(7*time.Second, rivalry{silent: 1}, 998); got != 1000 {
-		t.Errorf("metric %d when the rise is due, want 1000: the routers would discard a new LSA", got)
-	}
-	if got := g.step(8*time.Second, rivalry{silent: 1}, 998); got != 996 {
-		t.Errorf("metric %d a second later, want 996", got)
+func TestRiseIsFloodedAtOnceOnlyWithRollCalls(t *testing.T) {
+	for _, hasRollCalls := range []bool{true, false} {
+		a := New(Options{RouterID: 1}, Config{})
+		w := routing.Want{Addr: silentAddr, Announce: true, Newest: true}
+		others := &RemoteState{Routes: map[netip.Addr][]HostRoute{silentAddr: {{Router: 1, Metric: 998}}}}
+		others.HasRollCalls = hasRollCalls
+		a.wantedMetric(w, others, time.Second)
+		an, _ := a.wantedMetric(w, others, time.Second+rivalMemory)
+		if got := an.guard.isUrgent(); got != hasRollCalls {
+			t.Errorf("the rise is urgent: %t, want %t", got, hasRollCalls)
+		}
 	}
 }
 

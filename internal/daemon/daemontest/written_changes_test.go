@@ -50,6 +50,12 @@ var changeSchedules = map[string]Schedule{
 	"a standby without a lease waits for a silent server on which the service is still strict": written(
 		Features{Voters: WitnessHost, Preferred: true, ShortLease: true, Shared: true},
 		"after 100ms srrd-dead @db; edit-exclusion !db db; wait 26s"),
+	"a standby takes over during a rename if the holder's srrd stops": written(
+		Features{Routed: true, Shared: true},
+		"after 100ms stop-srrd @web; rename !web web; wait 20s"),
+	"a standby takes over during a rename if the holder has lost its route": written(
+		Features{Routed: true, RoutingCheck: true, Redundant: true, Preferred: true, Shared: true},
+		"no-default-route @web; wait 200ms; rename @web web; wait 20s"),
 }
 
 func TestWrittenChanges(t *testing.T) { playWritten(t, changeSchedules) }

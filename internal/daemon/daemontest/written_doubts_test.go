@@ -57,6 +57,9 @@ var doubts = map[string]Schedule{
 		"no-default-route n1; power-failure n1; wait 40s"),
 	"a service leaves a node without a default route when a better one returns": written(Features{},
 		"no-default-route !web; wait 10s; reboot @web; wait 30s"),
+	"a preferred node without its gateway gets no service at the end of a partition": written(
+		Features{Routed: true, Redundant: true, Preferred: true},
+		"partial-partition @web; wait 100ms; dead-port @web; wait 20s; repair partial-partition; wait 20s"),
 }
 
 func TestWrittenDoubts(t *testing.T) { playWritten(t, doubts) }

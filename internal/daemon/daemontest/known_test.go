@@ -57,6 +57,39 @@ var knownFaults = []knownFault{
 			Features{Voters: WitnessHost, Routed: true, RoutingCheck: true, RequiresFencing: true, Fencing: true, Tolerance: 3 * time.Second},
 			"gateway-down !db; wait 35s; link-down @db; wait 34s; repair gateway-down; wait 30s"),
 	},
+	{
+		// Its own gateway test begins again with the carrier, and it does not report the holder's.
+		name:  "a standby whose link has just returned reports a silent gateway late",
+		rules: []Rule{Green},
+		cause: retestsGateway,
+		shown: written(
+			Features{Preferred: true},
+			"link-down !web; wait 1s; rack-uplink-down @web; wait 3.5s; repair link-down; wait 20s"),
+	},
+	{
+		// The holder yields to the preferred server, which drops its start for that of the third one.
+		name:  "a failback ends on a third server if a split ends while a preferred server that is held off starts",
+		rules: []Rule{Interrupted},
+		text:  "after a failback",
+		cause: failsBackFromSplit,
+		shown: written(
+			Features{Voters: ThreeServers, Routed: true, Preferred: true},
+			"filter-pings @web; wait 12s; repair filter-pings; wait 26s; block-peers @web; wait 1.1s; repair block-peers; wait 26s"),
+	},
+}
+
+func retestsGateway(j *judge, _ *observed) bool {
+	return j.anyStep(func(link *step) bool {
+		hasJustReturned := link.is("link-down") && !link.isOutstanding() && link.lastedWithin(gatewayLoss(j.site.Features))
+		return hasJustReturned && j.anyStep(func(s *step) bool {
+			return s.is("rack-uplink-down", "gateway-down") && s.spans(link.repairedAt)
+		})
+	})
+}
+
+func failsBackFromSplit(j *judge, o *observed) bool {
+	hasJustEnded := func(s *step) bool { return s.is("block-peers") && s.lastedUntil(o.handover.at.Add(-reconnectTime)) }
+	return o.handover != nil && j.anyStep(hasJustEnded) && j.mayHaveFailed(o, j.site.servers[0])
 }
 
 func senderWasPoweredOff(j *judge, o *observed) bool {

@@ -78,12 +78,22 @@ func (j *judge) checkOutage(o *observed) {
 
 // demandResponse allows an outage a stop and a start, from when it was detected and a server was able to end it.
 func (j *judge) demandResponse(o *observed, began, ableAt time.Time, why string) {
-	from := latest(began, ableAt, j.detectedAt(o, (*step).isFault))
+	from := latest(began, ableAt, j.detectedAt(o, (*step).isFault), j.redirectedAt(o))
 	limit := j.stopAndStart(o, began)
 	if time.Since(from) > limit {
 		const format = "down since %s; %s, want a response within %s for detection and waits, and %s for a stop and a start"
 		j.violate(Unserved, o.id, fmt.Sprintf(format, began.Format(clockFormat), why, from.Sub(began), limit))
 	}
+}
+
+// redirectedAt is when an operator has last chosen another server for a service. That ends a start which is under way.
+func (j *judge) redirectedAt(o *observed) (at time.Time) {
+	for _, s := range j.steps {
+		if s.is("move") && s.concerns(o) && !s.isRefused() {
+			at = latest(at, s.beganAt, s.repairedAt)
+		}
+	}
+	return at
 }
 
 func latest(times ...time.Time) (last time.Time) {

@@ -167,14 +167,7 @@ var reasons = []*reason{
 		isPlanned: true,
 		repeats:   true,
 	},
-	{
-		name:     "a drain",
-		citation: citation{"placement.md", "is caused by `srrctl move`, `srrctl drain`, `srrctl shutdown`"},
-		holds: func(j *judge, o *observed, m *member) bool {
-			return j.had(o, m, overhead, evacuations...)
-		},
-		isPlanned: true,
-	},
+	evacuation,
 	{
 		name:     "a move",
 		citation: citation{"placement.md", "Was named in `srrctl move`"},
@@ -194,6 +187,15 @@ var reasons = []*reason{
 	},
 	changedDefinition,
 	failback,
+}
+
+var evacuation = &reason{
+	name:     "a drain",
+	citation: citation{"placement.md", "is caused by `srrctl move`, `srrctl drain`, `srrctl shutdown`"},
+	holds: func(j *judge, o *observed, m *member) bool { // An undrain does not cancel a move that has begun.
+		return j.had(o, m, overhead+j.site.drainTime(o.service), evacuations...)
+	},
+	isPlanned: true,
 }
 
 var changedDefinition = &reason{

@@ -71,6 +71,12 @@ var handovers = map[string]Schedule{
 	"a standby that switches its definition takes over at once": written(
 		Features{Shared: true},
 		"after 0.5s power-off @web; edit !web web; wait 20s"),
+	"a drain continues after a restart in place": written(
+		Features{Voters: WitnessHost},
+		"drain-for-reboot @db; wait 7s; stop-srrd @db; wait 100ms; repair stop-srrd; wait 1s; restart @db db; wait 20s"),
+	"a move and its cancellation each take a stop and a start": written(
+		Features{Voters: ThreeServers, Routed: true, Preferred: true},
+		"move n2 db; wait 10s; repair move; wait 400ms; move n3 db; wait 300ms; repair move; wait 10s"),
 }
 
 func TestWrittenHandovers(t *testing.T) { playWritten(t, handovers) }

@@ -84,14 +84,20 @@ func (c *incomingCall) step(now time.Duration) {
 // rejoin tracks a member whose srrd is alive while OSPF has no route to it, as after a reboot. It may already have a route
 // to this node, and then takes the services over if the peer link ends. It counts as overdue until its routers decide.
 type rejoin struct {
-	mayCall      bool // so says a node record that has arrived since its route was lost
+	mayCall      bool          // so says a node record that has arrived since its route was lost, or while it joined
+	isJoining    bool          // so says its last node record
+	convergedAt  time.Duration // until then, its route may be the one from before a reboot
 	overdueUntil time.Duration
 }
 
 func (j *rejoin) step(now time.Duration, isRouted, isLinked bool) (isOverdue bool) {
+	if j.isJoining {
+		j.convergedAt = now + medium.GuardFor
+	}
 	switch {
 	case isRouted:
-		*j = rejoin{}
+		j.mayCall = j.mayCall && now < j.convergedAt
+		j.overdueUntil = 0
 	case !isLinked:
 		j.mayCall = false
 	case j.mayCall:
@@ -182,8 +188,9 @@ func (m *Merger) noteNodeRecord(r *medium.Record) {
 	}
 	const away = medium.CutOff | medium.WithoutOSPF | medium.NodeLeaving | medium.Detached
 	p.rejoin.mayCall = r.Node.Flags&away == 0 && m.records[r.Key()].floodedByOSPF()
+	p.rejoin.isJoining = r.Node.Flags.Has(medium.JoinGate)
 	if !p.rejoin.mayCall {
-		p.rejoin = rejoin{}
+		p.rejoin.overdueUntil = 0
 	}
 	p.incoming.isNew = true
 	if !isCall {

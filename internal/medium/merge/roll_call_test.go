@@ -237,6 +237,25 @@ func TestMemberCutOffWhileItRejoinsIsOverdue(t *testing.T) {
 	})
 }
 
+// The route from before a quick reboot vanishes when the adjacency forms again, at about the time of the join.
+func TestMemberCutOffAfterAQuickRebootIsOverdue(t *testing.T) {
+	eachPair(t, func(p *pair) {
+		p.b.flags = medium.JoinGate
+		p.b.flood(medium.RollCall{Number: 1})
+		p.run(time.Second + p.upTo(20*time.Second))
+		if p.random.IntN(2) == 0 {
+			p.b.flags = 0
+			p.b.flood(medium.RollCall{Number: 2})
+			p.run(time.Second + p.upTo(5*time.Second))
+		}
+		p.a.hear(reaches(router))
+		p.run(p.upTo(3 * time.Second))
+		p.switchOffB()
+		p.run(time.Second)
+		p.wantStage(medium.Overdue)
+	})
+}
+
 func TestMemberThatCannotCallIsNotOverdue(t *testing.T) {
 	for _, flags := range []medium.NodeFlags{medium.CutOff, medium.WithoutOSPF, medium.NodeLeaving, medium.Detached} {
 		t.Run(fmt.Sprint(flags), func(t *testing.T) {

@@ -66,16 +66,6 @@ var knownFaults = []knownFault{
 			Features{Preferred: true},
 			"link-down !web; wait 1s; rack-uplink-down @web; wait 3.5s; repair link-down; wait 20s"),
 	},
-	{
-		// The holder yields to the preferred server, which drops its start for that of the third one.
-		name:  "a failback ends on a third server if a split ends while a preferred server that is held off starts",
-		rules: []Rule{Interrupted},
-		text:  "after a failback",
-		cause: failsBackFromSplit,
-		shown: written(
-			Features{Voters: ThreeServers, Routed: true, Preferred: true},
-			"filter-pings @web; wait 12s; repair filter-pings; wait 26s; block-peers @web; wait 1.1s; repair block-peers; wait 26s"),
-	},
 }
 
 func retestsGateway(j *judge, _ *observed) bool {
@@ -85,11 +75,6 @@ func retestsGateway(j *judge, _ *observed) bool {
 			return s.is("rack-uplink-down", "gateway-down") && s.spans(link.repairedAt)
 		})
 	})
-}
-
-func failsBackFromSplit(j *judge, o *observed) bool {
-	hasJustEnded := func(s *step) bool { return s.is("block-peers") && s.lastedUntil(o.handover.at.Add(-reconnectTime)) }
-	return o.handover != nil && j.anyStep(hasJustEnded) && j.mayHaveFailed(o, j.site.servers[0])
 }
 
 func senderWasPoweredOff(j *judge, o *observed) bool {

@@ -60,6 +60,9 @@ var doubts = map[string]Schedule{
 	"a preferred node without its gateway gets no service at the end of a partition": written(
 		Features{Routed: true, Redundant: true, Preferred: true},
 		"partial-partition @web; wait 100ms; dead-port @web; wait 20s; repair partial-partition; wait 20s"),
+	"a holder keeps its service if a split ends while a preferred node that is held off starts": written(
+		Features{Voters: ThreeServers, Routed: true, Preferred: true},
+		"filter-pings @web; wait 12s; repair filter-pings; wait 26s; block-peers @web; wait 1.1s; repair block-peers; wait 26s"),
 }
 
 func TestWrittenDoubts(t *testing.T) { playWritten(t, doubts) }

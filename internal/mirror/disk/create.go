@@ -2,6 +2,7 @@ package disk
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -12,26 +13,34 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"srr/internal/base/clock"
 	"srr/internal/mirror"
 )
 
-// A claim can outlast Close for a moment: the kernel drops the reference of an AIO request only after it has reported the
-// completion, and a child process has all files until it executes its program.
-const (
-	claimAttempts = 30
-	claimPause    = 10 * time.Millisecond
-)
+// claimLingers is how long a claim can outlast Close: the kernel drops the reference of an AIO request only after it has
+// reported the completion, and a child process has all files until it executes its program.
+const claimLingers = 300 * time.Millisecond
+
+// WhenReleased repeats an operation while it fails with mirror.FaultInUse, for about the limit.
+func WhenReleased(ctx context.Context, limit time.Duration, operation func() error) error {
+	ctx, cancel := clock.WithTimeout(ctx, limit)
+	defer cancel()
+	for {
+		err := operation()
+		if mirror.CodeOf(err) != mirror.FaultInUse || !clock.Pause(ctx, 10*time.Millisecond) {
+			return err
+		}
+	}
+}
 
 // open opens a device exclusively, bypassing the page cache: below a file system, writes must not need memory that only
 // other writes can free.
 func open(path string) (f *os.File, isDevice bool, err error) {
-	for attempt := 1; ; attempt++ {
+	err = WhenReleased(context.Background(), claimLingers, func() error {
 		f, isDevice, err = openOnce(path)
-		if mirror.CodeOf(err) != mirror.FaultInUse || attempt == claimAttempts {
-			return f, isDevice, err
-		}
-		time.Sleep(claimPause)
-	}
+		return err
+	})
+	return f, isDevice, err
 }
 
 func openOnce(path string) (*os.File, bool, error) {

@@ -17,8 +17,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"srr/internal/api"
-	"srr/internal/base/clock"
-	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
 	"srr/internal/mirror/server"
 )
@@ -57,7 +55,7 @@ func (j *Job) errNoRoom(room int64) error {
 // Run returns when the copy is complete and durable, and the device is marked so.
 func (j *Job) Run(ctx context.Context) error {
 	var device *os.File
-	err := whenReleased(ctx, func() (err error) {
+	err := disk.WhenReleased(ctx, releaseTime, func() (err error) {
 		device, err = disk.BeginFill(j.Device, j.ID, j.SizeBytes, j.Overwrite)
 		return err
 	})
@@ -70,22 +68,11 @@ func (j *Job) Run(ctx context.Context) error {
 	if err := j.Source.checkUnchanged(ctx); err != nil {
 		return err
 	}
-	return whenReleased(ctx, func() error { return disk.CompleteFill(j.Device, j.ID) })
+	return disk.WhenReleased(ctx, releaseTime, func() error { return disk.CompleteFill(j.Device, j.ID) })
 }
 
 // releaseTime is how long udev may keep the loop device, or the mirror process the replica of a replaced mirror.
 const releaseTime = time.Minute
-
-func whenReleased(ctx context.Context, open func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, releaseTime)
-	defer cancel()
-	for {
-		err := open()
-		if mirror.CodeOf(err) != mirror.FaultInUse || !clock.Pause(ctx, 50*time.Millisecond) {
-			return err
-		}
-	}
-}
 
 func (j *Job) write(ctx context.Context, device *os.File) error {
 	loop, err := attachLoop(device, disk.Offset(0), j.SizeBytes)

@@ -12,7 +12,6 @@ import (
 	"os"
 	"time"
 
-	"srr/internal/base/clock"
 	"srr/internal/mirror"
 	"srr/internal/mirror/disk"
 	"srr/internal/mirror/history"
@@ -225,10 +224,11 @@ func (o *Setup) create(s *Settings, shape *mirror.Head) error {
 // convert gives a device a new history. The content of a former replica becomes its first point, which the source has not
 // confirmed: it may be of any age.
 func convert(ctx context.Context, s *Settings, dir *directory) error {
-	d, err := s.Location().Open()
-	for end := time.Now().Add(releaseTime); mirror.CodeOf(err) == mirror.FaultInUse && time.Now().Before(end) && clock.Pause(ctx, 200*time.Millisecond); {
+	var d *disk.Disk
+	err := disk.WhenReleased(ctx, releaseTime, func() (err error) {
 		d, err = s.Location().Open()
-	}
+		return err
+	})
 	if err != nil {
 		return err
 	}

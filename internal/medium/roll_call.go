@@ -16,6 +16,9 @@ const MaxCalled = 8
 // after a partition, for which FRR takes up to 10 s.
 const GuardFor = 12 * time.Second
 
+// GuardLasts is how long the holder does keep it. That outlasts the wait of a node that yields, and the withdrawal of its route.
+const GuardLasts = GuardFor + 5*time.Second
+
 // SourceRollCall is the Reach.Source of a member whose Silence is Lost.
 const SourceRollCall = "heartbeats and LSAs"
 

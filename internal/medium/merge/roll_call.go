@@ -30,8 +30,6 @@ const (
 	callEvery = time.Second
 	// overdueAfter exceeds the time in which the peer links recover after a repair of this node's own link.
 	overdueAfter = 2 * time.Second
-	// deadInterval is OSPF's usual RouterDeadInterval (RFC 2328, appendix C.3).
-	deadInterval = 40 * time.Second
 )
 
 // rollCall is this node's side of the roll call.
@@ -79,31 +77,6 @@ func (c *incomingCall) step(now time.Duration) {
 		c.since = cmp.Or(c.since, now)
 		c.isDeaf = now >= c.since+deafAfter
 	}
-}
-
-// rejoin tracks a member whose srrd is alive while OSPF has no route to it, as after a reboot. It may already have a route
-// to this node, and then takes the services over if the peer link ends. It counts as overdue until its routers decide.
-type rejoin struct {
-	mayCall      bool          // so says a node record that has arrived since its route was lost, or while it joined
-	isJoining    bool          // so says its last node record
-	convergedAt  time.Duration // until then, its route may be the one from before a reboot
-	overdueUntil time.Duration
-}
-
-func (j *rejoin) step(now time.Duration, isRouted, isLinked bool) (isOverdue bool) {
-	if j.isJoining {
-		j.convergedAt = now + medium.GuardFor
-	}
-	switch {
-	case isRouted:
-		j.mayCall = j.mayCall && now < j.convergedAt
-		j.overdueUntil = 0
-	case !isLinked:
-		j.mayCall = false
-	case j.mayCall:
-		j.overdueUntil = now + deadInterval
-	}
-	return !isLinked && now < j.overdueUntil
 }
 
 // SetRollCall sets whether this node takes part in roll calls, and the longest stall that a member may have.
@@ -186,12 +159,7 @@ func (m *Merger) noteNodeRecord(r *medium.Record) {
 	if p == nil {
 		return
 	}
-	const away = medium.CutOff | medium.WithoutOSPF | medium.NodeLeaving | medium.Detached
-	p.rejoin.mayCall = r.Node.Flags&away == 0 && m.records[r.Key()].floodedByOSPF()
-	p.rejoin.isJoining = r.Node.Flags.Has(medium.JoinGate)
-	if !p.rejoin.mayCall {
-		p.rejoin.overdueUntil = 0
-	}
+	p.rejoin.noteRecord(r.Node.Flags, m.records[r.Key()].floodedByOSPF())
 	p.incoming.isNew = true
 	if !isCall {
 		p.incoming = incomingCall{}
@@ -226,7 +194,7 @@ func (m *Merger) stepRollCall(now time.Duration, reach map[routerid.ID]medium.Re
 		stage := m.stepCall(now, id, mayCall && len(called) < medium.MaxCalled)
 		p := m.members[id]
 		p.incoming.step(now)
-		isCutWhileRejoining := p.rejoin.step(now, m.ospf.routes[id].State != medium.ReachDown, p.linked)
+		isCutWhileRejoining := p.rejoin.step(now, m.hasRouteTo(id), p.linked)
 		r := reach[id]
 		isDeaf := p.incoming.isDeaf && r.IsRouted()
 		r.LacksHeartbeats = mayCall && r.IsRouted() && !p.linked
@@ -248,11 +216,12 @@ func (m *Merger) stepRollCall(now time.Duration, reach map[routerid.ID]medium.Re
 	m.floodRollCall(now, called)
 }
 
+func (m *Merger) hasRouteTo(id routerid.ID) bool { return m.ospf.routes[id].State != medium.ReachDown }
+
 func (m *Merger) stepCall(now time.Duration, id routerid.ID, mayCall bool) medium.Silence {
 	p := m.members[id]
 	c := &p.call
-	isRouted := m.ospf.routes[id].State != medium.ReachDown
-	canReply := isRouted && m.records[medium.Key{Author: id}].floodedByOSPF() && !c.restarts
+	canReply := m.hasRouteTo(id) && m.records[medium.Key{Author: id}].floodedByOSPF() && !c.restarts
 	silentSince := m.roll.silentDaemons[id]
 	c.isNotFrozen = c.isNotFrozen && silentSince != 0
 	mayBeFrozen := p.linked && silentSince != 0 && !c.isNotFrozen && !c.inMaintenance

@@ -51,8 +51,6 @@ const (
 	lowestGuard = redistribution.LowestMetric + 1
 	// staleFor is how long before its silence a member may have missed an LSA: a retransmission, and the detection.
 	staleFor = 20 * time.Second
-	// guardLasts outlasts the wait of a node that yields, and the withdrawal of its route.
-	guardLasts = medium.GuardFor + 5*time.Second
 )
 
 // guard keeps a holder's route below the one that a silent member may announce beyond a partition. That route arrives
@@ -80,7 +78,7 @@ func (g *guard) step(now time.Duration, expected rivalry, flooded uint32) uint32
 		g.knownUntil = now + staleFor
 	}
 	if expected != (rivalry{}) {
-		g.until = now + guardLasts
+		g.until = now + medium.GuardLasts
 	}
 	// The routers would discard an LSA within MinLSArrival of the last, and get it again only after the rival's route.
 	isJustFlooded := g.flooded != 0 && flooded != g.flooded

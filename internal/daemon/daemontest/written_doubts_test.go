@@ -63,6 +63,9 @@ var doubts = map[string]Schedule{
 	"a holder keeps its service if a split ends while a preferred node that is held off starts": written(
 		Features{Voters: ThreeServers, Routed: true, Preferred: true},
 		"filter-pings @web; wait 12s; repair filter-pings; wait 26s; block-peers @web; wait 1.1s; repair block-peers; wait 26s"),
+	"a preferred node without a default route gets no service at the end of a split": written(
+		Features{Preferred: true},
+		"no-default-route @web; wait 10s; block-peers @web; wait 10s; repair block-peers; wait 20s"),
 }
 
 func TestWrittenDoubts(t *testing.T) { playWritten(t, doubts) }

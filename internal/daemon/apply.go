@@ -40,7 +40,7 @@ func (w world) Save(saves map[string]node.Saved) (durable func() bool) {
 		case <-written:
 			return true
 		default:
-			return false
+			return w.d.diskFault != ""
 		}
 	}
 }

@@ -233,12 +233,7 @@ var waitsForPrograms = []*wait{
 	},
 	{
 		citation: citation{"timers.md", "A failed service is restarted in place | after 0, 1 and 2 s"},
-		holds: func(j *judge, o *observed, _ *member) bool {
-			return j.anyStep(func(s *step) bool {
-				isFailure := s.ofService && s.concerns(o) && s.isFault() && slices.Contains(s.active, o)
-				return isFailure && time.Since(s.beganAt) < s.detection(j.site.Features)+j.restartTime(o, s.node)
-			})
-		},
+		holds:    func(j *judge, o *observed, _ *member) bool { return j.restartedWithin(o, 0) },
 	},
 	{
 		// An operator's restart of a program that cannot start any more is such a failure.
@@ -314,10 +309,19 @@ func (j *judge) probeDelay(m *member) time.Duration {
 	return 0
 }
 
+// restartedWithin reports whether a failed service is being restarted in place, or was until less than d ago.
+func (j *judge) restartedWithin(o *observed, d time.Duration) bool {
+	return j.anyStep(func(s *step) bool {
+		isFailure := s.ofService && s.concerns(o) && s.isFault() && slices.Contains(s.active, o)
+		return isFailure && time.Since(s.beganAt) < s.detection(j.site.Features)+j.restartTime(o, s.node)+d
+	})
+}
+
 // awaitsRetry reports whether a service cannot start on a server, or has failed there and may wait for its retry.
 func (j *judge) awaitsRetry(o *observed, m *member) bool {
 	vacantAt := latest(j.detectedAt(o, (*step).isFault), o.outages.of(j.site.clients[0]).began)
-	if !o.isProxy() && time.Since(vacantAt) < firstRetry && j.mayHaveFailed(o, m) {
+	isRecent := time.Since(vacantAt) < firstRetry || j.restartedWithin(o, firstRetry)
+	if !o.isProxy() && isRecent && j.mayHaveFailed(o, m) {
 		return true
 	}
 	return j.anyStep(func(s *step) bool {

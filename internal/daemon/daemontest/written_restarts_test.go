@@ -45,6 +45,12 @@ var restartSchedules = map[string]Schedule{
 	"a standby that has waited for a third server takes over after dead-after": written(
 		Features{Voters: ThreeServers, Preferred: true},
 		"power-off n3; wait 30s; upgrade n2; wait 3s; srrd-dead n1; wait 26s"),
+	"a full state disk does not delay the takeover after a quick reboot": written(
+		Features{Tolerance: 3 * time.Second},
+		"disk-full @web; wait 10s; power-off @web; wait 200ms; repair power-off; wait 20s"),
+	"the retry of a service that has failed everywhere counts from its last failure": written(
+		Features{Routed: true, Preferred: true},
+		"stop-fails @web web; pause @web; wait 10s; repair stop-fails; wait 10s; break @web web; wait 26s"),
 }
 
 func TestWrittenRestarts(t *testing.T) { playWritten(t, restartSchedules) }

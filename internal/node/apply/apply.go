@@ -23,7 +23,7 @@ import (
 // World is the host that the output is applied to. All methods except Save take a desired state and are idempotent.
 type World interface {
 	// Save persists the entries, which may be empty. It returns a function that reports whether all of them are on
-	// disk, or nil if they already are.
+	// disk or the disk has failed, or nil if they are on disk already.
 	Save(map[string]node.Saved) (durable func() bool)
 	// Wake schedules a call of Apply after at most the given delay.
 	Wake(after time.Duration)

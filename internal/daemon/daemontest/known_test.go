@@ -66,6 +66,16 @@ var knownFaults = []knownFault{
 			Features{Preferred: true},
 			"link-down !web; wait 1s; rack-uplink-down @web; wait 3.5s; repair link-down; wait 20s"),
 	},
+	{
+		// Notices are kept by name, so the failure of the old name is resolved.
+		name:  "failure is sent again if a service is renamed during its outage",
+		rules: []Rule{NeedlessPage},
+		text:  "want one failure for an outage",
+		cause: during("rename"),
+		shown: written(
+			Features{Preferred: true, Shared: true},
+			"wrong-everywhere @web web; wait 41s; rename !web web; wait 15s"),
+	},
 }
 
 func retestsGateway(j *judge, _ *observed) bool {

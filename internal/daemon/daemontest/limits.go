@@ -91,6 +91,14 @@ var (
 			return o.strict && o.isGivenUpFor("the exit of srrd") && j.anyServer(mayStart) && j.anyStep(isRestart)
 		},
 	}
+	// withheldLease: after a change, a server whose disk has just become full is starting the service.
+	withheldLease = &limit{
+		citation: citation{"monitoring.md", "A planned interruption becomes an outage when a step fails"},
+		holds: func(j *judge, o *observed) bool {
+			isNew := func(s *step) bool { return s.is("disk-full") && s.beganAt.After(o.handover.at.Add(-overhead)) }
+			return o.strict && o.isGivenUpFor("a change") && j.anyStep(isNew)
+		},
+	}
 	// missedShutdown: a server that was off cannot tell a stop of the holder's srrd from a shutdown --stop, which must
 	// not page; see TestStartAfterShutdownWithStopSendsNoFailure.
 	missedShutdown = &limit{
@@ -125,6 +133,6 @@ func (j *judge) canProbe(m *member) bool {
 
 // pageLimits suspend the rules NotCritical and NoPage.
 var pageLimits = []*limit{
-	beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, awaitedProbes, awaitedLease, missedShutdown,
-	afterReboot,
+	beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, awaitedProbes, awaitedLease, withheldLease,
+	missedShutdown, afterReboot,
 }

@@ -47,6 +47,9 @@ var reportSchedules = map[string]Schedule{
 	"a server on which a service has failed is no standby for a shutdown": written(
 		Features{Voters: WitnessHost, Routed: true, Groups: true, Tolerance: 5 * time.Second},
 		"break @web web; wait 20s; repair break; stop-srrd @web; wait 20s"),
+	"a change remains a planned interruption while the start waits for a lease": written(
+		Features{Voters: StorageWitness, Preferred: true, StopTime: true, Groups: true, Shared: true},
+		"after 1.35s disk-full @db; rename !db db; wait 35s"),
 }
 
 func TestWrittenReports(t *testing.T) { playWritten(t, reportSchedules) }

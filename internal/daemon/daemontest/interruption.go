@@ -127,9 +127,10 @@ func (j *judge) checkArrival(o *observed, at *member) {
 	if o.isGivenUpFor("a restart", "a change", "the end of its lease") && at == h.from { // A failback is still to come.
 		delete(o.spent, reasonKey{reason: failback, server: at})
 	}
-	hasRestarted := o.isGivenUpFor("a drain") && at == h.from && j.had(o, at, time.Since(h.at)+overhead, "restart")
-	if hasRestarted { // The drain is still to come.
-		delete(o.spent, reasonKey{reason: evacuation, server: at})
+	mustLeave := o.isGivenUpFor("a drain", "a better path") && at == h.from
+	hasRestarted := mustLeave && (j.had(o, at, time.Since(h.at)+overhead, "restart") || o.spent[reasonKey{changedDefinition, at}])
+	if hasRestarted { // The move is still to come.
+		delete(o.spent, reasonKey{reason: h.reason, server: at})
 	}
 	if o.isGivenUpFor("a restart") && o.outdated { // The change has not reached that server yet.
 		delete(o.spent, reasonKey{reason: changedDefinition, server: at})

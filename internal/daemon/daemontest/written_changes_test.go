@@ -56,6 +56,9 @@ var changeSchedules = map[string]Schedule{
 	"a standby takes over during a rename if the holder has lost its route": written(
 		Features{Routed: true, RoutingCheck: true, Redundant: true, Preferred: true, Shared: true},
 		"no-default-route @web; wait 200ms; rename @web web; wait 20s"),
+	"a service leaves a server that has lost its route during a rename": written(
+		Features{Voters: ThreeServers, Preferred: true, Shared: true},
+		"after 500ms no-default-route @web; rename !web web; wait 26s"),
 }
 
 func TestWrittenChanges(t *testing.T) { playWritten(t, changeSchedules) }

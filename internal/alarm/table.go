@@ -42,7 +42,7 @@ var (
 	Unreached = declare(Kind{
 		Code: "cannot-announce", Severity: Critical,
 		Advice: "srrctl doctor",
-		Means:  "Clients could not reach some service addresses on this node: bgpd or ospf6d is down, has no neighbor or filters the addresses, or the interface on their LAN is missing, has no carrier, or is connected to a switch port that forwards nothing; or `routing.check` fails. The affected services move to a node that can announce them, and run here only if there is no such node. Other services are not affected.",
+		Means:  "Clients could not reach some service addresses on this node: bgpd or ospf6d is down, has no neighbor or filters the addresses, or the interface on their LAN is missing, has no carrier, or is connected to a switch port that forwards nothing; or `routing.check` fails. The affected services move to a node that can announce them and is not drained, and run here only if there is no such node. Other services are not affected.",
 		Do:     "`srrctl doctor` prints the configuration lines to enter. If a filter was the cause, srrd retries when the configuration of that routing daemon changes.",
 	})
 	Gateway = declare(Kind{

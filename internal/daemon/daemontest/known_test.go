@@ -76,6 +76,23 @@ var knownFaults = []knownFault{
 			Features{Preferred: true, Shared: true},
 			"wrong-everywhere @web web; wait 41s; rename !web web; wait 15s"),
 	},
+	{
+		// A drained server is not better off, so the doubt changes no rank. Only the alarm shows it, which is flooded later.
+		name:  "a drained server reports the lost route of the other one late",
+		rules: []Rule{Green},
+		cause: awaitsFloodedDoubt,
+		shown: written(
+			Features{Voters: WitnessHost},
+			"no-default-route !db; wait 3.7s; drain @web; wait 10s"),
+	},
+}
+
+func awaitsFloodedDoubt(j *judge, _ *observed) bool {
+	const floodedAfter = 2 * time.Second
+	isNew := func(s *step) bool {
+		return s.is("no-default-route") && time.Since(s.beganAt) < s.detection(j.site.Features)+floodedAfter+2*overhead
+	}
+	return j.anyStep(isNew) && j.anyServer(func(m *member) bool { return j.hasFault(m, "drain", "drain-for-reboot") })
 }
 
 func retestsGateway(j *judge, _ *observed) bool {
@@ -126,7 +143,9 @@ func senderRestartedBeforeReturn(j *judge, o *observed) bool {
 		})
 	}
 	afterOutage := slices.ContainsFunc(o.downtimes.all, func(down span) bool { return isRestartedAt(down.ended) })
-	afterFalseAlarm := j.anyStep(func(s *step) bool { return s.is("filter-pings", "false-alarm") && isRestartedAt(s.repairedAt) })
+	afterFalseAlarm := j.anyStep(func(s *step) bool {
+		return s.is("filter-pings", "false-alarm", "partial-partition") && isRestartedAt(s.repairedAt)
+	})
 	return afterOutage || afterFalseAlarm
 }
 

@@ -125,6 +125,16 @@ var waitsForNodes = []*wait{
 		lingers:  reconnectTime,
 	},
 	{
+		// That rule of the ranking comes before "can announce its addresses".
+		citation: citation{"placement.md", "not drained, nor in maintenance | Is neither drained nor in maintenance mode"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			lacksOnlySession := func(holder *member) bool {
+				return j.hasFault(holder, "session-down") && o.runsOn(holder.Host) && o.worksOn(holder.Host)
+			}
+			return j.hasFault(m, "drain", "drain-for-reboot") && j.anyOther(m, lacksOnlySession)
+		},
+	},
+	{
 		citation: citation{"addresses.md", "A doubt never refuses a command or outweighs a failing check"},
 		holds: func(j *judge, o *observed, m *member) bool {
 			return j.anyOther(m, func(holder *member) bool {

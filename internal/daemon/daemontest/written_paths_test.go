@@ -62,6 +62,9 @@ var pathSchedules = map[string]Schedule{
 	"a lost routing session is detected only once a standby probes": written(
 		Features{Voters: StorageWitness, Routed: true, Redundant: true, ShortLease: true},
 		"session-down !web; wait 1.2s; power-off @web; wait 26s; repair power-off; wait 26s"),
+	"a drained server takes nothing from one that has lost its session": written(
+		Features{Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true},
+		"drain !web; wait 10s; session-down @web; wait 20s"),
 }
 
 func TestWrittenPaths(t *testing.T) { playWritten(t, pathSchedules) }

@@ -85,6 +85,38 @@ var knownFaults = []knownFault{
 			Features{Voters: WitnessHost},
 			"no-default-route !db; wait 3.7s; drain @web; wait 10s"),
 	},
+	{
+		// The other server has sent the failure of the service, and has not resolved it.
+		name:  "a returning server sends degraded for its own failure of a service that is down",
+		rules: []Rule{NoPage},
+		text:  "want failure as its last notice",
+		cause: returnsToFailedService,
+		shown: written(
+			Features{Groups: true, Shared: true, Tolerance: 3 * time.Second},
+			"bad-edit @web web; wait 12s; power-off !web; wait 100s; repair power-off; wait 35s"),
+	},
+	{
+		name:  "a slow change sends failure if the service had failed on the standbys",
+		rules: []Rule{NeedlessPage},
+		text:  "want no failure for a change",
+		cause: hadFailedOnStandby,
+		shown: written(
+			Features{Voters: ThreeServers, ShortLease: true, Shared: true},
+			"wrong-everywhere !db db; wait 26s; power-off @web; wait 26s; repair power-off; wait 26s; repair wrong-everywhere; "+
+				"wait 26s; after 2.7s slow @db db; edit !db db; wait 26s"),
+	},
+}
+
+func hadFailedOnStandby(j *judge, o *observed) bool {
+	return o.handover != nil && j.anyOther(o.handover.from, func(m *member) bool { return j.mayHaveFailed(o, m) })
+}
+
+func returnsToFailedService(j *judge, o *observed) bool {
+	began := o.outages.of(j.site.observableClient()).began
+	wasReported := slices.ContainsFunc(o.failures, func(p page) bool { return p.sentAt.After(began) })
+	return wasReported && j.anyStep(func(s *step) bool {
+		return s.is("power-off") && !s.isOutstanding() && s.beganAt.After(began) && j.mayHaveFailed(o, s.node)
+	})
 }
 
 func awaitsFloodedDoubt(j *judge, _ *observed) bool {
@@ -162,7 +194,8 @@ func restartedBeforeFailure(j *judge, o *observed) bool {
 			owesFailure := span{began: s.beganAt, ended: s.beganAt.Add(s.detection(j.site.Features) + noticeTime)}
 			return owesFailure.contains(down.began)
 		})
-		return isNew && isPrompt && j.hearsNoPeer(m)
+		hasPeer := j.anyOther(m, func(other *member) bool { return j.hears(m, other, noticeTime) })
+		return isNew && isPrompt && !hasPeer
 	})
 }
 

@@ -172,7 +172,8 @@ var reasons = []*reason{
 		name:     "a move",
 		citation: citation{"placement.md", "Was named in `srrctl move`"},
 		holds: func(j *judge, o *observed, m *member) bool {
-			return j.anyOther(m, func(target *member) bool { return j.had(o, target, overhead, "move") })
+			lasts := overhead + j.site.drainTime(o.service) // An unmove does not cancel a move that has begun.
+			return j.anyOther(m, func(target *member) bool { return j.had(o, target, lasts, "move") })
 		},
 		isPlanned: true,
 	},

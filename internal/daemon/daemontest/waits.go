@@ -100,12 +100,11 @@ var waitsForNodes = []*wait{
 	{
 		citation: citation{"timers.md", "1 min; the takeover follows 2 s later"},
 		holds: func(j *judge, o *observed, m *member) bool {
-			return !o.strict && j.anyOther(m, func(other *member) bool {
-				unseen := j.contact(m, other).unseen
-				hasMissedEnd := unseen.last.Add(joinTime).After(j.hosts[other].silent.began)
-				hasJoinedSince := j.hosts[other].silent.holds && !unseen.holds && j.hosts[m].down.heldWithin(detachFor+joinTime)
-				return (j.isSilentHolder(o, m, other) || hasJoinedSince) && hasMissedEnd && unseen.heldWithin(detachFor)
-			})
+			mayRankFirst := func(other *member) bool { // It is back before the service has failed over.
+				hasRebooted := j.anyStep(func(s *step) bool { return j.isUnnoticedReboot(s) && s.hits(other) })
+				return hasRebooted && j.awaitsDetached(o, other)
+			}
+			return j.awaitsDetached(o, m) || j.anyOther(m, mayRankFirst)
 		},
 		lingers: joinTime,
 	},
@@ -113,9 +112,8 @@ var waitsForNodes = []*wait{
 		citation: citation{"timers.md", "rebooted within *T* are taken over | 6 s after its new srrd has probed them"},
 		holds: func(j *judge, _ *observed, _ *member) bool {
 			return j.anyStep(func(s *step) bool {
-				isUnnoticed := s.repairedAt.Sub(s.beganAt) <= hostLoss(j.site.Features)
-				hasRebooted := s.is("reboot", "power-off") && !s.isOutstanding() && s.lastedWithin(j.site.SettleTime())
-				return hasRebooted && isUnnoticed && j.hosts[s.node].silent.heldWithin(j.probeDelay(s.node)+rebootHold)
+				hasRebooted := j.isUnnoticedReboot(s) && s.lastedWithin(j.site.SettleTime())
+				return hasRebooted && j.hosts[s.node].silent.heldWithin(j.probeDelay(s.node)+rebootHold)
 			})
 		},
 	},
@@ -258,7 +256,8 @@ var waitsForPrograms = []*wait{
 	{
 		citation: citation{"placement.md", "If the check fails and no other node can run the service, it keeps running"},
 		holds: func(j *judge, o *observed, m *member) bool {
-			return j.failures(o, m) > maxRestarts && o.runsOn(m.Host) && !o.worksOn(m.Host)
+			isIll := func(holder *member) bool { return o.runsOn(holder.Host) && !o.worksOn(holder.Host) }
+			return j.failures(o, m) > maxRestarts && isIll(m) || j.mayHaveFailed(o, m) && j.anyOther(m, isIll)
 		},
 	},
 	{
@@ -317,6 +316,21 @@ func (j *judge) probeDelay(m *member) time.Duration {
 		return time.Second
 	}
 	return 0
+}
+
+// isUnnoticedReboot reports whether a step has rebooted a host so quickly that the others have not lost it.
+func (j *judge) isUnnoticedReboot(s *step) bool {
+	return s.is("reboot", "power-off") && !s.isOutstanding() && s.repairedAt.Sub(s.beganAt) <= hostLoss(j.site.Features)
+}
+
+// awaitsDetached reports whether a server has missed the end of another one's srrd, which may therefore be detached.
+func (j *judge) awaitsDetached(o *observed, m *member) bool {
+	return !o.strict && j.anyOther(m, func(other *member) bool {
+		unseen := j.contact(m, other).unseen
+		hasMissedEnd := unseen.last.Add(joinTime).After(j.hosts[other].silent.began)
+		hasJoinedSince := j.hosts[other].silent.holds && !unseen.holds && j.hosts[m].down.heldWithin(detachFor+joinTime)
+		return (j.isSilentHolder(o, m, other) || hasJoinedSince) && hasMissedEnd && unseen.heldWithin(detachFor)
+	})
 }
 
 // restartedWithin reports whether a failed service is being restarted in place, or was until less than d ago.

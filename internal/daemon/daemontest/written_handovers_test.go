@@ -77,6 +77,9 @@ var handovers = map[string]Schedule{
 	"a move and its cancellation each take a stop and a start": written(
 		Features{Voters: ThreeServers, Routed: true, Preferred: true},
 		"move n2 db; wait 10s; repair move; wait 400ms; move n3 db; wait 300ms; repair move; wait 10s"),
+	"an unmove cancels no move that drains its connections": written(
+		Features{Overlap: true},
+		"move !web web; wait 600ms; repair move; wait 12s"),
 }
 
 func TestWrittenHandovers(t *testing.T) { playWritten(t, handovers) }

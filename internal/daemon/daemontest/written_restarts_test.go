@@ -51,6 +51,12 @@ var restartSchedules = map[string]Schedule{
 	"the retry of a service that has failed everywhere counts from its last failure": written(
 		Features{Routed: true, Preferred: true},
 		"stop-fails @web web; pause @web; wait 10s; repair stop-fails; wait 10s; break @web web; wait 26s"),
+	"a preferred server that has rebooted within the tolerance waits for a stopped srrd": written(
+		Features{Voters: ThreeServers, Preferred: true, Groups: true, Tolerance: 5 * time.Second},
+		"stop-srrd n2; wait 20s; reboot n1; wait 80s"),
+	"a server on which the service has failed is not retried while the other one keeps it": written(
+		Features{Preferred: true},
+		"wrong n1 web; wait 30s; repair wrong; wait 10s; wrong n2 web; wait 120s"),
 }
 
 func TestWrittenRestarts(t *testing.T) { playWritten(t, restartSchedules) }

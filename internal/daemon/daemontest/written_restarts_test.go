@@ -57,6 +57,9 @@ var restartSchedules = map[string]Schedule{
 	"a server on which the service has failed is not retried while the other one keeps it": written(
 		Features{Preferred: true},
 		"wrong n1 web; wait 30s; repair wrong; wait 10s; wrong n2 web; wait 120s"),
+	"an earlier upgrade of a silent server does not prolong the join after a stall": written(
+		Features{Voters: ThreeServers},
+		"upgrade n3; wait 26s; srrd-dead n3; wait 26s; stall-all n1; wait 26s"),
 }
 
 func TestWrittenRestarts(t *testing.T) { playWritten(t, restartSchedules) }

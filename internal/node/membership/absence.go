@@ -304,6 +304,10 @@ func (v *View) remember(p *Node, r *medium.Record) {
 	m.Exited = isExiting && m.DeadAfter == 0
 	if v.local[m.Service] != nil {
 		v.keepMember(m)
+		if incarnation := r.Version.Incarnation; incarnation > p.expectOf {
+			p.expectOf = incarnation
+			p.expect = 0 // that of a detached predecessor is longer
+		}
 		p.expect = max(p.expect, m.DeadAfter)
 	} else if _, kept := v.members[key]; kept && m.forever() {
 		v.keepMember(m)

@@ -109,7 +109,8 @@ func (j *judge) showsOnlyInAttempt(s *step, o *observed) bool {
 	case "session-down":
 		return !j.site.RoutingCheck
 	case "no-default-route", "dead-port", "rack-uplink-down", "gateway-down":
-		return j.hasOnlyDoubt(s.node) && s.node != h.from && h.reason != failback
+		hasNoWitness := j.site.NoGateway && j.contact(h.from, s.node).unheard.heldWithin(time.Since(h.at)+reconnectTime)
+		return s.node != h.from && (hasNoWitness || j.hasOnlyDoubt(s.node) && h.reason != failback)
 	case "false-alarm":
 		return s.node != h.from
 	case "disk-full": // The voters grant a test lease before a move.

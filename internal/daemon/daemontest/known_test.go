@@ -105,6 +105,41 @@ var knownFaults = []knownFault{
 			"wrong-everywhere !db db; wait 26s; power-off @web; wait 26s; repair power-off; wait 26s; repair wrong-everywhere; "+
 				"wait 26s; after 2.7s slow @db db; edit !db db; wait 26s"),
 	},
+	{
+		// The retry ends the alarm, and the server is then held off until `srrctl clear`.
+		name:  "no alarm says why a service does not fail back to a server that retried it while it was cut off",
+		rules: []Rule{NoFailback},
+		cause: failedWhileCutOff,
+		shown: written(
+			Features{Voters: ThreeServers, ManagementGateway: true, Preferred: true},
+			"stop-fails @db db; link-down @db; wait 26s; recover; wait 30s"),
+	},
+	{
+		// It is taken for a program that the operator has stopped.
+		name:  "a program that dies just before maintenance mode is only a warning",
+		rules: []Rule{NotCritical, NoPage},
+		cause: diedBeforeMaintenance,
+		shown: written(
+			Features{Voters: WitnessHost, Preferred: true},
+			"preflight-fails n2 web; wait 300ms; move n2 web; wait 26s; repair move; wait 26s; "+
+				"break n1 web; wait 100ms; maintenance n1; wait 26s"),
+	},
+}
+
+func diedBeforeMaintenance(j *judge, o *observed) bool {
+	return j.anyStep(func(s *step) bool {
+		return s.is("maintenance") && s.isOutstanding() && o.ran.of(s.node).last.After(s.beganAt.Add(-2*overhead))
+	})
+}
+
+func failedWhileCutOff(j *judge, o *observed) bool {
+	preferred := j.site.servers[0]
+	return j.anyStep(func(stop *step) bool {
+		return stop.is("stop-fails") && stop.concerns(o) && stop.hits(preferred) && j.anyStep(func(cut *step) bool {
+			overlaps := stop.lastedUntil(cut.beganAt) && cut.lastedUntil(stop.beganAt)
+			return cut.is("link-down", "dead-port") && cut.hits(preferred) && overlaps
+		})
+	})
 }
 
 func hadFailedOnStandby(j *judge, o *observed) bool {

@@ -142,12 +142,26 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 			at = latest(at, repaired.repairedAt.Add(pathRepair))
 		}
 	}
+	for _, split := range j.steps {
+		if split.is("partial-partition") && split.lastedUntil(s.beganAt) && s.lastedUntil(split.beganAt) {
+			at = latest(at, j.probesCountAfter(split))
+		}
+	}
 	for _, start := range o.programs {
 		if start.Host == s.node.Host && s.lastedUntil(start.At) {
 			at = latest(at, start.At.Add(j.stopAndStart(o, start.At)))
 		}
 	}
 	return latest(at, j.probedSince(s.node))
+}
+
+// probesCountAfter is when a partition no longer hides the probes' results. The last success of a standby counts until that
+// is missed, and the only standby probes again after the repair.
+func (j *judge) probesCountAfter(split *step) time.Time {
+	if len(j.site.servers) == 2 {
+		return split.repairedAt
+	}
+	return split.beganAt.Add(hostLoss(j.site.Features))
 }
 
 // probedSince is when the first of the standbys that are up must have begun to probe; zero if none is up.

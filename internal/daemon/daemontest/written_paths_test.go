@@ -65,6 +65,12 @@ var pathSchedules = map[string]Schedule{
 	"a drained server takes nothing from one that has lost its session": written(
 		Features{Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true},
 		"drain !web; wait 10s; session-down @web; wait 20s"),
+	"a trial move waits until a standby with an earlier success is missed": written(
+		Features{Voters: ThreeServers, Routed: true, Groups: true, Tolerance: 5 * time.Second},
+		"wait 150ms; session-down @web; wait 200ms; partial-partition @web; wait 41s"),
+	"a dead port on a LAN without a gateway shows only when a partition has ended": written(
+		Features{Redundant: true, NoGateway: true, Preferred: true},
+		"partial-partition n2; wait 26s; dead-port n1; wait 26s; repair partial-partition; wait 10s"),
 }
 
 func TestWrittenPaths(t *testing.T) { playWritten(t, pathSchedules) }

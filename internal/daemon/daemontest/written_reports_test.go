@@ -50,6 +50,9 @@ var reportSchedules = map[string]Schedule{
 	"a change remains a planned interruption while the start waits for a lease": written(
 		Features{Voters: StorageWitness, Preferred: true, StopTime: true, Groups: true, Shared: true},
 		"after 1.35s disk-full @db; rename !db db; wait 35s"),
+	"a standby probes a holder only once a partition has ended": written(
+		Features{Voters: WitnessHost, Routed: true, StopTime: true},
+		"partial-partition @db; wait 26s; session-down @db; wait 26s; repair partial-partition; wait 26s"),
 }
 
 func TestWrittenReports(t *testing.T) { playWritten(t, reportSchedules) }

@@ -72,7 +72,7 @@ func parseRollCall(v []byte) (c RollCall, err error) {
 // sides can be the larger one, as on a tie, or the smaller one.
 type Side uint8
 
-// The sides.
+// The sides. The state file has their numbers.
 const (
 	NoPartition Side = iota
 	SmallerSide

@@ -10,13 +10,14 @@ import (
 	"srr/internal/node"
 )
 
-// rollCall sets how a host regards those that it does not see: as called, as lost by a roll call, as frozen, or as
-// lost by the routers (over). It could divert the given services.
+// rollCall sets how a host regards those that it does not see: as called, as lost by a roll call, as frozen, as lost
+// while they rejoined, or as lost by the routers (over). It could divert the given services.
 func (h *host) rollCall(stage string, services []string) {
 	h.unseen = map[string]medium.Reach{
-		"called": {State: medium.ReachUp, Silence: medium.Called},
-		"lost":   {State: medium.ReachDown, Silence: medium.Lost},
-		"frozen": {State: medium.ReachDown, Silence: medium.Lost, FrozenSince: h.w.time().Boot},
+		"called":    {State: medium.ReachUp, Silence: medium.Called},
+		"lost":      {State: medium.ReachDown, Silence: medium.Lost},
+		"rejoining": {State: medium.ReachDown, Silence: medium.Overdue},
+		"frozen":    {State: medium.ReachDown, Silence: medium.Lost, FrozenSince: h.w.time().Boot},
 	}[stage]
 	divertible := node.Divertible{}
 	for _, name := range services {
@@ -40,7 +41,7 @@ func (h *host) setRouters(count string) {
 // addRouters adds the routers of the sites to which a host has routes.
 func (w *world) addRouters(h *host, reach map[routerid.ID]medium.Reach) {
 	for _, o := range w.hosts {
-		if w.part[o.name] != w.part[h.name] && !h.unseen.IsRouted() {
+		if w.part[o.name] != w.part[h.name] && h.unseen.Silence == medium.NotCalled {
 			continue
 		}
 		for k := range o.routers {

@@ -46,6 +46,9 @@ type Saved struct {
 
 	// key "confirmed/NAME/ROUTER-ID"
 	Confirmed medium.Confirmation `json:"confirmed,omitzero"`
+
+	// key "partition/ROUTER-ID"; Node is beyond it
+	Side medium.Side `json:"side,omitempty"`
 }
 
 // SavedNode is the persistent state of the node itself.
@@ -91,6 +94,8 @@ func unitKey(u service.Unit) string {
 func memberKey(name string, id routerid.ID) string { return "member/" + name + "/" + id.String() }
 
 func confirmedKey(name string, id routerid.ID) string { return "confirmed/" + name + "/" + id.String() }
+
+func partitionKey(id routerid.ID) string { return "partition/" + id.String() }
 
 // store holds the persistent state, by key.
 type store struct {
@@ -192,6 +197,15 @@ func (n *Node) saveUnit(u *unit) {
 		Unit: u.Key, Claim: u.claim, HighestClaim: u.highestClaim, Intent: u.intent, Spent: u.spent, Uneven: u.uneven,
 		Node: u.fencing.last.node, Boot: u.fencing.last.boot,
 	})
+}
+
+// saveSide lets the next srrd keep the metrics and claims of a partition, whose beginning it has not seen.
+func (n *Node) saveSide(id routerid.ID) {
+	if side := n.peers.SideTowards(id); side != medium.NoPartition {
+		n.store.save(partitionKey(id), Saved{Node: id, Side: side})
+	} else {
+		n.store.forget(partitionKey(id))
+	}
 }
 
 func savedMember(m membership.Member) Saved {

@@ -105,8 +105,11 @@ func (w *world) command(line string) {
 		w.hosts[f[1]].step(node.Voters{Wait: f[2] == "yes"})
 	case "wipe": // wipe HOST: it loses its saved state
 		clear(w.hosts[f[1]].saved)
-	case "roll-call": // roll-call HOST called|lost|over SERVICE…
+	case "roll-call": // roll-call HOST called|lost|frozen|rejoining|over SERVICE…
 		w.hosts[f[1]].rollCall(f[2], f[3:])
+	case "side": // side HOST: of a partition
+		sides := [...]string{medium.NoPartition: "none", medium.SmallerSide: "smaller", medium.LargerSide: "larger"}
+		fmt.Fprintf(w.out, "side of %s: %s\n", f[1], sides[w.hosts[f[1]].core.Side()])
 	case "heartbeats": // heartbeats HOST missing|back
 		w.hosts[f[1]].lacksHeartbeats = f[2] == "missing"
 		w.levels(w.hosts[f[1]])

@@ -440,7 +440,7 @@ func (w *world) levels(h *host) {
 		for _, name := range w.names {
 			if o := w.hosts[name]; o.id != h.id && w.sees(h, o) {
 				routers[o.id] = up
-			} else if o.id != h.id && h.unseen.IsRouted() {
+			} else if o.id != h.id && h.unseen.Silence != medium.NotCalled {
 				routers[o.id] = h.unseen
 			}
 		}

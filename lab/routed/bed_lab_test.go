@@ -26,6 +26,8 @@ const (
 	helloWithin = 11 * time.Second
 	// viewWithin covers a retransmitted LSA, and the second in which srrd notices a changed route.
 	viewWithin = 12 * time.Second
+	// metricRecovery is when a lowered metric has returned to 1000, unless a partition still needs it.
+	metricRecovery = 70 * time.Second
 	// branch is the server behind the second router.
 	branch = "n3"
 )

@@ -40,6 +40,7 @@ var steps = []step{
 	{"a standby is cut off behind its router", func(b *bed) { b.cutBranch(b.cut) }},
 	{"the link to a standby's router flaps", (*bed).flapBranch},
 	{"a standby is cut off while it rejoins", (*bed).cutRejoiningBranch},
+	{"srrd restarts during a partition", (*bed).restartInPartition},
 	{"a standby is cut off one way behind its router", func(b *bed) { b.cutBranch(b.cutOneWay) }},
 	{"the link to a standby's router flaps one way", (*bed).flapBranchInbound},
 	{"a standby is cut off one way", func(b *bed) { b.movesNothing(b.cutOneWay(b.anyStandby())) }},
@@ -202,6 +203,27 @@ func (b *bed) cutRejoiningBranch() {
 	repair := b.cut("r2")
 	passUpdates()
 	b.pause(b.faultLength())
+	b.wantHolderPreferred()
+	if b.random.IntN(2) == 0 {
+		b.pause(metricRecovery)
+		b.wantHolderPreferred()
+	}
+	repair()
+	b.keptServing(b.holder, began)
+}
+
+// restartInPartition requires that a new srrd keeps the metric and the claim that belong to its side.
+func (b *bed) restartInPartition() {
+	if b.holder == branch {
+		b.moveTo("n1")
+	}
+	began := time.Now()
+	repair := b.cut("r2")
+	b.awaitDeadInterval(branch)
+	b.pause(viewWithin)
+	b.kill(b.holder, "srrd")
+	b.kill(branch, "srrd")
+	b.pause(metricRecovery)
 	b.wantHolderPreferred()
 	repair()
 	b.keptServing(b.holder, began)

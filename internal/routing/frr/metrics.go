@@ -179,6 +179,9 @@ func (a *Announcer) adoptMetric(others *RemoteState, addr netip.Addr, now time.D
 	}
 	an := &announcement{set: metric, sure: true}
 	an.claim = ClaimMetric{below: redistribution.BaseMetric - metric, rival: now}
+	if others.Side == medium.LargerSide { // A further step would end a tie with the other side.
+		an.guard = guard{metric: metric, until: now + medium.GuardLasts}
+	}
 	a.metrics.byAddr[addr] = an
 	return an
 }

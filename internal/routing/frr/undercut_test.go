@@ -244,3 +244,14 @@ func TestStandbyForgetsItsMetric(t *testing.T) {
 		t.Errorf("metric %d on the standby, want the base", got)
 	}
 }
+
+func TestRestartInAPartitionKeepsTheMetric(t *testing.T) {
+	a := New(Options{RouterID: 1}, Config{})
+	w := routing.Want{Addr: silentAddr, Announce: true, Newest: true}
+	others := &RemoteState{Routes: map[netip.Addr][]HostRoute{silentAddr: {{Router: 1, Metric: 998}}}, Side: medium.LargerSide}
+	for now := time.Second; now < 2*rivalMemory; now += time.Second {
+		if _, got := a.wantedMetric(w, others, now); got != 998 {
+			t.Fatalf("metric %d after %v, want 998: the other side may tie with it", got, now)
+		}
+	}
+}

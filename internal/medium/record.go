@@ -103,6 +103,9 @@ const CurrentLevel = LevelOfLANOverlap
 // LevelOfLANOverlap is the Level from which a node accepts overlap for a virtual IP.
 const LevelOfLANOverlap = 4
 
+// LevelOfRecalls is the Level from which a drained node ranks above those that clients do not reach.
+const LevelOfRecalls = 4
+
 // LevelOfStandIns is the Level from which a node sends the notifications of one that cannot deliver them.
 const LevelOfStandIns = 4
 

@@ -15,6 +15,7 @@ type Facts struct {
 	Known     bool // its node record is there, of the same incarnation as Members
 	Duplicate bool // two nodes use this router ID
 	Flags     medium.NodeFlags
+	Level     uint8 // of its node record
 	// Members are its current records of the unit's services; nil: none.
 	Members []*medium.Instance
 	// Unknown is set if the node may hold a member whose state is unknown.
@@ -36,7 +37,7 @@ type Unit struct {
 
 // Evaluate derives a candidate from a node's facts.
 func Evaluate(u *Unit, f *Facts) Candidate {
-	c := Candidate{Node: f.Node, SameConfig: true, Drained: f.Flags.Has(medium.Drained), Bar: f.bar(u)}
+	c := Candidate{Node: f.Node, Level: f.Level, SameConfig: true, Drained: f.Flags.Has(medium.Drained), Bar: f.bar(u)}
 	for _, m := range f.Members {
 		c.Hold = max(c.Hold, holdOf(m))
 		c.Claim = max(c.Claim, m.Claim)
@@ -52,6 +53,7 @@ func Evaluate(u *Unit, f *Facts) Candidate {
 			}
 		}
 	}
+	c.Disconnected = c.Unreached && f.isDisconnected()
 	if f.Unknown {
 		c.Hold = HoldsUnit
 	}

@@ -127,7 +127,7 @@ func ObstaclesOf(c *Candidate, f *Facts, holder *Candidate) Obstacles {
 		o = o&^Barred | StandsBack
 	}
 	o |= ReachedLess.If(c.isReachedLess(holder))
-	o |= Disconnected.If(c.Unreached && f.isDisconnected())
+	o |= Disconnected.If(c.Disconnected)
 	o |= FailsPreflight.If(slices.ContainsFunc(f.Members, failsPreflight))
 	o |= AwaitsPreflight.If(slices.ContainsFunc(f.Members, awaitsPreflight))
 	o |= NotDurable.If(f.Flags.Has(medium.NotDurable))

@@ -6,26 +6,30 @@ import (
 	"slices"
 
 	"srr/internal/base/routerid"
+	"srr/internal/medium"
 )
 
 // Candidate is one node's ranking data for one unit.
 type Candidate struct {
-	Node       routerid.ID
-	Bar        Bar  // why it may not run the unit; NoBar if it may
-	Pinned     bool // started there and in maintenance, so it must not be displaced
-	HeldOff    bool
-	Unreached  bool // clients would not reach one of its addresses there
-	Unhealthy  bool // with Unreached: the cause is a check that is down
-	HasFault   bool // with Unreached: the cause is more than a doubt about the gateway
-	Faults     int  // with Unreached: see medium.Instance.Faults
-	Drained    bool
-	Maintained bool // in maintenance, and not holding a working unit
-	MoveTarget bool // of a move that is in force
-	SameConfig bool // as the reference, see Reference
-	Colocated  bool // its preference is lowered, because it runs a service that the unit avoids
-	Preference int
-	Hold       Hold
-	Claim      uint64 // newest of the unit on this node
+	Node         routerid.ID
+	Bar          Bar  // why it may not run the unit; NoBar if it may
+	Pinned       bool // started there and in maintenance, so it must not be displaced
+	HeldOff      bool
+	Unreached    bool // clients would not reach one of its addresses there
+	Unhealthy    bool // with Unreached: the cause is a check that is down
+	HasFault     bool // with Unreached: the cause is more than a doubt about the gateway
+	Faults       int  // with Unreached: see medium.Instance.Faults
+	Disconnected bool // with Unreached: that holds for all addresses, and is no guess
+	Drained      bool
+	IsRecalled   bool  // although it is drained, since clients reach no other node; set by Rank
+	Level        uint8 // see medium.Node.Level
+	Maintained   bool  // in maintenance, and not holding a working unit
+	MoveTarget   bool  // of a move that is in force
+	SameConfig   bool  // as the reference, see Reference
+	Colocated    bool  // its preference is lowered, because it runs a service that the unit avoids
+	Preference   int
+	Hold         Hold
+	Claim        uint64 // newest of the unit on this node
 }
 
 // Eligible reports whether the node may run the unit at all.
@@ -158,7 +162,27 @@ func (c *Candidate) idleInMaintenance() bool { return c.Maintained && c.Hold != 
 func (c *Candidate) notHeldOff() bool { return c.Hold == HoldsUnit || !c.HeldOff }
 
 // stays reports whether neither drain nor maintenance makes the node yield.
-func (c *Candidate) stays() bool { return !c.Drained && !c.Maintained }
+func (c *Candidate) stays() bool { return (!c.Drained || c.IsRecalled) && !c.Maintained }
+
+// recallDrained lets the drained nodes that clients reach rank like the others, if all of those are disconnected.
+func recallDrained(cs []Candidate) {
+	isNeeded := false
+	for i := range cs {
+		switch c := &cs[i]; {
+		case !c.Eligible():
+		case c.Level < medium.LevelOfRecalls: // All nodes must agree with its ranking.
+			return
+		case c.Drained || c.Maintained || !c.notHeldOff():
+		case !c.Disconnected:
+			return
+		default:
+			isNeeded = true
+		}
+	}
+	for i := range cs {
+		cs[i].IsRecalled = isNeeded && cs[i].Drained && !cs[i].Unreached
+	}
+}
 
 // Rank sorts the candidates, best first. It is total: router IDs differ.
 func Rank(cs []Candidate) {
@@ -168,6 +192,7 @@ func Rank(cs []Candidate) {
 			cs[i].Faults = 0
 		}
 	}
+	recallDrained(cs)
 	// Insertion sort: there are few candidates, and they are mostly in order.
 	for i := range cs {
 		k := i

@@ -73,6 +73,32 @@ func TestMaintenanceIsBehindHeldOff(t *testing.T) {
 	}
 }
 
+func TestDrainedNodeRelievesDisconnectedOnes(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(holder, drained, third *Candidate)
+		want   routerid.ID
+	}{
+		"no other node is reached":       {func(_, _, _ *Candidate) {}, 2},
+		"the third node is eligible":     {func(_, _, third *Candidate) { third.Bar = NoBar }, 3},
+		"the holder may be reached":      {func(holder, _, _ *Candidate) { holder.Disconnected = false }, 1},
+		"the drained node has a doubt":   {func(_, drained, _ *Candidate) { drained.Unreached = true }, 1},
+		"it is in maintenance mode, too": {func(_, drained, _ *Candidate) { drained.Maintained = true }, 1},
+		"the holder has an old version":  {func(holder, _, _ *Candidate) { holder.Level-- }, 1},
+		"the drained node has one":       {func(_, drained, _ *Candidate) { drained.Level-- }, 1},
+		"the ineligible node has one":    {func(_, _, third *Candidate) { third.Level-- }, 2},
+	} {
+		cs := []Candidate{
+			{Node: 1, Level: medium.LevelOfRecalls, Hold: HoldsUnit, Unreached: true, Disconnected: true},
+			{Node: 2, Level: medium.LevelOfRecalls, Drained: true},
+			{Node: 3, Level: medium.LevelOfRecalls, Bar: BarUnreachable},
+		}
+		c.change(&cs[0], &cs[1], &cs[2])
+		if Rank(cs); cs[0].Node != c.want {
+			t.Errorf("%s: node %d ranks first, want %d", name, cs[0].Node, c.want)
+		}
+	}
+}
+
 // TestRankIsTotalAndStable (S15): whatever the order of the facts, the choice
 // is the same, and Compare is transitive.
 func TestRankIsTotalAndStable(t *testing.T) {
@@ -83,8 +109,9 @@ func TestRankIsTotalAndStable(t *testing.T) {
 			cs[i] = Candidate{
 				Node: routerid.ID(i + 1), Bar: Bar(r.IntN(2)), HeldOff: r.IntN(2) == 0, Drained: r.IntN(4) == 0, Maintained: r.IntN(4) == 0,
 				MoveTarget: r.IntN(4) == 0, SameConfig: r.IntN(4) != 0, Preference: r.IntN(3),
-				Hold: Hold(r.IntN(3)), Claim: uint64(r.IntN(3)),
+				Hold: Hold(r.IntN(3)), Claim: uint64(r.IntN(3)), Level: medium.CurrentLevel, Unreached: r.IntN(2) == 0,
 			}
+			cs[i].Disconnected = cs[i].Unreached && r.IntN(4) != 0
 		}
 		a, b := slices.Clone(cs), slices.Clone(cs)
 		r.Shuffle(len(b), func(i, j int) { b[i], b[j] = b[j], b[i] })

@@ -80,6 +80,7 @@ const (
 	StopUnverified     Reason = "the stop could not be verified"
 	VerifiedLater      Reason = "nothing is left of it any more"
 	ConfirmedStopped   Reason = "an operator confirmed that it does not run"
+	StopRelayed        Reason = "another node relays a confirmation that it does not run"
 	SilenceOver        Reason = "a node that watched it all the time says that it does not run any more"
 	FailureExpired     Reason = "the failure timed out"
 	LastResort         Reason = "it failed on every node; where it failed first, it is tried again"

@@ -109,8 +109,7 @@ func (j *judge) showsOnlyInAttempt(s *step, o *observed) bool {
 	case "session-down":
 		return !j.site.RoutingCheck
 	case "no-default-route", "dead-port", "rack-uplink-down", "gateway-down":
-		hasNoWitness := j.site.NoGateway && j.contact(h.from, s.node).unheard.heldWithin(time.Since(h.at)+reconnectTime)
-		return s.node != h.from && (hasNoWitness || j.hasOnlyDoubt(s.node) && h.reason != failback)
+		return s.node != h.from && j.hasOnlyDoubt(s.node) && h.reason != failback
 	case "false-alarm":
 		return s.node != h.from
 	case "disk-full": // The voters grant a test lease before a move.

@@ -99,14 +99,8 @@ var waitsForNodes = []*wait{
 	},
 	{
 		citation: citation{"timers.md", "1 min; the takeover follows 2 s later"},
-		holds: func(j *judge, o *observed, m *member) bool {
-			mayRankFirst := func(other *member) bool { // It is back before the service has failed over.
-				hasRebooted := j.anyStep(func(s *step) bool { return j.isUnnoticedReboot(s) && s.hits(other) })
-				return hasRebooted && j.awaitsDetached(o, other)
-			}
-			return j.awaitsDetached(o, m) || j.anyOther(m, mayRankFirst)
-		},
-		lingers: joinTime,
+		holds:    (*judge).awaitsDetached,
+		lingers:  joinTime,
 	},
 	{
 		citation: citation{"timers.md", "rebooted within *T* are taken over | 6 s after its new srrd has probed them"},
@@ -121,16 +115,6 @@ var waitsForNodes = []*wait{
 		citation: citation{"addresses.md", "on connected routes falls silent, and the service is not strict"},
 		holds:    func(j *judge, o *observed, _ *member) bool { return j.getsNoTrial(o) },
 		lingers:  reconnectTime,
-	},
-	{
-		// That rule of the ranking comes before "can announce its addresses".
-		citation: citation{"placement.md", "not drained, nor in maintenance | Is neither drained nor in maintenance mode"},
-		holds: func(j *judge, o *observed, m *member) bool {
-			lacksOnlySession := func(holder *member) bool {
-				return j.hasFault(holder, "session-down") && o.runsOn(holder.Host) && o.worksOn(holder.Host)
-			}
-			return j.hasFault(m, "drain", "drain-for-reboot") && j.anyOther(m, lacksOnlySession)
-		},
 	},
 	{
 		citation: citation{"addresses.md", "A doubt never refuses a command or outweighs a failing check"},

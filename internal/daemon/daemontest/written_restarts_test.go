@@ -51,7 +51,7 @@ var restartSchedules = map[string]Schedule{
 	"the retry of a service that has failed everywhere counts from its last failure": written(
 		Features{Routed: true, Preferred: true},
 		"stop-fails @web web; pause @web; wait 10s; repair stop-fails; wait 10s; break @web web; wait 26s"),
-	"a preferred server that has rebooted within the tolerance waits for a stopped srrd": written(
+	"a preferred server that has rebooted within the tolerance does not wait for a stopped srrd": written(
 		Features{Voters: ThreeServers, Preferred: true, Groups: true, Tolerance: 5 * time.Second},
 		"stop-srrd n2; wait 20s; reboot n1; wait 80s"),
 	"a server on which the service has failed is not retried while the other one keeps it": written(

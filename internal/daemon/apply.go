@@ -30,7 +30,7 @@ func (d *Daemon) apply() (exit bool) {
 // world implements apply.World, which defines the order of these calls.
 type world struct{ d *Daemon }
 
-func (w world) Save(saves map[string]node.Saved) (durable func() bool) {
+func (w world) Save(saves map[string]node.Saved) (isSettled func() bool) {
 	if len(saves) == 0 {
 		return nil
 	}

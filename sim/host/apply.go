@@ -43,7 +43,7 @@ func (d *daemon) effect() {
 type world struct{ d *daemon }
 
 // Save implements apply.World.
-func (w world) Save(saves map[string]node.Saved) (durable func() bool) {
+func (w world) Save(saves map[string]node.Saved) (isSettled func() bool) {
 	w.d.report()
 	if len(saves) == 0 {
 		return nil

@@ -64,6 +64,8 @@ func (s *step) lastedWithin(d time.Duration) bool { return s.lastedUntil(time.No
 
 func (s *step) spans(t time.Time) bool { return s.beganAt.Before(t) && s.lastedUntil(t) }
 
+func (s *step) overlaps(o *step) bool { return s.lastedUntil(o.beganAt) && o.lastedUntil(s.beganAt) }
+
 func (s *step) hits(m *member) bool {
 	if s.onAllServers {
 		return m != s.site.witness

@@ -128,7 +128,9 @@ var knownFaults = []knownFault{
 
 func diedBeforeMaintenance(j *judge, o *observed) bool {
 	return j.anyStep(func(s *step) bool {
-		return s.is("maintenance") && s.isOutstanding() && o.ran.of(s.node).last.After(s.beganAt.Add(-2*overhead))
+		ran := o.ran.of(s.node)
+		hasDied := !o.hasProgramOn(s.node) && ran.last.After(s.beganAt.Add(-2*overhead))
+		return s.is("maintenance") && s.isOutstanding() && hasDied
 	})
 }
 
@@ -136,8 +138,7 @@ func failedWhileCutOff(j *judge, o *observed) bool {
 	preferred := j.site.servers[0]
 	return j.anyStep(func(stop *step) bool {
 		return stop.is("stop-fails") && stop.concerns(o) && stop.hits(preferred) && j.anyStep(func(cut *step) bool {
-			overlaps := stop.lastedUntil(cut.beganAt) && cut.lastedUntil(stop.beganAt)
-			return cut.is("link-down", "dead-port") && cut.hits(preferred) && overlaps
+			return cut.is("link-down", "dead-port") && cut.hits(preferred) && cut.overlaps(stop)
 		})
 	})
 }

@@ -143,7 +143,7 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 		}
 	}
 	for _, split := range j.steps {
-		if split.is("partial-partition") && split.lastedUntil(s.beganAt) && s.lastedUntil(split.beganAt) {
+		if split.is("partial-partition") && split.overlaps(s) {
 			at = latest(at, j.probesCountAfter(split))
 		}
 	}

@@ -241,7 +241,8 @@ var waitsForPrograms = []*wait{
 		citation: citation{"placement.md", "If the check fails and no other node can run the service, it keeps running"},
 		holds: func(j *judge, o *observed, m *member) bool {
 			isIll := func(holder *member) bool { return o.runsOn(holder.Host) && !o.worksOn(holder.Host) }
-			return j.failures(o, m) > maxRestarts && isIll(m) || j.mayHaveFailed(o, m) && j.anyOther(m, isIll)
+			hasFailedHere := j.failures(o, m) > 0 && j.mayHaveFailed(o, m) // A failed trial move does not count.
+			return j.failures(o, m) > maxRestarts && isIll(m) || hasFailedHere && j.anyOther(m, isIll)
 		},
 	},
 	{

@@ -24,7 +24,7 @@ import (
 type World interface {
 	// Save persists the entries, which may be empty. It returns a function that reports whether all of them are on
 	// disk or the disk has failed, or nil if they are on disk already.
-	Save(map[string]node.Saved) (durable func() bool)
+	Save(map[string]node.Saved) (isSettled func() bool)
 	// Wake schedules a call of Apply after at most the given delay.
 	Wake(after time.Duration)
 	// Route applies the desired routes, passes the results to the core, and reports whether they changed. If again is
@@ -60,9 +60,9 @@ type Applier struct {
 	called uint64 // Output.Called of the applied calls
 	calls  map[string]node.Call
 
-	durable func() bool        // reports whether the last save is on disk; nil if none is pending
-	records awaited            // delays the first records of an incarnation
-	starts  map[uint64]awaited // delays start calls, by call ID
+	isSettled func() bool        // reports whether the last save has succeeded or failed; nil if none is pending
+	records   awaited            // delays the first records of an incarnation
+	starts    map[uint64]awaited // delays start calls, by call ID
 }
 
 // New returns an Applier for a world to which nothing has been applied yet.
@@ -77,8 +77,8 @@ func (a *Applier) RouteAgain() { a.again = true }
 // and the remaining steps are skipped.
 func (a *Applier) Apply(now time.Duration) (o node.Output, ok bool) {
 	for range rounds {
-		if durable := a.world.Save(a.core.TakeSaves()); durable != nil {
-			a.durable = durable
+		if isSettled := a.world.Save(a.core.TakeSaves()); isSettled != nil {
+			a.isSettled = isSettled
 		}
 		o = a.core.Output()
 		if o.Version == a.version && !a.again && !a.Due(now) {

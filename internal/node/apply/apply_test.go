@@ -202,7 +202,7 @@ func TestForgottenStart(t *testing.T) {
 		j.turn(t, a)
 	}
 	j.hangs = true
-	a.durable = func() bool { return !j.hangs }
+	a.isSettled = func() bool { return !j.hangs }
 	a.Apply(j.now)
 	if len(a.starts) != 1 {
 		t.Fatalf("%d starts wait", len(a.starts))

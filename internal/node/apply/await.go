@@ -16,18 +16,18 @@ const (
 // awaited is a wait for a disk write, with a timeout. Other work continues meanwhile. The zero value waits for
 // nothing.
 type awaited struct {
-	durable func() bool
-	until   time.Duration
+	isSettled func() bool
+	until     time.Duration
 }
 
 // over reports whether the write has completed or timed out.
 func (w awaited) over(now time.Duration) bool {
-	return w.durable == nil || now >= w.until || w.durable()
+	return w.isSettled == nil || now >= w.until || w.isSettled()
 }
 
 // await begins a wait for all earlier saves.
 func (a *Applier) await(limit, now time.Duration) awaited {
-	w := awaited{a.durable, now + limit}
+	w := awaited{a.isSettled, now + limit}
 	if w.over(now) {
 		return awaited{}
 	}
@@ -60,7 +60,7 @@ func isWanted(id uint64, calls map[string]node.Call) bool {
 
 // Due reports whether a disk wait has ended, so that Apply has work to do.
 func (a *Applier) Due(now time.Duration) bool {
-	due := a.records.durable != nil && a.records.over(now)
+	due := a.records.isSettled != nil && a.records.over(now)
 	for _, w := range a.starts {
 		due = due || w.over(now)
 	}

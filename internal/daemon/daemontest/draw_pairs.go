@@ -14,7 +14,7 @@ const (
 )
 
 // delicate are the verbs whose effect, or whose repair, takes several steps on several nodes.
-var delicate = named("edit", "rename", "edit-exclusion", "reboot", "power-off", "dead-port", "block-peers", "partial-partition")
+var delicate = named("edit", "rename", "edit-exclusion", "drain", "reboot", "power-off", "dead-port", "block-peers", "partial-partition")
 
 // companions are the verbs that accompany them.
 var companions = slices.Concat(hostFaults, networkFaults, harmlessEvents, storageFaults, programFaults, commands)

@@ -85,6 +85,8 @@ The successor applies these before it claims, so they also protect a holder of a
 	                     4 s after a change of the path               or for a fault that both nodes have
 	failbackDelayed      failback-delay                               a second interruption soon after a failover
 	lanUnconfirmed       a few seconds of responses on each LAN       a failback to a port that forwards nothing yet
+	recallUnsettled      10 s of a fault on all undrained nodes;      a move to a drained node and back for a
+	                     1 min after its repair                       link that flaps
 	notPrechecked        a passed check, at most 1 s old              a move to a program that has died meanwhile
 	leaseNotReturned     the release of this node's ending lease      a reset by the watchdog after a verified stop
 	votersHaveConfirmed  a poll of the voters, at most 50 ms old      a stop of a strict unit that gets no new lease

@@ -88,6 +88,7 @@ func (n *Node) remember(u *unit) {
 	n.noteHolder(u)
 	n.noteLANs(u)
 	n.noteAhead(u)
+	n.noteRecall(u)
 	n.notePeerLinkFailure(u)
 }
 

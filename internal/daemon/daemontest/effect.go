@@ -51,6 +51,9 @@ func (j *judge) isUnhindered(o *observed) bool {
 	if o.strict || o.outdated {
 		recovery = max(recovery, leaseExpiry(j.site.Features)+joinTime)
 	}
+	if o.holder != nil && j.mayBeRecalled(o.holder, pathRepair+recallOutlasts) {
+		return false
+	}
 	for _, h := range j.hosts {
 		if h.down.heldWithin(recovery) {
 			return false

@@ -29,6 +29,8 @@ const (
 
 	pathTestInterval  = time.Second
 	gatewaySilence    = 3 * time.Second
+	recallAfter       = 10 * time.Second
+	recallOutlasts    = time.Minute
 	pathRepair        = 5 * time.Second
 	slowestRenewal    = time.Second
 	probeInterval     = 3 * time.Second

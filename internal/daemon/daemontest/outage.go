@@ -67,13 +67,25 @@ func (j *judge) checkOutage(o *observed) {
 			able := o.able.of(pathKey{server: m, client: c})
 			able.note(hasPath && !mayWait)
 			if outage := o.outages.of(c); outage.holds && able.holds {
-				j.demandResponse(o, outage.began, able.began, m.name+" could serve "+c.host.Name)
+				ableAt := able.began
+				if j.mayBeRecalled(m, time.Since(outage.began)) {
+					ableAt = latest(ableAt, outage.began, j.detectedAt(o, (*step).isFault)).Add(recallAfter)
+				}
+				j.demandResponse(o, outage.began, ableAt, m.name+" could serve "+c.host.Name)
 			}
 		}
 	}
 	if h := o.handover; h != nil && j.isAsPlanned(o) {
 		j.demandResponse(o, h.at, h.at, h.from.name+" has given it up for "+h.reason.name)
 	}
+}
+
+// mayBeRecalled reports whether a server is drained, and another one that runs srrd has lacked a path within some time.
+func (j *judge) mayBeRecalled(m *member, within time.Duration) bool {
+	lackedPath := func(other *member) bool {
+		return j.isUp(other) && j.hosts[other].noPath.of(j.site.clients[0]).heldWithin(within)
+	}
+	return j.hasFault(m, "drain", "drain-for-reboot") && j.anyOther(m, lackedPath)
 }
 
 // demandResponse allows an outage a stop and a start, from when it was detected and a server was able to end it.

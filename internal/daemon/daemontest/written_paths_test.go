@@ -64,16 +64,16 @@ var pathSchedules = map[string]Schedule{
 		"session-down !web; wait 1.2s; power-off @web; wait 26s; repair power-off; wait 26s"),
 	"a drained server relieves one that has lost its session": written(
 		Features{Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true},
-		"drain !web; wait 10s; session-down @web; wait 20s; repair session-down; wait 30s"),
+		"drain !web; wait 10s; session-down @web; wait 30s; repair session-down; wait 80s"),
 	"a drained server relieves one that has lost its link": written(
 		Features{Voters: WitnessHost, ManagementGateway: true, ManagementPeers: true, Groups: true},
-		"drain !web; wait 10s; link-down @web; wait 30s; repair link-down; wait 30s"),
+		"drain !web; wait 10s; link-down @web; wait 30s; repair link-down; wait 80s"),
 	"a drained server relieves one with a dead port": written(
 		Features{Voters: WitnessHost, Redundant: true},
-		"drain !web; wait 10s; dead-port @web; wait 30s; repair dead-port; wait 30s"),
+		"drain !web; wait 10s; dead-port @web; wait 30s; repair dead-port; wait 80s"),
 	"a drained server relieves one that has lost its default route": written(
 		Features{Voters: WitnessHost, Routed: true, Redundant: true},
-		"drain !web; wait 10s; no-default-route @web; wait 30s; repair no-default-route; wait 30s"),
+		"drain !web; wait 10s; no-default-route @web; wait 30s; repair no-default-route; wait 80s"),
 	"a trial move waits until a standby with an earlier success is missed": written(
 		Features{Voters: ThreeServers, Routed: true, Groups: true, Tolerance: 5 * time.Second},
 		"wait 150ms; session-down @web; wait 200ms; partial-partition @web; wait 41s"),

@@ -140,6 +140,7 @@ func (v *View) compareCoverage(p *Node, was coverage) {
 	if p.coverage() == was {
 		return
 	}
+	v.touchIfExited(p)
 	for _, author := range v.all {
 		hasAbsences := author == p && p.tally.gone > 0
 		if !hasAbsences && author.tally.reports == 0 {

@@ -84,6 +84,17 @@ func (v *View) touchNode(p *Node) {
 			v.touchService(name)
 		}
 	}
+	v.touchIfExited(p)
+}
+
+// touchIfExited touches all units, since Released also concerns the services of which an exit has left nothing.
+func (v *View) touchIfExited(p *Node) {
+	if p.exitedAt == 0 {
+		return
+	}
+	for _, u := range v.units {
+		v.touch(u)
+	}
 }
 
 // touchService touches every unit that lists a service. There are several if the nodes group it differently.

@@ -43,8 +43,8 @@ func (n *Node) handlePeerEvent(e *membership.Event) {
 		n.event(Event{Kind: EventIntent, Subject: e.Service, Reason: e.Reason, Detail: "on " + e.Node.String()})
 	case membership.Unconfirmed:
 		n.confirmChanged(e)
-	case membership.SideChanged:
-		n.saveSide(e.Node)
+	case membership.PartitionChanged:
+		n.savePartition(e.Node)
 	case membership.MemberChanged:
 		if m, kept := n.peers.Member(e.Node, e.Service); kept {
 			n.store.save(memberKey(e.Service, e.Node), savedMember(m))

@@ -48,13 +48,20 @@ type Saved struct {
 	Confirmed medium.Confirmation `json:"confirmed,omitzero"`
 
 	// key "partition/ROUTER-ID"; Node is beyond it
-	Side medium.Side `json:"side,omitempty"`
+	Partition SavedPartition `json:"partition,omitzero"`
 }
 
 // SavedNode is the persistent state of the node itself.
 type SavedNode struct {
 	Incarnation uint64           `json:"incarnation,omitempty"`
 	Flags       medium.NodeFlags `json:"flags,omitempty"` // drained, maintenance
+}
+
+// SavedPartition is the persistent form of a membership.Partition.
+type SavedPartition struct {
+	Side     medium.Side `json:"side"`
+	Routers  int         `json:"routers"`
+	Networks int         `json:"networks"`
 }
 
 // SavedRequests are the operators' requests for an instance.
@@ -199,10 +206,10 @@ func (n *Node) saveUnit(u *unit) {
 	})
 }
 
-// saveSide lets the next srrd keep the metrics and claims of a partition, whose beginning it has not seen.
-func (n *Node) saveSide(id routerid.ID) {
-	if side := n.peers.SideTowards(id); side != medium.NoPartition {
-		n.store.save(partitionKey(id), Saved{Node: id, Side: side})
+// savePartition lets the next srrd keep the metrics and claims of a partition, whose beginning it has not seen.
+func (n *Node) savePartition(id routerid.ID) {
+	if verdict := n.peers.Partition(id); verdict.Side != medium.NoPartition {
+		n.store.save(partitionKey(id), Saved{Node: id, Partition: SavedPartition(verdict)})
 	} else {
 		n.store.forget(partitionKey(id))
 	}

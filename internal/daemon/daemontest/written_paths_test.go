@@ -68,6 +68,9 @@ var pathSchedules = map[string]Schedule{
 	"a drained server relieves one that has lost its link": written(
 		Features{Voters: WitnessHost, ManagementGateway: true, ManagementPeers: true, Groups: true},
 		"drain !web; wait 10s; link-down @web; wait 30s; repair link-down; wait 80s"),
+	"an address that has moved during a short loss of the common uplink is announced again": written(
+		Features{Redundant: true, Preferred: true, Tolerance: 5 * time.Second},
+		"rack-uplink-down @web; wait 100ms; drain @web; wait 8.1s; repair rack-uplink-down; wait 20s"),
 	"a drained server relieves one with a dead port": written(
 		Features{Voters: WitnessHost, Redundant: true},
 		"drain !web; wait 10s; dead-port @web; wait 30s; repair dead-port; wait 80s"),

@@ -43,6 +43,9 @@ const (
 // just come up forwards nothing for seconds.
 var repeats = [...]time.Duration{20 * time.Millisecond, 200 * time.Millisecond, time.Second, time.Second, 3 * time.Second, 10 * time.Second, 20 * time.Second}
 
+// newFor is about the sum of these pauses.
+const newFor = 35 * time.Second
+
 // phase is the state of a claim.
 //
 // A reply to a probe does not prove that a host has the address: a switch with ARP suppression (RFC 9161) or an access
@@ -102,6 +105,7 @@ type claim struct {
 	coAnnounced bool          // a standby announces it on another part of the LAN
 	handsOver   bool          // see routing.Want.Successor
 	untested    bool          // it was found free while the link had no carrier
+	isUnheard   bool          // its first announcements may not have reached the gateway
 }
 
 // never is later than everything.
@@ -200,6 +204,18 @@ func (c *claim) again(now time.Duration) {
 	if c.phase == announced && c.sent > 0 {
 		c.sent, c.next = 0, max(now, c.began+defendInterval)
 	}
+}
+
+// noteDoubt repeats the announcements of a new address when the gateway responds again, and reports whether it has. The
+// next regular one may be far away, and a short loss of the uplink causes no other repetition.
+func (c *claim) noteDoubt(now time.Duration, isDoubted bool) (repeats bool) {
+	repeats = c.isUnheard && !isDoubted
+	isNew := c.phase == announced && now < c.takenAt+newFor
+	c.isUnheard = isDoubted && (c.isUnheard || isNew)
+	if repeats {
+		c.again(now + defendAfter)
+	}
+	return repeats
 }
 
 // replied: a host, or a switch in its name, has replied that it has the address.

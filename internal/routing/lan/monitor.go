@@ -138,6 +138,9 @@ func (a *Announcer) judge(w routing.Want, s *routing.State) {
 	s.Link.Name = name
 	if c := a.claims[w.Addr]; c != nil {
 		s.Link.Contended = c.contended(a.now())
+		if c.noteDoubt(a.now(), s.Link.Doubted) {
+			a.wakeUp()
+		}
 	}
 }
 

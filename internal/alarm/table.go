@@ -525,9 +525,9 @@ var (
 	})
 	Reboot = declare(Kind{
 		Code: "reboot", Severity: Notice,
-		Advice: "reboot that host, or end its turn with srrctl undrain",
+		Advice: "repeat srrctl drain --for-reboot, and reboot that host if it succeeds; or end its turn with srrctl undrain",
 		Means:  "`srrctl drain --for-reboot` was run on this node, for itself or for a witness, and that host has not rebooted since. Other hosts may have to wait for it.",
-		Do:     "Reboot the host, or run `srrctl undrain` with its name on this node.",
+		Do:     "Repeat the command, since a service may have returned, and reboot the host if it succeeds. To cancel, run `srrctl undrain` with its name on this node.",
 	})
 	MirrorHung = declare(Kind{
 		Code: "mirror-hung", Severity: Warning,

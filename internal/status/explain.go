@@ -181,6 +181,7 @@ func facts(c *node.RankedCandidate) []string {
 	add(c.Unreached && !c.Unhealthy, "cannot announce its addresses")
 	add(c.Colocated, "runs an avoided service")
 	add(c.Drained, "drained")
+	add(c.IsRecalled, "needed, since clients reach no other node")
 	add(c.Pinned || c.Maintained, "in maintenance")
 	add(c.MoveTarget, "target of a move")
 	add(!c.SameConfig, "another configuration")
@@ -238,7 +239,7 @@ func changes(s *api.Snapshot, e *node.Explanation) (out []string) {
 			out = append(out, "to see why its check is down, on "+title+": srrctl status")
 		case c.Unreached:
 			out = append(out, "to see why its addresses cannot be announced, on "+title+": srrctl doctor")
-		case c.Drained:
+		case c.Drained && !c.IsRecalled:
 			out = append(out, "on "+title+": srrctl undrain")
 		case c.Pinned || c.Maintained:
 			out = append(out, "on "+title+": srrctl maintenance off")

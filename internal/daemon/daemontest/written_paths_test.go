@@ -71,6 +71,9 @@ var pathSchedules = map[string]Schedule{
 	"an address that has moved during a short loss of the common uplink is announced again": written(
 		Features{Redundant: true, Preferred: true, Tolerance: 5 * time.Second},
 		"rack-uplink-down @web; wait 100ms; drain @web; wait 8.1s; repair rack-uplink-down; wait 20s"),
+	"a standby that boots without its default route causes no trial move": written(
+		Features{Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true},
+		"no-default-route !web; wait 20s; reboot !web; wait 30s"),
 	"a drained server relieves one with a dead port": written(
 		Features{Voters: WitnessHost, Redundant: true},
 		"drain !web; wait 10s; dead-port @web; wait 30s; repair dead-port; wait 80s"),

@@ -132,6 +132,9 @@ func (n *Network) stepProbes(now time.Duration) {
 		if n.mayHaveLostProbes(r.service) {
 			r.failed = medium.Probes{}
 		}
+		if r.up != (medium.Probes{}) {
+			n.responses.noteRoute(n.paths.gateways[n.paths.hostOrigin()].Test)
+		}
 		t.record(r)
 	}
 	for _, name := range t.due(now, n.isOutside) {
@@ -148,12 +151,14 @@ func (n *Network) stepProbes(now time.Duration) {
 	n.responses.saveIfDue(now)
 }
 
-// mayHaveLostProbes reports whether this node's own link or default route has a fault that does not count yet.
+// mayHaveLostProbes reports whether this node's own link or default route has a fault that does not count yet, or
+// that is older than this srrd.
 func (n *Network) mayHaveLostProbes(name string) bool {
 	s := n.host.Config().Service(name)
-	isRoutePending := n.paths.gateways[n.paths.hostOrigin()].Test == medium.GatewayPending
+	test := n.paths.gateways[n.paths.hostOrigin()].Test
+	mayLackRoute := test == medium.GatewayPending || test == medium.GatewayMissing && n.responses.saved.HadDefaultRoute
 	needsRoute := s != nil && isRouted(s)
-	return needsRoute && isRoutePending || n.gateway.Load().Lossy()
+	return needsRoute && mayLackRoute || n.gateway.Load().Lossy()
 }
 
 // isOutside is false while this node owns the addresses, as in a trial, and would answer its own probes.

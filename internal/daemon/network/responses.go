@@ -37,6 +37,8 @@ type savedResponses struct {
 	// Standbys has the hash of the check that has succeeded at each target, or anyCheck.
 	Standbys  map[netip.AddrPort]uint32 `json:"standbys"`
 	Witnesses map[netip.AddrPort]bool   `json:"witnesses"`
+	// HadDefaultRoute is set if this host had one when its probes last succeeded.
+	HadDefaultRoute bool `json:"had_default_route,omitempty"`
 }
 
 // anyCheck marks a ping, and a port that has fallen silent. Otherwise an edited check has to succeed before its failures
@@ -54,7 +56,7 @@ func openResponses(dir, cluster string, log *slog.Logger) *responses {
 	}
 	isUsable := err == nil && r.saved.Cluster == cluster && r.saved.Standbys != nil && r.saved.Witnesses != nil
 	if !isUsable {
-		r.saved = savedResponses{cluster, map[netip.AddrPort]uint32{}, map[netip.AddrPort]bool{}}
+		r.saved = savedResponses{Cluster: cluster, Standbys: map[netip.AddrPort]uint32{}, Witnesses: map[netip.AddrPort]bool{}}
 	}
 	return r
 }
@@ -92,6 +94,14 @@ func (r *responses) note(t *targets, results *medium.ProbeResults) {
 func (r *responses) set(target netip.AddrPort, check uint32) {
 	if was, isKnown := r.saved.Standbys[target]; !isKnown || was != check {
 		r.saved.Standbys[target] = check
+		r.unsaved = true
+	}
+}
+
+// noteRoute remembers the result of the host's gateway test at a successful probe.
+func (r *responses) noteRoute(test medium.GatewayTest) {
+	if test.IsSettled() && test.HasRoute() != r.saved.HadDefaultRoute {
+		r.saved.HadDefaultRoute = test.HasRoute()
 		r.unsaved = true
 	}
 }

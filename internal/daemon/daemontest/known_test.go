@@ -115,6 +115,16 @@ var knownFaults = []knownFault{
 			"stop-fails @db db; link-down @db; wait 26s; recover; wait 30s"),
 	},
 	{
+		// The hold-off counts as soon as the holder has stopped for the change.
+		name:  "a change moves a service whose holder is held off",
+		rules: []Rule{Interrupted},
+		text:  "after a change, want",
+		cause: hadFailedOnHolder,
+		shown: written(
+			Features{Preferred: true, Shared: true},
+			"power-off n2; wait 10s; break n1 web; wait 26s; repair break; wait 60s; repair power-off; wait 30s; rename n2 web; wait 15s"),
+	},
+	{
 		// It is taken for a program that the operator has stopped.
 		name:  "a program that dies just before maintenance mode is only a warning",
 		rules: []Rule{NotCritical, NoPage},
@@ -142,6 +152,8 @@ func failedWhileCutOff(j *judge, o *observed) bool {
 		})
 	})
 }
+
+func hadFailedOnHolder(j *judge, o *observed) bool { return j.mayHaveFailed(o, o.handover.from) }
 
 func hadFailedOnStandby(j *judge, o *observed) bool {
 	return o.handover != nil && j.anyOther(o.handover.from, func(m *member) bool { return j.mayHaveFailed(o, m) })

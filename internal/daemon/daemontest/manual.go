@@ -34,6 +34,7 @@ const (
 	pathRepair        = 5 * time.Second
 	slowestRenewal    = time.Second
 	probeInterval     = 3 * time.Second
+	pingTimeout       = 900 * time.Millisecond
 	probeFailure      = 8 * time.Second
 	preflightInterval = 30 * time.Second
 

@@ -141,8 +141,17 @@ var reasons = []*reason{
 		name:     "a trial move",
 		citation: citation{"addresses.md", "The service moves to a standby, and returns if it is silent there, too"},
 		holds: func(j *judge, o *observed, m *member) bool {
-			isSilent := j.had(o, m, reconnectTime, "filter-pings") || j.hosts[m].noPath.of(j.site.clients[0]).hasCounted(0)
+			isFiltered := j.had(o, m, probeInterval+pingTimeout, "filter-pings")
+			isSilent := isFiltered || j.hosts[m].noPath.of(j.site.clients[0]).hasCounted(0)
 			return j.site.Routed && !o.strict && isSilent
+		},
+	},
+	{
+		name:     "a takeover during a stall",
+		citation: citation{"timers.md", "Another node took it over. | The stalled node stops it."},
+		holds: func(j *judge, o *observed, m *member) bool {
+			hasTakenOver := func(other *member) bool { return other.Host.Announces(o.address) }
+			return j.had(o, m, reconnectTime, "pause") && !m.Host.Announces(o.address) && j.anyOther(m, hasTakenOver)
 		},
 	},
 	{

@@ -125,6 +125,16 @@ var knownFaults = []knownFault{
 			"power-off n2; wait 10s; break n1 web; wait 26s; repair break; wait 60s; repair power-off; wait 30s; rename n2 web; wait 15s"),
 	},
 	{
+		// The target has started it, so the move counts as done. The node that has the address keeps it.
+		name:  "a move in a partition ends although its target cannot announce the address",
+		rules: []Rule{NoEffect},
+		text:  "want it on its target",
+		cause: movedInPartition,
+		shown: written(
+			Features{Proxy: true},
+			"partial-partition n2; wait 26s; move !proxy proxy; wait 26s; repair partial-partition; wait 26s"),
+	},
+	{
 		// It is taken for a program that the operator has stopped.
 		name:  "a program that dies just before maintenance mode is only a warning",
 		rules: []Rule{NotCritical, NoPage},
@@ -150,6 +160,13 @@ func failedWhileCutOff(j *judge, o *observed) bool {
 		return stop.is("stop-fails") && stop.concerns(o) && stop.hits(preferred) && j.anyStep(func(cut *step) bool {
 			return cut.is("link-down", "dead-port") && cut.hits(preferred) && cut.overlaps(stop)
 		})
+	})
+}
+
+func movedInPartition(j *judge, o *observed) bool {
+	return !j.site.Routed && j.anyStep(func(move *step) bool {
+		isApart := func(s *step) bool { return s.is("partial-partition", "block-peers") && s.spans(move.beganAt) }
+		return move.is("move") && move.concerns(o) && move.isOutstanding() && j.anyStep(isApart)
 	})
 }
 

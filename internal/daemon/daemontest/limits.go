@@ -77,10 +77,14 @@ var (
 			})
 		},
 	}
-	// awaitedLease: after an ordered exit, a standby is starting the service, and waits for a voter that has restarted.
+	// awaitedLease: after an ordered exit or a change, a server is starting the service, and waits for a voter that has
+	// restarted or cannot write. The voters are asked before the stop, so only a new disk fault counts.
 	awaitedLease = &limit{
 		citation: citation{"monitoring.md", "A planned interruption becomes an outage when a step fails"},
 		holds: func(j *judge, o *observed) bool {
+			isNewDiskFault := func(s *step) bool {
+				return s.is("disk-full", "disk-hang") && s.beganAt.After(o.handover.at.Add(-handOverTime-2*overhead))
+			}
 			isRestart := func(s *step) bool {
 				isRecent := s.lastedWithin(leaseExpiry(j.site.Features) + slowestRenewal)
 				return isRecent && s.is("kill", "kill-all", "kill-under-load", "upgrade", "reboot")
@@ -88,15 +92,9 @@ var (
 			mayStart := func(m *member) bool {
 				return m != o.handover.from && j.isUp(m) && !j.hosts[m].noQuorum.holds && !j.mayHaveFailed(o, m)
 			}
-			return o.strict && o.isGivenUpFor("the exit of srrd") && j.anyServer(mayStart) && j.anyStep(isRestart)
-		},
-	}
-	// withheldLease: after a change, a server whose disk has just become full is starting the service.
-	withheldLease = &limit{
-		citation: citation{"monitoring.md", "A planned interruption becomes an outage when a step fails"},
-		holds: func(j *judge, o *observed) bool {
-			isNew := func(s *step) bool { return s.is("disk-full") && s.beganAt.After(o.handover.at.Add(-overhead)) }
-			return o.strict && o.isGivenUpFor("a change") && j.anyStep(isNew)
+			awaitsRestart := o.isGivenUpFor("the exit of srrd") && j.anyServer(mayStart) && j.anyStep(isRestart)
+			awaitsDisk := o.isGivenUpFor("the exit of srrd", "a change") && j.anyStep(isNewDiskFault)
+			return o.strict && (awaitsRestart || awaitsDisk)
 		},
 	}
 	// missedShutdown: a server that was off cannot tell a stop of the holder's srrd from a shutdown --stop, which must
@@ -133,6 +131,6 @@ func (j *judge) canProbe(m *member) bool {
 
 // pageLimits suspend the rules NotCritical and NoPage.
 var pageLimits = []*limit{
-	beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, awaitedProbes, awaitedLease, withheldLease,
+	beyondGateway, falseEvidence, twoSides, lastServer, unprobedDoubt, awaitedProbes, awaitedLease,
 	missedShutdown, afterReboot,
 }

@@ -109,7 +109,7 @@ var reasons = []*reason{
 			down := j.hosts[m].down
 			lifetime := addressExpiry(j.site.Features) - renewalInterval
 			isWithdrawn := o.withdrawnAt.After(o.reachedAt) && !m.Host.Announces(o.address)
-			wasNotRenewed := isWithdrawn && down.last.Sub(o.withdrawnAt) >= lifetime
+			wasNotRenewed := isWithdrawn && (down.last.Sub(o.withdrawnAt) >= lifetime || j.had(o, m, reconnectTime, "stall-all"))
 			return down.hasCounted(lifetime) || down.heldWithin(reconnectTime) && wasNotRenewed
 		},
 	},

@@ -213,7 +213,9 @@ func (c *claim) noteDoubt(now time.Duration, isDoubted bool) (repeats bool) {
 	isNew := c.phase == announced && now < c.takenAt+newFor
 	c.isUnheard = isDoubted && (c.isUnheard || isNew)
 	if repeats {
+		due := c.next
 		c.again(now + defendAfter)
+		c.next = min(c.next, due)
 	}
 	return repeats
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"srr/internal/base/routerid"
+	"srr/internal/medium"
 	"srr/internal/node/selection"
 	"srr/internal/routing/uplink"
 )
@@ -18,18 +20,38 @@ const (
 	recallOutlasts = time.Minute
 )
 
+const recallLingers = "it leaves the drained node when the path of the next one has been stable for a minute"
+
 // recall is the latest period in which the ranking has recalled a drained node.
 type recall struct {
-	since      time.Duration // 0: it is over
-	staysUntil time.Duration
+	since      time.Duration        // 0: it is over
+	holder     routerid.ID          // the recalled node, for as long as it holds the unit and is drained
+	staysUntil time.Duration        // with that holder
+	move       medium.IntentVersion // the latest when it ended; an operator's newer move does not wait
 }
 
 func (n *Node) noteRecall(u *unit) {
-	isRecalled := slices.ContainsFunc(u.view.order, func(c selection.Candidate) bool { return c.IsRecalled })
-	if u.recall.since != 0 && !isRecalled {
-		u.recall.staysUntil = n.now.Boot + recallOutlasts
+	v, r := &u.view, &u.recall
+	isRecalled := slices.ContainsFunc(v.order, func(c selection.Candidate) bool { return c.IsRecalled })
+	if r.since != 0 && !isRecalled {
+		r.staysUntil = n.now.Boot + recallOutlasts
+		r.move = u.intent.Version
 	}
-	n.noteSince(&u.recall.since, isRecalled)
+	n.noteSince(&r.since, isRecalled)
+	isKept := func(c selection.Candidate) bool {
+		return c.Hold != selection.HoldsNothing && c.Drained && (c.IsRecalled || c.Node == r.holder)
+	}
+	k := slices.IndexFunc(v.order, isKept)
+	r.holder = 0
+	if k >= 0 {
+		r.holder = v.order[k].Node
+	}
+}
+
+// staysOn reports whether the unit remains on a drained node, although the fault for which that was recalled has ended.
+func (n *Node) staysOn(u *unit, holder routerid.ID) bool {
+	isOrdered := u.view.order[0].MoveTarget && u.intent.Version != u.recall.move
+	return u.recall.holder == holder && !isOrdered && n.before(u.recall.staysUntil)
 }
 
 // recallUnsettled delays the move to a recalled node, and the move back. A new srrd does not know of a recall, and
@@ -45,6 +67,9 @@ func recallUnsettled(n *Node, u *unit) objection {
 	if !v.candidate(v.holder).Drained || n.isFailover(u) {
 		return objection{}
 	}
+	if n.staysOn(u, v.holder) {
+		return objection{detail: recallLingers}
+	}
 	isUntested := u.anyPath(func(p uplink.Path) bool { return !p.MayFailBack() }) && n.before(n.gate.openedAt+pathSettles)
-	return objectIf(isUntested || n.before(u.recall.staysUntil), "it leaves the drained node when the path of this node is stable")
+	return objectIf(isUntested, "this node is still testing whether clients reach it")
 }

@@ -55,3 +55,23 @@ func TestDrainedServerKeepsServiceWhenSrrdRestartsOnDeadPort(t *testing.T) {
 		p.expectStarts(1)
 	})
 }
+
+func TestShortFaultDoesNotDelayTheNextDrain(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := startWithDrainedStandby(t)
+		p.flapLink(3*time.Second, 6*time.Second)
+		p.expectOutput(p.n2, "undrain", 0)
+		p.expectOutput(p.n1, "drain --no-wait", 0)
+		p.expectServer(time.Second, p.n2)
+	})
+}
+
+func TestMoveEndsTheStayOnDrainedServer(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		p := startWithDrainedStandby(t)
+		p.flapLink(lanFailover+recallAfter, 10*time.Second)
+		p.expectOutput(p.n2, "drain --timeout 3s", exitDegraded, "stable for a minute")
+		p.expectOutput(p.n1, "move web n1", 0)
+		p.expectServer(time.Second, p.n1)
+	})
+}

@@ -28,7 +28,7 @@ var layers = map[string]string{
 		doc adopt snapshot settled_address fitness explain command node audit evaluate output input confirm
 		resume last_resort trial stop_failure move
 		activate starting started relapse hung_stop stopping configure restore stray change
-		rules pause restart anycast avoid peer_link rollout failback lan overlap connections handover ranking position takeover claim config_mismatch former_holders
+		rules pause restart anycast avoid peer_link rollout failback lan overlap connections handover recall ranking position takeover claim config_mismatch former_holders
 		gateway voluntary_stop successor slow disruption view
 		stall duplicate medium peer_events notify publish
 		records connections_state evidence intent gate watchdog lease required_fencing alias orphan superseded replica announce

@@ -93,7 +93,8 @@ func TestDrainedNodeRelievesDisconnectedOnes(t *testing.T) {
 			{Node: 3, Level: medium.LevelOfRecalls, Bar: BarUnreachable},
 		}
 		c.change(&cs[0], &cs[1], &cs[2])
-		if Rank(cs); cs[0].Node != c.want {
+		Rank(cs)
+		if cs[0].Node != c.want {
 			t.Errorf("%s: node %d ranks first, want %d", name, cs[0].Node, c.want)
 		}
 	}

@@ -135,6 +135,25 @@ var knownFaults = []knownFault{
 			"partial-partition n2; wait 26s; move !proxy proxy; wait 26s; repair partial-partition; wait 26s"),
 	},
 	{
+		// It stops co-announcing when it has started the service, and announces it again 3 ms later, after the holder's withdrawal.
+		name:  "a co-announced address is withdrawn for a moment in an overlapping failover",
+		rules: []Rule{Interrupted},
+		text:  "withdrawn",
+		cause: takesOverCoAnnounced,
+		shown: written(
+			Features{Redundant: true, Proxy: true, Overlap: true},
+			"rack-uplink-down @proxy; wait 700ms; dead-port @proxy; wait 26s; repair rack-uplink-down; wait 26s"),
+	},
+	{
+		// The move is a planned interruption, which lasts while the program may still be starting.
+		name:  "a fault that a move has met undetected is at first only a warning",
+		rules: []Rule{NotCritical, NoPage},
+		cause: movedBeforeDetection,
+		shown: written(
+			Features{Voters: StorageWitness, Routed: true, RoutingCheck: true, Preferred: true, Tolerance: 5 * time.Second},
+			"wait 40s; wrong-everywhere @db db; wait 400ms; move !db db; wait 10.9s; repair wrong-everywhere; wait 41s"),
+	},
+	{
 		// It is taken for a program that the operator has stopped.
 		name:  "a program that dies just before maintenance mode is only a warning",
 		rules: []Rule{NotCritical, NoPage},
@@ -160,6 +179,21 @@ func failedWhileCutOff(j *judge, o *observed) bool {
 		return stop.is("stop-fails") && stop.concerns(o) && stop.hits(preferred) && j.anyStep(func(cut *step) bool {
 			return cut.is("link-down", "dead-port") && cut.hits(preferred) && cut.overlaps(stop)
 		})
+	})
+}
+
+func takesOverCoAnnounced(j *judge, o *observed) bool {
+	hasDeadPort := j.anyServer(func(m *member) bool { return j.hasFault(m, "dead-port") })
+	return o.isProxy() && j.site.Overlap && hasDeadPort && o.split.announced.heldWithin(overhead)
+}
+
+func movedBeforeDetection(j *judge, o *observed) bool {
+	return j.anyStep(func(fault *step) bool {
+		isUndetected := func(move *step) bool {
+			isSoon := move.beganAt.Sub(fault.beganAt) < fault.detection(j.site.Features)
+			return move.is("move") && move.concerns(o) && fault.spans(move.beganAt) && isSoon
+		}
+		return fault.is("wrong-everywhere") && fault.concerns(o) && fault.isOutstanding() && j.anyStep(isUndetected)
 	})
 }
 

@@ -208,16 +208,16 @@ func (c *claim) again(now time.Duration) {
 
 // noteDoubt repeats the announcements of a new address when the gateway responds again, and reports whether it has. The
 // next regular one may be far away, and a short loss of the uplink causes no other repetition.
-func (c *claim) noteDoubt(now time.Duration, isDoubted bool) (repeats bool) {
-	repeats = c.isUnheard && !isDoubted
+func (c *claim) noteDoubt(now time.Duration, isDoubted bool) bool {
+	isBack := c.isUnheard && !isDoubted
 	isNew := c.phase == announced && now < c.takenAt+newFor
 	c.isUnheard = isDoubted && (c.isUnheard || isNew)
-	if repeats {
+	if isBack {
 		due := c.next
 		c.again(now + defendAfter)
 		c.next = min(c.next, due)
 	}
-	return repeats
+	return isBack
 }
 
 // replied: a host, or a switch in its name, has replied that it has the address.

@@ -51,8 +51,12 @@ func (c *Config) start(l *lab.Lab, host, path string) error {
 	if err := errors.Join(os.RemoveAll(state), os.MkdirAll(state, 0o700)); err != nil {
 		return err
 	}
+	argv := []string{c.Binary, "--config", path}
+	if c.Debug {
+		argv = append(argv, "--debug")
+	}
 	return l.StartDaemon(host, lab.Daemon{
-		Argv: []string{c.Binary, "--config", path}, Restart: c.Restart,
+		Argv: argv, Restart: c.Restart,
 		StopPost: []string{c.Binary, "cleanup", "--config", path},
 	})
 }

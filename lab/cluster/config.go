@@ -16,6 +16,8 @@ import (
 // Config of a cluster.
 type Config struct {
 	Binary string // path of srrd
+	// Debug has srrd log its inputs.
+	Debug bool
 	// Restart is the pause before srrd is started again when it ends, as
 	// systemd does it. 0: never.
 	Restart  time.Duration

@@ -78,7 +78,7 @@ func newBed(t *testing.T, seed uint64) *bed {
 	pki, err := cluster.Certify(b.Lab, b.servers...)
 	b.Must(err)
 	b.cluster, err = cluster.Start(b.Lab, cluster.Config{
-		Binary: labtest.Built("srrd"), Restart: 100 * time.Millisecond, PKI: pki, Signatures: "require",
+		Binary: labtest.Built("srrd"), Restart: 100 * time.Millisecond, PKI: pki, Signatures: "require", Debug: true,
 		Peers: true, Apart: true, Detection: *detection, Tolerance: tolerance, Services: []cluster.Service{web},
 	})
 	b.Must(err)

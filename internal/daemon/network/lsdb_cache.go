@@ -45,7 +45,7 @@ type lsdbCache struct {
 
 func newLSDBCache(cfg *config.Config, v database.Shower, p *signers, log *slog.Logger) *lsdbCache {
 	b := &lsdbCache{LSDB: frr.NewLSDB(cfg.RouterID), cfg: cfg, vty: v, log: log, signers: p}
-	b.ospfd = ospfmedium.NewBrowser(ospfmedium.BrowserOptions{Address: cfg.Medium.OSPFAPI, Large: b.large, Log: log}, viewer{b.LSDB})
+	b.ospfd = ospfmedium.NewBrowser(ospfmedium.BrowserOptions{Address: cfg.Medium.OSPFAPI, Large: b.large, Log: log}, viewer{b.LSDB, log})
 	b.refresh = b.ospfd.Sync
 	return b
 }
@@ -90,13 +90,22 @@ func (b *lsdbCache) large(ctx context.Context) ([]ospfmedium.Advertisement, erro
 }
 
 // viewer passes ospfd's updates to the database.
-type viewer struct{ *frr.LSDB }
+type viewer struct {
+	*frr.LSDB
+	log *slog.Logger
+}
 
 // Update implements ospf.Viewer.
-func (v viewer) Update(a ospfmedium.Advertisement) { v.LSDB.Update(where(a), a.Raw) }
+func (v viewer) Update(a ospfmedium.Advertisement) {
+	traceLSA(v.log, "LSA installed", a.Raw)
+	v.LSDB.Update(where(a), a.Raw)
+}
 
 // Delete implements ospf.Viewer.
-func (v viewer) Delete(a ospfmedium.Advertisement) { v.LSDB.Delete(where(a), a.Raw) }
+func (v viewer) Delete(a ospfmedium.Advertisement) {
+	traceLSA(v.log, "LSA removed", a.Raw)
+	v.LSDB.Delete(where(a), a.Raw)
+}
 
 func where(a ospfmedium.Advertisement) lsdb.Where {
 	return lsdb.Where{Area: packet.AreaID(a.Area), Link: packet.Quad(a.IfAddr)}

@@ -237,6 +237,7 @@ func (n *Network) Flood(records []medium.Record) { n.medium.Set(records) }
 
 // handleMediumEvent passes an event to the core and the announcers.
 func (n *Network) handleMediumEvent(ctx context.Context, e medium.Event) {
+	traceEvent(n.host.Log, e)
 	n.sendMediumEvent(ctx, e)
 	if _, merged := n.medium.(*bothMedia); !merged {
 		n.followOSPFd(e)

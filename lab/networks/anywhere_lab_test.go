@@ -40,15 +40,21 @@ func TestRouterWithoutOpaqueLSAs(t *testing.T) {
 	b := newStar(t, "star-no-opaque", func(_ *bed, c *cluster.Config) { c.Peers = true })
 	b.served("n1")
 	b.AwaitNodeSrrctl("n2", "status", "the state of n1 arrives only over the peer link: a router does not forward opaque LSAs")
-	if b.starts("n2")+b.starts("n3") > 0 {
-		t.Errorf("web has run twice:\n%s", b.NodeSrrctl("n2", "events --all"))
+	// A standby that joins before n1 starts web, and hands it over. None may join without the records of the others.
+	for _, host := range hosts {
+		events := b.NodeSrrctl(host, "events --all")
+		joining, _, _ := strings.Cut(events, "joined after")
+		if got, want := strings.Count(joining, "runs srrd"), len(hosts)-1; got != want {
+			t.Errorf("%s has joined with the records of %d other nodes, want %d:\n%s", host, got, want, events)
+		}
 	}
+	before := b.starts("n3")
 	b.Must(b.Lab.PowerOff("n1"))
 	b.served("n2")
 	b.Must(b.Lab.PowerOn("n1"))
 	b.served("n1")
-	if b.starts("n3") > 0 {
-		t.Errorf("n3 has started web:\n%s", b.NodeSrrctl("n3", "events --all"))
+	if b.starts("n3") != before {
+		t.Errorf("n3 has started web, want only n2 to:\n%s", b.NodeSrrctl("n3", "events --all"))
 	}
 }
 

@@ -19,16 +19,16 @@ type rejoin struct {
 }
 
 // noteRecord handles a new node record of the member.
-func (j *rejoin) noteRecord(flags medium.NodeFlags, isFloodedByOSPF bool) {
+func (j *rejoin) noteRecord(flags medium.NodeFlags) {
 	const away = medium.CutOff | medium.WithoutOSPF | medium.NodeLeaving | medium.Detached
-	j.mayCall = flags&away == 0 && isFloodedByOSPF
+	j.mayCall = flags&away == 0
 	j.isJoining = flags.Has(medium.JoinGate)
 	if !j.mayCall {
 		j.overdueUntil = 0
 	}
 }
 
-func (j *rejoin) step(now time.Duration, isRouted, isLinked bool) (isOverdue bool) {
+func (j *rejoin) step(now time.Duration, isRouted, isLinked, hasLSAs bool) (isOverdue bool) {
 	if j.isJoining {
 		j.convergedAt = now + medium.GuardFor
 	}
@@ -38,7 +38,7 @@ func (j *rejoin) step(now time.Duration, isRouted, isLinked bool) (isOverdue boo
 		j.overdueUntil = 0
 	case !isLinked:
 		j.mayCall = false
-	case j.mayCall:
+	case j.mayCall && hasLSAs:
 		j.overdueUntil = now + deadInterval
 	}
 	return !isLinked && now < j.overdueUntil

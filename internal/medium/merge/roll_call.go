@@ -104,7 +104,7 @@ func (m *Merger) WhyNoRollCall(id routerid.ID) string {
 	case !slices.ContainsFunc(m.ospf.links.Neighbors, isRouter):
 		return "this node has no OSPF neighbor that is a router"
 	case p == nil: // It is this node.
-	case p.call.excused || !m.records[medium.Key{Author: id}].floodedByOSPF():
+	case p.call.excused || !m.hasLSAsOf(id):
 		return "the heartbeats or the LSAs of the active node are missing already"
 	}
 	return ""
@@ -159,7 +159,7 @@ func (m *Merger) noteNodeRecord(r *medium.Record) {
 	if p == nil {
 		return
 	}
-	p.rejoin.noteRecord(r.Node.Flags, m.records[r.Key()].floodedByOSPF())
+	p.rejoin.noteRecord(r.Node.Flags)
 	p.incoming.isNew = true
 	if !isCall {
 		p.incoming = incomingCall{}
@@ -194,7 +194,7 @@ func (m *Merger) stepRollCall(now time.Duration, reach map[routerid.ID]medium.Re
 		stage := m.stepCall(now, id, mayCall && len(called) < medium.MaxCalled)
 		p := m.members[id]
 		p.incoming.step(now)
-		isCutWhileRejoining := p.rejoin.step(now, m.hasRouteTo(id), p.linked)
+		isCutWhileRejoining := p.rejoin.step(now, m.hasRouteTo(id), p.linked, m.hasLSAsOf(id))
 		r := reach[id]
 		isDeaf := p.incoming.isDeaf && r.IsRouted()
 		r.LacksHeartbeats = mayCall && r.IsRouted() && !p.linked
@@ -218,10 +218,14 @@ func (m *Merger) stepRollCall(now time.Duration, reach map[routerid.ID]medium.Re
 
 func (m *Merger) hasRouteTo(id routerid.ID) bool { return m.ospf.routes[id].State != medium.ReachDown }
 
+func (m *Merger) hasLSAsOf(id routerid.ID) bool {
+	return m.records[medium.Key{Author: id}].floodedByOSPF()
+}
+
 func (m *Merger) stepCall(now time.Duration, id routerid.ID, mayCall bool) medium.Silence {
 	p := m.members[id]
 	c := &p.call
-	canReply := m.hasRouteTo(id) && m.records[medium.Key{Author: id}].floodedByOSPF() && !c.restarts
+	canReply := m.hasRouteTo(id) && m.hasLSAsOf(id) && !c.restarts
 	silentSince := m.roll.silentDaemons[id]
 	c.isNotFrozen = c.isNotFrozen && silentSince != 0
 	mayBeFrozen := p.linked && silentSince != 0 && !c.isNotFrozen && !c.inMaintenance

@@ -256,6 +256,32 @@ func TestMemberCutOffAfterAQuickRebootIsOverdue(t *testing.T) {
 	})
 }
 
+// Its first record after a restart of ospfd arrives over the peer link first. Its route may take 15 s in another area.
+func TestMemberCutOffAfterARestartOfOSPFdIsOverdue(t *testing.T) {
+	eachPair(t, func(p *pair) {
+		p.a.hear(medium.Gone{Key: p.b.record.Key(), Version: p.b.record.Version})
+		p.a.hear(reaches(router))
+		p.b.flood(medium.RollCall{Number: 1})
+		p.run(time.Second + p.upTo(10*time.Second))
+		p.switchOffB()
+		p.run(time.Second)
+		p.wantStage(medium.Overdue)
+	})
+}
+
+func TestMemberWithoutLSAsIsNotOverdue(t *testing.T) {
+	eachPair(t, func(p *pair) {
+		p.a.hear(medium.Gone{Key: p.b.record.Key(), Version: p.b.record.Version})
+		p.a.hear(reaches(router))
+		p.loseLSAs = true
+		p.b.flood(medium.RollCall{Number: 1})
+		p.run(time.Second + p.upTo(10*time.Second))
+		p.switchOffB()
+		p.run(time.Second)
+		p.wantStage(medium.NotCalled)
+	})
+}
+
 func TestMemberThatCannotCallIsNotOverdue(t *testing.T) {
 	for _, flags := range []medium.NodeFlags{medium.CutOff, medium.WithoutOSPF, medium.NodeLeaving, medium.Detached} {
 		t.Run(fmt.Sprint(flags), func(t *testing.T) {

@@ -72,11 +72,12 @@ func (v *View) reportPartner(p *Node, names []string) {
 }
 
 // HolderMissedRollCall reports whether a node that ran a unit is lost, and may be beyond a partition that the routers
-// have not confirmed. A frozen one is not, since its kernel responds.
+// have not confirmed. That includes one whose route had yet to arrive. A frozen one is not, since its kernel responds.
 func (v *View) HolderMissedRollCall(u *Unit) bool {
 	return slices.ContainsFunc(v.all, func(p *Node) bool {
 		r := v.net.reach[p.ID]
-		return r.Silence == medium.Lost && r.FrozenSince == 0 && (p.reportsHeld(u) || p.lastReportedHeld(u))
+		isUnconfirmed := r.State == medium.ReachDown && r.Silence >= medium.Overdue
+		return isUnconfirmed && r.FrozenSince == 0 && (p.reportsHeld(u) || p.lastReportedHeld(u))
 	})
 }
 

@@ -100,6 +100,9 @@ type Node struct {
 // peer link, and waits for a rival that clients do not reach to yield.
 const CurrentLevel = LevelOfLANOverlap
 
+// LevelOfGuards is the Level from which a holder lowers its metric while a member is silent.
+const LevelOfGuards = 4
+
 // LevelOfLANOverlap is the Level from which a node accepts overlap for a virtual IP.
 const LevelOfLANOverlap = 4
 

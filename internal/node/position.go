@@ -22,7 +22,7 @@ func (n *Node) findRank(u *unit) {
 		case i > v.self || v.outranks != 0 || !c.Eligible() || holdsStarted(u) && v.partlyKnown(c.Node):
 		case n.serves(u) && v.joins(c.Node):
 			v.awaited = c.Node
-		case n.awaitsAnswer(u, c), n.awaitsWithdrawal(u, c), n.awaitsReturnPath(u, c.Node):
+		case n.awaitsAnswer(u, c), n.awaitsWithdrawal(u, c), n.awaitsRouters(u, c.Node):
 			v.awaited, v.undecided = c.Node, true
 		default:
 			v.outranks = c.Node

@@ -22,6 +22,16 @@ func (v *View) OverdueUntil(id routerid.ID) time.Duration {
 	return v.nodes[id].overdueUntil
 }
 
+// RetransmitsUntil returns until when a router may retransmit this node's routes after a known node was overdue. The next
+// router discards a withdrawal that follows within MinLSArrival, and FRR does not retransmit one that it forwards. It is 0
+// for an older version, whose clients such a route would attract.
+func (v *View) RetransmitsUntil(id routerid.ID) time.Duration {
+	if r := v.nodes[id].Record; r == nil || r.Node.Level < medium.LevelOfGuards {
+		return 0
+	}
+	return v.OverdueUntil(id) + medium.GuardFor
+}
+
 // Routed reports whether a node can be reached, regardless of a roll call.
 func (v *View) Routed(id routerid.ID) bool { return v.net.reach[id].IsRouted() }
 

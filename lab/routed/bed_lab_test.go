@@ -121,6 +121,21 @@ func (b *bed) settle() {
 	})
 }
 
+// awaitSingleRoute requires that no withdrawal was lost.
+func (b *bed) awaitSingleRoute() {
+	b.Helper()
+	b.EventuallyClear("no route but that of "+b.holder, func() string {
+		for _, router := range []string{"cl", branch} {
+			out, err := b.Lab.Vtysh(b.Ctx, router, fmt.Sprintf("show ip ospf database external %s", address))
+			b.Must(err)
+			if strings.Count(out, "LS age:")-strings.Count(out, "LS age: 3600") != 1 {
+				return router + " has:\n" + out
+			}
+		}
+		return ""
+	})
+}
+
 // owners returns the servers whose kernel has the service address.
 func (b *bed) owners() []string {
 	return slices.DeleteFunc(slices.Clone(b.servers), func(node string) bool { return !b.hasAddress(node) })

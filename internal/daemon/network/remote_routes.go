@@ -22,6 +22,7 @@ type remoteRoutes struct {
 	inputs       inputVersions
 	at           time.Duration
 	state        *frr.RemoteState
+	stale        staleRoutes
 	unsent       bool              // the announcer has not received the state since the last tick
 	divertible   node.Divertible   // as last reported
 	otherAreas   medium.OtherAreas // likewise
@@ -61,10 +62,11 @@ func (n *Network) checkRemoteRoutes(now time.Duration) {
 	noZebra := n.alarms.Has(string(alarm.Zebra))
 	o := n.host.Core().Output()
 	is := inputVersions{o.Version, o.Shown, a.mediumEvents, n.lsdb.Version(), noZebra}
-	if a.isDue(now, is, len(n.targets)) || n.foreign.pending {
+	if a.isDue(now, is, len(n.targets)) || n.foreign.pending || a.stale.pending {
 		a.inputs, a.at = is, now
 		a.confirmed = false
 		there, served := n.lsdb.HostRoutes(), n.remoteAddrs()
+		a.stale.mark(now, there, served, n.isHeard)
 		a.state = n.remoteState(there, served)
 		n.reportDivertible(a.state)
 		n.reportOtherAreas()

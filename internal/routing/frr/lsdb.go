@@ -120,6 +120,8 @@ type HostRoute struct {
 	Type1  bool // an external route whose metric adds to the cost; it beats those of srrd
 	// Forwarded: it has a forwarding address, like most routes that the border router of an NSSA has translated.
 	Forwarded bool
+	// Stale: its member has withdrawn it, and the withdrawal was lost. The LSDB does not know that.
+	Stale bool
 }
 
 // Beats reports whether all routers prefer r to another route (RFC 2328, section 16.4).

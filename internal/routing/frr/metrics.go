@@ -112,7 +112,7 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 	if an != nil && w.Announce {
 		an.announcedAt = now
 	}
-	lingering := others.lingeringRivals(w.Addr)
+	lingering := others.lingeringRivals(w)
 	// A node that announced the address before the silence began is no successor. A lingering route is then that of a
 	// standby whose withdrawal is late, and the guard applies.
 	isGuarding := w.Announce && w.Newest && an != nil && an.guard.flooded != 0

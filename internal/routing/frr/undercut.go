@@ -33,10 +33,11 @@ func (o *RemoteState) leavesRoomToGuard(addr netip.Addr) bool {
 	return !slices.ContainsFunc(o.Routes[addr], func(r HostRoute) bool { return o.Silent[r.Router] && !best.Beats(r) })
 }
 
-// lingeringRivals are the metrics of the routes to an address that will not be withdrawn in a takeover.
-func (o *RemoteState) lingeringRivals(addr netip.Addr) (metrics []uint32) {
-	for _, r := range o.Routes[addr] {
-		lingers := o.Silent[r.Router] || o.WithoutOSPF[r.Router]
+// lingeringRivals are the metrics of the routes to an address that will not be withdrawn in a takeover. To a holder, a
+// stale route is a rival like any other.
+func (o *RemoteState) lingeringRivals(w routing.Want) (metrics []uint32) {
+	for _, r := range o.Routes[w.Addr] {
+		lingers := o.Silent[r.Router] || o.WithoutOSPF[r.Router] || r.Stale && !w.Announce
 		if lingers && !r.Stub {
 			metrics = append(metrics, r.Metric)
 		}

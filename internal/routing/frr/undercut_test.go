@@ -32,6 +32,30 @@ func TestStandbyLowersItsMetricOnlyWhileTheHolderIsSilent(t *testing.T) {
 	}
 }
 
+func TestSuccessorBeatsAStaleRouteFromTheStart(t *testing.T) {
+	a := New(Options{RouterID: 1}, Config{})
+	stale := HostRoute{Router: 2, Metric: 997, Stale: true}
+	others := &RemoteState{Routes: map[netip.Addr][]HostRoute{silentAddr: {stale}}, Up: map[routerid.ID]bool{2: true}}
+	if _, got := a.wantedMetric(routing.Want{Addr: silentAddr}, others, time.Second); got != 996 {
+		t.Errorf("metric %d on standby, want 996", got)
+	}
+	if _, got := a.wantedMetric(routing.Want{Addr: silentAddr, Announce: true, Newest: true}, others, 2*time.Second); got != 996 {
+		t.Errorf("metric %d after the takeover, want it unchanged at 996", got)
+	}
+}
+
+func TestHolderGuardsBesideAStaleRoute(t *testing.T) {
+	a := New(Options{RouterID: 1}, Config{})
+	others := &RemoteState{
+		Routes: map[netip.Addr][]HostRoute{silentAddr: {{Router: 1, Metric: 999}, {Router: 2, Metric: 1000, Stale: true}}},
+		Up:     map[routerid.ID]bool{2: true},
+		Silent: map[routerid.ID]bool{3: true},
+	}
+	if _, got := a.wantedMetric(routing.Want{Addr: silentAddr, Announce: true, Newest: true}, others, time.Second); got != 997 {
+		t.Errorf("metric %d beside a silent standby, want 997", got)
+	}
+}
+
 func TestCanUndercut(t *testing.T) {
 	for route, want := range map[HostRoute]bool{
 		{Metric: 995}: true,

@@ -203,11 +203,11 @@ func (c *Core) checkIncarnation(now time.Duration, highest uint64) {
 
 // Step returns the events and actions that result from the inputs and the time.
 func (c *Core) Step(now time.Duration) (events []medium.Event, actions []Action) {
-	stood := c.deadline != Never && now-c.deadline > c.opt.Heartbeat/2
+	late := now - min(c.deadline, now)
 	c.deadline = Never
 	if c.listening {
-		if stood {
-			c.resumed(now)
+		if late > c.opt.Heartbeat/2 {
+			c.resumed(now, late)
 		}
 		c.dropRemoved(now)
 		c.watch(now)

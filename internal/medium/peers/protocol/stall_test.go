@@ -71,6 +71,27 @@ func TestSilenceCountsFromLastSign(t *testing.T) {
 	}
 }
 
+// TestBusyObserverNoticesAFrozenPeer: short stalls of the observer prolong the wait, and do not restart it.
+func TestBusyObserverNoticesAFrozenPeer(t *testing.T) {
+	const stall = 2 * interval
+	w := newWorld(t, 1, 2)
+	a, b := w.hosts[0], w.hosts[1]
+	b.frozen = true
+	for range 5 {
+		w.run(time.Second)
+		a.frozen = true
+		w.run(stall)
+		a.frozen = false
+	}
+	w.run(interval)
+	if got := a.silent[b.id]; len(got) != 1 {
+		t.Errorf("reported as silent %d times, want once", len(got))
+	}
+	if got := a.core.SilentDaemons(w.now); got[b.id] == 0 {
+		t.Errorf("silent daemons: %v, want %s", got, b.id)
+	}
+}
+
 // TestReopenForSubscriber: when a peer subscribes anew, its old stream is reopened, since a guest whose clock stood still
 // cannot know that it is dead. A new stream is not, or the two nodes would reconnect for ever.
 func TestReopenForSubscriber(t *testing.T) {

@@ -22,8 +22,11 @@ func (n *Node) findRank(u *unit) {
 		case i > v.self || v.outranks != 0 || !c.Eligible() || holdsStarted(u) && v.partlyKnown(c.Node):
 		case n.serves(u) && v.joins(c.Node):
 			v.awaited = c.Node
-		case n.awaitsAnswer(u, c), n.awaitsWithdrawal(u, c), n.awaitsRouters(u, c.Node):
+		case n.awaitsAnswer(u, c), n.awaitsWithdrawal(u, c):
 			v.awaited, v.undecided = c.Node, true
+		case n.before(n.routersConvergeAt(u, c.Node)):
+			v.awaited, v.undecided = c.Node, true
+			v.winner = c.Node
 		default:
 			v.outranks = c.Node
 		}

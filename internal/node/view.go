@@ -22,6 +22,7 @@ type view struct {
 	outranks  routerid.ID           // a better node that is starting or started; 0: none
 	awaited   routerid.ID           // a better node that has started it and does not serve yet; 0: none
 	undecided bool                  // awaited may still yield; see awaitsAnswer
+	winner    routerid.ID           // a better node to which this one yields when the routers have converged; 0: none
 	blockers  []blocker             // holds that block a start, at most one per node
 	holder    routerid.ID           // another node that holds it, reachable; 0: none
 	unclear   routerid.ID           // a possible holder whose identity is ambiguous; 0: none

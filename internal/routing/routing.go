@@ -36,7 +36,9 @@ type Want struct {
 	// Newest: with Announce, no other node has claimed the service since. Any other node that announces the address is
 	// about to withdraw it, and packets should come here already. It is false on both sides of a handover.
 	Newest bool
-	Claim  uint64 // with Announce: the service's claim on this node; a newer one is higher
+	// Concedes: with Announce, this node will yield to another one in a few seconds, and needs no better route than that.
+	Concedes bool
+	Claim    uint64 // with Announce: the service's claim on this node; a newer one is higher
 	// Anycast: other nodes announce the address at the same time, and all announcements must have the same metric.
 	Anycast bool
 	// Successor: with Announce, the router that is about to announce the address, too, and to take it over.

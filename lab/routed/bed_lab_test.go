@@ -121,15 +121,21 @@ func (b *bed) settle() {
 	})
 }
 
-// awaitSingleRoute requires that no withdrawal was lost.
-func (b *bed) awaitSingleRoute() {
+// awaitWithdrawals requires that no other server's route has a lowered metric. A withdrawal may be lost in a cut.
+func (b *bed) awaitWithdrawals() {
 	b.Helper()
-	b.EventuallyClear("no route but that of "+b.holder, func() string {
+	holder, err := b.Lab.Topology().Node(b.holder)
+	b.Must(err)
+	b.EventuallyClear("no lowered metric but that of "+b.holder, func() string {
 		for _, router := range []string{"cl", branch} {
 			out, err := b.Lab.Vtysh(b.Ctx, router, fmt.Sprintf("show ip ospf database external %s", address))
 			b.Must(err)
-			if strings.Count(out, "LS age:")-strings.Count(out, "LS age: 3600") != 1 {
-				return router + " has:\n" + out
+			for _, lsa := range strings.Split(out, "LS age: ")[1:] {
+				isWithdrawn := strings.HasPrefix(lsa, "3600")
+				isOfHolder := strings.Contains(lsa, "Advertising Router: "+holder.RouterID.String())
+				if !isWithdrawn && !isOfHolder && !strings.Contains(lsa, "Metric: 1000") {
+					return router + " has:\n" + out
+				}
 			}
 		}
 		return ""

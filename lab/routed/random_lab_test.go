@@ -72,7 +72,7 @@ func TestRandomFaults(t *testing.T) {
 				s := kinds[b.random.IntN(len(kinds))]
 				b.Logf("%s step %d, web on %s: %s", time.Now().Format("15:04:05.000"), k+1, b.holder, s.name)
 				s.play(b)
-				b.awaitSingleRoute()
+				b.awaitWithdrawals()
 			}
 		})
 	}

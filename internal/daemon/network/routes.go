@@ -173,6 +173,7 @@ func (n *Network) wants(o *node.Output) (ws []routing.Want) {
 			w.Early = w.Early && r.Early && !slices.Contains(r.Withheld, a) && exporter() == ""
 			if w.Announce {
 				w.Inherited, w.Newest, w.Claim = r.Inherited, n.host.Core().NewestClaim(name), n.host.Core().Claim(name)
+				w.Concedes = n.host.Core().Concedes(name)
 				w.Successor, w.Lifetime = r.Successor, r.Lifetime
 			} else {
 				w.Succeeded = n.host.Core().Succeeded(name)

@@ -157,6 +157,11 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		an.claim = ClaimMetric{}
 		an.guard = guard{}
 	}
+	if w.Concedes { // If its withdrawal is lost, a low metric would leave the other node no room to rise.
+		an.claim = ClaimMetric{}
+		an.guard = guard{isRising: a.floodedMetric(others, w.Addr) < redistribution.BaseMetric}
+		return an, redistribution.BaseMetric
+	}
 	// A handover is over before the second check, unless the holder cannot withdraw its route.
 	an.beside++
 	if w.Newest || w.Successor != 0 || len(seen) == 0 || !others.handsOver(w.Addr) {

@@ -56,6 +56,28 @@ func TestHolderGuardsBesideAStaleRoute(t *testing.T) {
 	}
 }
 
+func TestStandbyThatConcedesRaisesItsMetricAtOnce(t *testing.T) {
+	a := New(Options{RouterID: 1}, Config{})
+	w := routing.Want{Addr: silentAddr, Announce: true}
+	others := silentWith(HostRoute{Metric: 998})
+	others.HasRollCalls = true
+	_, lowered := a.wantedMetric(w, others, time.Second)
+	others.Routes[silentAddr] = append(others.Routes[silentAddr], HostRoute{Router: 1, Metric: lowered})
+	others.Silent = nil
+	others.Up = map[routerid.ID]bool{2: true}
+	if _, got := a.wantedMetric(w, others, 2*time.Second); got != lowered {
+		t.Errorf("metric %d before the decision, want it unchanged at %d", got, lowered)
+	}
+	w.Concedes = true
+	an, got := a.wantedMetric(w, others, 3*time.Second)
+	if got != redistribution.BaseMetric {
+		t.Errorf("metric %d after the decision, want the base", got)
+	}
+	if !an.guard.isUrgent() {
+		t.Error("the rise waits for ospfd's timer, want it flooded at once")
+	}
+}
+
 func TestCanUndercut(t *testing.T) {
 	for route, want := range map[HostRoute]bool{
 		{Metric: 995}: true,

@@ -163,6 +163,24 @@ var knownFaults = []knownFault{
 			"preflight-fails n2 web; wait 300ms; move n2 web; wait 26s; repair move; wait 26s; "+
 				"break n1 web; wait 100ms; maintenance n1; wait 26s"),
 	},
+	{
+		// It has never seen the service run. The other server reports the outage.
+		name:  "a server that has just been replaced takes the start after a power failure for the first one",
+		rules: []Rule{NotCritical},
+		cause: wasReplacedBeforePowerFailure,
+		shown: written(
+			Features{Voters: StorageWitness, Routed: true, StopTime: true, Shared: true},
+			"lose-host @web; wait 60s; repair lose-host; wait 1s; upgrade @web; wait 100ms; power-failure @db; wait 20s"),
+	},
+}
+
+func wasReplacedBeforePowerFailure(j *judge, _ *observed) bool {
+	return j.anyStep(func(loss *step) bool {
+		return loss.is("lose-host") && !loss.isOutstanding() && j.anyStep(func(failure *step) bool {
+			isRecent := failure.lastedWithin(leaseExpiry(j.site.Features) + joinTime)
+			return failure.is("power-failure") && isRecent && loss.lastedUntil(failure.beganAt.Add(-joinTime))
+		})
+	})
 }
 
 func diedBeforeMaintenance(j *judge, o *observed) bool {
@@ -191,7 +209,7 @@ func movedBeforeDetection(j *judge, o *observed) bool {
 	return j.anyStep(func(fault *step) bool {
 		isUndetected := func(move *step) bool {
 			isSoon := move.beganAt.Sub(fault.beganAt) < fault.detection(j.site.Features)
-			return move.is("move") && move.concerns(o) && fault.spans(move.beganAt) && isSoon
+			return move.is("move", "drain", "drain-for-reboot") && move.concerns(o) && fault.spans(move.beganAt) && isSoon
 		}
 		return fault.is("wrong-everywhere") && fault.concerns(o) && fault.isOutstanding() && j.anyStep(isUndetected)
 	})

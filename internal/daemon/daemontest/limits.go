@@ -78,13 +78,12 @@ var (
 		},
 	}
 	// awaitedLease: after an ordered exit or a change, a server is starting the service, and waits for a voter that has
-	// restarted or cannot write. The voters are asked before the stop, so only a new disk fault counts.
+	// restarted or cannot write. A change waits for the voters before the stop, so only a new disk fault counts there.
 	awaitedLease = &limit{
 		citation: citation{"monitoring.md", "A planned interruption becomes an outage when a step fails"},
 		holds: func(j *judge, o *observed) bool {
-			isNewDiskFault := func(s *step) bool {
-				return s.is("disk-full", "disk-hang") && s.beganAt.After(o.handover.at.Add(-handOverTime-2*overhead))
-			}
+			isDiskFault := func(s *step) bool { return s.is("disk-full", "disk-hang") && s.lastedUntil(o.handover.at) }
+			isNewDiskFault := func(s *step) bool { return isDiskFault(s) && s.beganAt.After(o.handover.at.Add(-overhead)) }
 			isRestart := func(s *step) bool {
 				isRecent := s.lastedWithin(leaseExpiry(j.site.Features) + slowestRenewal)
 				return isRecent && s.is("kill", "kill-all", "kill-under-load", "upgrade", "reboot")
@@ -92,9 +91,13 @@ var (
 			mayStart := func(m *member) bool {
 				return m != o.handover.from && j.isUp(m) && !j.hosts[m].noQuorum.holds && !j.mayHaveFailed(o, m)
 			}
-			awaitsRestart := o.isGivenUpFor("the exit of srrd") && j.anyServer(mayStart) && j.anyStep(isRestart)
-			awaitsDisk := o.isGivenUpFor("the exit of srrd", "a change") && j.anyStep(isNewDiskFault)
-			return o.strict && (awaitsRestart || awaitsDisk)
+			switch {
+			case o.isGivenUpFor("the exit of srrd"):
+				return o.strict && (j.anyStep(isDiskFault) || j.anyServer(mayStart) && j.anyStep(isRestart))
+			case o.isGivenUpFor("a change"):
+				return o.strict && j.anyStep(isNewDiskFault)
+			}
+			return false
 		},
 	}
 	// missedShutdown: a server that was off cannot tell a stop of the holder's srrd from a shutdown --stop, which must

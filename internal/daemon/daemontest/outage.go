@@ -68,7 +68,7 @@ func (j *judge) checkOutage(o *observed) {
 			able.note(hasPath && !mayWait)
 			if outage := o.outages.of(c); outage.holds && able.holds {
 				ableAt := able.began
-				if j.mayBeRecalled(m, time.Since(outage.began)) {
+				if j.relievesHolder(o, m, time.Since(outage.began)) {
 					ableAt = latest(ableAt, outage.began, j.detectedAt(o, (*step).isFault)).Add(recallAfter)
 				}
 				j.demandResponse(o, outage.began, ableAt, m.name+" could serve "+c.host.Name)
@@ -82,10 +82,17 @@ func (j *judge) checkOutage(o *observed) {
 
 // mayBeRecalled reports whether a server is drained, and another one that runs srrd has lacked a path within some time.
 func (j *judge) mayBeRecalled(m *member, within time.Duration) bool {
-	lackedPath := func(other *member) bool {
-		return j.isUp(other) && j.hosts[other].noPath.of(j.site.clients[0]).heldWithin(within)
-	}
-	return j.hasFault(m, "drain", "drain-for-reboot") && j.anyOther(m, lackedPath)
+	return j.hasFault(m, "drain", "drain-for-reboot") && j.anyOther(m, func(other *member) bool { return j.lackedPath(other, within) })
+}
+
+// relievesHolder is mayBeRecalled if that other server has run the service. A drained server waits for no dead holder.
+func (j *judge) relievesHolder(o *observed, m *member, within time.Duration) bool {
+	isUnreachedHolder := func(other *member) bool { return j.lackedPath(other, within) && o.ran.of(other).heldWithin(within) }
+	return j.mayBeRecalled(m, within) && j.anyOther(m, isUnreachedHolder)
+}
+
+func (j *judge) lackedPath(m *member, within time.Duration) bool {
+	return j.isUp(m) && j.hosts[m].noPath.of(j.site.clients[0]).heldWithin(within)
 }
 
 // demandResponse allows an outage a stop and a start, from when it was detected and a server was able to end it.

@@ -297,19 +297,17 @@ func (c *Core) flush(p *peer, name string, silentFor time.Duration) {
 
 // resumed is called after this process has stalled. Responses may be queued, and the peers may have stalled too, so no
 // probe counts as unanswered and the waits for their streams start over. A short stall only prolongs those, or a busy
-// node would never notice a frozen peer.
+// node would never notice a frozen peer. That requires a host that responds; see hostStalled.
 func (c *Core) resumed(now, stall time.Duration) {
-	postpone := func(since time.Duration) time.Duration {
-		if stall >= KeepAlive {
-			return now
-		}
-		return min(since+stall, now)
-	}
 	c.gateway.unansweredSince = 0
 	for _, p := range c.peers {
 		p.unansweredSince = 0
-		p.silentSince = postpone(p.silentSince)
-		p.streamlessSince = postpone(p.streamlessSince)
+		p.silentSince = min(p.silentSince+stall, now)
+		p.streamlessSince = min(p.streamlessSince+stall, now)
+		if stall >= KeepAlive || now >= p.respondedAt+stall+KeepAlive {
+			p.silentSince = now
+			p.streamlessSince = now
+		}
 	}
 }
 

@@ -92,6 +92,23 @@ func TestBusyObserverNoticesAFrozenPeer(t *testing.T) {
 	}
 }
 
+// TestBusyObserverDoesNotTakeItsIsolationForSilence: the silence of a srrd counts only while its host responds.
+func TestBusyObserverDoesNotTakeItsIsolationForSilence(t *testing.T) {
+	w := newTolerantWorld(t, 1, 2, 2*time.Second)
+	a, b := w.hosts[0], w.hosts[1]
+	a.blocked[theRoute] = true
+	a.blocked[b.id] = true
+	for range 30 {
+		w.run(700 * time.Millisecond)
+		a.frozen = true
+		w.run(300 * time.Millisecond)
+		a.frozen = false
+	}
+	if got := a.silent[b.id]; len(got) != 0 {
+		t.Errorf("reported as silent since %v, want no such report", got)
+	}
+}
+
 // TestReopenForSubscriber: when a peer subscribes anew, its old stream is reopened, since a guest whose clock stood still
 // cannot know that it is dead. A new stream is not, or the two nodes would reconnect for ever.
 func TestReopenForSubscriber(t *testing.T) {

@@ -123,6 +123,9 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		a.metrics.byAddr[w.Addr] = an
 		an.early = !w.Announce
 		an.guard = guard{}
+		if !w.Announce && an.claim.Metric()+1 < slices.Min(lingering) { // The route that it was lowered for no longer lingers.
+			an.claim = ClaimMetric{}
+		}
 		if w.Announce && w.Newest {
 			lingering = append(lingering, a.rivals(others, w.Addr)...)
 		}

@@ -44,6 +44,18 @@ func TestSuccessorBeatsAStaleRouteFromTheStart(t *testing.T) {
 	}
 }
 
+func TestStandbyRecoversItsMetricBesideAStaleRoute(t *testing.T) {
+	a := New(Options{RouterID: 1}, Config{})
+	w := routing.Want{Addr: silentAddr}
+	others := silentWith(HostRoute{Metric: 997})
+	others.Routes[silentAddr] = append(others.Routes[silentAddr], HostRoute{Router: 3, Metric: 1000, Stale: true})
+	a.wantedMetric(w, others, time.Second)
+	others.Silent = nil
+	if _, got := a.wantedMetric(w, others, 2*time.Second); got != 999 {
+		t.Errorf("metric %d after the holder's reply, want 999", got)
+	}
+}
+
 func TestHolderGuardsBesideAStaleRoute(t *testing.T) {
 	a := New(Options{RouterID: 1}, Config{})
 	others := &RemoteState{

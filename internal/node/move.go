@@ -45,10 +45,13 @@ func (n *Node) finishMove(u *unit) {
 	n.rankNodes(u)
 }
 
-// onTwo reports whether a unit that may overlap also runs on another node. A move stays in force until that node has
-// yielded: either may have the newer claim, and without the move each could stop for the other. A holder whose srrd
-// is restarting has not yielded.
+// onTwo reports whether a unit also runs on another node, in an overlap or after a partition. A move stays in force until
+// that node has yielded: either may have the newer claim, and without the move each could stop for the other. A holder
+// whose srrd is restarting has not yielded.
 func (u *unit) onTwo() bool {
+	if u.contest.since != 0 {
+		return true
+	}
 	return u.mayOverlap() && slices.ContainsFunc(u.view.facts[1:], func(f selection.Facts) bool {
 		return u.view.active(f.Node) || f.Reachable && f.Unknown
 	})

@@ -22,9 +22,9 @@ func (n *Node) findRank(u *unit) {
 		case i > v.self || v.outranks != 0 || !c.Eligible() || holdsStarted(u) && v.partlyKnown(c.Node):
 		case n.serves(u) && v.joins(c.Node):
 			v.awaited = c.Node
-		case n.awaitsAnswer(u, c), n.awaitsWithdrawal(u, c):
+		case n.awaitsAnswer(u, c), n.awaitsWithdrawal(u, c), n.awaitsReturnPath(u, c.Node):
 			v.awaited, v.undecided = c.Node, true
-		case n.before(n.routersConvergeAt(u, c.Node)):
+		case n.before(n.retransmittedAt(u, c.Node)):
 			v.awaited, v.undecided = c.Node, true
 			v.winner = c.Node
 		default:

@@ -226,7 +226,7 @@ var (
 	NotDurable = declare(Kind{
 		Code: "not-durable", Severity: Warning, LogName: "state",
 		Advice: "free space on the file system of the state directory, and check its disk",
-		Means:  "The state file cannot be written, or its disk has not responded for " + plusTolerance(NotDurableAfter) + ". Services continue, but recorded failures, stops and moves would be lost if srrd restarted.",
+		Means:  "The state file cannot be written, or its disk has not responded for " + plusTolerance(NotDurableAfter) + ". Services continue, but recorded failures, stops and moves would be lost in a reboot, and with a hung disk also in a restart of srrd.",
 		Do:     "Check `df -h /var/lib/srr` and the health of the disk. srrd resumes writing as soon as it can.",
 	})
 	Tolerance = declare(Kind{

@@ -99,7 +99,8 @@ func (d *Daemon) lockRunDir(ctx context.Context, c *config.Config) (_ *process.H
 
 // openState opens the files in paths.state, and returns the core's saved state.
 func (d *Daemon) openState(c *config.Config) (_ map[string]node.Saved, err error) {
-	store, state, err := journal.Open(c.Paths.State, d.log, d.host.StateDisk)
+	spillPath := filepath.Join(c.Paths.Run, "unsaved-state.json")
+	store, state, err := journal.OpenWithSpill(c.Paths.State, spillPath, d.log, d.host.StateDisk)
 	if err != nil {
 		return nil, fmt.Errorf("open the state: %w", err)
 	}

@@ -26,6 +26,8 @@ type Disk interface {
 type bestEffortDisk interface {
 	Remove(path string)
 	Keep(path, as string) // creates a hard link
+	// Spill replaces a file on another file system, without a sync.
+	Spill(path string, content []byte)
 }
 
 // File is an open file of a Disk.
@@ -60,4 +62,10 @@ func (OSDisk) Remove(path string) { _ = os.Remove(path) }
 func (OSDisk) Keep(path, as string) {
 	_ = os.Remove(as)
 	_ = os.Link(path, as)
+}
+
+func (OSDisk) Spill(path string, content []byte) {
+	if os.WriteFile(path+".new", content, 0o600) == nil {
+		_ = os.Rename(path+".new", path)
+	}
 }

@@ -32,10 +32,11 @@ type State struct {
 // Store is a map from key to JSON value that survives crashes. It is safe for
 // concurrent use; no method but Close waits for the disk.
 type Store struct {
-	path string
-	disk Disk
-	lock *os.File
-	log  *slog.Logger
+	path      string
+	spillPath string // "": none
+	disk      Disk
+	lock      *os.File
+	log       *slog.Logger
 
 	mu      sync.Mutex
 	values  map[string]json.RawMessage // all values, including those not yet durable
@@ -80,6 +81,12 @@ func Lock(dir string) (*os.File, error) { return atomicfile.Lock(filepath.Join(d
 // fsync left data that can be read but would not survive a power cut. If that fails, the
 // state is rewritten, and no Put is durable before. Open may hang as long as the disk does.
 func Open(dir string, log *slog.Logger, d Disk) (*Store, State, error) {
+	return OpenWithSpill(dir, "", log, d)
+}
+
+// OpenWithSpill is like Open. While the state cannot be written, the Store keeps it in the file spillPath, which should
+// be on another file system. The State may therefore have values that were never durable.
+func OpenWithSpill(dir, spillPath string, log *slog.Logger, d Disk) (*Store, State, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, State{}, fmt.Errorf("open the state: %w", err)
 	}
@@ -94,8 +101,7 @@ func Open(dir string, log *slog.Logger, d Disk) (*Store, State, error) {
 		return nil, State{}, fmt.Errorf("open the state: %w", err)
 	}
 	s := &Store{
-		path: path, disk: d, lock: lock, log: log,
-		values:    maps.Clone(found.Values),
+		path: path, spillPath: spillPath, disk: d, lock: lock, log: log,
 		wake:      make(chan struct{}, 1),
 		notify:    make(chan struct{}, 1),
 		closeSoon: make(chan struct{}),
@@ -105,8 +111,17 @@ func Open(dir string, log *slog.Logger, d Disk) (*Store, State, error) {
 	close(s.newest.durable)
 	s.writer = writer{store: s, size: found.size, lines: found.lines, whole: found.size == 0 || found.Torn || found.Damaged > 0, keepOld: found.Damaged > 0}
 	s.status.Bytes = found.size
-	if err := syncFound(d, path, found.size > 0); err != nil {
+	if spilled := s.readSpill(); spilled != nil {
+		log.Warn("continuing from a state that the last process could not write", "path", spillPath)
+		found.Values = spilled
+		s.writer.hasSpilled = true
+	}
+	s.values = maps.Clone(found.Values)
+	err = syncFound(d, path, found.size > 0)
+	if err != nil {
 		log.Warn("the state cannot be synced; rewriting the file", "path", path, "err", err)
+	}
+	if err != nil || s.writer.hasSpilled {
 		s.writer.whole = true
 		s.begin()
 		signal(s.wake)
@@ -170,6 +185,12 @@ func (s *Store) begin() {
 	if s.status.PendingSince.IsZero() {
 		s.status.PendingSince = s.pending.since
 	}
+}
+
+func (s *Store) cloneValues() map[string]json.RawMessage {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.values)
 }
 
 // Status returns the health of the store.

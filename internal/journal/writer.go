@@ -33,6 +33,8 @@ type writer struct {
 
 	waiting []*generation // taken, not durable yet
 	failed  bool          // the last attempt failed
+
+	hasSpilled bool // a spill file may exist
 }
 
 func (w *writer) run() {
@@ -41,16 +43,27 @@ func (w *writer) run() {
 	retry := firstRetry
 	for {
 		if w.failed {
-			select {
-			case <-time.After(retry):
-			case <-w.store.closeSoon:
-			}
+			w.spillUntil(time.After(retry))
 			retry = min(2*retry, lastRetry)
 		} else {
 			<-w.store.wake
 			retry = firstRetry
 		}
 		if closing := w.step(); closing {
+			return
+		}
+	}
+}
+
+// spillUntil waits for the next attempt, and spills the batches that arrive meanwhile.
+func (w *writer) spillUntil(retry <-chan time.Time) {
+	for {
+		select {
+		case <-w.store.wake:
+			w.store.writeSpill()
+		case <-retry:
+			return
+		case <-w.store.closeSoon:
 			return
 		}
 	}
@@ -63,8 +76,21 @@ func (w *writer) step() bool {
 		return closing
 	}
 	err := w.write(set, all)
+	w.updateSpill(err)
 	w.report(err)
 	return closing
+}
+
+// updateSpill writes the spill file after a failed attempt, and removes it after a successful one.
+func (w *writer) updateSpill(err error) {
+	s := w.store
+	switch {
+	case err != nil:
+		s.writeSpill()
+	case w.hasSpilled:
+		s.disk.Remove(s.spillPath)
+	}
+	w.hasSpilled = err != nil && s.spillPath != ""
 }
 
 // take takes the pending generation over; for a rewrite also the whole content.
@@ -178,7 +204,7 @@ func (w *writer) report(err error) {
 	signal(s.notify)
 	switch {
 	case began:
-		s.log.Error("the state cannot be written; further changes would be lost in a crash", "err", err)
+		s.log.Error("the state cannot be written; further changes would be lost in a reboot", "err", err)
 	case ended:
 		s.log.Info("the state is written again")
 	}

@@ -48,6 +48,9 @@ var restartSchedules = map[string]Schedule{
 	"a full state disk does not delay the takeover after a quick reboot": written(
 		Features{Tolerance: 3 * time.Second},
 		"disk-full @web; wait 10s; power-off @web; wait 200ms; repair power-off; wait 20s"),
+	"a new srrd adopts a service that was started while the state disk was full": written(
+		Features{Preferred: true},
+		"disk-full n2; power-off n1; wait 26s; kill n2; wait 26s; upgrade n2; wait 26s"),
 	"the retry of a service that has failed everywhere counts from its last failure": written(
 		Features{Routed: true, Preferred: true},
 		"stop-fails @web web; pause @web; wait 10s; repair stop-fails; wait 10s; break @web web; wait 26s"),

@@ -80,6 +80,18 @@ func (d stateDisk) Replace(from, to string) error {
 	return d.OSDisk.Replace(from, to)
 }
 
+func (d stateDisk) Remove(path string) {
+	if !d.process.isDead() {
+		d.OSDisk.Remove(path)
+	}
+}
+
+func (d stateDisk) Spill(path string, content []byte) {
+	if !d.process.isDead() {
+		d.OSDisk.Spill(path, content)
+	}
+}
+
 type stateFile struct {
 	process  *Process
 	file     journal.File // nil: the process was dead

@@ -274,17 +274,14 @@ mutants-daemon: ## mutation tests of the daemon
 	$(GO) run ./sim/mutant -daemon -shard $(SHARD)
 
 # Two minutes for each parser and state machine, eighty minutes in all; FUZZTIME=10m for the night.
-# FUZZ=keepalived takes those with that in their path or name, and SHARD=1/4 a part. Go before 1.27 may take the
-# end of the time for a failure, and say nothing but "context deadline exceeded" (golang/go#75804): that is no finding.
+# FUZZ=keepalived takes those with that in their path or name, and SHARD=1/4 a part.
 FUZZTIME ?= 2m
 fuzz: ## fuzz each parser and state machine; FUZZ=NAME selects some
-	@log=$$(mktemp) && trap "rm -f $$log" EXIT && \
-	targets=$$(grep -roE '^func Fuzz\w*' --include='*_test.go' internal sim | sed 's/:func//' | grep -E '$(FUZZ)') || \
+	@targets=$$(grep -roE '^func Fuzz\w*' --include='*_test.go' internal sim | sed 's/:func//' | grep -E '$(FUZZ)') || \
 		{ echo "no fuzz test has $(FUZZ) in its path or name" >&2; exit 1; }; \
 	echo "$$targets" | LC_ALL=C sort | split -n r/$(SHARD) | while read -r f t; do \
 		echo "$$f $$t"; \
-		$(GO) test -run '^$$' -fuzz "^$$t$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x $(FUZZFLAGS) ./$$(dirname $$f) 2>&1 </dev/null | tee $$log; \
-		grep -qE '^ok |^    context deadline exceeded$$' $$log || exit 1; \
+		$(GO) test -run '^$$' -fuzz "^$$t$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 20x $(FUZZFLAGS) ./$$(dirname $$f) </dev/null || exit 1; \
 	done
 
 # What a broken parser shows at once, from a fixed seed.

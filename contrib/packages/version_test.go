@@ -96,15 +96,15 @@ func TestInvalidVersion(t *testing.T) {
 // TestGoVersionCheck: make names the remedy for a missing or old Go, and accepts a newer one.
 func TestGoVersionCheck(t *testing.T) {
 	tr := copyTree(t, "Makefile", "lab/lab.mk", "contrib")
-	tr.write("go.mod", "module srr\n\ngo 1.26.0\n")
+	tr.write("go.mod", "module srr\n\ngo 1.27.0\n")
 	tr.fails("./go is not in the PATH", "make", "-n", "GO=./go")
 	tr.run("make", "-n", "uninstall", "GO=./go")
-	for have, enough := range map[string]bool{"1.9": false, "1.19.8": false, "1.25.12": false, "1.26.0": true, "1.27rc1": true, "1.100.1": true} {
+	for have, enough := range map[string]bool{"1.9": false, "1.19.8": false, "1.26.12": false, "1.27.0": true, "1.28rc1": true, "1.100.1": true} {
 		tr.write("go", "#!/bin/sh\necho go version go"+have+" linux/amd64\n")
 		if enough {
 			tr.run("make", "-n", "GO=./go")
 		} else {
-			tr.fails("is Go "+have+". SRR needs Go 1.26.0 or later. Get it from", "make", "-n", "GO=./go")
+			tr.fails("is Go "+have+". SRR needs Go 1.27.0 or later. Get it from", "make", "-n", "GO=./go")
 		}
 	}
 }

@@ -12,11 +12,10 @@ import (
 	"sync"
 	"unicode"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/parser"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/renderer/html"
 
 	"srr"
 	"srr/docs"
@@ -91,31 +90,33 @@ var scrollable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `
 
 // renderMarkdown renders a page whose links are relative to dir.
 func renderMarkdown(dir string, source []byte) (template.HTML, error) {
-	md := goldmark.New(
-		// The default is a style attribute, which the content security policy forbids.
-		goldmark.WithExtensions(extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))),
-		goldmark.WithParserOptions(parser.WithAutoHeadingID()),
-	)
-	root := md.Parser().Parse(text.NewReader(source), parser.WithContext(parser.NewContext(parser.WithIDs(headingIDs{}))))
-	unlinkAbsent(dir, root)
+	root := parser.New(
+		parser.WithExtensions(extension.TableParser),
+		parser.WithAutoHeadingID(),
+		parser.WithIDGenerator(headingIDs{}),
+	).Parse(source)
+	unlinkAbsent(dir, source, root)
+
+	// The default is a style attribute, which the content security policy forbids.
+	tables := extension.NewTableHTMLRenderer(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
 	var b bytes.Buffer
-	if err := md.Renderer().Render(&b, source, root); err != nil {
+	if err := html.New(html.WithExtensions(tables)).Render(&b, source, root); err != nil {
 		return "", fmt.Errorf("render the document: %w", err)
 	}
 	return template.HTML(scrollable.Replace(b.String())), nil
 }
 
 // unlinkAbsent leaves only the text of links to files that are in the source tree but not in the program.
-func unlinkAbsent(dir string, parent ast.Node) {
+func unlinkAbsent(dir string, source []byte, parent ast.Node) {
 	for n := parent.FirstChild(); n != nil; {
 		next := n.NextSibling()
-		if link, ok := n.(*ast.Link); ok && !linkable(dir, string(link.Destination)) {
+		if link, ok := n.(*ast.Link); ok && !linkable(dir, link.Destination.Value(source)) {
 			for link.HasChildren() {
-				parent.InsertBefore(parent, link, link.FirstChild())
+				parent.InsertBefore(link, link.FirstChild())
 			}
-			parent.RemoveChild(parent, link)
+			parent.RemoveChild(link)
 		}
-		unlinkAbsent(dir, n)
+		unlinkAbsent(dir, source, n)
 		n = next
 	}
 }
@@ -125,13 +126,12 @@ func linkable(dir, destination string) bool {
 	return file == "" || slices.Contains(documents, path.Join(dir, file)) || strings.HasPrefix(file, "https://")
 }
 
-// headingIDs makes anchors as GitHub does, which the manual's links are written for. It counts how
-// often each was used.
-type headingIDs map[string]int
+// headingIDs makes anchors as GitHub does, which the manual's links are written for. The parser numbers duplicates.
+type headingIDs struct{}
 
-// Generate implements parser.IDs.
-func (used headingIDs) Generate(heading []byte, _ ast.NodeKind) []byte {
-	id := bytes.Map(func(r rune) rune {
+// Generate implements parser.IDGenerator.
+func (headingIDs) Generate(heading []byte, _ ast.NodeKind) []byte {
+	return bytes.Map(func(r rune) rune {
 		switch {
 		case r == ' ':
 			return '-'
@@ -140,13 +140,4 @@ func (used headingIDs) Generate(heading []byte, _ ast.NodeKind) []byte {
 		}
 		return -1
 	}, heading)
-	n := used[string(id)]
-	used.Put(id)
-	if n > 0 {
-		id = fmt.Appendf(id, "-%d", n)
-	}
-	return id
 }
-
-// Put implements parser.IDs.
-func (used headingIDs) Put(id []byte) { used[string(id)]++ }

@@ -5,11 +5,10 @@ import (
 	"path"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	table "github.com/yuin/goldmark/extension/ast"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	table "github.com/yuin/goldmark/v2/extension/ast"
+	"github.com/yuin/goldmark/v2/parser"
 
 	"srr/internal/base/roff"
 )
@@ -38,9 +37,9 @@ type page struct {
 // manualPage returns srr.yaml(5). It fails on Markdown that it cannot convert, so that no text is lost.
 func manualPage(markdown []byte) ([]byte, error) {
 	p := &page{source: markdown}
-	root := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser().Parse(text.NewReader(markdown))
+	root := parser.New(parser.WithExtensions(extension.TableParser)).Parse(markdown)
 	p.WriteString(pageStart)
-	for n := root.FirstChild(); n != nil; n = n.NextSibling() {
+	for n := range root.Children() {
 		if err := p.block(n); err != nil {
 			return nil, err
 		}
@@ -59,14 +58,14 @@ func (p *page) block(n ast.Node) error {
 		}
 	case *ast.Paragraph:
 		fmt.Fprintf(p, ".PP\n%s\n", p.inline(n))
-	case *ast.FencedCodeBlock:
+	case *ast.CodeBlock:
 		p.WriteString(".PP\n.RS 4\n.nf\n")
-		for line := range strings.Lines(string(n.Lines().Value(p.source))) {
+		for line := range strings.Lines(n.Value.Str(p.source)) {
 			p.WriteString(roff.Escape(line))
 		}
 		p.WriteString(".fi\n.RE\n")
 	case *ast.List:
-		for item := n.FirstChild(); item != nil; item = item.NextSibling() {
+		for item := range n.Children() {
 			fmt.Fprintf(p, ".IP \\(bu 2\n%s\n", p.inline(item))
 		}
 	case *table.Table:
@@ -80,8 +79,13 @@ func (p *page) block(n ast.Node) error {
 
 // table writes a paragraph for each row. The first cell is its tag and the last its text; the others follow the tag.
 func (p *page) table(t *table.Table) {
-	titles := p.cells(t.FirstChild())
-	for row := t.FirstChild().NextSibling(); row != nil; row = row.NextSibling() {
+	header := t.FirstChild()
+	body := header.NextSibling()
+	if body == nil {
+		return
+	}
+	titles := p.cells(header)
+	for row := range body.Children() {
 		cells := p.cells(row)
 		last := len(cells) - 1
 		var facts []string
@@ -101,36 +105,33 @@ func (p *page) table(t *table.Table) {
 }
 
 func (p *page) cells(row ast.Node) (all []string) {
-	for cell := row.FirstChild(); cell != nil; cell = cell.NextSibling() {
+	for cell := range row.Children() {
 		all = append(all, p.inline(cell))
 	}
 	return all
 }
 
-// unfold removes the line breaks of a code span, and the escapes that a table needs.
-var unfold = strings.NewReplacer("\n", " ", `\|`, "|")
-
 // inline returns the text within a node as one line.
 func (p *page) inline(parent ast.Node) string {
 	var b strings.Builder
-	for n := parent.FirstChild(); n != nil; n = n.NextSibling() {
+	for n := range parent.Children() {
 		switch n := n.(type) {
 		case *ast.Text:
-			b.WriteString(roff.Escape(unfold.Replace(string(n.Value(p.source)))))
+			b.WriteString(roff.Escape(n.Value.Value(p.source)))
 			if n.SoftLineBreak() {
 				b.WriteByte(' ')
 			}
 		case *ast.CodeSpan:
-			b.WriteString(`\fB` + p.inline(n) + `\fR`)
-		case *ast.Emphasis:
+			b.WriteString(`\fB` + roff.Escape(n.Value.Value(p.source)) + `\fR`)
+		case *ast.Emphasis, *ast.Strong:
 			b.WriteString(`\fI` + p.inline(n) + `\fR`)
 		case *ast.Link:
 			b.WriteString(p.inline(n))
-			if file, _, _ := strings.Cut(string(n.Destination), "#"); path.Ext(file) == ".md" {
+			if file, _, _ := strings.Cut(n.Destination.Value(p.source), "#"); path.Ext(file) == ".md" {
 				b.WriteString(" (" + roff.Escape(file) + ")")
 			}
 		case *ast.RawHTML: // a placeholder such as <name>
-			b.WriteString(roff.Escape(string(n.Segments.Value(p.source))))
+			b.WriteString(roff.Escape(n.Value.Value(p.source)))
 		default:
 			b.WriteString(p.inline(n))
 		}

@@ -48,6 +48,9 @@ var restartSchedules = map[string]Schedule{
 	"a full state disk does not delay the takeover after a quick reboot": written(
 		Features{Tolerance: 3 * time.Second},
 		"disk-full @web; wait 10s; power-off @web; wait 200ms; repair power-off; wait 20s"),
+	"a drain just after a quick reboot does not wait for the earlier boot": written(
+		Features{Preferred: true, Tolerance: 5 * time.Second},
+		"reboot n1; wait 4s; drain n1; wait 20s"),
 	"a new srrd adopts a service that was started while the state disk was full": written(
 		Features{Preferred: true},
 		"disk-full n2; power-off n1; wait 26s; kill n2; wait 26s; upgrade n2; wait 26s"),

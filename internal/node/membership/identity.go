@@ -159,6 +159,18 @@ func (s *Instance) replacesSilenced() bool {
 	return b.State == service.Started || b.Epoch != 0 && b.Holds()
 }
 
+// dropReplacedHolds ends the holds of earlier boots on a service in which the present boot has replaced them.
+func (v *View) dropReplacedHolds(p *Node, name string) {
+	w := &p.identity
+	if w.shared || !p.Of(name).replacesSilenced() {
+		return
+	}
+	p.change(name, func(s *Instance) { s.silenced = nil })
+	if w.until == Never {
+		v.resolveIdentity(p)
+	}
+}
+
 // clearIdentity clears the ambiguity of a node that has become unreachable, and thus holds nothing (convergent mode).
 func (v *View) clearIdentity(p *Node) {
 	if w := &p.identity; !w.shared {

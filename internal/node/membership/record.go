@@ -153,9 +153,7 @@ func (v *View) seenInstance(p *Node, r medium.Record) {
 	if _, reported := p.Reports(name); reported {
 		v.Unconfirm(p.ID, name)
 	}
-	if w := &p.identity; !w.shared && w.until == Never && p.Of(name).replacesSilenced() {
-		v.resolveIdentity(p)
-	}
+	v.dropReplacedHolds(p, name)
 	v.applySettled(p)
 	v.index(p, before, r.Instance)
 	v.emit(Event{Kind: RecordAccepted, Node: p.ID, Record: &r})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/vishvananda/netlink"
@@ -217,10 +218,8 @@ func (l *Lab) Restart(node, name string) error {
 		}
 		return l.StartDaemon(node, d)
 	}
-	for _, d := range l.daemons() {
-		if d == name {
-			return l.startDaemon(n, name)
-		}
+	if slices.Contains(l.daemons(), name) {
+		return l.startDaemon(n, name)
 	}
 	return fmt.Errorf("start %s on %s: not a daemon of this lab", name, node)
 }

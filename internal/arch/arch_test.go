@@ -176,7 +176,7 @@ func TestSimulator(t *testing.T) {
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
-	for _, dep := range strings.Fields(string(out)) {
+	for dep := range strings.FieldsSeq(string(out)) {
 		if own, isOwn := strings.CutPrefix(dep, module); isOwn && !slices.Contains(pure, own) {
 			t.Errorf("sim links %s, which is not pure", own)
 		}

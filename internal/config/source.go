@@ -158,8 +158,7 @@ func readLimited(name string, limit int) ([]byte, *Problem) {
 
 // causeOf strips the operation and the path, which the position already shows.
 func causeOf(err error) string {
-	var pe *fs.PathError
-	if errors.As(err, &pe) {
+	if pe, ok := errors.AsType[*fs.PathError](err); ok {
 		return pe.Err.Error()
 	}
 	return err.Error()

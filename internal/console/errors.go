@@ -80,8 +80,7 @@ func (s *Server) errorPage(w http.ResponseWriter, r *http.Request, user identity
 // describe converts an error to the content of an error page.
 func describe(status int, err error) failure {
 	f := failure{Text: err.Error(), Back: "/"}
-	var refusal *api.Refusal
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*api.Refusal](err); ok {
 		title := cmp.Or(simulatedTitles[refusal.Rule], "Refused")
 		return failure{Title: title, Text: refusal.Text, List: refusal.List, Advice: refusal.Advice, Back: "/"}
 	}

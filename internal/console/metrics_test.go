@@ -19,7 +19,7 @@ func readMetrics(t *testing.T, text string) map[string]float64 {
 	t.Helper()
 	out := map[string]float64{}
 	family, kind, helped := "", "", map[string]bool{}
-	for _, line := range strings.Split(strings.TrimSuffix(text, "\n"), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSuffix(text, "\n"), "\n") {
 		if rest, ok := strings.CutPrefix(line, "# HELP "); ok {
 			name, help, _ := strings.Cut(rest, " ")
 			if helped[name] || !strings.HasSuffix(help, ".") && !strings.HasSuffix(help, "unknown.") {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 
 	"srr/internal/base/routerid"
 )
@@ -191,10 +192,8 @@ func (n *Node) check() error {
 		return fmt.Errorf("%d suspects, %d confirmations, %d intents: at most %d, %d, %d",
 			len(n.Suspects), len(n.Confirmed), len(n.Intents), maxSuspects, maxConfirmed, maxIntents)
 	}
-	for _, id := range n.Suspects {
-		if id == 0 {
-			return errors.New("suspect 0.0.0.0")
-		}
+	if slices.Contains(n.Suspects, 0) {
+		return errors.New("suspect 0.0.0.0")
 	}
 	for _, c := range n.Confirmed {
 		if err := c.check(); err != nil {

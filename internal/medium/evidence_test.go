@@ -136,7 +136,7 @@ func TestQuorumWithout(t *testing.T) {
 		{0, "", "a", false},
 	} {
 		e := NodeEvidence{Voters: c.voters}
-		for _, name := range strings.Fields(c.usable) {
+		for name := range strings.FieldsSeq(c.usable) {
 			e.Usable = append(e.Usable, NameHash(name))
 		}
 		if got := e.QuorumWithout(c.lost); got != c.want {

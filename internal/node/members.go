@@ -121,12 +121,7 @@ func (n *Node) criticalGone(u *unit) string {
 }
 
 func dependsOn(d *instance, name string) bool {
-	for _, x := range d.spec.DependsOn {
-		if x == name {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(d.spec.DependsOn, name)
 }
 
 // stillRuns reports whether something of a dependent may use its dependency.

@@ -44,12 +44,12 @@ func runScenario(t *testing.T, file string) {
 	w := newWorld(&out)
 	w.inOrder = true
 	var got strings.Builder
-	for _, block := range strings.Split(strings.TrimSpace(string(b)), "\n\n") {
+	for block := range strings.SplitSeq(strings.TrimSpace(string(b)), "\n\n") {
 		input, _, isBlock := strings.Cut(block, "\n----")
 		got.WriteString(input)
 		if isBlock {
 			out.Reset()
-			for _, line := range strings.Split(input, "\n") {
+			for line := range strings.SplitSeq(input, "\n") {
 				line = strings.TrimSpace(line)
 				if line != "" && !strings.HasPrefix(line, "#") {
 					w.command(line)
@@ -192,7 +192,7 @@ func (w *world) command(line string) {
 		}
 	case "partition": // partition n1,n2 n3: 9 is without any router
 		for k, part := range f[1:] {
-			for _, n := range strings.Split(part, ",") {
+			for n := range strings.SplitSeq(part, ",") {
 				w.part[n] = k + 1
 			}
 		}
@@ -473,7 +473,7 @@ func (w *world) service(name string, opts []string) {
 		case "on":
 			on = strings.Split(v, ",")
 		case "pref":
-			for _, p := range strings.Split(v, ",") {
+			for p := range strings.SplitSeq(v, ",") {
 				h, x, _ := strings.Cut(p, ":")
 				pref[h], _ = strconv.Atoi(x)
 			}

@@ -184,7 +184,7 @@ func (vc verdictCase) run(t *testing.T) {
 	}
 	c.do(strings.Split("router r1;"+cmp.Or(vc.hosts, "host n1 n2 n3;lan lan1 r1 n1 n2 n3")+";"+vc.build+";boot", ";")...)
 	pass(30 * time.Second)
-	for _, line := range strings.Split(vc.faults, ";") {
+	for line := range strings.SplitSeq(vc.faults, ";") {
 		switch line {
 		case "later":
 			pass(30 * time.Second)
@@ -201,7 +201,7 @@ func (vc verdictCase) run(t *testing.T) {
 		}
 	}
 	pass(cmp.Or(vc.wait, 70*time.Second))
-	for _, name := range strings.Fields(cmp.Or(vc.on, "n1")) {
+	for name := range strings.FieldsSeq(cmp.Or(vc.on, "n1")) {
 		h := c.world.Host(name)
 		src := &status.Source{Core: h.Core().Snapshot(), RouterID: h.ID, Name: name, Now: h.Wall(), Boot: h.Now().Boot, Pair: vc.pair}
 		if vc.edit != nil {

@@ -298,7 +298,7 @@ func (n *node) priorities() {
 	// A kernel without autogroup scheduling has no value for the session.
 	const values = `{ cut -d' ' -f19 /proc/$0/task/*/stat; cut -d' ' -f3 /proc/$0/autogroup 2>/dev/null; } | sort -u`
 	want := map[string]string{n.property("srrd", "MainPID"): "-15"}
-	for _, pid := range strings.Fields(n.run("cat", mailGroup)) {
+	for pid := range strings.FieldsSeq(n.run("cat", mailGroup)) {
 		want[pid] = "0"
 	}
 	for pid, nice := range want {
@@ -311,7 +311,7 @@ func (n *node) priorities() {
 // inherited: a service has the umask and the limits that it would have without srrd.
 func (n *node) inherited() {
 	n.Helper()
-	for _, pid := range strings.Fields(n.run("cat", mailGroup)) {
+	for pid := range strings.FieldsSeq(n.run("cat", mailGroup)) {
 		if got := n.run("grep", "Umask", "/proc/"+pid+"/status"); got != "Umask:\t0022" {
 			n.Errorf("process %s of a service: %s", pid, got)
 		}

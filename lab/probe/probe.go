@@ -7,6 +7,7 @@
 package probe
 
 import (
+	"slices"
 	"time"
 )
 
@@ -120,8 +121,8 @@ func (r *record) result(end time.Time, grace time.Duration) Result {
 // those whose answers may be on the way. Nothing sent yet is not quiet.
 func (r *record) quiet(now time.Time, d, grace time.Duration) bool {
 	old := false
-	for i := len(r.sent) - 1; i >= 0; i-- {
-		age := now.Sub(r.sent[i])
+	for i, sent := range slices.Backward(r.sent) {
+		age := now.Sub(sent)
 		if age > grace && !r.ok[i] {
 			return false
 		}

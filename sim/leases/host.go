@@ -1,6 +1,7 @@
 package leases
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -61,9 +62,7 @@ type disk struct {
 func (d *disk) copy() disk {
 	c := *d
 	c.entries = map[string][]byte{}
-	for k, v := range d.entries {
-		c.entries[k] = v
-	}
+	maps.Copy(c.entries, d.entries)
 	return c
 }
 

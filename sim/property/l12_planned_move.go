@@ -120,10 +120,5 @@ func (c *calm) ofCore(u service.Unit) bool {
 }
 
 func (c *calm) inCore(h *host.Host) bool {
-	for _, k := range c.core {
-		if k == h {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(c.core, h)
 }

@@ -21,7 +21,7 @@ type Option struct{ Key, Value string }
 // Parse splits a command.
 func Parse(s string) Line {
 	var l Line
-	for _, f := range strings.Fields(s) {
+	for f := range strings.FieldsSeq(s) {
 		if k, v, ok := strings.Cut(f, "="); ok {
 			l.Options = append(l.Options, Option{k, v})
 		} else {

@@ -161,7 +161,7 @@ func (d *definition) option(o Option) (err error) {
 		s.Anycast, err = number(o.Value)
 		s.Primitives[service.Publish] = false
 	case "singleton":
-		for _, h := range strings.Split(o.Value, ",") {
+		for h := range strings.SplitSeq(o.Value, ",") {
 			d.anycast[h] = 0
 		}
 	case "avoid":
@@ -187,7 +187,7 @@ func (d *definition) option(o Option) (err error) {
 }
 
 func (d *definition) preferences(list string) error {
-	for _, p := range strings.Split(list, ",") {
+	for p := range strings.SplitSeq(list, ",") {
 		h, v, ok := strings.Cut(p, ":")
 		n, err := number(v)
 		if !ok || err != nil {

@@ -94,7 +94,7 @@ func targets(db []byte) map[string]target {
 	found := make(map[string]target)
 	var last string
 	var isFile bool
-	for _, line := range strings.Split(string(db), "\n") {
+	for line := range strings.SplitSeq(string(db), "\n") {
 		switch {
 		case line == "# Not a target:":
 			isFile = true
@@ -114,7 +114,7 @@ func targets(db []byte) map[string]target {
 
 // includes reads the names of all Makefiles from the database.
 func includes(db []byte) []string {
-	for _, line := range strings.Split(string(db), "\n") {
+	for line := range strings.SplitSeq(string(db), "\n") {
 		if list, ok := strings.CutPrefix(line, "MAKEFILE_LIST := "); ok {
 			return strings.Fields(list)
 		}

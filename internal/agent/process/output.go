@@ -4,6 +4,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -108,8 +109,8 @@ func (f streams) lastLine(noise func(string) bool) string {
 		text = f.rewrite(text)
 	}
 	lines := strings.Split(text, "\n")
-	for i := len(lines) - 1; i >= 0; i-- {
-		line := OneLine(lines[i])
+	for _, line := range slices.Backward(lines) {
+		line := OneLine(line)
 		if line != "" && (noise == nil || !noise(line)) {
 			return line
 		}

@@ -9,6 +9,7 @@ import (
 	"mime"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -98,8 +99,7 @@ func ReadJSON(limit int64, w http.ResponseWriter, r *http.Request, v any) error 
 	}
 	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, limit))
 	if err := d.Decode(v); err != nil {
-		var tooLarge *http.MaxBytesError
-		if errors.As(err, &tooLarge) {
+		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 			return err
 		}
 		return invalidf("read the request: %v", err)
@@ -117,20 +117,11 @@ func query(r *http.Request, known ...string) (url.Values, error) {
 		return nil, invalidf("read the query: %v", err)
 	}
 	for k := range v {
-		if !contains(known, k) {
+		if !slices.Contains(known, k) {
 			return nil, invalidf("unknown parameter %q", api.Truncate(k, 32))
 		}
 	}
 	return v, nil
-}
-
-func contains(list []string, s string) bool {
-	for _, v := range list {
-		if v == s {
-			return true
-		}
-	}
-	return false
 }
 
 func (s *Server) lsdb(r *http.Request) (any, error) {

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -194,8 +195,8 @@ func (g *Group) Remove() error {
 	var dirs []string
 	g.walk(func(dir string) { dirs = append(dirs, dir) })
 	var errs []error
-	for i := len(dirs) - 1; i >= 0; i-- {
-		if err := os.Remove(dirs[i]); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	for _, dir := range slices.Backward(dirs) {
+		if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, err)
 		}
 	}
@@ -223,7 +224,7 @@ func (g *Group) Processes() []int {
 	var pids []int
 	g.walk(func(dir string) {
 		b, _ := os.ReadFile(filepath.Join(dir, "cgroup.procs"))
-		for _, f := range strings.Fields(string(b)) {
+		for f := range strings.FieldsSeq(string(b)) {
 			// 0 is a process of another PID namespace: kill(0) would hit us.
 			if pid, err := strconv.Atoi(f); err == nil && pid > 0 {
 				pids = append(pids, pid)
@@ -241,12 +242,7 @@ func (g *Group) HasOwnProcesses() bool {
 
 // Contains reports whether the process is in the cgroup or below it.
 func (g *Group) Contains(pid int) bool {
-	for _, p := range g.Processes() {
-		if p == pid {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(g.Processes(), pid)
 }
 
 func (g *Group) walk(visit func(dir string)) {

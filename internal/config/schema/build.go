@@ -153,7 +153,7 @@ func annotateField(owner, s *jsonschema.Schema, f reflect.StructField, value ref
 		constrained = s.Items
 	}
 	if words := f.Tag.Get("oneof"); words != "" {
-		for _, w := range strings.Split(words, "|") {
+		for w := range strings.SplitSeq(words, "|") {
 			constrained.Enum = append(constrained.Enum, w)
 		}
 	}

@@ -3,6 +3,7 @@ package ospf
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -307,12 +308,7 @@ func TestBoomerangIsFlushed(t *testing.T) {
 	old := record(self, 8, 500)
 	key := put(t, s, old, 0x080001, 100)
 	eventually(t, "its flush", func() bool {
-		for _, k := range own(s) {
-			if k == key {
-				return false
-			}
-		}
-		return true
+		return !slices.Contains(own(s), key)
 	})
 	o.Wait("our word", 0, has(r))
 }

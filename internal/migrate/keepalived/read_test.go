@@ -3,6 +3,7 @@ package keepalived
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -30,9 +31,7 @@ var included = memory{"d/1.conf": "one\ninclude ../e", "d/2.conf": "two", "d/.3.
 
 func readText(text, id string) ([]*Statement, []Note, error) {
 	files := memory{"f": text}
-	for name, text := range included {
-		files[name] = text
-	}
+	maps.Copy(files, included)
 	return Read(files, "f", id)
 }
 

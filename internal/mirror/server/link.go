@@ -105,8 +105,7 @@ func (l *link) run(ctx context.Context) {
 		if !errors.Is(err, errDisconnected) || time.Since(began) > maxRetryDelay || l.volume.isGood(l.node) {
 			pause = retryDelay
 		}
-		var newer *mirror.SupersededError
-		if errors.As(err, &newer) {
+		if newer, ok := errors.AsType[*mirror.SupersededError](err); ok {
 			l.volume.superseded(newer.Epoch)
 			return
 		}

@@ -69,8 +69,7 @@ func (s *Listener) serve(_ context.Context, conn *transport.Conn) error {
 	}
 	if err != nil {
 		refusal := reply{Error: err.Error()}
-		var newer *mirror.SupersededError
-		if errors.As(err, &newer) {
+		if newer, ok := errors.AsType[*mirror.SupersededError](err); ok {
 			refusal.Epoch = newer.Epoch
 		}
 		return errors.Join(err, writeGreeting(conn, refusal))

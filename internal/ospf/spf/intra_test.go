@@ -2,6 +2,7 @@ package spf
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -168,9 +169,7 @@ func TestAgainstBruteForce(t *testing.T) {
 // distances are all pairs' shortest paths.
 func distances(cost map[[2]byte]uint32, size byte) map[[2]byte]uint32 {
 	d := map[[2]byte]uint32{}
-	for k, c := range cost {
-		d[k] = c
-	}
+	maps.Copy(d, cost)
 	for k := byte(1); k <= size; k++ {
 		d[[2]byte{k, k}] = 0
 		for i := byte(1); i <= size; i++ {

@@ -32,7 +32,7 @@ func starting(prefix string) routing.Want {
 
 // configure applies settings of the form INTERFACE.KEY=VALUE.
 func (n *node) configure(settings string) {
-	for _, s := range strings.Fields(settings) {
+	for s := range strings.FieldsSeq(settings) {
 		name, assignment, _ := strings.Cut(s, ".")
 		key, value, _ := strings.Cut(assignment, "=")
 		n.must(lan.Linux{}.Configure(name, key, value))

@@ -132,6 +132,9 @@ func (j *judge) checkArrival(o *observed, at *member) {
 	if hasRestarted { // The move is still to come.
 		delete(o.spent, reasonKey{reason: h.reason, server: at})
 	}
+	if o.isGivenUpFor("the end of a split LAN") { // The other server has only announced it, so the move is still to come.
+		delete(o.spent, reasonKey{reason: betterPath, server: at})
+	}
 	if o.isGivenUpFor("a restart") && o.outdated { // The change has not reached that server yet.
 		delete(o.spent, reasonKey{reason: changedDefinition, server: at})
 	}

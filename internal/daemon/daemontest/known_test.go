@@ -154,6 +154,26 @@ var knownFaults = []knownFault{
 			"wait 40s; wrong-everywhere @db db; wait 400ms; move !db db; wait 10.9s; repair wrong-everywhere; wait 41s"),
 	},
 	{
+		// The interruption that `srrctl stop` has begun lasts while the program may still be starting.
+		name:  "a service that fails its first check after srrctl run is at first only a warning",
+		rules: []Rule{NotCritical, NoPage},
+		cause: failsAfterRun,
+		shown: written(
+			Features{Voters: ThreeServers, Routed: true, RoutingCheck: true, Redundant: true, ShortLease: true, RequiresFencing: true, Fencing: true},
+			"stop !web web; wait 3.3s; drain-for-reboot @web; wait 200ms; repair drain-for-reboot; wait 36.2s; drain-for-reboot @web; wait 26s; "+
+				"repair drain-for-reboot; wait 400ms; repair stop; wait 200ms; wrong-everywhere !web web; wait 26s"),
+	},
+	{
+		// The server that has the new definitions no longer knows the old name. The other members of the group get a failure.
+		name:  "a stop that fails during a rename sends only degraded for that service",
+		rules: []Rule{NoPage},
+		text:  "want failure as its last notice",
+		cause: failedToStopForRename,
+		shown: written(
+			Features{ManagementGateway: true, Groups: true, Shared: true},
+			"after 600ms stop-fails @web web; rename !web web; wait 12.2s"),
+	},
+	{
 		// It is taken for a program that the operator has stopped.
 		name:  "a program that dies just before maintenance mode is only a warning",
 		rules: []Rule{NotCritical, NoPage},
@@ -172,6 +192,20 @@ var knownFaults = []knownFault{
 			Features{Voters: StorageWitness, Routed: true, StopTime: true, Shared: true},
 			"lose-host @web; wait 60s; repair lose-host; wait 1s; upgrade @web; wait 100ms; power-failure @db; wait 20s"),
 	},
+}
+
+func failsAfterRun(j *judge, o *observed) bool {
+	return j.anyStep(func(fault *step) bool {
+		endsDuringFault := func(stop *step) bool {
+			hasEnded := stop.is("stop") && stop.concerns(o) && !stop.isOutstanding()
+			return hasEnded && stop.lastedUntil(fault.beganAt.Add(-j.stopAndStart(o, stop.repairedAt)))
+		}
+		return fault.is("wrong-everywhere") && fault.concerns(o) && fault.isOutstanding() && j.anyStep(endsDuringFault)
+	})
+}
+
+func failedToStopForRename(j *judge, o *observed) bool {
+	return o.inGroup && during("rename")(j, o) && during("stop-fails")(j, o)
 }
 
 func wasReplacedBeforePowerFailure(j *judge, _ *observed) bool {

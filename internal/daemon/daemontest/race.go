@@ -17,6 +17,8 @@ type race struct {
 	// isWrong means that the manual lets the other server win, so that the result excuses nothing.
 	isWrong bool
 	stored  [2]storedVoters
+	// cannotTestPort has the servers that knew no third host when they were last in contact.
+	cannotTestPort map[*member]bool
 }
 
 // storedVoters is the set of voters on the disk of a server.
@@ -47,6 +49,9 @@ func (j *judge) noteRace() {
 	if j.site.Voters != StorageWitness {
 		return
 	}
+	if first, second := j.site.servers[0], j.site.servers[1]; !j.contact(first, second).noRoute.holds {
+		j.race.cannotTestPort = map[*member]bool{first: j.knowsNoThirdHost(first), second: j.knowsNoThirdHost(second)}
+	}
 	var latest lease.Set
 	for i, m := range j.site.servers {
 		j.race.stored[i].refresh(m)
@@ -70,6 +75,20 @@ func (j *judge) canBid(m *member) bool { return j.canWrite(m) && !j.hasFault(m, 
 // hasLostGateway reports a doubt that lowers the standing of a server; see docs/internals/decisions/storage-witness.md.
 func (j *judge) hasLostGateway(m *member) bool { return m.gateway.IsValid() && !j.reachesGateway(m) }
 
+// knowsNoThirdHost reports whether a server on a LAN without a gateway has met no client since its boot, so that it
+// cannot test its port; see "Limits" in docs/lan.md.
+func (j *judge) knowsNoThirdHost(m *member) bool {
+	bootedAt := j.hosts[m].down.last
+	for _, o := range j.services {
+		if o.ran.of(m).last.After(bootedAt) {
+			return false
+		}
+	}
+	hasNoGateway := !j.site.Routed && j.site.ManagementGateway
+	hasRebooted := !bootedAt.IsZero()
+	return hasNoGateway && hasRebooted
+}
+
 // deservesToWin follows "One server continues alone" in docs/strict.md: the better path wins, and then the lease.
 func (j *judge) deservesToWin(m *member) bool {
 	peer := j.site.otherServer(m)
@@ -78,8 +97,11 @@ func (j *judge) deservesToWin(m *member) bool {
 	if !apart.holds || j.hosts[m].silent.heldWithin(raceTime+joinTime) || j.hosts[m].worseOff.heldWithin(raceTime) {
 		return false
 	}
-	if j.hasLostGateway(m) {
+	if j.hasLostGateway(m) || j.race.cannotTestPort[m] {
 		return false
+	}
+	if j.anyStep(func(s *step) bool { return s.is("edit-exclusion") && s.lastedWithin(raceTime) }) {
+		return false // The servers may count different services as strict.
 	}
 	hasAllLeases := true
 	for _, o := range j.services {

@@ -58,16 +58,7 @@ var reasons = []*reason{
 			return slices.ContainsFunc(o.programs, hasLease) && slices.ContainsFunc(o.programs, lacksLease)
 		},
 	},
-	{
-		name:     "a better path",
-		citation: citation{"addresses.md", "If no node is better off, the services stay"},
-		holds: func(j *judge, _ *observed, m *member) bool {
-			h := j.hosts[m]
-			shortest := shortestFault(j.site.Features)
-			isStillCutOff := h.worseOff.holds && h.noPath.of(j.site.clients[0]).hasHeldFor(shortest)
-			return isStillCutOff || h.worseOff.hasCounted(shortest)
-		},
-	},
+	betterPath,
 	{
 		name:     "a lost carrier, before the standby's dead port is detected",
 		citation: citation{"lan.md", "they detect this in 2 to 3 s plus the tolerance"},
@@ -226,6 +217,17 @@ var failback = &reason{
 	},
 	isPlanned: true,
 	target:    func(j *judge, _ *member) *member { return j.site.servers[0] },
+}
+
+var betterPath = &reason{
+	name:     "a better path",
+	citation: citation{"addresses.md", "If no node is better off, the services stay"},
+	holds: func(j *judge, _ *observed, m *member) bool {
+		h := j.hosts[m]
+		shortest := shortestFault(j.site.Features)
+		isStillCutOff := h.worseOff.holds && h.noPath.of(j.site.clients[0]).hasHeldFor(shortest)
+		return isStillCutOff || h.worseOff.hasCounted(shortest)
+	},
 }
 
 // renewalInterval is how much of its lifetime an address may have used when srrd falls silent.

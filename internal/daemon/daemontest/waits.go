@@ -62,6 +62,14 @@ var waitsForNodes = []*wait{
 		lingers: reconnectTime,
 	},
 	{
+		citation: citation{"lan.md", "A node that reaches no peer keeps each address whose own path works"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			hasWithdrawn := o.withdrawnAt.After(o.reachedAt) && !m.Host.Announces(o.address)
+			return j.site.Routed && hasWithdrawn && j.hosts[m].isolated.holds
+		},
+		lingers: reconnectTime,
+	},
+	{
 		citation: citation{"lan.md", "It may also be isolated, so it starts no group with a resource"},
 		holds: func(j *judge, o *observed, m *member) bool {
 			return o.inGroup && !o.strict && !o.runsOn(m.Host) && j.hosts[m].isolated.holds

@@ -64,11 +64,31 @@ func subjectIs(c *x509.Certificate, want string) bool {
 		single[part.Type.String()]++
 	}
 	if single[oidCommonName] <= 1 && single[oidSerialNumber] <= 1 {
-		return c.Subject.String() == want
+		encoded := c.Subject
+		encoded.Names = inHex(encoded.Names)
+		return c.Subject.String() == want || encoded.String() == want
 	}
 	var all pkix.RDNSequence
-	rest, err := asn1.Unmarshal(c.RawSubject, &all)
-	return err == nil && len(rest) == 0 && all.String() == want
+	if rest, err := asn1.Unmarshal(c.RawSubject, &all); err != nil || len(rest) != 0 {
+		return false
+	}
+	var encoded pkix.RDNSequence
+	for _, set := range all {
+		encoded = append(encoded, inHex(set))
+	}
+	return all.String() == want || encoded.String() == want
+}
+
+// inHex makes the attributes without a short name print as OID=#hex, the only form that matched up to SRR 1.2.0.
+func inHex(parts []pkix.AttributeTypeAndValue) []pkix.AttributeTypeAndValue {
+	parts = slices.Clone(parts)
+	for k, part := range parts {
+		isUnnamed := strings.HasPrefix(pkix.RDNSequence{{part}}.String(), part.Type.String()+"=")
+		if der, err := asn1.Marshal(part.Value); err == nil && isUnnamed {
+			parts[k].Value = asn1.RawValue{FullBytes: der}
+		}
+	}
+	return parts
 }
 
 // Attribute types of which pkix.Name keeps one (X.520).

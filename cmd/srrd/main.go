@@ -117,6 +117,7 @@ like "srrctl reload-config".`,
 	root.CompletionOptions.HiddenDefaultCmd = true
 	manual.Page(root, 8)
 	manual.StrictHelp(root)
+	manual.PlainSwitches(root)
 	return root
 }
 

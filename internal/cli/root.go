@@ -113,6 +113,7 @@ func (a *app) root() *cobra.Command {
 	manual.Page(root, 1)
 	manual.StrictHelp(root)
 	shortenHelp(root)
+	manual.PlainSwitches(root)
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"table", "json"}, cobra.ShellCompDirectiveNoFileComp))
 	return root
 }

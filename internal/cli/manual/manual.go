@@ -57,6 +57,7 @@ func help(c *cobra.Command) string {
 		add("", c.UseLine())
 	}
 	add("", c.Long)
+	listSwitchesPlainly(c)
 	add("Flags:\n", c.NonInheritedFlags().FlagUsages())
 	add("Examples:\n", c.Example)
 	return strings.Join(parts, "\n\n")

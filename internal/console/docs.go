@@ -91,7 +91,7 @@ var scrollable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `
 // renderMarkdown renders a page whose links are relative to dir.
 func renderMarkdown(dir string, source []byte) (template.HTML, error) {
 	root := parser.New(
-		parser.WithExtensions(extension.TableParser),
+		parser.WithExtensions(extension.NewTableParser()),
 		parser.WithAutoHeadingID(),
 		parser.WithIDGenerator(headingIDs{}),
 	).Parse(source)

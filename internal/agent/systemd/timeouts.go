@@ -75,8 +75,7 @@ func (b *Bus) managerUSec(ctx context.Context, property string) (usec uint64, er
 // property queries a manager property, in D-Bus text format.
 func (b *Bus) property(ctx context.Context, name string) (text string, err error) {
 	err = b.query(ctx, func(conn *sd.Conn) (err error) {
-		defer context.AfterFunc(ctx, conn.Close)() // it takes no context
-		text, err = conn.GetManagerProperty(name)
+		text, err = conn.GetManagerPropertyContext(ctx, name)
 		return err
 	})
 	if err != nil {

@@ -37,7 +37,7 @@ type page struct {
 // manualPage returns srr.yaml(5). It fails on Markdown that it cannot convert, so that no text is lost.
 func manualPage(markdown []byte) ([]byte, error) {
 	p := &page{source: markdown}
-	root := parser.New(parser.WithExtensions(extension.TableParser)).Parse(markdown)
+	root := parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(markdown)
 	p.WriteString(pageStart)
 	for n := range root.Children() {
 		if err := p.block(n); err != nil {

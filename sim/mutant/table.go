@@ -187,7 +187,7 @@ var mutants = []mutant{
 	bug("anycast: count unhealthy peers", "node/anycast_state.go",
 		"return m.Serving() && ", "return m.Flags.Has(medium.Announced) && "),
 	bug("anycast: stay withdrawn below the minimum", "node/anycast.go",
-		"return n.othersAssumed(i) >= minimum\n", "return true\n"),
+		"return staysWithdrawn\n", "return staysWithdrawn || true\n"),
 	bug("anycast: stop without lingering", "node/anycast.go",
 		"return anycastLinger", "return 0"),
 	{"anycast: ignore a singleton", []edit{

@@ -164,6 +164,15 @@ var knownFaults = []knownFault{
 				"repair drain-for-reboot; wait 400ms; repair stop; wait 200ms; wrong-everywhere !web web; wait 26s"),
 	},
 	{
+		// No server could serve. The status says that the address no longer responds to the witness, if there is one.
+		name:  "a routing session that fails unchecked is only a warning while no standby can probe",
+		rules: []Rule{NotCritical, NoPage},
+		cause: lostSessionUnprobed,
+		shown: written(
+			Features{Voters: WitnessHost, Routed: true, Redundant: true},
+			"wait 35s; dead-port !web; wait 35s; session-down @web; wait 35s"),
+	},
+	{
 		// The server that has the new definitions no longer knows the old name. The other members of the group get a failure.
 		name:  "a stop that fails during a rename sends only degraded for that service",
 		rules: []Rule{NoPage},
@@ -201,6 +210,12 @@ func failsAfterRun(j *judge, o *observed) bool {
 			return hasEnded && stop.lastedUntil(fault.beganAt.Add(-j.stopAndStart(o, stop.repairedAt)))
 		}
 		return fault.is("wrong-everywhere") && fault.concerns(o) && fault.isOutstanding() && j.anyStep(endsDuringFault)
+	})
+}
+
+func lostSessionUnprobed(j *judge, o *observed) bool {
+	return !j.site.RoutingCheck && j.anyServer(func(m *member) bool {
+		return o.runsOn(m.Host) && j.hasFault(m, "session-down") && !j.anyOther(m, j.canProbe)
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"srr/internal/cli/manual"
 	"srr/lab"
 )
 
@@ -22,6 +23,7 @@ lab's prefix and goes with "srr-lab down"; nothing else on the machine changes.`
 		SilenceErrors: true,
 	}
 	cmd.AddCommand(up(), down(), list(), execute(), fault(), playFile(), benchmarkPage(), benchmarkRest(), benchmarkMatrix(), record(), numbers(), demonstrate(), demonstrateLAN(), demonstrateStrict(), demonstrateAnycast(), demonstrateDisk(), benchDisk(), benchDRBD(), journeyPostgres(), journeyCertificates(), journeySharedDisk(), journeyStorageWitness(), journeyFromPacemaker(), journeyNFS(), journeyCompose(), journeyApplications(), journeyFollower(), versusKeepalived())
+	manual.PlainSwitches(cmd)
 	return cmd
 }
 

@@ -16,6 +16,9 @@ var partitionSchedules = map[string]Schedule{
 	"maintenance mode protects no instance that has started behind a dead port": written(
 		Features{},
 		"dead-port n1; wait 1.7s; maintenance n1; wait 10.2s; repair dead-port; wait 10s"),
+	"a standby that took over during its own short outage keeps the service": written(
+		Features{},
+		"wait 200ms; dead-port @web; wait 300ms; short-outage !web; wait 25s; repair dead-port; wait 10s"),
 	"a server without its uplink does not outbid the one that clients reach": written(
 		Features{Voters: ThreeServers, Redundant: true, Tolerance: 5 * time.Second},
 		"move n2 web; wait 26s; repair move; block-peers n2; wait 46s; rack-uplink-down n2; wait 46s; "+

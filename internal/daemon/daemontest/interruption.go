@@ -97,7 +97,8 @@ func (j *judge) isAsPlanned(o *observed) bool {
 	h := o.handover
 	isSurprise := func(s *step) bool {
 		isUndetected := s.isFault() && s.beganAt.Add(s.detection(j.site.Features)+requestInterval).After(h.at)
-		isLaterCommand := s.lacks != nil && s.beganAt.After(h.at)
+		isCommand := s.lacks != nil || s.is("maintenance")
+		isLaterCommand := isCommand && s.beganAt.After(h.at)
 		return s.concerns(o) && s.lastedUntil(h.at) && (isUndetected || isLaterCommand || j.showsOnlyInAttempt(s, o))
 	}
 	return h.reason.isPlanned && h.wasReached && !j.anyStep(isSurprise)

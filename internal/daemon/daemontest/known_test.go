@@ -164,6 +164,17 @@ var knownFaults = []knownFault{
 				"repair drain-for-reboot; wait 400ms; repair stop; wait 200ms; wrong-everywhere !web web; wait 26s"),
 	},
 	{
+		// The gateway's last response counts for 3 s, so a standby starts the service without a link. Either server may
+		// keep it when the switch returns; no client is served before.
+		name:  "a switch that fails again just after its return may move a service",
+		rules: []Rule{Interrupted},
+		text:  "is stopping",
+		cause: switchFailedAgain,
+		shown: written(
+			Features{Voters: StorageWitness, ShortLease: true, Proxy: true, Groups: true},
+			"wait 600ms; switch-reboot !proxy; wait 700ms; switch-reboot @db; wait 8s"),
+	},
+	{
 		// No server could serve. The status says that the address no longer responds to the witness, if there is one.
 		name:  "a routing session that fails unchecked is only a warning while no standby can probe",
 		rules: []Rule{NotCritical, NoPage},
@@ -210,6 +221,16 @@ func failsAfterRun(j *judge, o *observed) bool {
 			return hasEnded && stop.lastedUntil(fault.beganAt.Add(-j.stopAndStart(o, stop.repairedAt)))
 		}
 		return fault.is("wrong-everywhere") && fault.concerns(o) && fault.isOutstanding() && j.anyStep(endsDuringFault)
+	})
+}
+
+func switchFailedAgain(j *judge, o *observed) bool {
+	return !o.strict && j.anyStep(func(second *step) bool {
+		endedJustBefore := func(first *step) bool {
+			return first != second && first.is("switch-reboot") && first.lastedUntil(second.beganAt.Add(-reconnectTime))
+		}
+		isReturning := second.is("switch-reboot") && second.lastedWithin(reconnectTime)
+		return isReturning && !o.reachedAt.After(second.beganAt) && j.anyStep(endedJustBefore)
 	})
 }
 

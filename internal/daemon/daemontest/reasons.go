@@ -132,7 +132,7 @@ var reasons = []*reason{
 		name:     "a trial move",
 		citation: citation{"addresses.md", "The service moves to a standby, and returns if it is silent there, too"},
 		holds: func(j *judge, o *observed, m *member) bool {
-			isFiltered := j.had(o, m, probeInterval+pingTimeout, "filter-pings")
+			isFiltered := j.had(o, m, probeInterval+pingTimeout+requestInterval, "filter-pings")
 			isSilent := isFiltered || j.hosts[m].noPath.of(j.site.clients[0]).hasCounted(0)
 			return j.site.Routed && !o.strict && isSilent
 		},

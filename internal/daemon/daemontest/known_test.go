@@ -175,6 +175,16 @@ var knownFaults = []knownFault{
 			"wait 600ms; switch-reboot !proxy; wait 700ms; switch-reboot @db; wait 8s"),
 	},
 	{
+		// The hooks wait for 10 s after a stall. The addresses have expired by then, so both hooks tell the truth.
+		name:  "a stalled server whose peer has no srrd may run the hooks of backup before it resumes",
+		rules: []Rule{WrongHook},
+		text:  "backup and master",
+		cause: stalledWithoutPeer,
+		shown: written(
+			Features{Voters: StorageWitness, Routed: true, RoutingCheck: true, Redundant: true, Hooks: true, Tolerance: 3 * time.Second},
+			"stop-srrd n2; wait 35s; pause n1; wait 20s"),
+	},
+	{
 		// No server could serve. The status says that the address no longer responds to the witness, if there is one.
 		name:  "a routing session that fails unchecked is only a warning while no standby can probe",
 		rules: []Rule{NotCritical, NoPage},
@@ -231,6 +241,13 @@ func switchFailedAgain(j *judge, o *observed) bool {
 		}
 		isReturning := second.is("switch-reboot") && second.lastedWithin(reconnectTime)
 		return isReturning && !o.reachedAt.After(second.beganAt) && j.anyStep(endedJustBefore)
+	})
+}
+
+func stalledWithoutPeer(j *judge, o *observed) bool {
+	return j.anyServer(func(m *member) bool {
+		hasSrrd := func(other *member) bool { return !j.had(o, other, 0, "stop-srrd", "srrd-dead") }
+		return j.had(o, m, 2*silentJoinTime, "pause") && !j.anyOther(m, hasSrrd)
 	})
 }
 

@@ -156,7 +156,8 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 		at = latest(at, outage.began)
 	}
 	for _, repaired := range j.steps { // A standby probes once its route is usable again.
-		isOfOnlyStandby := repaired.is("no-default-route", "link-down") && repaired.node != s.node && len(j.site.servers) == 2
+		tookRoute := repaired.is("no-default-route", "link-down") || repaired.is(routedDoubts...)
+		isOfOnlyStandby := tookRoute && repaired.node != s.node && len(j.site.servers) == 2
 		if isOfOnlyStandby && !repaired.isOutstanding() && s.lastedUntil(repaired.repairedAt) {
 			at = latest(at, repaired.repairedAt.Add(pathRepair))
 		}

@@ -72,6 +72,9 @@ func (n *Node) watchResponses(i *instance) {
 	results := i.outsideResults(u.claim, n.relayedPeers(u))
 	move := cmp.Or(u.moveHere(), u.commanded) // the second does not outlast a restart of srrd
 	if results.Answered != (medium.Probes{}) && results.Confirmed() {
+		if u.wasSilent() && !i.serving.responded { // The claim depends on it.
+			n.mark(u)
+		}
 		i.serving.responded = true
 		n.forgetSilence(i)
 	}

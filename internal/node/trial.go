@@ -72,9 +72,6 @@ func (n *Node) watchResponses(i *instance) {
 	results := i.outsideResults(u.claim, n.relayedPeers(u))
 	move := cmp.Or(u.moveHere(), u.commanded) // the second does not outlast a restart of srrd
 	if results.Answered != (medium.Probes{}) && results.Confirmed() {
-		if u.wasSilent() && !i.serving.responded { // The claim depends on it.
-			n.mark(u)
-		}
 		i.serving.responded = true
 		n.forgetSilence(i)
 	}
@@ -89,9 +86,8 @@ func (n *Node) watchResponses(i *instance) {
 	if !n.hasLasted(&i.serving.silentSince, isUnexplained, limit) {
 		return
 	}
-	hasReturned := i.failure.Code == service.FailNoResponse
 	staysAsOrdered := isNew && move == plainMove
-	if staysAsOrdered || hasReturned {
+	if staysAsOrdered || n.hasReturned(i) {
 		return
 	}
 	wasNoWorse := !u.relieved.silent || slices.ContainsFunc(u.view.of(u.relieved.node).Members, selection.WasUnreachable)
@@ -138,9 +134,22 @@ func (n *Node) hasLasted(since *time.Duration, holds bool, d time.Duration) bool
 	return holds && n.passed(*since+d+n.opt.Tolerance)
 }
 
-// mayStandBack reports whether another node is ready for the service, and no node has stood back for one yet.
+// mayStandBack reports whether another node is ready for the service, and no trial has been in vain.
 func (n *Node) mayStandBack(i *instance) bool {
-	return !slices.ContainsFunc(i.unit.view.members, selection.WasUnreachable) && n.hasSuccessor(i, selection.ForSilence)
+	u := i.unit
+	stoodBack := func(f selection.Facts) bool { return slices.ContainsFunc(f.Members, selection.WasUnreachable) }
+	wasTried := slices.ContainsFunc(u.members, n.hasReturned) || slices.ContainsFunc(u.view.facts[1:], stoodBack)
+	return !wasTried && n.hasSuccessor(i, selection.ForSilence)
+}
+
+// hasReturned reports whether this node has stood back for an instance, and the next one was no better. If the address
+// has responded there, only a failover has brought the unit back, and that node gets it again when it is ready.
+func (n *Node) hasReturned(i *instance) bool {
+	u := i.unit
+	wasBetter := func(h formerHolder) bool {
+		return h.claim > i.failure.Claim && !h.silent && n.weightLead(u, u.view.of(h.node)) >= 0
+	}
+	return i.failure.Code == service.FailNoResponse && !slices.ContainsFunc(u.servers, wasBetter)
 }
 
 // standBack lets another node try.

@@ -128,11 +128,16 @@ func differentIDs(node, kind string, here, there map[string]uint32) (list []stri
 }
 
 // warnOfFiles names the nodes whose mount point has files, which may be the data that a new, empty disk was meant for.
-func (st *Storage) warnOfFiles(ctx context.Context, c *mirrorJob) (warnings []string) {
+func (st *Storage) warnOfFiles(ctx context.Context, c *mirrorJob) []string {
 	if c.spec.Mount == "" || c.spec.Metadata != "" {
 		return nil
 	}
 	answers, _ := st.queryNodes(ctx, c.nodes, server.Request{Service: c.Service, Owners: &api.Owners{}}) // checkDevices reports failures
+	return c.describeFiles(answers)
+}
+
+// describeFiles skips a response without Owners: an older version has examined its device instead.
+func (c *mirrorJob) describeFiles(answers []server.Response) (warnings []string) {
 	for i, node := range c.nodes {
 		if answers[i].Owners != nil && answers[i].Unfit != "" {
 			warnings = append(warnings, fmt.Sprintf("the new disk is empty, but the mount point on %s has files. To use them: "+

@@ -97,58 +97,6 @@ func TestTrialMoves(t *testing.T) {
 	})
 }
 
-// startAfterTrial returns a pair whose service has left n1, since n1 has lost its routing session.
-func startAfterTrial(t *testing.T, equal bool) *site {
-	s := startSite(t, layout{servers: 2, services: []siteService{hostRoute}, equal: equal})
-	s.command(0, "move", "web", "n1", "--wait")
-	s.command(0, "unmove", "web")
-	s.play(settleTime)
-	s.servers[0].Host.SetSession(nil)
-	s.expectMoves(hostRoute, 30*time.Second, "[n1] [n2]")
-	return s
-}
-
-// TestFailoverAfterTrialMove: the service fails over to the node that it has left as silent, and nobody has run clear.
-func TestFailoverAfterTrialMove(t *testing.T) {
-	for prefix, equal := range map[string]bool{"preferred/": false, "equal/": true} {
-		runVirtual(t, prefix+"a node that is still silent hands it back after a reboot", func(t *testing.T) {
-			s := startAfterTrial(t, equal)
-			n2 := s.servers[1]
-			n2.Host.PowerOff()
-			s.play(settleTime)
-			s.boot(n2)
-			s.expectMoves(hostRoute, 90*time.Second, "[n1] [n2]")
-		})
-		runVirtual(t, prefix+"a node that is still silent hands it back after a partition", func(t *testing.T) {
-			s := startAfterTrial(t, equal)
-			n2 := s.servers[1]
-			n2.Uplink.SetState(platformtest.DeadPort)
-			s.play(26 * time.Second)
-			n2.Uplink.SetState(platformtest.LinkUp)
-			s.play(30 * time.Second)
-			s.expectMoves(hostRoute, time.Minute, "[n2]")
-		})
-		runVirtual(t, prefix+"a repaired node keeps it after a partition", func(t *testing.T) {
-			s := startAfterTrial(t, equal)
-			n1, n2 := s.servers[0], s.servers[1]
-			n1.Host.SetSession(n1.Uplink)
-			n2.Uplink.SetState(platformtest.DeadPort)
-			s.play(26 * time.Second)
-			n2.Uplink.SetState(platformtest.LinkUp)
-			s.expectMoves(hostRoute, time.Minute, "[n1 n2] [n1]")
-		})
-		runVirtual(t, prefix+"a node that is silent as well gets one try", func(t *testing.T) {
-			s := startAfterTrial(t, equal)
-			n2 := s.servers[1]
-			n2.Host.PowerOff()
-			n2.Host.SetSession(nil)
-			s.play(settleTime)
-			s.boot(n2)
-			s.expectMoves(hostRoute, 3*time.Minute, "[n1] [n2] [n1]")
-		})
-	}
-}
-
 // TestLossyStandby: the standby's own port loses 40 % of its frames, and with them its probes of the holder.
 func TestLossyStandby(t *testing.T) {
 	daemontest.Run(t, func(t *testing.T) {

@@ -61,6 +61,9 @@ func (r Rule) matches(c *x509.Certificate) bool {
 func subjectIs(c *x509.Certificate, want string) bool {
 	single := map[string]int{}
 	for _, part := range c.Subject.Names {
+		if _, isText := part.Value.(string); !isText {
+			return false // pkix.Name omits such an attribute, so the subject would pass for a shorter one
+		}
 		single[part.Type.String()]++
 	}
 	if single[oidCommonName] <= 1 && single[oidSerialNumber] <= 1 {

@@ -1,9 +1,11 @@
 package identity
 
 import (
+	"crypto/ed25519"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/asn1"
+	"math/big"
 	"testing"
 )
 
@@ -35,5 +37,29 @@ func TestSubjectRulesOfEarlierReleases(t *testing.T) {
 		if got := subjectIs(cert, c.rule); got != c.want {
 			t.Errorf("%s matches the rule %s: %t, want %t", c.subject, c.rule, got, c.want)
 		}
+	}
+}
+
+func TestSubjectRuleOverlooksNoAttribute(t *testing.T) {
+	const tagUniversalString = 28
+	subject, err := asn1.Marshal(pkix.RDNSequence{
+		{{Type: asn1.ObjectIdentifier{2, 5, 4, 11}, Value: asn1.RawValue{Tag: tagUniversalString, Bytes: []byte("\x00\x00\x00X")}}},
+		{{Type: asn1.ObjectIdentifier{2, 5, 4, 3}, Value: "alice"}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), RawSubject: subject}
+	der, err := x509.CreateCertificate(nil, template, template, key.Public(), key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cert, err := x509.ParseCertificate(der)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if subjectIs(cert, "CN=alice") {
+		t.Error("the subject CN=alice,OU=X matches the rule CN=alice, want no match")
 	}
 }

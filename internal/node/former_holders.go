@@ -22,7 +22,7 @@ func (u *unit) noteServer() {
 		results := i.outsideResults(claim, nil)
 		return results.Lost() != 0
 	}
-	now := formerHolder{node: id, claim: claim, silent: slices.ContainsFunc(u.members, isSilent)}
+	now := formerHolder{node: id, silent: slices.ContainsFunc(u.members, isSilent)}
 	now.topPreference = u.view.candidate(id).Preference
 	if last := len(u.servers) - 1; last >= 0 && u.servers[last].node == id {
 		now.topPreference = max(now.topPreference, u.servers[last].topPreference)

@@ -197,6 +197,18 @@ func TestRefusedDrainAdvisesUndrain(t *testing.T) {
 	})
 }
 
+func TestRefusedDrainAdvisesToWaitForAJoiningServer(t *testing.T) {
+	Run(t, func(t *testing.T) {
+		s := newPagedSite(t, Features{Preferred: true})
+		s.n2.Host.PowerOff()
+		time.Sleep(30 * time.Second)
+		s.n2.Host.PowerOn()
+		s.must(s.n2.Start())
+		time.Sleep(500 * time.Millisecond)
+		s.expectOutput(s.n1, "drain", exitRefused, "first wait until n2 has joined")
+	})
+}
+
 func TestOperatorsMoveOfASickServiceIsNoFailover(t *testing.T) {
 	for _, command := range []string{"move web n2", "drain"} {
 		runCase(t, command, func(t *testing.T) {

@@ -67,8 +67,11 @@ func memoryChecks(f Facts, _ Expect) []doctor.Finding {
 	var all []doctor.Finding
 	for _, name := range slices.Sorted(maps.Keys(f.Host.Scores)) {
 		unit, gain := "frr.service", "the OOM killer picks another process first; without "+name+", every service fails over from this host"
-		if name == "srrd" {
+		switch name {
+		case "srrd":
 			unit, gain = "srrd.service", "the OOM killer picks another process first; srrd resets the score for the processes that it starts"
+		case "bfdd":
+			gain = "the OOM killer picks another process first; without bfdd, the routers drop this host if they use BFD"
 		}
 		v := f.Host.Scores[name]
 		all = append(all, grade(v <= protected, doctor.Warn, doctor.Finding{

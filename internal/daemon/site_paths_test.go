@@ -97,6 +97,56 @@ func TestTrialMoves(t *testing.T) {
 	})
 }
 
+// startAfterTrial returns a pair without preferences whose service has left n1, since a fault has made it silent there.
+func startAfterTrial(t *testing.T, silence func(*platformtest.Host)) *site {
+	s := startSite(t, layout{servers: 2, services: []siteService{hostRoute}, equal: true})
+	s.command(0, "move", "web", "n1", "--wait")
+	s.command(0, "unmove", "web")
+	s.play(settleTime)
+	silence(s.servers[0].Host)
+	s.expectMoves(hostRoute, 30*time.Second, "[n1] [n2]")
+	return s
+}
+
+func (s *site) powerCycle(v *server) {
+	v.Host.PowerOff()
+	s.play(settleTime)
+	s.boot(v)
+}
+
+// TestFailoverAfterTrialMove: the service fails over to the node that it has left as silent, and nobody has run clear.
+func TestFailoverAfterTrialMove(t *testing.T) {
+	loseSession := func(h *platformtest.Host) { h.SetSession(nil) }
+	runVirtual(t, "a repaired node keeps it after a partition", func(t *testing.T) {
+		s := startAfterTrial(t, loseSession)
+		n1, n2 := s.servers[0], s.servers[1]
+		n1.Host.SetSession(n1.Uplink)
+		n2.Uplink.SetState(platformtest.DeadPort)
+		s.play(26 * time.Second)
+		n2.Uplink.SetState(platformtest.LinkUp)
+		s.expectMoves(hostRoute, time.Minute, "[n1 n2] [n1]")
+	})
+	runVirtual(t, "a node that only drops pings keeps it", func(t *testing.T) {
+		s := startAfterTrial(t, func(h *platformtest.Host) { h.SetPingFilter(true) })
+		s.powerCycle(s.servers[1])
+		s.expectMoves(hostRoute, time.Minute, "[n1]")
+	})
+	runVirtual(t, "the status advises clear, which moves it from a node that is still silent", func(t *testing.T) {
+		s := startAfterTrial(t, loseSession)
+		s.powerCycle(s.servers[1])
+		s.expectMoves(hostRoute, time.Minute, "[n1]")
+		const advice = "on n1: look for a filter or a missing route; to try another node: srrctl clear web"
+		for _, v := range s.servers {
+			if output, _ := v.Srrctl("status"); !strings.Contains(output, advice) {
+				t.Errorf("status on %s prints\n%s\nwant %q", v.name, output, advice)
+			}
+		}
+		s.command(0, "clear", "web")
+		s.play(time.Second)
+		s.expectMoves(hostRoute, time.Minute, "[n2]")
+	})
+}
+
 // TestLossyStandby: the standby's own port loses 40 % of its frames, and with them its probes of the holder.
 func TestLossyStandby(t *testing.T) {
 	daemontest.Run(t, func(t *testing.T) {

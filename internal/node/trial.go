@@ -86,8 +86,9 @@ func (n *Node) watchResponses(i *instance) {
 	if !n.hasLasted(&i.serving.silentSince, isUnexplained, limit) {
 		return
 	}
+	hasReturned := i.failure.Code == service.FailNoResponse
 	staysAsOrdered := isNew && move == plainMove
-	if staysAsOrdered || n.hasReturned(i) {
+	if staysAsOrdered || hasReturned {
 		return
 	}
 	wasNoWorse := !u.relieved.silent || slices.ContainsFunc(u.view.of(u.relieved.node).Members, selection.WasUnreachable)
@@ -134,22 +135,9 @@ func (n *Node) hasLasted(since *time.Duration, holds bool, d time.Duration) bool
 	return holds && n.passed(*since+d+n.opt.Tolerance)
 }
 
-// mayStandBack reports whether another node is ready for the service, and no trial has been in vain.
+// mayStandBack reports whether another node is ready for the service, and no node has stood back for one yet.
 func (n *Node) mayStandBack(i *instance) bool {
-	u := i.unit
-	stoodBack := func(f selection.Facts) bool { return slices.ContainsFunc(f.Members, selection.WasUnreachable) }
-	wasTried := slices.ContainsFunc(u.members, n.hasReturned) || slices.ContainsFunc(u.view.facts[1:], stoodBack)
-	return !wasTried && n.hasSuccessor(i, selection.ForSilence)
-}
-
-// hasReturned reports whether this node has stood back for an instance, and the next one was no better. If the address
-// has responded there, only a failover has brought the unit back, and that node gets it again when it is ready.
-func (n *Node) hasReturned(i *instance) bool {
-	u := i.unit
-	wasBetter := func(h formerHolder) bool {
-		return h.claim > i.failure.Claim && !h.silent && n.weightLead(u, u.view.of(h.node)) >= 0
-	}
-	return i.failure.Code == service.FailNoResponse && !slices.ContainsFunc(u.servers, wasBetter)
+	return !slices.ContainsFunc(i.unit.view.members, selection.WasUnreachable) && n.hasSuccessor(i, selection.ForSilence)
 }
 
 // standBack lets another node try.

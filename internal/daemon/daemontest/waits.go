@@ -416,6 +416,15 @@ func (j *judge) getsNoTrial(o *observed) bool {
 			return false
 		}
 		hasFailed := func(other *member) bool { return j.mayHaveFailed(o, other) }
-		return o.strict || j.anyOther(holder, hasFailed) || j.hearsNoPeer(holder)
+		return o.strict || j.anyOther(holder, hasFailed) || j.hasLeftAsSilent(o, holder) || j.hearsNoPeer(holder)
+	})
+}
+
+// hasLeftAsSilent reports whether a service has come back to a server that it has left for its lost session. By the manual,
+// "a silent address causes no further move" then.
+func (j *judge) hasLeftAsSilent(o *observed, m *member) bool {
+	return j.anyStep(func(s *step) bool {
+		hitsHolder := s.is("session-down") && s.isOutstanding() && s.hits(m) && slices.Contains(s.active, o)
+		return hitsHolder && o.ran.of(m).began.After(s.beganAt.Add(trialMove(j.site.Features)))
 	})
 }

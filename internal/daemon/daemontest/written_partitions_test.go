@@ -19,12 +19,9 @@ var partitionSchedules = map[string]Schedule{
 	"a standby that took over during its own short outage keeps the service": written(
 		Features{},
 		"wait 200ms; dead-port @web; wait 300ms; short-outage !web; wait 25s; repair dead-port; wait 10s"),
-	"a server whose address is still silent gives the service back after a partition": written(
+	"a silent address causes no second trial move after a partition": written(
 		Features{Routed: true},
 		"session-down @web; wait 26s; block-peers @web; wait 5.5s; repair block-peers; wait 26s"),
-	"a server whose address is still silent gives the service back after a very short partition": written(
-		Features{Routed: true},
-		"session-down @web; wait 26s; block-peers @web; wait 1.5s; repair block-peers; wait 26s"),
 	"a server without its uplink does not outbid the one that clients reach": written(
 		Features{Voters: ThreeServers, Redundant: true, Tolerance: 5 * time.Second},
 		"move n2 web; wait 26s; repair move; block-peers n2; wait 46s; rack-uplink-down n2; wait 46s; "+

@@ -6,6 +6,7 @@ import (
 
 	"srr/internal/alarm"
 	"srr/internal/api"
+	"srr/internal/service"
 )
 
 // verdictProblems ensures that no service is green without positive evidence.
@@ -19,9 +20,21 @@ func (v *view) verdictProblems(svc *api.Service) (all []finding) {
 		all = v.servedProblems(svc)
 	}
 	for k := range all {
-		all[k] = all[k].with(v.inspect("show", svc))
+		all[k] = all[k].with(v.verdictRemedy(svc, all[k].Code))
 	}
 	return all
+}
+
+// verdictRemedy advises clear for a service that is silent on a node that has had its trial move, and so begins no other.
+func (v *view) verdictRemedy(svc *api.Service, code alarm.Code) remedy {
+	isSilent := code == alarm.NotServed && svc.Served.Cause == api.CauseNoAnswer
+	for _, i := range svc.Running() {
+		if isSilent && i.Failure != nil && i.Failure.Code == service.FailNoResponse.String() {
+			advice := "on " + i.Title() + ": look for a filter or a missing route; to try another node: "
+			return actionRemedy(api.ClearAction(i.RouterID, svc.Name), advice)
+		}
+	}
+	return v.inspect("show", svc)
 }
 
 // needsFinding reports whether a verdict is not green, for a reason that absenceProblems and replicaProblems do not cover.

@@ -13,6 +13,9 @@ var restartSchedules = map[string]Schedule{
 	"the restart of a program that cannot start any more fails over": written(
 		Features{},
 		"preflight-fails @web web; wait 26s; restart @web web; wait 26s"),
+	"a shared service whose address has expired starts again without the grace for leaving": written(
+		Features{Shared: true, Groups: true},
+		"remove-node !web; wait 26s; srrd-dead @web; wait 26s"),
 	"a survivor starts from its last revision": written(
 		Features{Shared: true},
 		"power-off n2; wait 5s; reboot n1; wait 40s"),

@@ -146,9 +146,9 @@ var knownFaults = []knownFault{
 	},
 	{
 		// The move is a planned interruption, which lasts while the program may still be starting.
-		name:  "a fault that a move has met undetected is at first only a warning",
+		name:  "a fault that coincides with a move or rename is at first only a warning",
 		rules: []Rule{NotCritical, NoPage},
-		cause: movedBeforeDetection,
+		cause: func(j *judge, o *observed) bool { return movedBeforeDetection(j, o) || pausedDuringRename(j, o) },
 		shown: written(
 			Features{Voters: StorageWitness, Routed: true, RoutingCheck: true, Preferred: true, Tolerance: 5 * time.Second},
 			"wait 40s; wrong-everywhere @db db; wait 400ms; move !db db; wait 10.9s; repair wrong-everywhere; wait 41s"),
@@ -222,6 +222,76 @@ var knownFaults = []knownFault{
 			Features{Voters: StorageWitness, Routed: true, StopTime: true, Shared: true},
 			"lose-host @web; wait 60s; repair lose-host; wait 1s; upgrade @web; wait 100ms; power-failure @db; wait 20s"),
 	},
+	{
+		// The timeouts that its predecessor has counted are not saved.
+		name:  "a new srrd begins the detection of a hung program again",
+		rules: []Rule{Unserved, Green, NotCritical, NoPage},
+		cause: restartedDuringHang,
+		shown: written(
+			Features{Tolerance: 3 * time.Second},
+			"hang @web web; wait 7.2s; kill-all @web; wait 35s"),
+	},
+	{
+		// The target has not run the service yet, so it keeps the delay by which a standby lets the holder return first.
+		name:  "a rename in the middle of a move takes a second longer",
+		rules: []Rule{Unserved},
+		cause: renamedDuringMove,
+		shown: written(
+			Features{Preferred: true, Groups: true, Shared: true},
+			"drain n1; wait 26s; repair drain; wait 100ms; rename n1 web; wait 10s"),
+	},
+	{
+		// It has never had the route with the service, and no other node shows that it should have one.
+		name:  "the last server does not warn of a default route that it lost as a standby",
+		rules: []Rule{Green},
+		cause: remainsWithoutRoute,
+		shown: written(
+			Features{Redundant: true, Shared: true},
+			"no-default-route @web; wait 26s; remove-node @web; wait 26s; reboot @web; wait 40s"),
+	},
+}
+
+func restartedDuringHang(j *judge, o *observed) bool {
+	detection := hungCheck(j.site.Features)
+	return j.anyStep(func(hang *step) bool {
+		undetected := span{began: hang.beganAt, ended: hang.beganAt.Add(detection)}
+		isDetecting := func(restart *step) bool {
+			isRecent := time.Since(restart.beganAt) < detection+j.stopAndStart(o, restart.beganAt)+overhead
+			return restart.restartsDaemon && restart.hits(hang.node) && undetected.contains(restart.beganAt) && isRecent
+		}
+		return hang.is("hang") && hang.concerns(o) && j.anyStep(isDetecting)
+	})
+}
+
+func renamedDuringMove(j *judge, o *observed) bool {
+	const standbyDelay = 1100 * time.Millisecond
+	h := o.handover
+	if h == nil || h.reason == changedDefinition {
+		return false
+	}
+	limit := j.stopAndStart(o, h.at)
+	return j.anyStep(func(s *step) bool {
+		isInMove := s.beganAt.Sub(h.at).Abs() < limit
+		return s.is("rename") && s.concerns(o) && isInMove && time.Since(s.beganAt) < standbyDelay+limit
+	})
+}
+
+func pausedDuringRename(j *judge, o *observed) bool {
+	const plannedFor = 10 * time.Second
+	return j.anyStep(func(rename *step) bool {
+		window := span{began: rename.beganAt, ended: rename.beganAt.Add(comeback(j.site.Features))}
+		isInRename := func(s *step) bool {
+			return s.is("pause") && window.contains(s.beganAt) && time.Since(s.beganAt) < plannedFor
+		}
+		return rename.is("rename") && rename.concerns(o) && j.anyStep(isInRename)
+	})
+}
+
+func remainsWithoutRoute(j *judge, _ *observed) bool {
+	return len(j.site.servers) == 2 && j.anyServer(func(m *member) bool {
+		isRemoved := func(other *member) bool { return j.hasFault(other, "remove-node") }
+		return j.hasFault(m, "no-default-route") && j.anyOther(m, isRemoved)
+	})
 }
 
 func failsAfterRun(j *judge, o *observed) bool {
@@ -296,7 +366,7 @@ func movedBeforeDetection(j *judge, o *observed) bool {
 	return j.anyStep(func(fault *step) bool {
 		isUndetected := func(move *step) bool {
 			isSoon := move.beganAt.Sub(fault.beganAt) < fault.detection(j.site.Features)
-			return move.is("move", "drain", "drain-for-reboot") && move.concerns(o) && fault.spans(move.beganAt) && isSoon
+			return move.is("move", "drain", "drain-for-reboot", "rename") && move.concerns(o) && fault.spans(move.beganAt) && isSoon
 		}
 		return fault.is("wrong-everywhere") && fault.concerns(o) && fault.isOutstanding() && j.anyStep(isUndetected)
 	})

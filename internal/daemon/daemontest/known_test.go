@@ -241,6 +241,15 @@ var knownFaults = []knownFault{
 			"drain n1; wait 26s; repair drain; wait 100ms; rename n1 web; wait 10s"),
 	},
 	{
+		// A standby does not probe while it switches to the new definition, and no other node has evidence.
+		name:  "a change hides a silent address until the standby probes again",
+		rules: []Rule{NotCritical, NoPage, Green, NeedlessPage},
+		cause: changedWhileSilent,
+		shown: written(
+			Features{Voters: StorageWitness, Routed: true, Preferred: true, Shared: true, Tolerance: 5 * time.Second},
+			"session-down @db; wait 41s; edit @db db; wait 20s"),
+	},
+	{
 		// It has never had the route with the service, and no other node shows that it should have one.
 		name:  "the last server does not warn of a default route that it lost as a standby",
 		rules: []Rule{Green},
@@ -291,6 +300,14 @@ func remainsWithoutRoute(j *judge, _ *observed) bool {
 	return len(j.site.servers) == 2 && j.anyServer(func(m *member) bool {
 		isRemoved := func(other *member) bool { return j.hasFault(other, "remove-node") }
 		return j.hasFault(m, "no-default-route") && j.anyOther(m, isRemoved)
+	})
+}
+
+func changedWhileSilent(j *judge, o *observed) bool {
+	hidesFor := 2*comeback(j.site.Features) + trialMove(j.site.Features)
+	return !j.site.RoutingCheck && j.anyStep(func(change *step) bool {
+		isSilent := func(s *step) bool { return s.is("session-down") && s.spans(change.beganAt) }
+		return change.isChange() && change.concerns(o) && time.Since(change.beganAt) < hidesFor && j.anyStep(isSilent)
 	})
 }
 

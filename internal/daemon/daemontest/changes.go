@@ -1,6 +1,7 @@
 package daemontest
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -46,8 +47,25 @@ func (s *step) redefine(change func(*service)) (code int) {
 // commit runs a config command that leads to a definition. A refusal leaves the definition as it was.
 func (s *step) commit(next definition, args ...string) (code int) {
 	defer s.judge.redefine(s, next)()
+	before := s.site.latestRevision()
 	s.srrctl(slices.Concat([]string{"config"}, args, []string{"--yes"})...)
+	if s.code == exitUnreachable && s.site.latestRevision() > before {
+		s.code = exitDegraded // srrctl has lost its server after the commit, and so has not seen the result
+	}
 	return s.code
+}
+
+// latestRevision returns the highest number of a revision that a running server has.
+func (s *site) latestRevision() (number uint64) {
+	for _, m := range s.servers {
+		ctx, cancel := context.WithTimeout(s.T.Context(), time.Millisecond) // A stalled server must not delay the schedule.
+		snapshot, err := m.API.Snapshot(ctx)
+		cancel()
+		if err == nil && snapshot.Shared != nil {
+			number = max(number, snapshot.Shared.Revision.Number)
+		}
+	}
+	return number
 }
 
 func rename(s *step) {

@@ -172,6 +172,9 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 			at = latest(at, start.At.Add(j.stopAndStart(o, start.At)))
 		}
 	}
+	if ran := o.ran.of(s.node); s.lastedUntil(ran.began) && ran.began.After(s.beganAt) { // also once that program has stopped
+		at = latest(at, ran.began.Add(j.stopAndStart(o, ran.began)))
+	}
 	return latest(at, j.probedSince(s.node))
 }
 

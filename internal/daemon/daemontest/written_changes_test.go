@@ -8,6 +8,9 @@ import (
 
 // changeSchedules change a definition or a member, often while something else happens.
 var changeSchedules = map[string]Schedule{
+	"a change takes effect although its server has exited before the response": written(
+		Features{Preferred: true, Shared: true, Tolerance: 3 * time.Second},
+		"after 1s stop-srrd n1; edit n1 web; wait 500ms; repair stop-srrd; wait 35s; rename n1 web; wait 35s"),
 	"a command knows a service directly after the reload that adds it": written(
 		Features{},
 		"add-service n1"),

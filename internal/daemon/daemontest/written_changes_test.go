@@ -29,6 +29,12 @@ var changeSchedules = map[string]Schedule{
 	"a change leaves a service on the preferred server": written(
 		Features{Shared: true, Preferred: true},
 		"edit @web web; wait 26s; rename !web web; wait 26s"),
+	"a rename in the middle of a move does not delay it": written(
+		Features{Preferred: true, Groups: true, Shared: true},
+		"drain n1; wait 26s; repair drain; wait 100ms; rename n1 web; wait 10s"),
+	"a rename in the middle of a strict service's move does not delay it": written(
+		Features{Voters: ThreeServers, Routed: true, Shared: true},
+		"after 100ms rename n1 db; move !db db; wait 20s"),
 	"a rename keeps a move in force": written(
 		Features{Shared: true, Preferred: true},
 		"move n2 web; wait 26s; rename n1 web; wait 26s"),

@@ -319,6 +319,8 @@ func (w *world) command(line string) {
 		fmt.Fprintf(w.out, "registry: %v\n", w.registry)
 	case "pause": // pause HOST [FOR]: its srrd notices that it has stalled, by default for 2 s
 		w.hosts[f[1]].step(node.Paused{For: duration(append(f, "2s")[2])})
+	case "route-withdrawn": // route-withdrawn HOST SERVICE: by ospfd
+		w.hosts[f[1]].step(node.Routed{Service: f[2], Route: node.Route{Owned: true}})
 	case "tolerance": // tolerance DURATION [HOST…], before they boot
 		if w.tolerance == nil {
 			w.tolerance = map[string]time.Duration{}

@@ -16,6 +16,7 @@ type Config struct {
 	Check    Check // a pointer; another pointer is another check
 	Interval time.Duration
 	Timeout  time.Duration // of one check
+	Streaks  StreakStore   // nil: failed checks count only in this process
 	service.Thresholds
 }
 
@@ -58,6 +59,7 @@ type job struct {
 	again   bool               // run at once after the one in flight
 
 	counter service.Counter
+	saved   *Streak // what the store has; nil: unknown
 }
 
 // NewScheduler returns a scheduler. seed gives different daemons different phases. sink receives every report; it is
@@ -128,6 +130,7 @@ func (s *Scheduler) Close() {
 func (s *Scheduler) add(name string, cfg Config) {
 	j := &job{name: name, cfg: cfg}
 	j.setPhase(s.seed)
+	j.resumeStreak(s.epoch)
 	s.jobs[name] = j
 	j.timer = time.AfterFunc(0, func() { s.run(j) })
 }
@@ -202,6 +205,7 @@ func (s *Scheduler) run(j *job) {
 	var retryAt time.Duration
 	if !dropped {
 		retryAt = j.count(&report, report.At.Sub(s.epoch))
+		j.saveStreak(s.epoch, report.Last.Health)
 	}
 	s.mu.Unlock()
 	if !dropped {
@@ -219,9 +223,19 @@ func (s *Scheduler) run(j *job) {
 	case j.again:
 		wait = 0
 	case retryAt != 0:
-		wait = min(wait, retryAt-time.Since(s.epoch))
+		wait = j.waitForRetry(wait, retryAt-time.Since(s.epoch))
 	}
 	j.timer.Reset(wait)
+}
+
+// waitForRetry returns the pause before the next check, if the one that decides is due in untilRetry. A regular check that
+// could still be running then is skipped, unless clients wait for its success, as in a start.
+func (j *job) waitForRetry(regular, untilRetry time.Duration) time.Duration {
+	isInTheWay := j.cfg.Interval >= time.Second && regular+j.cfg.Timeout > untilRetry
+	if isInTheWay {
+		return untilRetry
+	}
+	return min(regular, untilRetry)
 }
 
 const (

@@ -53,3 +53,24 @@ func TestTimeoutsCountAfterTheTolerance(t *testing.T) {
 		out.expect(t, "down|no answer in time")
 	})
 }
+
+// A check that would begin just before the tolerance has passed does not hold up the one that decides.
+func TestVerdictFollowsTheToleranceByOneTimeout(t *testing.T) {
+	for tolerance := 4 * time.Second; tolerance < 8*time.Second; tolerance += 500 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			var out sink
+			s := NewScheduler(1, out.take)
+			defer s.Close()
+			p := newProbe(service.Up)
+			p.takes = time.Hour
+			cfg := Config{Check: p, Interval: time.Second, Timeout: 3 * time.Second}
+			cfg.Tolerance = tolerance
+			s.Set(map[string]Config{"web": cfg})
+			time.Sleep(2*cfg.Timeout + tolerance)
+			synctest.Wait()
+			if got := out.last["web"].Health; got != service.Down {
+				t.Errorf("with a tolerance of %s the verdict is %s, want down", tolerance, got)
+			}
+		})
+	}
+}

@@ -47,6 +47,25 @@ type Counter struct {
 	stallEnd time.Duration // the latest end of a tolerated stall that has caused the first of them
 }
 
+// Streak is a series of failed checks that has not led to a verdict yet.
+type Streak struct {
+	Failures, Timeouts int
+	StallEnd           time.Duration
+}
+
+// Streak returns the one that the last result, which was Down, has extended; zero if that has led to a verdict.
+func (c *Counter) Streak() Streak {
+	if c.verdict != Up && c.verdict != Unknown {
+		return Streak{}
+	}
+	return Streak{Failures: c.streak, Timeouts: c.timeouts, StallEnd: c.stallEnd}
+}
+
+// Resume makes a new Counter continue a streak.
+func (c *Counter) Resume(s Streak) {
+	*c = Counter{streak: s.Failures, timeouts: s.Timeouts, stallEnd: s.StallEnd}
+}
+
 // Count takes the next result.
 func (c *Counter) Count(t Thresholds, s Sample) Verdict {
 	if t.Leader && s.Health == Down && !s.TimedOut {

@@ -223,24 +223,6 @@ var knownFaults = []knownFault{
 			"lose-host @web; wait 60s; repair lose-host; wait 1s; upgrade @web; wait 100ms; power-failure @db; wait 20s"),
 	},
 	{
-		// The timeouts that its predecessor has counted are not saved.
-		name:  "a new srrd begins the detection of a hung program again",
-		rules: []Rule{Unserved, Green, NotCritical, NoPage},
-		cause: restartedDuringHang,
-		shown: written(
-			Features{Tolerance: 3 * time.Second},
-			"hang @web web; wait 7.2s; kill-all @web; wait 35s"),
-	},
-	{
-		// The target has not run the service yet, so it keeps the delay by which a standby lets the holder return first.
-		name:  "a rename in the middle of a move takes a second longer",
-		rules: []Rule{Unserved},
-		cause: renamedDuringMove,
-		shown: written(
-			Features{Preferred: true, Groups: true, Shared: true},
-			"drain n1; wait 26s; repair drain; wait 100ms; rename n1 web; wait 10s"),
-	},
-	{
 		// A standby does not probe while it switches to the new definition, and no other node has evidence.
 		name:  "a change hides a silent address until the standby probes again",
 		rules: []Rule{NotCritical, NoPage, Green, NeedlessPage},
@@ -258,31 +240,6 @@ var knownFaults = []knownFault{
 			Features{Redundant: true, Shared: true},
 			"no-default-route @web; wait 26s; remove-node @web; wait 26s; reboot @web; wait 40s"),
 	},
-}
-
-func restartedDuringHang(j *judge, o *observed) bool {
-	detection := hungCheck(j.site.Features)
-	return j.anyStep(func(hang *step) bool {
-		undetected := span{began: hang.beganAt, ended: hang.beganAt.Add(detection)}
-		isDetecting := func(restart *step) bool {
-			isRecent := time.Since(restart.beganAt) < detection+j.stopAndStart(o, restart.beganAt)+overhead
-			return restart.restartsDaemon && restart.hits(hang.node) && undetected.contains(restart.beganAt) && isRecent
-		}
-		return hang.is("hang") && hang.concerns(o) && j.anyStep(isDetecting)
-	})
-}
-
-func renamedDuringMove(j *judge, o *observed) bool {
-	const standbyDelay = 1100 * time.Millisecond
-	h := o.handover
-	if h == nil || h.reason == changedDefinition {
-		return false
-	}
-	limit := j.stopAndStart(o, h.at)
-	return j.anyStep(func(s *step) bool {
-		isInMove := s.beganAt.Sub(h.at).Abs() < limit
-		return s.is("rename") && s.concerns(o) && isInMove && time.Since(s.beganAt) < standbyDelay+limit
-	})
 }
 
 func pausedDuringRename(j *judge, o *observed) bool {
@@ -489,5 +446,3 @@ func restartedBeforeFailure(j *judge, o *observed) bool {
 		return isNew && isPrompt && !hasPeer
 	})
 }
-
-func (s span) contains(t time.Time) bool { return !t.Before(s.began) && !t.After(s.ended) }

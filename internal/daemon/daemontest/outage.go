@@ -140,6 +140,9 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 	if silent := j.hosts[s.node].silent; !silent.holds && s.lastedUntil(silent.last.Add(overhead)) {
 		at = latest(at, silent.last)
 	}
+	if s.is("hang") {
+		at = at.Add(j.timeWithoutChecks(s))
+	}
 	if s.is("wrong", "false-alarm") { // A restart resets the timeout of the check.
 		for _, later := range j.steps {
 			restarts := later.isChange() || later.is("restart")
@@ -176,6 +179,19 @@ func (j *judge) observableAt(s *step, o *observed) time.Time {
 		at = latest(at, ran.began.Add(j.stopAndStart(o, ran.began)))
 	}
 	return latest(at, j.probedSince(s.node))
+}
+
+// timeWithoutChecks is how long restarts of srrd have held up the detection of a hang. As in a stall, the time without srrd
+// does not count against a check, so the interrupted one is repeated. The earlier ones still count.
+func (j *judge) timeWithoutChecks(hang *step) (lost time.Duration) {
+	f := j.site.Features
+	for _, s := range j.steps {
+		detecting := span{began: hang.beganAt, ended: hang.beganAt.Add(hungCheck(f) + lost)}
+		if s.restartsDaemon && s.hits(hang.node) && detecting.contains(s.beganAt) {
+			lost += s.detection(f) - joinTime + checkTimeout
+		}
+	}
+	return lost
 }
 
 // probesCountAfter is when a partition no longer hides the probes' results. The last success of a standby counts until that

@@ -16,6 +16,8 @@ const shortestRecord = time.Second
 
 type span struct{ began, ended time.Time }
 
+func (s span) contains(t time.Time) bool { return !t.Before(s.began) && !t.After(s.ended) }
+
 func (s span) length() time.Duration { return s.ended.Sub(s.began) }
 
 func (s span) meets(other span) bool {

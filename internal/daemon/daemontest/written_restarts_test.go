@@ -7,6 +7,9 @@ import (
 
 // restartSchedules restart srrd, or reboot or pause its host.
 var restartSchedules = map[string]Schedule{
+	"a new srrd continues the detection of a hung program": written(
+		Features{Tolerance: 3 * time.Second},
+		"hang @web web; wait 7.2s; kill-all @web; wait 35s"),
 	"a new srrd fences a silent holder before its probes have failed": written(
 		Features{Voters: StorageWitness, RequiresFencing: true, Fencing: true, Tolerance: 5 * time.Second},
 		"srrd-dead @db; wait 900ms; kill-all !db; wait 40s"),

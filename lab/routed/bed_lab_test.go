@@ -28,6 +28,8 @@ const (
 	viewWithin = 12 * time.Second
 	// metricRecovery is when a lowered metric has returned to 1000, unless a partition still needs it.
 	metricRecovery = 70 * time.Second
+	// tieWithin is when both sides of a partition that the routers have confirmed announce the default metric.
+	tieWithin = 20 * time.Second
 	// branch is the server behind the second router.
 	branch = "n3"
 )
@@ -82,7 +84,10 @@ func newBed(t *testing.T, seed uint64) *bed {
 		Peers: true, Apart: true, Detection: *detection, Tolerance: tolerance, Services: []cluster.Service{web},
 	})
 	b.Must(err)
-	b.client = b.startClient()
+	for _, node := range b.servers {
+		b.serveName(node)
+	}
+	b.client = b.startClient(b.Ctx, mainSite)
 	b.settle()
 	return b
 }
@@ -124,22 +129,50 @@ func (b *bed) settle() {
 // awaitWithdrawals requires that no other server's route has a lowered metric. A withdrawal may be lost in a cut.
 func (b *bed) awaitWithdrawals() {
 	b.Helper()
-	holder, err := b.Lab.Topology().Node(b.holder)
-	b.Must(err)
 	b.EventuallyClear("no lowered metric but that of "+b.holder, func() string {
 		for _, router := range []string{"cl", branch} {
-			out, err := b.Lab.Vtysh(b.Ctx, router, fmt.Sprintf("show ip ospf database external %s", address))
-			b.Must(err)
-			for _, lsa := range strings.Split(out, "LS age: ")[1:] {
-				isWithdrawn := strings.HasPrefix(lsa, "3600")
-				isOfHolder := strings.Contains(lsa, "Advertising Router: "+holder.RouterID.String())
-				if !isWithdrawn && !isOfHolder && !strings.Contains(lsa, "Metric: 1000") {
-					return router + " has:\n" + out
+			for _, lsa := range b.routesAt(router) {
+				if !lsa.isFlushed && lsa.server != b.holder && !strings.Contains(lsa.text, "Metric: 1000") {
+					return router + " has:\n" + lsa.text
 				}
 			}
 		}
 		return ""
 	})
+}
+
+// awaitForgottenFlushes waits until the holder has no flushed LSA that its originator has forgotten in a restart. If
+// the holder froze, it would later send that LSA against the successor's route. docs/routed.md has this limit: "An
+// address returns to a node within a minute".
+func (b *bed) awaitForgottenFlushes() {
+	b.Helper()
+	isForgotten := func(lsa routeLSA) bool {
+		isOwn := func(kept routeLSA) bool { return kept.server == lsa.server }
+		return lsa.isFlushed && !slices.ContainsFunc(b.routesAt(lsa.server), isOwn)
+	}
+	b.Eventually("the removal of flushed LSAs", func() bool { return !slices.ContainsFunc(b.routesAt(b.holder), isForgotten) })
+}
+
+// routeLSA is a server's external LSA for the service address.
+type routeLSA struct {
+	server    string
+	isFlushed bool
+	text      string
+}
+
+func (b *bed) routesAt(router string) (all []routeLSA) {
+	out, err := b.Lab.Vtysh(b.Ctx, router, fmt.Sprintf("show ip ospf database external %s", address))
+	b.Must(err)
+	for _, text := range strings.Split(out, "LS age: ")[1:] {
+		lsa := routeLSA{isFlushed: strings.HasPrefix(text, "3600"), text: text}
+		for _, n := range b.Lab.Topology().Hosts() {
+			if strings.Contains(text, "Advertising Router: "+n.RouterID.String()+"\n") {
+				lsa.server = n.Name
+			}
+		}
+		all = append(all, lsa)
+	}
+	return all
 }
 
 // owners returns the servers whose kernel has the service address.
@@ -186,6 +219,21 @@ func (b *bed) dropPeerLinks(node string) (repair func()) {
 
 // dropUpdates drops Link State Updates. Hellos pass.
 const dropUpdates = "ip protocol 89 @nh,168,8 4 drop"
+
+// delayHealedLink drops a router LSA with the link between the routers until it is 14 s old, which is one
+// retransmission later than the other router's LSA arrives. direction is the hook of r2.
+func (b *bed) delayHealedLink(direction string) (repair func()) {
+	const (
+		isYoungRouterLSA = "ip protocol 89 @nh,168,8 4 @nh,408,8 1 @nh,384,16 < 14"
+		linkID           = "0x0a4708fb" // the designated router, 10.71.8.251
+		firstLink        = 72           // its offset in the packet
+	)
+	var rules []string
+	for k := range 6 {
+		rules = append(rules, fmt.Sprintf("%s @nh,%d,32 %s drop", isYoungRouterLSA, 8*(firstLink+12*k), linkID))
+	}
+	return b.filterAt("r2", "lsas", strings.Join(rules, "; "), direction)
+}
 
 func (b *bed) dropLSAs(node string) (repair func()) {
 	return b.filter(node, "updates", dropUpdates)

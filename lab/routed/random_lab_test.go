@@ -3,10 +3,12 @@
 package routed
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -38,6 +40,7 @@ var steps = []step{
 	{"a standby loses power", func(b *bed) { b.movesNothing(b.powerOff(b.anyStandby())) }},
 	{"a standby is cut off", func(b *bed) { b.movesNothing(b.cut(b.anyStandby())) }},
 	{"a standby is cut off behind its router", func(b *bed) { b.cutBranch(b.cut) }},
+	{"a long partition ends", (*bed).healLongPartition},
 	{"the link to a standby's router flaps", (*bed).flapBranch},
 	{"a standby is cut off while it rejoins", (*bed).cutRejoiningBranch},
 	{"srrd restarts during a partition", (*bed).restartInPartition},
@@ -116,6 +119,7 @@ func (b *bed) failsOver(fault func(node string) (repair func())) {
 
 // freezeHolder requires a failover, but not before dead-after, which counts from the last heartbeat.
 func (b *bed) freezeHolder() {
+	b.awaitForgottenFlushes()
 	l := b.prepareLoss()
 	l.notBefore = deadAfter
 	repair := b.freeze(b.holder)
@@ -162,6 +166,31 @@ func (b *bed) cutBranch(cut func(node string) (repair func())) {
 	}
 	repair()
 	b.keptServing(b.holder, began)
+}
+
+// healLongPartition gives the healed link routes in one direction first. In one area, the branch's client must not notice either.
+func (b *bed) healLongPartition() {
+	repair := b.cut("r2")
+	b.awaitDeadInterval(branch)
+	ctx, stop := context.WithCancel(b.Ctx)
+	defer stop()
+	branchClient := b.startClient(ctx, branchSite)
+	b.pause(tieWithin + b.seconds(0, 10))
+	healed := time.Now()
+	stays := b.client.serversSince(healed.Add(-viewWithin))
+	if len(stays) != 1 {
+		b.Fatalf("%v serve the client in the partition, want one server", stays)
+	}
+	direction := []string{"input", "output"}[b.random.IntN(2)]
+	passLSAs := b.delayHealedLink(direction)
+	repair()
+	b.keptServing(stays[0], healed)
+	passLSAs()
+	b.Logf("%d requests in a row have failed in the branch", branchClient.failuresSince(healed))
+	hasAreas := strings.Contains(b.Lab.Topology().Name, "areas")
+	if got := branchClient.failuresSince(healed); got > maxFailures && !hasAreas {
+		b.Fatalf("%d requests in a row have failed in the branch, want at most %d", got, maxFailures)
+	}
 }
 
 // flapBranch repeats a short partition until the holder cannot lower its metric any further.

@@ -156,7 +156,8 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		an = &announcement{sure: true}
 		a.metrics.byAddr[w.Addr] = an
 	}
-	if others.Side == medium.SmallerSide && len(seen) == 0 && expected == (rivalry{}) {
+	sideReturnsToBase := others.Side == medium.SmallerSide || a.metrics.distances.allowsTie(now, others, a.LSDB)
+	if sideReturnsToBase && len(seen) == 0 && expected == (rivalry{}) {
 		an.claim = ClaimMetric{}
 		an.guard = guard{}
 	}

@@ -53,6 +53,9 @@ var handovers = map[string]Schedule{
 	"a change restarts a group on its node": written(
 		Features{Shared: true, Groups: true},
 		strings.Repeat("edit @web web; wait 5s; ", 5)+"wait 5s"),
+	"a program that dies during its start for a failback stays failed": written(
+		Features{Voters: WitnessHost, Preferred: true},
+		"drain n1; wait 26s; repair drain; wait 400ms; die n1 db; wait 30s"),
 	"a service that has moved keeps its node through changes and renames": written(
 		Features{Voters: ThreeServers, Shared: true},
 		strings.Repeat("drain @web; repair drain; wait 5s; edit @web web; wait 5s; rename !web web; wait 5s; ", 3)+"wait 5s"),

@@ -27,9 +27,11 @@ func (v *view) verdictProblems(svc *api.Service) (all []finding) {
 
 // verdictRemedy advises clear for a service that is silent on a node that has had its trial move, and so begins no other.
 func (v *view) verdictRemedy(svc *api.Service, code alarm.Code) remedy {
-	isSilent := code == alarm.NotServed && svc.Served.Cause == api.CauseNoAnswer
+	if code != alarm.NotServed || svc.Served.Cause != api.CauseNoAnswer {
+		return v.inspect("show", svc)
+	}
 	for _, i := range svc.Running() {
-		if isSilent && i.Failure != nil && i.Failure.Code == service.FailNoResponse.String() {
+		if i.Failure != nil && i.Failure.Code == service.FailNoResponse.String() {
 			advice := "on " + i.Title() + ": look for a filter or a missing route; to try another node: "
 			return actionRemedy(api.ClearAction(i.RouterID, svc.Name), advice)
 		}

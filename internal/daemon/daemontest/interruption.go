@@ -98,7 +98,8 @@ func (j *judge) isAsPlanned(o *observed) bool {
 	isSurprise := func(s *step) bool {
 		isUndetected := s.isFault() && s.beganAt.Add(s.detection(j.site.Features)+requestInterval).After(h.at)
 		isCommand := s.lacks != nil || s.is("maintenance")
-		isLaterCommand := isCommand && s.beganAt.After(h.at)
+		isStopAtOnce := s.is("stop") && s.beganAt.Equal(h.at) // the judge looks just before each step
+		isLaterCommand := isCommand && s.beganAt.After(h.at) || isStopAtOnce
 		return s.concerns(o) && s.lastedUntil(h.at) && (isUndetected || isLaterCommand || j.showsOnlyInAttempt(s, o))
 	}
 	return h.reason.isPlanned && h.wasReached && !j.anyStep(isSurprise)

@@ -16,7 +16,9 @@ type Config struct {
 	Check    Check // a pointer; another pointer is another check
 	Interval time.Duration
 	Timeout  time.Duration // of one check
-	Streaks  StreakStore   // nil: failed checks count only in this process
+	Streaks  StreakStore   // nil: timeouts count only in this process
+	// IsStarting means that the program may still be starting, so that its timeouts are no evidence for another process.
+	IsStarting bool
 	service.Thresholds
 }
 
@@ -58,8 +60,9 @@ type job struct {
 	dropped bool               // the result of the check in flight is to be ignored
 	again   bool               // run at once after the one in flight
 
-	counter service.Counter
-	saved   *Streak // what the store has; nil: unknown
+	counter  service.Counter
+	saved    Streak // what the store has
+	inherits bool   // the next check may continue it
 }
 
 // NewScheduler returns a scheduler. seed gives different daemons different phases. sink receives every report; it is
@@ -79,6 +82,7 @@ func (s *Scheduler) Set(configs map[string]Config) {
 	}
 	for name, j := range s.jobs {
 		if _, ok := configs[name]; !ok {
+			j.endStreak()
 			s.remove(j)
 		}
 	}
@@ -94,6 +98,9 @@ func (s *Scheduler) Set(configs map[string]Config) {
 		}
 		rearm := j.cfg.Interval != cfg.Interval && j.cancel == nil
 		j.cfg = cfg
+		if cfg.IsStarting {
+			j.endStreak()
+		}
 		if rearm {
 			j.setPhase(s.seed)
 			j.timer.Reset(j.next(time.Now()))
@@ -130,7 +137,7 @@ func (s *Scheduler) Close() {
 func (s *Scheduler) add(name string, cfg Config) {
 	j := &job{name: name, cfg: cfg}
 	j.setPhase(s.seed)
-	j.resumeStreak(s.epoch)
+	j.loadStreak()
 	s.jobs[name] = j
 	j.timer = time.AfterFunc(0, func() { s.run(j) })
 }
@@ -204,6 +211,7 @@ func (s *Scheduler) run(j *job) {
 	dropped := j.dropped
 	var retryAt time.Duration
 	if !dropped {
+		j.resumeStreak(s.epoch, report.Last)
 		retryAt = j.count(&report, report.At.Sub(s.epoch))
 		j.saveStreak(s.epoch, report.Last.Health)
 	}

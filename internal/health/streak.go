@@ -6,42 +6,60 @@ import (
 	"srr/internal/service"
 )
 
-// Streak is a service.Streak that another process can continue. The zero value means that there is none.
+// Streak is a series of timeouts that has not led to a verdict yet. The zero value means that there is none.
+//
+// Other failures are not kept. They are quickly detected again, and a program that is starting causes them, too.
 type Streak struct {
-	Failures int       `json:"failures"`
 	Timeouts int       `json:"timeouts"`
-	StallEnd time.Time `json:"stallEnd"`
+	StallEnd time.Time `json:"stallEnd"` // see service.Streak
 }
 
-// StreakStore keeps streaks over a restart of srrd, which would otherwise begin the detection of a failure again. It
-// must be safe for concurrent use with different services.
+// StreakStore keeps streaks over a restart of srrd, which would otherwise begin the detection of a hang again.
 type StreakStore interface {
 	Load(service string) Streak
 	Save(service string, s Streak)
 }
 
-// resumeStreak continues the count of the previous process. epoch is the origin of the counter's clock.
-func (j *job) resumeStreak(epoch time.Time) {
-	if j.cfg.Streaks == nil {
-		return
+// loadStreak reads the streak of the previous process.
+func (j *job) loadStreak() {
+	if j.cfg.Streaks != nil {
+		j.saved = j.cfg.Streaks.Load(j.name)
+		j.inherits = j.saved.Timeouts > 0
 	}
-	saved := j.cfg.Streaks.Load(j.name)
-	j.saved = &saved
-	tolerated := min(max(time.Until(saved.StallEnd), 0), j.cfg.Tolerance) // the wall clock may have been set
-	j.counter.Resume(service.Streak{Failures: saved.Failures, Timeouts: saved.Timeouts, StallEnd: time.Since(epoch) + tolerated})
+	if j.cfg.IsStarting {
+		j.endStreak()
+	}
+}
+
+// resumeStreak continues that streak if the first check of this process has timed out. epoch is the origin of the counter's clock.
+func (j *job) resumeStreak(epoch time.Time, first Result) {
+	if j.inherits && first.TimedOut {
+		stallEnd := min(j.saved.StallEnd.Sub(epoch), time.Since(epoch)+j.cfg.Tolerance) // the wall clock may have been set
+		j.counter.Resume(service.Streak{Timeouts: j.saved.Timeouts, StallEnd: stallEnd})
+	}
+	j.inherits = false
 }
 
 // saveStreak stores the count after a result. A check that could not run, as when it is killed with srrd, leaves it as it is.
 func (j *job) saveStreak(epoch time.Time, last service.Health) {
-	if j.cfg.Streaks == nil || last == service.Unknown {
-		return
+	switch counted := j.counter.Streak(); {
+	case last == service.Unknown || j.cfg.IsStarting:
+	case counted.Timeouts == 0:
+		j.storeStreak(Streak{})
+	default:
+		j.storeStreak(Streak{Timeouts: counted.Timeouts, StallEnd: epoch.Add(counted.StallEnd)})
 	}
-	var next Streak
-	if counted := j.counter.Streak(); last == service.Down && counted.Failures > 0 {
-		next = Streak{Failures: counted.Failures, Timeouts: counted.Timeouts, StallEnd: epoch.Add(counted.StallEnd)}
-	}
-	if j.saved == nil || *j.saved != next {
-		j.cfg.Streaks.Save(j.name, next)
-		j.saved = &next
+}
+
+// endStreak is called when the program stops or starts.
+func (j *job) endStreak() {
+	j.inherits = false
+	j.storeStreak(Streak{})
+}
+
+func (j *job) storeStreak(s Streak) {
+	if j.cfg.Streaks != nil && s != j.saved {
+		j.cfg.Streaks.Save(j.name, s)
+		j.saved = s
 	}
 }

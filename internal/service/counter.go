@@ -47,23 +47,24 @@ type Counter struct {
 	stallEnd time.Duration // the latest end of a tolerated stall that has caused the first of them
 }
 
-// Streak is a series of failed checks that has not led to a verdict yet.
+// Streak is a series of timeouts that has not led to a verdict yet.
 type Streak struct {
-	Failures, Timeouts int
-	StallEnd           time.Duration
+	Timeouts int
+	StallEnd time.Duration // checks that begin earlier are tolerated
 }
 
-// Streak returns the one that the last result, which was Down, has extended; zero if that has led to a verdict.
+// Streak returns the current one; zero if there is none.
 func (c *Counter) Streak() Streak {
-	if c.verdict != Up && c.verdict != Unknown {
+	isUndecided := c.verdict == Up || c.verdict == Unknown
+	if c.timeouts == 0 || !isUndecided {
 		return Streak{}
 	}
-	return Streak{Failures: c.streak, Timeouts: c.timeouts, StallEnd: c.stallEnd}
+	return Streak{Timeouts: c.timeouts, StallEnd: c.stallEnd}
 }
 
 // Resume makes a new Counter continue a streak.
 func (c *Counter) Resume(s Streak) {
-	*c = Counter{streak: s.Failures, timeouts: s.Timeouts, stallEnd: s.StallEnd}
+	*c = Counter{streak: s.Timeouts, timeouts: s.Timeouts, stallEnd: s.StallEnd}
 }
 
 // Count takes the next result.

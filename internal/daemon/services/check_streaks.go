@@ -13,7 +13,7 @@ import (
 type streakFiles struct{ runDir string }
 
 func (f streakFiles) path(service string) string {
-	return filepath.Join(f.runDir, service, "failed-checks.json")
+	return filepath.Join(f.runDir, service, "timeouts.json")
 }
 
 func (f streakFiles) Load(service string) (s health.Streak) {

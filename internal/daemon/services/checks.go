@@ -36,7 +36,8 @@ func (sv *Services) Check(o *node.Output) {
 		if c := sv.checkers.byName[name]; c != nil {
 			s := sv.host.Config().Service(name)
 			wanted[name] = health.Config{
-				Check: c, Interval: checkEvery(s, w.Every), Timeout: s.Check.Timeout, Streaks: sv.streakStore(w),
+				Check: c, Interval: checkEvery(s, w.Every), Timeout: s.Check.Timeout,
+				Streaks: streakFiles{runDir: sv.opt.Processes.RunDir}, IsStarting: w.Every != 0,
 				Thresholds: service.Thresholds{Fall: s.Check.Fall, Rise: s.Check.Rise, Leader: s.Check.Leader, Tolerance: sv.tolerance},
 			}
 		}
@@ -50,14 +51,6 @@ func (sv *Services) Check(o *node.Output) {
 		requested[name] = w.Now
 	}
 	sv.applied.checkNow = requested
-}
-
-// streakStore returns nil for a program that is starting, whose checks are expected to fail.
-func (sv *Services) streakStore(w node.CheckWant) health.StreakStore {
-	if w.Every != 0 {
-		return nil
-	}
-	return streakFiles{runDir: sv.opt.Processes.RunDir}
 }
 
 func checkEvery(s *config.Service, every time.Duration) time.Duration {

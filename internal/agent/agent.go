@@ -96,6 +96,7 @@ type Event struct {
 // Start is a start of a running service that srrd has not asked for. See node.Starting for its fields.
 type Start struct {
 	Ago        time.Duration
+	IsUp       bool
 	Invocation string
 }
 

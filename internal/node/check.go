@@ -26,6 +26,8 @@ type checking struct {
 	invocation      string        // of the start from outside that began the wait, see Starting
 	slow            slowness
 	relapse         relapse
+	// readyAt is when the program first passed its check; 0: it has not. inheritedReadyAt is that of the previous srrd.
+	readyAt, inheritedReadyAt time.Duration
 }
 
 // checked is the health check state that outlives a stop.
@@ -45,6 +47,8 @@ type Starting struct {
 	// Ago is how much of the start timeout has passed: since the end of a start that srrd has noticed only now, or
 	// since the beginning of a step that may hang, such as the stop of a restart.
 	Ago time.Duration
+	// IsUp means that Ago counts from the end of a start. A new srrd gets that report for each unit that it adopts.
+	IsUp bool
 	// Invocation identifies a start that systemd makes after a failure (Restart=); empty for any other.
 	Invocation string
 }
@@ -65,6 +69,13 @@ func (n *Node) awaitCheck(i *instance) {
 	i.check.since = n.now.Boot
 	i.check.startupDeadline = n.startupDeadline(i)
 	i.check.invocation = ""
+	i.check.readyAt = 0
+}
+
+// hasPassedSince reports whether a previous srrd has seen the program pass its check after this start.
+func (n *Node) hasPassedSince(i *instance, start Starting) bool {
+	const reportDelay = time.Second // makes the start seem more recent
+	return start.IsUp && i.check.inheritedReadyAt != 0 && n.now.Boot-start.Ago < i.check.inheritedReadyAt+reportDelay
 }
 
 // startupDeadline returns until when a program that starts now may be down.

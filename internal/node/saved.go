@@ -21,6 +21,8 @@ type Saved struct {
 	// key "instance/NAME", with Strict if its unit is
 	State service.State `json:"state,omitempty"`
 	Boot  medium.BootID `json:"boot,omitzero"` // in which State was entered
+	// ReadyAt is when the program first passed its check, on the clock of that boot.
+	ReadyAt time.Duration `json:"readyAt,omitempty"`
 	SavedRequests
 	SavedFailure
 	Release service.Release `json:"release,omitempty"`
@@ -184,8 +186,12 @@ func (n *Node) saveInstance(i *instance) {
 	if i.restart.unadoptable {
 		state = service.Starting
 	}
+	var readyAt time.Duration
+	if state == service.Started {
+		readyAt = i.check.readyAt
+	}
 	n.store.save(instanceKey(i.spec.Name), Saved{
-		State: state, Boot: n.opt.Boot, SavedRequests: SavedRequests{Disabled: i.want.disabled, Paused: i.paused},
+		State: state, Boot: n.opt.Boot, ReadyAt: readyAt, SavedRequests: SavedRequests{Disabled: i.want.disabled, Paused: i.paused},
 		Unit: i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: n.guarantee(i), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
 		SavedFailure: SavedFailure{i.failure.Failure, n.wallOf(i.failure.at, i.failure.Count > 0), i.failure.heldOff, i.cleanup.unconfirmed},
 	})

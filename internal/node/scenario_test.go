@@ -254,11 +254,14 @@ func (w *world) command(line string) {
 	case "stopping-triggered": // stopping-triggered HOST SERVICE: its restart stops the service of a socket
 		h := w.hosts[f[1]]
 		h.step(node.StoppingTriggered{Service: f[2], Call: h.core.Output().Calls[f[2]].ID})
-	case "starting": // starting HOST SERVICE [ago=DURATION|invocation=ID]: systemd restarts it
+	case "starting": // starting HOST SERVICE [ago=DURATION|up-for=DURATION|invocation=ID]: systemd restarts it
 		in := node.Starting{Service: f[2]}
 		switch key, value, _ := strings.Cut(f[len(f)-1], "="); key {
 		case "ago":
 			in.Ago = duration(value)
+		case "up-for":
+			in.Ago = duration(value)
+			in.IsUp = true
 		case "invocation":
 			in.Invocation = value
 		}

@@ -82,6 +82,7 @@ func Run(ctx context.Context, home Home, log *slog.Logger) error {
 	}
 	ctx, p.exit = context.WithCancel(ctx)
 	var running sync.WaitGroup
+	p.awaitStore(&running)
 	running.Go(func() { p.serveControl(ctx, control) })
 	running.Go(func() { p.requestStops(ctx) })
 	running.Go(func() { p.prune(ctx) })
@@ -90,6 +91,20 @@ func Run(ctx context.Context, home Home, log *slog.Logger) error {
 	}
 	running.Wait()
 	return p.close()
+}
+
+// awaitStore opens the store, so that the first status has its points. The wait is bounded, since a device may hang.
+func (p *process) awaitStore(running *sync.WaitGroup) {
+	const limit = 2 * time.Second
+	opened := make(chan struct{})
+	running.Go(func() {
+		defer close(opened)
+		_ = p.read(func(*store) error { return nil }) // step reports the error
+	})
+	select {
+	case <-opened:
+	case <-time.After(limit):
+	}
 }
 
 func (p *process) close() error {

@@ -36,7 +36,7 @@ func TestFollower(t *testing.T) {
 		"missing history": testMissingHistory, "restored history": testRestoredHistory, "full history": testFullHistory,
 		"open": testOpen, "adopted": testAdopted, "growth": testGrowth, "planned": testPlanned, "forced": testForced,
 		"hung primary": testHungPrimary, "hung standby": testHungStandby, "new primary": testNewPrimary, "split source": testSplitSource,
-		"forced without room": testForcedWithoutRoom, "open after an error": testOpenAfterError,
+		"forced without room": testForcedWithoutRoom, "open after an error": testOpenAfterError, "slow start": testSlowStart,
 	} {
 		all.Go(func() { runScenario(t, name, scenario) })
 	}
@@ -553,4 +553,19 @@ func testForced(t *testing.T) {
 		t.Errorf("the previous content counts as the state of the source at %s, want it unconfirmed", former.Confirmed)
 	}
 	back.expect(former.ID, lost)
+}
+
+// testSlowStart: the first status of a new process has the points, although the history takes a moment to open.
+func testSlowStart(t *testing.T) {
+	_, d := followed(t, nil)
+	d.stop()
+	var once sync.Once
+	d.Room = func(string) (int64, error) {
+		once.Do(func() { time.Sleep(300 * time.Millisecond) })
+		return 1 << 30, nil
+	}
+	d.run()
+	if status := d.must(follower.VerbStatus, ""); status.Last() == nil {
+		t.Error("the status has no point, want those of the history")
+	}
 }

@@ -65,7 +65,7 @@ them. Nothing restarts. A local definition stays in force until you delete it an
 			Usage: "OLD NEW",
 			Short: "Rename a service or group",
 			Long: `Renames a service or group, and updates the definitions that refer to it. A service keeps
-its lease, its epoch and its mirrored disk.`,
+its lease, its epoch and its mirrored disk. It is stopped and started again, also with overlap.`,
 			Example: "  srrctl config rename web shop",
 		},
 		Params: []Param{

@@ -110,8 +110,6 @@ func (w *world) command(line string) {
 	case "side": // side HOST: of a partition
 		sides := [...]string{medium.NoPartition: "none", medium.SmallerSide: "smaller", medium.LargerSide: "larger"}
 		fmt.Fprintf(w.out, "side of %s: %s\n", f[1], sides[w.hosts[f[1]].core.Side()])
-	case "outnumbered": // outnumbered HOST: the nodes that it takes for being on the smaller side
-		fmt.Fprintf(w.out, "outnumbered by %s: %v\n", f[1], w.hosts[f[1]].core.Others().Outnumbered())
 	case "concedes": // concedes HOST SERVICE
 		fmt.Fprintf(w.out, "%s concedes %s: %t\n", f[1], f[2], w.hosts[f[1]].core.Concedes(f[2]))
 	case "heartbeats": // heartbeats HOST missing|back

@@ -28,8 +28,6 @@ const (
 	viewWithin = 12 * time.Second
 	// metricRecovery is when a lowered metric has returned to 1000, unless a partition still needs it.
 	metricRecovery = 70 * time.Second
-	// tieWithin is when both sides of a partition that the routers have confirmed announce the default metric.
-	tieWithin = 20 * time.Second
 	// branch is the server behind the second router.
 	branch = "n3"
 )
@@ -84,10 +82,7 @@ func newBed(t *testing.T, seed uint64) *bed {
 		Peers: true, Apart: true, Detection: *detection, Tolerance: tolerance, Services: []cluster.Service{web},
 	})
 	b.Must(err)
-	for _, node := range b.servers {
-		b.serveName(node)
-	}
-	b.client = b.startClient(b.Ctx, mainSite)
+	b.client = b.startClient()
 	b.settle()
 	return b
 }

@@ -3,7 +3,6 @@
 package routed
 
 import (
-	"context"
 	"io"
 	"net"
 	"os"
@@ -34,26 +33,16 @@ type response struct {
 	server string // "": the request has failed
 }
 
-// place is where a client runs.
-type place struct {
-	node   string
-	source [4]byte // zero: the kernel chooses
-}
-
-var (
-	mainSite = place{node: "cl"}
-	// branchSite is on the branch's LAN, to which the other routers need a route.
-	branchSite = place{node: "r2", source: [4]byte{10, 71, 3, 254}}
-)
-
-// startClient runs a client until ctx ends.
-func (b *bed) startClient(ctx context.Context, at place) *client {
+func (b *bed) startClient() *client {
+	for _, node := range b.servers {
+		b.serveName(node)
+	}
 	c := &client{}
 	var running sync.WaitGroup
 	running.Go(func() {
-		for range clock.Every(ctx, requestEvery) {
+		for range clock.Every(b.Ctx, requestEvery) {
 			r := response{at: time.Now()}
-			r.server = b.request(at)
+			r.server = b.request()
 			c.mu.Lock()
 			c.responses = append(c.responses, r)
 			c.mu.Unlock()
@@ -81,15 +70,14 @@ func (b *bed) serveName(node string) {
 
 // request asks the kernel whether the handshake has succeeded. A dialer's timeout would also expire while this process
 // waits for a CPU.
-func (b *bed) request(at place) (server string) {
+func (b *bed) request() (server string) {
 	var fd int
-	if err := lab.InNamespace(b.Lab.NodeNamespace(at.node), func() (err error) {
+	if err := lab.InNamespace(b.Lab.NodeNamespace("cl"), func() (err error) {
 		fd, err = unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 		return err
 	}); err != nil {
 		return ""
 	}
-	_ = unix.Bind(fd, &unix.SockaddrInet4{Addr: at.source})                  // the node has the address
 	_ = unix.Connect(fd, &unix.SockaddrInet4{Addr: address.As4(), Port: 80}) // Getpeername has the result
 	c := os.NewFile(uintptr(fd), "request")
 	defer c.Close()

@@ -3,12 +3,10 @@
 package routed
 
 import (
-	"context"
 	"flag"
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -168,29 +166,20 @@ func (b *bed) cutBranch(cut func(node string) (repair func())) {
 	b.keptServing(b.holder, began)
 }
 
-// healLongPartition gives the healed link routes in one direction first. In one area, the branch's client must not notice either.
+// healLongPartition gives the healed link routes in one direction first. The client's side must not notice.
 func (b *bed) healLongPartition() {
 	repair := b.cut("r2")
 	b.awaitDeadInterval(branch)
-	ctx, stop := context.WithCancel(b.Ctx)
-	defer stop()
-	branchClient := b.startClient(ctx, branchSite)
-	b.pause(tieWithin + b.seconds(0, 10))
+	b.pause(viewWithin + b.seconds(0, 20))
 	healed := time.Now()
-	stays := b.client.serversSince(healed.Add(-viewWithin))
+	stays := b.client.serversSince(healed.Add(-viewWithin / 2))
 	if len(stays) != 1 {
 		b.Fatalf("%v serve the client in the partition, want one server", stays)
 	}
-	direction := []string{"input", "output"}[b.random.IntN(2)]
-	passLSAs := b.delayHealedLink(direction)
+	passLSAs := b.delayHealedLink([]string{"input", "output"}[b.random.IntN(2)])
 	repair()
 	b.keptServing(stays[0], healed)
 	passLSAs()
-	b.Logf("%d requests in a row have failed in the branch", branchClient.failuresSince(healed))
-	hasAreas := strings.Contains(b.Lab.Topology().Name, "areas")
-	if got := branchClient.failuresSince(healed); got > maxFailures && !hasAreas {
-		b.Fatalf("%d requests in a row have failed in the branch, want at most %d", got, maxFailures)
-	}
 }
 
 // flapBranch repeats a short partition until the holder cannot lower its metric any further.

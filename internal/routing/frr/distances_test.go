@@ -1,7 +1,6 @@
 package frr
 
 import (
-	"net/netip"
 	"testing"
 	"time"
 
@@ -86,49 +85,6 @@ func TestDistanceToAnotherArea(t *testing.T) {
 		d.step(clock.SinceBoot(), silentWith(HostRoute{}), db)
 		if got := d.isNearerThan(clock.SinceBoot(), formerHolder, db); got != want {
 			t.Errorf("with cost %d at the border router: nearer is %t, want %t", cost, got, want)
-		}
-	}
-}
-
-// The holder is the node that the other tests call successor.
-func TestLargerSideTiesIfItsRoutersAreNearer(t *testing.T) {
-	const confirmedAfter = 30 * time.Second
-	outnumbered := []routerid.ID{formerHolder}
-	for name, c := range map[string]struct {
-		outnumbered []routerid.ID
-		cost        uint16 // from the holder's router, once the partition is confirmed
-		after       time.Duration
-		want        uint32
-	}{
-		"the smaller side has returned to the default":  {outnumbered, 10, 20 * time.Second, 1000},
-		"the partition lasts":                           {outnumbered, 10, 30 * time.Minute, 1000},
-		"the smaller side may not have noticed it yet":  {outnumbered, 10, 12 * time.Second, 998},
-		"the other side may count itself as the larger": {nil, 10, time.Minute, 998},
-		"its router is now as near to the other node":   {outnumbered, 20, time.Minute, 998},
-	} {
-		db := NewLSDB(successor)
-		setLinks(t, db, successor, map[routerid.ID]uint16{ownRouter: 10})
-		setLinks(t, db, ownRouter, map[routerid.ID]uint16{successor: 10, farRouter: 10})
-		setLinks(t, db, farRouter, map[routerid.ID]uint16{ownRouter: 10, formerHolder: 10})
-		setLinks(t, db, formerHolder, map[routerid.ID]uint16{farRouter: 10})
-		a := New(Options{RouterID: successor, LSDB: db}, Config{})
-		own := []HostRoute{{Router: successor, Metric: 1000}}
-		others := &RemoteState{Routes: map[netip.Addr][]HostRoute{silentAddr: own}, Silent: map[routerid.ID]bool{formerHolder: true}}
-		now := clock.SinceBoot()
-		run := func(d time.Duration) {
-			for end := now + d; now < end; now += time.Second {
-				a.metrics.distances.step(now, others, db)
-				_, own[0].Metric = a.wantedMetric(routing.Want{Addr: silentAddr, Announce: true, Newest: true}, others, now)
-			}
-		}
-		run(confirmedAfter)
-		setLinks(t, db, ownRouter, map[routerid.ID]uint16{successor: c.cost})
-		others.Silent = nil
-		others.Side = medium.LargerSide
-		others.Outnumbered = c.outnumbered
-		run(c.after)
-		if got := own[0].Metric; got != c.want {
-			t.Errorf("%s: metric %d, want %d", name, got, c.want)
 		}
 	}
 }

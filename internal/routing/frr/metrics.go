@@ -156,8 +156,7 @@ func (a *Announcer) wantedMetric(w routing.Want, others *RemoteState, now time.D
 		an = &announcement{sure: true}
 		a.metrics.byAddr[w.Addr] = an
 	}
-	sideReturnsToBase := others.Side == medium.SmallerSide || a.metrics.distances.allowsTie(now, others, a.LSDB)
-	if sideReturnsToBase && len(seen) == 0 && expected == (rivalry{}) {
+	if others.Side == medium.SmallerSide && len(seen) == 0 && expected == (rivalry{}) {
 		an.claim = ClaimMetric{}
 		an.guard = guard{}
 	}

@@ -110,15 +110,14 @@ func guardedFrom(metric uint32) uint32 { return max(metric-guardBy, min(metric, 
 // rivalry is what an address needs a guard against.
 type rivalry struct {
 	silent        int  // members
-	isPartitioned bool // and this node is on the larger side, where a tie could lose clients
+	isPartitioned bool // and this node is on the larger side
 	// tiesWith is the last metric of the holder that this node has replaced, if its own side's routers need no lower one
 	// than that holder's guard. Each side then keeps its clients until the healed link works in both directions.
 	tiesWith uint32
 }
 
 func (a *Announcer) expectedRivals(now time.Duration, w routing.Want, others *RemoteState) rivalry {
-	isPartitioned := others.Side == medium.LargerSide && !a.metrics.distances.allowsTie(now, others, a.LSDB)
-	expected := rivalry{silent: len(others.Silent), isPartitioned: isPartitioned}
+	expected := rivalry{silent: len(others.Silent), isPartitioned: others.Side == medium.LargerSide}
 	if expected == (rivalry{}) || !w.Newest || !a.redist.SetsMetrics() {
 		return rivalry{}
 	}

@@ -22,6 +22,9 @@ const (
 	// defendAfter delays the first defense, and an announcement that a stall has made overdue. The other host may be a
 	// node that took the address over during a stall of this one, which then yields within that time.
 	defendAfter = 500 * time.Millisecond
+	// yieldsWithin is how long a node whose own port was dead needs to reach its peers again, and to give up an address
+	// that it has taken meanwhile.
+	yieldsWithin = 3 * time.Second
 	// overdueAfter is how late a timer must be to show a stall.
 	overdueAfter = 250 * time.Millisecond
 	// rivalFor is how long a conflict is reported after the other host's last packet.
@@ -214,7 +217,7 @@ func (c *claim) noteDoubt(now time.Duration, isDoubted bool) bool {
 	c.isUnheard = isDoubted && (c.isUnheard || isNew)
 	if isBack {
 		due := c.next
-		c.again(now + defendAfter)
+		c.again(now + yieldsWithin)
 		c.next = min(c.next, due)
 	}
 	return isBack

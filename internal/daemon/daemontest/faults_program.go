@@ -1,6 +1,7 @@
 package daemontest
 
 import (
+	"slices"
 	"time"
 
 	"srr/internal/platform/platformtest"
@@ -24,7 +25,7 @@ var failedAttempt = fixed(overhead)
 func failedTrial(f Features) time.Duration { return startFailure(f) + checkInterval + overhead }
 
 var programFaults = []*verb{
-	{name: "die", detection: atOnce, ofService: true, do: crash},
+	{name: "die", detection: atOnce, ofService: true, do: die},
 	{
 		name:      "dependency-dies",
 		applies:   func(f Features) bool { return f.Groups },
@@ -93,6 +94,16 @@ func updatePrograms(s *step) {
 		}
 		s.service.setBehavior(m.Host, b)
 	}
+}
+
+func die(s *step) {
+	isStarting := func(start platformtest.Event) bool {
+		return start.Host == s.node.Host && time.Since(start.At) < usualBehavior.StartTime
+	}
+	unlock := s.judge.lock()
+	s.failsStart = slices.ContainsFunc(s.judge.services[s.service.id].programs, isStarting)
+	unlock()
+	crash(s)
 }
 
 func crash(s *step) { s.node.Host.Crash(s.service.nameOn(s.node.Host)) }

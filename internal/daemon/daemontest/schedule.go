@@ -61,6 +61,7 @@ type step struct {
 	beganAt, doneAt time.Time
 	repairedAt      time.Time // zero: it is outstanding
 	hasSucceeded    bool
+	failsStart      bool               // it has crashed a program that was starting
 	isTakenBack     bool               // its repair has begun
 	sawOutage       map[*observed]bool // while it was outstanding
 	ineffective     periods[*observed]

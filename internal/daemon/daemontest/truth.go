@@ -177,7 +177,6 @@ func (j *judge) mayHaveFailed(o *observed, m *member) bool {
 		isDoubt := j.site.Routed && !j.site.RoutingCheck && s.is(routedDoubts...)
 		hasFailedTrial := isDoubt && o.plannedAt.After(s.beganAt)
 		hasHadEffect := s.sawOutage[o] || s.is(illnesses...) && slices.Contains(s.active, o) // also beside another instance
-		failsStart := s.is("die") && s.beganAt.Sub(o.ran.of(m).began).Abs() <= usualBehavior.StartTime
-		return (causesFailure || hasFailedTrial || failsStart) && s.concerns(o) && s.hits(m) && hasHadEffect && s.lastedUntil(j.recoveredAt)
+		return (causesFailure || hasFailedTrial || s.failsStart) && s.concerns(o) && s.hits(m) && hasHadEffect && s.lastedUntil(j.recoveredAt)
 	})
 }

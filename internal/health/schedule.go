@@ -237,10 +237,10 @@ func (s *Scheduler) run(j *job) {
 }
 
 // waitForRetry returns the pause before the next check, if the one that decides is due in untilRetry. A regular check that
-// could still be running then is skipped, unless clients wait for its success, as in a start.
+// could still be running then is skipped, unless clients wait for its success: in a start, or of a leader.
 func (j *job) waitForRetry(regular, untilRetry time.Duration) time.Duration {
-	isInTheWay := j.cfg.Interval >= time.Second && regular+j.cfg.Timeout > untilRetry
-	if isInTheWay {
+	isAwaited := j.cfg.IsStarting || j.cfg.Leader
+	if !isAwaited && regular+j.cfg.Timeout > untilRetry {
 		return untilRetry
 	}
 	return min(regular, untilRetry)

@@ -74,3 +74,25 @@ func TestVerdictFollowsTheToleranceByOneTimeout(t *testing.T) {
 		})
 	}
 }
+
+// Clients wait for a leader's check, so none is skipped.
+func TestLeaderIsCheckedDuringTheTolerance(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out sink
+		s := NewScheduler(1, out.take)
+		defer s.Close()
+		p := newProbe(service.Up)
+		p.takes = time.Hour
+		cfg := Config{Check: p, Interval: time.Second, Timeout: 10 * time.Second}
+		cfg.Tolerance = 10 * time.Second
+		cfg.Leader = true
+		s.Set(map[string]Config{"db": cfg})
+		time.Sleep(cfg.Timeout / 2)
+		p.take(0)
+		time.Sleep(cfg.Timeout/2 + cfg.Interval)
+		synctest.Wait()
+		if got := out.last["db"].Health; got != service.Up {
+			t.Errorf("an interval after the timeout the verdict is %s, want up", got)
+		}
+	})
+}

@@ -20,11 +20,15 @@ type StreakStore interface {
 	Save(service string, s Streak)
 }
 
+// maxRestartTime is the longest absence of srrd that a streak outlasts.
+const maxRestartTime = time.Minute
+
 // loadStreak reads the streak of the previous process.
 func (j *job) loadStreak() {
 	if j.cfg.Streaks != nil {
 		j.saved = j.cfg.Streaks.Load(j.name)
-		j.inherits = j.saved.Timeouts > 0
+		lasted := time.Duration(j.saved.Timeouts) * (j.cfg.Interval + j.cfg.Timeout)
+		j.inherits = j.saved.Timeouts > 0 && time.Since(j.saved.StallEnd) < lasted+maxRestartTime
 	}
 	if j.cfg.IsStarting {
 		j.endStreak()

@@ -32,6 +32,7 @@ func TestNewSchedulerContinuesTheStreak(t *testing.T) {
 		"an unknown result is left out":   {[]string{"timeout", "unknown"}, "timeout", "unknown|down 2 of 3: no answer in time"},
 		"a refusal continues no streak":   {[]string{"timeout", "timeout"}, "down", "unknown|down 1 of 3: down"},
 		"a refusal begins no streak":      {[]string{"down"}, "timeout", fresh},
+		"an old streak has expired":       {[]string{"timeout", "absence"}, "timeout", fresh},
 		"a success ends the streak":       {[]string{"timeout", "up"}, "timeout", fresh},
 		"a verdict ends the streak":       {[]string{"timeout", "timeout", "timeout"}, "timeout", fresh},
 		"a stop ends the streak":          {[]string{"timeout", "stop"}, "timeout", fresh},
@@ -52,6 +53,9 @@ func TestNewSchedulerContinuesTheStreak(t *testing.T) {
 				for _, event := range c.before {
 					time.Sleep(2 * cfg.Timeout)
 					switch event {
+					case "absence":
+						first.Close()
+						time.Sleep(2 * cfg.Interval)
 					case "stop":
 						first.Set(nil)
 					case "start":

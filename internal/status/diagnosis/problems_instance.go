@@ -104,6 +104,8 @@ func (i instance) uncertainty() []finding {
 		return []finding{i.found(alarm.Unattended, "srrd is detached")}
 	case i.runsSomewhere && i.anycast(): // it blocks no other instance, and its node has its own problem
 		return nil
+	case i.runsSomewhere && !i.NeedsWord && Joining(i.view.Snapshot, i.RouterID): // the records of its new srrd are arriving
+		return nil
 	case i.runsSomewhere:
 		f = i.found(alarm.MayRun, join("may run there, too", i.HoldReason))
 	default:

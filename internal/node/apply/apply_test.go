@@ -142,7 +142,7 @@ save instance/web
 save instance/web unit/service/web; flood active/starting
 route: owned true, announced false; call web start
 save instance/web; flood active/started; check: true
-route: owned true, announced true; flood active/started
+save instance/web; route: owned true, announced true; flood active/started
 
 save instance/web unit/service/web; route: owned true, announced false; flood active/stopping; check: false
 call web stop

@@ -75,7 +75,8 @@ func (n *Node) awaitCheck(i *instance) {
 // hasPassedSince reports whether a previous srrd has seen the program pass its check after this start.
 func (n *Node) hasPassedSince(i *instance, start Starting) bool {
 	const reportDelay = time.Second // makes the start seem more recent
-	return start.IsUp && i.check.inheritedReadyAt != 0 && n.now.Boot-start.Ago < i.check.inheritedReadyAt+reportDelay
+	readyAt := i.check.inheritedReadyAt
+	return start.IsUp && readyAt != 0 && n.clock.Age(readyAt) < start.Ago+reportDelay
 }
 
 // startupDeadline returns until when a program that starts now may be down.

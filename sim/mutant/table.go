@@ -229,7 +229,7 @@ var mutants = []mutant{
 	bug("leave a strict stray running", "node/probe.go",
 		"return p.finding == Running && i.unit.Strict", "return false"),
 	bug("wait for a restart that hangs", "node/started.go",
-		"return n.passed(end) && u.releasedByAddress()", "return n.passed(end) && false && u.releasedByAddress()"),
+		"return i.stopsForRecovery() && n.passed(", "return false && n.passed("),
 	{"start without the address", []edit{ // its driver says first that it cannot have it
 		{"node/starting.go", "if !r.Owned {", "if r.Err == \"?\" {"},
 		{"node/starting.go", "if r.Err != \"\" && !r.Owned {", "if r.Err == \"?\" {"},

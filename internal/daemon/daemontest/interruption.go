@@ -70,12 +70,16 @@ func (j *judge) checkTakeover(o *observed, by *member) {
 
 // interrupt spends all reasons that apply, so that they do not accumulate.
 func (j *judge) interrupt(o *observed, cause string) {
+	applies := func(r *reason) bool {
+		return !o.spent[reasonKey{reason: r, server: o.holder}] && r.holds(j, o, o.holder)
+	}
+	isPlanned := slices.ContainsFunc(reasons, func(r *reason) bool { return r.isPlanned && applies(r) })
 	for _, r := range reasons {
-		key := reasonKey{reason: r, server: o.holder}
-		if o.spent[key] || !r.holds(j, o, o.holder) {
+		if !applies(r) {
 			continue
 		}
-		o.spent[key] = !r.repeats
+		remains := r.repeats || r.outlastsPlans && isPlanned
+		o.spent[reasonKey{reason: r, server: o.holder}] = !remains
 		if r.isPlanned {
 			o.plannedAt = time.Now()
 		}

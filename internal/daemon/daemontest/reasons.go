@@ -19,6 +19,8 @@ type reason struct {
 	repeats bool
 	// target returns the server on which the service must continue; nil: any.
 	target func(j *judge, from *member) *member
+	// outlastsPlans means that a planned move does not spend it.
+	outlastsPlans bool
 }
 
 type reasonKey struct {
@@ -136,6 +138,7 @@ var reasons = []*reason{
 			isSilent := isFiltered || j.hosts[m].noPath.of(j.site.clients[0]).hasCounted(0)
 			return j.site.Routed && !o.strict && isSilent
 		},
+		outlastsPlans: true,
 	},
 	{
 		name:     "a takeover during a stall",

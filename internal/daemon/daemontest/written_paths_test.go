@@ -75,8 +75,8 @@ var pathSchedules = map[string]Schedule{
 		Features{Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true},
 		"no-default-route !web; wait 20s; reboot !web; wait 30s"),
 	"a drain and a failback do not use up the trial move": written(
-		Features{Routed: true, RoutingCheck: true, Preferred: true},
-		"wait 26s; filter-pings @web; wait 7.2s; drain @web; wait 6.3s; repair drain; wait 26s; repair filter-pings; wait 26s"),
+		Features{Voters: StorageWitness, Routed: true, RoutingCheck: true, Preferred: true},
+		"wait 27.3s; filter-pings @web; wait 7.2s; drain @web; wait 1.9s; repair drain; wait 26s; repair filter-pings; wait 26s"),
 	"a drained server relieves one with a dead port": written(
 		Features{Voters: WitnessHost, Redundant: true},
 		"drain !web; wait 10s; dead-port @web; wait 30s; repair dead-port; wait 80s"),

@@ -52,6 +52,12 @@ func (p *probe) answer(h service.Health) {
 	p.health = h
 }
 
+func (p *probe) take(d time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.takes = d
+}
+
 // sink collects reports as "health text".
 type sink struct {
 	mu   sync.Mutex

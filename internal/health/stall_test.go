@@ -43,9 +43,7 @@ func TestTimeoutsCountAfterTheTolerance(t *testing.T) {
 		cfg.Tolerance = 5 * time.Second
 		s.Set(map[string]Config{"web": cfg})
 		out.expect(t, "up|up")
-		p.mu.Lock()
-		p.takes = time.Hour
-		p.mu.Unlock()
+		p.take(time.Hour)
 		s.Now("web")
 		time.Sleep(6900 * time.Millisecond)
 		out.expect(t, "up|within the tolerance: no answer in time")

@@ -14,12 +14,6 @@ type oneStreak struct{ Streak }
 func (o *oneStreak) Load(string) Streak      { return o.Streak }
 func (o *oneStreak) Save(_ string, s Streak) { o.Streak = s }
 
-func (p *probe) take(d time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.takes = d
-}
-
 func TestNewSchedulerContinuesTheStreak(t *testing.T) {
 	const fresh = "unknown|down 1 of 3: no answer in time"
 	for name, c := range map[string]struct {

@@ -118,6 +118,9 @@ func (s state) idle() bool { return s.down() && s.job == 0 }
 // reloading reports whether the unit is reloading its configuration.
 func (s state) reloading() bool { return s.active == "reloading" }
 
+// hasStarted reports whether the unit is active, and is not reloading.
+func (s state) hasStarted() bool { return s.up() && !s.reloading() }
+
 // settled reports whether the unit is active, and systemd runs no command for it.
 func (s state) settled() bool { return s.active == "active" && s.job == 0 }
 
@@ -137,7 +140,7 @@ func (s state) working() bool {
 // other step of a job gets it once, since a stop may hang for an hour, and a oneshot or a wait for other jobs forever.
 func (s state) startedAgo() time.Duration {
 	switch {
-	case s.up() && !s.reloading():
+	case s.hasStarted():
 		return max(monotonic()-s.activeSince, 0)
 	case s.active == "activating" && !s.unbounded():
 		return 0

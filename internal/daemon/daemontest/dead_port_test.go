@@ -9,9 +9,7 @@ import (
 func TestReturningStandbyAttractsNoClient(t *testing.T) {
 	for _, outage := range []time.Duration{7 * time.Second, 12 * time.Second, 12800 * time.Millisecond, 20 * time.Second} {
 		runCase(t, outage.String(), func(t *testing.T) {
-			p := &player{site: newSite(t, Features{Preferred: true}), verbs: verbs}
-			p.judge = newJudge(p.site, nil)
-			p.setUp()
+			p := operate(t, Features{})
 			staysOnHolder := func(d time.Duration) {
 				for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 					if p.judge.server(p.service("web"), p.clients[0]) != p.servers[0] {

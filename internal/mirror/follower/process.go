@@ -99,7 +99,7 @@ func (p *process) awaitStore(running *sync.WaitGroup) {
 	opened := make(chan struct{})
 	running.Go(func() {
 		defer close(opened)
-		_ = p.read(func(*store) error { return nil }) // step reports the error
+		_ = p.ensureOpen() // step reports the error
 	})
 	select {
 	case <-opened:
@@ -126,14 +126,14 @@ func (p *process) step(ctx context.Context) error {
 		return p.stepPromoted(&s)
 	}
 	if p.hasTakenOver() {
-		return cmp.Or(p.read(func(*store) error { return nil }), p.takeoverFault())
+		return cmp.Or(p.ensureOpen(), p.takeoverFault())
 	}
 	if s.Standalone {
-		return cmp.Or(p.read(func(*store) error { return nil }), errStandalone)
+		return cmp.Or(p.ensureOpen(), errStandalone)
 	}
 	hello := server.FollowerHello{Feed: true, TakesLastPoint: true}
 	hello.Host, _ = os.Hostname() // it is only for display
-	fault := cmp.Or(p.read(func(*store) error { return nil }), p.fault)
+	fault := cmp.Or(p.ensureOpen(), p.fault)
 	p.fault = nil
 	if fault != nil {
 		hello.Fault = fault.Error()
@@ -251,6 +251,13 @@ func (p *process) read(do func(*store) error) error {
 		return err
 	}
 	return do(p.store)
+}
+
+// ensureOpen is openStore for a caller that does not hold io.
+func (p *process) ensureOpen() error {
+	p.io.Lock()
+	defer p.io.Unlock()
+	return p.openStore()
 }
 
 // refusal is an error that has left the store as it was.

@@ -263,3 +263,26 @@ func grid(t testing.TB, size int) *lsdb.DB {
 	}
 	return db
 }
+
+func TestLastHopCost(t *testing.T) {
+	for name, c := range map[string]struct {
+		build func(*network)
+		want  uint32 // 0: no neighbor
+	}{
+		"the neighbor's cost counts": {func(n *network) { n.half(0, 1, 2, 5); n.half(0, 2, 1, 20) }, 20},
+		"the cheaper neighbor":       {func(n *network) { n.p2p(0, 1, 2, 30); n.p2p(1, 1, 3, 20) }, 20},
+		"over a network":             {func(n *network) { n.lan(0, 7, 10, 3, 1, 2); n.router(0, 1).Links[0].Metric = 1 }, 10},
+		"a one-sided link":           {func(n *network) { n.half(0, 2, 1, 10); n.router(0, 1) }, 0},
+		"in another area":            {func(n *network) { n.p2p(0, 2, 3, 10); n.boundary(0, 2, 1, 10) }, 0},
+	} {
+		n := newNetwork(t)
+		c.build(n)
+		got, hasNeighbor := n.topology().LastHopCost(rid(1))
+		if got != c.want {
+			t.Errorf("%s: cost %d, want %d", name, got, c.want)
+		}
+		if want := c.want != 0; hasNeighbor != want {
+			t.Errorf("%s: has a neighbor is %t, want %t", name, hasNeighbor, want)
+		}
+	}
+}

@@ -165,6 +165,43 @@ func (t *Topology) Routers() []routerid.ID {
 	return slices.Compact(ids)
 }
 
+// LastHopCost returns the lowest cost at which a neighbor reaches a router. It reports false if the router has no
+// neighbor in the attached areas.
+func (t *Topology) LastHopCost(id routerid.ID) (uint32, bool) {
+	var costs []uint32
+	for _, a := range t.areas {
+		target, isInArea := a.routers[id]
+		if !isInArea {
+			continue
+		}
+		for _, link := range a.nodes[target].edges {
+			if a.nodes[link.to].router != 0 {
+				costs = append(costs, a.edgeCosts(link.to, target)...)
+				continue
+			}
+			for _, attached := range a.nodes[link.to].edges {
+				if attached.to != target {
+					costs = append(costs, a.edgeCosts(attached.to, link.to)...)
+				}
+			}
+		}
+	}
+	if len(costs) == 0 {
+		return 0, false
+	}
+	return slices.Min(costs), true
+}
+
+// edgeCosts returns the costs of the edges from one vertex to another.
+func (a *area) edgeCosts(from, to int) (costs []uint32) {
+	for _, e := range a.nodes[from].edges {
+		if e.to == to {
+			costs = append(costs, e.cost)
+		}
+	}
+	return costs
+}
+
 // isIndex reports whether the data of a point-to-point link is an interface
 // index, not an address (RFC 2328, section 12.4.1.1: unnumbered). No host has
 // an address in 0.0.0.0/8.

@@ -32,7 +32,8 @@ func (d *distances) step(now time.Duration, others *RemoteState, db *LSDB) {
 	}
 }
 
-// isNearerThan reports whether all routers that this node still reaches are known to be nearer to it than to a rival.
+// isNearerThan reports whether all routers that this node still reaches will be nearer to it than to a rival, whichever
+// link ends the partition.
 func (d *distances) isNearerThan(now time.Duration, rival routerid.ID, db *LSDB) bool {
 	if d.whole == nil {
 		return false
@@ -51,6 +52,7 @@ func routersPrefer(now time.Duration, db *LSDB, whole *spf.Topology, rival route
 	if toRival.Source == spf.FromType4 && hasHiddenRouters(db.OtherAreas(isLeft)) {
 		return false
 	}
+	limit := nearerByAnyLink(whole, db.self, rival)
 	for router, path := range left {
 		if path.Source == spf.FromType4 {
 			continue // It follows its border router.
@@ -61,11 +63,23 @@ func routersPrefer(now time.Duration, db *LSDB, whole *spf.Topology, rival route
 		}
 		own, reachesSelf := paths[db.self]
 		theirs, reachesRival := paths[rival]
-		if !reachesSelf || !reachesRival || own.Cost >= theirs.Cost {
+		isNearer := reachesSelf && reachesRival && own.Cost < theirs.Cost
+		if !isNearer || own.Cost > limit {
 			return false
 		}
 	}
 	return true
+}
+
+// nearerByAnyLink returns up to which distance from self a router is nearer to it than to the rival, even over a spare
+// link that is down and therefore unknown. Such a path still includes the rival's last hop. Another area hides that hop,
+// and is assumed to have the same cost for it as this one.
+func nearerByAnyLink(whole *spf.Topology, self, rival routerid.ID) uint32 {
+	if cost, isVisible := whole.LastHopCost(rival); isVisible {
+		return cost
+	}
+	cost, _ := whole.LastHopCost(self)
+	return cost
 }
 
 // hasHiddenRouters reports whether the routes lead beyond the border routers.

@@ -1,6 +1,7 @@
 package frr
 
 import (
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"srr/internal/medium"
 	"srr/internal/ospf/lsdb"
 	"srr/internal/ospf/packet"
+	"srr/internal/ospf/spf"
 	"srr/internal/routing"
 )
 
@@ -86,5 +88,89 @@ func TestDistanceToAnotherArea(t *testing.T) {
 		if got := d.isNearerThan(clock.SinceBoot(), formerHolder, db); got != want {
 			t.Errorf("with cost %d at the border router: nearer is %t, want %t", cost, got, want)
 		}
+	}
+}
+
+func TestSecondRouterInOwnAreaPreventsATie(t *testing.T) {
+	const border, siteRouter = ownRouter, farRouter
+	db := NewLSDB(successor)
+	setLinks(t, db, successor, map[routerid.ID]uint16{siteRouter: 10})
+	setLinks(t, db, siteRouter, map[routerid.ID]uint16{successor: 10, border: 10})
+	setLinks(t, db, border, map[routerid.ID]uint16{siteRouter: 10})
+	install(t, db, packet.TypeSummaryASBR, border, formerHolder, &packet.Summary{Metric: 110})
+	var d distances
+	d.step(clock.SinceBoot(), silentWith(HostRoute{}), db)
+	if d.isNearerThan(clock.SinceBoot(), formerHolder, db) {
+		t.Error("the successor counts as nearer, want no tie: a spare link of the border router may be cheap")
+	}
+}
+
+// graph has the cost of each link, by the router that sends and its neighbor.
+type graph map[routerid.ID]map[routerid.ID]uint16
+
+func (g graph) connect(random *rand.Rand, a, b routerid.ID) {
+	for _, id := range []routerid.ID{a, b} {
+		if g[id] == nil {
+			g[id] = map[routerid.ID]uint16{}
+		}
+	}
+	costs := []uint16{1, 5, 10, 10, 100}
+	g[a][b] = costs[random.IntN(len(costs))]
+	g[b][a] = costs[random.IntN(len(costs))]
+}
+
+// drawSite connects a node to a tree of routers, which it returns.
+func (g graph) drawSite(random *rand.Rand, node routerid.ID) []routerid.ID {
+	routers := []routerid.ID{100 * node}
+	g.connect(random, node, routers[0])
+	for range random.IntN(3) {
+		next := routers[len(routers)-1] + 1
+		g.connect(random, next, routers[random.IntN(len(routers))])
+		routers = append(routers, next)
+	}
+	return routers
+}
+
+func (g graph) install(t *testing.T) *LSDB {
+	db := NewLSDB(successor)
+	for id, costs := range g {
+		setLinks(t, db, id, costs)
+	}
+	return db
+}
+
+func TestTieHoldsOverAnySpareLink(t *testing.T) {
+	now := clock.SinceBoot()
+	ties := 0
+	for seed := range uint64(500) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		g := graph{}
+		own := g.drawSite(random, successor)
+		far := g.drawSite(random, formerHolder)
+		connectSites := func() (routerid.ID, routerid.ID) {
+			a, b := own[random.IntN(len(own))], far[random.IntN(len(far))]
+			g.connect(random, a, b)
+			return a, b
+		}
+		a, b := connectSites()
+		var d distances
+		d.step(now, silentWith(HostRoute{}), g.install(t))
+		delete(g[a], b)
+		delete(g[b], a)
+		if !d.isNearerThan(now, formerHolder, g.install(t)) {
+			continue
+		}
+		ties++
+		connectSites()
+		healed := spf.NewTopology(g.install(t).Clone(), now)
+		for _, router := range own {
+			paths := healed.Reachability(router)
+			if got, rival := paths[successor].Cost, paths[formerHolder].Cost; got >= rival {
+				t.Errorf("seed %d: %s reaches the successor at cost %d, want less than the rival's %d", seed, router, got, rival)
+			}
+		}
+	}
+	if ties < 50 {
+		t.Errorf("%d networks allow a tie, want at least 50", ties)
 	}
 }

@@ -106,6 +106,16 @@ var knownFaults = []knownFault{
 				"wait 26s; after 2.7s slow @db db; edit !db db; wait 26s"),
 	},
 	{
+		// The new name does not inherit the planned interruption of the move. The clients wait for the stop in any case.
+		name:  "a rename during the slow stop of a move sends failure",
+		rules: []Rule{NeedlessPage},
+		text:  "want no such notice from planned operations",
+		cause: renamedDuringSlowStop,
+		shown: written(
+			Features{Voters: WitnessHost, Preferred: true, Shared: true},
+			"drain n1; wait 26s; slow-stop n2 db; repair drain; wait 100ms; rename n1 db; wait 30s"),
+	},
+	{
 		// The retry ends the alarm, and the server is then held off until `srrctl clear`.
 		name:  "no alarm says why a service does not fail back to a server that retried it while it was cut off",
 		rules: []Rule{NoFailback},
@@ -303,6 +313,12 @@ func lostSessionUnprobed(j *judge, o *observed) bool {
 
 func failedToStopForRename(j *judge, o *observed) bool {
 	return o.inGroup && during("rename")(j, o) && during("stop-fails")(j, o)
+}
+
+func renamedDuringSlowStop(j *judge, o *observed) bool {
+	return during("slow-stop")(j, o) && j.anyStep(func(s *step) bool {
+		return s.is("rename") && s.concerns(o) && s.lastedWithin(longStop)
+	})
 }
 
 func wasReplacedBeforePowerFailure(j *judge, _ *observed) bool {

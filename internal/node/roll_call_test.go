@@ -17,8 +17,10 @@ func (h *host) rollCall(stage string, services []string) {
 		"called":    {State: medium.ReachUp, Silence: medium.Called},
 		"lost":      {State: medium.ReachDown, Silence: medium.Lost},
 		"rejoining": {State: medium.ReachDown, Silence: medium.Overdue},
+		"confirmed": {State: medium.ReachDown, Silence: medium.Overdue},
 		"frozen":    {State: medium.ReachDown, Silence: medium.Lost, FrozenSince: h.w.time().Boot},
 	}[stage]
+	h.routersLag = stage != "confirmed" && h.unseen.Silence != medium.NotCalled
 	divertible := node.Divertible{}
 	for _, name := range services {
 		divertible[name] = true
@@ -41,7 +43,8 @@ func (h *host) setRouters(count string) {
 // addRouters adds the routers of the sites to which a host has routes.
 func (w *world) addRouters(h *host, reach map[routerid.ID]medium.Reach) {
 	for _, o := range w.hosts {
-		if w.part[o.name] != w.part[h.name] && h.unseen.Silence == medium.NotCalled {
+		isApart := w.part[o.name] != w.part[h.name] || h.lacksRoutes && o != h
+		if isApart && !h.routersLag {
 			continue
 		}
 		for k := range o.routers {

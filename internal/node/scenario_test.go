@@ -105,7 +105,7 @@ func (w *world) command(line string) {
 		w.hosts[f[1]].step(node.Voters{Wait: f[2] == "yes"})
 	case "wipe": // wipe HOST: it loses its saved state
 		clear(w.hosts[f[1]].saved)
-	case "roll-call": // roll-call HOST called|lost|frozen|rejoining|over SERVICE…
+	case "roll-call": // roll-call HOST called|lost|frozen|rejoining|confirmed|over SERVICE…
 		w.hosts[f[1]].rollCall(f[2], f[3:])
 	case "side": // side HOST: of a partition
 		sides := [...]string{medium.NoPartition: "none", medium.SmallerSide: "smaller", medium.LargerSide: "larger"}
@@ -115,6 +115,13 @@ func (w *world) command(line string) {
 	case "heartbeats": // heartbeats HOST missing|back
 		w.hosts[f[1]].lacksHeartbeats = f[2] == "missing"
 		w.levels(w.hosts[f[1]])
+	case "routes": // routes HOST missing|back
+		w.hosts[f[1]].lacksRoutes = f[2] == "missing"
+		w.levels(w.hosts[f[1]])
+	case "without-guards": // without-guards HOST: before its boot
+		w.hosts[f[1]].lacksGuards = true
+	case "silent": // silent HOST OTHER
+		fmt.Fprintf(w.out, "%s is silent for %s: %t\n", f[2], f[1], w.hosts[f[1]].core.Others().IsSilent(w.hosts[f[2]].id))
 	case "drop-record": // drop-record HOST AUTHOR SERVICE: its newest version had come only by a peer link, which has closed
 		w.hosts[f[1]].dropRecord(medium.Key{Author: w.hosts[f[2]].id, Service: f[3]})
 	case "unheard": // unheard HOST: the other hosts keep calling it
@@ -252,7 +259,7 @@ func (w *world) command(line string) {
 	case "stopping-triggered": // stopping-triggered HOST SERVICE: its restart stops the service of a socket
 		h := w.hosts[f[1]]
 		h.step(node.StoppingTriggered{Service: f[2], Call: h.core.Output().Calls[f[2]].ID})
-	case "starting": // starting HOST SERVICE [ago=DURATION|up-for=DURATION|invocation=ID]: systemd restarts it
+	case "starting": // starting HOST SERVICE [ago=DURATION|up-for=DURATION|stopping-for=DURATION|invocation=ID]: systemd restarts it
 		in := node.Starting{Service: f[2]}
 		switch key, value, _ := strings.Cut(f[len(f)-1], "="); key {
 		case "ago":
@@ -260,6 +267,9 @@ func (w *world) command(line string) {
 		case "up-for":
 			in.Ago = duration(value)
 			in.IsUp = true
+		case "stopping-for":
+			in.Ago = duration(value)
+			in.IsStopping = true
 		case "invocation":
 			in.Invocation = value
 		}

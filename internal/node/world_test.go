@@ -71,6 +71,9 @@ type host struct {
 	isAloneInArea   bool
 	lacksHeartbeats bool // of the hosts that it has routes to
 	isUnheard       bool // those hosts are overdue, because they do not receive its replies
+	routersLag      bool // they have yet to notice a partition
+	lacksRoutes     bool // to the other sites, although these may have routes to it
+	lacksGuards     bool // its node record has the level of version 1.2.0
 	isEarly         bool // early-address has an effect
 
 	w         *world
@@ -438,7 +441,7 @@ func (w *world) levels(h *host) {
 			links.Full = []routerid.ID{0x0a0000fd, 0x0a0000fe}
 		}
 		for _, name := range w.names {
-			if o := w.hosts[name]; o.id != h.id && w.sees(h, o) {
+			if o := w.hosts[name]; o.id != h.id && w.sees(h, o) && !h.lacksRoutes {
 				routers[o.id] = up
 			} else if o.id != h.id && h.unseen.Silence != medium.NotCalled {
 				routers[o.id] = h.unseen
@@ -634,6 +637,10 @@ func (h *host) applyRecords(o node.Output) {
 		if h.behave[of+" flood"] == "refuse" {
 			h.refuse(r)
 			continue
+		}
+		if r.Node != nil && h.lacksGuards {
+			r.Node = new(*r.Node)
+			r.Node.Level = medium.LevelOfGuards - 1
 		}
 		if old, ok := h.flood[r.Key()]; !ok || old.Version != r.Version {
 			h.send(r)

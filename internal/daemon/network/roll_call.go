@@ -78,8 +78,9 @@ func wake(c chan<- struct{}) {
 // silentMembers returns the members whose routes must be undercut for a takeover.
 func (n *Network) silentMembers() map[routerid.ID]bool {
 	silent := map[routerid.ID]bool{}
-	for id, r := range n.host.Core().Others().Reachable() {
-		if r.Silence >= medium.Overdue {
+	others := n.host.Core().Others()
+	for id := range others.Reachable() {
+		if others.IsSilent(id) {
 			silent[id] = true
 		}
 	}

@@ -26,10 +26,21 @@ func (v *View) OverdueUntil(id routerid.ID) time.Duration {
 // router discards a withdrawal that follows within MinLSArrival, and FRR does not retransmit one that it forwards. It is 0
 // for an older version, whose clients such a route would attract.
 func (v *View) RetransmitsUntil(id routerid.ID) time.Duration {
-	if r := v.nodes[id].Record; r == nil || r.Node.Level < medium.LevelOfGuards {
+	if !v.HasGuards(id) {
 		return 0
 	}
 	return v.OverdueUntil(id) + medium.GuardFor
+}
+
+// HasGuards reports whether a known node has at least medium.LevelOfGuards.
+func (v *View) HasGuards(id routerid.ID) bool {
+	r := v.nodes[id].Record
+	return r != nil && r.Node.Level >= medium.LevelOfGuards
+}
+
+// IsSilent reports whether a node is overdue or lost, and the routers have yet to confirm a partition.
+func (v *View) IsSilent(id routerid.ID) bool {
+	return v.RollCallStage(id) >= medium.Overdue && v.Partition(id).Side == medium.NoPartition
 }
 
 // Routed reports whether a node can be reached, regardless of a roll call.

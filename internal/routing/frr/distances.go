@@ -6,6 +6,7 @@ import (
 	"srr/internal/base/routerid"
 	"srr/internal/medium"
 	"srr/internal/ospf/lsdb"
+	"srr/internal/ospf/packet"
 	"srr/internal/ospf/spf"
 )
 
@@ -64,7 +65,10 @@ func routersPrefer(now time.Duration, db *LSDB, whole *spf.Topology, rival route
 		own, reachesSelf := paths[db.self]
 		theirs, reachesRival := paths[rival]
 		isNearer := reachesSelf && reachesRival && own.Cost < theirs.Cost
-		if !isNearer || own.Cost > limit {
+		// A border router prefers a path outside the backbone at any cost (RFC 2328, section 16.4.1).
+		isBorder := fromSelf[router].Flags&packet.RouterB != 0
+		mayPreferOtherArea := isBorder && own.Area == packet.Backbone && toRival.Source == spf.FromType4
+		if !isNearer || own.Cost > limit || mayPreferOtherArea {
 			return false
 		}
 	}

@@ -18,12 +18,16 @@ import (
 const successor, formerHolder, ownRouter, farRouter routerid.ID = 1, 2, 3, 4
 
 func install(t *testing.T, db *LSDB, kind packet.Type, by, id routerid.ID, body packet.Body) {
+	installIn(t, db, 1, kind, by, id, body)
+}
+
+func installIn(t *testing.T, db *LSDB, area packet.AreaID, kind packet.Type, by, id routerid.ID, body packet.Body) {
 	l := packet.LSA{Header: packet.Header{Age: 1, Type: kind, AdvRouter: by, ID: packet.Quad(id), Seq: 5}, Body: body}
 	raw, err := l.Seal()
 	if err != nil {
 		t.Fatal(err)
 	}
-	db.Update(lsdb.Where{Area: 1}, raw)
+	db.Update(lsdb.Where{Area: area}, raw)
 }
 
 // setLinks installs the router LSA of a router with point-to-point links, by the neighbors' costs.
@@ -102,6 +106,21 @@ func TestSecondRouterInOwnAreaPreventsATie(t *testing.T) {
 	d.step(clock.SinceBoot(), silentWith(HostRoute{}), db)
 	if d.isNearerThan(clock.SinceBoot(), formerHolder, db) {
 		t.Error("the successor counts as nearer, want no tie: a spare link of the border router may be cheap")
+	}
+}
+
+func TestBorderRouterOfTheBackbonePreventsATie(t *testing.T) {
+	db := NewLSDB(successor)
+	linkTo := func(id routerid.ID) []packet.RouterLink {
+		return []packet.RouterLink{{ID: packet.Quad(id), Type: packet.LinkPointToPoint, Metric: 10}}
+	}
+	installIn(t, db, packet.Backbone, packet.TypeRouter, successor, successor, &packet.Router{Links: linkTo(ownRouter)})
+	installIn(t, db, packet.Backbone, packet.TypeRouter, ownRouter, ownRouter, &packet.Router{Flags: packet.RouterB, Links: linkTo(successor)})
+	installIn(t, db, packet.Backbone, packet.TypeSummaryASBR, ownRouter, formerHolder, &packet.Summary{Metric: 110})
+	var d distances
+	d.step(clock.SinceBoot(), silentWith(HostRoute{}), db)
+	if d.isNearerThan(clock.SinceBoot(), formerHolder, db) {
+		t.Error("the successor counts as nearer, want no tie: the border router prefers its other area")
 	}
 }
 

@@ -80,7 +80,9 @@ func (j *judge) isUndecidableSplit(o *observed, m *member) bool {
 	lostGatewayWithPeer := j.site.ManagementGateway && j.anyStep(func(s *step) bool {
 		return s.is("management-off") && j.anyOther(m, func(other *member) bool { return s.spans(j.contact(m, other).noRoute.began) })
 	})
-	isAmbiguous := j.site.Routed || hadNoGateway || lostGatewayWithPeer || j.wasBrieflyIsolated(m) || o.split.switches > 1 || o.split.isTie
+	lostAllLinks := j.anyStep(func(s *step) bool { return s.is("switch-reboot") && s.lastedWithin(reconnectTime) })
+	lacksEvidence := j.site.Routed || hadNoGateway || lostGatewayWithPeer || lostAllLinks
+	isAmbiguous := lacksEvidence || j.wasBrieflyIsolated(m) || o.split.switches > 1 || o.split.isTie
 	return o.split.announced.heldWithin(overhead) && isAmbiguous && j.anyOther(m, wasApart)
 }
 

@@ -42,6 +42,12 @@ var partitionSchedules = map[string]Schedule{
 		Features{Voters: ThreeServers, NoGateway: true, Preferred: true, Shared: true, Tolerance: 3 * time.Second},
 		"block-peers @web; wait 300ms; switch-reboot !web; wait 4.9s; repair block-peers; wait 700ms; kill n1; "+
 			"wait 35s"),
+	"a standby with a dead port displaces no holder whose srrd has once restarted": written(
+		Features{Tolerance: 2 * time.Second},
+		"upgrade @web; wait 30s; kill @web; wait 30s; dead-port !web; wait 5s; repair dead-port; wait 30s"),
+	"one server keeps the address after a reboot of the switch": written(
+		Features{Voters: WitnessHost, ManagementGateway: true, Proxy: true},
+		"wait 6.2s; switch-reboot @proxy; wait 25s"),
 }
 
 func TestWrittenPartitions(t *testing.T) { playWritten(t, partitionSchedules) }

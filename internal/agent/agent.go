@@ -97,6 +97,7 @@ type Event struct {
 type Start struct {
 	Ago        time.Duration
 	IsUp       bool
+	IsStopping bool
 	Invocation string
 }
 

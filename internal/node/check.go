@@ -28,6 +28,8 @@ type checking struct {
 	relapse         relapse
 	// readyAt is when the program first passed its check; 0: it has not. inheritedReadyAt is that of the previous srrd.
 	readyAt, inheritedReadyAt time.Duration
+	// inheritsHang is set while the stop of a previous srrd's recovery lasts, which gets no start timeout.
+	inheritsHang bool
 }
 
 // checked is the health check state that outlives a stop.
@@ -49,6 +51,8 @@ type Starting struct {
 	Ago time.Duration
 	// IsUp means that Ago counts from the end of a start. A new srrd gets that report for each unit that it adopts.
 	IsUp bool
+	// IsStopping means that the former processes have yet to end.
+	IsStopping bool
 	// Invocation identifies a start that systemd makes after a failure (Restart=); empty for any other.
 	Invocation string
 }

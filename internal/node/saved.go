@@ -23,6 +23,8 @@ type Saved struct {
 	Boot  medium.BootID `json:"boot,omitzero"` // in which State was entered
 	// ReadyAt is when the program first passed its check, on the clock of that boot.
 	ReadyAt time.Duration `json:"readyAt,omitempty"`
+	// StopsHung means that a recovery is waiting for the end of a hung program.
+	StopsHung bool `json:"stopsHung,omitempty"`
 	SavedRequests
 	SavedFailure
 	Release service.Release `json:"release,omitempty"`
@@ -183,7 +185,7 @@ func (n *Node) saveNode() {
 
 func (n *Node) saveInstance(i *instance) {
 	state := i.state
-	if i.restart.unadoptable {
+	if i.restart.saved.isUnadoptable {
 		state = service.Starting
 	}
 	var readyAt time.Duration
@@ -191,8 +193,9 @@ func (n *Node) saveInstance(i *instance) {
 		readyAt = i.check.readyAt
 	}
 	n.store.save(instanceKey(i.spec.Name), Saved{
-		State: state, Boot: n.opt.Boot, ReadyAt: readyAt, SavedRequests: SavedRequests{Disabled: i.want.disabled, Paused: i.paused},
-		Unit: i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: n.guarantee(i), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
+		State: state, Boot: n.opt.Boot, ReadyAt: readyAt, StopsHung: i.restart.saved.stopsHung || i.check.inheritsHang,
+		SavedRequests: SavedRequests{Disabled: i.want.disabled, Paused: i.paused},
+		Unit:          i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: n.guarantee(i), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
 		SavedFailure: SavedFailure{i.failure.Failure, n.wallOf(i.failure.at, i.failure.Count > 0), i.failure.heldOff, i.cleanup.unconfirmed},
 	})
 }

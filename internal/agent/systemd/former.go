@@ -5,6 +5,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -77,16 +78,21 @@ func (p formerProgram) isUnreplaced() bool {
 }
 
 // endFormer kills the former processes that outlast the timeout, in the units that the restart has stopped. It outlives
-// the call, because a new program that works need not wait for it. The channel yields whether it has killed any.
-func (a *Agent) endFormer(former formerProgram, timeout time.Duration) <-chan bool {
-	result := make(chan bool, 1)
+// the call, because a new program that works need not wait for it. The channel is closed when it has finished.
+func (a *Agent) endFormer(former formerProgram, timeout time.Duration, hasKilled *atomic.Bool) <-chan struct{} {
+	done := make(chan struct{})
 	go func() {
+		defer close(done)
 		for deadline := time.Now().Add(timeout); former.survives() && time.Now().Before(deadline); {
 			time.Sleep(stoppedPoll)
 		}
 		ctx, cancel := clock.WithTimeout(context.Background(), a.bus.allow(killGrace))
 		defer cancel()
-		killed := slices.DeleteFunc(slices.Clone(former), func(f formerProcesses) bool { return !a.killSurvivors(ctx, f) })
+		killed := slices.DeleteFunc(slices.Clone(former), func(f formerProcesses) bool { return !a.mustKill(ctx, f) })
+		for _, f := range killed {
+			hasKilled.Store(true) // first, since the restart may end at once
+			f.kill()
+		}
 		for killed.survives() && pause(ctx, killPoll) {
 		}
 		for _, f := range former {
@@ -94,23 +100,23 @@ func (a *Agent) endFormer(former formerProgram, timeout time.Duration) <-chan bo
 				_ = p.Release() // cannot fail
 			}
 		}
-		result <- len(killed) > 0
 	}()
-	return result
+	return done
 }
 
-// killSurvivors reports whether there were any. It spares a unit that the restart has not stopped.
-func (a *Agent) killSurvivors(ctx context.Context, f formerProcesses) bool {
-	survivors, _ := f.survivors()
-	if len(survivors) == 0 {
+// mustKill reports whether a unit has survivors, although the restart has stopped it.
+func (a *Agent) mustKill(ctx context.Context, f formerProcesses) bool {
+	if survivors, _ := f.survivors(); len(survivors) == 0 {
 		return false
 	}
 	s, err := a.bus.state(ctx, f.unit.id)
-	if err != nil || s.up() && s.invocation == f.unit.invocation {
-		return false
-	}
+	isUntouched := s.up() && s.invocation == f.unit.invocation
+	return err == nil && !isUntouched
+}
+
+func (f formerProcesses) kill() {
+	survivors, _ := f.survivors()
 	for _, pid := range survivors {
 		_ = f.processes[pid].Kill() // it may have exited
 	}
-	return true
 }

@@ -24,7 +24,7 @@ func (a *Agent) restart(ctx context.Context, before members, req agent.Request) 
 	if req.EndsFormer {
 		former = a.formerProgram(before, program)
 	}
-	formerKilled := a.endFormer(former, req.StopTimeout)
+	formerEnded := a.endFormer(former, req.StopTimeout, &hasKilled)
 	go a.superviseStop(ctx, program, former, req, &hasKilled)
 	if len(listeners) > 0 && !slices.Contains(socket.parts, listeners[0].id) { // a socket does not start beside its service
 		if req.StoppingTriggered != nil && !req.KillsTriggered {
@@ -43,8 +43,7 @@ func (a *Agent) restart(ctx context.Context, before members, req agent.Request) 
 		select {
 		case <-ctx.Done():
 			return cannotRun(ctx.Err())
-		case killed := <-formerKilled:
-			hasKilled.CompareAndSwap(false, killed)
+		case <-formerEnded:
 		}
 		if err := req.Leased(ctx); err != nil {
 			return cannotRun(err)

@@ -74,6 +74,17 @@ func TestRecoveryEndsWhatTheUnitsStopLeaves(t *testing.T) {
 	}
 }
 
+func TestRecoveryReportsTheKillOfAHungProgram(t *testing.T) {
+	b := newBench(t)
+	a := b.unit("stubborn.service", "ExecStart=sh -c 'trap \"\" TERM; exec sleep 1000'")
+	b.call(a, service.Start, service.OK, false, "")
+	const betweenPolls = time.Second + stoppedPoll/2
+	req := agent.Request{Primitive: service.Restart, Timeout: b.timeout, StopTimeout: betweenPolls, EndsFormer: true}
+	if res := a.Call(t.Context(), req); res.Text != killedText {
+		t.Errorf("the restart: %+v, want the text %q", res, killedText)
+	}
+}
+
 func TestFailedRecoveryDoesNotWaitForABystander(t *testing.T) {
 	b := newBench(t)
 	a := b.unit("session.service", "KillMode=process", "ExecStartPre=mkdir /run/session-once",

@@ -204,7 +204,7 @@ func (a *Agent) reportStarts(program members) {
 		if a.Restarting == nil || periodic || !restarted && !s.working() {
 			continue
 		}
-		start := agent.Start{Ago: s.startedAgo(), IsUp: s.hasStarted()}
+		start := agent.Start{Ago: s.startedAgo(), IsUp: s.hasStarted(), IsStopping: s.active == "deactivating"}
 		if s.restarts > 0 {
 			start.Invocation = s.invocation
 		}

@@ -43,7 +43,9 @@ func (sv *Services) prepareAgents(services []config.Service) (agentSet, error) {
 			JobChanged:       func(job service.Job) { sv.host.Send(node.JobChanged{Service: s.Name, Job: job}) },
 			SparesJobs:       func() bool { return sv.needsNoLease(s.Name) },
 			Restarting: func(start agent.Start) {
-				sv.host.Send(node.Starting{Service: s.Name, Ago: start.Ago, IsUp: start.IsUp, Invocation: start.Invocation})
+				sv.host.Send(node.Starting{
+					Service: s.Name, Ago: start.Ago, IsUp: start.IsUp, IsStopping: start.IsStopping, Invocation: start.Invocation,
+				})
 			},
 		})
 		if err != nil {

@@ -84,15 +84,17 @@ func (p *player) obey(m *member) {
 // srrd` ends the warning."
 func (p *player) forgetRoute(s *api.Snapshot, problems []api.Problem) {
 	at := slices.IndexFunc(problems, func(problem api.Problem) bool { return problem.Code == alarm.Gateway })
-	if at < 0 || !p.judge.haveAllLostTheirRoutes() {
+	if at < 0 || !p.judge.haveSeveralLostTheirRoutes() {
 		return
 	}
 	p.inject([]string{"upgrade", s.NodeTitle(problems[at].About.RouterID)})
 }
 
-func (j *judge) haveAllLostTheirRoutes() bool {
+// haveSeveralLostTheirRoutes reports whether two servers have had a default route, which none has now.
+func (j *judge) haveSeveralLostTheirRoutes() bool {
 	defer j.lock()()
-	return !j.anyServer(func(m *member) bool {
-		return !j.anyStep(func(s *step) bool { return s.is("temporary-route") && s.hits(m) })
-	})
+	hadRoute := func(m *member) bool {
+		return j.anyStep(func(s *step) bool { return s.is("temporary-route") && s.hits(m) })
+	}
+	return j.anyServer(func(m *member) bool { return hadRoute(m) && j.anyOther(m, hadRoute) })
 }

@@ -47,6 +47,19 @@ var reasons = []*reason{
 		},
 	},
 	{
+		name:     "a lease that too few voters have stored",
+		citation: citation{"strict.md", "the voter renews leases but grants no new one"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			hasGranted := func(voter *member) bool {
+				return j.isUp(voter) && !j.anyStep(func(s *step) bool {
+					cannotWrite := s.is("disk-hang", "disk-full") && s.hits(voter) && s.isOutstanding()
+					return cannotWrite && s.beganAt.Before(o.ran.of(m).began)
+				})
+			}
+			return o.strict && j.hasMajority(m, j.isUp) && !j.hasMajority(m, hasGranted)
+		},
+	},
+	{
 		name:     "a peer that has failed in the race",
 		citation: citation{"strict.md", "A server fails while the two are bidding. | The other one may have to wait for its return"},
 		holds:    func(j *judge, o *observed, m *member) bool { return o.strict && j.awaitsFailedBidder(m) },

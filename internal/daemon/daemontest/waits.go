@@ -246,6 +246,16 @@ var waitsForPrograms = []*wait{
 		},
 	},
 	{
+		// So is one of a program that cannot stop.
+		citation: citation{"timers.md", "A failed service is restarted in place | after 0, 1 and 2 s"},
+		holds: func(j *judge, o *observed, _ *member) bool {
+			return j.anyStep(func(s *step) bool {
+				cannotStop := s.is("restart") && s.concerns(o) && j.had(o, s.node, 0, "stop-fails")
+				return cannotStop && time.Since(s.beganAt) < restartDelays+maxRestarts*j.stopAndStart(o, s.beganAt)
+			})
+		},
+	},
+	{
 		citation: citation{"placement.md", "If the check fails and no other node can run the service, it keeps running"},
 		holds: func(j *judge, o *observed, m *member) bool {
 			isIll := func(holder *member) bool { return o.runsOn(holder.Host) && !o.worksOn(holder.Host) }

@@ -25,6 +25,9 @@ var leaseSchedules = map[string]Schedule{
 			ShortLease: true,
 		},
 		"management-down @db; wait 800ms; reboot !db; wait 100ms; repair management-down; wait 26s"),
+	"a voter whose disk hangs renews no lease that began later": written(
+		Features{Voters: WitnessHost, Preferred: true, StopTime: true, Overlap: true},
+		"disk-hang w; wait 26s; pause @web; wait 40s; stop-srrd @db; wait 26s"),
 }
 
 func TestWrittenLeases(t *testing.T) { playWritten(t, leaseSchedules) }

@@ -53,6 +53,9 @@ var reportSchedules = map[string]Schedule{
 	"a standby probes a holder only once a partition has ended": written(
 		Features{Voters: WitnessHost, Routed: true, StopTime: true},
 		"partial-partition @db; wait 26s; session-down @db; wait 26s; repair partial-partition; wait 26s"),
+	"two of three servers have had a default route": written(
+		Features{Voters: ThreeServers, NoGateway: true},
+		"temporary-route n3; wait 41s; temporary-route n1; wait 41s; recover"),
 }
 
 func TestWrittenReports(t *testing.T) { playWritten(t, reportSchedules) }

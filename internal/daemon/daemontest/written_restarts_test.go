@@ -72,6 +72,9 @@ var restartSchedules = map[string]Schedule{
 	"an earlier upgrade of a silent server does not prolong the join after a stall": written(
 		Features{Voters: ThreeServers},
 		"upgrade n3; wait 26s; srrd-dead n3; wait 26s; stall-all n1; wait 26s"),
+	"a restart that cannot stop the program is repeated": written(
+		Features{Voters: ThreeServers},
+		"stop-fails @web web; wait 26s; restart @web web; wait 26s"),
 }
 
 func TestWrittenRestarts(t *testing.T) { playWritten(t, restartSchedules) }

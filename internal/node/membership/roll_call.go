@@ -38,11 +38,6 @@ func (v *View) HasGuards(id routerid.ID) bool {
 	return r != nil && r.Node.Level >= medium.LevelOfGuards
 }
 
-// IsSilent reports whether a node is overdue or lost, and the routers have yet to confirm a partition.
-func (v *View) IsSilent(id routerid.ID) bool {
-	return v.RollCallStage(id) >= medium.Overdue && v.Partition(id).Side == medium.NoPartition
-}
-
 // Routed reports whether a node can be reached, regardless of a roll call.
 func (v *View) Routed(id routerid.ID) bool { return v.net.reach[id].IsRouted() }
 

@@ -47,6 +47,12 @@ var changeSchedules = map[string]Schedule{
 	"a new srrd joins before it restarts a service for a change": written(
 		Features{Routed: true, RoutingCheck: true, Preferred: true, Shared: true},
 		"after 1.5s kill-under-load @web; edit !web web; wait 26s"),
+	"a standby hurries its change while the holder has no default route": written(
+		Features{Voters: NoVoters, Shared: true},
+		"no-default-route @web; wait 3.5s; edit @web web; wait 26s"),
+	"a standby hurries its change while the holder's gateway is silent": written(
+		Features{Voters: NoVoters, Redundant: true, Shared: true},
+		"rack-uplink-down @web; wait 1s; edit @web web; wait 26s"),
 	"a standby hurries its change while the holder has no carrier": written(
 		Features{Redundant: true, Preferred: true, Groups: true, Shared: true},
 		"link-down @web; wait 500ms; edit @web web; wait 26s"),

@@ -173,7 +173,11 @@ func (j *judge) failures(o *observed, m *member) (count int) {
 // mayHaveFailed reports whether a service may have failed on a server, and has not been cleared since.
 func (j *judge) mayHaveFailed(o *observed, m *member) bool {
 	return j.failures(o, m) > 1 || j.anyStep(func(s *step) bool {
-		causesFailure := s.is(illnesses...) || s.is("stop-fails", "session-down", "filter-pings")
+		delaysItsStop := func(slow *step) bool {
+			return slow.is("slow-stop") && slow.concerns(o) && slow.hits(m) && slow.spans(s.beganAt)
+		}
+		hasHungStop := s.is("hang") && j.anyStep(delaysItsStop)
+		causesFailure := s.is(illnesses...) || s.is("stop-fails", "session-down", "filter-pings") || hasHungStop
 		isDoubt := j.site.Routed && !j.site.RoutingCheck && s.is(routedDoubts...)
 		hasFailedTrial := isDoubt && o.plannedAt.After(s.beganAt)
 		hasHadEffect := s.sawOutage[o] || s.is(illnesses...) && slices.Contains(s.active, o) // also beside another instance

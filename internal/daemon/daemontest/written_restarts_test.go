@@ -75,6 +75,9 @@ var restartSchedules = map[string]Schedule{
 	"a restart that cannot stop the program is repeated": written(
 		Features{Voters: ThreeServers},
 		"stop-fails @web web; wait 26s; restart @web web; wait 26s"),
+	"a server on which the stop of a hung program took too long waits for its retry": written(
+		Features{Tolerance: 3 * time.Second},
+		"slow-stop @web web; wait 6s; hang @web web; wait 45s; repair slow-stop; wait 35s; power-off @web; wait 30s"),
 }
 
 func TestWrittenRestarts(t *testing.T) { playWritten(t, restartSchedules) }

@@ -78,6 +78,9 @@ var restartSchedules = map[string]Schedule{
 	"a server on which the stop of a hung program took too long waits for its retry": written(
 		Features{Tolerance: 3 * time.Second},
 		"slow-stop @web web; wait 6s; hang @web web; wait 45s; repair slow-stop; wait 35s; power-off @web; wait 30s"),
+	"a new srrd stalls before it has reached a peer": written(
+		Features{Voters: StorageWitness, Shared: true, Tolerance: 3 * time.Second},
+		"power-off n1; wait 60s; kill-all n2; wait 200ms; short-pause n2; wait 20s"),
 }
 
 func TestWrittenRestarts(t *testing.T) { playWritten(t, restartSchedules) }

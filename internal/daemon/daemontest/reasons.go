@@ -133,6 +133,21 @@ var reasons = []*reason{
 		repeats:  true,
 	},
 	{
+		name:     "a former holder in maintenance mode",
+		citation: citation{"placement.md", "Is in maintenance mode, and the service works there"},
+		holds: func(j *judge, o *observed, m *member) bool {
+			lasts := pathRepair + j.site.drainTime(o.service)
+			return j.anyOther(m, func(former *member) bool {
+				ran := o.ran.of(former)
+				hasCutOffItsHolder := func(cut *step) bool {
+					hasJustEnded := cut.is("link-down", "dead-port") && cut.hits(former) && cut.lastedWithin(lasts)
+					return hasJustEnded && ran.began.Before(cut.beganAt.Add(overhead)) && ran.last.After(cut.beganAt)
+				}
+				return j.had(o, former, lasts, "maintenance") && j.anyStep(hasCutOffItsHolder)
+			})
+		},
+	},
+	{
 		name:     "the end of a split LAN",
 		citation: citation{"lan.md", "withdraws the address when the split ends"},
 		holds: func(j *judge, o *observed, m *member) bool {

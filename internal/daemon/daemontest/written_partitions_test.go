@@ -48,6 +48,9 @@ var partitionSchedules = map[string]Schedule{
 	"one server keeps the address after a reboot of the switch": written(
 		Features{Voters: WitnessHost, ManagementGateway: true, Proxy: true},
 		"wait 6.2s; switch-reboot @proxy; wait 25s"),
+	"a holder that returns in maintenance mode keeps its service": written(
+		Features{},
+		"dead-port n2; wait 26s; maintenance n2; wait 1s; repair dead-port; wait 20s"),
 }
 
 func TestWrittenPartitions(t *testing.T) { playWritten(t, partitionSchedules) }

@@ -51,6 +51,9 @@ var partitionSchedules = map[string]Schedule{
 	"a holder that returns in maintenance mode keeps its service": written(
 		Features{},
 		"dead-port n2; wait 26s; maintenance n2; wait 1s; repair dead-port; wait 20s"),
+	"a standby behind a dead port keeps deferring its claim after a restart of srrd": written(
+		Features{ManagementGateway: true},
+		"dead-port !web; wait 26s; kill-all @web; wait 26s; repair dead-port; wait 20s"),
 }
 
 func TestWrittenPartitions(t *testing.T) { playWritten(t, partitionSchedules) }

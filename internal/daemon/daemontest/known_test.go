@@ -174,6 +174,16 @@ var knownFaults = []knownFault{
 				"repair drain-for-reboot; wait 400ms; repair stop; wait 200ms; wrong-everywhere !web web; wait 26s"),
 	},
 	{
+		// The interruption that `srrctl stop` has begun counts as planned while the other nodes wait for the start.
+		name:  "failure is late if srrd dies between srrctl run and the start",
+		rules: []Rule{NoPage},
+		text:  "want failure as its last notice",
+		cause: diedAfterClusterRestart,
+		shown: written(
+			Features{Voters: ThreeServers, StopTime: true, Hooks: true, Tolerance: 5 * time.Second},
+			"wait 40s; restart-cluster !db; wait 800ms; srrd-dead @web; wait 700ms; pause !db; wait 41s"),
+	},
+	{
 		// The gateway's last response counts for 3 s, so a standby starts the service without a link. Either server may
 		// keep it when the switch returns; no client is served before.
 		name:  "a switch that fails again just after its return may move a service",
@@ -285,6 +295,14 @@ func failsAfterRun(j *judge, o *observed) bool {
 			return hasEnded && stop.lastedUntil(fault.beganAt.Add(-j.stopAndStart(o, stop.repairedAt)))
 		}
 		return fault.is("wrong-everywhere") && fault.concerns(o) && fault.isOutstanding() && j.anyStep(endsDuringFault)
+	})
+}
+
+func diedAfterClusterRestart(j *judge, o *observed) bool {
+	return j.anyStep(func(death *step) bool {
+		endedJustBefore := func(s *step) bool { return s.is("restart-cluster") && death.beganAt.Sub(s.doneAt).Abs() < joinTime }
+		isRecent := time.Since(death.beganAt) < 2*leaseExpiry(j.site.Features)
+		return death.is("srrd-dead") && isRecent && o.reachedAt.Before(death.beganAt) && j.anyStep(endedJustBefore)
 	})
 }
 

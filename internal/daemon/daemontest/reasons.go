@@ -125,6 +125,7 @@ var reasons = []*reason{
 		holds: func(j *judge, o *observed, m *member) bool {
 			return o.strict && j.had(o, m, overhead, "disk-hang") && j.anyOther(m, j.canWrite)
 		},
+		outlastsPlans: true,
 	},
 	{
 		name:     "the end of a split brain",

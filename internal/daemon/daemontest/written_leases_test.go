@@ -28,6 +28,9 @@ var leaseSchedules = map[string]Schedule{
 	"a voter whose disk hangs renews no lease that began later": written(
 		Features{Voters: WitnessHost, Preferred: true, StopTime: true, Overlap: true},
 		"disk-hang w; wait 26s; pause @web; wait 40s; stop-srrd @db; wait 26s"),
+	"a holder whose disk hangs during a change gives its new lease up": written(
+		Features{Voters: ThreeServers, Redundant: true, ManagementGateway: true, StopTime: true, Shared: true, Tolerance: 5 * time.Second},
+		"after 1.1s disk-hang @db; edit !db db; wait 41s"),
 }
 
 func TestWrittenLeases(t *testing.T) { playWritten(t, leaseSchedules) }

@@ -86,7 +86,8 @@ func (j *judge) interrupt(o *observed, cause string) {
 		isFirst := o.handover == nil
 		if isFirst {
 			j.site.logf("%s gives %s up for %s", o.holder.name, o.id, r.name)
-			o.handover = &handover{from: o.holder, at: time.Now(), reason: r, wasReached: j.clientsOf(o.holder) > 0}
+			wasReached := j.clientsOf(o.holder) > 0 && !o.withdrawnAt.After(o.reachedAt)
+			o.handover = &handover{from: o.holder, at: time.Now(), reason: r, wasReached: wasReached}
 		}
 		o.handover.isSoleReason = isFirst
 	}

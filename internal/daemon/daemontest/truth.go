@@ -54,10 +54,10 @@ func (j *judge) noteLapse(m *member) {
 	h.lapsed.note(h.cannotRenew.holds && h.unrenewed.hasHeldFor(leaseLapse(j.site.Features)-requestInterval))
 }
 
-// votes reports whether a member is up, and has had the time to become a voter again after its removal.
+// votes reports whether a member is up, and has had the time to become a voter again after its removal or replacement.
 func (j *judge) votes(m *member) bool {
 	hasJustJoined := func(s *step) bool {
-		return s.is("remove-node") && s.node == m && !s.isOutstanding() && s.lastedWithin(2*joinTime)
+		return s.is("remove-node", "lose-host") && s.node == m && !s.isOutstanding() && s.lastedWithin(2*joinTime)
 	}
 	return j.isUp(m) && !j.anyStep(hasJustJoined)
 }

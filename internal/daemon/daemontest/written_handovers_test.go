@@ -83,6 +83,9 @@ var handovers = map[string]Schedule{
 	"an unmove cancels no move that drains its connections": written(
 		Features{Overlap: true},
 		"move !web web; wait 600ms; repair move; wait 12s"),
+	"a failback ends after a stall of all servers, in which the address has expired": written(
+		Features{Redundant: true, NoGateway: true, Preferred: true, Overlap: true, Groups: true},
+		"patch n1; wait 500ms; kill-under-load n2; wait 200ms; kill n2; wait 200ms; stall-all n1; wait 26s"),
 }
 
 func TestWrittenHandovers(t *testing.T) { playWritten(t, handovers) }

@@ -31,6 +31,10 @@ var leaseSchedules = map[string]Schedule{
 	"a holder whose disk hangs during a change gives its new lease up": written(
 		Features{Voters: ThreeServers, Redundant: true, ManagementGateway: true, StopTime: true, Shared: true, Tolerance: 5 * time.Second},
 		"after 1.1s disk-hang @db; edit !db db; wait 41s"),
+	"a server that has just been replaced renews no lease": written(
+		Features{Voters: ThreeServers, Routed: true, RoutingCheck: true, ManagementGateway: true, ManagementPeers: true, Preferred: true, ShortLease: true, Shared: true},
+		"wait 25s; lose-host @web; wait 26s; bad-edit !web web; wait 26s; repair bad-edit; wait 2.4s; repair lose-host; "+
+			"wait 300ms; partial-partition @web; wait 26s"),
 }
 
 func TestWrittenLeases(t *testing.T) { playWritten(t, leaseSchedules) }

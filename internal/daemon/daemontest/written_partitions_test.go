@@ -54,6 +54,9 @@ var partitionSchedules = map[string]Schedule{
 	"a standby behind a dead port keeps deferring its claim after a restart of srrd": written(
 		Features{ManagementGateway: true},
 		"dead-port !web; wait 26s; kill-all @web; wait 26s; repair dead-port; wait 20s"),
+	"a standby that is still starting a group yields at the end of a short partition": written(
+		Features{Routed: true, RoutingCheck: true, Groups: true},
+		"wait 100ms; partial-partition @web; wait 700ms; repair partial-partition; wait 26s"),
 }
 
 func TestWrittenPartitions(t *testing.T) { playWritten(t, partitionSchedules) }

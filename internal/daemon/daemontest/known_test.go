@@ -71,7 +71,7 @@ var knownFaults = []knownFault{
 		name:  "failure is sent again if a service is renamed during its outage",
 		rules: []Rule{NeedlessPage},
 		text:  "want one failure for an outage",
-		cause: during("rename"),
+		cause: func(j *judge, o *observed) bool { return during("rename")(j, o) || renamedWhileFailing(j, o) },
 		shown: written(
 			Features{Preferred: true, Shared: true},
 			"wrong-everywhere @web web; wait 41s; rename !web web; wait 15s"),
@@ -162,6 +162,15 @@ var knownFaults = []knownFault{
 		shown: written(
 			Features{Voters: StorageWitness, Routed: true, RoutingCheck: true, Preferred: true, Tolerance: 5 * time.Second},
 			"wait 40s; wrong-everywhere @db db; wait 400ms; move !db db; wait 10.9s; repair wrong-everywhere; wait 41s"),
+	},
+	{
+		// The rename is a planned interruption, and the new name gets the whole start timeout.
+		name:  "a rename of a service that fails everywhere is at first only a warning",
+		rules: []Rule{NotCritical, NoPage},
+		cause: renamedWhileFailing,
+		shown: written(
+			Features{Voters: ThreeServers, Shared: true, Tolerance: 5 * time.Second},
+			"wait 40s; wrong-everywhere @db db; wait 13.2s; rename !db db; wait 41s"),
 	},
 	{
 		// The interruption that `srrctl stop` has begun lasts while the program may still be starting.
@@ -295,6 +304,14 @@ func failsAfterRun(j *judge, o *observed) bool {
 			return hasEnded && stop.lastedUntil(fault.beganAt.Add(-j.stopAndStart(o, stop.repairedAt)))
 		}
 		return fault.is("wrong-everywhere") && fault.concerns(o) && fault.isOutstanding() && j.anyStep(endsDuringFault)
+	})
+}
+
+func renamedWhileFailing(j *judge, o *observed) bool {
+	return j.anyStep(func(rename *step) bool {
+		isFailing := func(s *step) bool { return s.is("wrong-everywhere") && s.concerns(o) && s.spans(rename.beganAt) }
+		isRecent := rename.lastedWithin(comeback(j.site.Features) + startTimeout + j.site.Tolerance)
+		return rename.is("rename") && rename.concerns(o) && isRecent && j.anyStep(isFailing)
 	})
 }
 

@@ -79,6 +79,7 @@ func (s *step) shutDown(m *member) (boot func()) {
 
 // patch is "Patch or reboot a node" in docs/operating.md. The host is not rebooted if the drain fails.
 func patch(s *step) {
+	s.undisturbed = s.undisturbed && s.site.isGreen()
 	drain := s.player.inject([]string{"drain-for-reboot", s.node.name})
 	defer s.repairOf(drain)()
 	if drain == nil {
@@ -96,10 +97,14 @@ func patch(s *step) {
 	time.Sleep(bootTime)
 }
 
+// isGreen reports whether no server has a problem, such as a failure that awaits `srrctl clear`.
+func (s *site) isGreen() bool {
+	return !slices.ContainsFunc(s.servers, func(m *member) bool { _, code := m.status(); return code != 0 })
+}
+
 // rollingUpgrade follows docs/upgrading.md. It ends at a server that does not become green.
 func rollingUpgrade(s *step) {
-	isDegraded := func(m *member) bool { _, code := m.status(); return code != 0 }
-	s.undisturbed = s.undisturbed && !slices.ContainsFunc(s.site.servers, isDegraded) // a failure may await srrctl clear
+	s.undisturbed = s.undisturbed && s.site.isGreen()
 	for _, m := range s.site.servers {
 		s.part("upgrade", m.name)
 		if !s.insist(m, "status", "--exit-code") {

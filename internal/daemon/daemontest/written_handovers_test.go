@@ -86,6 +86,9 @@ var handovers = map[string]Schedule{
 	"a failback ends after a stall of all servers, in which the address has expired": written(
 		Features{Redundant: true, NoGateway: true, Preferred: true, Overlap: true, Groups: true},
 		"patch n1; wait 500ms; kill-under-load n2; wait 200ms; kill n2; wait 200ms; stall-all n1; wait 26s"),
+	"a patch is refused while the failure on the other server is not cleared": written(
+		Features{Preferred: true},
+		"wrong @web web; wait 26s; repair wrong; wait 26s; patch @web; wait 11s"),
 }
 
 func TestWrittenHandovers(t *testing.T) { playWritten(t, handovers) }

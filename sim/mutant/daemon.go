@@ -46,7 +46,7 @@ var daemonMutants = []mutant{
 	bug("no service fails back", "node/failback.go",
 		"if delay == service.NeverFailBack && n.byPreference(u) {", "if n.byPreference(u) {"),
 	bug("after a split brain, the instance without clients stays", "node/takeover.go",
-		"return n.holderAwaitsYield(u) && isUnannounced(", "return false && isUnannounced("),
+		"if !n.holderAwaitsYield(u) || !isUnannounced(", "if true || !isUnannounced("),
 	bug("the standbys do not wait for a holder that switches its definition", "node/comeback.go",
 		"if u.comeback.of == 0 ||", "if true ||"),
 	{"a holder that still renews its lease is fenced", []edit{

@@ -25,6 +25,8 @@ type Saved struct {
 	ReadyAt time.Duration `json:"readyAt,omitempty"`
 	// StopsHung means that a recovery is waiting for the end of a hung program.
 	StopsHung bool `json:"stopsHung,omitempty"`
+	// HadRoute means that the holder has had a default route, for IPv4 and IPv6.
+	HadRoute [2]bool `json:"hadRoute,omitzero"`
 	SavedRequests
 	SavedFailure
 	Release service.Release `json:"release,omitempty"`
@@ -188,16 +190,17 @@ func (n *Node) saveInstance(i *instance) {
 	if i.restart.saved.isUnadoptable {
 		state = service.Starting
 	}
-	var readyAt time.Duration
-	if state == service.Started {
-		readyAt = i.check.readyAt
-	}
-	n.store.save(instanceKey(i.spec.Name), Saved{
-		State: state, Boot: n.opt.Boot, ReadyAt: readyAt, StopsHung: i.restart.saved.stopsHung || i.check.inheritsHang,
-		SavedRequests: SavedRequests{Disabled: i.want.disabled, Paused: i.paused},
-		Unit:          i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: n.guarantee(i), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
+	saved := Saved{
+		State: state, Boot: n.opt.Boot, SavedRequests: SavedRequests{Disabled: i.want.disabled, Paused: i.paused},
+		Unit: i.spec.Unit(), SavedMode: SavedMode{Strict: i.unit.Strict}, DeadAfter: n.guarantee(i), Release: i.spec.Release, Scope: i.spec.Scope, Digest: i.spec.Digest,
 		SavedFailure: SavedFailure{i.failure.Failure, n.wallOf(i.failure.at, i.failure.Count > 0), i.failure.heldOff, i.cleanup.unconfirmed},
-	})
+	}
+	if state == service.Started { // for its adoption
+		saved.ReadyAt = i.check.readyAt
+		saved.StopsHung = i.restart.saved.stopsHung || i.check.inheritsHang
+		saved.HadRoute = i.address.hadRoute
+	}
+	n.store.save(instanceKey(i.spec.Name), saved)
 }
 
 // wallOf converts boot time, which does not survive a reboot, to wall time for the state file.

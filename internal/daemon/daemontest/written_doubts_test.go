@@ -66,6 +66,9 @@ var doubts = map[string]Schedule{
 	"a preferred node without a default route gets no service at the end of a split": written(
 		Features{Preferred: true},
 		"no-default-route @web; wait 10s; block-peers @web; wait 10s; repair block-peers; wait 20s"),
+	"a holder yields if it has lost its default route just before a restart of srrd": written(
+		Features{},
+		"no-default-route @web; wait 800ms; upgrade @web; wait 26s"),
 }
 
 func TestWrittenDoubts(t *testing.T) { playWritten(t, doubts) }

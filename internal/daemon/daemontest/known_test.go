@@ -204,6 +204,25 @@ var knownFaults = []knownFault{
 			"wait 600ms; switch-reboot !proxy; wait 700ms; switch-reboot @db; wait 8s"),
 	},
 	{
+		// The holder's peer link was its last one. Either server may keep the service; no client is served before.
+		name:  "a reboot of the switch may move a service whose holder has lost its other link",
+		rules: []Rule{Interrupted},
+		text:  "is stopping",
+		cause: switchHasCutLastLink,
+		shown: written(
+			Features{Voters: ThreeServers, Redundant: true, StopTime: true, Groups: true, Shared: true, Tolerance: 5 * time.Second},
+			"management-down @web; wait 900ms; switch-reboot !web; wait 41s"),
+	},
+	{
+		// A new srrd takes a service that it must stop and start again for one that waits for the nodes to join.
+		name:  "an outage is at first only a warning if all srrds restart just after a stall",
+		rules: []Rule{NotCritical, NoPage},
+		cause: restartedAfterStall,
+		shown: written(
+			Features{Voters: StorageWitness, Routed: true, RoutingCheck: true, Redundant: true},
+			"stall-all @db; wait 100ms; kill-all !web; wait 26s"),
+	},
+	{
 		// The hooks wait for 10 s after a stall. The addresses have expired by then, so both hooks tell the truth.
 		name:  "a stalled server whose peer has no srrd may run the hooks of backup before it resumes",
 		rules: []Rule{WrongHook},
@@ -330,6 +349,22 @@ func switchFailedAgain(j *judge, o *observed) bool {
 		}
 		isReturning := second.is("switch-reboot") && second.lastedWithin(reconnectTime)
 		return isReturning && !o.reachedAt.After(second.beganAt) && j.anyStep(endedJustBefore)
+	})
+}
+
+func switchHasCutLastLink(j *judge, o *observed) bool {
+	return !o.strict && j.anyStep(func(reboot *step) bool {
+		isOtherLinkDown := func(s *step) bool { return s.is("management-down") && s.spans(reboot.beganAt) }
+		isReturning := reboot.is("switch-reboot") && reboot.lastedWithin(reconnectTime)
+		return isReturning && !o.reachedAt.After(reboot.beganAt) && j.anyStep(isOtherLinkDown)
+	})
+}
+
+func restartedAfterStall(j *judge, _ *observed) bool {
+	return j.anyStep(func(kill *step) bool {
+		hasJustEnded := func(s *step) bool { return s.is("stall-all") && s.lastedUntil(kill.beganAt.Add(-renewalInterval)) }
+		isRecent := kill.lastedWithin(leaseExpiry(j.site.Features) + joinTime)
+		return kill.is("kill-all") && isRecent && j.anyStep(hasJustEnded)
 	})
 }
 

@@ -42,6 +42,12 @@ func newWaitingClient(t *testing.T, f Features, keys string) *waitingClient {
 		w.holder = w.servers[1]
 	}
 	w.standby = w.otherServer(w.holder)
+	w.connect(t)
+	return w
+}
+
+// connect opens the connection to the holder.
+func (w *waitingClient) connect(t *testing.T) {
 	at := netip.AddrPortFrom(w.address, 5432)
 	listener, err := w.holder.Host.Spawn().ListenFree(at)
 	w.must(err)
@@ -60,7 +66,6 @@ func newWaitingClient(t *testing.T, f Features, keys string) *waitingClient {
 		_, err := served.Read(make([]byte, 1))
 		w.isAborted.Store(errors.Is(err, syscall.ECONNABORTED))
 	}()
-	return w
 }
 
 func (w *waitingClient) awaitStandby() {
@@ -69,6 +74,25 @@ func (w *waitingClient) awaitStandby() {
 			w.T.Fatal("want the address on the standby within a minute")
 		}
 	}
+}
+
+func TestClientOfABriefHolderIsReset(t *testing.T) {
+	runCase(t, "between two scans", func(t *testing.T) {
+		first := newWaitingClient(t, Features{}, "")
+		first.expectOutput(first.holder, "move web "+first.standby.name, 0) // so that it scans periodically
+		time.Sleep(time.Until(time.Now().Add(10*time.Second).Truncate(time.Second)) + 50*time.Millisecond)
+		go first.holder.Srrctl("move", "shop", first.standby.name)
+		first.awaitStandby()
+		time.Sleep(100 * time.Millisecond)
+
+		w := &waitingClient{site: first.site, address: first.address, holder: first.standby, standby: first.holder}
+		w.connect(t)
+		go w.holder.Srrctl("move", "shop", w.standby.name)
+		time.Sleep(10 * time.Second)
+		if !w.isReset.Load() {
+			t.Error("the client still waits, want a reset")
+		}
+	})
 }
 
 func TestWaitingClientIsReset(t *testing.T) {

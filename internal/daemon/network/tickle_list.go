@@ -102,6 +102,7 @@ func (n *Network) listConnections(ctx context.Context) {
 				share()
 			}
 			if tick != nil && !l.list.Withdraws(announced) {
+				l.list.Extend(l.host.SinceBoot(), announced)
 				continue
 			}
 		}

@@ -39,6 +39,7 @@ type List struct {
 	current   Set // immutable
 	announced map[netip.Addr]bool
 	withdrawn map[netip.Addr]time.Duration // when the entries expire; disjoint from announced
+	lacksScan bool                         // for an address that Extend has added
 }
 
 // Current returns the connections. The set is immutable.
@@ -54,6 +55,15 @@ func (l *List) Withdraws(announced map[netip.Addr]bool) bool {
 	return false
 }
 
+// Extend takes announced addresses that include the former ones. The next update lists their connections, even if they
+// have been withdrawn by then.
+func (l *List) Extend(now time.Duration, announced map[netip.Addr]bool) {
+	if len(announced) > len(l.announced) {
+		l.lacksScan = true
+		l.setAnnounced(now, announced)
+	}
+}
+
 // IsOutdated reports whether the list needs an update, given whether the host's sockets may have changed.
 func (l *List) IsOutdated(now time.Duration, announced map[netip.Addr]bool, socketsChanged bool) bool {
 	for _, until := range l.withdrawn {
@@ -61,7 +71,7 @@ func (l *List) IsOutdated(now time.Duration, announced map[netip.Addr]bool, sock
 			return true
 		}
 	}
-	return socketsChanged || !maps.Equal(announced, l.announced)
+	return socketsChanged || l.lacksScan || !maps.Equal(announced, l.announced)
 }
 
 // Update takes the announced addresses and all sockets of the host, and reports whether the list has changed.
@@ -79,6 +89,7 @@ func (l *List) Update(now time.Duration, announced map[netip.Addr]bool, sockets 
 		}
 	}
 	l.setAnnounced(now, announced)
+	l.lacksScan = false
 	for c := range l.current {
 		if _, stays := l.withdrawn[c.Local.Addr()]; stays {
 			add(c)

@@ -211,7 +211,7 @@ var knownFaults = []knownFault{
 		cause: switchHasCutLastLink,
 		shown: written(
 			Features{Voters: ThreeServers, Redundant: true, StopTime: true, Groups: true, Shared: true, Tolerance: 5 * time.Second},
-			"management-down @web; wait 900ms; switch-reboot !web; wait 41s"),
+			"management-down @web; wait 900ms; switch-reboot @web; wait 20s"),
 	},
 	{
 		// A new srrd takes a service that it must stop and start again for one that waits for the nodes to join.

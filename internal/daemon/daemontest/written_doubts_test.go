@@ -69,6 +69,15 @@ var doubts = map[string]Schedule{
 	"a holder yields if it has lost its default route just before a restart of srrd": written(
 		Features{},
 		"no-default-route @web; wait 800ms; upgrade @web; wait 26s"),
+	"a default route that is briefly missing during a restart of srrd moves nothing": written(
+		Features{Tolerance: 2 * time.Second},
+		"no-default-route @web; upgrade @web; wait 4s; repair no-default-route; wait 20s"),
+	"a default route that is briefly missing after two crashes of srrd moves no strict service": written(
+		Features{Voters: WitnessHost, Preferred: true, Tolerance: 10 * time.Second},
+		"no-default-route @db; kill @db; wait 3s; kill @db; wait 3s; repair no-default-route; wait 30s"),
+	"a holder yields if its default route stays missing over two restarts of srrd": written(
+		Features{Tolerance: 5 * time.Second},
+		"no-default-route @web; upgrade @web; wait 4s; upgrade @web; wait 30s"),
 }
 
 func TestWrittenDoubts(t *testing.T) { playWritten(t, doubts) }

@@ -35,6 +35,9 @@ const (
 	maxPending = 4 * skew
 )
 
+// FailsAfter is how long a fault must last before it counts.
+func FailsAfter(tolerance time.Duration) time.Duration { return skew + tolerance }
+
 // Filter keeps a fault that hits all nodes from moving anything. At its beginning and after its end the answer is Pending,
 // with which a node neither yields nor displaces another one.
 type Filter struct {
@@ -59,7 +62,7 @@ func (f *Filter) Step(now, tolerance time.Duration, v Verdict) Verdict {
 	}
 	f.failing = v.Answer == No
 	wasLasting := f.lasting
-	f.lasting = f.failing && now >= f.since+skew+tolerance
+	f.lasting = f.failing && now >= f.since+FailsAfter(tolerance)
 	if f.failing {
 		f.until = now + skew + time.Second
 	}

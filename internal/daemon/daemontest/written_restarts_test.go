@@ -81,6 +81,10 @@ var restartSchedules = map[string]Schedule{
 	"a new srrd stalls before it has reached a peer": written(
 		Features{Voters: StorageWitness, Shared: true, Tolerance: 3 * time.Second},
 		"power-off n1; wait 60s; kill-all n2; wait 200ms; short-pause n2; wait 20s"),
+	"a server stalls during the start of a strict service": written(
+		Features{Voters: ThreeServers, Preferred: true, StopTime: true, Shared: true, Tolerance: 3 * time.Second},
+		"srrd-dead !web; wait 300ms; kill-all @web; wait 13.8s; repair srrd-dead; wait 800ms; reboot @web; wait 10.1s; "+
+			"short-pause @web; wait 10s"),
 }
 
 func TestWrittenRestarts(t *testing.T) { playWritten(t, restartSchedules) }

@@ -39,9 +39,9 @@ type split struct {
 	server    *member // that the client has reached last
 	switches  int     // of the client between them
 	isTie     bool    // they began to announce it together, and the clients could reach each
-	wasVacant bool    // no host has announced it at the last request
 
-	beganTogether bool
+	announcers    []*member // at the last request
+	beganTogether []*member
 }
 
 func (j *judge) noteSplit(o *observed, server *member) {
@@ -57,9 +57,13 @@ func (j *judge) noteSplit(o *observed, server *member) {
 		s.server = server
 		s.switches = 0
 		s.isTie = false
-		s.beganTogether = s.wasVacant
+		s.beganTogether = nil
 	}
-	if isSplit && s.beganTogether && j.clientsOf(announcers[0]) == j.clientsOf(announcers[1]) {
+	hasAnnounced := func(m *member) bool { return slices.Contains(s.announcers, m) }
+	if newcomers := slices.DeleteFunc(slices.Clone(announcers), hasAnnounced); len(newcomers) > 1 {
+		s.beganTogether = newcomers
+	}
+	if both := s.beganTogether; isSplit && both != nil && j.clientsOf(both[0]) == j.clientsOf(both[1]) {
 		s.isTie = true
 	}
 	if isSplit && server != nil && server != s.server {
@@ -67,7 +71,7 @@ func (j *judge) noteSplit(o *observed, server *member) {
 		s.switches++
 	}
 	s.announced.note(isSplit)
-	s.wasVacant = len(announcers) == 0
+	s.announcers = announcers
 }
 
 // isUndecidableSplit reports whether two hosts announce an address, and neither can know that the client uses the other

@@ -84,7 +84,7 @@ var (
 	deadPort      = plusTolerance(3 * time.Second)
 	pathFault     = plusTolerance(pathTestInterval + 3*time.Second)
 	gatewayLoss   = plusTolerance(gatewaySilence + 3*time.Second)
-	trialMove     = plusTolerance(11 * time.Second) // "about 10 s"
+	trialMove     = plusTolerance(12 * time.Second) // the wait for the next probe, and "about 10 s"
 	comeback      = plusTolerance(6 * time.Second)
 	hungDisk      = plusTolerance(5 * time.Second)
 	failedCheck   = fixed(checkFall * checkInterval)

@@ -57,6 +57,9 @@ var partitionSchedules = map[string]Schedule{
 	"a standby that is still starting a group yields at the end of a short partition": written(
 		Features{Routed: true, RoutingCheck: true, Groups: true},
 		"wait 100ms; partial-partition @web; wait 700ms; repair partial-partition; wait 26s"),
+	"two standbys without peers take an address together when its holder is cut off": written(
+		Features{Voters: ThreeServers, ManagementGateway: true, Preferred: true, StopTime: true, Fencing: true, Tolerance: 5 * time.Second},
+		"block-peers n1; wait 20s; dead-port n1; wait 41s; repair block-peers; wait 10s"),
 }
 
 func TestWrittenPartitions(t *testing.T) { playWritten(t, partitionSchedules) }

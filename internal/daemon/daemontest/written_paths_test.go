@@ -89,6 +89,10 @@ var pathSchedules = map[string]Schedule{
 	"a dead port on a LAN without a gateway gets nothing when a partition ends": written(
 		Features{Redundant: true, NoGateway: true, Preferred: true},
 		"partial-partition n2; wait 26s; dead-port n1; wait 26s; repair partial-partition; wait 10s"),
+	"a routing session fails unchecked just after a probe": written(
+		Features{Voters: WitnessHost, Routed: true, Shared: true, Tolerance: 3 * time.Second},
+		"kill-all @web; wait 35s; power-off w; wait 35s; repair power-off; wait 35s; switch-reboot @db; wait 100ms; "+
+			"drain @db; wait 3s; repair drain; wait 35s; session-down @web; wait 20s"),
 }
 
 func TestWrittenPaths(t *testing.T) { playWritten(t, pathSchedules) }

@@ -136,16 +136,18 @@ func (b *bed) awaitWithdrawals() {
 	})
 }
 
-// awaitForgottenFlushes waits until the holder has no flushed LSA that its originator has forgotten in a restart. If
-// the holder froze, it would later send that LSA against the successor's route. docs/routed.md has this limit: "An
-// address returns to a node within a minute".
+// awaitForgottenFlushes waits until neither the holder nor r1 has a flushed LSA that its originator has forgotten in a
+// restart. They would send that LSA against the successor's route, a frozen holder when it resumes. docs/routed.md has
+// this limit: "An address returns to a node within a minute".
 func (b *bed) awaitForgottenFlushes() {
 	b.Helper()
 	isForgotten := func(lsa routeLSA) bool {
 		isOwn := func(kept routeLSA) bool { return kept.server == lsa.server }
 		return lsa.isFlushed && !slices.ContainsFunc(b.routesAt(lsa.server), isOwn)
 	}
-	b.Eventually("the removal of flushed LSAs", func() bool { return !slices.ContainsFunc(b.routesAt(b.holder), isForgotten) })
+	for _, router := range []string{b.holder, "r1"} {
+		b.Eventually("the removal of flushed LSAs", func() bool { return !slices.ContainsFunc(b.routesAt(router), isForgotten) })
+	}
 }
 
 // routeLSA is a server's external LSA for the service address.

@@ -110,6 +110,7 @@ func (b *bed) keptServing(server string, since time.Time) {
 
 // failsOver requires a successor, and that it stays after the repair.
 func (b *bed) failsOver(fault func(node string) (repair func())) {
+	b.awaitForgottenFlushes()
 	l := b.prepareLoss()
 	repair := fault(b.holder)
 	b.successorStays(b.awaitSuccessor(l), repair)

@@ -125,7 +125,6 @@ func (n *Network) remoteState(there map[netip.Addr][]frr.HostRoute, all []remote
 	o.Silent = n.silentMembers()
 	o.WithoutOSPF = n.membersWithoutOSPF()
 	o.Side = n.host.Core().Side()
-	o.IsAlone = known.Alone()
 	o.HasRollCalls = n.host.Config().Medium.Heartbeats
 	o.LackHeartbeats = map[routerid.ID]bool{}
 	for _, routes := range there {

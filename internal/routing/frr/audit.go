@@ -26,8 +26,6 @@ type RemoteState struct {
 	Silent  map[routerid.ID]bool       // the members that do not reply to a roll call, and whose routes still count
 	Serving []Serving
 	Side    medium.Side // of a partition, beyond which members may announce the addresses, too
-	// IsAlone: this node has no OSPF neighbor, so no other router learns of its LSAs.
-	IsAlone bool
 	// HasRollCalls: a member may fall silent before the routers lose it.
 	HasRollCalls bool
 	// LackHeartbeats are the reachable members whose peer link is down.

@@ -87,9 +87,6 @@ func (a *Announcer) keepSequenceNumbers(others *RemoteState) {
 // also keeps its copies of this node's LSAs. It never prolongs a route from outside the cluster.
 func (a *Announcer) postponesRemoval(now time.Duration, flushed []flushedLSA) bool {
 	r := &a.retention
-	if r.seen != nil && r.seen.IsAlone {
-		return false // No member could follow. The flush counts as new when it reaches them.
-	}
 	before := r.flushed
 	r.flushed = map[flushedLSA]bool{}
 	var hasOwn, hasNew, hasForeign bool

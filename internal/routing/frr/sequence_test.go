@@ -15,14 +15,9 @@ const (
 	opaqueFlush  = "Link type: 11\nLink State ID: 222.0.0.1\nAdvertising Router: 0.0.0.2\n"
 )
 
-func newOriginator() *Announcer {
+func newPostponer() func(now time.Duration, flushed string) bool {
 	a := New(Options{RouterID: 1}, Config{})
 	a.wants = map[netip.Addr]routing.Want{netip.MustParseAddr("10.0.0.1"): {}}
-	return a
-}
-
-func newPostponer() func(now time.Duration, flushed string) bool {
-	a := newOriginator()
 	return func(now time.Duration, flushed string) bool {
 		return a.postponesRemoval(now, parseFlushed([]byte(flushed)))
 	}
@@ -44,21 +39,6 @@ func TestOriginatorKeepsAFlushedRouteLongest(t *testing.T) {
 		if got := postpones(2*time.Second, c.flushed); got != c.want {
 			t.Errorf("%s: postponed is %t, want %t", name, got, c.want)
 		}
-	}
-}
-
-func TestFlushWithoutNeighborsCountsWhenTheyReturn(t *testing.T) {
-	a := newOriginator()
-	a.postponesRemoval(time.Second, parseFlushed([]byte(memberFlush)))
-	both := parseFlushed([]byte(ownFlush + memberFlush))
-
-	a.retention.seen = &RemoteState{IsAlone: true}
-	if a.postponesRemoval(2*time.Second, both) {
-		t.Error("want no restart of the timer while the other member cannot follow it")
-	}
-	a.retention.seen = &RemoteState{}
-	if !a.postponesRemoval(3*time.Second, both) {
-		t.Error("want a restart of the timer when the flush reaches the other routers")
 	}
 }
 

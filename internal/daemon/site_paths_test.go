@@ -220,6 +220,24 @@ func TestNewSrrdNoticesALostDefaultRoute(t *testing.T) {
 	})
 }
 
+// TestNewSrrdToleratesABrieflyMissingDefaultRoute covers each phase of the gateway test, which runs once a second.
+func TestNewSrrdToleratesABrieflyMissingDefaultRoute(t *testing.T) {
+	for phase := time.Duration(0); phase < time.Second; phase += 250 * time.Millisecond {
+		t.Run(phase.String(), func(t *testing.T) {
+			daemontest.Run(t, func(t *testing.T) {
+				s := startServers(t, 2, vip)
+				n1 := s.servers[0]
+				time.Sleep(phase)
+				n1.Host.SetGateway(netip.Addr{})
+				repair := time.AfterFunc(2900*time.Millisecond, func() { n1.Host.SetGateway(onLAN(0, 254).Addr()) })
+				defer repair.Stop()
+				s.restart(n1)
+				s.expectMoves(vip, settleTime, "[n1]")
+			})
+		})
+	}
+}
+
 func TestAnycastWithoutDefaultRoute(t *testing.T) {
 	daemontest.Run(t, func(t *testing.T) {
 		dns := siteService{name: "dns", number: 53, routed: true, keys: "anycast: true"}

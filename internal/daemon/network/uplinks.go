@@ -133,7 +133,7 @@ func (n *Network) watchUplinks(ctx context.Context) {
 				p.noRouter = next.noRouter
 			})
 		}
-		pause := clock.Until(time.Second)
+		pause := clock.Until(uplink.TestInterval)
 		if g := n.gateway.Load(); g != nil && time.Now().Before(hurryUntil) {
 			g.Ask(true)
 			pause = hurryInterval

@@ -35,6 +35,9 @@ const (
 	maxPending = 4 * skew
 )
 
+// TestInterval is how often the gateways are tested.
+const TestInterval = time.Second
+
 // FailsAfter is how long a fault must last before it counts.
 func FailsAfter(tolerance time.Duration) time.Duration { return skew + tolerance }
 

@@ -26,6 +26,9 @@ const (
 	// ledgerScript starts the strict service. Each server has its own, which a patch can break.
 	ledgerScript = "/usr/local/bin/ledger"
 
+	// pauseMessage is what Ansible's module pause prints.
+	pauseMessage = "Pausing for"
+
 	patchedServices = `groups: {store: {}}
 services:
   disk:
@@ -79,9 +82,15 @@ func TestAnsiblePatching(t *testing.T) {
 		p.sh(controlNode, "rm -r host_vars")
 	})
 	p.underLoad("Patch all hosts", "n2", func() {
-		p.patch("").succeeds()
+		run := p.patch("").succeeds()
+		run.want(!strings.Contains(run.out, pauseMessage), "not pause without OSPF")
 		p.wantReboots(witness, "n2", "n1")
 		p.wantSample("2")
+		p.wantDrained()
+	})
+	p.underLoad("Pause before the undrain with OSPF", "n2", func() {
+		p.patchWith("exit 0", "--limit n1 -e _srr_uses_ospf=true").succeeds().prints(pauseMessage)
+		p.wantReboots("n1")
 		p.wantDrained()
 	})
 	p.underLoad("Stop at a server that has lost the program", "n2", func() {

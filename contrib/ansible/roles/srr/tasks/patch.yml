@@ -40,6 +40,10 @@
              + (['The playbook has since undone the drain.'] if _srr_undone is changed else []) }}
       when: _srr_drained.rc != 0
 
+    - name: Note when the routers will have removed the withdrawn routes
+      ansible.builtin.set_fact:
+        _srr_routes_removed_at: "{{ now().timestamp() | int + 61 }}"
+
     - name: Install the patches
       ansible.builtin.include_tasks: "{{ _srr_patch_file }}"
 
@@ -54,6 +58,15 @@
       ansible.builtin.reboot:
         reboot_timeout: "{{ srr_patch_timeout }}"
         test_command: systemctl is-active {{ _srr_unit }}
+
+    # The restarted ospfd has forgotten its flushed LSAs. Until the routers remove them, they displace a returning route.
+    - name: Wait until OSPF has removed the withdrawn routes
+      ansible.builtin.pause:
+        seconds: "{{ [_srr_routes_removed_at | int - now().timestamp() | int, 1] | max }}"
+      when:
+        - _srr_uses_ospf | bool
+        - not _srr_is_witness
+        - not _srr_is_drained
 
     - name: Undrain the host
       ansible.builtin.command:

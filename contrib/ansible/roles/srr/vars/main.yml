@@ -23,6 +23,7 @@ _srr_drain: [srrctl, drain, "{{ srr_name }}", --for-reboot, --timeout, "{{ srr_p
 
 # These follow from the status that patch_health.yml registers.
 _srr_snapshot: "{{ (_srr_health.stdout | from_json).snapshot }}"
+_srr_uses_ospf: "{{ _srr_snapshot.medium.kind != 'peers' }}"
 _srr_is_drained: >-
   {{ 'drained' in _srr_snapshot.nodes | selectattr('name', 'defined') | selectattr('name', '==', srr_name)
      | map(attribute='flags', default=[]) | flatten }}

@@ -124,6 +124,7 @@ func (n *Network) hasPathForProbes(s *config.Service) bool {
 // stepProbes processes the results of the last second, begins the probes that are due, and publishes changes.
 func (n *Network) stepProbes(now time.Duration) {
 	t := n.prober
+	hasSucceeded := false
 	for len(t.results) > 0 {
 		r := <-t.results
 		if !n.isOutside(r.service) {
@@ -132,11 +133,10 @@ func (n *Network) stepProbes(now time.Duration) {
 		if n.mayHaveLostProbes(r.service) {
 			r.failed = medium.Probes{}
 		}
-		if r.up != (medium.Probes{}) {
-			n.responses.noteRoute(n.paths.gateways[n.paths.hostOrigin()].Test)
-		}
+		hasSucceeded = hasSucceeded || r.up != medium.Probes{}
 		t.record(r)
 	}
+	n.responses.noteRoute(n.paths.gateways[n.paths.hostOrigin()].Test, hasSucceeded)
 	for _, name := range t.due(now, n.isOutside) {
 		s, r := n.host.Config().Service(name), roundResult{service: name, subject: t.services[name].subject}
 		checks := n.targets[name].checks

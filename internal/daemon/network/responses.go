@@ -37,7 +37,7 @@ type savedResponses struct {
 	// Standbys has the hash of the check that has succeeded at each target, or anyCheck.
 	Standbys  map[netip.AddrPort]uint32 `json:"standbys"`
 	Witnesses map[netip.AddrPort]bool   `json:"witnesses"`
-	// HadDefaultRoute is set if this host had one when its probes last succeeded.
+	// HadDefaultRoute is set if this host has had one, and no probe has succeeded without it since.
 	HadDefaultRoute bool `json:"had_default_route,omitempty"`
 }
 
@@ -98,9 +98,10 @@ func (r *responses) set(target netip.AddrPort, check uint32) {
 	}
 }
 
-// noteRoute remembers the result of the host's gateway test at a successful probe.
-func (r *responses) noteRoute(test medium.GatewayTest) {
-	if test.IsSettled() && test.HasRoute() != r.saved.HadDefaultRoute {
+// noteRoute remembers the result of the host's gateway test. Only a successful probe shows that it needs no default route.
+func (r *responses) noteRoute(test medium.GatewayTest, hasProbeSucceeded bool) {
+	isConclusive := test.HasRoute() || test.IsSettled() && hasProbeSucceeded
+	if isConclusive && test.HasRoute() != r.saved.HadDefaultRoute {
 		r.saved.HadDefaultRoute = test.HasRoute()
 		r.unsaved = true
 	}

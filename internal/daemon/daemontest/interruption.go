@@ -74,11 +74,12 @@ func (j *judge) interrupt(o *observed, cause string) {
 		return !o.spent[reasonKey{reason: r, server: o.holder}] && r.holds(j, o, o.holder)
 	}
 	isPlanned := slices.ContainsFunc(reasons, func(r *reason) bool { return r.isPlanned && applies(r) })
+	endsSplit := j.isUndecidableSplit(o, o.holder)
 	for _, r := range reasons {
 		if !applies(r) {
 			continue
 		}
-		remains := r.repeats || r.outlastsPlans && isPlanned
+		remains := r.repeats || r.outlastsPlans && (isPlanned || endsSplit)
 		o.spent[reasonKey{reason: r, server: o.holder}] = !remains
 		if r.isPlanned {
 			o.plannedAt = time.Now()

@@ -19,7 +19,7 @@ type reason struct {
 	repeats bool
 	// target returns the server on which the service must continue; nil: any.
 	target func(j *judge, from *member) *member
-	// outlastsPlans means that a planned move does not spend it.
+	// outlastsPlans means that neither a planned move nor the end of a split brain spends it.
 	outlastsPlans bool
 }
 

@@ -77,6 +77,12 @@ var pathSchedules = map[string]Schedule{
 	"a drain and a failback do not use up the trial move": written(
 		Features{Voters: StorageWitness, Routed: true, RoutingCheck: true, Preferred: true},
 		"wait 27.3s; filter-pings @web; wait 7.2s; drain @web; wait 1.9s; repair drain; wait 26s; repair filter-pings; wait 26s"),
+	"a holder that boots without its default route causes no trial move, although it has never probed": written(
+		Features{Routed: true, RoutingCheck: true, Redundant: true},
+		"no-default-route @web; wait 700ms; reboot @web; wait 40s"),
+	"a trial move returns to a server that has just ended a split brain": written(
+		Features{Routed: true, Redundant: true},
+		"drain n2; wait 10s; repair drain; wait 20s; filter-pings @web; wait 1s; block-peers @web; wait 41s; repair block-peers; wait 41s"),
 	"a drained server relieves one with a dead port": written(
 		Features{Voters: WitnessHost, Redundant: true},
 		"drain !web; wait 10s; dead-port @web; wait 30s; repair dead-port; wait 80s"),

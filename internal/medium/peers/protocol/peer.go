@@ -295,13 +295,13 @@ func (c *Core) flush(p *peer, name string, silentFor time.Duration) {
 	}
 }
 
-// resumed is called after this process has stalled. Responses may be queued, and the peers may have stalled too, so no
-// probe counts as unanswered and the waits for their streams start over. A short stall only prolongs those, or a busy
-// node would never notice a frozen peer. That requires a host that responds; see hostStalled.
+// resumed is called after this process has stalled. Responses may be queued, and the peers may have stalled too, so the
+// waits for their hosts and streams start over. A short stall only prolongs those, or a busy node would never notice a
+// dead or frozen peer. The latter requires a host that responds; see hostStalled.
 func (c *Core) resumed(now, stall time.Duration) {
 	c.gateway.unansweredSince = 0
 	for _, p := range c.peers {
-		p.unansweredSince = 0
+		c.prolongProbe(now, stall, p)
 		p.silentSince = min(p.silentSince+stall, now)
 		p.streamlessSince = min(p.streamlessSince+stall, now)
 		if stall >= KeepAlive || now >= p.respondedAt+stall+KeepAlive {
@@ -309,6 +309,18 @@ func (c *Core) resumed(now, stall time.Duration) {
 			p.streamlessSince = now
 		}
 	}
+}
+
+// prolongProbe extends the wait for a host by a stall of this process, and gives a new probe its full timeout.
+func (c *Core) prolongProbe(now, stall time.Duration, p *peer) {
+	since := max(p.unansweredSince+stall, now-c.extraGrace(p))
+	startsOver := stall >= KeepAlive || since >= now
+	if p.unansweredSince == 0 || startsOver {
+		p.unansweredSince = 0
+		return
+	}
+	p.unansweredSince = since
+	p.probeAt = now
 }
 
 // watch checks all hosts before the streams: a peer's reachability depends on the other peers.

@@ -92,6 +92,69 @@ func TestBusyObserverNoticesAFrozenPeer(t *testing.T) {
 	}
 }
 
+// runBusy lets time pass in which a host stalls briefly once a second.
+func (w *world) runBusy(h *host, length time.Duration) {
+	const stall = 400 * time.Millisecond
+	for end := w.now + length; w.now < end; {
+		w.run(time.Second - stall)
+		h.frozen = true
+		w.run(stall)
+		h.frozen = false
+	}
+}
+
+// TestBusyObserverNoticesADeadHost: short stalls of the observer prolong the tolerance, and do not restart it.
+func TestBusyObserverNoticesADeadHost(t *testing.T) {
+	for _, tolerance := range []time.Duration{2 * time.Second, 10 * time.Second} {
+		w := newTolerantWorld(t, 1, 2, tolerance)
+		a, b := w.hosts[0], w.hosts[1]
+		at := w.now
+		b.on = false
+		b.core = nil
+		w.runBusy(a, 2*tolerance+time.Second)
+		got := a.losses[b.id]
+		if len(got) != 1 {
+			t.Fatalf("with a tolerance of %v, the host is lost %d times, want once", tolerance, len(got))
+		}
+		if took := got[0] - at; took < tolerance {
+			t.Errorf("the host is lost after %v, want at least the tolerance of %v", took, tolerance)
+		}
+	}
+}
+
+func TestBusyObserverToleratesAPausedHost(t *testing.T) {
+	const tolerance = 3 * time.Second
+	for seed := range seedtest.Count(uint64(30)) {
+		w := newTolerantWorld(t, seed, 2, tolerance)
+		a, b := w.hosts[0], w.hosts[1]
+		w.run(time.Duration(w.random.IntN(1000)) * time.Millisecond)
+		b.frozen = true
+		b.paused = true
+		w.runBusy(a, tolerance)
+		b.frozen = false
+		b.paused = false
+		w.runBusy(a, 2*Patience)
+		if got := a.losses[b.id]; len(got) != 0 {
+			t.Errorf("seed %d: the host is lost at %v, want no loss", seed, got)
+		}
+	}
+}
+
+// TestBusyObserverLosesItsGatewayWithItsPeers: a node that still counted its gateway would take the services over.
+func TestBusyObserverLosesItsGatewayWithItsPeers(t *testing.T) {
+	for seed := range seedtest.Count(uint64(30)) {
+		w := newTolerantWorld(t, seed, 2, 2*time.Second)
+		a, b := w.hosts[0], w.hosts[1]
+		w.run(time.Duration(w.random.IntN(1000)) * time.Millisecond)
+		a.blocked[theRoute] = true
+		a.blocked[b.id] = true
+		w.runBusy(a, 10*time.Second)
+		if len(a.links.Full) != 0 {
+			t.Errorf("seed %d: the neighbors are %v, want none", seed, a.links.Full)
+		}
+	}
+}
+
 // TestBusyObserverDoesNotTakeItsIsolationForSilence: the silence of a srrd counts only while its host responds.
 func TestBusyObserverDoesNotTakeItsIsolationForSilence(t *testing.T) {
 	w := newTolerantWorld(t, 1, 2, 2*time.Second)

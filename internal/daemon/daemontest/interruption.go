@@ -79,7 +79,7 @@ func (j *judge) interrupt(o *observed, cause string) {
 		if !applies(r) {
 			continue
 		}
-		remains := r.repeats || r.outlastsPlans && (isPlanned || endsSplit)
+		remains := r.repeats || r.outlastsOtherMoves && (isPlanned || endsSplit)
 		o.spent[reasonKey{reason: r, server: o.holder}] = !remains
 		if r.isPlanned {
 			o.plannedAt = time.Now()

@@ -19,8 +19,8 @@ type reason struct {
 	repeats bool
 	// target returns the server on which the service must continue; nil: any.
 	target func(j *judge, from *member) *member
-	// outlastsPlans means that neither a planned move nor the end of a split brain spends it.
-	outlastsPlans bool
+	// outlastsOtherMoves means that neither a planned move nor the end of a split brain spends it.
+	outlastsOtherMoves bool
 }
 
 type reasonKey struct {
@@ -125,7 +125,7 @@ var reasons = []*reason{
 		holds: func(j *judge, o *observed, m *member) bool {
 			return o.strict && j.had(o, m, overhead, "disk-hang") && j.anyOther(m, j.canWrite)
 		},
-		outlastsPlans: true,
+		outlastsOtherMoves: true,
 	},
 	{
 		name:     "the end of a split brain",
@@ -167,7 +167,7 @@ var reasons = []*reason{
 			isSilent := isFiltered || j.hosts[m].noPath.of(j.site.clients[0]).hasCounted(0)
 			return j.site.Routed && !o.strict && isSilent
 		},
-		outlastsPlans: true,
+		outlastsOtherMoves: true,
 	},
 	{
 		name:     "a takeover during a stall",

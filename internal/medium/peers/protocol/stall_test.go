@@ -71,35 +71,34 @@ func TestSilenceCountsFromLastSign(t *testing.T) {
 	}
 }
 
+// load describes a busy host, which stalls at the end of each period.
+type load struct{ period, stall time.Duration }
+
+var heavyLoad = load{period: time.Second, stall: 400 * time.Millisecond}
+
+// runBusy lets whole periods of a host's load pass, for at least the given time.
+func (w *world) runBusy(h *host, l load, length time.Duration) {
+	for end := w.now + length; w.now < end; {
+		w.run(l.period - l.stall)
+		h.frozen = true
+		w.run(l.stall)
+		h.frozen = false
+	}
+}
+
 // TestBusyObserverNoticesAFrozenPeer: short stalls of the observer prolong the wait, and do not restart it.
 func TestBusyObserverNoticesAFrozenPeer(t *testing.T) {
-	const stall = 2 * interval
+	l := load{period: time.Second + 2*interval, stall: 2 * interval}
 	w := newWorld(t, 1, 2)
 	a, b := w.hosts[0], w.hosts[1]
 	b.frozen = true
-	for range 5 {
-		w.run(time.Second)
-		a.frozen = true
-		w.run(stall)
-		a.frozen = false
-	}
+	w.runBusy(a, l, 5*l.period)
 	w.run(interval)
 	if got := a.silent[b.id]; len(got) != 1 {
 		t.Errorf("reported as silent %d times, want once", len(got))
 	}
 	if got := a.core.SilentDaemons(w.now); got[b.id] == 0 {
 		t.Errorf("silent daemons: %v, want %s", got, b.id)
-	}
-}
-
-// runBusy lets time pass in which a host stalls briefly once a second.
-func (w *world) runBusy(h *host, length time.Duration) {
-	const stall = 400 * time.Millisecond
-	for end := w.now + length; w.now < end; {
-		w.run(time.Second - stall)
-		h.frozen = true
-		w.run(stall)
-		h.frozen = false
 	}
 }
 
@@ -111,7 +110,7 @@ func TestBusyObserverNoticesADeadHost(t *testing.T) {
 		at := w.now
 		b.on = false
 		b.core = nil
-		w.runBusy(a, 2*tolerance+time.Second)
+		w.runBusy(a, heavyLoad, 2*tolerance+time.Second)
 		got := a.losses[b.id]
 		if len(got) != 1 {
 			t.Fatalf("with a tolerance of %v, the host is lost %d times, want once", tolerance, len(got))
@@ -130,10 +129,10 @@ func TestBusyObserverToleratesAPausedHost(t *testing.T) {
 		w.run(time.Duration(w.random.IntN(1000)) * time.Millisecond)
 		b.frozen = true
 		b.paused = true
-		w.runBusy(a, tolerance)
+		w.runBusy(a, heavyLoad, tolerance)
 		b.frozen = false
 		b.paused = false
-		w.runBusy(a, 2*Patience)
+		w.runBusy(a, heavyLoad, 2*Patience)
 		if got := a.losses[b.id]; len(got) != 0 {
 			t.Errorf("seed %d: the host is lost at %v, want no loss", seed, got)
 		}
@@ -148,7 +147,7 @@ func TestBusyObserverLosesItsGatewayWithItsPeers(t *testing.T) {
 		w.run(time.Duration(w.random.IntN(1000)) * time.Millisecond)
 		a.blocked[theRoute] = true
 		a.blocked[b.id] = true
-		w.runBusy(a, 10*time.Second)
+		w.runBusy(a, heavyLoad, 10*time.Second)
 		if len(a.links.Full) != 0 {
 			t.Errorf("seed %d: the neighbors are %v, want none", seed, a.links.Full)
 		}
@@ -161,12 +160,7 @@ func TestBusyObserverDoesNotTakeItsIsolationForSilence(t *testing.T) {
 	a, b := w.hosts[0], w.hosts[1]
 	a.blocked[theRoute] = true
 	a.blocked[b.id] = true
-	for range 30 {
-		w.run(700 * time.Millisecond)
-		a.frozen = true
-		w.run(300 * time.Millisecond)
-		a.frozen = false
-	}
+	w.runBusy(a, load{period: time.Second, stall: 300 * time.Millisecond}, 30*time.Second)
 	if got := a.silent[b.id]; len(got) != 0 {
 		t.Errorf("reported as silent since %v, want no such report", got)
 	}

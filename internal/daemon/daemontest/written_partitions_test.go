@@ -60,6 +60,10 @@ var partitionSchedules = map[string]Schedule{
 	"two standbys without peers take an address together when its holder is cut off": written(
 		Features{Voters: ThreeServers, ManagementGateway: true, Preferred: true, StopTime: true, Fencing: true, Tolerance: 5 * time.Second},
 		"block-peers n1; wait 20s; dead-port n1; wait 41s; repair block-peers; wait 10s"),
+	"a preferred server that took the address behind a dead port announces it when its peer yields": written(
+		Features{ManagementGateway: true, Preferred: true, Tolerance: 5 * time.Second},
+		"false-alarm @web web; wait 41s; dead-port !web; wait 41s; repair false-alarm; wait 16.7s; "+
+			"repair dead-port; wait 10s"),
 }
 
 func TestWrittenPartitions(t *testing.T) { playWritten(t, partitionSchedules) }

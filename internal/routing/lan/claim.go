@@ -215,10 +215,9 @@ func (c *claim) noteDoubt(now time.Duration, isDoubted bool) bool {
 	isBack := c.isUnheard && !isDoubted
 	isNew := c.phase == announced && now < c.takenAt+newFor
 	c.isUnheard = isDoubted && (c.isUnheard || isNew)
-	if isBack {
-		due := c.next
-		c.again(now + yieldsWithin)
-		c.next = min(c.next, due)
+	if isBack && c.phase == announced {
+		c.sent = min(c.sent, 1) // not 0, or again could not start a series sooner
+		c.next = min(c.next, now+yieldsWithin)
 	}
 	return isBack
 }

@@ -43,6 +43,32 @@ func TestTakeOver(t *testing.T) {
 	}
 }
 
+// TestReturnOfTheGatewayDelaysNoAnnouncement: the repetition for the gateway is the latest one, not the only one.
+func TestReturnOfTheGatewayDelaysNoAnnouncement(t *testing.T) {
+	cases := map[string]struct {
+		then func(c *claim, now time.Duration)
+		want time.Duration
+	}{
+		"nothing":          {func(*claim, time.Duration) {}, yieldsWithin},
+		"a peer returns":   {func(c *claim, now time.Duration) { c.again(now + defendAfter) }, defendAfter},
+		"a host announces": {func(c *claim, now time.Duration) { c.contested(now, stranger) }, defendAfter},
+	}
+	for name, tc := range cases {
+		var c claim
+		now := time.Hour
+		c.taken(now, time.Hour)
+		c.noteDoubt(now, true)
+		run(&c, &now, now+20*time.Second, announce)
+		returnedAt := now
+		c.noteDoubt(now, false)
+		tc.then(&c, now)
+		got := run(&c, &now, now+time.Minute, announce)
+		if after := got[0] - returnedAt; after != tc.want {
+			t.Errorf("%s: the address is announced after %v, want %v", name, after, tc.want)
+		}
+	}
+}
+
 // TestWaitsForAStranger: a conflicting host is probed with backoff, and the address is taken as soon as it is silent.
 func TestWaitsForAStranger(t *testing.T) {
 	c := claim{link: link{name: "eth0"}}

@@ -45,6 +45,25 @@ func (c *Core) independent(id routerid.ID) bool {
 // LANAnswered handles the result of CheckLAN: whether an interface with service addresses has carrier.
 func (c *Core) LANAnswered(carrier bool) { c.gateway.lan = carrier }
 
+// isolatedAt returns when the wait for the last host ends, if neither a host nor the gateway responds; otherwise 0. No host
+// is lost before that: an isolated node that still counted another peer would take over from the first.
+func (c *Core) isolatedAt() (at time.Duration) {
+	gatewayResponds := c.gateway.id != 0 && c.gateway.unansweredSince == 0
+	if gatewayResponds || c.opt.BesideOSPF {
+		return 0
+	}
+	for _, p := range c.peers {
+		if !p.alive {
+			continue
+		}
+		if p.unansweredSince == 0 {
+			return 0
+		}
+		at = max(at, c.timeoutOf(p))
+	}
+	return at
+}
+
 // watchGateway probes the gateway. alone means that the last peer was just lost. The gateway was probed together with
 // that peer, so a probe still unanswered is attributed to the same fault.
 func (c *Core) watchGateway(now time.Duration, alone bool) {

@@ -295,39 +295,12 @@ func (c *Core) flush(p *peer, name string, silentFor time.Duration) {
 	}
 }
 
-// resumed is called after this process has stalled. Responses may be queued, and the peers may have stalled too, so the
-// waits for their hosts and streams start over. A short stall only prolongs those, or a busy node would never notice a
-// dead or frozen peer. The latter requires a host that responds; see hostStalled.
-func (c *Core) resumed(now, stall time.Duration) {
-	c.gateway.unansweredSince = 0
-	for _, p := range c.peers {
-		c.prolongProbe(now, stall, p)
-		p.silentSince = min(p.silentSince+stall, now)
-		p.streamlessSince = min(p.streamlessSince+stall, now)
-		if stall >= KeepAlive || now >= p.respondedAt+stall+KeepAlive {
-			p.silentSince = now
-			p.streamlessSince = now
-		}
-	}
-}
-
-// prolongProbe extends the wait for a host by a stall of this process, and gives a new probe its full timeout.
-func (c *Core) prolongProbe(now, stall time.Duration, p *peer) {
-	since := max(p.unansweredSince+stall, now-c.extraGrace(p))
-	startsOver := stall >= KeepAlive || since >= now
-	if p.unansweredSince == 0 || startsOver {
-		p.unansweredSince = 0
-		return
-	}
-	p.unansweredSince = since
-	p.probeAt = now
-}
-
 // watch checks all hosts before the streams: a peer's reachability depends on the other peers.
 func (c *Core) watch(now time.Duration) {
 	lost := false
+	isolatedAt := c.isolatedAt()
 	for _, p := range c.peers {
-		lost = c.watchHost(now, p) || lost
+		lost = c.watchHost(now, p, isolatedAt) || lost
 	}
 	for _, p := range c.peers {
 		c.watchStream(now, p)
@@ -335,10 +308,15 @@ func (c *Core) watch(now time.Duration) {
 	c.watchGateway(now, lost && !slices.ContainsFunc(c.peers, func(p *peer) bool { return p.alive }))
 }
 
+// timeoutOf returns when the wait for a host with an unanswered probe ends.
+func (c *Core) timeoutOf(p *peer) time.Duration {
+	return p.unansweredSince + p.grace() + c.extraGrace(p)
+}
+
 // watchHost probes a host whose heartbeats are missing, and reports whether it was just declared dead. The kernel still
 // responds while srrd restarts or is starved of CPU.
-func (c *Core) watchHost(now time.Duration, p *peer) (lost bool) {
-	lost = p.alive && p.unansweredSince != 0 && c.wakeAt(now, p.unansweredSince+p.grace()+c.extraGrace(p))
+func (c *Core) watchHost(now time.Duration, p *peer, isolatedAt time.Duration) (lost bool) {
+	lost = p.alive && p.unansweredSince != 0 && c.wakeAt(now, max(c.timeoutOf(p), isolatedAt))
 	if lost {
 		p.alive, p.listens, p.unansweredSince = false, false, 0
 		c.disconnect(p)

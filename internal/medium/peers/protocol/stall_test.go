@@ -121,6 +121,62 @@ func TestBusyObserverNoticesADeadHost(t *testing.T) {
 	}
 }
 
+// between draws a duration.
+func (w *world) between(least, most time.Duration) time.Duration {
+	return least + time.Duration(w.random.Int64N((most-least).Milliseconds()))*time.Millisecond
+}
+
+// drawLoad draws stalls of less than the given length, with half a tolerance to a whole one between them.
+func (w *world) drawLoad(longestStall time.Duration) load {
+	stall := w.between(interval, longestStall)
+	return load{period: stall + w.between(w.tolerance/2+2*interval, w.tolerance), stall: stall}
+}
+
+// TestShortStallsHideNoFailure: stalls below half the tolerance hide neither a dead host nor a frozen srrd.
+func TestShortStallsHideNoFailure(t *testing.T) {
+	for seed := range seedtest.Count(uint64(60)) {
+		tolerance := []time.Duration{2 * time.Second, 3 * time.Second, 10 * time.Second}[seed%3]
+		w := newTolerantWorld(t, seed, 3, tolerance)
+		a, dead, frozen := w.hosts[0], w.hosts[1], w.hosts[2]
+		l := w.drawLoad(tolerance / 2)
+		dead.on = false
+		dead.core = nil
+		frozen.frozen = true
+		periods := (tolerance+2*Patience)/(l.period-l.stall) + 1
+		w.runBusy(a, l, periods*l.period)
+		if got := len(a.losses[dead.id]); got != 1 {
+			t.Errorf("seed %d, %+v: the dead host is lost %d times, want once", seed, l, got)
+		}
+		if got := len(a.silent[frozen.id]); got != 1 {
+			t.Errorf("seed %d, %+v: the frozen srrd is reported %d times, want once", seed, l, got)
+		}
+	}
+}
+
+// TestToleratedStallsLoseNoPeer: two hosts stall independently of each other, each within the tolerance.
+func TestToleratedStallsLoseNoPeer(t *testing.T) {
+	for seed := range seedtest.Count(uint64(60)) {
+		tolerance := []time.Duration{2 * time.Second, 3 * time.Second, 10 * time.Second}[seed%3]
+		w := newTolerantWorld(t, seed, 2, tolerance)
+		loads := []load{w.drawLoad(tolerance), w.drawLoad(tolerance)}
+		for elapsed := time.Duration(0); elapsed < 20*tolerance; elapsed += interval / 5 {
+			for i, h := range w.hosts {
+				h.frozen = elapsed%loads[i].period >= loads[i].period-loads[i].stall
+				h.paused = h.frozen
+			}
+			w.run(interval / 5)
+		}
+		for _, h := range w.hosts {
+			if len(h.losses) != 0 {
+				t.Errorf("seed %d, %+v: %s has lost %v, want no host", seed, loads, h.id, h.losses)
+			}
+			if len(h.silent) != 0 {
+				t.Errorf("seed %d, %+v: %s reports %v as silent, want no srrd", seed, loads, h.id, h.silent)
+			}
+		}
+	}
+}
+
 func TestBusyObserverToleratesAPausedHost(t *testing.T) {
 	const tolerance = 3 * time.Second
 	for seed := range seedtest.Count(uint64(30)) {

@@ -45,13 +45,15 @@ func (c *Core) independent(id routerid.ID) bool {
 // LANAnswered handles the result of CheckLAN: whether an interface with service addresses has carrier.
 func (c *Core) LANAnswered(carrier bool) { c.gateway.lan = carrier }
 
-// isolatedAt returns when the wait for the last host ends, if neither a host nor the gateway responds; otherwise 0. No host
-// is lost before that: an isolated node that still counted another peer would take over from the first.
-func (c *Core) isolatedAt() (at time.Duration) {
+// isolatedAt returns when the wait for the last host ends, if all hosts have fallen silent together and the gateway does not
+// respond; otherwise 0. No host is lost before that: an isolated node that still counted one would take over from the others.
+func (c *Core) isolatedAt() time.Duration {
 	gatewayResponds := c.gateway.id != 0 && c.gateway.unansweredSince == 0
 	if gatewayResponds || c.opt.BesideOSPF {
 		return 0
 	}
+	var last time.Duration
+	limit := Never // of timeouts that can have the same cause
 	for _, p := range c.peers {
 		if !p.alive {
 			continue
@@ -59,9 +61,13 @@ func (c *Core) isolatedAt() (at time.Duration) {
 		if p.unansweredSince == 0 {
 			return 0
 		}
-		at = max(at, c.timeoutOf(p))
+		last = max(last, c.timeoutOf(p))
+		limit = min(limit, c.timeoutOf(p)+2*p.grace())
 	}
-	return at
+	if last > limit {
+		return 0
+	}
+	return last
 }
 
 // watchGateway probes the gateway. alone means that the last peer was just lost. The gateway was probed together with

@@ -36,17 +36,45 @@ func TestIsolatedNodeLosesAllPeersAtOnce(t *testing.T) {
 	}
 }
 
-// TestSecondFailureDelaysNoLoss: while the gateway responds, the wait for a host does not depend on the other hosts.
+// TestSecondFailureDelaysNoLoss: a peer that responded after another had fallen silent shows that this node was not isolated.
 func TestSecondFailureDelaysNoLoss(t *testing.T) {
 	const tolerance = 5 * time.Second
-	w := newTolerantWorld(t, 1, 3, tolerance)
-	a, first := w.hosts[0], w.hosts[1]
-	for _, peer := range w.hosts[1:] {
-		peer.on = false
-		peer.core = nil
-		w.run(tolerance/2 + time.Second/2)
+	for _, gatewayIsDown := range []bool{false, true} {
+		w := newTolerantWorld(t, 1, 3, tolerance)
+		a, first := w.hosts[0], w.hosts[1]
+		a.blocked[theRoute] = gatewayIsDown
+		for _, peer := range w.hosts[1:] {
+			peer.on = false
+			peer.core = nil
+			w.run(tolerance/2 + time.Second/2)
+		}
+		if got := a.losses[first.id]; len(got) != 1 {
+			t.Errorf("gateway down: %t: a second after the tolerance, the first host is lost at %v, want once", gatewayIsDown, got)
+		}
 	}
-	if got := a.losses[first.id]; len(got) != 1 {
-		t.Errorf("a second after the tolerance, the first host is lost at %v, want once", got)
+}
+
+// TestBusyIsolatedNodeLosesAllPeersAtOnce: its stalls do not separate the waits for its peers.
+func TestBusyIsolatedNodeLosesAllPeersAtOnce(t *testing.T) {
+	for seed := range seedtest.Count(uint64(100)) {
+		w := newTolerantWorld(t, seed, 3, 3*time.Second)
+		a, b, c := w.hosts[0], w.hosts[1], w.hosts[2]
+		a.blocked[theRoute] = true
+		for _, peer := range w.hosts[1:] {
+			w.run(w.between(0, interval))
+			a.blocked[peer.id] = true
+			peer.blocked[a.id] = true
+		}
+		w.run(w.between(0, 3*interval))
+		a.frozen = true
+		w.run(w.between(0, time.Second))
+		a.frozen = false
+		w.runBusy(a, w.drawLoad(time.Second), 4*Patience)
+		if len(a.losses[b.id]) != 1 {
+			t.Fatalf("seed %d: the first peer is lost at %v, want once", seed, a.losses[b.id])
+		}
+		if !slices.Equal(a.losses[b.id], a.losses[c.id]) {
+			t.Errorf("seed %d: the peers are lost at %v, want both at once", seed, a.losses)
+		}
 	}
 }

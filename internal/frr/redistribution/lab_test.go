@@ -108,7 +108,9 @@ func announceAndClaim(t *testing.T, n, peer *frrpair.Node, bound time.Duration) 
 	if _, err := r.Ensure(t.Context(), prefixes(p1, p2)); err != nil {
 		t.Fatal(err)
 	}
-	frrpair.Eventually(t, patience, "announcement after a restart", func() bool { return seen(t, peer, p1) == BaseMetric })
+	frrpair.Eventually(t, patience, "announcement after a restart", func() bool {
+		return seen(t, peer, p1) == BaseMetric && seen(t, peer, p2) == BaseMetric
+	})
 	if err := r.Undo(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -212,7 +214,10 @@ func TestLabTakenAway(t *testing.T) {
 		return strings.Contains(peer.Show(t, vty.OSPFd, "show ip ospf neighbor"), "Full")
 	})
 	both := func() bool { return seen(t, peer, p1) == BaseMetric && seen(t, peer, p2) == BaseMetric }
-	for _, p := range []string{p1, p2, "10.71.99.9/32"} { // the last one is not ours
+	// ospfd does not filter a route that is still on its way from zebra when the redistribution is removed. The foreign
+	// address therefore precedes ours, here and in zebra's table: once ours are announced, ospfd has received all three.
+	const foreign = "10.71.99.9/32"
+	for _, p := range []string{foreign, p1, p2} {
 		n.IP(t, "addr", "add", p, "dev", "lo")
 	}
 	frrpair.Eventually(t, patience, "announcement", both)
@@ -236,8 +241,9 @@ func TestLabTakenAway(t *testing.T) {
 		}
 		ensure(true)
 		t.Logf("%s: %v", c.name, frrpair.Eventually(t, patience, "announcement: "+c.name, both))
-		if got := strings.Count(n.Show(t, vty.OSPFd, "show ip ospf database external"), "Link State ID"); got != 2 {
-			t.Errorf("%s: %d external LSAs, want 2, also of those that are being flushed", c.name, got)
+		database := n.Show(t, vty.OSPFd, "show ip ospf database external")
+		if got := strings.Count(database, "Link State ID"); got != 2 {
+			t.Fatalf("%s: %d external LSAs, want 2, also of those that are being flushed:\n%s", c.name, got, database)
 		}
 	}
 }
